@@ -43,13 +43,18 @@ function assignment(text: string, where: string): readonly [string, unknown] {
   return [key, valueOf(unquoted(value))];
 }
 
-const unquoted = (text: string): string => text.replace(/^(["'])(.*)\1$/su, '$2');
+function unquoted(text: string): string {
+  const [, quote, inner = text] = /^(["'])(.*)\1$/su.exec(text) ?? [];
+  return quote === '"' ? inner.replace(/\\(["\\])/gu, '$1') : inner;
+}
 
 /** A value can be a list or a dictionary of Python, which YAML can usually read. */
 function valueOf(text: string): unknown {
   if (!/^[[{]/u.test(text)) return text;
   try {
-    return parse(text, { schema: 'failsafe' }) as unknown;
+    return parse(text, (_key, value) => (value === 'None' || value === 'null' ? null : value), {
+      schema: 'failsafe',
+    }) as unknown;
   } catch {
     return text;
   }

@@ -131,20 +131,24 @@ export class AnsibleInventory {
   }
 }
 
+/** Ansible reads `hosts: n1` as a table with one name. */
+const namesIn = (value: unknown, where: string): Table =>
+  typeof value === 'string' && value !== '' ? { [value]: null } : tableOf(value, where);
+
 /** Reads an inventory in YAML: groups with `hosts`, `vars` and `children`. */
 export function readAnsibleYaml(document: Table, omitted: Omissions): Source {
   const inventory = new AnsibleInventory(omitted);
   const readGroup = (name: string, value: unknown): void => {
     if (value !== '' && value !== null && !isTable(value))
       throw new CliError('usage', `${name}: expected a group with hosts, vars or children`);
-    const { hosts, vars, children, ...unknown } = tableOf(value);
+    const { hosts, vars, children, ...unknown } = tableOf(value, name);
     const [field] = Object.keys(unknown);
     if (field !== undefined)
       throw new CliError('usage', `${name}: unknown field "${field}": a group has hosts, vars and children`);
-    inventory.addGroupVariables(name, tableOf(vars));
-    for (const [pattern, variables] of Object.entries(tableOf(hosts)))
-      inventory.addHosts(name, pattern, tableOf(variables));
-    for (const [child, group] of Object.entries(tableOf(children))) {
+    inventory.addGroupVariables(name, tableOf(vars, `${name}: vars`));
+    for (const [pattern, variables] of Object.entries(namesIn(hosts, `${name}: hosts`)))
+      inventory.addHosts(name, pattern, tableOf(variables, `${name}: hosts: ${pattern}`));
+    for (const [child, group] of Object.entries(namesIn(children, `${name}: children`))) {
       inventory.addChild(name, child);
       readGroup(child, group);
     }

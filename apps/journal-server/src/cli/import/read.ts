@@ -1,18 +1,19 @@
 /** Reads the nodes of other systems. */
 import { CliError } from '../errors.ts';
-import { parseFormat } from '../input/formats.ts';
-import type { InputText } from '../input/input.ts';
+import { withUnixLines, type InputText } from '../input/input.ts';
+import { parseYaml } from '../input/yaml.ts';
 import { readAnsibleIni } from './ansible-ini.ts';
 import { readAnsibleYaml } from './ansible.ts';
 import { isTable, type Omissions, type Source } from './source.ts';
 import { isWarewulf, readWarewulf } from './warewulf.ts';
 
 /** Recognizes the format by the content. Errors name the file. */
-export function readSource(input: InputText, omitted: Omissions): Source {
+export function readSource(given: InputText, omitted: Omissions): Source {
+  const input = withUnixLines(given);
   if (input.text.trim() === '') throw new CliError('usage', `${input.name}: is empty`);
   try {
     if (isIni(input.text)) return readAnsibleIni(input, omitted);
-    const document = parseFormat(input, 'yaml', 'an inventory');
+    const document = parseYaml(input, 'inventory');
     if (!isTable(document)) return readAnsibleIni(input, omitted);
     return isWarewulf(document) ? readWarewulf(document, omitted) : readAnsibleYaml(document, omitted);
   } catch (error) {

@@ -1,5 +1,8 @@
 /** What an imported file declares, independent of its format. */
 import type { DeltaItem, DeltaKind } from '@pact-journal/journal-state';
+import { isTable, refuse, type Table } from '../input/fields/values.ts';
+
+export { isList, isTable, type Table } from '../input/fields/values.ts';
 
 export interface ImportedItem {
   readonly kind: DeltaKind;
@@ -43,12 +46,12 @@ export class Omissions {
   }
 }
 
-export type Table = Readonly<Record<string, unknown>>;
+/** YAML files often have keys without a value. */
+export const isEmpty = (value: unknown): boolean =>
+  (value ?? '') === '' || (Array.isArray(value) && value.length === 0);
 
-export const isTable = (value: unknown): value is Table =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-export const isList = (value: unknown): value is readonly unknown[] => Array.isArray(value);
-
-/** Returns an empty table if the value is missing or has another type. YAML files often have keys without a value. */
-export const tableOf = (value: unknown): Table => (isTable(value) ? value : {});
+/** Returns an empty table if the value is missing, and refuses other types. Errors begin with `where`. */
+export function tableOf(value: unknown, where: string): Table {
+  if (isTable(value)) return value;
+  return isEmpty(value) ? {} : refuse(value, where, 'a table such as {name: value}');
+}

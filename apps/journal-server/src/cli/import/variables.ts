@@ -2,7 +2,8 @@
 import { canonicalKey } from '@pact-journal/journal-state';
 import type { DeltaKind, MountSpec } from '@pact-journal/journal-state';
 import { hasSecret } from '../../capture/secrets/secrets.ts';
-import { isList, isTable, type Omissions, type ImportedItem, type Table } from './source.ts';
+import { boolean, matching } from '../input/fields/values.ts';
+import { isEmpty, isList, isTable, type Omissions, type ImportedItem, type Table } from './source.ts';
 
 export const SECRETS = 'passwords and other secrets';
 const TEMPLATES = 'values with a template';
@@ -22,6 +23,17 @@ const MOUNT_FIELDS = {
   options: ['opts', 'mntops', 'mount_options', 'options'],
 } as const;
 
+const READ_ONLY = ['read_only', 'readonly'];
+/** Fields that decide about an item without being part of its value. */
+const FLAGS = ['state', ...READ_ONLY];
+
+const REMOVED = /^(?:absent|unmounted|absent_from_fstab)$/iu;
+const PRESENT = /^(?:present|mounted|remounted|ephemeral|started|enabled)$/iu;
+const state = matching(
+  (text) => REMOVED.test(text) || PRESENT.test(text),
+  'a state such as present or absent',
+);
+
 /** Returns the settings in a variable, or undefined if it contains neither kernel parameters nor mounts. */
 export function settingsIn(
   name: string,
@@ -32,8 +44,13 @@ export function settingsIn(
   if (!isSysctl && !/mount|fstab/iu.test(name)) return undefined;
   const entries = entriesIn(value);
   if (entries === undefined) return undefined;
-  return entries.flatMap(([key, entry]) => {
-    const setting = isSysctl ? sysctlOf(key, entry) : mountOf(key, entry);
+  return entries.flatMap(([key, entry], at) => {
+    if (isTable(entry) && FLAGS.some((field) => textOf(entry[field])?.includes('{{') === true)) {
+      omitted.add(TEMPLATES);
+      return [];
+    }
+    const where = `${name} ${key ?? `[${String(at)}]`}`;
+    const setting = isSysctl ? sysctlOf(key, entry, where) : mountOf(key, entry, where);
     const reason = setting === undefined ? INCOMPLETE : objectionTo(setting);
     if (setting !== undefined && reason === undefined) return [setting];
     omitted.add(reason ?? INCOMPLETE);
@@ -48,29 +65,33 @@ function entriesIn(value: unknown): readonly (readonly [string | undefined, unkn
   return undefined;
 }
 
-function sysctlOf(key: string | undefined, entry: unknown): ImportedItem | undefined {
+function sysctlOf(key: string | undefined, entry: unknown, where: string): ImportedItem | undefined {
   const name = key ?? (isTable(entry) ? textIn(entry, ['name', 'key', 'sysctl']) : undefined);
   const value = isTable(entry) ? textIn(entry, ['value']) : textOf(entry);
-  if (name === undefined || value === undefined || isRemoved(entry)) return undefined;
-  return settingOf('kernel', name, value);
+  if (name === undefined || value === undefined || isRemoved(entry, where)) return undefined;
+  // Ansible writes booleans as 1 and 0. Some parameters take the words `on` and `off`.
+  const isBoolean = /^(?:true|false|yes|no)$/iu.test(value);
+  return settingOf('kernel', name, isBoolean ? String(Number(boolean(value, where))) : value);
 }
 
-function mountOf(key: string | undefined, entry: unknown): ImportedItem | undefined {
-  if (!isTable(entry) || isRemoved(entry)) return undefined;
+function mountOf(key: string | undefined, entry: unknown, where: string): ImportedItem | undefined {
+  if (!isTable(entry)) return undefined;
   const path = textIn(entry, MOUNT_FIELDS.path) ?? key;
   const source = textIn(entry, MOUNT_FIELDS.source);
-  if (path?.startsWith('/') !== true || source === undefined) return undefined;
+  if (path?.startsWith('/') !== true || source === undefined || isRemoved(entry, where)) return undefined;
   const options = textIn(entry, MOUNT_FIELDS.options) ?? '';
   return settingOf('mounts', path, source, {
     fs_type: textIn(entry, MOUNT_FIELDS.type) ?? (source.includes(':') ? 'nfs' : 'auto'),
     options,
-    read_only: options.split(',').includes('ro'),
+    read_only:
+      READ_ONLY.some((field) => !isEmpty(entry[field]) && boolean(entry[field], `${where}: ${field}`)) ||
+      options.split(',').includes('ro'),
     source,
   });
 }
 
-const isRemoved = (entry: unknown): boolean =>
-  isTable(entry) && ['absent', 'unmounted', 'absent_from_fstab'].includes(String(entry['state']));
+const isRemoved = (entry: unknown, where: string): boolean =>
+  isTable(entry) && !isEmpty(entry['state']) && REMOVED.test(state(entry['state'], `${where}: state`));
 
 export function settingOf(kind: DeltaKind, key: string, value: string, spec?: MountSpec): ImportedItem {
   const item = { action: 'Add', key: canonicalKey(kind, key), previous: null, value } as const;

@@ -1,5 +1,9 @@
 /** Reads `nodes.conf` of Warewulf 4. */
+import { isIP, isIPv4 } from 'node:net';
+import { INTERFACE_FIELDS } from '../input/fields/kinds.ts';
+import { matching, refuse, text, type ValueParser } from '../input/fields/values.ts';
 import {
+  isEmpty,
   isList,
   isTable,
   tableOf,
@@ -38,17 +42,20 @@ interface Profiles extends Profile {
 
 export function readWarewulf(document: Table, omitted: Omissions): Source {
   const profiles = new Map(
-    Object.entries(tableOf(document['nodeprofiles'])).map(([name, fields]) => [name, tableOf(fields)]),
+    Object.entries(tableOf(document['nodeprofiles'], 'nodeprofiles')).map(([name, fields]) => [
+      name,
+      tableOf(fields, name),
+    ]),
   );
-  const read = new Map([...profiles].map(([name, fields]) => [name, profileOf(fields, omitted)]));
+  const read = new Map([...profiles].map(([name, fields]) => [name, profileOf(fields, name, omitted)]));
   const merged = new Map<string, Profiles>();
-  const nodes = Object.entries(tableOf(document['nodes'])).map(([name, value]) => {
-    const fields = tableOf(value);
+  const nodes = Object.entries(tableOf(document['nodes'], 'nodes')).map(([name, value]) => {
+    const fields = tableOf(value, name);
     const list = JSON.stringify(fields['profiles'] ?? []);
     const shared = merged.get(list) ?? mergeProfiles(profileNames(fields['profiles'], profiles), read);
     merged.set(list, shared);
-    const own = profileOf(fields, omitted);
-    const network = networkSettings(mergeDevices(shared.devices, own.devices));
+    const own = profileOf(fields, name, omitted);
+    const network = networkSettings(mergeDevices(shared.devices, own.devices), name);
     const specific =
       shared.names.filter((profile) => profile !== DEFAULT_PROFILE).at(-1) ?? shared.names.at(-1);
     return {
@@ -70,12 +77,14 @@ function profileNames(
   profiles: ReadonlyMap<string, Table>,
   seen = new Set<string>(),
 ): readonly string[] {
-  const names = (isList(list) ? list : []).flatMap((entry) => {
-    const name = String(entry);
-    if (name.startsWith('~') || seen.has(name)) return [name];
-    seen.add(name);
-    return [...profileNames(profiles.get(name)?.['profiles'], profiles, seen), name];
-  });
+  const names = (isList(list) ? list : [list])
+    .filter((entry) => !isEmpty(entry))
+    .flatMap((entry) => {
+      const name = text('default')(entry, 'profiles');
+      if (name.startsWith('~') || seen.has(name)) return [name];
+      seen.add(name);
+      return [...profileNames(profiles.get(name)?.['profiles'], profiles, seen), name];
+    });
   return [...new Set(names)].filter((name) => !name.startsWith('~') && !names.includes(`~${name}`));
 }
 
@@ -92,24 +101,31 @@ function mergeProfiles(names: readonly string[], profiles: ReadonlyMap<string, P
 function mergeDevices(wider: Table, narrower: Table): Table {
   const names = new Set([...Object.keys(wider), ...Object.keys(narrower)]);
   return Object.fromEntries(
-    [...names].map((name) => [name, { ...tableOf(wider[name]), ...tableOf(narrower[name]) }]),
+    [...names].map((name) => [
+      name,
+      {
+        ...tableOf(wider[name], `network devices: ${name}`),
+        ...tableOf(narrower[name], `network devices: ${name}`),
+      },
+    ]),
   );
 }
 
 /** Reads the fields that profiles and nodes have in common. */
-function profileOf(fields: Table, omitted: Omissions): Profile {
+function profileOf(fields: Table, owner: string, omitted: Omissions): Profile {
   const variables = new Map<string, readonly ImportedItem[]>();
   for (const [name, value] of Object.entries(fields)) {
     if (name === 'profiles' || name === 'network devices') continue;
-    if (name === 'kernel') addKernel(variables, tableOf(value), omitted);
-    else if (name === 'resources') addResources(variables, tableOf(value), omitted);
-    else if (name === 'filesystems') addFilesystems(variables, tableOf(value), omitted);
+    const where = `${owner}: ${name}`;
+    if (name === 'kernel') addKernel(variables, tableOf(value, where), omitted);
+    else if (name === 'resources') addResources(variables, tableOf(value, where), omitted);
+    else if (name === 'filesystems') addFilesystems(variables, tableOf(value, where), omitted);
     else if (name === 'ipmi')
-      for (const [field, setting] of Object.entries(tableOf(value)))
+      for (const [field, setting] of Object.entries(tableOf(value, where)))
         omitted.add(isSecret(field, setting) || field === 'username' ? SECRETS : IPMI);
     else omitted.add(OTHERS);
   }
-  return { variables, devices: tableOf(fields['network devices']) };
+  return { variables, devices: tableOf(fields['network devices'], `${owner}: network devices`) };
 }
 
 /** The kernel sets `sysctl.vm.swappiness=10` like the file /etc/sysctl.conf. */
@@ -143,38 +159,59 @@ function addFilesystems(
 ): void {
   for (const [device, value] of Object.entries(filesystems)) {
     // `options` are for mkfs.
-    const { path, format, mount_options } = tableOf(value);
+    const { path, format, mount_options } = tableOf(value, `filesystems: ${device}`);
     const settings = settingsIn('mounts', [{ device, path, format, mount_options }], omitted);
     variables.set(`filesystem ${device}`, settings ?? []);
   }
 }
 
 /** Values as `capture` writes them, followed by what the node must configure. */
-function networkSettings(devices: Table): readonly ImportedItem[] {
+function networkSettings(devices: Table, node: string): readonly ImportedItem[] {
   return Object.entries(devices).flatMap(([name, value]) => {
-    const field = (key: string): string | undefined => {
-      const text = tableOf(value)[key];
-      return typeof text === 'string' && text !== '' ? text : undefined;
-    };
+    const where = `${node}: network devices: ${name}`;
+    const device = tableOf(value, where);
+    const field = (key: string, parse: ValueParser<string>): string | undefined =>
+      isEmpty(device[key]) ? undefined : parse(device[key], `${where}: ${key}`);
     const parts = [
-      ['mtu', field('mtu')],
-      ['address', field('hwaddr')?.toLowerCase()],
-      ['type', field('type')],
-      ['ip', withPrefix(field('ipaddr'), prefixLength(field('netmask')))],
-      ['gateway', field('gateway')],
-      ['ip6', withPrefix(field('ipaddr6'), field('prefixlen6'))],
-      ['gateway6', field('gateway6')],
-    ].flatMap(([key, text]) => (text === undefined ? [] : [`${key ?? ''}=${text}`]));
-    return parts.length === 0 ? [] : [settingOf('network', field('device') ?? name, parts.join(' '))];
+      ['mtu', field('mtu', INTERFACE_FIELDS.mtu)],
+      ['address', field('hwaddr', text('02:00:00:00:00:01'))?.toLowerCase()],
+      ['type', field('type', INTERFACE_FIELDS.type)],
+      ['ip', withPrefix(field('ipaddr', addressOr(INTERFACE_FIELDS.ip)), field('netmask', prefixLength))],
+      ['gateway', field('gateway', INTERFACE_FIELDS.gateway)],
+      [
+        'ip6',
+        withPrefix(field('ipaddr6', addressOr(INTERFACE_FIELDS.ip6)), field('prefixlen6', prefixLength6)),
+      ],
+      ['gateway6', field('gateway6', INTERFACE_FIELDS.gateway6)],
+    ].flatMap(([key, part]) => (part === undefined ? [] : [`${key ?? ''}=${part}`]));
+    return parts.length === 0
+      ? []
+      : [settingOf('network', field('device', text('eth0')) ?? name, parts.join(' '))];
   });
 }
+
+/** Warewulf usually has the length of the prefix in another field. */
+const addressOr =
+  (parse: ValueParser<string>): ValueParser<string> =>
+  (value, where) =>
+    typeof value === 'string' && isIP(value) !== 0 ? value : parse(value, where);
 
 const withPrefix = (address: string | undefined, length: string | undefined): string | undefined =>
   address === undefined || length === undefined || address.includes('/') ? address : `${address}/${length}`;
 
-/** Returns `22` for `255.255.252.0`. */
-function prefixLength(netmask: string | undefined): string | undefined {
-  if (netmask === undefined) return undefined;
-  const bytes = netmask.split('.').map((byte) => Number(byte).toString(2).padStart(8, '0'));
-  return String(`${bytes.join('')}0`.indexOf('0'));
+const prefixLength6 = matching(
+  (length) => /^\d+$/u.test(length) && Number(length) <= 128,
+  'a length such as 64',
+);
+
+/** Returns `22` for `255.255.252.0`, and for `22`. */
+function prefixLength(value: unknown, where: string): string {
+  const netmask = text('255.255.252.0')(value, where);
+  if (/^\d\d?$/u.test(netmask) && Number(netmask) <= 32) return netmask;
+  const bits = netmask
+    .split('.')
+    .map((byte) => Number(byte).toString(2).padStart(8, '0'))
+    .join('');
+  if (!isIPv4(netmask) || bits.includes('01')) refuse(value, where, 'a netmask such as 255.255.252.0');
+  return String(`${bits}0`.indexOf('0'));
 }

@@ -11,18 +11,18 @@
  */
 import { DELTA_KINDS, type DeltaItem, type DeltaKind, type StateDelta } from '@pact-journal/journal-state';
 import { CliError } from '../errors.ts';
+import { typedItems } from './fields/delta-item.ts';
+import { KINDS } from './fields/kinds.ts';
+import { formatMode } from './fields/mode.ts';
+import { isList, isTable, refuse, required, type Table } from './fields/values.ts';
 
 type Item = Readonly<Record<string, unknown>>;
-type Table = Readonly<Record<string, unknown>>;
 
 /** Attributes of a mount or a file, and their names in a state delta. */
 const ATTRIBUTES: Readonly<Partial<Record<DeltaKind, Readonly<Record<string, string>>>>> = {
   mounts: { source: 'value', type: 'fs_type', options: 'options', read_only: 'read_only' },
   files: { hash: 'value', mode: 'mode', owner: 'owner', template: 'template' },
 };
-
-/** Attributes of a file that `NewFiles` replaces by `hash`. */
-const CONTENT_ATTRIBUTES = ['content', 'source', 'secret'];
 
 /** Returns the state delta as JSON. Kinds that are lists already are the items of a delta. Errors begin with `name`. */
 export function deltaOf(document: unknown, name: string): unknown {
@@ -32,7 +32,7 @@ export function deltaOf(document: unknown, name: string): unknown {
   const delta = new Map(
     Object.entries(tables).map(([kind, items]): [string, unknown] => [
       kind,
-      isTable(items) && isKind(kind) ? itemsOf(kind, items, `${name}: ${kind}`) : items,
+      isKind(kind) ? itemsOf(kind, items, `${name}: ${kind}`) : items,
     ]),
   );
   for (const [kind, items] of removedItems(remove ?? {}, `${name}: remove`)) {
@@ -46,58 +46,36 @@ function removedItems(remove: unknown, where: string): readonly (readonly [strin
   if (!isTable(remove)) throw new CliError('usage', `${where}: expected one list of keys per kind`);
   return Object.entries(remove).map(([kind, keys]) => {
     if (!isList(keys)) throw new CliError('usage', `${where}: ${kind}: expected a list of keys`);
-    return [kind, keys.map((key) => ({ action: 'Remove', key: textOf(key, `${where}: ${kind}`) }))];
+    return [kind, keys.map((key) => ({ action: 'Remove', key: required('NAME')(key, `${where}: ${kind}`) }))];
   });
 }
 
 const isKind = (name: string): name is DeltaKind => DELTA_KINDS.some((kind) => kind === name);
 
-const isTable = (value: unknown): value is Table =>
-  typeof value === 'object' && value !== null && !Array.isArray(value) && !(value instanceof Date);
-
-const isList = (value: unknown): value is readonly unknown[] => Array.isArray(value);
-
-function itemsOf(kind: DeltaKind, table: Table, where: string): readonly Item[] {
-  const attributes = ATTRIBUTES[kind];
-  if (attributes === undefined) {
-    return flat(table).map(([key, value]) => added(key, textOf(value, `${where} ${key}`)));
-  }
-  return Object.entries(table).map(([key, value]) => {
-    if (!isTable(value)) return added(key, textOf(value, `${where} ${key}`));
-    const unknown = Object.keys(value).find((attribute) => !Object.hasOwn(attributes, attribute));
-    if (unknown !== undefined) {
-      const known = [...(kind === 'files' ? CONTENT_ATTRIBUTES : []), ...Object.keys(attributes)].join(', ');
-      throw new CliError('usage', `${where} ${key}: unknown attribute "${unknown}": use ${known}`);
-    }
-    const spec = Object.entries(value).map(([attribute, given]) => [
-      attributes[attribute] ?? attribute,
-      attributeOf(attribute, given, `${where} ${key} ${attribute}`),
-    ]);
-    const { value: text, ...rest } = Object.fromEntries(spec) as Record<string, unknown>;
-    return { ...added(key, text), spec: rest };
-  });
+function itemsOf(kind: DeltaKind, items: unknown, where: string): readonly Item[] {
+  if (isList(items)) return typedItems(kind, items, where);
+  if (!isTable(items)) return refuse(items, where, 'a table of keys and values, or a list of changes');
+  return Object.entries(items).flatMap(([key, value]) => itemsAt(kind, key, value, where));
 }
 
-const added = (key: string, value: unknown): Item => ({ action: 'Add', key, value });
-
-/** TOML reads `vm.swappiness = 10` as a table in a table. */
-function flat(table: Table, prefix = ''): readonly (readonly [string, unknown])[] {
-  return Object.entries(table).flatMap(([key, value]) =>
-    isTable(value) ? flat(value, `${prefix}${key}.`) : [[`${prefix}${key}`, value] as const],
-  );
-}
-
-/** A number such as 23.10 would lose its last digit, so only whole numbers may stand without quotes. */
-function textOf(value: unknown, where: string): string {
-  if (typeof value === 'string') return value;
-  if (typeof value === 'bigint' || Number.isSafeInteger(value)) return String(value);
-  throw new CliError('usage', `${where}: write the value in quotes`);
-}
-
-function attributeOf(name: string, value: unknown, where: string): unknown {
-  if (name === 'read_only' || name === 'template') return value === true || value === 'true';
-  if (name === 'mode') return typeof value === 'number' ? value : Number.parseInt(textOf(value, where), 8);
-  return textOf(value, where);
+/** Returns the item with this key, and the items whose keys continue it after a dot. */
+function itemsAt(kind: DeltaKind, key: string, value: unknown, whereKind: string): readonly Item[] {
+  const { value: parseValue, table: parseTable, continuesKey } = KINDS[kind];
+  const where = `${whereKind} ${key}`;
+  if (!isTable(value)) return [{ action: 'Add', key, value: parseValue(value, where) }];
+  if (continuesKey === undefined) return [{ action: 'Add', key, ...parseTable(value, where) }];
+  const entries = Object.entries(value);
+  // An empty `[kernel.vm]` is only a heading.
+  if (entries.length === 0 && (kind !== 'kernel' || key.includes('.'))) parseValue(value, where);
+  const hasFields = entries.some(([name, inner]) => !continuesKey(name, inner));
+  // Beside fields, a single value is a field too, unless it is a VLAN.
+  const isLonger = ([name, inner]: [string, unknown]): boolean =>
+    continuesKey(name, inner) && (!hasFields || isTable(inner) || kind === 'network');
+  const fields = Object.fromEntries(entries.filter((entry) => !isLonger(entry)));
+  return [
+    ...(hasFields ? [{ action: 'Add', key, ...parseTable(fields, where) }] : []),
+    ...entries.filter(isLonger).flatMap(([name, inner]) => itemsAt(kind, `${key}.${name}`, inner, whereKind)),
+  ];
 }
 
 /** Returns the document that `deltaOf` reads back as the same items. All of them must be `Add` or `Remove`. */
@@ -128,15 +106,14 @@ function valueOf(kind: DeltaKind, { value, spec }: DeltaItem): unknown {
   if (spec === undefined) return value ?? {};
   const given: Readonly<Record<string, unknown>> = { ...spec, value };
   const attributes = Object.entries(ATTRIBUTES[kind] ?? {}).flatMap(([name, field]) => {
-    const text = name === 'mode' && typeof given[field] === 'number' ? octal(given[field]) : given[field];
+    const text =
+      name === 'mode' && typeof given[field] === 'number' ? formatMode(given[field]) : given[field];
     return text === undefined || text === null || text === '' || text === false
       ? []
       : [[name, text] as const];
   });
   return Object.fromEntries(attributes);
 }
-
-const octal = (mode: number): string => mode.toString(8).padStart(4, '0');
 
 /** Returns true if two items declare the same. */
 export function sameItem(a: DeltaItem, b: DeltaItem | undefined): boolean {

@@ -11,7 +11,8 @@ import {
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { deltaOf } from './configuration.ts';
-import { formatOf, parseFormat, type Format } from './formats.ts';
+import { doubtsAbout } from './fields/doubts.ts';
+import { checkIsSysctl, formatOf, parseFormat, type Format } from './formats.ts';
 import { readInput } from './input.ts';
 import type { NewFiles } from './new-files.ts';
 
@@ -26,11 +27,18 @@ export async function readDelta(
   context: CliContext,
   path: string,
   files: NewFiles,
-  format: Format = formatOf(path),
+  format?: Format,
 ): Promise<StateDelta> {
   const input = await readInput(context, path);
-  const document = parseFormat(input, format, 'a state delta as printed by "pact-journal capture"');
-  return deltaOfDocument(files.takeFrom(document, path, input.name), input.name);
+  if (format === undefined && formatOf(path) === 'sysctl') checkIsSysctl(input);
+  const document = parseFormat(
+    input,
+    format ?? formatOf(path),
+    'a state delta as printed by "pact-journal capture"',
+  );
+  const delta = deltaOfDocument(files.takeFrom(document, path, input.name), input.name);
+  for (const doubt of doubtsAbout(delta, input.name)) context.out.warn(doubt);
+  return delta;
 }
 
 /** Checks a state delta, or configuration with a table per kind. Errors begin with `name`. */

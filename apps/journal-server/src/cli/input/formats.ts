@@ -1,11 +1,12 @@
 /** The formats of configuration files. */
+import { isUtf8 } from 'node:buffer';
 import { basename, extname } from 'node:path';
-import { parse as parseToml, TomlError } from 'smol-toml';
-import { isScalar, LineCounter, parseDocument, visit, type Document, type Scalar } from 'yaml';
-import { tomlReason } from '../../config/toml-source.ts';
 import { CliError } from '../errors.ts';
-import { parseJson, type InputText } from './input.ts';
+import { refuse } from './fields/values.ts';
+import { parseJson, withUnixLines, type InputText } from './input.ts';
 import { parseChoice } from './parse.ts';
+import { parseToml } from './toml.ts';
+import { parseYaml } from './yaml.ts';
 
 export const FORMATS = ['json', 'toml', 'yaml', 'sysctl', 'fstab'] as const;
 export type Format = (typeof FORMATS)[number];
@@ -23,18 +24,21 @@ const BY_EXTENSION: Readonly<Record<string, Format>> = {
 
 /** Returns the format of a file by its name. Standard input is JSON. */
 export function formatOf(path: string): Format {
-  return /(?:^|\.)fstab$/u.test(basename(path)) ? 'fstab' : (BY_EXTENSION[extname(path)] ?? 'json');
+  return /(?:^|\.)fstab$/u.test(basename(path))
+    ? 'fstab'
+    : (BY_EXTENSION[extname(path).toLowerCase()] ?? 'json');
 }
 
 /** Parses a file. Errors name the line. */
-export function parseFormat(input: InputText, format: Format, expected: string): unknown {
+export function parseFormat(given: InputText, format: Format, expected: string): unknown {
+  const input = withUnixLines(given);
   switch (format) {
     case 'json':
-      return parseJson(input, expected);
+      return parseJson(input, expected, withoutFractions);
     case 'toml':
-      return parseTomlInput(input);
+      return parseToml(input);
     case 'yaml':
-      return parseYaml(input);
+      return parseYaml(input, 'configuration');
     case 'sysctl':
       return { kernel: Object.fromEntries(linesOf(input, '#;').map(sysctlOf)) };
     case 'fstab':
@@ -42,46 +46,30 @@ export function parseFormat(input: InputText, format: Format, expected: string):
   }
 }
 
-function parseTomlInput({ name, text }: InputText): unknown {
-  try {
-    return parseToml(text, { integersAsBigInt: 'asNeeded' });
-  } catch (error) {
-    if (!(error instanceof TomlError)) throw error;
-    throw new CliError('usage', `${name}, line ${String(error.line)}: ${tomlReason(error)}`, {
-      cause: error,
-    });
-  }
+/** `23.0` would become `23`. No field accepts NaN. */
+function withoutFractions(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
+  return typeof value === 'number' && context?.source?.includes('.') === true ? Number.NaN : value;
 }
 
-/** Every value is the text that stands there: YAML would otherwise read 010 as 10 and `no` as false. */
-function parseYaml({ name, text }: InputText): unknown {
-  const lineCounter = new LineCounter();
-  // With `uniqueKeys`, the time grows with the square of the number of keys.
-  const document = parseDocument(text, { schema: 'failsafe', uniqueKeys: false, lineCounter });
-  const [problem] = document.errors;
-  const repeated = problem === undefined ? repeatedKey(document) : undefined;
-  if (problem === undefined && repeated === undefined) return document.toJS();
-  const line = problem?.linePos?.[0].line ?? lineCounter.linePos(repeated?.range?.[0] ?? 0).line;
-  const reason =
-    problem?.message.split(' at line')[0] ?? `the key "${String(repeated?.value)}" is repeated: merge both`;
-  throw new CliError('usage', `${name}, line ${String(line)}: ${reason}`);
+/** The usual folders of /proc/sys. Kernel modules can add others. */
+const SYSCTL_FOLDER =
+  /^\/?(?:abi|crypto|debug|dev|fs|fscache|kernel|lnet|lustre|net|sunrpc|user|vm|xen)[./]/u;
+
+/** Throws unless a `.conf` file sets kernel parameters. Many other programs use this extension too. */
+export function checkIsSysctl(input: InputText): void {
+  const lines = linesOf(withUnixLines(input), '#;').map((line) => ({ ...line, key: sysctlOf(line)[0] }));
+  const isKnown = lines.some(({ key }) => SYSCTL_FOLDER.test(key));
+  const wrong = lines.find(({ key }) => !isKnown || !/[./]/u.test(key));
+  if (wrong !== undefined) refuseSysctl(wrong.key, wrong.where, '; if it is one, pass --format sysctl');
 }
 
-function repeatedKey(document: Document): Scalar | undefined {
-  let repeated: Scalar | undefined;
-  visit(document, {
-    Map: (_key, { items }) => {
-      const keys = new Set<unknown>();
-      for (const { key } of items) {
-        if (!isScalar(key)) continue;
-        if (keys.has(key.value)) repeated = key;
-        if (repeated !== undefined) return visit.BREAK;
-        keys.add(key.value);
-      }
-      return undefined;
-    },
-  });
-  return repeated;
+const AS_FILE = 'To deliver the file itself, use "pact-journal set files PATH --from FILE"';
+
+function refuseSysctl(key: string, where: string, hint = ''): never {
+  throw new CliError(
+    'usage',
+    `${where}: "${key}" is not a kernel parameter such as vm.swappiness${hint}. ${AS_FILE}`,
+  );
 }
 
 interface Line {
@@ -100,19 +88,43 @@ function linesOf({ name, text }: InputText, comments: string): readonly Line[] {
 /** sysctl.d(5): `key = value`. A minus before the key ignores errors. */
 function sysctlOf({ text, where }: Line): readonly [string, string] {
   const [, key = '', value] = /^-?\s*([^=\s]+)\s*=\s*(.*)$/u.exec(text) ?? [];
-  if (value === undefined) throw new CliError('usage', `${where}: expected key = value`);
+  if (value === undefined)
+    throw new CliError('usage', `${where}: expected key = value, such as vm.swappiness = 10. ${AS_FILE}`);
   if (key.includes('*')) throw new CliError('usage', `${where}: name each parameter instead of "${key}"`);
+  // `export` writes any stored key, always with a space before the equals sign.
+  if (!/[./]/u.test(key) && !text.startsWith(`${key} =`)) refuseSysctl(key, where);
   return [key, value];
 }
 
 /** fstab(5). Swap has no mount point, so it is no mount. */
 function mountOf({ text, where }: Line): readonly (readonly [string, object])[] {
-  const [source, path, type, options = ''] = text.split(/\s+/u).map(unescape);
+  const [source, path, type, options = '', ...numbers] = text
+    .replace(/\s#.*/u, '')
+    .trimEnd()
+    .split(/\s+/u)
+    .map(unescape);
   if (source === undefined || path === undefined || type === undefined)
     throw new CliError('usage', `${where}: expected device, mount point and type`);
+  if (numbers.length > 2 || !numbers.every((number) => /^\d+$/u.test(number)))
+    refuse(
+      numbers.join(' '),
+      `${where}: options`,
+      'a list without spaces and then two numbers, such as "ro,hard 0 0"',
+    );
+  if (!path.startsWith('/') && type !== 'swap' && path !== 'none')
+    refuse(path, `${where}: mount point`, 'an absolute path such as /home');
   const read_only = options.split(',').includes('ro');
   return path.startsWith('/') ? [[path, { source, type, options, read_only }]] : [];
 }
 
+/** Each escape is one byte, so a character can need several. */
 const unescape = (field: string): string =>
-  field.replace(/\\([0-7]{3})/gu, (_, digits: string) => String.fromCharCode(Number.parseInt(digits, 8)));
+  field.replace(/(?:\\[0-3][0-7]{2})+/gu, (escapes) => {
+    const bytes = Buffer.from(
+      escapes
+        .split('\\')
+        .slice(1)
+        .map((digits) => Number.parseInt(digits, 8)),
+    );
+    return bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1');
+  });

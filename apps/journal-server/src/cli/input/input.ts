@@ -42,10 +42,10 @@ async function readStandardInput(context: CliContext): Promise<string> {
   return decoded('standard input', Buffer.concat(chunks));
 }
 
-/** Decodes UTF-8. Throws a usage error if a byte would be replaced. */
+/** Decodes UTF-8 and drops a byte order mark. Throws a usage error if a byte would be replaced. */
 function decoded(name: string, bytes: Buffer): string {
   const text = bytes.toString('utf8');
-  if (isUtf8(bytes)) return text;
+  if (isUtf8(bytes)) return text.replace(/^\uFEFF/u, '');
   const again = Buffer.from(text);
   const at = bytes.findIndex((byte, position) => byte !== again[position]);
   const line = bytes.subarray(0, at).toString('latin1').split('\n').length;
@@ -55,6 +55,12 @@ function decoded(name: string, bytes: Buffer): string {
     `${name}, line ${String(line)}: byte ${found} is not UTF-8: save the file as UTF-8`,
   );
 }
+
+/** Ends every line with LF, so that a text of several lines does not depend on the editor. */
+export const withUnixLines = ({ name, text }: InputText): InputText => ({
+  name,
+  text: text.replace(/\r\n?/gu, '\n'),
+});
 
 function tooLarge(name: string): CliError {
   return new CliError('usage', `${name}: too large: the maximum is ${String(MAX_INPUT_BYTES)} bytes`);
@@ -76,10 +82,14 @@ function describeSystemError(error: SystemError): string {
 }
 
 /** Parses JSON. Errors say what was expected. Refuses what would change without a word: repeated fields and broken characters. */
-export function parseJson(input: InputText, expected: string): unknown {
+export function parseJson(
+  input: InputText,
+  expected: string,
+  reviver?: (key: string, value: unknown) => unknown,
+): unknown {
   if (input.text.trim() === '') throw new CliError('usage', `${input.name}: is empty, expected ${expected}`);
   try {
-    const value: unknown = JSON.parse(input.text);
+    const value: unknown = JSON.parse(input.text, reviver);
     checkFields(input);
     return value;
   } catch (error) {

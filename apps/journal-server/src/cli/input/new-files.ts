@@ -12,8 +12,8 @@ import {
 import type { Command } from 'commander';
 import { CliError } from '../errors.ts';
 import { isSecretFile, secretRefusal } from '../../capture/secrets/secret-file.ts';
-
-type Table = Readonly<Record<string, unknown>>;
+import { FILE_FIELDS } from './fields/kinds.ts';
+import { isTable, parseFields, type Table } from './fields/values.ts';
 
 interface FileOptions {
   /** Where the nodes will have the file. */
@@ -94,22 +94,17 @@ export class NewFiles {
   }
 
   #withHash(file: Table, path: string, folder: string, where: string): Table {
-    const { content, source, secret, ...rest } = file;
-    const given = [content, source, rest['hash']].filter((value) => value !== undefined);
+    if (!('content' in file || 'source' in file)) return file;
+    const { content, source, hash, secret, template } = parseFields(FILE_FIELDS, file, where);
+    const given = [content, source, hash].filter((value) => value !== undefined);
     if (given.length > 1) throw new CliError('usage', `${where}: pass only one of content, source and hash`);
-    if (content === undefined && source === undefined) return file;
-    const options = {
-      path: canonicalKey('files', path),
-      template: isTrue(rest['template']),
-      secret: isTrue(secret),
+    const bytes =
+      source === undefined ? Buffer.from(content ?? '') : readSource(resolve(folder, source), where);
+    const { content: _content, source: _source, secret: _secret, ...rest } = file;
+    return {
+      ...rest,
+      hash: this.#add(bytes, { path: canonicalKey('files', path), template, secret }, where),
     };
-    if (content !== undefined) {
-      if (typeof content !== 'string')
-        throw new CliError('usage', `${where}: content: write the text in quotes`);
-      return { ...rest, hash: this.#add(Buffer.from(content), options, where) };
-    }
-    if (typeof source !== 'string') throw new CliError('usage', `${where}: source: write the path in quotes`);
-    return { ...rest, hash: this.#add(readSource(resolve(folder, source), where), options, where) };
   }
 
   #add(content: Uint8Array, options: FileOptions, where: string): string {
@@ -143,12 +138,6 @@ function looksSecret({ path, template }: FileOptions, content: Uint8Array): bool
   const text = Buffer.from(content).toString('latin1');
   return isSecretFile(path, Buffer.from(text.replaceAll(/\{\{\s*variables\.[^}]*\}\}/gu, 'value'), 'latin1'));
 }
-
-const isTable = (value: unknown): value is Table =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
-
-/** YAML gives every value as text. */
-const isTrue = (value: unknown): boolean => value === true || value === 'true';
 
 function readSource(path: string, where: string): Uint8Array {
   try {

@@ -6,21 +6,16 @@
  *     [vcluster.ml.services.slurmd]
  *     state = "running"
  */
-
-type Table = Readonly<Record<string, unknown>>;
-
-const isTable = (value: unknown): value is Table =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
+import { isTable, type Table } from './fields/values.ts';
 
 /** Returns the same configuration with our names for `deltaOfDocument`. Our names are accepted too. */
 export function fromPactTables(document: unknown): unknown {
   if (!isTable(document)) return document;
-  const { files, kernel, services, sysctl, ...others } = document;
+  const { files, kernel, sysctl, ...others } = document;
   return {
     ...others,
     ...(sysctl === undefined ? given('kernel', kernel) : { kernel: merged(kernel, sysctl) }),
     ...given('files', eachTable(files, renamed('content_hash', 'hash'))),
-    ...given('services', isTable(services) ? Object.fromEntries(states(services)) : services),
   };
 }
 
@@ -36,8 +31,15 @@ export function toPactTables({ files, kernel, services, ...others }: Table): Tab
 
 const given = (name: string, value: unknown): Table => (value === undefined ? {} : { [name]: value });
 
-const merged = (ours: unknown, theirs: unknown): unknown =>
-  isTable(ours) && isTable(theirs) ? { ...ours, ...theirs } : theirs;
+/** Both tables can have keys below `vm`, which TOML reads as a table. */
+function merged(ours: unknown, theirs: unknown): unknown {
+  if (!isTable(ours) || !isTable(theirs)) return theirs;
+  const both = Object.entries(theirs).map(([key, value]): [string, unknown] => [
+    key,
+    merged(ours[key], value),
+  ]);
+  return { ...ours, ...Object.fromEntries(both) };
+}
 
 const mapped = (table: Table, change: (value: unknown) => unknown): Table =>
   Object.fromEntries(Object.entries(table).map(([key, value]) => [key, change(value)]));
@@ -48,14 +50,3 @@ const eachTable = (value: unknown, change: (table: Table) => Table): unknown =>
 const renamed =
   (from: string, to: string) =>
   ({ [from]: value, ...others }: Table): Table => ({ ...given(to, value), ...others });
-
-/** TOML reads `[vcluster.ml.services.cups.service]` as a table in a table. */
-function states(services: Table, prefix = ''): readonly (readonly [string, unknown])[] {
-  return Object.entries(services).flatMap(([name, value]) => {
-    const service = `${prefix}${name}`;
-    if (!isTable(value)) return [[service, value] as const];
-    return isTable(value['state']) || value['state'] === undefined
-      ? states(value, `${service}.`)
-      : [[service, value['state']] as const];
-  });
-}

@@ -13,6 +13,8 @@ import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { deltaOfDocument } from '../../input/delta-input.ts';
+import { doubtsAbout } from '../../input/fields/doubts.ts';
+import { isTable } from '../../input/fields/values.ts';
 import { FORMATS, formatOf, parseFormat, parseFormatName, type Format } from '../../input/formats.ts';
 import { parseHostList } from '../../input/host-list.ts';
 import { readInput } from '../../input/input.ts';
@@ -105,10 +107,12 @@ async function readSite(
   const site = parseFormat(input, flags.format ?? formatOf(flags.file), 'a site file');
   const tables = tablesOfSite(site, input.name).map(({ scope, document, where }) => ({
     scope,
+    where,
     delta: deltaOfDocument(files.takeFrom(document, flags.file, where), where),
   }));
   const entries: NewConfigEntry[] = [];
-  for (const { scope, delta } of tables) {
+  for (const { scope, delta, where } of tables) {
+    for (const doubt of doubtsAbout(delta, where)) context.out.warn(doubt);
     const isList = typeof scope === 'object' && 'nodes' in scope;
     entries.push(
       commitEntry({
@@ -162,7 +166,7 @@ const vclustersIn = (table: unknown, where: string): readonly ScopeTable[] =>
   }));
 
 function tablesIn(value: unknown, where: string): readonly (readonly [string, unknown])[] {
-  if (typeof value === 'object' && value !== null && !Array.isArray(value)) return Object.entries(value);
+  if (isTable(value)) return Object.entries(value);
   throw new CliError('usage', `${where}: expected a table`);
 }
 

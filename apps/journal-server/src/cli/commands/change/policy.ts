@@ -3,6 +3,8 @@ import { parsePolicy, type VClusterPolicy } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
+import { parseAssignment, typedPolicyFields } from '../../input/fields/policy.ts';
+import { isTable, type Table } from '../../input/fields/values.ts';
 import { parseJson, readInput } from '../../input/input.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { remarkVCluster } from '../../input/unknown-vcluster.ts';
@@ -57,11 +59,14 @@ export function register(program: Command, context: CliContext): void {
     if (flags.file === undefined && assignments.length === 0) {
       throw new CliError('usage', 'missing policy: pass --file POLICY.json or --set field=value');
     }
-    const given = flags.file === undefined ? undefined : await readObject(context, flags.file);
+    const changes = typedPolicyFields(Object.fromEntries(assignments.map(parseAssignment)), '--set');
+    checked(changes, vcluster, '--set');
+    const given =
+      flags.file === undefined ? undefined : await readPolicy(context, flags.file, vcluster, changes);
     await withJournal(context, async (journal) => {
       await checkNewNames(journal, [{ VCluster: vcluster }], flags);
       const base = withoutGivenId(given ?? { ...(await journal.policy(vcluster)) }, vcluster);
-      const wanted = checked({ ...base, ...Object.fromEntries(assignments.map(parseAssignment)) }, vcluster);
+      const wanted = checked({ ...base, ...changes }, vcluster, '--set');
       const outcome = await journal.setPolicy(vcluster, wanted, authorOf(flags), flags.message ?? '');
       if (context.globals.json) context.out.json(outcome);
       else if ('pending_approval' in outcome) printPending(context, outcome.approval_id);
@@ -86,39 +91,30 @@ function withoutGivenId(
   return wasGiven ? { ...policy, policy_id: '' } : policy;
 }
 
-function checked(json: unknown, vcluster: string): VClusterPolicy {
+function checked(json: unknown, vcluster: string, name: string): VClusterPolicy {
   try {
     return parsePolicy(json, vcluster);
   } catch (error) {
-    throw new CliError('usage', error instanceof Error ? error.message : String(error), { cause: error });
+    throw new CliError('usage', `${name}: ${error instanceof Error ? error.message : String(error)}`, {
+      cause: error,
+    });
   }
 }
 
-function isJsonObject(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
-
-async function readObject(context: CliContext, path: string): Promise<Readonly<Record<string, unknown>>> {
+/** Returns the policy of a file with the `changes` of `--set`. */
+async function readPolicy(
+  context: CliContext,
+  path: string,
+  vcluster: string,
+  changes: Table,
+): Promise<Table> {
   const input = await readInput(context, path);
   const value = parseJson(input, 'a policy as printed by "pact-journal policy get --json"');
-  if (isJsonObject(value)) return value;
+  if (isTable(value))
+    return { ...checked(typedPolicyFields({ ...value, ...changes }, input.name), vcluster, input.name) };
   throw new CliError('usage', `${input.name}: expected a JSON object with the fields of a policy`);
 }
 
 function collect(value: string, previous: readonly string[] | undefined): string[] {
   return [...(previous ?? []), value];
-}
-
-/** Parses `enforcement_mode=warn`, `drift_sensitivity=1.5` or `exec_whitelist=["ps","dmesg"]`. */
-function parseAssignment(text: string): [string, unknown] {
-  const at = text.indexOf('=');
-  if (at < 1)
-    throw new CliError('usage', `--set: "${text}" is not field=value, for example enforcement_mode=warn`);
-  const value = text.slice(at + 1);
-  try {
-    const json: unknown = JSON.parse(value);
-    return [text.slice(0, at), json];
-  } catch {
-    return [text.slice(0, at), value];
-  }
 }

@@ -6,18 +6,45 @@ import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
 import { checkedDelta } from '../../input/delta-input.ts';
+import { FILE_FIELDS, KINDS } from '../../input/fields/kinds.ts';
+import { truthOf } from '../../input/fields/values.ts';
 import { addSecretOption } from '../../input/new-files.ts';
 import { kindArgument } from '../../options.ts';
 
 interface SetFlags extends ChangeFlags {
   readonly type?: string;
   readonly options?: string;
-  readonly mode?: string;
+  readonly mode?: number;
   readonly owner?: string;
   readonly from?: string;
   readonly content?: string;
   readonly template?: boolean;
   readonly secret?: boolean;
+}
+
+const OPTIONS_OF_KINDS = {
+  files: ['mode', 'owner', 'template', 'secret'],
+  mounts: ['type', 'options'],
+} as const;
+
+/** Refuses options that would have no effect. */
+function checkOptions(kind: DeltaKind, flags: SetFlags): void {
+  for (const [other, options] of Object.entries(OPTIONS_OF_KINDS)) {
+    const option = options.find((name) => flags[name] !== undefined);
+    if (other !== kind && option !== undefined)
+      throw new CliError(
+        'usage',
+        `--${option}: only ${other} have this option: remove it, or use "set ${other}"`,
+      );
+  }
+  if (flags.secret === true && (flags.from ?? flags.content) === undefined)
+    throw new CliError('usage', '--secret: only a content can be secret: add --from FILE or --content TEXT');
+}
+
+/** An argument is always text, but the state of a service can be a boolean. */
+function valueOf(kind: DeltaKind, key: string, text: string | undefined): string | undefined {
+  if (text === undefined) return undefined;
+  return KINDS[kind].value(kind === 'services' ? (truthOf(text) ?? text) : text, `${kind} ${key}`);
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -29,8 +56,10 @@ export function register(program: Command, context: CliContext): void {
     .argument('[value]', 'the new value; for a mount its source, for a file its hash')
     .option('--type <name>', 'type of the file system (mounts only)')
     .option('--options <list>', 'mount options, separated by commas (mounts only)')
-    .option('--mode <octal>', 'permissions such as 0644 (files only)')
-    .option('--owner <user:group>', 'owner (files only)')
+    .option('--mode <octal>', 'permissions such as 0644 (files only)', (text) =>
+      FILE_FIELDS.mode(text, '--mode'),
+    )
+    .option('--owner <user:group>', 'owner (files only)', (text) => FILE_FIELDS.owner(text, '--owner'))
     .option('--from <file>', 'file with the new content, at most 1 MiB (files only)')
     .option('--content <text>', 'the new content itself (files only)')
     .option('--template', 'the content has names such as {{node.name}} (files only)')
@@ -41,10 +70,9 @@ export function register(program: Command, context: CliContext): void {
     const { from, content, mode, owner, template, secret } = flags;
     if (kind !== 'files' && (from ?? content) !== undefined)
       throw new CliError('usage', `${kind} ${key}: only files have contents: pass a value`);
+    checkOptions(kind, flags);
     const spec =
-      kind === 'files'
-        ? { mode: mode === undefined ? undefined : Number.parseInt(mode, 8), owner, template }
-        : { fs_type: flags.type, options: flags.options };
+      kind === 'files' ? { mode, owner, template } : { fs_type: flags.type, options: flags.options };
     const hasSpec = Object.values(spec).some((attribute) => attribute !== undefined);
     const values = [text, from, content].filter((each) => each !== undefined).length;
     if (values > 1 || (values === 0 && !hasSpec)) {
@@ -57,7 +85,7 @@ export function register(program: Command, context: CliContext): void {
       const value =
         content === undefined
           ? from === undefined
-            ? text
+            ? valueOf(kind, key, text)
             : files.read(from, options)
           : files.take(content, options);
       const item = { action: 'Modify', key: name, value, ...(hasSpec ? { spec } : {}) };

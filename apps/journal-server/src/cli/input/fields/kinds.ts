@@ -1,0 +1,186 @@
+/** The fields of each kind with their types, and the item that a table of these fields declares. */
+import { isIP } from 'node:net';
+import { canonicalKey, type DeltaKind } from '@pact-journal/journal-state';
+import { CliError } from '../../errors.ts';
+import { mode } from './mode.ts';
+import {
+  boolean,
+  commaList,
+  isBoolean,
+  isTable,
+  matching,
+  meantBy,
+  parseFields,
+  required,
+  text,
+  Unquoted,
+  type ValueParser,
+  type Table,
+} from './values.ts';
+
+const quoted =
+  (what: string, example: string): ValueParser<string> =>
+  (value, where) => {
+    if (typeof value === 'string') return value;
+    if (value instanceof Unquoted) return value.text;
+    throw new CliError('usage', `${where}: write the ${what} in quotes, such as "${example}"`);
+  };
+
+export const FILE_FIELDS = {
+  content: quoted('text', 'Welcome'),
+  source: quoted('path', 'files/motd'),
+  secret: boolean,
+  hash: text('sha256:9f86...'),
+  mode,
+  owner: matching((owner) => /^[^:\n]*(?::[^:\n]*)?$/u.test(owner), 'a user and a group such as "root:adm"'),
+  template: boolean,
+};
+
+/** The fields of a file with a hash. `export` writes every owner that the journal has stored. */
+export const HASHED_FILE_FIELDS = { ...FILE_FIELDS, owner: text('root:adm') };
+
+export const MOUNT_FIELDS = {
+  source: required('nas:/home'),
+  type: text('nfs4'),
+  options: commaList(text('hard,noatime')),
+  read_only: boolean,
+};
+
+const isAddress = (address: string): boolean => isIP(address) !== 0;
+
+function isAddressOfInterface(given: string): boolean {
+  const [, address = '', length] = /^(.*)\/(\d{1,3})$/u.exec(given) ?? [];
+  return given === 'dhcp' || (isAddress(address) && Number(length) <= (isIP(address) === 4 ? 32 : 128));
+}
+
+function word(example: string): ValueParser<string> {
+  const parse = matching((given) => /^[\w-]+$/u.test(given), `a word such as "${example}"`);
+  return (value, where) => parse(value, where).toLowerCase();
+}
+
+export const INTERFACE_FIELDS = {
+  ip: matching(isAddressOfInterface, 'an address such as "10.0.0.1/24", or "dhcp"'),
+  ip6: matching(isAddressOfInterface, 'an address such as "fd00::1/64", or "dhcp"'),
+  gateway: matching(isAddress, 'an address such as "10.0.0.254"'),
+  gateway6: matching(isAddress, 'an address such as "fd00::fe"'),
+  dns: commaList(
+    matching((list) => list.split(',').every(isAddress), 'addresses such as "10.0.0.2,10.0.0.3"'),
+  ),
+  mtu: matching((mtu) => /^[1-9]\d{1,5}$/u.test(mtu), 'a number of bytes such as 9000'),
+  type: word('infiniband'),
+  address: matching(
+    (mac) => /^[\da-f]{2}(?::[\da-f]{2})+$/iu.test(mac),
+    'a MAC address such as "02:00:00:00:00:01"',
+  ),
+  operstate: word('up'),
+};
+
+const serviceState: ValueParser<string> = (value, where) => {
+  if (!isBoolean(value)) return required('enabled')(value, where);
+  return boolean(value, where) ? 'enabled' : 'disabled';
+};
+
+const SERVICE_FIELDS = { enabled: boolean, masked: boolean, state: serviceState };
+const KERNEL_FIELDS = { value: required('1') };
+const PACKAGE_FIELDS = { version: text('23.10') };
+const gpuModel = required('A100');
+
+/** The part of a delta item that a table declares. */
+interface Declared {
+  readonly value: string | undefined;
+  readonly spec?: Table;
+}
+
+interface Kind {
+  /** Parses an item that is a single value. */
+  readonly value: ValueParser<string>;
+  /** Parses an item that is a table of fields. */
+  readonly table: (table: Table, where: string) => Declared;
+  /**
+   * Returns true if a name in a table continues the key, and false if it is meant as a field. TOML reads
+   * `vm.swappiness = 10` and `eth0.mtu = 9000` alike.
+   */
+  readonly continuesKey?: (name: string, value: unknown) => boolean;
+}
+
+const UNIT_STATE =
+  /^(?:enabled|disabled|masked|static|indirect|running|started|stopped|(?:in)?active)(?:-runtime)?$/u;
+
+/** Fields that other tools have for packages. */
+const FOREIGN_PACKAGE_FIELD =
+  /^(?:state|ensure|installed|present|enabled|name|value|release|arch|repo|hold)$/iu;
+
+export const KINDS: Readonly<Record<DeltaKind, Kind>> = {
+  files: { value: FILE_FIELDS.hash, table: fileOf },
+  mounts: { value: MOUNT_FIELDS.source, table: mountOf },
+  network: {
+    value: required('ip=10.0.0.1/24 mtu=9000'),
+    table: interfaceOf,
+    // A VLAN, an InfiniBand partition, or any other name with a whole interface as its value.
+    continuesKey: (name, value) =>
+      /^(?:\d+|[\da-f]{4})$/u.test(name) ||
+      (!Object.hasOwn(INTERFACE_FIELDS, name) &&
+        typeof value === 'string' &&
+        /^(?:\w+=|up$|down$)/u.test(value)),
+  },
+  services: {
+    value: serviceState,
+    table: serviceOf,
+    continuesKey: (name, value) =>
+      canonicalKey('services', `.${name}`) === `.${name}` ||
+      isTable(value) ||
+      (typeof value === 'string' &&
+        UNIT_STATE.test(value) &&
+        meantBy(name, [...Object.keys(SERVICE_FIELDS), 'ensure', 'value']) === undefined),
+  },
+  kernel: {
+    value: KERNEL_FIELDS.value,
+    table: (table, where) => ({ value: parseFields(KERNEL_FIELDS, table, where).value }),
+    continuesKey: (name, value) =>
+      isTable(value) || (name !== 'state' && meantBy(name, ['value']) === undefined),
+  },
+  packages: {
+    value: PACKAGE_FIELDS.version,
+    table: (table, where) => ({ value: parseFields(PACKAGE_FIELDS, table, where).version }),
+    continuesKey: (name) => meantBy(name, ['version']) === undefined && !FOREIGN_PACKAGE_FIELD.test(name),
+  },
+  gpu: {
+    value: gpuModel,
+    table: (table, where) => ({ value: gpuModel(table, where) }),
+  },
+};
+
+/** `NewFiles` has already replaced `content` or `source`, and their `secret`, by `hash`. */
+function fileOf(table: Table, where: string): Declared {
+  const { hash, secret, ...spec } = parseFields(HASHED_FILE_FIELDS, table, where);
+  if (secret === true)
+    throw new CliError(
+      'usage',
+      `${where}: secret: only a content can be secret: add content = "TEXT" or source = "FILE"`,
+    );
+  return { value: hash, spec };
+}
+
+function mountOf(table: Table, where: string): Declared {
+  const { source, type, ...spec } = parseFields(MOUNT_FIELDS, table, where);
+  return { value: source, spec: { ...spec, fs_type: type } };
+}
+
+function interfaceOf(table: Table, where: string): Declared {
+  const fields = Object.entries(parseFields(INTERFACE_FIELDS, table, where));
+  return { value: fields.map(([name, value]) => `${name}=${value}`).join(' ') };
+}
+
+/** A unit has one state, so its fields must agree. An enabled unit starts at boot. */
+function serviceOf(table: Table, where: string): Declared {
+  const { enabled, masked, state } = parseFields(SERVICE_FIELDS, table, where);
+  const value = masked === true ? 'masked' : enabled === undefined ? state : serviceState(enabled, where);
+  const agreeing = [undefined, value, ...(value === 'enabled' ? ['started', 'running'] : ['stopped'])];
+  const isContradicted = value === 'masked' && (enabled === true || masked === false);
+  if (value !== undefined && agreeing.includes(state) && !isContradicted) return { value };
+  const names = Object.keys(table).join(', ');
+  throw new CliError(
+    'usage',
+    `${where}: ${names}: expected exactly one state, such as enabled = true or masked = true`,
+  );
+}

@@ -1,0 +1,72 @@
+/**
+ * Parses file modes. A text is always octal. A bare number has two readings: people write the digits of chmod (644),
+ * and programs write the value of the bits (420).
+ */
+import { CliError } from '../../errors.ts';
+import { refuse, spellingOf, type ValueParser } from './values.ts';
+
+const EXPECTED = 'an octal mode such as "0644"';
+
+/** Only 511 is one of these modes in both readings. */
+const COMMON_MODES: ReadonlySet<number | undefined> = new Set([
+  0o400, 0o440, 0o444, 0o500, 0o511, 0o550, 0o555, 0o600, 0o604, 0o640, 0o644, 0o660, 0o664, 0o666, 0o700,
+  0o710, 0o711, 0o740, 0o744, 0o750, 0o751, 0o754, 0o755, 0o770, 0o774, 0o775, 0o777, 0o1777, 0o2750, 0o2755,
+  0o2775, 0o4711, 0o4750, 0o4755,
+]);
+
+export const formatMode = (bits: number): string => bits.toString(8).padStart(4, '0');
+
+function octal(text: string): number | undefined {
+  const digits = /^(?:0o)?0*([0-7]{1,4})$/iu.exec(text.trim())?.[1];
+  return digits === undefined ? undefined : Number.parseInt(digits, 8);
+}
+
+/** Returns the value of a whole number without quotes and without a leading zero. */
+function bareNumber(value: unknown): number | undefined {
+  const spelling = typeof value === 'string' ? '' : (spellingOf(value) ?? '');
+  return /^[1-9]\d*$/u.test(spelling) ? Number(spelling) : undefined;
+}
+
+/** Returns true if the owner has every permission of the group and of others. */
+const favorsOwner = (bits: number): boolean => (((bits >> 3) | bits) & ~(bits >> 6) & 0o7) === 0;
+
+/** Returns true for bits such as 0o1363, whose decimal number (755) has the digits of a common mode. */
+export const looksLikeDigits = (bits: number): boolean =>
+  !COMMON_MODES.has(bits) && COMMON_MODES.has(octal(String(bits)));
+
+function refuseAmbiguous(number: number, where: string): never {
+  const digits = `"${String(number).padStart(4, '0')}"`;
+  const choices = number > 0o7777 ? digits : `${digits} or "${formatMode(number)}"`;
+  throw new CliError(
+    'usage',
+    `${where}: the number ${String(number)} is ambiguous: write the octal mode in quotes, ${choices}`,
+  );
+}
+
+/** Parses the mode in a table or an option. */
+export const mode: ValueParser<number> = (value, where) => {
+  const digits = octal(spellingOf(value) ?? '');
+  const number = bareNumber(value);
+  if (number === undefined) return digits ?? refuse(value, where, EXPECTED);
+  if (COMMON_MODES.has(number)) {
+    // Only JSON yields the type `number`. It has no octal numbers, so 0o644 in a program arrives as 420.
+    const isBits = digits === undefined || (typeof value === 'number' && !COMMON_MODES.has(digits));
+    return isBits ? number : refuseAmbiguous(number, where);
+  }
+  if (digits === undefined) return refuse(value, where, EXPECTED);
+  return favorsOwner(digits) ? digits : refuseAmbiguous(number, where);
+};
+
+/** Parses the mode in a state delta that the journal or `capture` wrote. A number is the value of the bits. */
+export const recordedMode: ValueParser<number> = (value, where) => {
+  const bits = bareNumber(value) ?? mode(value, where);
+  return bits <= 0o7777 ? bits : refuse(value, where, EXPECTED);
+};
+
+/** Like `recordedMode`, for other state deltas. Refuses numbers such as 755. */
+export const deltaMode: ValueParser<number> = (value, where) => {
+  const number = bareNumber(value);
+  return number !== undefined && looksLikeDigits(number)
+    ? refuseAmbiguous(number, where)
+    : recordedMode(value, where);
+};

@@ -1,0 +1,194 @@
+/** Each field has one type in all formats. */
+import { DELTA_KINDS, parseStateDelta, type StateDelta } from '@pact-journal/journal-state';
+import { describe, expect, test } from 'vitest';
+import { formatDelta } from '../../src/cli/commands/change/capture.ts';
+import { readSource } from '../../src/cli/import/read.ts';
+import { Omissions } from '../../src/cli/import/source.ts';
+import { documentOf } from '../../src/cli/input/configuration.ts';
+import { deltaOfDocument } from '../../src/cli/input/delta-input.ts';
+import { doubtsAbout } from '../../src/cli/input/fields/doubts.ts';
+import { parseFormat, type Format } from '../../src/cli/input/formats.ts';
+import { NewFiles } from '../../src/cli/input/new-files.ts';
+import { fromPactTables } from '../../src/cli/input/pact-tables.ts';
+import { writeDocument } from '../../src/cli/output/documents.ts';
+
+const parse = (format: Format, text: string): unknown =>
+  parseFormat({ name: 'site', text }, format, 'a delta');
+const read = (format: Format, text: string): StateDelta =>
+  deltaOfDocument(new NewFiles().takeFrom(parse(format, text), '-', 'site'), 'site');
+const linesOf = (delta: StateDelta): string =>
+  DELTA_KINDS.flatMap((kind) => delta[kind].map(({ key, value }) => `${key}: ${String(value)}`)).join('; ');
+
+describe('modes', () => {
+  const FORMS = {
+    toml: (mode: string) => read('toml', `[files."/a"]\nmode = ${mode} # it's "the" mode`),
+    yaml: (mode: string) => read('yaml', `files: {/a: {mode: ${mode}}}`),
+    json: (mode: string) => read('json', `{"files":{"/a":{"mode":${mode}}}}`),
+    delta: (mode: string) => read('yaml', `files: [{action: Add, key: /a, spec: {mode: ${mode}}}]`),
+  };
+  type Forms = readonly (keyof typeof FORMS)[];
+  const TABLES: Forms = ['toml', 'yaml', 'json'];
+  const ALL: Forms = [...TABLES, 'delta'];
+  const WITH_OCTAL: Forms = ['toml', 'yaml', 'delta'];
+
+  test.each<[string, number, Forms]>([
+    ['755', 0o755, TABLES],
+    ['644', 0o644, TABLES],
+    ['400', 0o400, TABLES],
+    ['500', 0o500, TABLES],
+    ['4755', 0o4755, TABLES],
+    ['0', 0, ALL],
+    ['"420"', 0o420, ALL],
+    ['"0o644"', 0o644, ALL],
+    ['493', 0o755, ALL],
+    ['0o644', 0o644, WITH_OCTAL],
+    ['0o777', 0o777, WITH_OCTAL],
+    ['0511', 0o511, WITH_OCTAL],
+    ['0x1a4', 0o644, ['toml']],
+    ['420', 0o644, ['json', 'delta']],
+    ['511', 0o777, ['delta']],
+  ])('%s has the bits %i in %j', (given, mode, forms) => {
+    for (const form of forms) expect(FORMS[form](given).files[0]?.spec, form).toEqual({ mode });
+  });
+
+  test.each<[string, Forms]>([
+    ...['"0684"', '"644x"', '"u+x"', '""', '-644', '644.0', 'true', '77777', '[644]'].map(
+      (given): [string, Forms] => [given, ALL],
+    ),
+    ['684', TABLES],
+    ['511', TABLES],
+    ['417', TABLES],
+    ['64', TABLES],
+    ['420', ['toml', 'yaml']],
+    ['755', ['delta']],
+    ['0o684', WITH_OCTAL],
+  ])('%s is refused in %j', (given, forms) => {
+    for (const form of forms)
+      expect(() => FORMS[form](given), form).toThrow(/^site: files.*mode: .*"\d{4}"/u);
+  });
+});
+
+test.each<[Format, string, string]>([
+  ['yaml', 'kernel: {vm.a: 2, <<: [{vm.a: 1}, {vm.b: 010}]}', 'vm.a: 2; vm.b: 010'],
+  ['yaml', 'kernel: {vm.a: {value: 1}, vm: {b: "~"}}', 'vm.a: 1; vm.b: ~'],
+  ['yaml', 'kernel: [{action: Remove, key: vm.a, value: null}]', 'vm.a: null'],
+  [
+    'yaml',
+    'network: {ib0: {type: InfiniBand, dns: [10.0.0.2, "::1"]}}',
+    'ib0: type=infiniband dns=10.0.0.2,::1',
+  ],
+  ['toml', '[network]\neth0.mtu = 9000\neth0.7.ip = "dhcp"', 'eth0: mtu=9000; eth0.7: ip=dhcp'],
+  ['yaml', 'services: {a: {enabled: no}, b: {masked: On}}', 'a.service: disabled; b.service: masked'],
+  [
+    'yaml',
+    'services: {a: True, b: {enabled: yes, state: started}}',
+    'a.service: enabled; b.service: enabled',
+  ],
+  [
+    'toml',
+    '[services]\na.socket = false\nphp8.2-fpm = "masked"',
+    'a.socket: disabled; php8.2-fpm.service: masked',
+  ],
+  ['toml', '[packages]\nslurm.version = "23.10"\npython3.11 = 1', 'slurm: 23.10; python3.11: 1'],
+  ['sysctl', '# old Mac\rvm.a = 1\r', 'vm.a: 1'],
+  ['fstab', 'nas:/m\\303\\274 /m nfs ro 0 0  # home', '/m: nas:/m\u00fc'],
+])('%s %j declares %s', (format, text, lines) => {
+  expect(linesOf(read(format, text))).toBe(lines);
+});
+
+test.each<[Format, string, string]>([
+  ['yaml', 'files: {/a: {content: a, secrte: yes}}', 'did you mean secret?'],
+  ['yaml', 'files: {/a: {content: a, secret: ture}}', 'site: files /a: secret: expected true or false'],
+  ['yaml', 'files: {/a: {content: a, secret: }}', 'secret: expected true or false'],
+  ['toml', '[files."/a"]\nsecret = yes', 'write secret = "VALUE"'],
+  ['yaml', 'files: {/a: {hash: a, secret: yes}}', 'only a content can be secret'],
+  ['yaml', 'files: {/a: {content: ~}}', 'content: write the text in quotes'],
+  ['yaml', 'files: {/a: {content: !vault abc}}', 'line 1: the tag !vault'],
+  ['yaml', 'files: {/a: {content: {{node.name}}}}', 'braces in quotes'],
+  ['yaml', 'files: {/a: {content: a, owner: "a:b:c"}}', 'owner: expected a user and a group'],
+  ['yaml', 'mounts: [{action: Add, key: /a, spec: {read_only: 2}}]', 'mounts[0].spec.read_only: expected'],
+  ...['~', '', 'true', '{}', '[1]'].map((value): [Format, string, string] => [
+    'yaml',
+    `kernel:\n  vm.a: ${value}`,
+    'site: kernel vm.a: expected a value such as',
+  ]),
+  ['yaml', 'kernel: {<<: *none}', 'needs an earlier table'],
+  ['yaml', 'kernel: &a {vm: *a}', 'inside its own anchor'],
+  ['yaml', 'network: {eth0: {mut: 9000}}', 'eth0: unknown attribute "mut"'],
+  ['yaml', 'network: {eth0: {mtu: 9k}}', 'eth0: mtu: expected'],
+  ['yaml', 'network: {eth0: {ip: 10.0.0.1}}', 'eth0: ip: expected'],
+  ['yaml', 'services: {a: {enabeld: yes}}', 'did you mean enabled?'],
+  ['yaml', 'services: {a: {enabled: yes, masked: yes}}', 'exactly one state'],
+  ['yaml', 'packages: {a: {state: present}}', 'unknown attribute "state"'],
+  ['toml', 'packages.a = 23.0', 'packages a: write the value in quotes'],
+  ['json', '{"packages":{"a":23.0}}', 'packages a: write the value in quotes'],
+  ['sysctl', 'ClusterName=hpc', '"ClusterName" is not a kernel parameter'],
+  ['fstab', 'nas:/a /a nfs hard, ro 0 0', 'line 1: options: expected'],
+  ['fstab', 'nas:/a home nfs', 'line 1: mount point: expected'],
+])('%s %j is refused', (format, text, message) => {
+  expect(() => read(format, text)).toThrow(message);
+});
+
+test.each(['"', "'", '"""', "'''"])('a TOML string in %s keeps what looks like a number', (quote) => {
+  const a = `mode = 0o644 # b = 1.0 ${quote.length === 1 ? '' : `\n${quote.slice(1)}`}`;
+  expect(parse('toml', `a = ${quote}${a}${quote}\nmode = 0o600`)).toEqual({ a, mode: '0600' });
+});
+
+test('a TOML string of the largest size can consist of escapes', () => {
+  expect(parse('toml', `a = """${'\\n'.repeat(2 ** 20)}"""`)).toEqual({ a: '\n'.repeat(2 ** 20) });
+});
+
+test('the tables kernel and sysctl add up', () => {
+  const document = fromPactTables(parse('toml', 'kernel.vm.a = 1\nsysctl.vm.b = 2'));
+  expect(linesOf(deltaOfDocument(document, 'site'))).toBe('vm.a: 1; vm.b: 2');
+});
+
+test('capture and export keep every mode, and texts that look like other types', () => {
+  const texts = ['', '~', 'null', 'yes', 'True', '010', '1.0', '<<', 'a\r\nb', 'mode = 0o644 '];
+  const items = texts.map((value, at) => ({ action: 'Add', key: `a${String(at)}.service`, value }));
+  const files = Array.from({ length: 0o10000 }, (_, mode) => ({
+    action: 'Add',
+    key: `/${String(mode)}`,
+    spec: { mode },
+  }));
+  const delta = parseStateDelta({ files, kernel: items, network: items, packages: items, services: items });
+  expect(read('json', formatDelta(delta))).toEqual(delta);
+  for (const format of ['json', 'toml', 'yaml'] as const)
+    expect(read(format, writeDocument(documentOf(delta), format)), format).toEqual(delta);
+});
+
+test.each([
+  ['files: [{action: Add, key: /a, previous: null, spec: {mode: 755}}]', 'did you mean "0755"?'],
+  ['mounts: {/a: {source: a, options: rw, read_only: yes}}', 'rw overrides read_only'],
+  ['services: {a.service: yes}', 'write enabled or disabled'],
+  ['kernel: {vm.a: yes}', 'write 1 or 0'],
+])('%s causes a warning', (text, warning) => {
+  expect(doubtsAbout(read('yaml', text), 'site')).toEqual([expect.stringContaining(warning)]);
+});
+
+describe('an import', () => {
+  const imported = (text: string): readonly object[] =>
+    readSource({ name: 'hosts', text }, new Omissions())
+      .nodes.flatMap(({ own, shared }) => [...shared.values(), ...own.values()].flat())
+      .map(({ item }) => item);
+  const group = (variables: string): string => `a: {hosts: n1, vars: {${variables}}}`;
+  const device = (fields: string): string => `nodes: {n1: {network devices: {eth0: {${fields}}}}}`;
+
+  test.each<[string, object]>([
+    [group('b: &b {vm.a: yes}, sysctl: {<<: *b, vm.b: ~}'), { key: 'vm.a', value: '1' }],
+    [group('mounts: [{path: /a, src: a, read_only: yes}]'), { spec: { read_only: true } }],
+    ['[a]\nn1 sysctl="{\\"vm.a\\": True, \\"vm.b\\": None}"', { key: 'vm.a', value: '1' }],
+    [device('ipaddr: 10.0.0.1, netmask: 22, gateway: ~'), { value: 'ip=10.0.0.1/22' }],
+  ])('reads %j', (text, item) => {
+    expect(imported(text)).toMatchObject([item]);
+  });
+
+  test.each([
+    [device('netmask: 255.0.255.0'), 'n1: network devices: eth0: netmask'],
+    [device('mtu: 9k'), 'n1: network devices: eth0: mtu'],
+    [group('sysctl: [{name: vm.a, value: 1, state: absnet}]'), 'sysctl [0]: state'],
+    ['a: {hosts: [n1]}', 'a: hosts'],
+  ])('refuses %j', (text, field) => {
+    expect(() => imported(text)).toThrow(`hosts: ${field}: expected`);
+  });
+});
