@@ -38,7 +38,9 @@ describe('modes', () => {
     ['500', 0o500, TABLES],
     ['4755', 0o4755, TABLES],
     ['0', 0, ALL],
-    ['"420"', 0o420, ALL],
+    ['"420"', 0o420, TABLES],
+    ['"644"', 0o644, ALL],
+    ['420.0', 0o644, ['json']],
     ['"0o644"', 0o644, ALL],
     ['493', 0o755, ALL],
     ['0o644', 0o644, WITH_OCTAL],
@@ -52,7 +54,7 @@ describe('modes', () => {
   });
 
   test.each<[string, Forms]>([
-    ...['"0684"', '"644x"', '"u+x"', '""', '-644', '644.0', 'true', '77777', '[644]'].map(
+    ...['"0684"', '"644x"', '"u+x"', '""', '-644', '644.5', 'true', '77777', '[644]'].map(
       (given): [string, Forms] => [given, ALL],
     ),
     ['684', TABLES],
@@ -61,6 +63,7 @@ describe('modes', () => {
     ['64', TABLES],
     ['420', ['toml', 'yaml']],
     ['755', ['delta']],
+    ['"420"', ['delta']],
     ['0o684', WITH_OCTAL],
   ])('%s is refused in %j', (given, forms) => {
     for (const form of forms)
@@ -162,6 +165,7 @@ test.each([
   ['mounts: {/a: {source: a, options: rw, read_only: yes}}', 'rw overrides read_only'],
   ['services: {a.service: yes}', 'write enabled or disabled'],
   ['kernel: {vm.a: yes}', 'write 1 or 0'],
+  ['kernel: {vm.a: "1 # checked"}', 'part of the value'],
 ])('%s causes a warning', (text, warning) => {
   expect(doubtsAbout(read('yaml', text), 'site')).toEqual([expect.stringContaining(warning)]);
 });
@@ -177,7 +181,7 @@ describe('an import', () => {
   test.each<[string, object]>([
     [group('b: &b {vm.a: yes}, sysctl: {<<: *b, vm.b: ~}'), { key: 'vm.a', value: '1' }],
     [group('mounts: [{path: /a, src: a, read_only: yes}]'), { spec: { read_only: true } }],
-    ['[a]\nn1 sysctl="{\\"vm.a\\": True, \\"vm.b\\": None}"', { key: 'vm.a', value: '1' }],
+    ['[a]\nn1 sysctl="{\\"vm.a\\":\u00a0True, \\"vm.b\\": None}"', { key: 'vm.a', value: '1' }],
     [device('ipaddr: 10.0.0.1, netmask: 22, gateway: ~'), { value: 'ip=10.0.0.1/22' }],
   ])('reads %j', (text, item) => {
     expect(imported(text)).toMatchObject([item]);

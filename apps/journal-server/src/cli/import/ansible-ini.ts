@@ -52,9 +52,13 @@ function unquoted(text: string): string {
 function valueOf(text: string): unknown {
   if (!/^[[{]/u.test(text)) return text;
   try {
-    return parse(text, (_key, value) => (value === 'None' || value === 'null' ? null : value), {
-      schema: 'failsafe',
-    }) as unknown;
+    return parse(
+      text.replaceAll('\u00a0', ' '),
+      (_key, value) => (value === 'None' || value === 'null' ? null : value),
+      {
+        schema: 'failsafe',
+      },
+    ) as unknown;
   } catch {
     return text;
   }

@@ -24,7 +24,7 @@ const BY_EXTENSION: Readonly<Record<string, Format>> = {
 
 /** Returns the format of a file by its name. Standard input is JSON. */
 export function formatOf(path: string): Format {
-  return /(?:^|\.)fstab$/u.test(basename(path))
+  return /(?:^|\.)fstab$/iu.test(basename(path))
     ? 'fstab'
     : (BY_EXTENSION[extname(path).toLowerCase()] ?? 'json');
 }
@@ -46,9 +46,11 @@ export function parseFormat(given: InputText, format: Format, expected: string):
   }
 }
 
-/** `23.0` would become `23`. No field accepts NaN. */
-function withoutFractions(_key: string, value: unknown, context?: { readonly source?: string }): unknown {
-  return typeof value === 'number' && context?.source?.includes('.') === true ? Number.NaN : value;
+/** `23.0` would become `23`. No field accepts NaN. A mode is a number, so it loses nothing. */
+function withoutFractions(key: string, value: unknown, context?: { readonly source?: string }): unknown {
+  return key !== 'mode' && typeof value === 'number' && context?.source?.includes('.') === true
+    ? Number.NaN
+    : value;
 }
 
 /** The usual folders of /proc/sys. Kernel modules can add others. */

@@ -20,6 +20,11 @@ export function doubtsAbout(
   });
   return [
     ...modes,
+    ...kernel
+      .filter(({ value }) => /^".*"$|\s[#;]/u.test(value ?? ''))
+      .map(
+        ({ key }) => `${name}: kernel ${key}: its quotes or comment become part of the value: remove them`,
+      ),
     ...services
       .filter(({ value }) => truthOf(value) !== undefined)
       .map(

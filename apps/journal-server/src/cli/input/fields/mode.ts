@@ -59,6 +59,9 @@ export const mode: ValueParser<number> = (value, where) => {
 
 /** Parses the mode in a state delta that the journal or `capture` wrote. A number is the value of the bits. */
 export const recordedMode: ValueParser<number> = (value, where) => {
+  // "420" can be a number that a tool has turned into text.
+  if (typeof value === 'string' && /^[1-7][0-7]*$/u.test(value) && COMMON_MODES.has(Number(value)))
+    refuseAmbiguous(Number(value), where);
   const bits = bareNumber(value) ?? mode(value, where);
   return bits <= 0o7777 ? bits : refuse(value, where, EXPECTED);
 };
