@@ -1,5 +1,6 @@
 import type { Member, NodeId, RaftNodeOptions, StateMachine } from '@pact-journal/raft-core';
 import { findAddressProblem } from '@pact-journal/raft-grpc';
+import type { WalStorageOptions } from '@pact-journal/wal-storage';
 import { checkInteger, checkNames, checkText, refuse } from './checks.ts';
 
 /** The certificates of a member, in PEM format. */
@@ -45,6 +46,8 @@ export interface StartRaftOptions<Result> {
   >;
   /** Called with problems that need no action at once. Default: `process.emitWarning`. */
   readonly onWarning?: (message: string) => void;
+  /** Recovers a snapshot in which an earlier version split records at their line breaks: see RECOVERY.md of wal-storage. */
+  readonly joinSplitRecords?: WalStorageOptions['joinSplitRecords'];
 }
 
 /** The options with their defaults. */
@@ -70,6 +73,7 @@ const OPTIONS: Readonly<Record<keyof StartRaftOptions<never>, true>> = {
   removeLostAfterMs: true,
   nodeOptions: true,
   onWarning: true,
+  joinSplitRecords: true,
 };
 type NodeOptionName = keyof NonNullable<StartRaftOptions<never>['nodeOptions']>;
 /** `startRaft` sets these options of the node. */

@@ -44,6 +44,11 @@ function decodeProposal(data: Uint8Array): (ProposalNumber & { readonly data: Ui
   return { sender, number: Number(number), answered: Number(answered), data: data.subarray(end + 1) };
 }
 
+/** The store reuses the memory of its records, but a state machine may keep them. */
+async function* copies(records: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  for await (const record of records) yield new Uint8Array(record);
+}
+
 /**
  * Passes each proposal to a state machine once. So a member can repeat a proposal until it is answered, also when the
  * leader has changed.
@@ -109,7 +114,7 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
   async *#withoutSenders(sections: Sections): Sections {
     for await (const section of sections) {
       if (section.key !== SECTION) {
-        yield section;
+        yield { key: section.key, records: copies(section.records) };
         continue;
       }
       for await (const line of section.records) {

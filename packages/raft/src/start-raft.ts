@@ -29,6 +29,7 @@ export async function startRaft<Result>(options: StartRaftOptions<Result>): Prom
     clusterId: group,
     nodeId: id,
     onWarning: ({ message }) => onWarning(message),
+    joinSplitRecords: options.joinSplitRecords,
   });
   /** Undefined until the member has started. */
   const started: { node?: RaftNode<Result | undefined>; sender?: ProposalSender<Result> } = {};

@@ -8,10 +8,10 @@ import { join } from 'node:path';
 export const FORMAT_VERSION = 2;
 
 /**
- * Format of snapshots. Members of the previous version receive them too, so they must be able to read a new format
- * first.
+ * The newest format of snapshots. Format 2 adds sized batches, for records with newlines. A snapshot without them has
+ * format 1, because members of earlier versions receive it too.
  */
-export const SNAPSHOT_FORMAT_VERSION = 1;
+export const SNAPSHOT_FORMAT_VERSION = 2;
 
 export interface Layout {
   readonly dataDir: string;

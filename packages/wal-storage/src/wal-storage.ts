@@ -33,6 +33,13 @@ export interface WalStorageOptions {
   readonly fileSystem?: FileSystem;
   /** Called for problems that the store handled itself, but that an operator should see. */
   readonly onWarning?: WarningHandler;
+  /**
+   * Recovers a snapshot in which an earlier version split records at their line breaks. Gets consecutive lines of the
+   * section `key`, without the line breaks, and returns the `count` records that they were. Without it, such a snapshot is
+   * refused, unless `count` is 1.
+   */
+  readonly joinSplitRecords?:
+    ((lines: readonly Uint8Array[], count: number, key: string) => Iterable<Uint8Array>) | undefined;
 }
 
 export interface WalStorage {
@@ -50,6 +57,7 @@ const OPTIONS: Readonly<Record<keyof WalStorageOptions, true>> = {
   payload: true,
   fileSystem: true,
   onWarning: true,
+  joinSplitRecords: true,
 };
 
 /**
@@ -57,7 +65,7 @@ const OPTIONS: Readonly<Record<keyof WalStorageOptions, true>> = {
  * the directory. Throws `invalidArgument`, or ZstdError `unavailable` if zstd is not installed.
  */
 export function openWalStorage(options: WalStorageOptions): WalStorage {
-  const { dataDir, clusterId, nodeId } = options;
+  const { dataDir, clusterId, nodeId, joinSplitRecords } = options;
   const unknown = findUnknownOption(options, Object.keys(OPTIONS));
   if (unknown !== undefined) throw new WalStorageError('invalidArgument', `opening a log: ${unknown}`);
   if (typeof dataDir !== 'string' || dataDir === '') {
@@ -75,7 +83,14 @@ export function openWalStorage(options: WalStorageOptions): WalStorage {
   const fileSystem = options.fileSystem ?? new DiskFileSystem();
   const onWarning = options.onWarning ?? ((): void => undefined);
   const payload = options.payload ?? 'auto';
-  const snapshots = new DirectorySnapshotStore({ dataDir, clusterId, fileSystem, onWarning, payload });
+  const snapshots = new DirectorySnapshotStore({
+    dataDir,
+    clusterId,
+    fileSystem,
+    onWarning,
+    payload,
+    joinSplitRecords,
+  });
   const log = new WalLogStore({
     dataDir,
     identity: { clusterId, nodeId },

@@ -22,7 +22,7 @@ it('refuses a chunk that is larger than its manifest says, without decompressing
   const chunk = { sha256, sizeBytes: bomb.length, rawSizeBytes: 1_000, records: 1 };
   const reader = new ChunkReader(new DiskFileSystem(), directory);
   const before = process.memoryUsage().arrayBuffers;
-  await expect(reader.records(chunk, undefined)).rejects.toMatchObject({ code: 'corrupt' });
+  await expect(reader.records(chunk, undefined, (lines) => lines)).rejects.toMatchObject({ code: 'corrupt' });
   expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(10 * MIB);
 });
 

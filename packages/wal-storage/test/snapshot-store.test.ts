@@ -74,15 +74,14 @@ const plain = (sections: readonly Section[]) =>
   }));
 
 const bytesOf = (text: string): Uint8Array => Uint8Array.from(Buffer.from(text));
-const WITHOUT_NEWLINE = fc
-  .uint8Array({ maxLength: 200 })
-  .map((bytes) => bytes.map((byte) => (byte === 0x0a ? 0x0b : byte)));
 
 describe('a snapshot', () => {
   it.each<PayloadFormat>(['auto', 'json', 'bytes'])(
     'returns the same records when it is read, stored as %s',
     async (payload) => {
-      const records = fc.array(fc.oneof(WITHOUT_NEWLINE, fc.json().map(bytesOf)), { maxLength: 30 });
+      const records = fc.array(fc.oneof(fc.uint8Array({ maxLength: 200 }), fc.json().map(bytesOf)), {
+        maxLength: 30,
+      });
       const sections = fc.array(fc.record({ sealed: fc.boolean(), records }), { maxLength: 4 });
       await fc.assert(
         fc.asyncProperty(sections, async (list) => {
@@ -150,6 +149,51 @@ describe('a snapshot', () => {
     );
     expect(asked).toEqual(['b']);
     expect(await read(store, stored)).toEqual(plain(sections));
+  });
+
+  it.each(['missing', 'damaged'])('writes a sealed section again if its chunk is %s', async (fault) => {
+    const fileSystem = new FaultyFileSystem();
+    const store = openStore(fileSystem);
+    await store.open();
+    const sections = Array.from({ length: 20 }, (_, at) => ({
+      key: `${at}`,
+      sealed: true,
+      records: [bytesOf(`${at}`)],
+    }));
+    for (const { sha256 } of (await store.save(meta(1), content(sections))).chunks) {
+      const path = `/data/raft/snapshots/chunks/${sha256}.jsonl.zst`;
+      if (fault === 'missing') await fileSystem.remove(path);
+      else fileSystem.flipBit(path, 70);
+    }
+    // One snapshot verifies the contents of only 16 chunks.
+    if (fault === 'damaged') await store.save(meta(2), content(sections));
+    expect(await read(store, await store.save(meta(3), content(sections)))).toEqual(plain(sections));
+  });
+
+  it.each([
+    { sealed: true, sizeBytes: 2 ** 28 },
+    { sealed: false, sizeBytes: 2 ** 30 + 1 },
+  ])(
+    'is refused with the name of the section if a record is too large: %o',
+    async ({ sealed, sizeBytes }) => {
+      const store = openStore();
+      await store.open();
+      const saving = store.save(
+        meta(1),
+        content([{ key: 'blob', sealed, records: [new Uint8Array(sizeBytes)] }]),
+      );
+      await expect(saving).rejects.toThrow(/section "blob" .* divide it into several records/);
+      expect(store.latest()).toBeUndefined();
+    },
+  );
+
+  it('is refused if its metadata could not be read again', async () => {
+    const store = openStore();
+    await store.open();
+    const members = [{ id: toNodeId(1), address: 'one:1', attributes: { port: 80 as unknown as string } }];
+    await expect(store.save({ ...meta(1), members }, content([]))).rejects.toThrow(
+      'attributes must be strings',
+    );
   });
 
   it('is kept while it is one of the newest three, and longer if another member reads it', async () => {

@@ -75,7 +75,10 @@ export interface LogStore {
   readonly maxEntryBytes?: number;
   /** Locks the store, recovers it and returns its state. Rejects if committed data is damaged. */
   open(): Promise<LogStoreState>;
-  /** Appends entries. They, the term and the vote are durable when the promise resolves. */
+  /**
+   * Appends entries. They, the term and the vote are durable when the promise resolves. The store may keep the entries,
+   * so the caller must not change their data.
+   */
   append(batch: LogAppend): Promise<void>;
   /** Returns the first index that `entries` can return: `compactedIndex + 1`. */
   firstIndex(): LogIndex;
@@ -101,13 +104,16 @@ export interface LogStore {
 // ---------------------------------------------------------------------------------------------------------------
 // Snapshots
 
-/** A part of a snapshot: a sequence of records. A record is a byte string without a newline. */
+/** A part of a snapshot: a sequence of records. A record can contain any bytes, or none. */
 export interface SnapshotSection {
   /** Unique in the snapshot and stable between snapshots, for example `entries/0000004096`. At most 512 bytes. */
   readonly key: string;
   /** True if the records under this key never change again. Later snapshots then share the stored content. */
   readonly sealed: boolean;
-  /** Returns the records lazily. Must give the same result if it is called again or long after `snapshot`. */
+  /**
+   * Returns the records lazily. Must give the same result if it is called again or long after `snapshot`. The next
+   * record may reuse the memory of the previous one.
+   */
   records(): Iterable<Uint8Array>;
 }
 
@@ -151,7 +157,7 @@ export interface SnapshotStore {
   latest(): StoredSnapshot | undefined;
   /**
    * Writes a snapshot. Durable when resolved. Must not block the event loop for long, and keeps a limited number of old
-   * snapshots.
+   * snapshots. Must reject content that `load` could not return unchanged, because the log is deleted afterwards.
    *
    * The node stops if this rejects, unless the error has the property `temporary: true`. Such an error, for example for
    * a full disk, means that nothing was changed. The node retries later.
@@ -189,7 +195,7 @@ export interface StateMachine<Result> {
   apply(entries: readonly Entry[]): readonly Result[];
   /** Captures the state after the last applied entry. Must be cheap. Later `apply` calls must not change the result. */
   snapshot(): SnapshotContent;
-  /** Replaces the state with a stored one. */
+  /** Replaces the state with a stored one. A record is valid only until the next one is read: copy it to keep it. */
   restore(
     sections: AsyncIterable<{ readonly key: string; readonly records: AsyncIterable<Uint8Array> }>,
   ): Promise<void>;

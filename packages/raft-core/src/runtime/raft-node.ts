@@ -68,6 +68,7 @@ export class RaftNode<Result> {
   /**
    * Replicates `data` and resolves when it is durable on a majority and applied on this node. Only the leader accepts
    * proposals. The size is at least one byte and at most `proposalMaxBytes`; stores and members may have lower limits.
+   * The data is copied, so you can reuse its buffer at once.
    *
    * `error.outcome` shows whether a failed proposal can still be committed. The codes are `notLeader`, `overloaded`,
    * `transferInProgress`, `notCommitted`, `outcomeUnknown`, `invalidArgument`, `stopped`, and the codes of fatal errors.
@@ -79,7 +80,7 @@ export class RaftNode<Result> {
   propose(data: Uint8Array, options?: { readonly signal?: AbortSignal }): Promise<Committed<Result>> {
     const refusal = this.#refuseProposal(data);
     if (refusal !== undefined) return Promise.reject(refusal);
-    const outcome = this.#loop.proposals.submit(data, options?.signal);
+    const outcome = this.#loop.proposals.submit(new Uint8Array(data), options?.signal);
     if (this.#loop.proposals.shouldSendNow) this.#loop.runNow();
     else this.#loop.wake();
     return outcome;

@@ -4,6 +4,7 @@ import { toLogIndex, toNodeId, toTerm } from '../core/ids.ts';
 import type { Entry, HardState } from '../core/types.ts';
 import type { LogStore, LogStoreState } from '../runtime/interfaces.ts';
 import { ensure, ensureEqual, ensureFails, type ConformanceCase } from './conformance-case.ts';
+import { unusualBytes } from './unusual-contents.ts';
 
 const encoder = new TextEncoder();
 
@@ -120,6 +121,12 @@ export function testLogStore(
         type,
         data: bytes,
       }));
+      await append(store, entries);
+      await reopen((again) => ensureEqual(all(again), entries, 'entries'));
+    }),
+
+    it('data with line breaks, invalid UTF-8 or the look of a file format survives reopening', async (store, reopen) => {
+      const entries = unusualBytes().map((data, offset) => ({ ...entry(offset + 1, 1), data }));
       await append(store, entries);
       await reopen((again) => ensureEqual(all(again), entries, 'entries'));
     }),

@@ -2,6 +2,7 @@ import type {
   SnapshotChunkRef,
   SnapshotContent,
   SnapshotMeta,
+  SnapshotSection,
   SnapshotSource,
   SnapshotStore,
   StoredSnapshot,
@@ -11,6 +12,11 @@ import { sha256Hex } from './sha256.ts';
 const SNAPSHOTS_KEPT = 3;
 const READ_SLICE_BYTES = 64 * 1024;
 const NEWLINE = 10;
+/**
+ * Marks a chunk in which a line with the size precedes each record, because a record contains a newline. It is a prefix
+ * of the hash in the manifest, so that earlier versions fail to find the chunk instead of misreading it.
+ */
+const SIZED = 'sized:';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -31,8 +37,6 @@ export class MemorySnapshotStore implements SnapshotStore {
   readonly #options: MemorySnapshotStoreOptions;
   /** Chunks and manifests by hash. */
   readonly #blobs = new Map<string, Uint8Array>();
-  /** Chunks of sealed sections by key. */
-  readonly #sealed = new Map<string, SnapshotChunkRef>();
   readonly #partial = new Map<string, Uint8Array[]>();
   /** Oldest first. */
   readonly #installed: StoredSnapshot[] = [];
@@ -61,15 +65,24 @@ export class MemorySnapshotStore implements SnapshotStore {
     await this.#options.beforeSync?.('save');
     this.#checkAlive('save');
     const sections: ManifestSection[] = [];
-    const chunks: SnapshotChunkRef[] = [];
+    const previous = new Map<string, string>();
+    const latest = this.latest();
+    for (const { key, sealed, sha256 } of latest === undefined ? [] : this.#sections(latest))
+      if (sealed) previous.set(key, sha256);
+    const sealedKeys = new Set<string>();
     for (const section of content.sections) {
-      const { key, sealed } = section;
-      const known = sealed ? this.#sealed.get(key) : undefined;
-      const chunk = known ?? this.#keep(joinRecords(section.records()));
-      if (sealed) this.#sealed.set(key, chunk);
-      chunks.push(chunk);
-      sections.push({ key, sealed, sha256: chunk.sha256 });
+      const { key } = section;
+      const sealed = Boolean(section.sealed);
+      if (typeof key !== 'string') throw refused(key, 'needs a key that is a string');
+      if (sealed && sealedKeys.has(key)) throw refused(key, 'is not unique; give each section its own key');
+      if (sealed) sealedKeys.add(key);
+      sections.push({
+        key,
+        sealed,
+        sha256: (sealed ? previous.get(key) : undefined) ?? this.#write(section),
+      });
     }
+    const chunks = sections.map(hashOf).map((sha256) => ({ sha256, sizeBytes: this.#blob(sha256).length }));
     const manifest = this.#keep(encoder.encode(JSON.stringify({ meta, sections })));
     const stored: StoredSnapshot = { meta, manifest, chunks };
     this.#adopt(stored);
@@ -99,10 +112,10 @@ export class MemorySnapshotStore implements SnapshotStore {
   async *load(
     stored: StoredSnapshot,
   ): AsyncIterable<{ readonly key: string; readonly records: AsyncIterable<Uint8Array> }> {
-    const manifest: unknown = JSON.parse(decoder.decode(this.#blob(stored.manifest.sha256)));
-    for (const { key, sha256 } of sectionsOf(manifest)) {
+    for (const section of this.#sections(stored)) {
       await Promise.resolve();
-      yield { key, records: splitRecords(this.#blob(sha256)) };
+      const records = splitRecords(this.#blob(hashOf(section)), section.sha256.startsWith(SIZED));
+      yield { key: section.key, records };
     }
   }
 
@@ -110,7 +123,7 @@ export class MemorySnapshotStore implements SnapshotStore {
     const blob = this.#blobs.get(sha256);
     if (blob === undefined)
       return Promise.reject(new Error(`reading chunk ${sha256}: no snapshot here has it`));
-    return Promise.resolve(blob.subarray(offset, offset + maxBytes));
+    return Promise.resolve(blob.slice(offset, offset + maxBytes));
   }
 
   close(): Promise<void> {
@@ -156,7 +169,7 @@ export class MemorySnapshotStore implements SnapshotStore {
       const part = await source.read(ref.sha256, offset, Math.min(READ_SLICE_BYTES, ref.sizeBytes - offset));
       this.#checkAlive('receive');
       if (part.length === 0) break;
-      parts.push(part);
+      parts.push(new Uint8Array(part));
       offset += part.length;
       this.#fetchedBytes += part.length;
     }
@@ -179,9 +192,22 @@ export class MemorySnapshotStore implements SnapshotStore {
     for (const hash of this.#blobs.keys()) {
       if (!wanted.has(hash)) this.#blobs.delete(hash);
     }
-    for (const [key, chunk] of this.#sealed) {
-      if (!wanted.has(chunk.sha256)) this.#sealed.delete(key);
+  }
+
+  #sections(stored: StoredSnapshot): readonly ManifestSection[] {
+    return sectionsOf(JSON.parse(decoder.decode(this.#blob(stored.manifest.sha256))));
+  }
+
+  /** Stores the records as a chunk, and returns its name for the manifest. */
+  #write(section: SnapshotSection): string {
+    const records: Uint8Array[] = [];
+    for (const record of section.records()) {
+      if (Object.prototype.toString.call(record) !== '[object Uint8Array]')
+        throw refused(section.key, 'has a record that is not a Uint8Array; encode it first');
+      records.push(new Uint8Array(record));
     }
+    const sized = records.some((record) => record.includes(NEWLINE));
+    return (sized ? SIZED : '') + this.#keep(joinRecords(records, sized)).sha256;
   }
 
   #keep(bytes: Uint8Array): SnapshotChunkRef {
@@ -211,20 +237,29 @@ function concat(parts: readonly Uint8Array[]): Uint8Array {
   return whole;
 }
 
-function joinRecords(records: Iterable<Uint8Array>): Uint8Array {
+function refused(key: string, why: string): Error {
+  return new Error(`saving a snapshot: section ${JSON.stringify(key)} ${why}`);
+}
+
+function hashOf({ sha256 }: ManifestSection): string {
+  return sha256.replace(SIZED, '');
+}
+
+function joinRecords(records: readonly Uint8Array[], sized: boolean): Uint8Array {
   const parts: Uint8Array[] = [];
   const newline = Uint8Array.of(NEWLINE);
   for (const record of records) {
-    if (record.includes(NEWLINE)) throw new Error('saving a snapshot: a record must not contain a newline');
+    if (sized) parts.push(encoder.encode(`${record.length}\n`));
     parts.push(record, newline);
   }
   return concat(parts);
 }
 
-async function* splitRecords(bytes: Uint8Array): AsyncIterable<Uint8Array> {
+async function* splitRecords(bytes: Uint8Array, sized: boolean): AsyncIterable<Uint8Array> {
   let from = 0;
   for (let to = bytes.indexOf(NEWLINE); to >= 0; to = bytes.indexOf(NEWLINE, from)) {
-    yield bytes.subarray(from, to);
+    if (sized) [from, to] = [to + 1, to + 1 + Number(decoder.decode(bytes.subarray(from, to)))];
+    yield bytes.slice(from, to);
     from = to + 1;
     await Promise.resolve();
   }

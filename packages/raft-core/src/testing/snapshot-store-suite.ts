@@ -8,6 +8,7 @@ import type {
   StoredSnapshot,
 } from '../runtime/interfaces.ts';
 import { ensure, ensureEqual, ensureFails, type ConformanceCase } from './conformance-case.ts';
+import { DOUBTFUL_CONTENTS, VALID_CONTENTS, ensureUnchanged } from './unusual-contents.ts';
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
@@ -161,6 +162,37 @@ export function testSnapshotStore(
       ensureEqual(again.latest(), stored, 'the latest snapshot after reopening');
       ensureEqual(await read(again, stored), plain(SECTIONS), 'the content after reopening');
     }),
+
+    ...Object.entries(VALID_CONTENTS).map(([name, sectionsOf]) =>
+      it(`${name}: unchanged after saving, reopening, a later snapshot and a transfer`, async (store, peer, reopen) => {
+        const sections = sectionsOf();
+        await store.save(meta(10), { sections, release: () => undefined });
+        await ensureUnchanged(store, sections, 'after saving');
+        const again = await reopen();
+        await ensureUnchanged(again, sections, 'after reopening');
+        const later = await again.save(meta(20), { sections, release: () => undefined });
+        await peer.receive(later, again, never);
+        await peer.install(later);
+        await ensureUnchanged(peer, sections, 'after the transfer');
+      }),
+    ),
+
+    ...Object.entries(DOUBTFUL_CONTENTS).map(([name, sections]) =>
+      it(`${name}: unchanged, or refused with the previous snapshot intact`, async (store, _peer, reopen) => {
+        const previous = await store.save(meta(10), content(SECTIONS));
+        const saved = await store
+          .save(meta(20), { sections, release: () => undefined })
+          .catch(() => undefined);
+        ensureEqual(store.latest(), saved ?? previous, 'the latest snapshot');
+        const again = await reopen();
+        ensureEqual(again.latest(), saved ?? previous, 'the latest snapshot after reopening');
+        await ensureUnchanged(
+          again,
+          saved === undefined ? content(SECTIONS).sections : sections,
+          'after reopening',
+        );
+      }),
+    ),
 
     it('the newest of several is latest, and older ones are forgotten in time', async (store, _peer, reopen) => {
       for (let index = 10; index <= 80; index += 10) await store.save(meta(index), content(SECTIONS));

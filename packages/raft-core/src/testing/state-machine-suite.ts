@@ -21,7 +21,7 @@ function capture(content: SnapshotContent): readonly Picture[] {
   return content.sections.map((section) => ({
     key: section.key,
     sealed: section.sealed,
-    records: Array.from(section.records(), (record) => record.slice()),
+    records: Array.from(section.records(), (record) => new Uint8Array(record)),
   }));
 }
 
@@ -137,7 +137,7 @@ export function testStateMachine<Result>(
       }
     }),
 
-    it('section keys are unique and records have no newline', () => {
+    it('section keys are unique and not too long', () => {
       const machine = create();
       machine.apply(entries);
       const pictures = capture(machine.snapshot());
@@ -146,9 +146,8 @@ export function testStateMachine<Result>(
         pictures.length,
         'number of distinct keys',
       );
-      for (const { key, records } of pictures) {
+      for (const { key } of pictures) {
         ensure(new TextEncoder().encode(key).length <= 512, `key ${key} takes at most 512 bytes`);
-        ensure(!records.some((record) => record.includes(10)), `records of ${key} have no newline`);
       }
     }),
   ];

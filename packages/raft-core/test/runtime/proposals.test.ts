@@ -15,6 +15,16 @@ describe('proposing', () => {
     await cluster.stopAll();
   });
 
+  it('replicates the bytes of the call, even if the caller reuses its buffer', async () => {
+    const cluster = await Cluster.start();
+    const leader = await cluster.leader();
+    const buffer = Buffer.alloc(3);
+    await cluster.clock.resolve(Promise.all(['one', 'two'].map((text) => leader.propose(buffer.fill(text)))));
+    await cluster.converge();
+    for (const site of cluster.sites.values()) expect(site.stateMachine.texts).toEqual(['one', 'two']);
+    await cluster.stopAll();
+  });
+
   it('keeps the order of the calls', async () => {
     const cluster = await Cluster.start();
     const leader = await cluster.leader();

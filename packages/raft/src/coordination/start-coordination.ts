@@ -11,7 +11,10 @@ import { SessionKeeper } from './session-keeper.ts';
 import type { Answer } from './state/commands.ts';
 
 /** Options of {@link startCoordination}. */
-export interface StartCoordinationOptions extends Omit<StartRaftOptions<Answer>, 'stateMachine'> {
+export interface StartCoordinationOptions extends Omit<
+  StartRaftOptions<Answer>,
+  'stateMachine' | 'joinSplitRecords'
+> {
   /**
    * A process that is cut off or hangs loses its locks after this time, in milliseconds. Another one gets them at most
    * half as much later. Default 10,000.

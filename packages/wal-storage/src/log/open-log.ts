@@ -24,6 +24,7 @@ import {
 } from '../meta/metadata.ts';
 import type { Bounds, MemberIdentity, Vote } from '../meta/metadata.ts';
 import { TEMPORARY_SUFFIX } from '../meta/replace-file.ts';
+import { SnapshotCatalog } from '../snapshot/catalog.ts';
 import type { PayloadFormat } from './line.ts';
 import { EntryLocations } from './entry-locations.ts';
 import { LOG_REPAIR } from './reader.ts';
@@ -58,7 +59,7 @@ export async function openLog(
   const vote = await readVote(fileSystem, layout.raft);
   let bounds = await readBounds(fileSystem, layout.raft);
   const snapshot = await options.newestSnapshot?.();
-  if (options.newestSnapshot !== undefined) checkSnapshotCovers(layout, bounds, snapshot);
+  if (options.newestSnapshot !== undefined) await checkSnapshotCovers(fileSystem, layout, bounds, snapshot);
 
   const listing = classifyFiles(await listDirectory(fileSystem, layout.wal));
   for (const name of listing.foreign) {
@@ -222,12 +223,17 @@ async function listDirectory(fileSystem: FileSystem, path: string): ReturnType<F
   }
 }
 
-function checkSnapshotCovers(
+async function checkSnapshotCovers(
+  fileSystem: FileSystem,
   layout: Layout,
   bounds: Bounds,
   snapshot: { readonly index: number } | undefined,
-): void {
+): Promise<void> {
   if (bounds.compactedIndex <= (snapshot?.index ?? 0)) return;
+  // If records are split, all members have the same problem, and the advice to copy from them would be wrong.
+  const catalog = new SnapshotCatalog(fileSystem, layout, () => undefined);
+  await catalog.load(undefined);
+  if (catalog.splitRecords !== undefined) throw catalog.splitRecords;
   const newest =
     snapshot === undefined
       ? 'there is no usable snapshot'

@@ -11,6 +11,7 @@ import { isIntact } from './chunks.ts';
 import type { ChunkInfo, Section } from './manifest.ts';
 import { readManifest } from './manifest-reader.ts';
 import type { ReadManifest } from './manifest-reader.ts';
+import { findSplitRecords } from './split-records.ts';
 
 /** Number of the newest snapshots that are kept. */
 export const KEPT_SNAPSHOTS = 3;
@@ -47,6 +48,7 @@ export class SnapshotCatalog {
   readonly #fileSystem: FileSystem;
   readonly #layout: Layout;
   readonly #warn: WarningHandler;
+  readonly #acceptsSplit: boolean;
   /** Newest first. */
   #records: SnapshotRecord[] = [];
   /**
@@ -56,8 +58,12 @@ export class SnapshotCatalog {
   readonly #pins = new Map<string, number>();
   /** Time of the last read by another member, by hash of the manifest. In monotonic milliseconds. */
   readonly #leases = new Map<string, number>();
+  /** Describes the newest snapshot that was ignored only because its records are split. */
+  splitRecords: WalStorageError | undefined;
 
-  constructor(fileSystem: FileSystem, layout: Layout, warn: WarningHandler) {
+  /** `acceptsSplit` is true if the application can join records that an earlier version has split. */
+  constructor(fileSystem: FileSystem, layout: Layout, warn: WarningHandler, acceptsSplit = false) {
+    this.#acceptsSplit = acceptsSplit;
     this.#fileSystem = fileSystem;
     this.#layout = layout;
     this.#warn = warn;
@@ -130,10 +136,13 @@ export class SnapshotCatalog {
   ): Promise<SnapshotRecord | undefined> {
     try {
       const read = await readManifest(this.#fileSystem, path);
+      const split = this.#acceptsSplit ? undefined : findSplitRecords(path, read.sections);
       const problem =
         this.#mismatch(read, index, term, clusterIds) ?? (await this.#damagedChunk(read.sections));
-      if (problem === undefined) return recordOf(path, read);
-      this.#warnOfUnusable(path, index, problem);
+      const reason = problem ?? split?.message;
+      if (reason === undefined) return recordOf(path, read);
+      if (problem === undefined) this.splitRecords ??= split;
+      this.#warnOfUnusable(path, index, reason);
     } catch (error) {
       // A read error of the disk (EIO) counts as damage.
       const cause = isWalStorageError(error, 'io') ? error.cause : error;

@@ -6,17 +6,15 @@ import { WalStorageError, ioError } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 import { chunkFileName } from '../layout.ts';
 import { writeWholeFile } from '../meta/replace-file.ts';
+import { CHUNK_SIZE_BYTES_MAX } from './manifest.ts';
 import type { ChunkInfo } from './manifest.ts';
-import { splitRecords } from './open-section.ts';
+import { RecordBatch, atLeast, decodeBatch } from './record-batch.ts';
+import type { JoinLines } from './record-batch.ts';
+import { refusedSection } from './section-checks.ts';
 
 /** A chunk ends with the record that reaches this size, before compression. */
 const CHUNK_RAW_SIZE_BYTES = 1024 * 1024;
 const READ_SIZE_BYTES = 1024 * 1024;
-
-/** Returns `current` if it is large enough, otherwise a new buffer with some extra space. */
-function atLeast(current: Buffer, sizeBytes: number): Buffer {
-  return current.length >= sizeBytes ? current : Buffer.allocUnsafeSlow(Math.ceil(sizeBytes * 1.25));
-}
 
 export class ChunkWriter {
   readonly #fileSystem: FileSystem;
@@ -24,9 +22,7 @@ export class ChunkWriter {
   readonly #onChunk: (sha256: string) => void;
   readonly #compressor = loadZstd().createChunkCompressor();
   readonly #slicer = new TimeSlicer();
-  #raw: Buffer = Buffer.alloc(0);
-  #rawSizeBytes = 0;
-  #records = 0;
+  readonly #batch = new RecordBatch(CHUNK_RAW_SIZE_BYTES);
 
   /** `onChunk` is called with the hash of each chunk before its file is created. */
   constructor(fileSystem: FileSystem, directory: string, onChunk: (sha256: string) => void) {
@@ -36,39 +32,34 @@ export class ChunkWriter {
   }
 
   /** Writes the records of a section. When this resolves, the contents are durable, but the file names are not. */
-  async write(records: Iterable<Uint8Array>): Promise<readonly ChunkInfo[]> {
+  async write(key: string, records: Iterable<Uint8Array>): Promise<readonly ChunkInfo[]> {
     const chunks: ChunkInfo[] = [];
     for (const record of records) {
-      this.#add(record);
-      if (this.#rawSizeBytes >= CHUNK_RAW_SIZE_BYTES) chunks.push(await this.#flush());
+      this.#batch.add(record);
+      if (this.#batch.sizeBytes >= CHUNK_RAW_SIZE_BYTES) chunks.push(await this.#flush(key));
       if (this.#slicer.isUsedUp) await this.#slicer.pause();
     }
-    if (this.#records > 0) chunks.push(await this.#flush());
+    if (this.#batch.sizeBytes > 0) chunks.push(await this.#flush(key));
     return chunks;
   }
 
-  #add(record: Uint8Array): void {
-    const end = this.#rawSizeBytes + record.length;
-    const room = atLeast(this.#raw, Math.max(end + 1, CHUNK_RAW_SIZE_BYTES));
-    if (room !== this.#raw) {
-      room.set(this.#raw.subarray(0, this.#rawSizeBytes));
-      this.#raw = room;
-    }
-    room.set(record, this.#rawSizeBytes);
-    room[end] = 0x0a;
-    this.#rawSizeBytes = end + 1;
-    this.#records++;
-  }
-
-  async #flush(): Promise<ChunkInfo> {
-    const raw = this.#raw.subarray(0, this.#rawSizeBytes);
-    const records = this.#records;
-    this.#rawSizeBytes = 0;
-    this.#records = 0;
+  async #flush(key: string): Promise<ChunkInfo> {
+    const { raw, records, sized } = this.#batch.take();
     const content = await this.#compressor.compress(raw, () => this.#slicer.pause());
+    if (Math.max(raw.length, content.length) > CHUNK_SIZE_BYTES_MAX)
+      throw refusedSection(
+        key,
+        'is sealed and has a record of more than 250 MiB; divide it into several records',
+      );
     const sha256 = createHash('sha256').update(content).digest('hex');
     this.#onChunk(sha256);
-    const info: ChunkInfo = { sha256, sizeBytes: content.length, rawSizeBytes: raw.length, records };
+    const info: ChunkInfo = {
+      sha256,
+      sizeBytes: content.length,
+      rawSizeBytes: raw.length,
+      records,
+      ...(sized ? { sized } : {}),
+    };
     const path = join(this.#directory, chunkFileName(sha256));
     if (!(await isIntact(this.#fileSystem, path, info)))
       await writeWholeFile(this.#fileSystem, path, [content]);
@@ -124,7 +115,11 @@ export class ChunkReader {
    * Returns the verified records of a chunk. They are valid until the next call. Starts to read `next`. Fails with
    * `corrupt`, `permission` or `io`.
    */
-  async records(chunk: ChunkInfo, next: ChunkInfo | undefined): Promise<Iterable<Uint8Array>> {
+  async records(
+    chunk: ChunkInfo,
+    next: ChunkInfo | undefined,
+    joinLines: JoinLines,
+  ): Promise<Iterable<Uint8Array>> {
     const path = join(this.#directory, chunkFileName(chunk.sha256));
     const content = await (this.#next?.chunk === chunk ? this.#next.content : this.#read(chunk));
     this.#next = next === undefined ? undefined : { chunk: next, content: this.#read(next) };
@@ -134,7 +129,11 @@ export class ChunkReader {
       const message = `${path} is damaged: the hash of its contents does not match its name`;
       throw new WalStorageError('corrupt', message, { path });
     }
-    return splitRecords(this.#decompress(path, content, chunk));
+    const raw = this.#decompress(path, content, chunk);
+    const records = decodeBatch({ raw, records: chunk.records, sized: chunk.sized === true }, joinLines);
+    if (records !== undefined) return records;
+    const message = `${path} does not match the manifest of the snapshot: it does not have ${chunk.records} records`;
+    throw new WalStorageError('corrupt', message, { path });
   }
 
   async #read(chunk: ChunkInfo): Promise<Uint8Array> {
@@ -155,7 +154,7 @@ export class ChunkReader {
     }
   }
 
-  #decompress(path: string, content: Uint8Array, chunk: ChunkInfo): Uint8Array {
+  #decompress(path: string, content: Uint8Array, chunk: ChunkInfo): Buffer {
     try {
       const raw = this.#decompressor.decompress(content, chunk.rawSizeBytes);
       if (raw.length === chunk.rawSizeBytes) return raw;

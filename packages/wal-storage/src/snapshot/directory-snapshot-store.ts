@@ -14,7 +14,7 @@ import type {
   StoredSnapshot,
 } from '@pact-journal/raft-core';
 import { loadZstd } from '@pact-journal/zstd';
-import { WalStorageError, ioError, isShortage } from '../errors.ts';
+import { WalStorageError, ioError, isShortage, isWalStorageError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { FileSystem, OpenFile } from '../fs/file-system.ts';
 import { chunkFileName, layoutOf } from '../layout.ts';
@@ -23,20 +23,23 @@ import type { PayloadFormat } from '../log/line.ts';
 import { TEMPORARY_SUFFIX } from '../meta/replace-file.ts';
 import { SnapshotCatalog, chunksOf, recordOf, snapshotPath, unknownChunk } from './catalog.ts';
 import type { SnapshotRecord } from './catalog.ts';
-import { ChunkReader, ChunkWriter, isIntact } from './chunks.ts';
+import { ChunkReader, ChunkWriter, hashFile, isIntact } from './chunks.ts';
 import { readLines } from './line-reader.ts';
-import { headerDocument } from './manifest.ts';
-import type { ChunkInfo, OpenSection, SealedSection } from './manifest.ts';
+import { headerDocument, parseHeader } from './manifest.ts';
+import type { ChunkInfo, OpenSection, SealedSection, Section } from './manifest.ts';
 import { readManifest } from './manifest-reader.ts';
 import type { ReadManifest } from './manifest-reader.ts';
 import { ManifestWriter } from './manifest-writer.ts';
 import { RecordIterator } from './record-iterator.ts';
 import { decodeOpenLine } from './open-section.ts';
 import { fetchChunk, throwIfAborted } from './receiver.ts';
+import type { JoinLines } from './record-batch.ts';
+import { checkKey, checkedRecords } from './section-checks.ts';
+import { SectionReuse } from './section-reuse.ts';
+import { findSplitRecords, joinAll, splitRecordsError } from './split-records.ts';
 
 /** Number of chunks that are received in parallel. More would slow down the sender. */
 const PARALLEL_FETCHES = 4;
-const KEY_SIZE_BYTES_MAX = 512;
 const RECEIVED_SNAPSHOTS_MAX = 2;
 
 export interface DirectorySnapshotStoreOptions {
@@ -49,6 +52,13 @@ export interface DirectorySnapshotStoreOptions {
   readonly onWarning: WarningHandler;
   /** The format of records in open sections. */
   readonly payload: PayloadFormat;
+  /**
+   * Recovers a snapshot in which an earlier version split records at their line breaks. Gets consecutive lines of the
+   * section `key`, without the line breaks, and returns the `count` records that they were. Without it, such a snapshot is
+   * refused, unless `count` is 1.
+   */
+  readonly joinSplitRecords?:
+    ((lines: readonly Uint8Array[], count: number, key: string) => Iterable<Uint8Array>) | undefined;
 }
 
 export class DirectorySnapshotStore implements SnapshotStore {
@@ -58,6 +68,7 @@ export class DirectorySnapshotStore implements SnapshotStore {
   readonly #layout: Layout;
   readonly #fileSystem: FileSystem;
   readonly #catalog: SnapshotCatalog;
+  readonly #reuse: SectionReuse;
   #loading: Promise<void> | undefined;
   readonly #closing = new AbortController();
   /** Settles when the last `save` or `install` ends. They run one at a time. */
@@ -75,7 +86,13 @@ export class DirectorySnapshotStore implements SnapshotStore {
     this.#accepted = sourceClusterId === undefined ? [clusterId] : [clusterId, sourceClusterId];
     this.#layout = layoutOf(options.dataDir);
     this.#fileSystem = options.fileSystem;
-    this.#catalog = new SnapshotCatalog(options.fileSystem, this.#layout, options.onWarning);
+    this.#catalog = new SnapshotCatalog(
+      options.fileSystem,
+      this.#layout,
+      options.onWarning,
+      options.joinSplitRecords !== undefined,
+    );
+    this.#reuse = new SectionReuse(options.fileSystem, this.#layout.chunks);
   }
 
   async open(): Promise<StoredSnapshot | undefined> {
@@ -108,9 +125,7 @@ export class DirectorySnapshotStore implements SnapshotStore {
   }
 
   async #save(meta: SnapshotMeta, content: SnapshotContent): Promise<StoredSnapshot> {
-    const previous = new Map<string, SealedSection>();
-    for (const section of this.#catalog.newest?.sections ?? [])
-      if (section.kind === 'sealed') previous.set(section.key, section);
+    const previous = await this.#reuse.select(this.#catalog.newest?.sections ?? []);
     const path = snapshotPath(this.#layout, meta.term, meta.index);
     const temporary = path + TEMPORARY_SUFFIX;
     const pinned: string[] = [];
@@ -134,7 +149,7 @@ export class DirectorySnapshotStore implements SnapshotStore {
       await this.#catalog.collect();
       return record.stored;
     } catch (error) {
-      if (isShortage(error)) {
+      if (isShortage(error) || isWalStorageError(error, 'invalidArgument')) {
         // Free the space that the incomplete snapshot uses.
         for (const sha256 of pinned.splice(0)) this.#catalog.unpin(sha256);
         await this.#fileSystem.remove(temporary);
@@ -155,31 +170,32 @@ export class DirectorySnapshotStore implements SnapshotStore {
     pin: (sha256: string) => void,
   ): Promise<SnapshotRecord> {
     const writer = new ManifestWriter(file);
-    await writer.document(headerDocument(this.#options.clusterId, meta));
+    const header = headerDocument(this.#options.clusterId, meta);
+    if (parseHeader(JSON.parse(JSON.stringify(header)) as typeof header) === undefined) {
+      const rule =
+        'the index, the term and the ids must be whole numbers; addresses and attributes must be strings';
+      throw new WalStorageError('invalidArgument', `saving a snapshot: its metadata is not valid: ${rule}`);
+    }
+    await writer.document(header);
     const chunkWriter = new ChunkWriter(this.#fileSystem, this.#layout.chunks, pin);
     const keys = new Set<string>();
     for (const section of content.sections) {
       const { key } = section;
-      if (keys.has(key) || Buffer.byteLength(key) > KEY_SIZE_BYTES_MAX) {
-        throw new WalStorageError(
-          'invalidArgument',
-          `saving a snapshot: section key ${JSON.stringify(key.slice(0, 80))} is too long or not unique`,
-        );
-      }
+      checkKey(key, keys);
       keys.add(key);
       if (!section.sealed) {
-        await writer.open(key, section.records(), this.#options.payload);
+        await writer.open(key, checkedRecords(section), this.#options.payload);
         continue;
       }
       const known = previous.get(key);
       for (const chunk of known?.chunks ?? []) pin(chunk.sha256);
       await writer.sealed(
-        known ?? { kind: 'sealed', key, chunks: await chunkWriter.write(section.records()) },
+        known ?? { kind: 'sealed', key, chunks: await chunkWriter.write(key, checkedRecords(section)) },
       );
     }
-    const manifest = await writer.finish();
+    const manifest = await writer.finish(header, () => hashFile(this.#fileSystem, path + TEMPORARY_SUFFIX));
     return recordOf(path, {
-      format: 1,
+      format: writer.format,
       clusterId: this.#options.clusterId,
       meta,
       sections: writer.sections,
@@ -260,6 +276,8 @@ export class DirectorySnapshotStore implements SnapshotStore {
         { path },
       );
     }
+    const split = findSplitRecords(path, read.sections);
+    if (split !== undefined && this.#options.joinSplitRecords === undefined) throw split;
     return read;
   }
 
@@ -308,10 +326,11 @@ export class DirectorySnapshotStore implements SnapshotStore {
     const following = new Map(chunks.map((chunk, position) => [chunk, chunks[position + 1]]));
     try {
       for (const section of record.sections) {
+        const joinLines = this.#joiner(record.path, section);
         const records =
           section.kind === 'sealed'
-            ? this.#sealedRecords(section, readers, following)
-            : this.#openRecords(record.path, section);
+            ? this.#sealedRecords(section, readers, following, joinLines)
+            : this.#openRecords(record.path, section, joinLines);
         yield { key: section.key, records: new RecordIterator(records) };
       }
     } finally {
@@ -319,31 +338,49 @@ export class DirectorySnapshotStore implements SnapshotStore {
     }
   }
 
+  #joiner(path: string, section: Section): JoinLines {
+    return (lines, count) => {
+      this.#reuse.exclude(section);
+      if (count === 1) return [joinAll(lines)];
+      const { joinSplitRecords } = this.#options;
+      if (joinSplitRecords === undefined) throw splitRecordsError(path, section.key);
+      return joinSplitRecords(lines, count, section.key);
+    };
+  }
+
   /** Reuses `idle` readers and their buffers. Sections that are read at the same time have separate readers. */
   async *#sealedRecords(
     section: SealedSection,
     idle: ChunkReader[],
     following: ReadonlyMap<ChunkInfo, ChunkInfo | undefined>,
+    joinLines: JoinLines,
   ): AsyncGenerator<Iterable<Uint8Array>> {
     const reader = idle.pop() ?? new ChunkReader(this.#fileSystem, this.#layout.chunks);
     try {
-      for (const chunk of section.chunks) yield await reader.records(chunk, following.get(chunk));
+      for (const chunk of section.chunks) yield await reader.records(chunk, following.get(chunk), joinLines);
     } finally {
       idle.push(reader);
     }
   }
 
-  async *#openRecords(path: string, section: OpenSection): AsyncGenerator<Iterable<Uint8Array>> {
+  async *#openRecords(
+    path: string,
+    section: OpenSection,
+    joinLines: JoinLines,
+  ): AsyncGenerator<Iterable<Uint8Array>> {
     const file = await this.#fileSystem.open(path, 'read');
     try {
+      const splitLines: Uint8Array[] = [];
       for await (const line of readLines(file, section.offset, section.offset + section.sizeBytes)) {
-        const records = decodeOpenLine(line.bytes);
+        const records = decodeOpenLine(line.bytes, joinLines);
         if (records === undefined) {
           const message = `${path}: section ${section.key} was damaged after the start`;
           throw new WalStorageError('corrupt', message, { path });
         }
-        yield records;
+        if (section.isSplit) for (const record of records) splitLines.push(record);
+        else yield records;
       }
+      if (section.isSplit) yield joinLines(splitLines, section.records);
     } finally {
       await file.close();
     }

@@ -103,11 +103,20 @@ class ManifestParser {
     const open = this.#open;
     if (open?.key !== document['key'] || open === undefined)
       return this.#fail('ends a section that has no start');
-    if (open.records !== document['records'] || open.crc !== document['records_crc32c']) {
+    const records = naturalField(document, 'records') ?? Infinity;
+    if (open.records < records || open.crc !== document['records_crc32c']) {
       this.#fail(`ends section ${open.key}, whose records do not match their checksum`);
     }
-    const { key, records } = open;
-    this.#sections.push({ kind: 'open', key, offset: open.offset, sizeBytes: offset - open.offset, records });
+    const { key } = open;
+    const isSplit = open.records > records;
+    this.#sections.push({
+      kind: 'open',
+      key,
+      offset: open.offset,
+      sizeBytes: offset - open.offset,
+      records,
+      isSplit,
+    });
     this.#open = undefined;
   }
 

@@ -22,6 +22,8 @@ export class ManifestWriter {
   /** Checksum of the records of the current open section. */
   #crc = 0;
   readonly sections: Section[] = [];
+  /** The oldest format that can hold the sections so far. */
+  format = 1;
 
   constructor(file: OpenFile) {
     this.#file = file;
@@ -37,6 +39,7 @@ export class ManifestWriter {
 
   async sealed(section: SealedSection): Promise<void> {
     await this.document(sealedDocument(section));
+    if (section.chunks.some(({ sized }) => sized)) this.format = 2;
     this.sections.push(section);
   }
 
@@ -50,24 +53,31 @@ export class ManifestWriter {
       await this.#put(part.value);
       await this.#slicer.pause();
     }
-    const count = part.value;
+    const { count, sized } = part.value;
+    if (sized) this.format = 2;
     const section: OpenSection = {
       kind: 'open',
       key,
       offset,
       sizeBytes: this.#position - offset,
       records: count,
+      isSplit: false,
     };
     await this.document({ kind: 'close', key, records: count, records_crc32c: this.#crc });
     this.sections.push(section);
   }
 
-  /** Writes the last line and makes the file durable. */
-  async finish(): Promise<SnapshotChunkRef> {
+  /**
+   * Writes the last line and makes the file durable. If the sections need a newer format than `header` states, this
+   * replaces the first line, which keeps its length, and calls `hashAgain` for the hash of the file.
+   */
+  async finish(header: JsonObject, hashAgain: () => Promise<string>): Promise<SnapshotChunkRef> {
     await this.document({ kind: 'end', sections: this.sections.length });
     await this.#flush();
+    const isRaised = this.format !== header['format'];
+    if (isRaised) await this.#file.write(encodeDocument({ ...header, format: this.format }), 0);
     await this.#file.sync();
-    return { sha256: this.#hash.digest('hex'), sizeBytes: this.#flushed };
+    return { sha256: isRaised ? await hashAgain() : this.#hash.digest('hex'), sizeBytes: this.#flushed };
   }
 
   async #put(bytes: Uint8Array): Promise<void> {

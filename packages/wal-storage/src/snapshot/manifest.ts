@@ -16,13 +16,15 @@ import type { ConfState, Member, NodeId, SnapshotMeta } from '@pact-journal/raft
 import { toLogIndex, toNodeId, toTerm } from '@pact-journal/raft-core';
 import { isJsonObject, naturalField, stringField } from '../checksum.ts';
 import type { JsonObject } from '../checksum.ts';
-import { SNAPSHOT_FORMAT_VERSION, isSha256 } from '../layout.ts';
+import { isSha256 } from '../layout.ts';
 
-/** Part of a sealed section: compressed records, one per line. */
+/** Part of a sealed section: a compressed batch of records. */
 export interface ChunkInfo {
   readonly sha256: string;
   readonly sizeBytes: number;
   readonly rawSizeBytes: number;
+  /** See `record-batch.ts`. */
+  readonly sized?: true;
   readonly records: number;
 }
 
@@ -39,6 +41,8 @@ export interface OpenSection {
   readonly offset: number;
   readonly sizeBytes: number;
   readonly records: number;
+  /** True if it has more lines than records: see `split-records.ts`. */
+  readonly isSplit: boolean;
 }
 
 export type Section = SealedSection | OpenSection;
@@ -47,7 +51,7 @@ export function headerDocument(clusterId: string, meta: SnapshotMeta): JsonObjec
   const { confState } = meta;
   return {
     kind: 'header',
-    format: SNAPSHOT_FORMAT_VERSION,
+    format: 1,
     cluster_id: clusterId,
     ...(meta.groupId === undefined ? {} : { group_id: meta.groupId }),
     ...(meta.replacedGroupId === undefined ? {} : { replaced_group_id: meta.replacedGroupId }),
@@ -139,12 +143,12 @@ function parseMember(item: unknown): Member | undefined {
   const address = stringField(item, 'address');
   const given = item['attributes'];
   if (id === undefined || id === 0 || address === undefined || !isJsonObject(given)) return undefined;
-  const attributes: Record<string, string> = {};
+  const attributes: [string, string][] = [];
   for (const [name, text] of Object.entries(given)) {
     if (typeof text !== 'string') return undefined;
-    attributes[name] = text;
+    attributes.push([name, text]);
   }
-  return { id: toNodeId(id), address, attributes };
+  return { id: toNodeId(id), address, attributes: Object.fromEntries(attributes) };
 }
 
 export function sealedDocument(section: SealedSection): JsonObject {
@@ -157,6 +161,7 @@ export function sealedDocument(section: SealedSection): JsonObject {
       size_bytes: chunk.sizeBytes,
       raw_size_bytes: chunk.rawSizeBytes,
       records: chunk.records,
+      sized: chunk.sized,
     })),
   };
 }
@@ -170,7 +175,7 @@ export function parseSealed(document: JsonObject): SealedSection | undefined {
 }
 
 /** Larger than any valid chunk. A damaged manifest cannot make this process allocate more. */
-const CHUNK_SIZE_BYTES_MAX = 256 * 1024 * 1024;
+export const CHUNK_SIZE_BYTES_MAX = 256 * 1024 * 1024;
 
 function parseChunk(item: unknown): ChunkInfo | undefined {
   if (!isJsonObject(item)) return undefined;
@@ -182,5 +187,5 @@ function parseChunk(item: unknown): ChunkInfo | undefined {
   if (rawSizeBytes === undefined || records === undefined) return undefined;
   return Math.max(sizeBytes, rawSizeBytes) > CHUNK_SIZE_BYTES_MAX
     ? undefined
-    : { sha256, sizeBytes, rawSizeBytes, records };
+    : { sha256, sizeBytes, rawSizeBytes, records, ...(item['sized'] === true ? { sized: true } : {}) };
 }

@@ -9,8 +9,9 @@
  */
 import { loadZstd } from '@pact-journal/zstd';
 import { naturalField, parseDocumentLine, encodeDocument, stringField } from '../checksum.ts';
-import { plainView } from '../log/line.ts';
 import type { PayloadFormat } from '../log/line.ts';
+import { RecordBatch, SIZE_PREFIX_BYTES, decodeBatch } from './record-batch.ts';
+import type { EncodedBatch, JoinLines } from './record-batch.ts';
 import { parseRecordLine, recordLine } from './record-line.ts';
 
 /** Size of a block before compression. zstd needs about a millisecond for it. */
@@ -20,74 +21,57 @@ const PLAIN_SECTION_SIZE_BYTES_MAX = 16 * 1024;
 /** Larger records are not compressed. */
 const LARGE_RECORD_SIZE_BYTES = 128 * 1024;
 
-/** Yields the lines of the section in parts. Returns the number of records. */
+/** Yields the lines of the section in parts. Returns the number of records, and whether a block is sized. */
 export function* encodeOpenSection(
   records: Iterable<Uint8Array>,
   format: PayloadFormat,
-): Generator<Uint8Array, number> {
-  const block = new Block();
+): Generator<Uint8Array, { readonly count: number; readonly sized: boolean }> {
+  const block = new RecordBatch(BLOCK_SIZE_BYTES);
+  let sized = false;
+  const takeBlock = (): Uint8Array => {
+    const batch = block.take();
+    sized ||= batch.sized;
+    return blockLine(batch);
+  };
   let isPlain = true;
   let count = 0;
   for (const record of records) {
     count++;
     if (record.length >= LARGE_RECORD_SIZE_BYTES) {
-      if (block.records > 0) yield block.take();
+      // Other code runs between the parts of the line, and may use the same buffer.
+      const copy = new Uint8Array(record);
+      if (block.sizeBytes > 0) yield takeBlock();
       isPlain = false;
-      yield* recordLine(record, format);
+      yield* recordLine(copy, format);
       continue;
     }
-    if (!block.fits(record)) {
+    if (block.sizeBytes + record.length + 1 > BLOCK_SIZE_BYTES) {
       isPlain = false;
-      yield block.take();
+      yield takeBlock();
     }
     block.add(record);
   }
   if (isPlain && block.sizeBytes <= PLAIN_SECTION_SIZE_BYTES_MAX) {
-    for (const record of splitRecords(block.raw())) yield* recordLine(record, format);
-  } else if (block.records > 0) {
-    yield block.take();
+    for (const record of block.records()) yield* recordLine(record, format);
+  } else if (block.sizeBytes > 0) {
+    yield takeBlock();
   }
-  return count;
+  return { count, sized };
 }
 
-/** Collects records that are compressed together. */
-class Block {
-  readonly #raw = Buffer.allocUnsafeSlow(BLOCK_SIZE_BYTES);
-  records = 0;
-  sizeBytes = 0;
-
-  fits(record: Uint8Array): boolean {
-    return this.sizeBytes + record.length + 1 <= this.#raw.length;
-  }
-
-  add(record: Uint8Array): void {
-    this.#raw.set(record, this.sizeBytes);
-    this.#raw[this.sizeBytes + record.length] = 0x0a;
-    this.sizeBytes += record.length + 1;
-    this.records++;
-  }
-
-  raw(): Uint8Array {
-    return this.#raw.subarray(0, this.sizeBytes);
-  }
-
-  /** Returns the block as a line, and empties it. */
-  take(): Uint8Array {
-    const zstd = Buffer.from(loadZstd().compress(this.raw()).buffer).toString('base64');
-    const line = encodeDocument({
-      kind: 'block',
-      records: this.records,
-      raw_size_bytes: this.sizeBytes,
-      zstd,
-    });
-    this.records = 0;
-    this.sizeBytes = 0;
-    return line;
-  }
+function blockLine({ raw, records, sized }: EncodedBatch): Uint8Array {
+  const zstd = Buffer.from(loadZstd().compress(raw).buffer).toString('base64');
+  return encodeDocument({
+    kind: 'block',
+    records,
+    raw_size_bytes: raw.length,
+    ...(sized ? { sized } : {}),
+    zstd,
+  });
 }
 
 /** Returns the records in a line of an open section, or undefined if it is damaged. */
-export function decodeOpenLine(line: Uint8Array): Iterable<Uint8Array> | undefined {
+export function decodeOpenLine(line: Uint8Array, join: JoinLines): Iterable<Uint8Array> | undefined {
   const block = parseDocumentLine(line, 0, line.length);
   if (block === undefined) {
     const record = parseRecordLine(line);
@@ -96,22 +80,16 @@ export function decodeOpenLine(line: Uint8Array): Iterable<Uint8Array> | undefin
   const zstd = stringField(block, 'zstd');
   if (block['kind'] !== 'block' || zstd === undefined) return undefined;
   const rawSizeBytes = naturalField(block, 'raw_size_bytes');
+  const records = naturalField(block, 'records');
+  const sized = block['sized'] === true;
+  if (rawSizeBytes === undefined || records === undefined) return undefined;
   // Snapshots can come from other members and backups. Do not allocate more memory than a valid block needs.
-  if (rawSizeBytes === undefined || rawSizeBytes > BLOCK_SIZE_BYTES) return undefined;
+  if (rawSizeBytes > BLOCK_SIZE_BYTES * (sized ? SIZE_PREFIX_BYTES : 1)) return undefined;
+  let raw: Buffer;
   try {
-    const raw = loadZstd().decompress(Buffer.from(zstd, 'base64'), rawSizeBytes);
-    return raw.length === rawSizeBytes ? splitRecords(raw) : undefined;
+    raw = loadZstd().decompress(Buffer.from(zstd, 'base64'), rawSizeBytes);
   } catch {
     return undefined;
   }
-}
-
-/** Yields the records, which are separated by newlines. */
-export function* splitRecords(raw: Uint8Array): Generator<Uint8Array> {
-  for (let start = 0; start < raw.length;) {
-    const end = raw.indexOf(0x0a, start);
-    const stop = end < 0 ? raw.length : end;
-    yield plainView(raw, start, stop);
-    start = stop + 1;
-  }
+  return raw.length === rawSizeBytes ? decodeBatch({ raw, records, sized }, join) : undefined;
 }

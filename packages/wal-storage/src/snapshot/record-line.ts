@@ -34,10 +34,20 @@ function startsWith(line: Uint8Array, token: Uint8Array): boolean {
   return true;
 }
 
+/** Decodes base64 that can be longer than the longest string. */
+function decodeInSlices(line: Uint8Array, start: number, end: number): Uint8Array {
+  const step = (BASE64_SLICE_SIZE_BYTES / 3) * 4;
+  const slices: Uint8Array[] = [];
+  for (let from = start; from < end; from += step)
+    slices.push(decodeBase64(line, from, Math.min(from + step, end)));
+  const record = Buffer.concat(slices);
+  return plainView(record, 0, record.length);
+}
+
 /** Parses a line without its newline. Returns undefined if it is not a record. The result can be a view of `line`. */
 export function parseRecordLine(line: Uint8Array): Uint8Array | undefined {
   if (startsWith(line, RECORD_BASE64) && line.length >= RECORD_BASE64.length + 2) {
-    return decodeBase64(line, RECORD_BASE64.length, line.length - 2);
+    return decodeInSlices(line, RECORD_BASE64.length, line.length - 2);
   }
   if (startsWith(line, RECORD) && line.length > RECORD.length)
     return plainView(line, RECORD.length, line.length - 1);
