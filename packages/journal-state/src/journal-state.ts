@@ -471,7 +471,7 @@ export class JournalState implements JournalView {
    * contains its policy.
    */
   policyHistory(vclusterId: VClusterId): readonly EntrySeq[] {
-    return this.#tables.policies.history(vclusterId).slice();
+    return this.#tables.policies.history(vclusterId);
   }
 
   /** Returns the changes that wait for a second person, the oldest first, and whether each has expired at `now`. */

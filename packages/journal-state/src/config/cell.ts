@@ -1,3 +1,4 @@
+import { LIST_PART_SIZE, LargeList } from '../log/large.ts';
 import { entrySeq } from '../parse/fields.ts';
 import type { RecordDigest } from '../tables/table-digest.ts';
 import type { DeltaItem, DeltaKind, Scope } from '../types.ts';
@@ -62,7 +63,7 @@ export class KeyCell {
   source = UNSET;
   #held: Held = undefined;
   /** Earlier versions in ascending order, as pairs of `seq` and `source`. Undefined if the key has not changed. */
-  #older: number[] | undefined = undefined;
+  #older: number[] | LargeList<number> | undefined = undefined;
 
   constructor(scope: Scope, of: ConfigKey) {
     this.scope = scope;
@@ -100,7 +101,13 @@ export class KeyCell {
   set(version: KeyVersion, declared: Declared): void {
     if (this.seq !== UNSET) {
       if (this.#older === undefined) this.#older = [this.seq, this.source];
-      else this.#older.push(this.seq, this.source);
+      else {
+        // Most cells have few versions, and a plain array needs less memory for them.
+        if (Array.isArray(this.#older) && this.#older.length >= LIST_PART_SIZE)
+          this.#older = new LargeList(this.#older);
+        this.#older.push(this.seq);
+        this.#older.push(this.source);
+      }
     }
     this.seq = version.seq;
     this.source = sourceOf(version);
@@ -131,7 +138,7 @@ export class KeyCell {
   }
 
   #olderAt(at: number): KeyVersion {
-    const source = this.#older?.[2 * at + 1] ?? UNSET;
-    return { seq: this.#older?.[2 * at] ?? UNSET, setBy: setByOf(source), isKept: source < UNSET };
+    const source = this.#older?.at(2 * at + 1) ?? UNSET;
+    return { seq: this.#older?.at(2 * at) ?? UNSET, setBy: setByOf(source), isKept: source < UNSET };
   }
 }

@@ -8,6 +8,7 @@
  */
 import { assert } from '../errors.ts';
 import type { EntryLog } from '../log/entry-log.ts';
+import { LargeMap } from '../log/large.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { restoredKeys } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
@@ -35,7 +36,7 @@ export function declaredBy(item: DeltaItem, seq: EntrySeq): Declared {
  */
 export class VersionReader {
   readonly #entries: EntryLog;
-  readonly #items = new Map<number, ReadonlyMap<string, DeltaItem> | undefined>();
+  readonly #items = new LargeMap<number, ReadonlyMap<string, DeltaItem>>();
 
   constructor(entries: EntryLog) {
     this.#entries = entries;
@@ -45,15 +46,16 @@ export class VersionReader {
   read(cell: KeyCell, version: KeyVersion | undefined): Declared {
     if (version === undefined || version.setBy === UNSET) return undefined;
     if (version.seq === cell.seq) return cell.declared;
-    const item = this.#itemsOf(version.setBy)?.get(`${cell.of.kind}/${cell.of.key}`);
+    const item = this.#itemsOf(version.setBy).get(`${cell.of.kind}/${cell.of.key}`);
     // If a rollback removes a key that a wider scope declares, there is no item for it.
     return item === undefined ? null : declaredBy(item, entrySeq(version.setBy));
   }
 
-  #itemsOf(sequence: number): ReadonlyMap<string, DeltaItem> | undefined {
-    if (this.#items.has(sequence)) return this.#items.get(sequence);
+  #itemsOf(sequence: number): ReadonlyMap<string, DeltaItem> {
+    const known = this.#items.get(sequence);
+    if (known !== undefined) return known;
     const entry = this.#entries.get(sequence);
-    const items = entry.entry_type === 'Rollback' ? undefined : indexItems(entry.state_delta);
+    const items = indexItems(entry.entry_type === 'Rollback' ? null : entry.state_delta);
     this.#items.set(sequence, items);
     return items;
   }
@@ -142,7 +144,7 @@ export class ConfigFold {
   readonly #scopes: ScopeTable;
   readonly #nodes: NodeTable;
   /** Maps entries whose TTL has ended to the entry that ended it. */
-  readonly #endedBy = new Map<number, number>();
+  readonly #endedBy = new LargeMap<number, number>();
 
   constructor(entries: EntryLog, scopes: ScopeTable, nodes: NodeTable) {
     this.#entries = entries;

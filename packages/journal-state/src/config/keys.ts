@@ -1,4 +1,5 @@
 import { detached } from '../canonical.ts';
+import { LargeMap } from '../log/large.ts';
 import { recordDigest } from '../tables/table-digest.ts';
 import type { DeltaKind } from '../types.ts';
 import type { ConfigKey } from './cell.ts';
@@ -10,14 +11,14 @@ export function compareKeys(a: string, b: string): number {
 
 /** All keys that any scope has ever declared. */
 export class KeyTable {
-  readonly #kinds: { readonly [Kind in DeltaKind]: Map<string, ConfigKey> } = {
-    mounts: new Map(),
-    files: new Map(),
-    network: new Map(),
-    services: new Map(),
-    kernel: new Map(),
-    packages: new Map(),
-    gpu: new Map(),
+  readonly #kinds: { readonly [Kind in DeltaKind]: LargeMap<string, ConfigKey> } = {
+    mounts: new LargeMap(),
+    files: new LargeMap(),
+    network: new LargeMap(),
+    services: new LargeMap(),
+    kernel: new LargeMap(),
+    packages: new LargeMap(),
+    gpu: new LargeMap(),
   };
 
   find(kind: DeltaKind, key: string): ConfigKey | undefined {

@@ -11,6 +11,7 @@ import { ChainedLog } from './chained-log.ts';
 import type { VerifyLater } from './chained-log.ts';
 import { GrowableUint32 } from './growable.ts';
 import type { Indexed } from './growable.ts';
+import { LargeList, LargeMap } from './large.ts';
 import { NodeLinks } from './node-links.ts';
 import type { ScopePosition } from './node-links.ts';
 import type { Allocate } from './segment-log.ts';
@@ -51,8 +52,8 @@ export class EntryLog {
   readonly #nodeLinks = new NodeLinks();
   readonly #authors = new GrowableUint32();
   readonly #byType = ENTRY_TYPES.map(() => new GrowableUint32());
-  readonly #byAuthor: GrowableUint32[] = [];
-  readonly #authorNumbers = new Map<string, number>();
+  readonly #byAuthor = new LargeList<GrowableUint32>();
+  readonly #authorNumbers = new LargeMap<string, number>();
   readonly #cache: (ConfigEntry | undefined)[] = new Array<ConfigEntry | undefined>(CACHE_SLOTS);
   readonly #largeCache: (ConfigEntry | undefined)[] = [];
 
@@ -127,7 +128,7 @@ export class EntryLog {
     this.#previous.push(scope.newest + 1);
     this.#authors.push(author);
     this.#byType[type]?.push(entry.sequence);
-    this.#byAuthor[author]?.push(entry.sequence);
+    this.#byAuthor.at(author)?.push(entry.sequence);
   }
 
   #authorNumber(principal: string): number {
@@ -205,7 +206,7 @@ export class EntryLog {
 
   /** Returns the sequences of the entries of this author, in ascending order. */
   ofAuthor(author: number): Indexed {
-    return this.#byAuthor[author] ?? [];
+    return this.#byAuthor.at(author) ?? [];
   }
 }
 

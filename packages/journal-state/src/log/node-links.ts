@@ -1,5 +1,6 @@
 import { assert } from '../errors.ts';
 import { lowerBound } from './growable.ts';
+import { LargeMap } from './large.ts';
 
 /** The scope of an entry, and the newest entry of this scope. */
 export interface ScopePosition {
@@ -18,7 +19,7 @@ const SCOPES_MAX = 2 ** 21;
  */
 export class NodeLinks {
   /** For each entry its links, sorted by the number of the node's scope. */
-  readonly #links = new Map<number, Float64Array>();
+  readonly #links = new LargeMap<number, Float64Array>();
 
   /** The number of entries. */
   get size(): number {

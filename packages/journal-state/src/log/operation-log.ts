@@ -7,11 +7,12 @@ import { recordDigest } from '../tables/table-digest.ts';
 import type { AdminOperation, NewAdminOperation, Scope, Timestamp } from '../types.ts';
 import { ChainedLog } from './chained-log.ts';
 import { GrowableUint32 } from './growable.ts';
+import { LargeMap } from './large.ts';
 
 /** The audit log: all remote commands and shell sessions, in the order in which they were recorded. */
 export class OperationLog {
   readonly #chain: ChainedLog;
-  readonly #positions = new Map<string, number>();
+  readonly #positions = new LargeMap<string, number>();
   /** For each operation, the hash of its scope. */
   readonly #scopes = new GrowableUint32();
 

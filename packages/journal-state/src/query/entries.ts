@@ -1,6 +1,7 @@
 import { scopeKey } from '../config/layer.ts';
 import { lowerBound } from '../log/growable.ts';
 import type { Indexed } from '../log/growable.ts';
+import { LargeList, LargeMap } from '../log/large.ts';
 import type { ScopePosition } from '../log/node-links.ts';
 import { hashOfScope } from '../log/operation-log.ts';
 import { entrySeq, refuse, timestamp } from '../parse/fields.ts';
@@ -42,12 +43,12 @@ function firstOf({ entries }: Tables, { from_sequence, since }: EntryFilter): En
 }
 
 /** Returns the matching entries about moves of nodes into the virtual cluster and out of it. */
-function movesOf(tables: Tables, filter: EntryFilterWithMoves): readonly number[] {
+function movesOf(tables: Tables, filter: EntryFilterWithMoves): Indexed {
   const { author, entry_types, from_sequence = 0, scope, to_sequence = Infinity, with_moves } = filter;
   if (with_moves !== true || scope === undefined || scope === 'Global' || !('VCluster' in scope)) return [];
   const { entries } = tables;
   const all = tables.moves.of(scope.VCluster);
-  const found: number[] = [];
+  const found = new LargeList<number>();
   for (let position = lowerBound(all, from_sequence); position < all.length; position += 1) {
     const sequence = all.at(position) ?? 0;
     if (sequence > to_sequence) break;
@@ -59,17 +60,19 @@ function movesOf(tables: Tables, filter: EntryFilterWithMoves): readonly number[
 }
 
 /** Merges two ascending lists without common elements. Returns only the last `limit` elements. */
-function merge(a: Iterable<number>, b: readonly number[], limit: number | undefined): Iterable<number> {
-  return limit === undefined ? mergeAll(a, b) : [...mergeAll(a, b)].slice(limit === 0 ? Infinity : -limit);
+function merge(a: Iterable<number>, b: Indexed, limit: number | undefined): Iterable<number> {
+  if (limit === undefined) return mergeAll(a, b);
+  const all = new LargeList(mergeAll(a, b));
+  return all.from(all.length - limit);
 }
 
-function* mergeAll(a: Iterable<number>, b: readonly number[]): Generator<number, void> {
+function* mergeAll(a: Iterable<number>, b: Indexed): Generator<number, void> {
   let next = 0;
   for (const each of a) {
-    for (; next < b.length && (b[next] ?? 0) < each; next += 1) yield b[next] ?? 0;
+    for (; next < b.length && (b.at(next) ?? 0) < each; next += 1) yield b.at(next) ?? 0;
     yield each;
   }
-  yield* b.slice(next);
+  for (; next < b.length; next += 1) yield b.at(next) ?? 0;
 }
 
 /** Reads the shortest index that fits the filter, and checks the other conditions without parsing entries. */
@@ -102,11 +105,11 @@ function matches(tables: Tables, filter: EntryFilter): () => Iterable<number> {
     };
   }
   return () => {
-    const newest: number[] = [];
+    const newest = new LargeList<number>();
     for (let position = to - 1; position >= from && newest.length < limit; position -= 1) {
       if (condition(at(position))) newest.push(at(position));
     }
-    return newest.reverse();
+    return newest.reversed();
   };
 }
 
@@ -116,11 +119,11 @@ function newestOfNode(
   { newest, number }: ScopePosition,
   { start, end, limit }: { readonly start: number; readonly end: number; readonly limit: number },
   condition: (sequence: number) => boolean,
-): readonly number[] {
-  const found: number[] = [];
+): Iterable<number> {
+  const found = new LargeList<number>();
   for (let at = newest; at >= start && found.length < limit; at = entries.previousOfScope(at, number))
     if (at < end && condition(at)) found.push(at);
-  return found.reverse();
+  return found.reversed();
 }
 
 /**
@@ -146,12 +149,12 @@ function conditionOf(tables: Tables, filter: EntryFilter): ((sequence: number) =
 /** Returns a function that finds the entries of some scopes, and the moves of nodes into their virtual clusters. */
 function within({ entries, moves, scopes }: Tables, given: readonly Scope[]): (sequence: number) => boolean {
   const wanted = new Uint8Array(scopes.size);
-  const moving = new Set<number>();
+  const moving = new LargeMap<number, true>();
   for (const scope of given) {
     const layer = scopes.find(scope);
     if (layer !== undefined) wanted[layer.number] = 1;
     const list = scope !== 'Global' && 'VCluster' in scope ? moves.of(scope.VCluster) : [];
-    for (let position = 0; position < list.length; position += 1) moving.add(list.at(position) ?? 0);
+    for (let position = 0; position < list.length; position += 1) moving.set(list.at(position) ?? 0, true);
   }
   return (sequence) => entries.isWithin(sequence, wanted) || moving.has(sequence);
 }
@@ -191,10 +194,11 @@ function ofScope(tables: Tables, scope: Scope, start: number): Indexed {
   const layer = tables.scopes.find(scope);
   if (layer === undefined) return [];
   if (layer.sequences !== undefined) return layer.sequences;
-  const sequences: number[] = [];
+  const sequences = new LargeList<number>();
   for (let at = layer.newest; at >= start; at = tables.entries.previousOfScope(at, layer.number))
     sequences.push(at);
-  return sequences.reverse();
+  const { length } = sequences;
+  return { length, at: (position) => sequences.at(length - 1 - position) };
 }
 
 /** Returns the operations that match a filter, in ascending order. Each one is parsed on demand. */
@@ -205,9 +209,9 @@ export function* findOperations(
   const isMatch = scopes === undefined ? () => true : inScopes(operations, scopes);
   const count = operations.length;
   if (from === undefined && limit < count) {
-    const newest: number[] = [];
+    const newest = new LargeList<number>();
     for (let at = count - 1; at >= 0 && newest.length < limit; at -= 1) if (isMatch(at)) newest.push(at);
-    for (const at of newest.reverse()) yield operations.get(at);
+    for (const at of newest.reversed()) yield operations.get(at);
     return;
   }
   let found = 0;

@@ -3,6 +3,7 @@ import { changeItem } from '../config/node-delta.ts';
 import { mapKinds, toEnd } from '../config/effective.ts';
 import type { EffectiveConfigs } from '../config/effective.ts';
 import { VersionReader, sameDeclared } from '../config/fold.ts';
+import { LargeMap } from '../log/large.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { compareKeys } from '../config/keys.ts';
 import type { KeyCell, KeyVersion } from '../config/cell.ts';
@@ -130,7 +131,7 @@ function newestChanges(cells: readonly KeyCell[], limit: number): readonly Chang
     cells.length > limit ? Float64Array.from(new Set(cells.map(({ seq }) => seq))).sort() : undefined;
   const oldest = newest?.[newest.length - limit] ?? 0;
   const found: Change[] = [];
-  const ofNodes = new Map<string, Change>();
+  const ofNodes = new LargeMap<string, Change>();
   for (const cell of cells) {
     const [node] = nodesIn(cell.scope);
     let left = limit;

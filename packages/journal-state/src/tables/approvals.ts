@@ -1,4 +1,5 @@
 import { detached } from '../canonical.ts';
+import { LargeMap } from '../log/large.ts';
 import { detachedScope } from '../parse/scope.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type {
@@ -36,7 +37,7 @@ export class ApprovalTable {
   readonly #pending = new Map<number, PendingApproval>();
   readonly #expirations = new ExpirationQueue();
   /** Maps the entry with the request to the entry with the decision. */
-  readonly #decided = new Map<number, EntrySeq>();
+  readonly #decided = new LargeMap<number, EntrySeq>();
 
   get(sequence: number): PendingApproval | undefined {
     return this.#pending.get(sequence);

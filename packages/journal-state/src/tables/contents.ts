@@ -1,6 +1,7 @@
 import { decodeBase64 } from '../base64.ts';
 import { decodeUtf8, encodeUtf8 } from '../canonical.ts';
 import { assert } from '../errors.ts';
+import { LargeMap } from '../log/large.ts';
 import { SegmentLog } from '../log/segment-log.ts';
 import type { Timestamp } from '../types.ts';
 import { TableDigest, recordDigest } from './table-digest.ts';
@@ -25,10 +26,10 @@ export class ContentTable {
   readonly digest = new TableDigest();
   readonly #log = new SegmentLog();
   /** Maps the hash of a content to the position of its data. */
-  readonly #positions = new Map<string, number>();
-  readonly #secret = new Set<string>();
+  readonly #positions = new LargeMap<string, number>();
+  readonly #secret = new LargeMap<string, true>();
   /** Maps the hash of a content to the principals who have stored it, and so know it. */
-  readonly #knownTo = new Map<string, Set<string>>();
+  readonly #knownTo = new LargeMap<string, Set<string>>();
   #sizeBytes = 0;
 
   get size(): number {
@@ -70,7 +71,7 @@ export class ContentTable {
     const { author, data, hash, secret, timestamp } = record;
     const bytes = encodeUtf8(JSON.stringify({ author, data, hash, secret, timestamp }));
     if (data !== undefined) this.#positions.set(hash, this.#log.length);
-    if (secret === true) this.#secret.add(hash);
+    if (secret === true) this.#secret.set(hash, true);
     const principals = this.#knownTo.get(hash);
     if (principals === undefined) this.#knownTo.set(hash, new Set([author]));
     else principals.add(author);

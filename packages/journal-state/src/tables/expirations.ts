@@ -1,3 +1,5 @@
+import { LargeMap } from '../log/large.ts';
+
 interface Due {
   readonly sequence: number;
   /** Milliseconds since 1970. */
@@ -9,7 +11,7 @@ const isBefore = (a: Due, b: Due): boolean =>
 
 /** Entries with a TTL that has not ended. A binary heap with the earliest end at the top. */
 export class ExpirationQueue {
-  readonly #pending = new Map<number, Due>();
+  readonly #pending = new LargeMap<number, Due>();
   /** Can still contain removed entries. They are dropped when they reach the top. */
   readonly #heap: Due[] = [];
 

@@ -1,5 +1,6 @@
 import { detached } from '../canonical.ts';
 import { HISTORY_SIZE_BYTES_MAX, NODE_HISTORY_SIZE_BYTES_MAX, QUOTA_ALARM_SHARE } from '../limits.ts';
+import { LargeMap } from '../log/large.ts';
 import type { Author, Timestamp } from '../types.ts';
 
 /** Returns whose quota an author uses. A node cannot use up the quota of the people whose actions it reports. */
@@ -20,7 +21,7 @@ const monthOf = (time: Timestamp): string => time.slice(0, 7);
  */
 export class HistoryUsage {
   #month = '';
-  readonly #bytes = new Map<string, number>();
+  readonly #bytes = new LargeMap<string, number>();
   /** Authors who have used most of their quota. */
   readonly #crowded = new Set<string>();
 

@@ -1,3 +1,4 @@
+import { LargeList } from '../log/large.ts';
 import { defaultPolicy } from '../parse/policy.ts';
 import type { EntrySeq, VClusterId, VClusterPolicy } from '../types.ts';
 
@@ -9,7 +10,7 @@ interface PolicyRecord {
 /** J6: one policy per virtual cluster. The table follows from the PolicyUpdate entries. */
 export class PolicyTable {
   readonly #records = new Map<VClusterId, PolicyRecord>();
-  readonly #history = new Map<VClusterId, EntrySeq[]>();
+  readonly #history = new Map<VClusterId, LargeList<EntrySeq>>();
   /** Virtual clusters whose policy requires a second person, in the order in which they started to. */
   readonly #twoPersons = new Set<VClusterId>();
   readonly #defaults = new Map<VClusterId, VClusterPolicy>();
@@ -34,7 +35,7 @@ export class PolicyTable {
 
   /** Returns the sequences of all entries that set a policy, in ascending order. */
   history(vclusterId: VClusterId): readonly EntrySeq[] {
-    return this.#history.get(vclusterId) ?? [];
+    return [...(this.#history.get(vclusterId)?.from(0) ?? [])];
   }
 
   /** Returns all stored policies. */
@@ -52,7 +53,7 @@ export class PolicyTable {
     if (!policy.two_person_approval) this.#twoPersons.delete(policy.vcluster_id);
     else this.#twoPersons.add(policy.vcluster_id);
     const history = this.#history.get(policy.vcluster_id);
-    if (history === undefined) this.#history.set(policy.vcluster_id, [sequence]);
+    if (history === undefined) this.#history.set(policy.vcluster_id, new LargeList([sequence]));
     else history.push(sequence);
   }
 }

@@ -57,7 +57,7 @@ export function checkLog(
     const end = file.last;
     const from = Math.max(first, file.file);
     if (suspects.has(file.file)) missing.push({ from, to: end });
-    else missing.push(...findGaps(file, from, end));
+    else for (const gap of findGaps(file, from, end)) missing.push(gap);
     next = Math.max(next, end + 1);
   }
   return { missing: missing.filter(({ from, to }) => from <= to), suspects, first, last: next - 1 };

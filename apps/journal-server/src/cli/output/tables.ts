@@ -46,7 +46,7 @@ export function printTable(out: Output, head: readonly string[], rows: readonly 
     colWidths: [...colWidths],
     wordWrap: colWidths.length > 0,
   });
-  table.push(...lines);
+  for (const line of lines) table.push(line);
   for (const line of table.toString().split('\n')) out.raw(`${line.trimEnd()}\n`);
 }
 

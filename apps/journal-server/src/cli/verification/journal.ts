@@ -7,7 +7,7 @@ import { CliError } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';
 import { verifyOverlay } from '../boots/overlay-verification.ts';
 import { compareReplicas, responds } from '../members/replicas.ts';
-import { report, type Chain } from './report.ts';
+import { normal, report, type Chain } from './report.ts';
 
 /** Stands for the predecessor of the first entry: the hash of an empty text. */
 const EMPTY_HASH = `sha256:${hash('sha256', '', 'hex')}`;
@@ -18,13 +18,16 @@ export async function verifyJournal(context: CliContext, expect: string | undefi
     const status = await journal.status();
     const before = await journal.digest();
     const findings: string[] = [];
-    const hashes = new Map<string, number>();
+    const expected = expect === undefined ? undefined : normal(expect);
+    let expectedAt: number | undefined;
     const entries = await follow(
       'entry',
       before.entries === 0 ? [] : journal.entries({ to_sequence: (before.entries - 1) as EntrySeq }),
       ({ sequence }) => sequence,
       findings,
-      (text, sequence) => hashes.set(text, sequence),
+      (text, sequence) => {
+        if (text === expected) expectedAt = sequence;
+      },
     );
     const operations = await follow(
       'operation',
@@ -45,7 +48,7 @@ export async function verifyJournal(context: CliContext, expect: string | undefi
       operations: operations.count,
       headHash: entries.headHash,
       digest: before.digest,
-      find: (text) => hashes.get(text),
+      find: (text) => (text === expected ? expectedAt : undefined),
     };
     report(
       context,

@@ -134,7 +134,7 @@ function outcome(
   return colors.green('no damage');
 }
 
-function normal(hash: string): string {
+export function normal(hash: string): string {
   const text = hash.trim().toLowerCase();
   const hex = text.startsWith('sha256:') ? text.slice('sha256:'.length) : text;
   if (!/^[0-9a-f]{64}$/u.test(hex))
