@@ -124,7 +124,19 @@ export class ClusterCalls {
 
   /** Exports a restore point from the server that answers. Resolves when the restore point is complete. */
   async createBackup(options: CallOptions = {}): Promise<BackupReport> {
-    return await this.#ask('creating a backup', backup.createBackup, {}, options, 'write', (answer) => ({
+    return await this.#export('creating a backup', {}, options);
+  }
+
+  /**
+   * Starts a new backup after the store has lost the earlier one. If the store contains a backup of this cluster, the
+   * leader continues that one. Resolves when a restore point is complete.
+   */
+  async startBackup(options: CallOptions = {}): Promise<BackupReport> {
+    return await this.#export('starting a backup', { start: true }, options);
+  }
+
+  #export(doing: string, request: journal.CreateBackupRequest, options: CallOptions): Promise<BackupReport> {
+    return this.#ask(doing, backup.createBackup, request, options, 'write', (answer) => ({
       index: answer.index,
       term: answer.term,
       entries: answer.entries,

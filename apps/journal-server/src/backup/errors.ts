@@ -8,6 +8,8 @@
  * - `diverged`: the state of this member is wrong, so it must not write
  * - `damaged`: an object is damaged, or is missing although others need it
  * - `foreignCluster`: the backup belongs to another cluster
+ * - `replaced`: the store no longer contains the backup that the cluster has exported to
+ * - `rolledBack`: the backup has lost its newest objects, for example because it is an old copy
  * - `newerBackup`: a newer version of this program has written the backup
  * - `noSuchPoint`: the backup does not contain the requested sequence or time
  * - `notEmpty`: the target directory is not empty; `unusable`: it cannot be created
@@ -25,6 +27,8 @@ export type BackupErrorCode =
   | 'diverged'
   | 'damaged'
   | 'foreignCluster'
+  | 'replaced'
+  | 'rolledBack'
   | 'newerBackup'
   | 'noSuchPoint'
   | 'notEmpty'
@@ -52,6 +56,11 @@ export class BackupError extends Error {
 export function isBackupError(error: unknown, code?: BackupErrorCode): error is BackupError {
   if (!(error instanceof Error) || error.name !== 'BackupError' || !('code' in error)) return false;
   return code === undefined || error.code === code;
+}
+
+/** Returns true if another attempt can succeed without an operator. */
+export function isTemporary(error: unknown): boolean {
+  return isBackupError(error) && ['unavailable', 'slow', 'rolledBack'].includes(error.code);
 }
 
 /** Reports a damaged object. */

@@ -90,6 +90,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'member transfer': ['member transfer 3'],
   snapshot: ['snapshot'],
   'backup create': ['backup create'],
+  'backup start': ['backup start'],
   'backup status': ['backup status'],
   'backup list': ['backup list file:///srv/backup/pact'],
   'backup verify': ['backup verify s3://backups/pact'],

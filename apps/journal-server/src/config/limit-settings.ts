@@ -93,6 +93,6 @@ export const limitsSettings = {
     duration(0, 3_600_000),
     'drain-timeout',
     10_000,
-    'how long a stopping member waits for boots and writes in progress',
+    'how long a stopping member waits for boots and writes in progress, and for its last export to the backup',
   ),
 };

@@ -203,7 +203,7 @@ export function createParts(options: PartsOptions): Parts {
   security.onRenewal(() => {
     leaderClient.renew();
   });
-  const dataProtection = new DataProtection({ ...options, leaderClient });
+  const dataProtection = new DataProtection({ ...options, leaderClient, writer });
   metrics.add((registry) => {
     registerDataProtection(registry, dataProtection.backup, dataProtection.check);
   });

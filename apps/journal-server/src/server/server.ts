@@ -279,8 +279,8 @@ export class RunningServer {
   }
 
   /**
-   * Refuses new boots, transfers leadership, waits up to `limits.drain_timeout` for running requests, and closes
-   * everything. Idempotent. Never rejects.
+   * Refuses new boots, transfers leadership, waits up to `limits.drain_timeout` for running requests and the last
+   * export, and closes everything. Idempotent. Never rejects.
    */
   stop(): Promise<void> {
     this.#stopped ??= this.#stop();
@@ -300,7 +300,7 @@ export class RunningServer {
     ]);
     // First transfer leadership, so that clients find the new leader while this member still responds.
     await this.#handOver();
-    await parts?.dataProtection.stop();
+    parts?.dataProtection.beginStop();
     if (parts !== undefined) {
       const leftMs = (): number => Math.max(CLOSE_MS_MIN, deadlineMs - performance.now());
       await Promise.race([
@@ -313,6 +313,7 @@ export class RunningServer {
       await this.#localSocket?.close(0);
       parts.leaderClient.close();
       await parts.overlays.close();
+      await parts.dataProtection.backup.stop(leftMs());
     }
     await this.#group?.node.stop();
     await this.#tracing?.close();

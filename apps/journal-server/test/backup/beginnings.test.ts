@@ -131,13 +131,14 @@ test('a leader that cannot start the export reports the reason and retries', asy
     checkpoints: new Checkpoints(),
     alarms,
     log: pino({ level: 'silent' }),
+    moveCursor: () => Promise.resolve(),
     refusal: () => undefined,
   });
   await vi.waitFor(() => expect(alarms.list().map(({ code }) => code)).toEqual(['backupFailing']), WAIT);
   expect(alarms.list()[0]?.message).toContain('no leader confirmed the read in time');
   await vi.waitFor(() => expect(backup.status()).toMatchObject({ exporting: true, lagEntries: 0 }), WAIT);
   expect(alarms.list()).toEqual([]);
-  await backup.stop();
+  await backup.stop(WAIT.timeout);
   await node.stop();
 }, 60_000);
 

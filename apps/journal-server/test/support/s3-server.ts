@@ -17,6 +17,8 @@ export type Fault =
   | { readonly kind: 'refuse'; readonly status: number; readonly code: string }
   /** Never responds. */
   | { readonly kind: 'hang' }
+  /** Sends the start of a body. Then it sends nothing more, or closes the connection. */
+  | { readonly kind: 'stall' | 'cut' }
   /** Changes a byte in the body of the response. */
   | { readonly kind: 'corrupt' };
 
@@ -32,6 +34,7 @@ export const S3_ENVIRONMENT = {
   AWS_ACCESS_KEY_ID: 'test',
   AWS_SECRET_ACCESS_KEY: 'test',
   AWS_REGION: 'us-east-1',
+  AWS_EC2_METADATA_DISABLED: 'true',
 } as const;
 
 export class S3Server {
@@ -88,6 +91,12 @@ export class S3Server {
     this.headers.set(`${method} ${url.split('?')[0] ?? ''}`, request.headers);
     const fault = this.fault(request);
     if (fault?.kind === 'hang') return;
+    if (fault?.kind === 'stall' || fault?.kind === 'cut') {
+      // With a checksum, the SDK wraps the body in another stream.
+      response.writeHead(200, { 'content-length': 5, 'x-amz-checksum-sha256': `${'A'.repeat(43)}=` });
+      response.write('<', () => fault.kind === 'cut' && response.socket?.end());
+      return;
+    }
     if (fault?.kind === 'refuse') return refuse(response, fault.status, fault.code);
     const asks = method === 'PUT' && request.headers['if-none-match'] === '*';
     if (asks && this.#conditional === 'refused') return refuse(response, 501, 'NotImplemented');

@@ -19,6 +19,12 @@ export interface CommittedLog {
 const ENTRIES_AT_ONCE = 64;
 const READ_SIZE_BYTES = 1024 * 1024;
 
+/** Returns undefined if the entry is compacted or not applied yet. */
+export function appliedEntry(log: CommittedLog, index: number): Entry | undefined {
+  if (index < log.firstIndex() || index > log.appliedIndex()) return undefined;
+  return log.entries(index, index + 1, 1)[0];
+}
+
 /**
  * Returns false if the state at `index` certainly does not have `clock` as its newest time. For that time, a command at
  * or before the index must carry exactly this time. Later times belong to commands that changed nothing, for example

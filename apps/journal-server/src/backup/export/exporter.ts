@@ -6,7 +6,6 @@
  * The export reads only committed and applied entries, and commits never wait for it. The memory contains at most one
  * batch and a few chunks of a snapshot.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { Entry, StoredSnapshot } from '@pact-journal/raft-core';
 import { BackupError, isBackupError } from '../errors.ts';
 import { logKey } from '../format/keys.ts';
@@ -14,11 +13,14 @@ import { BATCH_RAW_SIZE_BYTES, encodeBatch, type LogBatch } from '../format/log-
 import type { Repository } from '../format/repository.ts';
 import type { BackupSnapshotRecord } from '../format/snapshot-record.ts';
 import { prune, type Retention } from '../retention.ts';
-import { couldHaveClock, type CommittedLog } from './committed-log.ts';
+import type { BackupClaim } from './claim.ts';
+import { appliedEntry, couldHaveClock, type CommittedLog } from './committed-log.ts';
+import { Flushes } from './flushes.ts';
 import type { SnapshotUploader } from './snapshot-upload.ts';
 
 export interface ExporterOptions {
   readonly repository: Repository;
+  readonly claim: BackupClaim;
   readonly clusterId: string;
   readonly nodeId: number;
   readonly log: CommittedLog;
@@ -35,8 +37,10 @@ export interface ExporterOptions {
 
 /** Receives events of the export. Must not throw. */
 export interface ExportObserver {
-  /** Everything up to this index can be restored. */
+  /** Everything up to this index can be restored. An idle export repeats this after each check of the store. */
   exported(index: number): void;
+  /** The backup ends at this index, and the log no longer has the next entry. */
+  gap(afterIndex: number): void;
   sent(sizeBytes: number): void;
   snapshot(index: number, sentBytes: number): void;
   /** A part of the export has failed and will be repeated. */
@@ -47,7 +51,7 @@ export interface ExportObserver {
 export type ExportPart = 'log' | 'snapshot';
 
 const RETRY_MS = { first: 500, last: 30_000 } as const;
-/** How often the export checks for a due snapshot and for another leader, in milliseconds. */
+/** How often the export checks for a due snapshot, another leader and another store, in milliseconds. */
 const CHORES_MS = 10_000;
 
 /** The end of the exported log. */
@@ -55,58 +59,50 @@ interface Cursor {
   readonly lastIndex: number;
   /** Hash of the last object. Null at the start of a run. */
   readonly sha256: string | null;
+  /** Key of the last object. Missing at the start of a run. */
+  readonly key?: string;
   readonly runFirstIndex: number;
 }
 
+/** The export during one leadership. */
 export class Exporter {
   readonly #options: ExporterOptions;
-  #running: { readonly stop: AbortController; readonly done: Promise<void> } | undefined;
-
-  constructor(options: ExporterOptions) {
-    this.#options = options;
-  }
-
-  /** Call it when this member is the leader of `term` and has applied everything that was committed before. */
-  start(term: number): void {
-    void this.stop();
-    const stop = new AbortController();
-    this.#running = { stop, done: new Leadership(this.#options, term, stop.signal).run() };
-  }
-
-  /** Resolves when the export has stopped writing. */
-  async stop(): Promise<void> {
-    const running = this.#running;
-    this.#running = undefined;
-    running?.stop.abort();
-    await running?.done;
-  }
-}
-
-/** The export during one leadership. */
-class Leadership {
-  readonly #options: ExporterOptions;
   readonly #term: number;
-  readonly #signal: AbortSignal;
+  readonly #stopping = new AbortController();
+  readonly #signal = this.#stopping.signal;
+  readonly #flushes = new Flushes();
   /** True if the exported log starts with a snapshot. Without one, it cannot be restored. */
   #anchored = false;
   #uploading: Promise<void> | undefined;
   #snapshotDueMs = 0;
   #shippedIndex = 0;
 
-  constructor(options: ExporterOptions, term: number, signal: AbortSignal) {
+  /**
+   * Exports until `stop`. The member must have applied everything that was committed before `term`.
+   *
+   * If a later leader writes to the backup, the export continues to report the error. Either this member is about to
+   * find out about that leader, or another copy of the cluster uses the backup, and an operator must know.
+   */
+  constructor(options: ExporterOptions, term: number) {
     this.#options = options;
     this.#term = term;
-    this.#signal = signal;
+    void this.#untilStopped('log', () => this.#session());
   }
 
   /**
-   * Never rejects, and ends only with the signal. If a later leader writes to the backup, it continues to report the
-   * error. Either this member is about to find out about that leader, or another copy of the cluster uses the backup,
-   * and an operator must know.
+   * Exports without pauses, and resolves when everything that is applied now can be restored. Rejects with the first
+   * error, or when the export stops.
    */
-  async run(): Promise<void> {
-    await this.#untilStopped('log', () => this.#session());
-    await this.#uploading;
+  async flush(): Promise<void> {
+    this.#signal.throwIfAborted();
+    await this.#flushes.add(this.#options.log.appliedIndex());
+  }
+
+  /** Does not wait for running requests, because the store can hang. */
+  stop(): void {
+    this.#stopping.abort(new BackupError('unavailable', 'the export of this member has stopped: try again'));
+    this.#flushes.fail(this.#signal.reason);
+    this.#flushes.wake();
   }
 
   /** Repeats `work` with growing pauses until it succeeds. */
@@ -121,39 +117,92 @@ class Leadership {
       } catch (error) {
         if (this.#signal.aborted) return;
         observer.failed(part, error);
+        if (part === 'log' || !this.#anchored) this.#flushes.fail(error);
         // After a long success, start again with a short pause.
         if (performance.now() - startedMs > RETRY_MS.last) delayMs = RETRY_MS.first;
       }
-      await this.#pause(delayMs * (0.75 + Math.random() / 2));
+      await this.#flushes.pause(delayMs * (0.75 + Math.random() / 2));
       delayMs = Math.min(delayMs * 2, RETRY_MS.last);
     }
   }
 
   async #session(): Promise<void> {
-    const { repository, clusterId, nodeId } = this.#options;
-    const now = new Date().toISOString();
-    await repository.claim(clusterId, now);
-    await repository.announceWriter(this.#term, nodeId, now);
-    let cursor = await this.#resume();
+    const { repository, claim, nodeId, observer } = this.#options;
+    const identity = await claim.confirm();
+    this.#signal.throwIfAborted();
+    await repository.announceWriter(this.#term, nodeId, new Date().toISOString());
+    const cursor = await this.#resume();
+    this.#signal.throwIfAborted();
+    claim.accept(identity);
     this.#tell(cursor);
-    this.#options.observer.recovered('log');
+    observer.recovered('log');
+    await this.#follow(cursor);
+  }
+
+  /** Exports new entries until the export stops or fails. */
+  async #follow(start: Cursor): Promise<void> {
+    const { log, claim, intervalMs } = this.#options;
+    let cursor = start;
+    let shipDueMs = 0;
     let choresDueMs = performance.now() + CHORES_MS;
     while (!this.#signal.aborted) {
-      const startedMs = performance.now();
-      const before = cursor.lastIndex;
-      if (this.#options.log.appliedIndex() > before) {
+      claim.record();
+      this.#snapshotIfDue();
+      const nowMs = performance.now();
+      const { lastIndex } = cursor;
+      const endsFlush = this.#anchored && this.#flushes.endsAt(lastIndex);
+      if (endsFlush || nowMs >= choresDueMs) {
+        await this.#checkStore(cursor);
+        this.#tell(cursor);
+        if (endsFlush) this.#flushes.reached(lastIndex);
+        choresDueMs = performance.now() + CHORES_MS;
+      } else if (log.appliedIndex() <= lastIndex) {
+        await this.#flushes.pause(choresDueMs - nowMs, (listener) => log.onApplied(listener));
+      } else if (nowMs < shipDueMs && !this.#flushes.isWaiting) {
+        await this.#flushes.pause(Math.min(shipDueMs, choresDueMs) - nowMs);
+      } else {
         cursor = await this.#ship(cursor);
         this.#tell(cursor);
+        const hasBacklog = cursor.lastIndex - lastIndex > 1_000 && log.appliedIndex() > cursor.lastIndex;
+        shipDueMs = hasBacklog ? 0 : nowMs + intervalMs;
       }
-      if (performance.now() > choresDueMs) {
-        await repository.checkWriter(this.#term);
-        choresDueMs = performance.now() + CHORES_MS;
-      }
-      this.#snapshotIfDue();
-      if (this.#options.log.appliedIndex() === cursor.lastIndex) await this.#untilApplied(CHORES_MS);
-      else if (cursor.lastIndex - before > 1_000) continue;
-      await this.#pause(this.#options.intervalMs - (performance.now() - startedMs));
     }
+  }
+
+  /** Checks that this member is still the writer, and that the store has the snapshot and the end of this run. */
+  async #checkStore(cursor: Cursor): Promise<void> {
+    const { repository } = this.#options;
+    await this.#requireEnd(cursor);
+    await repository.checkWriter(this.#term);
+    if (!this.#anchored) return;
+    const newest = (await repository.snapshots()).at(-1);
+    if (newest === undefined || newest.index < cursor.runFirstIndex - 1)
+      throw this.#rolledBack('its restore point');
+  }
+
+  /** Checks that the store still has the backup up to the cursor. The next object would otherwise leave a hole. */
+  async #requireEnd({ key }: Cursor): Promise<void> {
+    const { repository, claim } = this.#options;
+    const [, isThere] = await Promise.all([claim.confirm(), key === undefined || repository.has(key)]);
+    if (!isThere) throw this.#rolledBack('its newest entries');
+  }
+
+  /** Deletes the object `written` if the store was exchanged during its upload, so that it follows a hole. */
+  async #undoIfStray(written: string, { key, lastIndex }: Cursor): Promise<void> {
+    const { repository } = this.#options;
+    if (key === undefined || (await repository.has(key))) return;
+    const [oldest] = await repository.snapshots();
+    // Retention deletes the objects before the oldest snapshot.
+    if (oldest !== undefined && oldest.index >= lastIndex) return;
+    await repository.store.remove([written]);
+    throw this.#rolledBack('its newest entries');
+  }
+
+  #rolledBack(what: string): BackupError {
+    return new BackupError(
+      'rolledBack',
+      `${this.#options.repository.url} has lost ${what}, possibly because it is an old copy: the missing data is exported again`,
+    );
   }
 
   /** Returns where to continue. If the log no longer contains that entry, a snapshot replaces the missing ones. */
@@ -167,8 +216,9 @@ class Leadership {
     const newest = await repository.newestSnapshot();
     if (continues) {
       this.#goOnFrom(newest, last.runFirstIndex);
-      return { lastIndex: last.lastIndex, sha256: last.sha256, runFirstIndex: last.runFirstIndex };
+      return cursorAfter(last);
     }
+    if (last !== undefined) this.#options.observer.gap(last.lastIndex);
     const first = await this.#firstLeadingOn(last?.lastIndex ?? 0);
     if (newest === undefined || first === undefined) return this.#startRun();
     for (const record of [first, newest]) this.#requireSameState(record);
@@ -220,7 +270,7 @@ class Leadership {
    */
   #requireSameHistory({ lastIndex, entries }: LogBatch): void {
     const exported = entries.at(-1);
-    const ours = this.#ownEntry(lastIndex);
+    const ours = appliedEntry(this.#options.log, lastIndex);
     const differs = ours !== undefined && exported !== undefined && !sameEntry(ours, exported);
     if (lastIndex > this.#options.log.appliedIndex() || differs) throw this.#anotherHistory(lastIndex);
   }
@@ -228,20 +278,13 @@ class Leadership {
   /** Does the same check for a snapshot, with its digest. */
   #requireSameState({ index, term, clock, digest }: BackupSnapshotRecord): void {
     const { log } = this.#options;
-    const ours = this.#ownEntry(index);
+    const ours = appliedEntry(log, index);
     const known = log.checkpoint(index);
     const differs =
       (ours !== undefined && ours.term !== term) ||
       !couldHaveClock(log, index, clock) ||
       (known?.index === index && known.digest !== digest);
     if (index > log.appliedIndex() || differs) throw this.#anotherHistory(index);
-  }
-
-  /** Returns undefined if the log does not contain the entry. */
-  #ownEntry(index: number): Entry | undefined {
-    const { log } = this.#options;
-    if (index < log.firstIndex() || index > log.appliedIndex()) return undefined;
-    return log.entries(index, index + 1, 1)[0];
   }
 
   #anotherHistory(upTo: number): BackupError {
@@ -253,6 +296,8 @@ class Leadership {
 
   async #ship(cursor: Cursor): Promise<Cursor> {
     const { log, clusterId, nodeId, observer, refusal } = this.#options;
+    await this.#requireEnd(cursor);
+    this.#signal.throwIfAborted();
     const reason = refusal();
     if (reason !== undefined) throw new BackupError('diverged', reason);
     const firstIndex = cursor.lastIndex + 1;
@@ -285,7 +330,8 @@ class Leadership {
       return this.#adopt(key);
     }
     observer.sent(bytes.length);
-    return { ...cursor, lastIndex, sha256 };
+    await this.#undoIfStray(key, cursor);
+    return { ...cursor, lastIndex, sha256, key };
   }
 
   /**
@@ -312,7 +358,7 @@ class Leadership {
     await repository.checkWriter(this.#term);
     const batch = await repository.batch(key, clusterId);
     this.#requireSameHistory(batch);
-    return { lastIndex: batch.lastIndex, sha256: batch.sha256, runFirstIndex: batch.runFirstIndex };
+    return cursorAfter(batch);
   }
 
   /** Returns the entries for one object. They end at a recorded state, so that a reader can verify them. */
@@ -361,30 +407,17 @@ class Leadership {
       observer.snapshot(record.index, sentBytes);
       // The log that was exported in the meantime can be restored only now.
       observer.exported(Math.max(record.index, this.#shippedIndex));
+      if (this.#flushes.isWaiting) this.#flushes.wake();
       await prune(repository, retention, Date.now());
     });
     this.#uploading = uploading.then(() => {
       this.#uploading = undefined;
     });
   }
+}
 
-  async #untilApplied(timeoutMs: number): Promise<void> {
-    const { log } = this.#options;
-    const waiting = new AbortController();
-    const off = log.onApplied(() => waiting.abort());
-    try {
-      await sleep(timeoutMs, undefined, { signal: AbortSignal.any([waiting.signal, this.#signal]) });
-    } catch {
-      // The pause was ended early.
-    } finally {
-      off();
-    }
-  }
-
-  async #pause(delayMs: number): Promise<void> {
-    if (delayMs <= 0) return;
-    await sleep(delayMs, undefined, { signal: this.#signal }).catch(() => undefined);
-  }
+function cursorAfter({ firstIndex, lastIndex, sha256, runFirstIndex }: LogBatch): Cursor {
+  return { lastIndex, sha256, key: logKey(firstIndex), runFirstIndex };
 }
 
 function sameEntry(left: Entry, right: Entry): boolean {

@@ -3,8 +3,10 @@ import type { SnapshotChunkRef, SnapshotStore, StoredSnapshot } from '@pact-jour
 import { parseChunkKey } from '../format/keys.ts';
 import type { Repository } from '../format/repository.ts';
 import { piecesOf, type BackupSnapshotRecord } from '../format/snapshot-record.ts';
+import type { BackupClaim } from './claim.ts';
 
 export interface SnapshotUploadOptions {
+  readonly claim: BackupClaim;
   readonly repository: Repository;
   readonly clusterId: string;
   readonly nodeId: number;
@@ -44,8 +46,8 @@ export class SnapshotUploader {
   }
 
   async #upload(stored: StoredSnapshot, signal: AbortSignal): Promise<SnapshotUpload> {
-    const { repository, clusterId, now } = this.#options;
-    await repository.claim(clusterId, now());
+    const { repository, claim } = this.#options;
+    await claim.confirm();
     const record = await this.#recordOf(stored);
     const pieces = piecesOf(record);
     const sizeBytes = sum(pieces);
@@ -54,6 +56,8 @@ export class SnapshotUploader {
     const known = new Set(newest === undefined ? [] : piecesOf(newest).map(({ sha256 }) => sha256));
     const missing = pieces.filter(({ sha256 }) => !known.has(sha256));
     await this.#send(missing, signal);
+    await claim.confirm();
+    signal.throwIfAborted();
     await repository.createSnapshot(record);
     // During this upload, retention can have deleted chunks of the earlier snapshot.
     const lost = await this.#missingPieces(pieces);
@@ -62,10 +66,11 @@ export class SnapshotUploader {
   }
 
   async #send(pieces: readonly SnapshotChunkRef[], signal: AbortSignal): Promise<void> {
-    const { repository, snapshots } = this.#options;
+    const { repository, snapshots, claim } = this.#options;
     const waiting = pieces.values();
     const next = async (): Promise<void> => {
       for (const { sha256, sizeBytes } of waiting) {
+        await claim.confirm();
         signal.throwIfAborted();
         const read = (offset: number, maxBytes: number): Promise<Uint8Array> =>
           snapshots.read(sha256, offset, maxBytes);

@@ -73,26 +73,39 @@ export class Repository {
     throw new BackupError('notFound', `${this.url}: there is no backup at this URL (no ${IDENTITY_KEY})`);
   }
 
-  /**
-   * Creates the identity, or checks that the backup belongs to this cluster. Otherwise rejects with `foreignCluster`.
-   */
-  async claim(clusterId: string, now: string): Promise<void> {
-    const found = (await this.identity()) ?? (await this.#createIdentity(clusterId, now));
-    if (found === undefined || found.clusterId === clusterId) return;
+  /** Like `identity`, but rejects with `foreignCluster` if the backup belongs to another cluster. */
+  async ownIdentity(clusterId: string): Promise<BackupIdentity | undefined> {
+    const found = await this.identity();
+    if (found === undefined || found.clusterId === clusterId) return found;
     throw new BackupError(
       'foreignCluster',
       `${this.url} is the backup of cluster ${found.clusterId}, but this is cluster ${clusterId}: use another URL for each cluster`,
     );
   }
 
-  async #createIdentity(clusterId: string, now: string): Promise<BackupIdentity | undefined> {
+  /** Like `ownIdentity`, but creates the identity if there is no backup. */
+  async claim(clusterId: string, now: string): Promise<BackupIdentity> {
+    const found = await this.ownIdentity(clusterId);
+    if (found !== undefined) return found;
     const { bytes } = sealObject('backup', { cluster_id: clusterId, created_at: now });
     try {
       await this.store.create(IDENTITY_KEY, bytes);
-      return undefined;
+      return { clusterId, createdAt: now };
     } catch (error) {
-      if (!isBackupError(error, 'exists')) throw error;
-      return this.identity();
+      const other = isBackupError(error, 'exists') ? await this.ownIdentity(clusterId) : undefined;
+      if (other === undefined) throw error;
+      return other;
+    }
+  }
+
+  /** Returns true if the object exists. */
+  async has(key: string): Promise<boolean> {
+    try {
+      await this.store.read(key, 0, 1);
+      return true;
+    } catch (error) {
+      if (isBackupError(error, 'notFound')) return false;
+      throw error;
     }
   }
 

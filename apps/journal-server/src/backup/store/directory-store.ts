@@ -1,13 +1,23 @@
 /** Stores objects as files in a directory, for example on NFS or on another disk. */
 import { randomUUID } from 'node:crypto';
-import { constants, type Dirent } from 'node:fs';
-import { link, lstat, mkdir, open, readdir, rename, unlink, type FileHandle } from 'node:fs/promises';
+import { setMaxListeners } from 'node:events';
 import { dirname, join } from 'node:path';
-import { syncDirectory } from '../../directories.ts';
-import { BackupError, type BackupErrorCode } from '../errors.ts';
-import { assertKey, isKey, type ByteSource, type ObjectInfo, type ObjectStore } from './object-store.ts';
+import { BackupError, isBackupError, type BackupErrorCode } from '../errors.ts';
+import { ignoreMissing, systemCode, type FileCalls } from './file-calls.ts';
+import { callHelper, type FileResult } from './file-helper.ts';
+import {
+  assertKey,
+  isKey,
+  REQUEST_TIMEOUT_MS,
+  sourceOf,
+  type ByteSource,
+  type ObjectInfo,
+  type ObjectStore,
+} from './object-store.ts';
 
-const WRITE_SIZE_BYTES = 1024 * 1024;
+/** Each piece is synced, so a large object shows progress on a slow mount. */
+const WRITE_SIZE_BYTES = 4 * 1024 * 1024;
+const LISTED_AT_ONCE = 500;
 /** Prefix of unfinished files. Keys never start with a dot, so listings do not contain them. */
 const TEMPORARY_PREFIX = '.tmp-';
 
@@ -25,30 +35,35 @@ const MEANING: Readonly<Record<string, BackupErrorCode>> = {
   ETIMEDOUT: 'slow',
 };
 
+/** Never calls the file system in this process: see file-helper.ts. */
 export class DirectoryStore implements ObjectStore {
   readonly url: string;
   readonly exclusive = true;
   readonly #root: string;
+  readonly #timeoutMs: number;
+  readonly #closing = new AbortController();
 
   /** `root` must exist. If it is a missing mount, the backup must not go to the local disk. */
-  constructor(root: string) {
+  constructor(root: string, timeoutMs: number = REQUEST_TIMEOUT_MS) {
+    setMaxListeners(0, this.#closing.signal);
+    this.#timeoutMs = timeoutMs;
     this.#root = root;
     this.url = `file://${root}`;
   }
 
   async create(key: string, bytes: Uint8Array, signal?: AbortSignal): Promise<void> {
-    await this.#put(key, { sizeBytes: bytes.length, read: slicing(bytes) }, link, signal);
+    await this.#put(key, sourceOf(bytes), 'link', signal);
   }
 
   async write(key: string, source: ByteSource, signal?: AbortSignal): Promise<void> {
-    await this.#put(key, source, rename, signal);
+    await this.#put(key, source, 'rename', signal);
   }
 
   /** Writes the file, syncs it, and renames it. The name is durable when this resolves. */
   async #put(
     key: string,
     source: ByteSource,
-    name: (from: string, to: string) => Promise<void>,
+    name: 'link' | 'rename',
     signal: AbortSignal | undefined,
   ): Promise<void> {
     const path = this.#path(key);
@@ -58,84 +73,98 @@ export class DirectoryStore implements ObjectStore {
     await this.#run('writing', key, async () => {
       await this.#makeDirectory(directory);
       try {
-        await writeFile(temporary, source, signal);
-        await name(temporary, path);
-      } finally {
-        await unlink(temporary).catch(() => undefined);
+        await this.#writeFile(temporary, source, signal);
+        await this.#call(name, temporary, path);
+      } catch (error) {
+        // Another call would hang too. Retention deletes the file later.
+        if (!isBackupError(error, 'slow')) await this.#call('unlink', temporary).catch(() => undefined);
+        throw error;
       }
-      await syncDirectory(directory);
+      if (name === 'link') await this.#call('unlink', temporary).catch(ignoreRefusal);
+      await this.#call('syncDirectory', directory);
     });
+  }
+
+  async #writeFile(path: string, source: ByteSource, signal: AbortSignal | undefined): Promise<void> {
+    let offset = 0;
+    do {
+      signal?.throwIfAborted();
+      const bytes = source.sizeBytes === 0 ? new Uint8Array(0) : await source.read(offset, WRITE_SIZE_BYTES);
+      await this.#call('write', path, offset, bytes);
+      offset += bytes.length;
+    } while (offset < source.sizeBytes);
   }
 
   async get(key: string, maxBytes: number): Promise<Uint8Array> {
-    return this.#withFile(key, async (file, sizeBytes) => {
-      if (sizeBytes > maxBytes) {
-        const what = `has ${String(sizeBytes)} bytes, but the maximum is ${String(maxBytes)}`;
-        throw new BackupError('damaged', `${key}: ${what}`, { key });
-      }
-      return readRange(file, 0, sizeBytes);
-    });
+    const { bytes, sizeBytes } = await this.#read(key, 0, maxBytes);
+    if (sizeBytes <= maxBytes) return bytes;
+    const what = `has ${String(sizeBytes)} bytes, but the maximum is ${String(maxBytes)}`;
+    throw new BackupError('damaged', `${key}: ${what}`, { key });
   }
 
   async read(key: string, offset: number, maxBytes: number): Promise<Uint8Array> {
-    return this.#withFile(key, (file, sizeBytes) =>
-      readRange(file, offset, Math.max(0, Math.min(maxBytes, sizeBytes - offset))),
+    return (await this.#read(key, offset, maxBytes)).bytes;
+  }
+
+  /** Returns true if a file or folder with this name exists and is accessible. */
+  async contains(key: string): Promise<boolean> {
+    const found = await this.#run('looking for', key, () =>
+      this.#call('isDirectory', this.#path(key)).catch(ignoreRefusal),
     );
+    return found !== undefined;
   }
 
-  async *list(prefix: string, after = ''): AsyncGenerator<ObjectInfo> {
-    const folder = prefix.slice(0, -1);
-    if (folder !== '') assertKey(folder);
-    const items = await this.#run('listing', prefix, () => this.#items(join(this.#root, folder)));
-    for (const item of items.toSorted((a, b) => (a.name < b.name ? -1 : 1))) {
-      const key = `${prefix}${item.name}`;
-      // Ignore links, devices and pipes. They are not objects.
-      if (!item.isFile() || !isKey(key) || key <= after) continue;
-      const found = await this.#run('listing', key, () =>
-        lstat(this.#path(key)).catch((error: unknown) => {
-          if (systemCode(error) === 'ENOENT') return undefined;
-          throw error;
-        }),
-      );
-      if (found !== undefined) yield { key, sizeBytes: found.size, modifiedMs: found.mtimeMs };
-    }
+  list(prefix: string, after = ''): AsyncGenerator<ObjectInfo> {
+    return this.#files(prefix, (key) => isKey(key) && key > after);
   }
 
-  async #items(directory: string): Promise<readonly Dirent[]> {
-    try {
-      return await readdir(directory, { withFileTypes: true });
-    } catch (error) {
-      if (systemCode(error) !== 'ENOENT') throw error;
-      await this.#requireRoot();
-      return [];
+  /** Lists regular files. Links, devices and pipes are not objects. */
+  async *#files(prefix: string, isWanted: (key: string) => boolean): AsyncGenerator<ObjectInfo> {
+    const folder = prefix === '' ? this.#root : this.#path(prefix.slice(0, -1));
+    const names = await this.#run('listing', prefix, async () => {
+      const found = await this.#call('fileNames', folder).catch(ignoreMissing);
+      if (found === undefined) await this.#requireRoot();
+      return found ?? [];
+    });
+    const keys = names
+      .map((name) => prefix + name)
+      .filter(isWanted)
+      .sort();
+    for (let from = 0; from < keys.length; from += LISTED_AT_ONCE) {
+      const some = keys.slice(from, from + LISTED_AT_ONCE);
+      const paths = some.map((key) => join(this.#root, key));
+      const facts = await this.#run('listing', prefix, () => this.#call('facts', paths));
+      for (const [at, key] of some.entries()) {
+        const found = facts[at];
+        if (found !== undefined) yield { key, ...found };
+      }
     }
   }
 
   async remove(keys: readonly string[]): Promise<void> {
-    for (const key of keys) {
+    for (const key of keys)
+      await this.#run('removing', key, () => this.#call('unlink', this.#path(key)).catch(ignoreMissing));
+  }
+
+  async removeUnfinished(prefix: string, beforeMs: number): Promise<void> {
+    const unfinished = this.#files(prefix, (key) => key.startsWith(prefix + TEMPORARY_PREFIX));
+    for await (const { key, modifiedMs } of unfinished) {
+      if (modifiedMs >= beforeMs) continue;
       await this.#run('removing', key, () =>
-        unlink(this.#path(key)).catch((error: unknown) => {
-          if (systemCode(error) !== 'ENOENT') throw error;
-        }),
+        this.#call('unlink', join(this.#root, key)).catch(ignoreRefusal),
       );
     }
   }
 
-  async removeUnfinished(prefix: string, beforeMs: number): Promise<void> {
-    const folder = join(this.#root, prefix);
-    await this.#run('deleting unfinished files of', prefix, async () => {
-      for (const item of await this.#items(folder)) {
-        if (!item.isFile() || !item.name.startsWith(TEMPORARY_PREFIX)) continue;
-        const path = join(folder, item.name);
-        // It can be finished by now.
-        const found = await lstat(path).catch(() => undefined);
-        if (found !== undefined && found.mtimeMs < beforeMs) await unlink(path).catch(() => undefined);
-      }
-    });
+  close(): void {
+    this.#closing.abort();
   }
 
-  close(): void {
-    // No open files to close.
+  #call<Name extends keyof FileCalls>(
+    name: Name,
+    ...args: Parameters<FileCalls[Name]>
+  ): Promise<FileResult<Name>> {
+    return callHelper(name, args, { timeoutMs: this.#timeoutMs, signal: this.#closing.signal });
   }
 
   #path(key: string): string {
@@ -145,7 +174,7 @@ export class DirectoryStore implements ObjectStore {
 
   async #makeDirectory(directory: string): Promise<void> {
     if (directory === this.#root) return this.#requireRoot();
-    const made = await mkdir(directory).then(
+    const made = await this.#call('mkdir', directory).then(
       () => true,
       (error: unknown) => {
         if (systemCode(error) === 'EEXIST') return false;
@@ -157,12 +186,11 @@ export class DirectoryStore implements ObjectStore {
       await this.#makeDirectory(dirname(directory));
       return this.#makeDirectory(directory);
     }
-    if (made) await syncDirectory(dirname(directory));
+    if (made) await this.#call('syncDirectory', dirname(directory));
   }
 
   async #requireRoot(): Promise<void> {
-    const found = await lstat(this.#root).catch(() => undefined);
-    if (found?.isDirectory() !== true) {
+    if ((await this.#call('isDirectory', this.#root).catch(ignoreRefusal)) !== true) {
       throw new BackupError(
         'unavailable',
         `${this.#root} is not a directory: mount it, or create it if the backup belongs on a local disk`,
@@ -170,27 +198,20 @@ export class DirectoryStore implements ObjectStore {
     }
   }
 
-  async #withFile<Result>(
-    key: string,
-    use: (file: FileHandle, sizeBytes: number) => Promise<Result>,
-  ): Promise<Result> {
-    return this.#run('reading', key, async () => {
-      const { O_RDONLY, O_NOFOLLOW, O_NONBLOCK } = constants;
-      const file = await open(this.#path(key), O_RDONLY | O_NOFOLLOW | O_NONBLOCK);
-      try {
-        const found = await file.stat();
-        if (!found.isFile()) throw new BackupError('damaged', `${key}: is not a file`, { key });
-        return await use(file, found.size);
-      } finally {
-        await file.close();
-      }
-    });
+  async #read(key: string, offset: number, maxBytes: number): Promise<NonNullable<FileResult<'read'>>> {
+    const found = await this.#run('reading', key, () =>
+      this.#call('read', this.#path(key), offset, maxBytes),
+    );
+    if (found === undefined) throw new BackupError('damaged', `${key}: is not a file`, { key });
+    return found;
   }
 
   async #run<Result>(doing: string, key: string, work: () => Promise<Result>): Promise<Result> {
     try {
       return await work();
     } catch (error) {
+      if (isBackupError(error, 'slow'))
+        throw new BackupError('slow', `${doing} ${key} in ${this.#root}: ${error.message}`, { key });
       const system = systemCode(error);
       if (system === undefined || error instanceof BackupError) throw error;
       const code = MEANING[system] ?? 'unavailable';
@@ -211,39 +232,8 @@ function describe(code: BackupErrorCode, system: string): string {
   return `the file system reports ${system}`;
 }
 
-function slicing(bytes: Uint8Array): ByteSource['read'] {
-  return (offset, maxBytes) => Promise.resolve(bytes.subarray(offset, offset + maxBytes));
-}
-
-async function writeFile(path: string, source: ByteSource, signal: AbortSignal | undefined): Promise<void> {
-  const file = await open(path, 'wx', 0o640);
-  try {
-    for (let offset = 0; offset < source.sizeBytes;) {
-      signal?.throwIfAborted();
-      const bytes = await source.read(offset, WRITE_SIZE_BYTES);
-      for (let written = 0; written < bytes.length;) {
-        const { bytesWritten } = await file.write(bytes, written);
-        written += bytesWritten;
-      }
-      offset += bytes.length;
-    }
-    await file.sync();
-  } finally {
-    await file.close();
-  }
-}
-
-async function readRange(file: FileHandle, offset: number, sizeBytes: number): Promise<Uint8Array> {
-  const into = Buffer.allocUnsafe(sizeBytes);
-  let filled = 0;
-  while (filled < sizeBytes) {
-    const { bytesRead } = await file.read(into, filled, sizeBytes - filled, offset + filled);
-    if (bytesRead === 0) break;
-    filled += bytesRead;
-  }
-  return into.subarray(0, filled);
-}
-
-function systemCode(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
+/** Ignores an error that the file system has reported, but not a missing response. */
+function ignoreRefusal(error: unknown): undefined {
+  if (isBackupError(error) || systemCode(error) === undefined) throw error;
+  return undefined;
 }

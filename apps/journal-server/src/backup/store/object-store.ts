@@ -1,5 +1,8 @@
 /** A store for backups: a directory or a bucket with named objects, which are written once. */
 
+/** Default time limit of a request without progress, in milliseconds. */
+export const REQUEST_TIMEOUT_MS = 30_000;
+
 /** An object in a listing. */
 export interface ObjectInfo {
   readonly key: string;
@@ -47,6 +50,7 @@ export interface ObjectStore {
    * nothing if the store deletes them itself.
    */
   removeUnfinished(prefix: string, beforeMs: number): Promise<void>;
+  /** Ends the wait for running requests. */
   close(): void;
 }
 

@@ -3,9 +3,8 @@ import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { BackupError } from '../errors.ts';
 import { DirectoryStore } from './directory-store.ts';
-import type { ObjectStore } from './object-store.ts';
+import { REQUEST_TIMEOUT_MS, type ObjectStore } from './object-store.ts';
 
-const REQUEST_TIMEOUT_MS = 30_000;
 const PARAMETERS: ReadonlySet<string> = new Set([
   'endpoint',
   'region',
@@ -21,16 +20,24 @@ export const STORE_URL_HELP =
 
 /**
  * Opens `s3://bucket/prefix` with the parameters `endpoint`, `region`, `path-style=true`, `sse=AES256|aws:kms`,
- * `kms-key=ID` and `timeout=SECONDS`, or a directory as `file:///path` or a path. Does not connect yet, and loads the
- * SDK only for S3. Rejects with `invalidUrl`.
+ * `kms-key=ID` and `timeout=SECONDS`, or a directory as `file:///path?timeout=SECONDS` or a path. Does not connect yet,
+ * and loads the SDK only for S3. Rejects with `invalidUrl`.
  */
 export async function openStore(address: string): Promise<ObjectStore> {
   if (address.startsWith('s3://')) return openS3(address);
-  const directory = localDirectory(address);
-  if (directory !== undefined) return new DirectoryStore(directory);
+  const directory = openDirectory(address);
+  if (directory !== undefined) return directory;
   if (/^[a-z][a-z0-9+.-]*:\/\//iu.test(address))
     throw invalid(address, `has an unknown scheme: use ${STORE_URL_HELP}`);
   throw invalid(address, `is empty: use ${STORE_URL_HELP}`);
+}
+
+/** Returns undefined if the URL does not name a directory. Throws `invalidUrl`. */
+export function openDirectory(address: string): DirectoryStore | undefined {
+  const directory = localDirectory(address);
+  if (directory === undefined) return undefined;
+  const timeout = address.startsWith('file://') ? parseUrl(address).searchParams.get('timeout') : null;
+  return new DirectoryStore(directory, timeoutOf(address, timeout ?? undefined));
 }
 
 /** Returns the directory of the URL, or undefined for a bucket. Throws `invalidUrl`. */
@@ -41,7 +48,7 @@ export function localDirectory(address: string): string | undefined {
 
 function directoryOf(address: string): string {
   try {
-    return fileURLToPath(address);
+    return resolve(fileURLToPath(address));
   } catch (error) {
     throw invalid(address, 'is not a local directory: use a URL such as file:///mnt/backup', error);
   }

@@ -56,6 +56,8 @@ export function s3Error(error: unknown, doing: string, key: string): unknown {
 function codeOf(error: Error): BackupErrorCode {
   const named = NAMES[error.name];
   if (named !== undefined) return named;
+  // A body that ends halfway. Before the body, the SDK itself reports this as a timeout.
+  if ('code' in error && error.code === 'ECONNRESET') return 'slow';
   // The SDK reports wrong checksums without a name or a code.
   if (/checksum mismatch/iu.test(error.message)) return 'checksumMismatch';
   if ('$metadata' in error && typeof error.$metadata === 'object' && error.$metadata !== null) {

@@ -1,5 +1,6 @@
 /** Stores objects in a bucket, through the S3 API. */
 import { randomUUID } from 'node:crypto';
+import { setMaxListeners } from 'node:events';
 import { Readable } from 'node:stream';
 import {
   DeleteObjectsCommand,
@@ -11,6 +12,7 @@ import {
   type PutObjectCommandInput,
 } from '@aws-sdk/client-s3';
 import { Upload } from '@aws-sdk/lib-storage';
+import { within } from '../deadline.ts';
 import { BackupError } from '../errors.ts';
 import { isTimeout, s3Error } from './s3-errors.ts';
 import { assertKey, isKey, type ByteSource, type ObjectInfo, type ObjectStore } from './object-store.ts';
@@ -41,6 +43,7 @@ export class S3Store implements ObjectStore {
   readonly url: string;
   readonly #options: S3StoreOptions;
   readonly #client: S3Client;
+  readonly #closing = new AbortController();
   /** True if the server supports If-None-Match. Undefined before the first object. */
   #conditional: boolean | undefined;
 
@@ -48,6 +51,7 @@ export class S3Store implements ObjectStore {
   constructor(options: S3StoreOptions) {
     const { bucket, prefix, endpoint, region, pathStyle, requestTimeoutMs } = options;
     this.#options = options;
+    setMaxListeners(0, this.#closing.signal);
     this.url = `s3://${bucket}/${prefix}`;
     this.#client = new S3Client({
       ...(endpoint === undefined ? {} : { endpoint }),
@@ -56,9 +60,8 @@ export class S3Store implements ObjectStore {
       maxAttempts: 2,
       requestHandler: {
         connectionTimeout: CONNECT_TIMEOUT_MS,
-        requestTimeout: requestTimeoutMs,
-        // Otherwise the SDK only logs a warning and waits forever.
-        throwOnRequestTimeout: true,
+        // Unlike requestTimeout, this covers the body of a response, and allows a slow transfer that makes progress.
+        socketTimeout: requestTimeoutMs,
       },
     });
   }
@@ -90,7 +93,7 @@ export class S3Store implements ObjectStore {
     const condition = conditional ? { IfNoneMatch: '*' } : {};
     await this.#client.send(
       new PutObjectCommand({ ...this.#target(key), Body: bytes, ...condition }),
-      requestOptions(signal),
+      this.#requestOptions(signal),
     );
   }
 
@@ -115,7 +118,7 @@ export class S3Store implements ObjectStore {
 
   async #has(key: string, signal: AbortSignal | undefined): Promise<boolean> {
     try {
-      await this.#client.send(new HeadObjectCommand(this.#at(key)), requestOptions(signal));
+      await this.#client.send(new HeadObjectCommand(this.#at(key)), this.#requestOptions(signal));
       return true;
     } catch (error) {
       if (error instanceof Error && error.name === 'NotFound') return false;
@@ -129,7 +132,7 @@ export class S3Store implements ObjectStore {
         const bytes = Buffer.concat(await collect(source));
         await this.#client.send(
           new PutObjectCommand({ ...this.#target(key), Body: bytes }),
-          requestOptions(signal),
+          this.#requestOptions(signal),
         );
         return;
       }
@@ -170,10 +173,11 @@ export class S3Store implements ObjectStore {
     return this.#run('reading', key, async () => {
       const { Body, ContentLength } = await this.#client.send(
         new GetObjectCommand({ ...this.#at(key), ...(range === undefined ? {} : { Range: range }) }),
-        requestOptions(undefined),
+        this.#requestOptions(),
       );
       if (Body === undefined) return new Uint8Array(0);
       if (ContentLength !== undefined && ContentLength > maxBytes) {
+        if (Body instanceof Readable) Body.destroy();
         const what = `has ${String(ContentLength)} bytes, but the maximum is ${String(maxBytes)}`;
         throw new BackupError('damaged', `${key}: ${what}`, { key });
       }
@@ -193,7 +197,7 @@ export class S3Store implements ObjectStore {
             ...(after === undefined || token !== undefined ? {} : { StartAfter: base + after }),
             ...(token === undefined ? {} : { ContinuationToken: token }),
           }),
-          requestOptions(undefined),
+          this.#requestOptions(),
         ),
       );
       for (const { Key = '', Size = 0, LastModified } of page.Contents ?? []) {
@@ -215,7 +219,7 @@ export class S3Store implements ObjectStore {
             Bucket: this.#options.bucket,
             Delete: { Objects: some.map((key) => ({ Key: this.#options.prefix + key })), Quiet: true },
           }),
-          requestOptions(undefined),
+          this.#requestOptions(),
         ),
       );
       const [first] = Errors;
@@ -233,7 +237,12 @@ export class S3Store implements ObjectStore {
   }
 
   close(): void {
+    this.#closing.abort();
     this.#client.destroy();
+  }
+
+  #requestOptions(signal: AbortSignal = this.#closing.signal): { readonly abortSignal: AbortSignal } {
+    return { abortSignal: signal };
   }
 
   #at(key: string): { readonly Bucket: string; readonly Key: string } {
@@ -254,6 +263,12 @@ export class S3Store implements ObjectStore {
 
   async #run<Result>(doing: string, key: string, work: () => Promise<Result>): Promise<Result> {
     try {
+      // The limit of the socket does not cover the sources of credentials, such as a program.
+      await within(
+        this.#options.requestTimeoutMs,
+        `getting credentials for ${this.url}`,
+        this.#client.config.credentials(),
+      );
       return await work();
     } catch (error) {
       if (error instanceof BackupError) throw error;
@@ -261,10 +276,6 @@ export class S3Store implements ObjectStore {
       throw s3Error(error, `${doing} ${key} in ${this.url}`, key);
     }
   }
-}
-
-function requestOptions(signal: AbortSignal | undefined): { readonly abortSignal?: AbortSignal } {
-  return signal === undefined ? {} : { abortSignal: signal };
 }
 
 function exists(key: string, cause?: unknown): BackupError {

@@ -1,6 +1,7 @@
 /** Opens the backup that a command works on. */
 import { Repository } from '../../backup/format/repository.ts';
-import { openStore } from '../../backup/store/open-store.ts';
+import { openDirectory, openStore } from '../../backup/store/open-store.ts';
+import { repeatIfSlow, RepeatingStore, type RepeatListener } from '../../backup/store/repeating-store.ts';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';
@@ -13,10 +14,24 @@ export async function withRepository<Result>(
 ): Promise<Result> {
   const store = await openStore(address ?? (await configuredAddress(context)));
   try {
-    return await use(new Repository(store));
+    return await use(new Repository(new RepeatingStore(store, warnOfRepeat(context))));
   } finally {
     store.close();
   }
+}
+
+/** Returns true if the address is a directory that contains `name`. Rejects with `slow` if its mount hangs. */
+export async function directoryContains(
+  context: CliContext,
+  address: string,
+  name: string,
+): Promise<boolean> {
+  const store = openDirectory(address);
+  return store !== undefined && repeatIfSlow(() => store.contains(name), warnOfRepeat(context));
+}
+
+function warnOfRepeat({ out }: CliContext): RepeatListener {
+  return ({ message }) => out.warn(`${message}; trying again`);
 }
 
 async function configuredAddress(context: CliContext): Promise<string> {

@@ -1,6 +1,4 @@
 /** The sources of `restore`: a backup, or the data directory of a stopped member. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import { openRemains, type DirectoryRemains } from '@pact-journal/wal-storage';
 import { backupSource } from '../../backup/backup-source.ts';
 import { directorySource } from '../../backup/directory-source.ts';
@@ -15,7 +13,7 @@ import { startByteProgress, type ByteProgress } from '../output/byte-progress.ts
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { refuseForeignDirectory } from '../../server/lifecycle/foreign-directory.ts';
-import { withRepository } from './repository.ts';
+import { directoryContains, withRepository } from './repository.ts';
 import { formatBytes, formatCount, formatMoment } from '../output/tables.ts';
 import { reachJson } from '../commands/cluster/backup.ts';
 
@@ -45,7 +43,7 @@ export async function withOrigin<Result>(
   use: (origin: RestoreOrigin) => Promise<Result>,
 ): Promise<Result> {
   const directory = localDirectory(flags.from);
-  if (directory === undefined || !existsSync(join(directory, 'raft'))) {
+  if (directory === undefined || !(await directoryContains(context, flags.from, 'raft'))) {
     return withRepository(context, flags.from, async ({ store }) => {
       const counted = new CountedStore(store);
       return use(await backupOrigin(context, new Repository(counted), counted, flags, target));

@@ -5,8 +5,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { toLogIndex, type LogStore, type RaftNode, type SnapshotStore } from '@pact-journal/raft-core';
 import type { ServerConfig } from '../../config/index.ts';
 import { BackupError, isBackupError } from '../../backup/errors.ts';
+import { BackupClaim, type ClaimOptions } from '../../backup/export/claim.ts';
 import { timeOfCommandFrom, type CommittedLog } from '../../backup/export/committed-log.ts';
-import { Exporter, type ExportPart } from '../../backup/export/exporter.ts';
+import { Exporter, type ExportObserver, type ExportPart } from '../../backup/export/exporter.ts';
 import { LagClock } from '../../backup/export/lag.ts';
 import { SnapshotUploader, type SnapshotUpload } from '../../backup/export/snapshot-upload.ts';
 import { Repository } from '../../backup/format/repository.ts';
@@ -15,6 +16,7 @@ import type { Alarms } from '../alarms/alarms.ts';
 import { checkpointOf, type Checkpoints } from '../raft/checkpoints.ts';
 import type { JournalMachine } from '../raft/journal-machine.ts';
 import type { Logger } from '../lifecycle/log.ts';
+import { ExportTerm } from './export-term.ts';
 
 export interface ExportState {
   /** The configured URL, or an empty string. */
@@ -33,9 +35,9 @@ export interface ExportState {
 }
 
 interface Opened {
-  readonly exporter: Exporter;
+  readonly repository: Repository;
+  readonly claim: BackupClaim;
   readonly uploader: SnapshotUploader;
-  close(): void;
 }
 
 export interface ExportedGroup {
@@ -45,21 +47,25 @@ export interface ExportedGroup {
 }
 
 export interface BackupExportOptions {
-  readonly config: Pick<ServerConfig, 'backup' | 'cluster' | 'node'>;
+  readonly config: Pick<ServerConfig, 'backup' | 'cluster' | 'node' | 'limits'>;
   readonly group: ExportedGroup;
   readonly machine: JournalMachine;
   readonly checkpoints: Checkpoints;
   readonly alarms: Alarms;
   readonly log: Logger;
+  readonly moveCursor: ClaimOptions['moveCursor'];
   /** Returns the reason why this member must not export, or undefined. */
   readonly refusal: () => string | undefined;
 }
 
 const ALARM = 'backupFailing';
+const SLOW_STORE = 'the store is too slow or does not respond';
 const LAG_ALARM = 'backupLagging';
-/** Longer lags raise an alarm even without an error, because the store is too slow. */
+/** A longer lag, or a longer time without a confirmed export, raises an alarm even without an error. */
 const LAG_ALARM_SECONDS = 60;
-const LAG_CHECK_MS = 5_000;
+const LAG_CHECK_MS = 1_000;
+/** Time for the last export even if clients have used up `limits.drain_timeout`, in milliseconds. */
+const FINISH_MS_MIN = 2_000;
 /** A leader tries again after this time if it cannot start the export. In milliseconds. */
 const BEGIN_RETRY_MS = 1_000;
 
@@ -76,7 +82,11 @@ export class BackupExport {
   readonly #failing = new Map<ExportPart, string>();
   #lastSnapshot: Date | undefined;
   #sentBytes = 0;
-  #leadership = 0;
+  /** The export of the present or the last leadership. */
+  #term: ExportTerm | undefined;
+  #leading = false;
+  /** When this leader last confirmed its export, or began to lead. A time of performance.now. */
+  #confirmedMs = 0;
   #lagTimer: NodeJS.Timeout | undefined;
 
   constructor(options: BackupExportOptions) {
@@ -88,7 +98,7 @@ export class BackupExport {
     node.on('applied', ({ toIndex }) => this.#lag.applied(toIndex, performance.now()));
     node.on('roleChange', ({ role }) => {
       if (role === 'leader') void this.#begin();
-      else this.#end();
+      else if (this.#leading) void this.#end(options.config.limits.drainTimeout);
     });
     if (node.status().role === 'leader') void this.#begin();
     this.#lagTimer = setInterval(() => this.#watchLag(), LAG_CHECK_MS).unref();
@@ -102,7 +112,7 @@ export class BackupExport {
       exportedIndex: this.#exportedIndex,
       lagEntries: exporting ? this.#lag.entries : undefined,
       lagSeconds: exporting ? this.#lag.seconds(performance.now()) : undefined,
-      failure: this.#failure(),
+      failure: this.#failure() ?? this.#silence(),
       lastSnapshot: this.#lastSnapshot,
       sentBytes: this.#sentBytes,
       failures: this.#failures,
@@ -117,55 +127,109 @@ export class BackupExport {
     return upload;
   }
 
-  async stop(): Promise<void> {
+  /**
+   * On the leader: starts a backup in an empty store, or accepts the backup of this cluster that is there. Deletes
+   * nothing. Resolves with a restore point of the present state. Rejects with `BackupError`.
+   */
+  async startNew(signal: AbortSignal): Promise<SnapshotUpload> {
+    const term = this.#term;
+    await this.#prepare();
+    const { repository, claim } = await this.#open();
+    const identity = await repository.claim(this.#options.config.cluster.id, new Date().toISOString());
+    if (term === undefined || !this.#leads(term))
+      throw new BackupError('unavailable', 'the leader has changed: try again');
+    claim.accept(identity);
+    this.#options.log.warn({ url: repository.url }, 'an operator has started the backup');
+    await (await term.start()).flush();
+    return this.create(signal);
+  }
+
+  /** Exports the backlog without pauses. Call it when the server begins to stop. */
+  hurry(): void {
+    if (!this.#exporting) return;
+    // `stop` reports what is still missing.
+    this.#term
+      ?.start()
+      .then((exporter) => exporter.flush())
+      .catch(() => undefined);
+  }
+
+  /** Exports the remaining entries, and closes the store. Call it when clients can no longer commit. Never rejects. */
+  async stop(timeoutMs: number): Promise<void> {
     this.#stopping.abort();
     clearInterval(this.#lagTimer);
-    this.#exporting = false;
-    if (this.#opened === undefined) return;
-    const opened = await this.#opened.catch(() => undefined);
-    await opened?.exporter.stop();
-    opened?.close();
+    await this.#end(timeoutMs);
+    this.#term?.stop();
+    this.#opened?.then(({ repository }) => repository.store.close()).catch(() => undefined);
   }
 
   /** Starts the export. Repeats this during the leadership until it succeeds. */
   async #begin(): Promise<void> {
-    this.#leadership += 1;
-    const leadership = this.#leadership;
-    const leads = (): boolean => leadership === this.#leadership && !this.#stopping.signal.aborted;
-    while (leads()) {
+    if (this.#stopping.signal.aborted) return;
+    const { node } = this.#options.group;
+    const { term: number } = node.status();
+    const term: ExportTerm = new ExportTerm({
+      term: number,
+      log: this.#committed,
+      createExporter: () => this.#createExporter(number, this.#observer(term)),
+      currentTerm: () => node.status().term,
+    });
+    this.#term?.stop();
+    this.#term = term;
+    this.#leading = true;
+    this.#confirmedMs = performance.now();
+    while (this.#leads(term)) {
       try {
-        const exporter = await this.#prepare();
-        if (!leads()) return;
-        const { term, appliedIndex } = this.#options.group.node.status();
+        await this.#prepare();
+        if (!this.#leads(term)) return;
         this.#exporting = true;
-        this.#lag.applied(appliedIndex, performance.now());
+        this.#lag.applied(node.status().appliedIndex, performance.now());
         this.#lag.began();
-        return exporter.start(term);
+        await term.start();
+        return;
       } catch (error) {
-        if (!leads()) return;
+        if (!this.#leads(term)) return;
+        term.stop();
         this.#failed('log', error);
       }
       await sleep(BEGIN_RETRY_MS, undefined, { signal: this.#stopping.signal }).catch(() => undefined);
     }
   }
 
-  /** Rejects if this member cannot export now. */
-  async #prepare(): Promise<Exporter> {
-    const { group, refusal } = this.#options;
-    const reason = refusal();
-    if (reason !== undefined) throw new BackupError('diverged', reason);
-    // First apply everything that earlier leaders committed.
-    await group.node.linearizableRead();
-    return (await this.#open()).exporter;
+  #leads(term: ExportTerm): boolean {
+    return this.#leading && term === this.#term;
   }
 
-  #end(): void {
-    this.#leadership += 1;
+  /** Rejects if this member cannot export now. */
+  async #prepare(): Promise<void> {
+    this.#requireSoundState();
+    // First apply everything that earlier leaders committed.
+    await this.#options.group.node.linearizableRead();
+    await this.#open();
+  }
+
+  #requireSoundState(): void {
+    const reason = this.#options.refusal();
+    if (reason !== undefined) throw new BackupError('diverged', reason);
+  }
+
+  /** Leaves the alarms to the next leader, and finishes the export of this one. Never rejects. */
+  async #end(timeoutMs: number): Promise<void> {
+    const { alarms, log } = this.#options;
+    const term = this.#term;
+    this.#leading = false;
     this.#exporting = false;
     this.#exportedIndex = undefined;
-    this.#recovered('log');
-    this.#recovered('snapshot');
-    void this.#opened?.then(({ exporter }) => exporter.stop()).catch(() => undefined);
+    this.#failing.clear();
+    alarms.clear(ALARM);
+    alarms.clear(LAG_ALARM);
+    await term?.finish(Math.max(FINISH_MS_MIN, timeoutMs)).catch((error: unknown) => {
+      if (term !== this.#term) return;
+      log.error(
+        { applied_index: this.#committed.appliedIndex() },
+        `the backup can lack the newest entries until a leader exports them, so keep the data directory: ${reasonOf(error)}`,
+      );
+    });
   }
 
   /** Opens the store once, and keeps its connections. */
@@ -175,45 +239,76 @@ export class BackupExport {
   }
 
   async #connect(): Promise<Opened> {
-    const { config, group } = this.#options;
+    const { config, group, machine, moveCursor } = this.#options;
     const { backup, cluster, node } = config;
     const store = await openStore(backup.url);
     const repository = new Repository(store);
-    const take = (): ReturnType<typeof group.node.snapshot> => group.node.snapshot();
+    const claim = new BackupClaim({
+      repository,
+      clusterId: cluster.id,
+      journal: () => machine.state,
+      moveCursor,
+    });
     const uploader = new SnapshotUploader({
       repository,
+      claim,
       clusterId: cluster.id,
       nodeId: node.id,
       snapshots: group.snapshots,
-      take,
+      take: () => group.node.snapshot(),
       now: () => new Date().toISOString(),
     });
-    const exporter = new Exporter({
-      repository,
+    return { repository, claim, uploader };
+  }
+
+  async #createExporter(term: number, observer: ExportObserver): Promise<Exporter> {
+    const { config, group } = this.#options;
+    const { backup, cluster, node } = config;
+    this.#requireSoundState();
+    const options = {
+      ...(await this.#open()),
       clusterId: cluster.id,
       nodeId: node.id,
       log: this.#committed,
-      uploader,
-      take,
+      take: () => group.node.snapshot(),
       intervalMs: backup.interval,
       snapshotIntervalMs: backup.snapshotInterval,
       retention: { keepCount: backup.keepCount, keepAgeMs: backup.keepAge },
       refusal: this.#options.refusal,
-      observer: {
-        exported: (index) => {
-          this.#exportedIndex = index;
-          this.#lag.exported(index);
-        },
-        sent: (sizeBytes) => (this.#sentBytes += sizeBytes),
-        snapshot: (index, sentBytes) => {
-          this.#noteSnapshot(sentBytes);
-          this.#options.log.info({ index, sent_bytes: sentBytes }, 'restore point exported');
-        },
-        failed: (part, error) => this.#failed(part, error),
-        recovered: (part) => this.#recovered(part),
+      observer,
+    };
+    return new Exporter(options, term);
+  }
+
+  /** Only the present leadership changes the status and the alarms. */
+  #observer(term: ExportTerm): ExportObserver {
+    const { log } = this.#options;
+    return {
+      exported: (index) => {
+        if (!this.#leads(term)) return;
+        this.#exportedIndex = index;
+        this.#confirmedMs = performance.now();
+        this.#lag.exported(index);
       },
-    });
-    return { exporter, uploader, close: () => store.close() };
+      gap: (index) => {
+        log.warn(
+          { index },
+          'the backup has a gap after this log index: a snapshot replaces the compacted entries',
+        );
+      },
+      sent: (sizeBytes) => (this.#sentBytes += sizeBytes),
+      snapshot: (index, sentBytes) => {
+        this.#noteSnapshot(sentBytes);
+        log.info({ index, sent_bytes: sentBytes }, 'restore point exported');
+      },
+      failed: (part, error) => {
+        if (this.#leads(term)) this.#failed(part, error);
+        else if (!isBackupError(error, 'fenced')) log.warn({ part }, `the backup failed: ${reasonOf(error)}`);
+      },
+      recovered: (part) => {
+        if (this.#leads(term)) this.#recovered(part);
+      },
+    };
   }
 
   #noteSnapshot(sentBytes: number): void {
@@ -227,12 +322,13 @@ export class BackupExport {
 
   #failed(part: ExportPart, error: unknown): void {
     const { alarms, log } = this.#options;
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = reasonOf(error);
     const code = isBackupError(error) ? error.code : 'internal';
     this.#failures.set(code, (this.#failures.get(code) ?? 0) + 1);
     if (this.#failing.get(part) !== reason)
       log.warn({ err: error, code, part }, `the backup failed: ${reason}`);
     this.#failing.set(part, reason);
+    if (code === 'replaced' || code === 'rolledBack') this.#exportedIndex = undefined;
     const reach =
       this.#exportedIndex === undefined
         ? 'the last exported log index is unknown'
@@ -246,16 +342,28 @@ export class BackupExport {
     if (this.#failing.size === 0) alarms.clear(ALARM);
   }
 
+  /** Describes a leader that has not confirmed its export for too long. Its lag is then unknown or outdated. */
+  #silence(): string | undefined {
+    const seconds = (performance.now() - this.#confirmedMs) / 1_000;
+    if (!this.#leading || seconds < LAG_ALARM_SECONDS) return undefined;
+    return `no export was confirmed for ${String(Math.round(seconds))} s: ${SLOW_STORE}`;
+  }
+
   #watchLag(): void {
     const { alarms } = this.#options;
-    const { lagSeconds = 0, lagEntries = 0 } = this.status();
+    const { lagSeconds, lagEntries } = this.status();
+    const message =
+      lagSeconds !== undefined && lagSeconds >= LAG_ALARM_SECONDS
+        ? `the backup is ${String(Math.round(lagSeconds))} s and ${String(lagEntries)} entries behind: ${SLOW_STORE}`
+        : this.#silence();
     // If the export fails, the other alarm contains the reason.
-    if (lagSeconds < LAG_ALARM_SECONDS || this.#failure() !== undefined) return alarms.clear(LAG_ALARM);
-    alarms.raise(
-      LAG_ALARM,
-      `the backup is ${String(Math.round(lagSeconds))} s and ${String(lagEntries)} entries behind: the store is too slow or does not respond`,
-    );
+    if (message === undefined || this.#failure() !== undefined) alarms.clear(LAG_ALARM);
+    else alarms.raise(LAG_ALARM, message);
   }
+}
+
+function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
 }
 
 /** Returns the log of the cluster, with the known states at its indexes. */

@@ -7,6 +7,7 @@ import type { JournalMachine } from '../raft/journal-machine.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import type { OwnMembership } from '../raft/own-membership.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
+import type { JournalWriter } from '../raft/writer.ts';
 import { BackupExport } from './backup-export.ts';
 import { fetchLeaderState, installFetchedState, type FetchedState } from './rebuild.ts';
 import { ReplicaCheck } from './replica-check.ts';
@@ -18,6 +19,7 @@ export interface DataProtectionOptions {
   readonly machine: JournalMachine;
   readonly checkpoints: Checkpoints;
   readonly leaderClient: LeaderClient;
+  readonly writer: JournalWriter;
   readonly alarms: Alarms;
   readonly log: Logger;
   /** Stops the server, calls `between`, and starts the server again. */
@@ -57,6 +59,7 @@ export class DataProtection {
       checkpoints,
       alarms,
       log,
+      moveCursor: (cursor) => options.writer.submit({ type: 'MoveCursor', cursor }, undefined),
       refusal: () => this.check.refusal,
     });
     group.node.on('roleChange', ({ role }) => {
@@ -78,9 +81,10 @@ export class DataProtection {
     return fetched;
   }
 
-  async stop(): Promise<void> {
+  /** Stops everything except the export, which needs `backup.stop` after the last commit. */
+  beginStop(): void {
     this.#stopping.abort();
     this.check.stop();
-    await this.backup.stop();
+    this.backup.hurry();
   }
 }

@@ -36,8 +36,10 @@ export function registerDataProtection(
     'The backup contains everything up to this log index. Only on the member that exports.',
     () => backup.status().exportedIndex,
   );
-  gauge('pact_backup_failing', '1 while the export of this member fails.', () =>
-    backup.status().failure === undefined ? 0 : 1,
+  gauge(
+    'pact_backup_failing',
+    '1 while the export of this member fails, or has not been confirmed for 60 seconds.',
+    () => (backup.status().failure === undefined ? 0 : 1),
   );
   gauge(
     'pact_backup_snapshot_timestamp_seconds',

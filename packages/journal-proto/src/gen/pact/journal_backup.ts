@@ -20,6 +20,8 @@ import { Timestamp } from "../google/protobuf/timestamp.ts";
 
 /** Requests an export. */
 export interface CreateBackupRequest {
+  /** Uses the store even if it lacks the backup that the cluster has exported to. The leader answers such a request. */
+  start?: boolean | undefined;
 }
 
 /** An exported snapshot. */
@@ -71,11 +73,14 @@ export interface GetBackupStatusResponse {
 }
 
 function createBaseCreateBackupRequest(): CreateBackupRequest {
-  return {};
+  return { start: undefined };
 }
 
 export const CreateBackupRequest: MessageFns<CreateBackupRequest> = {
-  encode(_: CreateBackupRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: CreateBackupRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.start !== undefined) {
+      writer.uint32(8).bool(message.start);
+    }
     return writer;
   },
 
@@ -92,6 +97,14 @@ export const CreateBackupRequest: MessageFns<CreateBackupRequest> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.start = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -107,8 +120,9 @@ export const CreateBackupRequest: MessageFns<CreateBackupRequest> = {
   create(base?: DeepPartial<CreateBackupRequest>): CreateBackupRequest {
     return CreateBackupRequest.fromPartial(base ?? {});
   },
-  fromPartial(_: DeepPartial<CreateBackupRequest>): CreateBackupRequest {
+  fromPartial(object: DeepPartial<CreateBackupRequest>): CreateBackupRequest {
     const message = createBaseCreateBackupRequest();
+    message.start = object.start ?? undefined;
     return message;
   },
 };

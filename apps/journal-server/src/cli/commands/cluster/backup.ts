@@ -42,17 +42,26 @@ function registerCreate(backup: Command, context: CliContext): void {
   backup
     .command('create')
     .description('Export a restore point now, on the server that receives the request.')
-    .action(() =>
-      withJournal(context, async (journal) => {
-        // A large journal takes long to export.
-        const report = await journal.createBackup({ deadlineMs: LONG_MS, attemptTimeoutMs: LONG_MS });
-        if (context.globals.json) return context.out.json(report);
-        context.out.line(
-          `restore point at log index ${String(report.index)} with ${formatCount(report.entries)} entries: ` +
-            `${formatBytes(report.size_bytes)}, ${formatBytes(report.sent_bytes)} of them new, in ${report.url}`,
-        );
-      }),
+    .action(() => exportNow(context, 'createBackup'));
+  backup
+    .command('start')
+    .description(
+      'Start a new backup after the store has lost the earlier one, or accept the backup of this cluster that is there now. ' +
+        'Check first that the store is mounted on the leader.',
+    )
+    .action(() => exportNow(context, 'startBackup'));
+}
+
+function exportNow(context: CliContext, call: 'createBackup' | 'startBackup'): Promise<void> {
+  return withJournal(context, async (journal) => {
+    // A large journal takes long to export.
+    const report = await journal[call]({ deadlineMs: LONG_MS, attemptTimeoutMs: LONG_MS });
+    if (context.globals.json) return context.out.json(report);
+    context.out.line(
+      `restore point at log index ${String(report.index)} with ${formatCount(report.entries)} entries: ` +
+        `${formatBytes(report.size_bytes)}, ${formatBytes(report.sent_bytes)} of them new, in ${report.url}`,
     );
+  });
 }
 
 function registerStatus(backup: Command, context: CliContext): void {

@@ -16,7 +16,7 @@ export function register(program: Command, context: CliContext): void {
     .command('doctor')
     .description(
       'Check this machine as a member of a cluster, before or after its start: ports, disk, data directory, certificates, open files, ' +
-        'the other members and their clocks. Each problem comes with what to do. Exits with 1 if there is a problem. ' +
+        'the OpenID provider, the backup store, Loki, the other members and their clocks. Each problem comes with what to do. Exits with 1 if there is a problem. ' +
         `Reads the configuration of the server, by default from ${SERVICE_CONFIG} if it exists.`,
     );
   addSettingFlags(doctor, []).action(async (options: Readonly<Record<string, unknown>>) => {
@@ -25,16 +25,17 @@ export function register(program: Command, context: CliContext): void {
     const sources = isNamed || !existsSync(SERVICE_CONFIG) ? given : { ...given, file: SERVICE_CONFIG };
     const { config } = await loadConfig(sources).catch(asUsageError(context));
 
-    const { checkCertificates, checkDataDirectory, checkDisk, checkOpenFiles, checkPorts, checkProvider } =
+    const { checkCertificates, checkDataDirectory, checkDisk, checkOpenFiles, checkPorts } =
       await import('../../doctor/machine.ts');
     const { checkMembers, ownAnswer } = await import('../../doctor/members.ts');
+    const { checkServices } = await import('../../doctor/services.ts');
     const runs = (await ownAnswer(config, '/health')) !== undefined;
     const findings = [
       ...(await checkPorts(config, runs)),
       ...(await checkDisk(config)),
       ...(await checkDataDirectory(config)),
       ...(await checkCertificates(config)),
-      ...(await checkProvider(config)),
+      ...(await checkServices(config)),
       ...(runs ? await checkOpenFiles(config) : []),
       ...(await checkMembers(config)),
     ];

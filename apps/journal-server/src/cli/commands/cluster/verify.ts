@@ -1,11 +1,9 @@
 /** `pact-journal verify`: proves that no entry was changed or removed. */
-import { existsSync } from 'node:fs';
-import { join } from 'node:path';
 import type { Command } from 'commander';
 import { IDENTITY_KEY } from '../../../backup/format/keys.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { withRepository } from '../../backup/repository.ts';
+import { directoryContains, withRepository } from '../../backup/repository.ts';
 
 export function register(program: Command, context: CliContext): void {
   program
@@ -28,11 +26,12 @@ export function register(program: Command, context: CliContext): void {
         const { verifyJournal } = await import('../../verification/journal.ts');
         return verifyJournal(context, expect);
       }
-      if (existsSync(join(target, 'raft'))) {
+      const isPath = !target.includes('://');
+      if (isPath && (await directoryContains(context, target, 'raft'))) {
         const { verifyDirectory } = await import('../../verification/directory.ts');
         return verifyDirectory(context, target, expect);
       }
-      if (!target.includes('://') && !existsSync(join(target, IDENTITY_KEY))) {
+      if (isPath && !(await directoryContains(context, target, IDENTITY_KEY))) {
         throw new CliError(
           'usage',
           `${target}: is neither a data directory (no folder "raft") nor a backup (no ${IDENTITY_KEY})`,

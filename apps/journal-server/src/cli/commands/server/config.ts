@@ -27,12 +27,12 @@ export function register(program: Command, context: CliContext): void {
   const check = config
     .command('check')
     .description(
-      'read the file, the PACT_JOURNAL_* variables, the flags and the certificates like `serve`, ask the OpenID provider, ' +
-        'and print the result',
+      'read the file, the PACT_JOURNAL_* variables, the flags and the certificates like `serve`, try the OpenID provider, ' +
+        'the backup store and Loki, and print the result',
     )
     .option(
       '--settings-only',
-      'do not check the certificates, other files and the provider that the settings name; use this on another machine',
+      'do not check the certificates, other files and the services that the settings name; use this on another machine',
     );
   addSettingFlags(check).action(async (options: Readonly<Record<string, unknown>>) => {
     const { config: loaded, settings } = await loadConfig(configSources(options, context.env)).catch(
@@ -41,8 +41,9 @@ export function register(program: Command, context: CliContext): void {
     if (options['settingsOnly'] !== true) {
       const { checkFiles } = await import('../../../server/lifecycle/preflight.ts');
       await checkFiles(loaded, readVersion()).catch(serverFailure);
-      const { checkCertificates, checkProvider } = await import('../../doctor/machine.ts');
-      report([...(await checkCertificates(loaded)), ...(await checkProvider(loaded))], context);
+      const { checkCertificates } = await import('../../doctor/machine.ts');
+      const { checkServices } = await import('../../doctor/services.ts');
+      report([...(await checkCertificates(loaded)), ...(await checkServices(loaded))], context);
     }
     if (context.globals.json) context.out.json(Object.fromEntries(settings.map(described)));
     else

@@ -1,0 +1,118 @@
+/** Tests stores that stop responding. A stopped helper process stands for a mount that hangs. */
+import { ChildProcess } from 'node:child_process';
+import { subscribe } from 'node:diagnostics_channel';
+import { once } from 'node:events';
+import { mkdtempSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, expect, test, vi } from 'vitest';
+import { listAll } from '../../src/backup/store/object-store.ts';
+import { openStore } from '../../src/backup/store/open-store.ts';
+import { runHere } from '../cli/run-cli.ts';
+import { usePlaces, verified } from './exporting-cluster.ts';
+import { LocalCluster } from './local-cluster.ts';
+
+const places = usePlaces();
+const newUrl = (): string => `file://${mkdtempSync(join(places.directory, 'store-'))}?timeout=1`;
+
+const helpers = new Set<ChildProcess>();
+subscribe('child_process', (message) => {
+  const { process: child } = message as { readonly process: ChildProcess };
+  child.once('spawn', () => child.spawnargs.join().includes('file-helper-main') && helpers.add(child));
+  child.once('exit', () => helpers.delete(child));
+});
+
+function signalHelpers(signal: NodeJS.Signals): void {
+  for (const { pid } of helpers) if (pid !== undefined) process.kill(pid, signal);
+}
+
+afterEach(async () => {
+  vi.restoreAllMocks();
+  signalHelpers('SIGKILL');
+  await Promise.all([...helpers].map((child) => once(child, 'exit')));
+});
+
+test('commits continue while a directory hangs, and a new helper repeats the request', async () => {
+  const url = newUrl();
+  const cluster = await LocalCluster.start(1, url, { 'backup-interval': '10ms' });
+  await cluster.exported();
+  signalHelpers('SIGSTOP');
+  await cluster.commit(5);
+  await cluster.exported();
+  expect(cluster.log).toContain('no response in time');
+  expect(await verified(url)).toMatchObject({ findings: [], state: { entryCount: 5 } });
+  await cluster.stop();
+  signalHelpers('SIGSTOP');
+  const restored = await runHere(['restore', '--from', url, '--data-dir', join(places.directory, 'new')]);
+  expect(restored.code).toBe(0);
+  expect(restored.stderr).toContain('trying again');
+});
+
+test('helpers that cannot be killed do not pile up', async () => {
+  const store = await openStore(newUrl());
+  vi.spyOn(ChildProcess.prototype, 'kill').mockReturnValue(true);
+  for (let round = 0; round < 3; round += 1) {
+    await listAll(store, 'log/');
+    signalHelpers('SIGSTOP');
+    await expect(listAll(store, 'log/')).rejects.toMatchObject({ code: 'slow' });
+  }
+  await expect(listAll(store, 'log/')).rejects.toThrow('earlier requests still hang');
+  expect(helpers.size).toBe(3);
+  signalHelpers('SIGKILL');
+  await expect.poll(() => listAll(store, 'log/')).toEqual([]);
+});
+
+test('a leader with an unknown lag raises an alarm after a minute, and can stop', async () => {
+  places.s3.fault = () => ({ kind: 'hang' });
+  const cluster = await LocalCluster.start(1, places.s3.url('silent', '&timeout=3600'), {
+    'drain-timeout': '0s',
+  });
+  await cluster.commit(1);
+  expect(await cluster.alarms()).toEqual([]);
+  const now = performance.now.bind(performance);
+  vi.spyOn(performance, 'now').mockImplementation(() => now() + 60_000);
+  await expect.poll(() => cluster.alarms()).toEqual(['backupLagging']);
+  await cluster.fails('no export was confirmed');
+  await cluster.stop();
+  expect(cluster.log).toContain('the backup can lack the newest entries');
+});
+
+test('backup create gives up if the store keeps failing', async () => {
+  const now = performance.now.bind(performance);
+  let skippedMs = 0;
+  vi.spyOn(performance, 'now').mockImplementation(() => now() + skippedMs);
+  const cluster = await LocalCluster.start(1, places.s3.url('failing'), { 'backup-interval': '10ms' });
+  await cluster.exported();
+  places.s3.fault = () => {
+    skippedMs += 10_000;
+    return { kind: 'refuse', status: 503, code: 'ServiceUnavailable' };
+  };
+  const { code, stderr } = await runHere(['backup', 'create', '--endpoint', cluster.address(1)]);
+  expect(code).toBe(4);
+  expect(stderr).toContain('ServiceUnavailable');
+});
+
+test.each([
+  ['stall', '/log/'],
+  ['cut', '/log/'],
+  ['stall', '/chunks/'],
+  ['stall', 'list-type'],
+] as const)('restore repeats a response that stops halfway: %s of %s', async (kind, part) => {
+  const name = kind + part.replaceAll('/', '');
+  const url = places.s3.url(name.toUpperCase(), '&timeout=1');
+  const cluster = await LocalCluster.start(1, url, { 'backup-interval': '10ms' });
+  await cluster.exported();
+  await cluster.commit(2);
+  await cluster.stop();
+  let matches = 0;
+  places.s3.fault = (request) =>
+    request.url?.includes(part) === true && ++matches === 1 ? { kind } : undefined;
+  const { stdout, stderr } = await runHere([
+    'restore',
+    '--from',
+    url,
+    '--data-dir',
+    join(places.directory, name),
+  ]);
+  expect(stdout, stderr).toContain('2 entries');
+  expect(matches).toBeGreaterThan(1);
+});
