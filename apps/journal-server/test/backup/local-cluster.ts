@@ -37,6 +37,8 @@ export class LocalCluster {
     const cluster = new LocalCluster(size, await freePorts(3 * size), {
       'backup-url': url,
       'backup-interval': '1h',
+      // A single member waits for an election timeout before it starts.
+      ...(size === 1 && { 'heartbeat-interval': '20ms', 'election-timeout': '200ms' }),
       ...flags,
     });
     onTestFinished(async () => {

@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { dirname, join } from 'node:path';
 import { BackupError, isBackupError, type BackupErrorCode } from '../errors.ts';
-import { ignoreMissing, systemCode, type FileCalls } from './file-calls.ts';
-import { callHelper, type FileResult } from './file-helper.ts';
+import { ignoreMissing, systemCode, type HelperCalls } from './file-calls.ts';
+import { callHelper, type HelperResult } from './file-helper.ts';
 import {
   assertKey,
   isKey,
@@ -160,10 +160,10 @@ export class DirectoryStore implements ObjectStore {
     this.#closing.abort();
   }
 
-  #call<Name extends keyof FileCalls>(
+  #call<Name extends keyof HelperCalls>(
     name: Name,
-    ...args: Parameters<FileCalls[Name]>
-  ): Promise<FileResult<Name>> {
+    ...args: Parameters<HelperCalls[Name]>
+  ): Promise<HelperResult<Name>> {
     return callHelper(name, args, { timeoutMs: this.#timeoutMs, signal: this.#closing.signal });
   }
 
@@ -198,7 +198,7 @@ export class DirectoryStore implements ObjectStore {
     }
   }
 
-  async #read(key: string, offset: number, maxBytes: number): Promise<NonNullable<FileResult<'read'>>> {
+  async #read(key: string, offset: number, maxBytes: number): Promise<NonNullable<HelperResult<'read'>>> {
     const found = await this.#run('reading', key, () =>
       this.#call('read', this.#path(key), offset, maxBytes),
     );

@@ -11,7 +11,7 @@ export interface FileFacts {
   readonly modifiedMs: number;
 }
 
-export interface FileCalls {
+export interface HelperCalls {
   readonly link: (from: string, to: string) => Promise<void>;
   readonly rename: (from: string, to: string) => Promise<void>;
   readonly unlink: (path: string) => Promise<void>;
@@ -35,7 +35,7 @@ export interface FileCalls {
 
 export interface FileRequest {
   readonly id: number;
-  readonly name: keyof FileCalls;
+  readonly name: keyof HelperCalls;
   readonly args: readonly unknown[];
 }
 
@@ -53,7 +53,7 @@ export type FileResponse =
 const READ_SIZE_BYTES = 1024 * 1024;
 
 /** Calls with many steps invoke `progress` after each step. */
-export function fileCalls(progress: () => void): FileCalls {
+export function fileCalls(progress: () => void): HelperCalls {
   return {
     link,
     rename,

@@ -10,7 +10,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import { extname } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { BackupError } from '../errors.ts';
-import type { FileCalls, FileRequest, FileResponse } from './file-calls.ts';
+import type { HelperCalls, FileRequest, FileResponse } from './file-calls.ts';
 
 /** The entry point is next to this file, both in the sources and in a build. */
 const MAIN = new URL(`./file-helper-main${extname(fileURLToPath(import.meta.url))}`, import.meta.url);
@@ -25,7 +25,7 @@ export interface CallLimits {
   readonly signal: AbortSignal;
 }
 
-export type FileResult<Name extends keyof FileCalls> = Awaited<ReturnType<FileCalls[Name]>>;
+export type HelperResult<Name extends keyof HelperCalls> = Awaited<ReturnType<HelperCalls[Name]>>;
 
 interface PendingCall {
   /** Starts the time limit again. */
@@ -38,16 +38,16 @@ interface PendingCall {
 const helpers = new Set<Helper>();
 
 /** Rejects with the `code` of the file system, or with the `BackupError` `slow` or `unavailable`. */
-export async function callHelper<Name extends keyof FileCalls>(
+export async function callHelper<Name extends keyof HelperCalls>(
   name: Name,
-  args: Parameters<FileCalls[Name]>,
+  args: Parameters<HelperCalls[Name]>,
   limits: CallLimits,
-): Promise<FileResult<Name>> {
+): Promise<HelperResult<Name>> {
   limits.signal.throwIfAborted();
   const usable = [...helpers].find(({ isUsable }) => isUsable);
   if (usable === undefined && helpers.size >= PROCESSES_MAX)
     throw new BackupError('slow', 'earlier requests still hang in the file system: check the mount');
-  return (await (usable ?? new Helper()).call(name, args, limits)) as FileResult<Name>;
+  return (await (usable ?? new Helper()).call(name, args, limits)) as HelperResult<Name>;
 }
 
 class Helper {
@@ -83,7 +83,11 @@ class Helper {
     return this.#state !== 'ended';
   }
 
-  call(name: keyof FileCalls, args: readonly unknown[], { timeoutMs, signal }: CallLimits): Promise<unknown> {
+  call(
+    name: keyof HelperCalls,
+    args: readonly unknown[],
+    { timeoutMs, signal }: CallLimits,
+  ): Promise<unknown> {
     const id = this.#nextId++;
     let timer: NodeJS.Timeout | undefined;
     const progress = (): void => {
