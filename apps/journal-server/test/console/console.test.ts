@@ -5,7 +5,7 @@ import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { findBarriers, launchBrowser, type Browser, type Page } from '../../../console/browser.mjs';
 import { ALARM_CODES } from '../../src/server/alarms/alarms.ts';
 import { People } from '../support/people.ts';
-import { needs } from '../support/programs.ts';
+import { isInstalled, needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 
 const VIEWS = {
@@ -26,6 +26,7 @@ beforeEach((context) => {
   needs(context, 'chromium');
 });
 beforeAll(async () => {
+  if (!isInstalled('chromium')) return;
   cluster = await SecuredCluster.start();
   const people = await People.of(cluster, { admin: ['pact-platform-admin'] });
   await people.done('admin', 'set', 'kernel', 'vm.swappiness', '10', '--vcluster', 'ml', '--create');
@@ -38,6 +39,7 @@ beforeAll(async () => {
   browser = await launchBrowser();
 }, 300_000);
 afterAll(async () => {
+  if (!isInstalled('chromium')) return;
   await browser.close();
   await cluster.stop();
 });
@@ -107,7 +109,7 @@ it('the data needs a token, and the port also speaks TLS', async () => {
   });
   expect(status).toBe(200);
   // Not a valid address, but the server must survive it.
-  expect((await fetch(`http://${cluster.only.metrics}//`)).status).toBe(500);
+  expect((await fetch(`http://${cluster.only.metrics}//`)).status).toBe(400);
 });
 
 it('every alarm has a runbook in the page', async () => {

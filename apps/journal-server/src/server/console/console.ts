@@ -34,7 +34,8 @@ export class Console {
 
   /** Returns undefined if the path does not belong to the console. */
   answer(request: IncomingMessage): Promise<HttpAnswer> | undefined {
-    const url = new URL(request.url ?? '/', 'http://console');
+    const url = URL.parse(request.url ?? '/', 'http://console');
+    if (url === null) return Promise.resolve(json(400, { error: 'the URL is not valid' }));
     const isPage = url.pathname === '/';
     if (!isPage && !url.pathname.startsWith('/api/')) return undefined;
     if (this.#needsTls(request.socket)) return Promise.resolve(useTls(request));
