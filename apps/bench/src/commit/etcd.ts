@@ -10,6 +10,8 @@ import { freePorts, waitFor } from './processes.ts';
 export interface EtcdCluster {
   /** Client address of the leader. */
   readonly leader: string;
+  /** Client addresses of all members, in the order of `pids`. */
+  readonly addresses: readonly string[];
   readonly pids: readonly number[];
   readonly version: string;
   stop(): Promise<void>;
@@ -49,8 +51,9 @@ export async function startEtcd(): Promise<EtcdCluster> {
     rmSync(directory, { recursive: true, force: true });
   };
   try {
-    const found = await waitFor('etcd has a leader', () => findLeader(members.map(({ client }) => client)));
-    return { ...found, pids: children.flatMap(({ pid }) => pid ?? []), stop };
+    const addresses = members.map(({ client }) => client);
+    const found = await waitFor('etcd has a leader', () => findLeader(addresses));
+    return { ...found, addresses, pids: children.flatMap(({ pid }) => pid ?? []), stop };
   } catch (error) {
     await stop();
     throw error;

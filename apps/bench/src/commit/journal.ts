@@ -9,6 +9,8 @@ export interface JournalCluster {
   readonly leader: string;
   /** The URL of the leader's console. */
   readonly console: string;
+  /** Client addresses of all members, in the order of `pids`. */
+  readonly addresses: readonly string[];
   readonly pids: readonly number[];
   stop(): Promise<void>;
 }
@@ -46,6 +48,7 @@ export async function startJournal(nodes: number, flags: readonly string[] = [])
   return {
     leader: leader.grpc,
     console: `http://${leader.metrics}/`,
+    addresses: members.map(({ grpc }) => grpc),
     pids: members.map(({ pid }) => pid),
     stop,
   };
