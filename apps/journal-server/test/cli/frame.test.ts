@@ -171,8 +171,8 @@ describe('input is checked before anything is sent', () => {
       /action\.json: kernel\[0\]\.action: must be Add, Remove or Modify/u,
     ],
     [
-      'a value that is not a string',
-      () => file('value.json', `{${empty},"kernel":[{"action":"Add","key":"a","value":1}]}`),
+      'a value that is neither a string nor a whole number',
+      () => file('value.json', `{${empty},"kernel":[{"action":"Add","key":"a","value":1.10}]}`),
       /value\.json: kernel\[0\]\.value/u,
     ],
   ])('%s', async (_what, path, expected) => {
