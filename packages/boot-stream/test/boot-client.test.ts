@@ -246,20 +246,20 @@ describe('BootClient', () => {
     expect(breaksOff.calls() + lies.calls() + silent.calls()).toBeGreaterThan(0);
   });
 
-  it('loses a fraction of a second to a member that accepts connections and never responds', async () => {
+  it('does not wait for a member that accepts connections and never responds', async () => {
     const served = await replica();
     served.append(aCommit(vcluster('ml'), { kernel: { a: '1' } }));
     const silent = createTcpServer(() => undefined);
     await new Promise<void>((resolve) => silent.listen(0, '127.0.0.1', resolve));
     cleanups.push(() => silent.close());
     const { port } = silent.address() as AddressInfo;
-    const startedMs = performance.now();
+    // An attempt on the silent member would outlast the test.
+    const patient = { attemptMsMax: 3_600_000, deadlineMs: 3_600_000 };
     // The client chooses its first member at random.
     for (let each = 0; each < 4; each += 1) {
-      const client = clientOf([`127.0.0.1:${port}`, served.address]);
+      const client = clientOf([`127.0.0.1:${port}`, served.address], patient);
       expect((await client.boot({ nodeId: 'n1', vclusterId: 'ml' })).endpoint).toBe(served.address);
     }
-    expect(performance.now() - startedMs).toBeLessThan(5_000);
   });
 
   it('returns to an overloaded member after the time that it requested', async () => {

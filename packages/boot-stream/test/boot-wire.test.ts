@@ -135,7 +135,7 @@ describe('a boot over HTTP/2', () => {
     await expect.poll(() => replica.bootServer.stats().bootsActive).toBe(100);
     const during = process.memoryUsage();
     expect(during.arrayBuffers - before.arrayBuffers).toBeLessThan(60_000_000);
-    await expect.poll(() => replica.bootServer.stats().bootsActive, { timeout: 5_000 }).toBe(0);
+    await expect.poll(() => replica.bootServer.stats().bootsActive).toBe(0);
     await Promise.all(closed);
     const gone = session(replica.address);
     const request = gone.request({

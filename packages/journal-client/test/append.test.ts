@@ -137,7 +137,7 @@ describe('a server that does not answer on its stream', () => {
     const client = clientOf([server], { attemptTimeoutMs: 200 });
     let later = 0;
     const first = client.append(entry).then(() => 'answered');
-    await vi.waitFor(() => expect(server.messages).toBe(1));
+    await vi.waitFor(() => expect(server.messages).toBe(1), 20_000);
     while ((await Promise.race([first, client.append(entry)])) !== 'answered') later += 1;
     expect(later).toBeGreaterThan(0);
     expect(server.streams).toBe(2);
@@ -150,7 +150,7 @@ describe('a server that does not answer on its stream', () => {
     const appends: Promise<unknown>[] = [];
     for (let turn = 0; turn < 20; turn += 1) {
       appends.push(client.append(entry));
-      await vi.waitFor(() => expect(server.messages).toBe(turn + 1), { interval: 1 });
+      await vi.waitFor(() => expect(server.messages).toBe(turn + 1), { timeout: 20_000, interval: 1 });
     }
     await Promise.all(appends);
     expect(server.streams).toBe(1);
@@ -208,7 +208,7 @@ describe('the leader', () => {
     await vi.waitFor(async () => {
       await client.append(entry);
       expect(two.streams).toBe(1);
-    });
+    }, 20_000);
     const before = one.itemsSeen;
     await client.append(entry);
     expect(one.itemsSeen).toBe(before);
@@ -249,7 +249,7 @@ describe('a failed append', () => {
     const client = clientOf([server], { deadlineMs: 400 });
     await client.append(entry);
     const sent = failureOf(client.append(entry));
-    await vi.waitFor(() => expect(server.messages).toBe(2));
+    await vi.waitFor(() => expect(server.messages).toBe(2), 20_000);
     server.stop();
     const unsent = failureOf(client.append(entry));
     expect((await sent).code).toBe('outcomeUnknown');
@@ -277,7 +277,7 @@ describe('a failed append', () => {
     expect((await aborted).code).toBe('aborted');
     expect((await failureOf(client.append(entry, { signal: abort.signal }))).code).toBe('aborted');
     const pending = failureOf(client.append(entry));
-    await vi.waitFor(() => expect(server.messages).toBe(1));
+    await vi.waitFor(() => expect(server.messages).toBe(1), 20_000);
     client.close();
     expect((await pending).code).toBe('outcomeUnknown');
     expect((await failureOf(client.append(entry))).code).toBe('closed');

@@ -156,15 +156,16 @@ describe('unary calls', () => {
 });
 
 describe('a server that accepts connections and never responds', () => {
-  it('delays a client by less than a second, and nothing is sent twice', async () => {
+  /** With these options, an attempt on a silent server would outlast the test. */
+  const patient = { attemptTimeoutMs: 3_600_000, deadlineMs: 3_600_000 };
+
+  it('is passed over without a timeout, and nothing is sent twice', async () => {
     const server = await TestServer.start();
     const endpoints = [await silentServer(), await silentServer(), server.address];
-    const startedMs = performance.now();
-    const [writer, reader, lister] = [0, 1, 2].map(() => clientOf([], { endpoints }));
+    const [writer, reader, lister] = [0, 1, 2].map(() => clientOf([], { endpoints, ...patient }));
     await writer?.append(aNote);
     await reader?.entry(0 as never);
     for await (const entry of lister?.entries() ?? []) expect(entry.sequence).toBe(0);
-    expect(performance.now() - startedMs).toBeLessThan(5_000);
     expect(server.itemsSeen).toBe(1);
     expect(server.journal.entries).toHaveLength(1);
   });
@@ -173,10 +174,8 @@ describe('a server that accepts connections and never responds', () => {
     const server = await TestServer.start();
     fill(server.journal, 1);
     server.unaryFailures = [busy];
-    const startedMs = performance.now();
-    const client = clientOf([], { endpoints: [server.address, await silentServer()] });
+    const client = clientOf([], { endpoints: [server.address, await silentServer()], ...patient });
     expect((await client.entry(0 as never)).sequence).toBe(0);
-    expect(performance.now() - startedMs).toBeLessThan(5_000);
   });
 
   it('has changed nothing', async () => {

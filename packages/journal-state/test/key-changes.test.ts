@@ -1,6 +1,7 @@
 import fc from 'fast-check';
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { JournalFixture, aCommit, node, vcluster } from '@pact-journal/journal-state/testing';
+import { EntryLog } from '../src/log/entry-log.ts';
 
 describe('the newest changes of a key', () => {
   it('equal the end of its full history', () => {
@@ -25,14 +26,13 @@ describe('the newest changes of a key', () => {
     const fixture = new JournalFixture();
     for (let value = 0; value < 5_000; value += 1)
       fixture.append(aCommit('Global', { kernel: { k: String(value) } }));
-    const fastest = (limit: number | undefined): number => {
-      const runs = [1, 2, 3, 4, 5].map(() => {
-        const startedMs = performance.now();
-        expect([...fixture.journal.keyChanges('kernel', 'k', { limit })].at(-1)?.value).toBe('4999');
-        return performance.now() - startedMs;
-      });
-      return Math.min(...runs);
+    const reads = vi.spyOn(EntryLog.prototype, 'get');
+    const entriesRead = (limit: number | undefined): number => {
+      reads.mockClear();
+      expect([...fixture.journal.keyChanges('kernel', 'k', { limit })].at(-1)?.value).toBe('4999');
+      return reads.mock.calls.length;
     };
-    expect(fastest(1) * 20).toBeLessThan(fastest(undefined));
+    expect(entriesRead(undefined)).toBeGreaterThanOrEqual(5_000);
+    expect(entriesRead(1)).toBeLessThan(5);
   });
 });

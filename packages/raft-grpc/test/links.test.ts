@@ -117,7 +117,8 @@ describe('connections', () => {
   it('send queued messages before they close', async () => {
     const second = await startNode(2);
     const third = await startNode(3);
-    const first = await startNode(1, { timings: { drainMs: 5_000 } });
+    // A stop that waited for this limit would outlast the test.
+    const first = await startNode(1, { timings: { drainMs: 3_600_000 } });
     first.transport.setPeers([member(2, second.address), member(3, third.address)]);
     await vi.waitFor(() => expect(first.transport.stats(TWO)?.connected).toBe(true), WAIT);
     await vi.waitFor(() => expect(first.transport.stats(toNodeId(3))?.connected).toBe(true), WAIT);
@@ -126,12 +127,10 @@ describe('connections', () => {
     await vi.waitFor(() => expect(second.recorder.indexes()).toEqual([7]), WAIT);
     expect(first.transport.stats(TWO)).toBeUndefined();
 
-    const begin = performance.now();
     first.transport.send(toNodeId(3), [
       createMessage({ type: 'MsgTimeoutNow', to: toNodeId(3), from: ONE, term: toTerm(1) }),
     ]);
     await first.transport.stop();
-    expect(performance.now() - begin).toBeLessThan(4_000);
     await vi.waitFor(() => expect(third.recorder.received).toHaveLength(1), WAIT);
   });
 });

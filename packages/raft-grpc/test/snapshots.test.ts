@@ -109,7 +109,7 @@ describe('a snapshot', () => {
     reading.catch(() => undefined);
     await vi.waitFor(() => expect(source.recorder.reads.length).toBeGreaterThan(0), WAIT);
     await expect
-      .poll(() => source.recorder.reads.length, { interval: 50, timeout: 1000 })
+      .poll(() => source.recorder.reads.length, { interval: 50 })
       .toBeLessThan((chunk.length / (256 * 1024)) * 0.75);
     abort.abort(new Error('enough'));
     await expect(reading).rejects.toMatchObject({ code: 'aborted' });

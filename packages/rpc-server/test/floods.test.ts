@@ -105,9 +105,7 @@ describe('an address', () => {
     // node:net closes connections for which it creates no socket. Waiting ones are reset.
     await expect.poll(() => outcomes).toEqual(Array.from({ length: 300 - 5 - 256 }, () => 'closed'));
     expect(server.stats().connectionsRefused).toBe(295);
-    await expect
-      .poll(() => outcomes.filter((each) => each === 'reset'), { timeout: 5_000 })
-      .toHaveLength(256);
+    await expect.poll(() => outcomes.filter((each) => each === 'reset')).toHaveLength(256);
   });
 
   it('is forgotten when its record has settled', () => {
@@ -324,7 +322,7 @@ describe('a connection', () => {
       .end(REQUEST);
     await closed;
     expect(server.stats().stalls).toBe(1);
-    await expect.poll(() => received, { timeout: 5_000 }).toBeGreaterThan(500_000);
+    await expect.poll(() => received).toBeGreaterThan(500_000);
     expect(server.stats()).toMatchObject({ stalls: 1, connections: 2 });
     expect(subscriber.destroyed).toBe(false);
     expect(target.open).toBeLessThanOrEqual(1);

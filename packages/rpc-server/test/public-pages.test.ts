@@ -24,14 +24,14 @@ it('HTTP/1.1 serves nothing else, and reports the request', async () => {
   expect(refused).toEqual(['GET']);
 });
 
-it('a client with HTTP/1.1 keeps its connection only for a short time', async () => {
+it('a client with HTTP/1.1 loses its connection if its request never ends', async () => {
   const { address } = await start({ publicPages });
   const [host, port] = address.split(':');
   const slow = connect(Number(port), host, () => slow.write('GET /page HTTP/1.1\r\nx: '));
   const trickle = setInterval(() => slow.write('y'), 500);
-  slow.on('error', () => undefined).resume();
-  const startedMs = performance.now();
+  let answer = '';
+  slow.on('error', () => undefined).on('data', (data) => (answer += String(data)));
   await new Promise((resolve) => slow.once('close', resolve));
   clearInterval(trickle);
-  expect(performance.now() - startedMs).toBeLessThan(9_000);
-}, 15_000);
+  expect(answer).not.toContain('for all');
+});

@@ -32,7 +32,10 @@ it('the next file is preallocated, so that an append to it needs only one write 
   await model.append(1, 1, 1, undefined, 1000);
   expect(logFilesOf(fileSystem)).not.toHaveProperty('next.tmp');
   await model.append(2, 1, 1, undefined, 1000);
-  await vi.waitFor(() => expect(logFilesOf(fileSystem)).toHaveProperty(['next.tmp'], FILE_SIZE_BYTES));
+  await vi.waitFor(
+    () => expect(logFilesOf(fileSystem)).toHaveProperty(['next.tmp'], FILE_SIZE_BYTES),
+    20_000,
+  );
   await model.append(3, 1, 1, undefined, 2000);
   await model.append(4, 1, 1);
   expect(Object.keys(logFilesOf(fileSystem))).toEqual(['1.json', '4.json']);
@@ -50,7 +53,10 @@ it('the preallocated file is deleted when the log is closed, or at the start aft
   const model = new ModelLog(store);
   await model.open();
   await model.append(1, 1, 1, undefined, 2500);
-  await vi.waitFor(() => expect(logFilesOf(fileSystem)).toHaveProperty(['next.tmp'], FILE_SIZE_BYTES));
+  await vi.waitFor(
+    () => expect(logFilesOf(fileSystem)).toHaveProperty(['next.tmp'], FILE_SIZE_BYTES),
+    20_000,
+  );
   fileSystem.disk.syncDirectory(fileSystem.disk.directory('/data/raft/wal'));
   const left = new FaultyFileSystem(fileSystem.disk.afterPowerCut([]));
   expect(logFilesOf(left)).toHaveProperty('next.tmp');

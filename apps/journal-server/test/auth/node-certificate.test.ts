@@ -10,6 +10,7 @@ import { expect, it } from 'vitest';
 import { Authority } from '../../src/certs/authority.ts';
 import { issueNodeCertificate, openIssuer, requestedKey } from '../../src/certs/node-certificate.ts';
 import { newKeyRequest } from '../support/enrolling.ts';
+import { needs } from '../support/programs.ts';
 
 const DAY_MS = 86_400_000;
 const START_MS = Math.floor(Date.now() / 1_000) * 1_000 - 60_000;
@@ -29,7 +30,8 @@ async function issued(more: { readonly notAfterMs?: number; readonly nodeId?: st
   return { authority, cert, key };
 }
 
-it('OpenSSL accepts a certificate by its strict rules, for clients and for servers', async () => {
+it('OpenSSL accepts a certificate by its strict rules, for clients and for servers', async (context) => {
+  needs(context, 'openssl');
   const folder = mkdtempSync(join(tmpdir(), 'pact-node-certificate-'));
   const { authority, cert } = await issued();
   writeFileSync(join(folder, 'ca.pem'), authority.cert);

@@ -122,11 +122,10 @@ describe('the content is a secret', () => {
     expect(hasSecret(text)).toBe(true);
   });
 
-  test('is fast for a large file without a secret', () => {
-    const startedAt = performance.now();
+  // A pattern that backtracks would outlast the test.
+  test('reaches the end of a large file without a secret', () => {
     for (const part of ['a.b-c_d', 'the password. ', 'pass.', 'token-', 'x\n', '="', ' \t'])
-      expect(hasSecret(part.repeat(200_000 / part.length)), part).toBe(false);
-    expect(performance.now() - startedAt).toBeLessThan(5000);
+      expect(hasSecret(part.repeat(1_000_000 / part.length)), part).toBe(false);
   });
 
   test.each([

@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { People } from '../support/people.ts';
+import { needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'pact-registry-'));
@@ -51,7 +52,8 @@ const curl = async (path: string): Promise<string> => {
   return stdout;
 };
 
-it('a file registers many nodes, and each one gets, uses and renews its certificate', async () => {
+it('a file registers many nodes, and each one gets, uses and renews its certificate', async (context) => {
+  needs(context, 'curl', 'openssl');
   const file = join(home, 'nodes.txt');
   writeFileSync(file, '# name mac serial\nn1 aa:bb:cc:dd:ee:01 board\n\nn2,aa:bb:cc:dd:ee:02\n');
   expect(await people.done('ada', 'node', 'register', '-f', file)).toBe('registered 2 nodes\n');

@@ -88,7 +88,7 @@ test('the service notifies systemd when it is ready, alive and stopping', async 
     .toMatch(/READY=1\nSTATUS=serving as leader, member 1 of pact\n[^]*WATCHDOG=1\n[^]*WATCHDOG=1\n/u);
   await node.kill('SIGTERM');
   expect(await node.exited).toEqual({ code: 0, signal: null });
-  await expect.poll(() => heard, { timeout: 5_000 }).toContain('STOPPING=1');
+  await expect.poll(() => heard).toContain('STOPPING=1');
   listener.kill();
   expect(node.log).not.toContain('cannot report the status to systemd');
 });

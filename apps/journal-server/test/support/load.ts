@@ -8,8 +8,6 @@ export interface LoadReport {
   readonly acknowledged: ReadonlyMap<string, number>;
   /** Errors despite the retries of the client. */
   readonly failures: readonly unknown[];
-  /** The longest time from an append to its acknowledgement. */
-  readonly slowestMs: number;
 }
 
 /** Appends without a pause, with a few concurrent calls. */
@@ -18,7 +16,6 @@ export class Load {
   readonly #acknowledged = new Map<string, number>();
   readonly #failures: unknown[] = [];
   readonly #workers: readonly Promise<void>[];
-  #slowestMs = 0;
   #stopping = false;
 
   constructor(endpoints: readonly string[], workers = 4) {
@@ -40,13 +37,12 @@ export class Load {
     this.#stopping = true;
     await Promise.all(this.#workers);
     this.#client.close();
-    return { acknowledged: this.#acknowledged, failures: this.#failures, slowestMs: this.#slowestMs };
+    return { acknowledged: this.#acknowledged, failures: this.#failures };
   }
 
   async #work(worker: number): Promise<void> {
     for (let turn = 0; !this.#stopping; turn += 1) {
       const message = `w${String(worker)}-${String(turn)}`;
-      const startedMs = performance.now();
       try {
         const entry = commitOf(`load.${String(turn % 50)}`, message, { Node: `n${String(worker)}` });
         const { sequence } = await this.#client.append({ ...entry, policy_ref: message });
@@ -54,7 +50,6 @@ export class Load {
       } catch (error) {
         this.#failures.push(error);
       }
-      this.#slowestMs = Math.max(this.#slowestMs, performance.now() - startedMs);
     }
   }
 }

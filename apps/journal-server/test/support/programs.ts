@@ -12,6 +12,7 @@ const PACKAGES = {
   'dpkg-query': 'dpkg',
   faketime: 'faketime',
   findmnt: 'util-linux',
+  openssl: 'openssl',
   prlimit: 'util-linux',
   prometheus: 'prometheus',
   promtool: 'prometheus',

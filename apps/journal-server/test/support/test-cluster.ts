@@ -109,7 +109,9 @@ export class TestNode {
         this.announcements += 1;
         const parsed = JSON.parse(line) as { readonly nodes: readonly ReadyLine[] };
         const [node] = parsed.nodes;
-        if (node !== undefined) resolve(node);
+        // A launcher in between would swallow SIGSTOP, and turn SIGKILL into a clean stop. This error fails the whole run.
+        if (node?.pid !== this.pid) throw new Error(`process ${String(this.pid)} is not the server: ${line}`);
+        resolve(node);
       });
       void this.exited.then(() => {
         reject(new Error(`node ${String(place.id)} exited before it was ready:\n${this.log}`));

@@ -1,5 +1,6 @@
+import { setImmediate, setTimeout } from 'node:timers/promises';
 import { Registry } from 'prom-client';
-import { expect, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import { EventLoopDelay } from '../../src/server/metrics/event-loop-delay.ts';
 import { collectProcessMetrics } from '../../src/server/metrics/process-metrics.ts';
 
@@ -8,21 +9,28 @@ function blockFor(ms: number): void {
   while (performance.now() < endMs) continue;
 }
 
-/** Returns true if the last complete period is reported, and false if the current one is. */
-function wholePeriod(source: EventLoopDelay): boolean {
-  const { delays } = source;
-  return delays !== undefined && source.delays === delays;
-}
-
-// On a busy machine, a whole period can pass between two polls.
-test('a delay is reported for a whole period, in every scrape', { retry: 3 }, async () => {
+test('a delay is reported for a whole period, in every scrape', async () => {
+  // The test ends each period. The delays are real.
+  vi.useFakeTimers({ toFake: ['setInterval'] });
+  onTestFinished(() => void vi.useRealTimers());
   const source = new EventLoopDelay(500);
-  await expect.poll(() => wholePeriod(source)).toBe(true);
+  while (source.delays === undefined) await setImmediate();
   blockFor(300);
-  await expect.poll(() => source.delays?.max, { timeout: 5_000, interval: 5 }).toBeGreaterThan(0.25);
+  while (source.delays.max < 0.25) await setImmediate();
+
+  vi.advanceTimersByTime(500);
+  await setImmediate();
   const { delays } = source;
+  expect(delays.max).toBeGreaterThanOrEqual(0.25);
+  vi.advanceTimersByTime(499);
+  await setImmediate();
   expect(source.delays).toBe(delays);
-  expect(delays?.p50).toBeLessThan(0.25);
+
+  while (source.delays === delays) {
+    vi.advanceTimersByTime(500);
+    await setTimeout(30);
+  }
+  expect(source.delays.max).not.toBe(delays.max);
 });
 
 test('a second scraper gets the same values as the first one', async () => {
@@ -39,5 +47,5 @@ test('a second scraper gets the same values as the first one', async () => {
   expect(first).toHaveLength(7);
   // If the first scrape had reset the histogram, its minimum would now be the largest number.
   expect(min(second)).toBeLessThanOrEqual(min(first));
-  expect(min(second)).toBeLessThan(1);
+  expect(min(second)).toBeLessThan(process.uptime());
 });

@@ -55,9 +55,7 @@ test('if the journal has a time in the future, later entries have slightly later
   const before = await clocks.cli<{ timestamp: string }>('log');
   await append(client, commitOf('vm.later', '1'));
   // A follower applies the commit a moment later.
-  await expect
-    .poll(async () => (await clocks.cli('log')).length, { timeout: 5_000 })
-    .toBeGreaterThan(before.length);
+  await expect.poll(async () => (await clocks.cli('log')).length).toBeGreaterThan(before.length);
   const newest = (await clocks.cli<{ timestamp: string }>('log')).at(-1)?.timestamp ?? '';
   expect(Date.parse(newest)).toBeGreaterThan(Date.parse(before.at(-1)?.timestamp ?? ''));
 }, 120_000);

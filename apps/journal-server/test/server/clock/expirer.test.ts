@@ -64,7 +64,7 @@ test('the leader rolls back a change once after its TTL, with an entry of system
   expect(machine.state.entryCount).toBe(2);
 
   expirer.start();
-  await expect.poll(value, { timeout: 5_000 }).toBe('kept');
+  await expect.poll(value).toBe('kept');
   expect(machine.state.entry(2 as EntrySeq)).toMatchObject({
     entry_type: 'Rollback',
     expires: 1,
@@ -94,9 +94,9 @@ test('the leader ends an expired approval when the correct time is known', async
     isTimeDecided: () => (checks += 1) > 2,
   });
   expirer.start();
-  await expect.poll(() => checks, { timeout: 5_000 }).toBe(2);
+  await expect.poll(() => checks).toBe(2);
   expect(machine.state.entryCount).toBe(2);
-  await expect.poll(() => machine.state.approvals(now()), { timeout: 5_000 }).toEqual([]);
+  await expect.poll(() => machine.state.approvals(now())).toEqual([]);
   expirer.stop();
   expect(machine.state.entry(2 as EntrySeq)).toMatchObject({
     entry_type: 'PendingApproval',

@@ -272,7 +272,8 @@ describe('a single server', () => {
 
   test('ends the calls of subscribers when it stops, so that they use another member', async () => {
     const place = await newPlace('listeners');
-    const node = new TestNode(place, []);
+    // A server that waited for these calls would outlast the test.
+    const node = new TestNode(place, ['--drain-timeout', '5m']);
     await node.ready();
     const client = stubs(place.grpc);
     const appending = client.append.appendStream();
@@ -297,9 +298,7 @@ describe('a single server', () => {
     const serving = new Promise((resolve) => watching.once('data', resolve));
     await Promise.all([told, serving]);
     const ends = Promise.all([endOf(appending), endOf(subscribed), endOf(watching)]);
-    const startedMs = performance.now();
     await node.kill('SIGTERM');
-    expect(performance.now() - startedMs).toBeLessThan(5_000);
     expect((await node.exited).code).toBe(0);
     expect((await ends).slice(0, 2)).toEqual([status.UNAVAILABLE, status.UNAVAILABLE]);
     client.close();

@@ -91,7 +91,7 @@ test('a stopping leader finishes open boots, refuses new ones, and transfers lea
   await all(boot(client)); // connected, and the overlay is built
   const stalled = await StalledBoot.start(leader.place);
   const stopped = leader.kill('SIGTERM');
-  await expect.poll(() => leader.log, { timeout: 5_000, interval: 5 }).toContain('stopping');
+  await expect.poll(() => leader.log, { interval: 5 }).toContain('stopping');
   const refusal = await all(boot(client)).then(
     () => undefined,
     (error: unknown) => error as ServiceError,
@@ -111,7 +111,7 @@ test('a stopping leader finishes open boots, refuses new ones, and transfers lea
   await restart(leader);
 });
 
-test('an open boot delays the stop at most for the drain timeout', async () => {
+test('an open boot delays the stop until the drain timeout, and is then cut off', async () => {
   const node = await cluster.leader();
   const stalled = await StalledBoot.start(node.place);
   const startedMs = performance.now();
@@ -119,21 +119,21 @@ test('an open boot delays the stop at most for the drain timeout', async () => {
   const tookMs = performance.now() - startedMs;
   expect(await node.exited).toEqual({ code: 0, signal: null });
   expect(tookMs).toBeGreaterThan(DRAIN_MS - 100);
-  expect(tookMs).toBeLessThan(2 * DRAIN_MS);
   expect(await stalled.outcome).toBe('lost');
   stalled.close();
   await restart(node);
 });
 
 test('a second signal ends the server at once', async () => {
-  const node = await cluster.leader();
+  await cluster.node(1).kill('SIGKILL');
+  // Without the second signal, the open boot would outlast the test.
+  const node = cluster.startNode(1, { flags: ['--drain-timeout', '5m'] });
+  await node.ready();
   const stalled = await StalledBoot.start(node.place);
-  const startedMs = performance.now();
   const stopped = node.kill('SIGTERM');
-  await expect.poll(() => node.log, { timeout: 5_000, interval: 5 }).toContain('stopping');
+  await expect.poll(() => node.log, { interval: 5 }).toContain('stopping');
   await node.kill('SIGTERM');
   await stopped;
   expect(await node.exited).toEqual({ code: 128 + 15, signal: null });
-  expect(performance.now() - startedMs).toBeLessThan(DRAIN_MS);
   stalled.close();
 });

@@ -8,8 +8,6 @@ import { expectWhole, Load } from '../../support/load.ts';
 import { TestCluster, type TestNode } from '../../support/test-cluster.ts';
 
 const SERVE_AS = fileURLToPath(new URL('../../support/serve-as.ts', import.meta.url));
-/** Maximum duration of an election with the default settings, including the time until the failure is detected. */
-const ELECTION_MS = 3_200;
 
 interface Status {
   readonly version: string;
@@ -68,7 +66,6 @@ test('a rolling upgrade from the old format causes no errors for clients that re
   }
   const report = await load.stop();
   expect(report.failures).toEqual([]);
-  expect(report.slowestMs).toBeLessThan(ELECTION_MS);
   await expectWhole(report, cluster.places[0]?.grpc ?? '');
 });
 

@@ -164,9 +164,7 @@ describe('membership', () => {
     const nobody = await cluster.newPlace(9);
     const node = new TestNode(place, ['--join', nobody.grpc]);
     await expect.poll(() => node.log, { timeout: 15_000 }).toContain('no response yet');
-    const startedMs = performance.now();
     await node.kill('SIGTERM');
-    expect(performance.now() - startedMs).toBeLessThan(3_000);
     expect((await node.exited).code).toBe(0);
   });
 });

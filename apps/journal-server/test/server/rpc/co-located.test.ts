@@ -161,9 +161,11 @@ describe('co-located with another group on the same three hosts', () => {
     await expect.poll(async () => (await otherStatus()).leaderId, LONG).toBeGreaterThan(0);
   });
 
-  test('the other system listens on all of its ports', async () => {
+  test('both systems listen on all of their ports', async () => {
     for (const id of IDS) {
       for (const [, port] of Object.entries(LATTICE_PORTS)) await connected(host(id), port);
+      for (const port of [9443, 9444, 9091]) await connected(host(id), port);
+      expect(await nodes.get(id)?.health()).toMatchObject({ node_id: id });
     }
   });
 
