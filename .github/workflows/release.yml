@@ -25,6 +25,6 @@ jobs:
       - run: npm run release -- --publish
         env:
           NPM_CONFIG_PROVENANCE: 'true'
-      - run: gh release create "$GITHUB_REF_NAME" release/* --title "$GITHUB_REF_NAME" --notes "See CHANGELOG.md."
+      - run: gh release create "$GITHUB_REF_NAME" $(find release -type f) --title "$GITHUB_REF_NAME" --notes "See CHANGELOG.md."
         env:
           GH_TOKEN: ${{ github.token }}

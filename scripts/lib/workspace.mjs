@@ -108,8 +108,11 @@ export function scriptArgs() {
   return process.argv.slice(2).filter((arg) => arg !== '--');
 }
 
-/** Installs the dependencies from the lockfile, unless they are already installed. */
-export async function ensureInstalled() {
+/**
+ * Installs the dependencies from the lockfile, unless they are already installed. Without `nativeZstd`, it saves the
+ * minute that compiling zstd-napi can take.
+ */
+export async function ensureInstalled({ nativeZstd = true } = {}) {
   const fingerprint = installFingerprint();
   const isStamped = existsSync(installStamp) && readFileSync(installStamp, 'utf8') === fingerprint;
   if (isStamped && existsSync(pinnedNode())) return;
@@ -129,6 +132,7 @@ export async function ensureInstalled() {
     fail('npx was not found: install npm, which belongs to Node, then run this again.');
   if (error) fail(`npx could not be started: ${error.message}`);
   if (code !== 0) failInstallation(output);
+  if (nativeZstd) command(process.execPath, [join(root, 'scripts', 'build-native.mjs')]);
   writeFileSync(installStamp, fingerprint);
 }
 

@@ -201,6 +201,7 @@ function checkLinks(directory) {
     const text = readFileSync(join(folder, 'README.md'), 'utf8');
     const targets = Array.from(text.matchAll(/\]\((?![a-z]+:|#)([^)#\s]+)/g), ([, target]) => target);
     const dead = targets.filter((target) => !existsSync(join(folder, target)));
+    report(text.includes('```sh\nnpm install '), `the README of ${path.split('/').at(-1)} installs from npm`);
     report(
       dead.length === 0,
       `links in the README of ${path.split('/').at(-1)}`,

@@ -70,8 +70,21 @@ function linkToRepository(directory, path) {
   }
 }
 
+/** The README in a checkout installs from that checkout. The published one installs what its examples import. */
+function installFromRegistry(directory) {
+  const page = join(directory, 'README.md');
+  const text = readFileSync(page, 'utf8');
+  const { name, bin, engines } = manifestIn(directory);
+  const names = new Set([name, ...(text.match(/(?<=from ')@pact-journal\/[\w-]+/g) ?? [])]);
+  const commands = bin
+    ? `npm install --global ${name}   # needs Node ${engines.node}\npact-journal dev`
+    : `npm install ${[...names].join(' ')}`;
+  writeFileSync(page, text.replace(/^# The packages are not on npm yet\.[^`]*/m, `${commands}\n`));
+}
+
 /** Publishes the packages whose version the registry does not have yet. */
 export function publishPackages(directory, options = []) {
+  for (const path of PUBLISHED) installFromRegistry(join(directory, path));
   const filters = PUBLISHED.flatMap((path) => ['--filter', `./${path}`]);
   const args = [...filters, '--recursive', 'publish', '--access', 'public', '--no-git-checks', ...options];
   return command('pnpm', args, { cwd: directory });

@@ -1,0 +1,6 @@
+import type { SpawnOptions, SpawnSyncOptions } from 'node:child_process';
+
+export const root: string;
+export function fail(message: string, code?: number): never;
+export function command(name: string, args: readonly string[], options?: SpawnSyncOptions): string;
+export function run(name: string, args: readonly string[], options?: SpawnOptions): Promise<number>;

@@ -1,0 +1,2 @@
+export const PUBLISHED: readonly string[];
+export function stagePackages(directory: string, options: { readonly raisesVersion: boolean }): void;
