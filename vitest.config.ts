@@ -1,4 +1,5 @@
 import { defineConfig } from 'vitest/config';
+import { TIERS } from './scripts/lib/test-tiers.ts';
 
 /** Tests run on the sources: every workspace package exports them under the `@pact-journal/source` condition. */
 const conditions = ['@pact-journal/source', 'node', 'import', 'default'];
@@ -7,8 +8,8 @@ export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
-    include: ['packages/*/test/**/*.test.ts', 'apps/*/test/**/*.test.ts', 'scripts/test/**/*.test.ts'],
-    setupFiles: process.env['PACT_FUZZ_INPUT'] === undefined ? [] : ['scripts/lib/fuzz-input.mjs'],
+    projects: TIERS.map((test) => ({ extends: true, test })),
+    setupFiles: ['scripts/lib/property-seed.ts'],
     testTimeout: 60_000,
     hookTimeout: 60_000,
     // Waiting ends with the condition; the limit is for a machine that is busy with other things.

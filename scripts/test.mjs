@@ -1,6 +1,12 @@
-/** `npm test`: installs, then runs every test from the sources. The last line is `N passed, N failed`. */
+/**
+ * `npm test` and `npm run test:system`: installs, then runs one tier of the tests from the sources. Files that are named
+ * as arguments run in either tier. The last line is `N passed, N failed`.
+ */
 import { ensureInstalled, run, scriptArgs } from './lib/workspace.mjs';
 
 await ensureInstalled();
+const [tier, ...args] = scriptArgs();
+const namesFiles = args.some((arg, at) => !arg.startsWith('-') && !/^-[^=]*$/.test(args[at - 1] ?? ''));
+const tiers = namesFiles ? [] : [`--project=${tier}`];
 const reporters = ['--reporter=default', '--reporter=./scripts/lib/summary-reporter.mjs'];
-process.exitCode = await run('vitest', ['run', ...reporters, ...scriptArgs()]);
+process.exitCode = await run('vitest', ['run', ...tiers, ...reporters, ...args]);

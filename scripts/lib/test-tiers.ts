@@ -1,0 +1,54 @@
+/** Divides the test files between `npm test` and `npm run test:system`. Every file is in exactly one tier. */
+
+const testFiles = (pattern: string): string => `${pattern}.test.ts`;
+const SERVER = 'apps/journal-server/test';
+
+/** Most tests of the server start several processes, so they are system tests unless they are listed here. */
+const QUICK_IN_SERVER = [
+  'auth/{certificates,former-clusters,moved-nodes,programs,refusals,roles,without-provider}',
+  'backup/{config-check,hostile,last-directory,retention}',
+  'capture/{identity,image,mounts,secrets}',
+  'cli/{directories,documented-commands,export,fields,formats,import,json-input,launcher,names,several-nodes}',
+  'config/*',
+  'server/leader-loss',
+  'server/alarms/{alarm-log,conditions,disk-usage,space-guard}',
+  'server/boots/overlay-estimate',
+  'server/clock/{expirer,journal-clock}',
+  'server/enrollment/*',
+  'server/raft/{leader-client,precheck,removal,writer}',
+  'server/rpc/{documented-limits,request-limits}',
+  'server/services/{pages,query-service,services}',
+  'telemetry/event-loop-delay',
+].map((pattern) => testFiles(`${SERVER}/${pattern}`));
+
+/** The other tests are quick unless they are listed here. */
+const SYSTEM_ELSEWHERE = [
+  // These need other programs: tar, sh, git or a compiler.
+  'packages/boot-files/test/{archive,cloud-init,owners}',
+  'packages/zstd/test/implementations',
+  'scripts/test/prose',
+  // These start many processes or clusters.
+  'apps/examples/test/kv',
+  'packages/raft/test/{readme,start-raft}',
+  'packages/raft-core/test/sim/mutants',
+  'packages/wal-storage/test/kill',
+  'scripts/test/contributing',
+].map(testFiles);
+
+interface Tier {
+  readonly name: string;
+  readonly include: string[];
+  readonly exclude: string[];
+}
+
+export const TIERS: readonly Tier[] = [
+  {
+    name: 'quick',
+    include: [
+      ...['packages/*/test/**/*', 'apps/!(journal-server)/test/**/*', 'scripts/test/**/*'].map(testFiles),
+      ...QUICK_IN_SERVER,
+    ],
+    exclude: SYSTEM_ELSEWHERE,
+  },
+  { name: 'system', include: [testFiles(`${SERVER}/**/*`), ...SYSTEM_ELSEWHERE], exclude: QUICK_IN_SERVER },
+];
