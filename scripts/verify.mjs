@@ -13,6 +13,7 @@ const SLOWEST = {
 };
 const OTHERS = {
   'house rules': node('scripts/tidy.mjs'),
+  'languages of scripts, ShellCheck': node('scripts/check-scripts.ts'),
   'prose and commit subjects': node('scripts/prose.mjs'),
   formatting: ['prettier', ['--check', '--log-level=warn', '.']],
   'wire contract lint': ['buf', ['lint']],
