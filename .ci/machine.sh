@@ -1,4 +1,5 @@
-# Machines for CI to try the project on as a new user would. Sourced by .ci/run; needs root.
+# Machines for CI to try the project on as a new user would. Sourced by .ci/run; needs root, debootstrap and
+# systemd-nspawn.
 #
 # machine_create                  a minimal Debian in $machines/debian, with CA certificates and nothing else
 # machine_copy NAME               a machine of its own, made from that one
@@ -26,10 +27,6 @@ machine_create() {
     mirror=$(sed -nE 's/^URIs: *(\S+).*/\1/p; s/^deb +(\[[^]]*\] *)?(\S+).*/\2/p' \
       /etc/apt/sources.list /etc/apt/sources.list.d/* 2>/dev/null | head -n 1)
   fi
-  if ! { command -v debootstrap && command -v systemd-nspawn; } >/dev/null; then
-    apt-get update -qq && apt-get install -y -qq --no-install-recommends \
-      debian-archive-keyring debootstrap systemd-container
-  fi >/dev/null 2>&1
   if debootstrap --variant=minbase --include=ca-certificates "$codename" "$machines/debian" $mirror \
     >"$machines/log" 2>&1; then
     # The installer of a real Debian writes this file.

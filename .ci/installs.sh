@@ -1,0 +1,44 @@
+#!/usr/bin/env bash
+# `.ci/installs.sh git CHECKOUT` and `.ci/installs.sh tarballs OUTPUT`: installs the project with npm in an empty folder,
+# and uses it there. OUTPUT is a file with the output of `npm run release`, whose commands run as printed.
+set -euo pipefail
+checkout=$(realpath "$(dirname "$0")/..")
+source=$(realpath "$2")
+project=$(mktemp -d)
+server=
+trap '[ -z "$server" ] || { kill "$server"; wait; }; rm -rf "$project"' EXIT
+cd "$project"
+
+case $1 in
+  git) npm install --allow-git=all "git+file://$source" ;;
+  tarballs)
+    grep '^  npm install ' "$source" | bash -ex
+    node --input-type=module - "$checkout"/packages/* <<'END'
+import { basename } from 'node:path';
+for (const folder of process.argv.slice(2)) await import(`@pact-journal/${basename(folder)}`);
+END
+    ;;
+  *) echo "unknown source $1: use git or tarballs" >&2 && exit 2 ;;
+esac
+
+PATH=$project/node_modules/.bin:$PATH
+export PACT_ENDPOINT=unix:$project/data/local/socket
+pact-journal serve --data-dir data --listen-grpc 127.0.0.1:0 --listen-raft 127.0.0.1:0 --listen-metrics 127.0.0.1:0 \
+  >server.log 2>&1 &
+server=$!
+until pact-journal status >/dev/null 2>&1; do
+  kill -0 "$server" || { server= && cat server.log && exit 1; }
+  sleep 0.2
+done
+
+pact-journal capture >captured.json
+pact-journal commit --vcluster lab -f captured.json -m baseline
+pact-journal boot n1 --vcluster lab --json >booted.json
+node - <<'END'
+const { equal, ok } = require('node:assert/strict');
+const { config } = require('./booted.json');
+const items = Object.entries(require('./captured.json')).flatMap(([kind, all]) => all.map((item) => ({ kind, ...item })));
+ok(items.length > 100, `only ${items.length} items were captured`);
+for (const { kind, key, value } of items) equal(config[kind][key]?.value, value, `${kind} ${key}`);
+console.log(`the node boots with all ${items.length} captured items`);
+END
