@@ -1,7 +1,8 @@
 /** Tests stores that no longer contain what the cluster has exported. */
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, renameSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
+import { findLoss } from '../../src/backup/export/losses.ts';
 import { FOLDERS } from '../../src/backup/format/keys.ts';
 import { Repository } from '../../src/backup/format/repository.ts';
 import { DirectoryStore } from '../../src/backup/store/directory-store.ts';
@@ -134,3 +135,47 @@ test.each(['before a write', 'during a write', 'before a stop'])(
     expect(await verified(place)).toMatchObject({ findings: [], gaps: 0, state: { entryCount: 5 + more } });
   },
 );
+
+const objectsIn = (place: string, folder: string): string[] =>
+  readdirSync(join(place, folder))
+    .sort()
+    .map((name) => join(place, folder, name));
+
+test.each<[string, (place: string) => void]>([
+  ['lacks its chunks', (place) => rmSync(join(place, 'chunks'), { recursive: true })],
+  ['has half a chunk', (place) => truncateSync(objectsIn(place, 'chunks')[0] ?? '', 5)],
+  ['lacks an earlier log object', (place) => rmSync(objectsIn(place, 'log').at(-2) ?? '')],
+  ['has half a log object', (place) => truncateSync(objectsIn(place, 'log').at(-2) ?? '', 5)],
+])('a copy that %s gets a new restore point', async (_what, damage) => {
+  const place = newPlace();
+  const cluster = await exporting(1, place);
+  await cluster.commit(1);
+  await cluster.stop();
+  damage(place);
+  await cluster.startMember(1);
+  await expect.poll(() => cluster.log).toContain('an incomplete one');
+  await cluster.stop();
+  const restored = await runHere([
+    'restore',
+    '--from',
+    place,
+    '--data-dir',
+    `${place}.restored`,
+    '--only-needed',
+    '--json',
+  ]);
+  expect(JSON.parse(restored.stdout || '{}'), restored.stderr).toMatchObject({ entries: 4 });
+});
+
+test('a running leader replaces chunks that disappear', async () => {
+  const place = newPlace();
+  const cluster = await exporting(1, place);
+  rmSync(join(place, 'chunks'), { recursive: true });
+  await expect.poll(() => cluster.log, { timeout: 40_000 }).toContain('a part of its restore point');
+  await cluster.exported();
+  expect(await cluster.alarms()).toEqual([]);
+  const repository = new Repository(await openStore(place));
+  expect(
+    await findLoss({ repository, clusterId: 'pact', readsLog: true, signal: new AbortController().signal }),
+  ).toBeUndefined();
+});

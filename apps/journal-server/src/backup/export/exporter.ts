@@ -16,6 +16,7 @@ import { prune, type Retention } from '../retention.ts';
 import type { BackupClaim } from './claim.ts';
 import { appliedEntry, couldHaveClock, type CommittedLog } from './committed-log.ts';
 import { Flushes } from './flushes.ts';
+import { findLoss } from './losses.ts';
 import type { SnapshotUploader } from './snapshot-upload.ts';
 
 export interface ExporterOptions {
@@ -76,6 +77,9 @@ export class Exporter {
   #uploading: Promise<void> | undefined;
   #snapshotDueMs = 0;
   #shippedIndex = 0;
+  #searching = false;
+  /** True until this session has read the log after the restore point. */
+  #logIsUnread = true;
 
   /**
    * Exports until `stop`. The member must have applied everything that was committed before `term`.
@@ -136,6 +140,8 @@ export class Exporter {
     claim.accept(identity);
     this.#tell(cursor);
     observer.recovered('log');
+    this.#logIsUnread = true;
+    void this.#repairLoss();
     await this.#follow(cursor);
   }
 
@@ -155,6 +161,7 @@ export class Exporter {
         await this.#checkStore(cursor);
         this.#tell(cursor);
         if (endsFlush) this.#flushes.reached(lastIndex);
+        else void this.#repairLoss();
         choresDueMs = performance.now() + CHORES_MS;
       } else if (log.appliedIndex() <= lastIndex) {
         await this.#flushes.pause(choresDueMs - nowMs, (listener) => log.onApplied(listener));
@@ -180,6 +187,27 @@ export class Exporter {
       throw this.#rolledBack('its restore point');
   }
 
+  /** Uploads a new restore point if the newest one is incomplete. The export does not wait for the search. */
+  async #repairLoss(): Promise<void> {
+    if (this.#searching || this.#uploading !== undefined) return;
+    const { repository, clusterId, observer } = this.#options;
+    const readsLog = this.#logIsUnread;
+    this.#searching = true;
+    this.#logIsUnread = false;
+    try {
+      const loss = await findLoss({ repository, clusterId, readsLog, signal: this.#signal });
+      if (loss === undefined || this.#signal.aborted || this.#uploading !== undefined) return;
+      this.#anchored = false;
+      observer.failed('snapshot', this.#rolledBack(loss));
+      this.#upload(undefined);
+    } catch {
+      // The export reports a store that fails, and the next check searches again.
+      this.#logIsUnread ||= readsLog;
+    } finally {
+      this.#searching = false;
+    }
+  }
+
   /** Checks that the store still has the backup up to the cursor. The next object would otherwise leave a hole. */
   async #requireEnd({ key }: Cursor): Promise<void> {
     const { repository, claim } = this.#options;
@@ -201,7 +229,7 @@ export class Exporter {
   #rolledBack(what: string): BackupError {
     return new BackupError(
       'rolledBack',
-      `${this.#options.repository.url} has lost ${what}, possibly because it is an old copy: the missing data is exported again`,
+      `${this.#options.repository.url} has lost ${what}, possibly because it is an old copy or an incomplete one: the missing data is exported again`,
     );
   }
 

@@ -1,6 +1,5 @@
 /** Uploads snapshots to a backup. It sends only chunks that the backup does not have. */
 import type { SnapshotChunkRef, SnapshotStore, StoredSnapshot } from '@pact-journal/raft-core';
-import { parseChunkKey } from '../format/keys.ts';
 import type { Repository } from '../format/repository.ts';
 import { piecesOf, type BackupSnapshotRecord } from '../format/snapshot-record.ts';
 import type { BackupClaim } from './claim.ts';
@@ -60,7 +59,7 @@ export class SnapshotUploader {
     signal.throwIfAborted();
     await repository.createSnapshot(record);
     // During this upload, retention can have deleted chunks of the earlier snapshot.
-    const lost = await this.#missingPieces(pieces);
+    const lost = await repository.missingChunks(pieces);
     await this.#send(lost, signal);
     return { record, sizeBytes, sentBytes: sum(missing) + sum(lost) };
   }
@@ -78,12 +77,6 @@ export class SnapshotUploader {
       }
     };
     await Promise.all(Array.from({ length: PARALLEL_WRITES }, next));
-  }
-
-  async #missingPieces(pieces: readonly SnapshotChunkRef[]): Promise<readonly SnapshotChunkRef[]> {
-    const there = new Set<string>();
-    for await (const { key } of this.#options.repository.chunks()) there.add(parseChunkKey(key) ?? '');
-    return pieces.filter(({ sha256 }) => !there.has(sha256));
   }
 
   async #recordOf(stored: StoredSnapshot): Promise<BackupSnapshotRecord> {

@@ -1,4 +1,5 @@
 /** Reads and writes the objects of a backup. */
+import type { SnapshotChunkRef } from '@pact-journal/raft-core';
 import type { ByteSource, ObjectInfo, ObjectStore } from '../store/object-store.ts';
 import { listAll } from '../store/object-store.ts';
 import { BackupError, isBackupError } from '../errors.ts';
@@ -186,6 +187,13 @@ export class Repository {
   /** Lists the chunks of all snapshots. */
   async *chunks(): AsyncGenerator<ObjectInfo> {
     yield* this.store.list(CHUNKS);
+  }
+
+  /** Returns the chunks that the store lacks, or has with another size. */
+  async missingChunks(chunks: readonly SnapshotChunkRef[]): Promise<readonly SnapshotChunkRef[]> {
+    const sizes = new Map<string, number>();
+    for await (const { key, sizeBytes } of this.chunks()) sizes.set(key, sizeBytes);
+    return chunks.filter(({ sha256, sizeBytes }) => sizes.get(chunkKey(sha256)) !== sizeBytes);
   }
 
   async writeChunk(sha256: string, source: ByteSource, signal?: AbortSignal): Promise<void> {
