@@ -82,6 +82,20 @@ test('a site in YAML can have booleans, merge keys and tables', async () => {
   expect(await output('apply', site, '--plan')).toBe('nothing to change\n');
 });
 
+test.each(['n1', 'n[1-2]'])(
+  'a secret for %s that would keep a public mode causes a warning',
+  async (nodes) => {
+    const set = ['set', 'files', `/etc/site-${String(nodes.length)}`];
+    await output(...set, '--content', 'none yet', '--mode', '0644', '--vcluster', 'compute');
+    const secret = [...set, '--secret', '--node', nodes, '--content'];
+    expect((await run(...secret, `first of ${nodes}`)).stderr).toContain(
+      'every user of the node can read the secret',
+    );
+    await output(...secret, `second of ${nodes}`, '--mode', '0600');
+    await output(...secret, `third of ${nodes}`);
+  },
+);
+
 test('a policy has the same booleans', async () => {
   const file = written('policy.json', '{"emergency_allowed":"no"}');
   await output('policy', 'set', 'other', '--create', '-f', file, '--set', 'ai_exec_allowed=Yes');

@@ -49,6 +49,10 @@ describe('modes', () => {
     ['0x1a4', 0o644, ['toml']],
     ['420', 0o644, ['json', 'delta']],
     ['511', 0o777, ['delta']],
+    ['2770', 0o2770, TABLES],
+    ['1755', 0o1755, TABLES],
+    ['1528', 0o2770, ALL],
+    ['1444', 0o2644, ['json', 'delta']],
   ])('%s has the bits %i in %j', (given, mode, forms) => {
     for (const form of forms) expect(FORMS[form](given).files[0]?.spec, form).toEqual({ mode });
   });
@@ -60,9 +64,12 @@ describe('modes', () => {
     ['684', TABLES],
     ['511', TABLES],
     ['417', TABLES],
+    ['1444', ['toml', 'yaml']],
     ['64', TABLES],
     ['420', ['toml', 'yaml']],
-    ['755', ['delta']],
+    ...['755', '2770', '1755', '1770', '2711', '2664', '730', '622', '111', '540', '544', '705'].map(
+      (given): [string, Forms] => [given, ['delta']],
+    ),
     ['"420"', ['delta']],
     ['0o684', WITH_OCTAL],
   ])('%s is refused in %j', (given, forms) => {
@@ -93,6 +100,11 @@ test.each<[Format, string, string]>([
     'a.socket: disabled; php8.2-fpm.service: masked',
   ],
   ['toml', '[packages]\nslurm.version = "23.10"\npython3.11 = 1', 'slurm: 23.10; python3.11: 1'],
+  [
+    'yaml',
+    'services: {a: yes, b: no, c: {state: on}}',
+    'a.service: enabled; b.service: disabled; c.service: enabled',
+  ],
   ['sysctl', '# old Mac\rvm.a = 1\r', 'vm.a: 1'],
   ['fstab', 'nas:/m\\303\\274 /m nfs ro 0 0  # home', '/m: nas:/m\u00fc'],
 ])('%s %j declares %s', (format, text, lines) => {
@@ -123,6 +135,7 @@ test.each<[Format, string, string]>([
   ['yaml', 'services: {a: {enabeld: yes}}', 'did you mean enabled?'],
   ['yaml', 'services: {a: {enabled: yes, masked: yes}}', 'exactly one state'],
   ['yaml', 'packages: {a: {state: present}}', 'unknown attribute "state"'],
+  ['yaml', 'packages: {a: {ver: "23"}}', 'unknown attribute "ver"'],
   ['toml', 'packages.a = 23.0', 'packages a: write the value in quotes'],
   ['json', '{"packages":{"a":23.0}}', 'packages a: write the value in quotes'],
   ['sysctl', 'ClusterName=hpc', '"ClusterName" is not a kernel parameter'],
@@ -141,6 +154,11 @@ test('a TOML string of the largest size can consist of escapes', () => {
   expect(parse('toml', `a = """${'\\n'.repeat(2 ** 20)}"""`)).toEqual({ a: '\n'.repeat(2 ** 20) });
 });
 
+test('spaces between mount options are not part of them', () => {
+  const [mount] = read('yaml', 'mounts: {/a: {source: a, options: "hard, ro"}}').mounts;
+  expect(mount?.spec).toMatchObject({ options: 'hard,ro' });
+});
+
 test('the tables kernel and sysctl add up', () => {
   const document = fromPactTables(parse('toml', 'kernel.vm.a = 1\nsysctl.vm.b = 2'));
   expect(linesOf(deltaOfDocument(document, 'site'))).toBe('vm.a: 1; vm.b: 2');
@@ -154,7 +172,9 @@ test('capture and export keep every mode, and texts that look like other types',
     key: `/${String(mode)}`,
     spec: { mode },
   }));
-  const delta = parseStateDelta({ files, kernel: items, network: items, packages: items, services: items });
+  // The state of a service can be a boolean.
+  const services = items.filter(({ value }) => !['yes', 'True'].includes(value));
+  const delta = parseStateDelta({ files, kernel: items, network: items, packages: items, services });
   expect(read('json', formatDelta(delta))).toEqual(delta);
   for (const format of ['json', 'toml', 'yaml'] as const)
     expect(read(format, writeDocument(documentOf(delta), format)), format).toEqual(delta);
@@ -163,7 +183,7 @@ test('capture and export keep every mode, and texts that look like other types',
 test.each([
   ['files: [{action: Add, key: /a, previous: null, spec: {mode: 755}}]', 'did you mean "0755"?'],
   ['mounts: {/a: {source: a, options: rw, read_only: yes}}', 'rw overrides read_only'],
-  ['services: {a.service: yes}', 'write enabled or disabled'],
+  ['files: {/a: {mode: "420"}}', 'did you mean "0644"?'],
   ['kernel: {vm.a: yes}', 'write 1 or 0'],
   ['kernel: {vm.a: "1 # checked"}', 'part of the value'],
 ])('%s causes a warning', (text, warning) => {
@@ -181,6 +201,11 @@ describe('an import', () => {
   test.each<[string, object]>([
     [group('b: &b {vm.a: yes}, sysctl: {<<: *b, vm.b: ~}'), { key: 'vm.a', value: '1' }],
     [group('mounts: [{path: /a, src: a, read_only: yes}]'), { spec: { read_only: true } }],
+    [
+      group('mounts: [{path: /a, src: a, opts: "hard, ro"}]'),
+      { spec: { options: 'hard,ro', read_only: true } },
+    ],
+    [device('hwaddr: 02-00-00-00-00-0A'), { value: 'address=02:00:00:00:00:0a' }],
     ['[a]\nn1 sysctl="{\\"vm.a\\":\u00a0True, \\"vm.b\\": None}"', { key: 'vm.a', value: '1' }],
     [device('ipaddr: 10.0.0.1, netmask: 22, gateway: ~'), { value: 'ip=10.0.0.1/22' }],
   ])('reads %j', (text, item) => {
@@ -189,6 +214,8 @@ describe('an import', () => {
 
   test.each([
     [device('netmask: 255.0.255.0'), 'n1: network devices: eth0: netmask'],
+    [device('hwaddr: zz'), 'n1: network devices: eth0: hwaddr'],
+    [group('mounts: [{path: /a, src: a, opts: rw, read_only: yes}]'), 'mounts [0]: options'],
     [device('mtu: 9k'), 'n1: network devices: eth0: mtu'],
     [group('sysctl: [{name: vm.a, value: 1, state: absnet}]'), 'sysctl [0]: state'],
     ['a: {hosts: [n1]}', 'a: hosts'],

@@ -2,7 +2,8 @@
 import { canonicalKey } from '@pact-journal/journal-state';
 import type { DeltaKind, MountSpec } from '@pact-journal/journal-state';
 import { hasSecret } from '../../capture/secrets/secrets.ts';
-import { boolean, matching } from '../input/fields/values.ts';
+import { MOUNT_FIELDS as DECLARED_FIELDS } from '../input/fields/kinds.ts';
+import { boolean, matching, refuse } from '../input/fields/values.ts';
 import { isEmpty, isList, isTable, type Omissions, type ImportedItem, type Table } from './source.ts';
 
 export const SECRETS = 'passwords and other secrets';
@@ -79,13 +80,16 @@ function mountOf(key: string | undefined, entry: unknown, where: string): Import
   const path = textIn(entry, MOUNT_FIELDS.path) ?? key;
   const source = textIn(entry, MOUNT_FIELDS.source);
   if (path?.startsWith('/') !== true || source === undefined || isRemoved(entry, where)) return undefined;
-  const options = textIn(entry, MOUNT_FIELDS.options) ?? '';
+  const options = DECLARED_FIELDS.options(textIn(entry, MOUNT_FIELDS.options) ?? '', where);
+  const isReadOnly = READ_ONLY.some(
+    (field) => !isEmpty(entry[field]) && boolean(entry[field], `${where}: ${field}`),
+  );
+  if (isReadOnly && options.split(',').includes('rw'))
+    refuse(options, `${where}: options`, 'options without rw, because the mount is read-only');
   return settingOf('mounts', path, source, {
     fs_type: textIn(entry, MOUNT_FIELDS.type) ?? (source.includes(':') ? 'nfs' : 'auto'),
     options,
-    read_only:
-      READ_ONLY.some((field) => !isEmpty(entry[field]) && boolean(entry[field], `${where}: ${field}`)) ||
-      options.split(',').includes('ro'),
+    read_only: isReadOnly || options.split(',').includes('ro'),
     source,
   });
 }

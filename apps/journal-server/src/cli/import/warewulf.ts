@@ -174,7 +174,7 @@ function networkSettings(devices: Table, node: string): readonly ImportedItem[] 
       isEmpty(device[key]) ? undefined : parse(device[key], `${where}: ${key}`);
     const parts = [
       ['mtu', field('mtu', INTERFACE_FIELDS.mtu)],
-      ['address', field('hwaddr', text('02:00:00:00:00:01'))?.toLowerCase()],
+      ['address', field('hwaddr', hardwareAddress)],
       ['type', field('type', INTERFACE_FIELDS.type)],
       ['ip', withPrefix(field('ipaddr', addressOr(INTERFACE_FIELDS.ip)), field('netmask', prefixLength))],
       ['gateway', field('gateway', INTERFACE_FIELDS.gateway)],
@@ -189,6 +189,10 @@ function networkSettings(devices: Table, node: string): readonly ImportedItem[] 
       : [settingOf('network', field('device', text('eth0')) ?? name, parts.join(' '))];
   });
 }
+
+/** Warewulf also accepts hyphens. */
+const hardwareAddress: ValueParser<string> = (value, where) =>
+  INTERFACE_FIELDS.address(text('02:00:00:00:00:01')(value, where).replaceAll('-', ':'), where).toLowerCase();
 
 /** Warewulf usually has the length of the prefix in another field. */
 const addressOr =

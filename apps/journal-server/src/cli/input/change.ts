@@ -29,6 +29,7 @@ import { withWholeInterfaces } from './network-attributes.ts';
 import { NewFiles, storeContents, type SecretFlags } from './new-files.ts';
 import { selectScope } from './nodes.ts';
 import { parseDuration } from './parse.ts';
+import { readableSecrets } from './secret-modes.ts';
 
 export interface ChangeFlags extends NodesFlags, AuthorFlags, CreateFlags, SecretFlags {
   readonly message?: string;
@@ -81,6 +82,11 @@ export async function commitChange(
     for (const { path, secret, isPublic } of contents)
       if (secret === true && isPublic)
         context.out.warn(`${path}: its content was public. All files with this content become secret`);
+    const secretPaths = contents.filter(({ secret }) => secret === true).map(({ path }) => path);
+    for (const path of await readableSecrets(journal, entry, secretPaths))
+      context.out.warn(
+        `${path}: the file keeps its mode, so every user of the node can read the secret: set the mode 0600`,
+      );
     if (flags.dryRun === true) {
       for (const each of entries) printPreview(context, await journal.preview(each, options));
       return;

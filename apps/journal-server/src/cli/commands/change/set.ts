@@ -6,8 +6,7 @@ import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
 import { checkedDelta } from '../../input/delta-input.ts';
-import { FILE_FIELDS, KINDS } from '../../input/fields/kinds.ts';
-import { truthOf } from '../../input/fields/values.ts';
+import { FILE_FIELDS, KINDS, MOUNT_FIELDS } from '../../input/fields/kinds.ts';
 import { addSecretOption } from '../../input/new-files.ts';
 import { kindArgument } from '../../options.ts';
 
@@ -41,12 +40,6 @@ function checkOptions(kind: DeltaKind, flags: SetFlags): void {
     throw new CliError('usage', '--secret: only a content can be secret: add --from FILE or --content TEXT');
 }
 
-/** An argument is always text, but the state of a service can be a boolean. */
-function valueOf(kind: DeltaKind, key: string, text: string | undefined): string | undefined {
-  if (text === undefined) return undefined;
-  return KINDS[kind].value(kind === 'services' ? (truthOf(text) ?? text) : text, `${kind} ${key}`);
-}
-
 export function register(program: Command, context: CliContext): void {
   const command = program
     .command('set')
@@ -55,7 +48,9 @@ export function register(program: Command, context: CliContext): void {
     .argument('<key>', 'for example the kernel parameter, the mount point or the name of the package')
     .argument('[value]', 'the new value; for a mount its source, for a file its hash')
     .option('--type <name>', 'type of the file system (mounts only)')
-    .option('--options <list>', 'mount options, separated by commas (mounts only)')
+    .option('--options <list>', 'mount options, separated by commas (mounts only)', (text) =>
+      MOUNT_FIELDS.options(text, '--options'),
+    )
     .option('--mode <octal>', 'permissions such as 0644 (files only)', (text) =>
       FILE_FIELDS.mode(text, '--mode'),
     )
@@ -81,11 +76,12 @@ export function register(program: Command, context: CliContext): void {
     }
     await commitChange(context, flags, (files) => {
       const name = canonicalKey(kind, key);
+      const given = text === undefined ? undefined : KINDS[kind].value(text, `${kind} ${key}`);
       const options = { path: name, template, secret };
       const value =
         content === undefined
           ? from === undefined
-            ? valueOf(kind, key, text)
+            ? given
             : files.read(from, options)
           : files.take(content, options);
       const item = { action: 'Modify', key: name, value, ...(hasSpec ? { spec } : {}) };

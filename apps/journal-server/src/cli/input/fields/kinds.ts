@@ -6,13 +6,13 @@ import { mode } from './mode.ts';
 import {
   boolean,
   commaList,
-  isBoolean,
   isTable,
   matching,
   meantBy,
   parseFields,
   required,
   text,
+  truthOf,
   Unquoted,
   type ValueParser,
   type Table,
@@ -39,10 +39,17 @@ export const FILE_FIELDS = {
 /** The fields of a file with a hash. `export` writes every owner that the journal has stored. */
 export const HASHED_FILE_FIELDS = { ...FILE_FIELDS, owner: text('root:adm') };
 
+/** `mount` would read the `ro` of "hard, ro" as an unknown option. */
+const mountOptions: ValueParser<string> = (value, where) =>
+  commaList(text('hard,noatime'))(value, where)
+    .split(',')
+    .map((option) => option.trim())
+    .join(',');
+
 export const MOUNT_FIELDS = {
   source: required('nas:/home'),
   type: text('nfs4'),
-  options: commaList(text('hard,noatime')),
+  options: mountOptions,
   read_only: boolean,
 };
 
@@ -76,8 +83,9 @@ export const INTERFACE_FIELDS = {
 };
 
 const serviceState: ValueParser<string> = (value, where) => {
-  if (!isBoolean(value)) return required('enabled')(value, where);
-  return boolean(value, where) ? 'enabled' : 'disabled';
+  const isEnabled = truthOf(value);
+  if (isEnabled === undefined) return required('enabled')(value, where);
+  return isEnabled ? 'enabled' : 'disabled';
 };
 
 const SERVICE_FIELDS = { enabled: boolean, masked: boolean, state: serviceState };
@@ -108,7 +116,7 @@ const UNIT_STATE =
 
 /** Fields that other tools have for packages. */
 const FOREIGN_PACKAGE_FIELD =
-  /^(?:state|ensure|installed|present|enabled|name|value|release|arch|repo|hold)$/iu;
+  /^(?:state|ensure|installed|present|enabled|name|value|release|ver|epoch|arch|repo|repository|source|url|hold)$/iu;
 
 export const KINDS: Readonly<Record<DeltaKind, Kind>> = {
   files: { value: FILE_FIELDS.hash, table: fileOf },

@@ -30,9 +30,31 @@ function bareNumber(value: unknown): number | undefined {
 /** Returns true if the owner has every permission of the group and of others. */
 const favorsOwner = (bits: number): boolean => (((bits >> 3) | bits) & ~(bits >> 6) & 0o7) === 0;
 
-/** Returns true for bits such as 0o1363, whose decimal number (755) has the digits of a common mode. */
-export const looksLikeDigits = (bits: number): boolean =>
-  !COMMON_MODES.has(bits) && COMMON_MODES.has(octal(String(bits)));
+/** Rates how likely it is that a file should have this mode: 2 is common, 1 is sensible, and 0 is odd. */
+function likelihood(bits: number | undefined): number {
+  if (COMMON_MODES.has(bits)) return 2;
+  if (bits === undefined || bits > 0o7777 || !favorsOwner(bits)) return 0;
+  const isOdd = (bits & 0o400) === 0 || (bits & 0o1002) !== 0 || (bits & 0o060) === 0o020;
+  return isOdd ? 0 : 1;
+}
+
+/** Returns the more likely reading of a bare number, or undefined if neither is. */
+function readingOf(number: number): 'digits' | 'bits' | undefined {
+  const digits = octal(String(number));
+  const [asDigits, asBits] = [likelihood(digits), likelihood(number)];
+  if (asBits > 0 && asBits >= asDigits) return asBits > asDigits ? 'bits' : undefined;
+  return digits !== undefined && favorsOwner(digits) ? 'digits' : undefined;
+}
+
+/** Returns true for bits such as 0o1363, whose decimal number (755) has the digits of a more likely mode. */
+export const looksLikeDigits = (bits: number): boolean => bits > 0 && readingOf(bits) === 'digits';
+
+/** Returns the mode that was probably meant by odd bits, such as 0755 for 0o1363, and 0644 for 0o420. */
+export function meantMode(bits: number): number | undefined {
+  if (looksLikeDigits(bits)) return octal(String(bits));
+  const decimal = Number(bits.toString(8));
+  return likelihood(bits) === 0 && COMMON_MODES.has(decimal) ? decimal : undefined;
+}
 
 function refuseAmbiguous(number: number, where: string): never {
   const digits = `"${String(number).padStart(4, '0')}"`;
@@ -48,13 +70,11 @@ export const mode: ValueParser<number> = (value, where) => {
   const digits = octal(spellingOf(value) ?? '');
   const number = bareNumber(value);
   if (number === undefined) return digits ?? refuse(value, where, EXPECTED);
-  if (COMMON_MODES.has(number)) {
-    // Only JSON yields the type `number`. It has no octal numbers, so 0o644 in a program arrives as 420.
-    const isBits = digits === undefined || (typeof value === 'number' && !COMMON_MODES.has(digits));
-    return isBits ? number : refuseAmbiguous(number, where);
-  }
+  const reading = readingOf(number);
+  // Only JSON yields the type `number`. It has no octal numbers, so 0o644 in a program arrives as 420.
+  if (reading === 'bits' && (digits === undefined || typeof value === 'number')) return number;
   if (digits === undefined) return refuse(value, where, EXPECTED);
-  return favorsOwner(digits) ? digits : refuseAmbiguous(number, where);
+  return reading === 'digits' ? digits : refuseAmbiguous(number, where);
 };
 
 /** Parses the mode in a state delta that the journal or `capture` wrote. A number is the value of the bits. */
