@@ -23,8 +23,8 @@ esac
 
 PATH=$project/node_modules/.bin:$PATH
 export PACT_ENDPOINT=unix:$project/data/local/socket
-pact-journal serve --data-dir data --listen-grpc 127.0.0.1:0 --listen-raft 127.0.0.1:0 --listen-metrics 127.0.0.1:0 \
-  >server.log 2>&1 &
+pact-journal serve --data-dir data --listen-grpc 127.0.0.1:9543 --listen-raft 127.0.0.1:9544 \
+  --listen-metrics 127.0.0.1:9591 >server.log 2>&1 &
 server=$!
 until pact-journal status >/dev/null 2>&1; do
   kill -0 "$server" || { server= && cat server.log && exit 1; }
