@@ -22,8 +22,8 @@ END
 esac
 
 PATH=$project/node_modules/.bin:$PATH
-export PACT_ENDPOINT=unix:$project/data/local/socket
-pact-journal serve --data-dir data --listen-grpc 127.0.0.1:9543 --listen-raft 127.0.0.1:9544 \
+export PACT_ENDPOINT=127.0.0.1:9543
+pact-journal serve --data-dir data --listen-grpc "$PACT_ENDPOINT" --listen-raft 127.0.0.1:9544 \
   --listen-metrics 127.0.0.1:9591 >server.log 2>&1 &
 server=$!
 until pact-journal status >/dev/null 2>&1; do
