@@ -385,7 +385,9 @@ test.concurrent(
           : undefined;
       await commit();
     });
-    s3.fault = ({ method, url }) => (method === 'PUT' && isLog(url) ? { kind: 'hang' } : undefined);
+    // A snapshot is due after two days, and it would end the lag too.
+    s3.fault = ({ method, url = '' }) =>
+      method === 'PUT' && !url.includes('/writers/') ? { kind: 'hang' } : undefined;
     await alerts.provokes(['PactBackupLags', 'PactEmergencyStale'], () => restartAt('+2d'));
     await commit();
     await alerts.provokes(['PactJournalAhead'], () => restartAt('+0'));

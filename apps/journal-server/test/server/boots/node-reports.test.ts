@@ -109,8 +109,11 @@ async function boot(name: string): Promise<void> {
   expect(await run('tar', ['-x', '-f', tar, '-C', root])).toMatchObject({ code: 0 });
 }
 
+/** Asks the leader, because a follower applies an acknowledged entry a moment later. */
 async function shown(name: string): Promise<NodeSummary> {
-  const { stdout } = await runHere(['--endpoint', cluster.localSocket(1), '--json', 'node', 'list']);
+  const status = await runHere(['--endpoint', cluster.localSocket(1), '--json', 'status']);
+  const { leader_id } = JSON.parse(status.stdout) as { readonly leader_id: number };
+  const { stdout } = await runHere(['--endpoint', cluster.localSocket(leader_id), '--json', 'node', 'list']);
   const nodes = stdout
     .trim()
     .split('\n')
