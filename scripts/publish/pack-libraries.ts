@@ -1,14 +1,22 @@
 /** `pack-libraries.ts FOLDER`: writes the npm tarball of each library into FOLDER. The workspace must be built. */
-import { mkdtempSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { command, fail } from '../lib/workspace.mjs';
-import { stagePackages } from './stage.mjs';
+import { PUBLISHED, stagePackages } from './stage.mjs';
 
 const folder = resolve(process.argv[2] ?? fail('usage: pack-libraries.ts FOLDER', 2));
 const staged = mkdtempSync(join(tmpdir(), 'pact-journal-pack-'));
 process.on('exit', () => rmSync(staged, { recursive: true, force: true }));
 
 stagePackages(staged, { raisesVersion: false });
+// pnpm would replace these ranges in a random order. Lockfiles need the same bytes from every build.
+// All packages have the same version.
+for (const path of PUBLISHED) {
+  const file = join(staged, path, 'package.json');
+  const text = readFileSync(file, 'utf8');
+  const { version } = JSON.parse(text) as { readonly version: string };
+  writeFileSync(file, text.replaceAll('"workspace:^"', `"^${version}"`));
+}
 rmSync(folder, { recursive: true, force: true });
 command('pnpm', ['--filter=./packages/*', 'pack', '--pack-destination', folder], { cwd: staged });
