@@ -69,11 +69,6 @@ export default tseslint.config(
             'CallExpression[callee.property.name=/^(skip|only|todo)$/][callee.object.name=/^(it|test|describe)$/]',
           message: 'A test runs, always and with all others.',
         },
-        {
-          selector:
-            "CallExpression:matches([callee.name=/^(it|test|describe)$/], [callee.callee.object.name=/^(it|test|describe)$/]) > ObjectExpression > Property[key.name='retry']",
-          message: 'A retry hides the failure that the test is for.',
-        },
       ],
     },
   },

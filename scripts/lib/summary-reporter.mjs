@@ -14,7 +14,10 @@ export default class SummaryReporter {
         failures.push(`failed: ${module.relativeModuleId}: ${firstLine(error)}`);
       for (const test of module.children.allTests()) {
         const { state, note, errors } = test.result();
-        if (state === 'passed') passed += 1;
+        // A retry hides the failure that a test is for.
+        if (test.options.retry)
+          failures.push(`failed: ${module.relativeModuleId}: ${test.fullName}: remove its retry`);
+        else if (state === 'passed') passed += 1;
         else if (state === 'failed')
           failures.push(`failed: ${module.relativeModuleId}: ${test.fullName}: ${firstLine(errors[0])}`);
         else
@@ -27,6 +30,7 @@ export default class SummaryReporter {
     process.once('exit', () => {
       for (const line of [...skipped, ...failures]) console.log(line);
       console.log(`${passed} passed, ${failures.length} failed`);
+      if (failures.length > 0) process.exitCode ||= 1;
     });
   }
 }
