@@ -146,15 +146,16 @@ describe('a server that does not answer on its stream', () => {
   it('is kept if it answers in order', async () => {
     const server = await TestServer.start();
     server.behaviours = ['slow'];
-    const client = clientOf([server], { attemptTimeoutMs: 200 });
+    // Together, the answers take longer than this timeout.
+    const client = clientOf([server], { attemptTimeoutMs: 2_000 });
     const appends: Promise<unknown>[] = [];
-    for (let turn = 0; turn < 20; turn += 1) {
+    for (let turn = 0; turn < 120; turn += 1) {
       appends.push(client.append(entry));
       await vi.waitFor(() => expect(server.messages).toBe(turn + 1), { timeout: 20_000, interval: 1 });
     }
     await Promise.all(appends);
     expect(server.streams).toBe(1);
-    expect(server.itemsSeen).toBe(20);
+    expect(server.itemsSeen).toBe(120);
   });
 });
 
@@ -231,7 +232,7 @@ describe('a failed append', () => {
   it('has the code noLeader if there is no leader until the deadline', async () => {
     const server = await TestServer.start();
     server.behaviours = ['noLeader'];
-    const error = await failureOf(clientOf([server], { deadlineMs: 300 }).append(entry));
+    const error = await failureOf(clientOf([server], { deadlineMs: 2_000 }).append(entry));
     expect(error).toMatchObject({ code: 'noLeader', retryable: true });
     expect(server.journal.entries).toHaveLength(0);
   });
@@ -239,14 +240,14 @@ describe('a failed append', () => {
   it('has the code outcomeUnknown if there is no answer until the deadline', async () => {
     const server = await TestServer.start();
     server.behaviours = ['ignore'];
-    const error = await failureOf(clientOf([server], { deadlineMs: 200 }).append(entry));
+    const error = await failureOf(clientOf([server], { deadlineMs: 2_000 }).append(entry));
     expect(error).toMatchObject({ code: 'outcomeUnknown', retryable: false });
   });
 
   it('has the code outcomeUnknown only if it was sent', async () => {
     const server = await TestServer.start();
     server.behaviours = ['answer', 'ignore'];
-    const client = clientOf([server], { deadlineMs: 400 });
+    const client = clientOf([server], { deadlineMs: 3_000 });
     await client.append(entry);
     const sent = failureOf(client.append(entry));
     await vi.waitFor(() => expect(server.messages).toBe(2), 20_000);

@@ -114,14 +114,14 @@ describe('unary calls', () => {
   it('fail at the deadline with the last reason', async () => {
     const server = await TestServer.start();
     server.unaryFailures = Array.from({ length: 100 }, () => busy);
-    const error = await failureOf(clientOf([server], { deadlineMs: 250 }).entry(0 as never));
+    const error = await failureOf(clientOf([server], { deadlineMs: 2_000 }).entry(0 as never));
     expect(error).toMatchObject({ code: 'noLeader', retryable: true });
     expect(error.message).toContain('there is no leader at the moment');
     server.unaryFailures = Array.from({ length: 100 }, () => ({
       code: status.RESOURCE_EXHAUSTED,
       details: 'full',
     }));
-    expect(await failureOf(clientOf([server], { deadlineMs: 250 }).entry(0 as never))).toMatchObject({
+    expect(await failureOf(clientOf([server], { deadlineMs: 2_000 }).entry(0 as never))).toMatchObject({
       code: 'overloaded',
     });
   });

@@ -1,6 +1,7 @@
 import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, it, test } from 'vitest';
 import {
   ConfigError,
@@ -369,7 +370,7 @@ describe('error messages', () => {
 
 describe('shipped configurations', () => {
   it.each(['standalone', 'co-located'] as const)('config/%s.toml is valid and complete', async (mode) => {
-    const file = new URL(`../../config/${mode}.toml`, import.meta.url).pathname;
+    const file = fileURLToPath(new URL(`../../config/${mode}.toml`, import.meta.url));
     const loaded = await loadConfig({ file, environment: {}, flags: {} });
     expect(loaded.config.node.mode).toBe(mode);
     const source = await readFile(file, 'utf8');
@@ -382,14 +383,14 @@ describe('shipped configurations', () => {
   });
 
   it('config/standalone.toml contains the defaults', async () => {
-    const file = new URL('../../config/standalone.toml', import.meta.url).pathname;
+    const file = fileURLToPath(new URL('../../config/standalone.toml', import.meta.url));
     const loaded = await loadConfig({ file, environment: {}, flags: {} });
     expect(loaded.config).toEqual((await load(undefined)).config);
   });
 });
 
 test('SETTINGS.md equals the output of `pact-journal config reference`', async () => {
-  const file = new URL('../../SETTINGS.md', import.meta.url).pathname;
+  const file = fileURLToPath(new URL('../../SETTINGS.md', import.meta.url));
   expect(await readFile(file, 'utf8')).toBe(settingsReference());
 });
 

@@ -387,7 +387,7 @@ test.concurrent(
     });
     // A snapshot is due after two days, and it would end the lag too.
     s3.fault = ({ method, url = '' }) =>
-      method === 'PUT' && !url.includes('/writers/') ? { kind: 'hang' } : undefined;
+      method === 'PUT' && /\/(?:log|chunks|snapshots)\//u.test(url) ? { kind: 'hang' } : undefined;
     await alerts.provokes(['PactBackupLags', 'PactEmergencyStale'], () => restartAt('+2d'));
     await commit();
     await alerts.provokes(['PactJournalAhead'], () => restartAt('+0'));

@@ -3,6 +3,7 @@ import { createServer, type Server } from 'node:net';
 import { mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import {
   credentials,
@@ -344,7 +345,7 @@ describe('a single server', () => {
 
   test.each(['standalone', 'co-located'])('config/%s.toml runs', async (mode) => {
     const place = await newPlace(mode);
-    const file = new URL(`../../../config/${mode}.toml`, import.meta.url).pathname;
+    const file = fileURLToPath(new URL(`../../../config/${mode}.toml`, import.meta.url));
     const node = new TestNode(place, ['--config', file]);
     expect((await node.ready()).role).toBe('leader');
     const client = stubs(place.grpc);

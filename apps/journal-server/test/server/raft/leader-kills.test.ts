@@ -7,8 +7,9 @@ import { commitOf } from '../../support/calls.ts';
 import { LokiReceiver } from '../../support/loki-receiver.ts';
 import { TestCluster } from '../../support/test-cluster.ts';
 
-const DURATION_MS = 30_000;
-const KILL_EVERY_MS = 5_000;
+const KILLS = 5;
+/** Acknowledged entries before the first kill, and after each restart. */
+const ENTRIES_PER_ROUND = 200;
 /** Time until a killed node restarts. */
 const AWAY_MS = 1_500;
 const WRITERS = 8;
@@ -32,9 +33,11 @@ afterAll(async () => {
 
 const pause = (ms: number): Promise<void> => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Appends entries while `isRunning` returns true. Returns the sequence of each request ID. */
-async function write(client: JournalClient, isRunning: () => boolean): Promise<ReadonlyMap<string, number>> {
-  const acknowledged = new Map<string, number>();
+/** The sequence of each request ID. */
+const acknowledged = new Map<string, number>();
+
+/** Appends entries while `isRunning` returns true. */
+async function write(client: JournalClient, isRunning: () => boolean): Promise<void> {
   while (isRunning()) {
     const requestId = randomUUID();
     const entry = commitOf('vm.load', requestId, { VCluster: 'load' }, { message: requestId });
@@ -42,7 +45,6 @@ async function write(client: JournalClient, isRunning: () => boolean): Promise<R
     acknowledged.set(requestId, sequence);
     await pause(PAUSE_MS);
   }
-  return acknowledged;
 }
 
 async function everything(client: JournalClient): Promise<readonly ConfigEntry[]> {
@@ -51,28 +53,30 @@ async function everything(client: JournalClient): Promise<readonly ConfigEntry[]
   return entries;
 }
 
-async function killLeaders(untilMs: number): Promise<number> {
-  let kills = 0;
-  for (let at = performance.now() + KILL_EVERY_MS; at < untilMs; at += KILL_EVERY_MS) {
-    await pause(Math.max(0, at - performance.now()));
+async function moreEntries(): Promise<void> {
+  const wanted = acknowledged.size + ENTRIES_PER_ROUND;
+  await expect.poll(() => acknowledged.size, { timeout: 60_000 }).toBeGreaterThanOrEqual(wanted);
+}
+
+async function killLeaders(): Promise<void> {
+  await moreEntries();
+  for (let kills = 0; kills < KILLS; kills += 1) {
     const leader = await cluster.leader();
     await leader.kill('SIGKILL');
-    kills += 1;
     await pause(AWAY_MS);
     await cluster.startNode(leader.place.id).ready();
+    await moreEntries();
   }
-  return kills;
 }
 
 test(
-  'every entry exists once in the journal and in Loki if the leader is killed every 5 s for 30 s',
-  { timeout: DURATION_MS + 90_000 },
+  'every entry exists once in the journal and in Loki if the leader is killed five times',
+  { timeout: 240_000 },
   async () => {
     const client = new JournalClient({ endpoints: cluster.places.map(({ grpc }) => grpc) });
-    const untilMs = performance.now() + DURATION_MS;
-    const writers = Array.from({ length: WRITERS }, () => write(client, () => performance.now() < untilMs));
-    const kills = await killLeaders(untilMs);
-    const acknowledged = new Map((await Promise.all(writers)).flatMap((written) => [...written]));
+    let isKilling = true;
+    const writers = Array.from({ length: WRITERS }, () => write(client, () => isKilling));
+    await Promise.all([killLeaders().finally(() => (isKilling = false)), ...writers]);
     await cluster.leader();
 
     // Any member can respond, and a restarted one is possibly behind.
@@ -81,8 +85,6 @@ test(
       .poll(async () => (entries = await everything(client)).length)
       .toBeGreaterThanOrEqual(acknowledged.size);
     client.close();
-    expect(kills).toBe(DURATION_MS / KILL_EVERY_MS - 1);
-    expect(acknowledged.size).toBeGreaterThan(500);
     // Each acknowledged entry must have its acknowledged sequence. The count is also checked, because the map would
     // hide an entry that was appended twice.
     expect(entries).toHaveLength(acknowledged.size);
