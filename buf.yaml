@@ -28,3 +28,4 @@ lint:
 breaking:
   use:
     - FILE
+    - PACKAGE

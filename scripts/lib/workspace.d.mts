@@ -4,3 +4,5 @@ export const root: string;
 export function fail(message: string, code?: number): never;
 export function command(name: string, args: readonly string[], options?: SpawnSyncOptions): string;
 export function run(name: string, args: readonly string[], options?: SpawnOptions): Promise<number>;
+export function workspaceEnv(extra?: NodeJS.ProcessEnv): NodeJS.ProcessEnv;
+export function scriptArgs(): string[];

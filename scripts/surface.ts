@@ -1,0 +1,46 @@
+/**
+ * `pnpm surface` checks that today's code keeps the public surface of every release.
+ * `pnpm surface record NAME [CHECKOUT]` records a release. CHECKOUT must be installed, and defaults to this one.
+ */
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { fail, root, scriptArgs } from './lib/workspace.mjs';
+import { findProblems } from './surface/check.ts';
+import { collectSurface } from './surface/collect.ts';
+import { parseExceptions } from './surface/exceptions.ts';
+import { readReleases, withRelease, writeReleases, type Release, type Surface } from './surface/records.ts';
+
+const folder = join(root, 'surface');
+const [action, name = '', checkout, ...surplus] = scriptArgs();
+if (action !== undefined && (action !== 'record' || !/^\w[\w.+-]*$/u.test(name) || surplus.length > 0))
+  fail('usage: pnpm surface [record NAME [CHECKOUT]]', 2);
+
+const scratch = mkdtempSync(join(tmpdir(), 'pact-surface-'));
+process.once('exit', () => rmSync(scratch, { recursive: true, force: true }));
+
+const releases = readReleases(folder);
+const surface = collectSurface(resolve(checkout ?? root), scratch);
+if (action === undefined) {
+  check(releases, surface);
+  console.log(`the public surface of ${releases.map((each) => each.name).join(', ')} is unbroken`);
+} else {
+  // A new record must not turn a break into a contradiction between releases.
+  if (checkout === undefined)
+    check(
+      releases.filter((each) => each.name !== name),
+      surface,
+    );
+  writeReleases(folder, withRelease(releases, { name, ...surface }));
+  console.log(`recorded ${name}: ${String(surface.lines.size)} lines and the proto files`);
+}
+
+function check(against: readonly Release[], today: Surface): void {
+  const exceptions = parseExceptions(readFileSync(join(folder, 'exceptions.txt'), 'utf8'));
+  const problems = findProblems(against, today, exceptions);
+  if (problems.length === 0) return;
+  console.log(problems.join('\n'));
+  fail(
+    `${String(problems.length)} problems with the public surface: see "The public surface" in CONTRIBUTING.md`,
+  );
+}
