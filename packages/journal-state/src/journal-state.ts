@@ -1,7 +1,8 @@
 import { applyEnvelope, checkCommand, validationError } from './apply/apply.ts';
 import { proposedType } from './apply/approval.ts';
-import { requestOf } from './apply/requests.ts';
+import { findRequest, requestOf } from './apply/requests.ts';
 import { replacingEntry } from './apply/replace.ts';
+import { withStoredSpellings } from './apply/spelling.ts';
 import { wholeEntry } from './apply/modify.ts';
 import { NO_CHANGES } from './apply/outcome.ts';
 import type { ApplyOutcome } from './apply/outcome.ts';
@@ -25,14 +26,16 @@ import {
 import type { ApprovalStatus, DeviatingNode, EmergencyStatus, StateSummary } from './query/operations.ts';
 import { crowdedQuotas } from './query/quotas.ts';
 import type { QuotaUse } from './query/quotas.ts';
-import { NodeReports, reportOf } from './query/node-reports.ts';
+import { LevelQueries } from './query/level-queries.ts';
+import { NodeReports } from './query/node-reports.ts';
+import { nodeSummaries } from './query/node-summaries.ts';
 import { nodesReached } from './query/reach.ts';
 import { NodeRegistry } from './query/registry.ts';
 import { evaluate } from './policy/evaluate.ts';
 import type { Evaluation, EvaluationRequest } from './policy/evaluate.ts';
 import { captureSnapshot } from './snapshot/capture.ts';
 import type { JournalSnapshot } from './snapshot/capture.ts';
-import { assignedTo, isPresent } from './tables/nodes.ts';
+import { isPresent } from './tables/nodes.ts';
 import type { Assignment } from './tables/nodes.ts';
 import { Tables } from './tables/tables.ts';
 import { msToTimestamp } from './timestamp.ts';
@@ -155,18 +158,23 @@ export class JournalState implements JournalView {
    * `nothingToModify` if a Modify has no value to change
    */
   wholeEntry(entry: NewConfigEntry): NewConfigEntry {
-    return wholeEntry(this.#tables, entry);
+    return wholeEntry(this.#tables, withStoredSpellings(this.#tables, entry));
   }
 
   /** Returns the entry with what it unsets if it replaces all that its scope declares for its kinds. */
   replacingEntry(entry: NewConfigEntry): NewConfigEntry {
-    return replacingEntry(this.#tables, entry);
+    return replacingEntry(this.#tables, withStoredSpellings(this.#tables, entry));
+  }
+
+  /** The feature level, and what follows from it. @internal */
+  get level(): LevelQueries {
+    return new LevelQueries(this.#tables);
   }
 
   /** Returns true if the request ID of a command is stored. The command then gets the earlier answer. */
   knowsRequest(envelope: CommandEnvelope): boolean {
     const request = requestOf({ ...envelope }, envelope.command);
-    return request !== undefined && this.#tables.requests.find(request) !== undefined;
+    return request !== undefined && findRequest(this.#tables, request, envelope.command) !== undefined;
   }
 
   /** Returns true if the entry would now need approval by a second person. */
@@ -380,18 +388,8 @@ export class JournalState implements JournalView {
   }
 
   /** Returns the nodes of one virtual cluster, or of all. `hasName` skips others before their summary is created. */
-  *nodes(vcluster?: VClusterId, hasName = (_id: ComputeNodeId): boolean => true): Generator<NodeSummary> {
-    const { nodes } = this.#tables;
-    for (const node of vcluster === undefined ? nodes.all() : nodes.membersOf(vcluster)) {
-      if (!hasName(node.node_id)) continue;
-      yield {
-        node_id: node.node_id,
-        vcluster_id: assignedTo(node),
-        config_state: this.#tables.stateOf(node),
-        deviations: this.#deltas.deviations(node.node_id),
-        ...reportOf(this.#tables, node),
-      };
-    }
+  nodes(vcluster?: VClusterId, hasName = (_id: ComputeNodeId): boolean => true): Generator<NodeSummary> {
+    return nodeSummaries(this.#tables, this.#deltas, vcluster, hasName);
   }
 
   /** What nodes have reported after their boot. */

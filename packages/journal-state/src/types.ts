@@ -386,6 +386,8 @@ export type JournalCommand =
       readonly type: 'PublishAuthority';
       readonly authority: NodeAuthority;
     }
+  /** Changes nothing but the feature level, which every command raises to the version of its rules. */
+  | { readonly type: 'RaiseFeatureLevel' }
   | { readonly type: 'MoveCursor'; readonly cursor: ExportCursor }
   | {
       /** Stores the content of a file under its hash. If the journal has it already, nothing changes. */
@@ -414,8 +416,7 @@ export interface CommandEnvelope {
   /** The sender of a command without an author. */
   readonly caller?: string;
   /**
-   * The version of the rules for this command. Default: the version of the previous release, so that its members can
-   * apply the command during an upgrade, or the newest one if the command needs it.
+   * The version of the rules for this command. Default: 2, or the oldest later one that has the command.
    * Commands of old logs have version 0, and still lead to the same state.
    */
   readonly rules?: number;

@@ -2,7 +2,6 @@ import { describe, expect, it } from 'vitest';
 import {
   FILE_CONTENT_SIZE_BYTES_MAX,
   NODE_HISTORY_SIZE_BYTES_MAX,
-  RULES_NEWEST,
   decodeCommand,
   encodeCommand,
   fileOfNode,
@@ -151,8 +150,8 @@ describe('the content of a file', () => {
       return (JSON.parse(textOf(summary) ?? '') as { format: unknown }).format;
     };
     const fixture = fixtureOf();
-    expect(format(fixture)).toBe(2);
-    expect(decodeCommand(encodeCommand(anEnvelope(store('a')))).rules).toBe(RULES_NEWEST);
+    expect(format(fixture)).toBe(1);
+    expect(decodeCommand(encodeCommand(anEnvelope(store('a')))).rules).toBe(3);
     expect(fixture.journal.apply({ ...anEnvelope(store('a')), rules: 2 }).result).toMatchObject({
       code: 'malformed',
       reason: 'rules: must be at least 3 to store the contents of files, not 2',

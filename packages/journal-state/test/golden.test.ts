@@ -158,7 +158,7 @@ describe('a fixed log', () => {
         operations: 139,
         head: 'sha256:eada13be04fafe9428a2f67c197204003f60b5b3ce683cd7db403bf4784bd91c',
         digest: 'sha256:144ba89567c3689f263756d54bb2948df10ebe6bb1a178ad7fdbb6ad8dfb87d0',
-        snapshot: 'cef31c984fd5c6eb6dbfda76639585a749017d64d3911a3d5f12132810990dd7',
+        snapshot: 'a6c0f621c3ff8329fb4230d2d82eb95f58278a53bdaeded5910055df85a38e44',
       });
     }
   });

@@ -3,7 +3,6 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
   JournalStateError,
-  RULES_NEWEST,
   canonicalJson,
   decodeCommand,
   defaultPolicy,
@@ -291,7 +290,7 @@ describe('commands', () => {
             (command.type === 'AssignNode' && command.remove === true) ||
             (command.type === 'AppendEntry' && isNodeList(command.entry.scope));
           // The previous release applies all other commands too.
-          expect(decodeCommand(bytes)).toEqual({ ...parsed, rules: isNew ? RULES_NEWEST : 2 });
+          expect(decodeCommand(bytes)).toEqual({ ...parsed, rules: isNew ? 3 : 2 });
         }
       }),
       { numRuns: 50 },

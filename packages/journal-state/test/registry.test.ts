@@ -3,7 +3,6 @@ import { describe, expect, it } from 'vitest';
 import {
   JournalState,
   NODE_AUTHORITIES_MAX,
-  RULES_NEWEST,
   decodeCommand,
   encodeCommand,
 } from '@pact-journal/journal-state';
@@ -215,7 +214,7 @@ describe('the registry', () => {
   });
 
   it('needs rules that the previous release does not know', () => {
-    expect(decodeCommand(encodeCommand(anEnvelope(register('n1', MAC)))).rules).toBe(RULES_NEWEST);
+    expect(decodeCommand(encodeCommand(anEnvelope(register('n1', MAC)))).rules).toBe(3);
     const { result } = new JournalState().apply({ ...anEnvelope(register('n1', MAC)), rules: 2 });
     expect(reasonOf(result)).toBe(
       'malformed: rules: must be at least 3 to store the registry of nodes, not 2',

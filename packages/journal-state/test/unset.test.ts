@@ -1,6 +1,5 @@
 import { describe, expect, it, test } from 'vitest';
 import {
-  RULES_NEWEST,
   TTL_SECONDS_MIN,
   decodeCommand,
   emptyDelta,
@@ -121,7 +120,7 @@ describe('previous', () => {
     fixture.append(change(ml, { action: 'Remove', key: 'a' }));
     expect(check(fixture, item), 'removed again').toBe('accepted');
     const bytes = encodeCommand(anEnvelope(append(change(ml, item))));
-    expect(decodeCommand(bytes).rules, 'unknown to the previous release').toBe(RULES_NEWEST);
+    expect(decodeCommand(bytes).rules, 'unknown to the previous release').toBe(3);
   });
 
   it('also includes the attributes of mounts and files', () => {

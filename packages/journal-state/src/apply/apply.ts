@@ -46,16 +46,18 @@ import {
   revokeNode,
 } from './enrollment.ts';
 import { checkGroup, setGroup } from './group.ts';
+import { raiseLevel } from './level.ts';
 import { wholeEntry } from './modify.ts';
 import { NO_CHANGES, NO_VCLUSTERS, OK } from './outcome.ts';
 import type { ApplyOutcome, StateChanges } from './outcome.ts';
 import { checkPrevious } from './previous.ts';
 import { checkHistory, checkName, checkPending } from './quota.ts';
-import { checkRepeat, requestOf } from './requests.ts';
+import { checkRepeat, findRequest, requestOf } from './requests.ts';
 import { replacingEntry } from './replace.ts';
 import { reportNodes } from './report.ts';
 import { addedInVersion3, isForSeveralNodes } from './node-list.ts';
-import { RULES_FOR_SEVERAL_NODES, RULES_NEWEST } from './rules.ts';
+import { RULES_FOR_SEVERAL_NODES, RULES_NEWEST, RULES_WITH_LEVELS } from './rules.ts';
+import { withStoredSpellings } from './spelling.ts';
 
 /** Reasons are stored with their request IDs, so they must be short. */
 const REASON_LENGTH_MAX = 512;
@@ -71,32 +73,35 @@ export function applyEnvelope(
   entryText?: EntryText,
 ): ApplyOutcome {
   let request: Request | undefined;
+  let hasNoOverlays = false;
+  let outcome: ApplyOutcome;
   try {
     if (!isRecord(json)) return refuse('command', 'an object of time, request_id and command', json);
     tables.rules = parseRules(json['rules'], rules ?? RULES_NEWEST);
     const parsed = tables.rules === 0 ? undefined : commandOf(json['command'], tables.rules);
     if (json['rules'] === undefined && rules === undefined && parsed !== undefined)
       tables.rules = rulesFor(parsed);
+    hasNoOverlays = raiseLevel(tables);
     const asked = requestOf(json, parsed);
-    const first = asked === undefined ? undefined : tables.requests.find(asked);
+    const first = asked === undefined ? undefined : findRequest(tables, asked, parsed);
     if (asked !== undefined && first !== undefined) {
       checkRepeat(asked, first);
-      return { result: asAnswered(tables, keptResult(first.kept)), changes: NO_CHANGES, repeated: true };
+      outcome = { result: asAnswered(tables, keptResult(first.kept)), changes: NO_CHANGES, repeated: true };
+    } else {
+      request = asked;
+      const time = timestamp(json['time'], 'time');
+      const command = parsed ?? commandOf(json['command'], tables.rules);
+      // A leader raises the level as soon as it starts, when its clock may still be wrong.
+      if (time > tables.clock && command.type !== 'RaiseFeatureLevel') tables.clock = time;
+      outcome = remembered(tables, request, applyCommand(tables, command, entryText));
     }
-    request = asked;
-    const time = timestamp(json['time'], 'time');
-    const command = parsed ?? commandOf(json['command'], tables.rules);
-    if (time > tables.clock) tables.clock = time;
-    return remembered(tables, request, applyCommand(tables, command, entryText));
   } catch (error) {
-    return remembered(tables, request, {
-      result: validationError(error),
-      changes: NO_CHANGES,
-      repeated: false,
-    });
+    const result = validationError(error);
+    outcome = remembered(tables, request, { result, changes: NO_CHANGES, repeated: false });
   } finally {
     tables.rules = RULES_NEWEST;
   }
+  return hasNoOverlays ? { ...outcome, changes: { ...outcome.changes, staleOverlays: 'all' } } : outcome;
 }
 
 /** Older members refuse a command that changes several nodes. So its version must be newer. */
@@ -154,11 +159,12 @@ function applyCommand(
   entryText: EntryText | undefined,
 ): ApplyOutcome {
   switch (command.type) {
-    case 'AppendEntry':
-      if (command.check_previous === true) checkPrevious(tables, command.entry);
-      if (command.replace === true)
-        return entryAppended(appendEntry(tables, replacingEntry(tables, command.entry)));
-      return entryAppended(appendEntry(tables, command.entry, entryText));
+    case 'AppendEntry': {
+      const entry = withStoredSpellings(tables, command.entry);
+      if (command.check_previous === true) checkPrevious(tables, entry);
+      if (command.replace === true) return entryAppended(appendEntry(tables, replacingEntry(tables, entry)));
+      return entryAppended(appendEntry(tables, entry, entry === command.entry ? entryText : undefined));
+    }
     case 'SetPolicy':
       return entryAppended(
         setPolicy(tables, command.vcluster_id, command.policy, command.author, command.message),
@@ -195,6 +201,8 @@ function applyCommand(
     case 'StoreContent':
       storeContent(tables, command);
       return done(NO_CHANGES);
+    case 'RaiseFeatureLevel':
+      return done(NO_CHANGES);
   }
 }
 
@@ -209,6 +217,8 @@ function updateNodeState(tables: Tables, nodeId: ComputeNodeId, state: ConfigSta
 
 function setOverlay(tables: Tables, overlay: BootOverlay): StateChanges {
   const { vcluster_id, version, checksum, raw_size_bytes } = overlay;
+  if (tables.featureLevel >= RULES_WITH_LEVELS && tables.rules === 0)
+    throw new JournalStateError('overlayVersion', 'overlay: was built before the feature level was raised');
   const data = checkOverlay(tables, overlay);
   tables.overlays.set({ vcluster_id, version, data, checksum, raw_size_bytes });
   return { staleOverlays: NO_VCLUSTERS, overlay: vcluster_id };
@@ -299,13 +309,15 @@ export function checkCommand(tables: Tables, json: unknown): CommandResult | und
   try {
     const command = parseCommand(json);
     switch (command.type) {
-      case 'AppendEntry':
-        if (command.check_previous === true) checkPrevious(tables, command.entry);
-        checkEntry(tables, command.entry);
-        checkSecretFiles(tables, command.entry);
-        wholeEntry(tables, command.entry);
-        if (proposedType(tables, command.entry) !== undefined) checkPending(tables, command.entry.author);
+      case 'AppendEntry': {
+        const entry = withStoredSpellings(tables, command.entry);
+        if (command.check_previous === true) checkPrevious(tables, entry);
+        checkEntry(tables, entry);
+        checkSecretFiles(tables, entry);
+        wholeEntry(tables, entry);
+        if (proposedType(tables, entry) !== undefined) checkPending(tables, entry.author);
         break;
+      }
       case 'SetPolicy':
         checkPolicyCommand(tables, command.vcluster_id, command.policy, command.author);
         if (tables.policies.twoPersons.has(command.vcluster_id)) checkPending(tables, command.author);
@@ -336,6 +348,7 @@ export function checkCommand(tables: Tables, json: unknown): CommandResult | und
         break;
       case 'MarkNodes':
       case 'PublishAuthority':
+      case 'RaiseFeatureLevel':
       case 'ReportNodes':
         break;
       case 'SetOverlay':

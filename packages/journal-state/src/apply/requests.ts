@@ -8,7 +8,9 @@ import { payerOf } from '../tables/history-usage.ts';
 import { keptResult } from '../tables/requests.ts';
 import type { Request, RequestRecord } from '../tables/requests.ts';
 import { recordDigest } from '../tables/table-digest.ts';
-import type { Author, JournalCommand } from '../types.ts';
+import type { Tables } from '../tables/tables.ts';
+import type { Author, ConfigEntry, JournalCommand } from '../types.ts';
+import { RULES_WITH_LEVELS } from './rules.ts';
 
 /**
  * Returns the request ID of an envelope with the data that identifies a repeat, or undefined if it has none. `command`
@@ -21,6 +23,39 @@ export function requestOf(envelope: JsonRecord, command: JournalCommand | undefi
   const author = authorOf(command);
   const caller = parseCaller(envelope['caller']) ?? (author === undefined ? '' : payerOf(author));
   return { caller, command: recordDigest(canonicalJson(command)), request_id };
+}
+
+/** Returns the first request with this ID, or undefined if the command is no repeat. */
+export function findRequest(
+  tables: Tables,
+  request: Request,
+  command: JournalCommand | undefined,
+): RequestRecord | undefined {
+  const own = tables.requests.find(request);
+  if (own !== undefined || command === undefined || tables.rules < RULES_WITH_LEVELS) return own;
+  // Version 0 stored neither the caller nor the command, so the entry must show that it is the same request. Commands
+  // without an entry can be applied twice.
+  const old = tables.requests.findWithoutCaller(request.request_id);
+  return typeof old?.kept === 'number' && isResultOf(tables.entries.get(old.kept), command) ? old : undefined;
+}
+
+function isResultOf(entry: ConfigEntry, command: JournalCommand): boolean {
+  const { author, decision, policy, proposal } = entry;
+  if ((decision?.by ?? author).principal !== authorOf(command)?.principal) return false;
+  if (command.type === 'DecideApproval')
+    return decision?.pending === command.pending && decision.outcome === command.decision;
+  if (decision !== undefined) return false;
+  if (command.type === 'SetPolicy') {
+    const added = { policy_id: '', updated_at: null };
+    return canonicalJson({ ...policy, ...added }) === canonicalJson({ ...command.policy, ...added });
+  }
+  if (command.type !== 'AppendEntry') return false;
+  const { entry_type, parent, scope, state_delta, ttl_seconds } = command.entry;
+  return (
+    (entry_type === entry.entry_type || entry_type === proposal?.entry_type) &&
+    canonicalJson([parent, scope, state_delta, ttl_seconds]) ===
+      canonicalJson([entry.parent, entry.scope, entry.state_delta, entry.ttl_seconds])
+  );
 }
 
 /** Returns who sends a command, or undefined if the command does not contain it. */
@@ -45,6 +80,7 @@ export function authorOf(command: JournalCommand): Author | undefined {
     case 'MarkNodes':
     case 'MoveCursor':
     case 'PublishAuthority':
+    case 'RaiseFeatureLevel':
     case 'RenewCertificate':
     case 'ReportNodes':
     case 'SetOverlay':
@@ -53,12 +89,14 @@ export function authorOf(command: JournalCommand): Author | undefined {
   }
 }
 
+/** Returns false if both requests have the digest of their command, and these differ. */
+export function isSameCommand({ command: one }: Request, { command: other }: Request): boolean {
+  return one === undefined || other === undefined || (one.high === other.high && one.low === other.low);
+}
+
 /** @throws JournalStateError `requestIdReused` if the ID belongs to an earlier, different command */
 export function checkRepeat(request: Request, first: RequestRecord): void {
-  const { command: one } = request;
-  const { command: other } = first;
-  if (one === undefined || other === undefined) return;
-  if (one.high === other.high && one.low === other.low) return;
+  if (isSameCommand(request, first)) return;
   const result = keptResult(first.kept);
   const answer =
     result.type === 'EntryAppended'

@@ -1,6 +1,6 @@
 /**
  * The versions of the rules of `apply`. Each command in the log contains its version, so an old log always leads to the
- * same state.
+ * same state. The feature level of a journal is the newest version that it has applied.
  *
  * - 0: logs without versions.
  * - 1: request IDs belong to their callers. A `Modify` changes only the fields that it contains. There are quotas. An
@@ -10,14 +10,21 @@
  * - 3: one command can change several nodes, and nodes can be removed, can report and can enroll. Files can have contents and
  *   templates. A rollback can restore single keys. An item can require that its key has no value. A commit to a node in an emergency ends with its time limit. Other commands
  *   have the same result as under version 2.
+ * - 4: a change of a key applies to the spelling that the journal has stored. A request ID of version 0 is recognized
+ *   when its author repeats the command. A higher feature level discards the stored overlays.
  */
-export const RULES_NEWEST = 3;
+export const RULES_NEWEST = 4;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
 
-/**
- * The version for new commands that neither change a list of nodes nor remove nodes. The previous release knows it, so its members can apply
- * these commands during an upgrade.
- */
+/** The default version for commands that need no later one. */
 export const RULES_BEFORE_NODE_LISTS = 2;
+
+/** From this version on, the feature level is a part of the digest and of snapshots. */
+export const RULES_WITH_LEVELS = 4;
+
+/** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
+export function levelOfRules(rules: number): number {
+  return rules === 0 ? 0 : Math.max(rules, RULES_FOR_SEVERAL_NODES);
+}

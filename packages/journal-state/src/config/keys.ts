@@ -1,5 +1,6 @@
 import { detached } from '../canonical.ts';
 import { LargeMap } from '../log/large.ts';
+import { canonicalKey } from '../parse/canonical-key.ts';
 import { recordDigest } from '../tables/table-digest.ts';
 import type { DeltaKind } from '../types.ts';
 import type { ConfigKey } from './cell.ts';
@@ -8,6 +9,10 @@ import type { ConfigKey } from './cell.ts';
 export function compareKeys(a: string, b: string): number {
   return a < b ? -1 : a > b ? 1 : 0;
 }
+
+/** A path has endless spellings. Later ones stay separate keys, so that a change of one key stays small. */
+const SPELLINGS_MAX = 16;
+const NO_KEYS: readonly ConfigKey[] = [];
 
 /** All keys that any scope has ever declared. */
 export class KeyTable {
@@ -21,8 +26,21 @@ export class KeyTable {
     gpu: new LargeMap(),
   };
 
+  /** The keys that are not in their canonical spelling, by `kind/canonical key`. */
+  readonly #unusual = new LargeMap<string, readonly ConfigKey[]>();
+
   find(kind: DeltaKind, key: string): ConfigKey | undefined {
     return this.#kinds[kind].get(key);
+  }
+
+  /** Returns the keys that mean the same as this one but are spelled differently, the canonical one first. */
+  otherSpellings(kind: DeltaKind, key: string): readonly ConfigKey[] {
+    const canonical = canonicalKey(kind, key);
+    const unusual =
+      this.#unusual.size === 0 ? NO_KEYS : (this.#unusual.get(`${kind}/${canonical}`) ?? NO_KEYS);
+    if (canonical === key) return unusual;
+    const usual = this.find(kind, canonical);
+    return [...(usual === undefined ? [] : [usual]), ...unusual.filter((of) => of.key !== key)];
   }
 
   intern(kind: DeltaKind, key: string): ConfigKey {
@@ -32,7 +50,16 @@ export class KeyTable {
       // During a restore, the key can share memory with the text of an entry.
       known = { kind, key: detached(key), digest: recordDigest(key, recordDigest(kind)), cells: [], kept: 0 };
       keys.set(known.key, known);
+      this.#noteSpelling(known);
     }
     return known;
+  }
+
+  #noteSpelling(of: ConfigKey): void {
+    const canonical = canonicalKey(of.kind, of.key);
+    if (canonical === of.key) return;
+    const name = `${of.kind}/${canonical}`;
+    const spellings = this.#unusual.get(name) ?? NO_KEYS;
+    if (spellings.length < SPELLINGS_MAX) this.#unusual.set(name, [...spellings, of]);
   }
 }

@@ -1,6 +1,7 @@
 import { append, changesOf } from '../apply/append.ts';
 import { checkParent } from '../apply/entry.ts';
 import { wholeEntry } from '../apply/modify.ts';
+import { RULES_FOR_SEVERAL_NODES } from '../apply/rules.ts';
 import { isJournalStateError } from '../errors.ts';
 import { journalFrom } from '../journal-state.ts';
 import type { JournalState, JournalStateOptions } from '../journal-state.ts';
@@ -31,6 +32,7 @@ export class ImportBuilder {
 
   constructor(options: JournalStateOptions = {}) {
     this.#tables = new Tables(options.sha256);
+    this.#tables.featureLevel = RULES_FOR_SEVERAL_NODES;
   }
 
   /** The number of entries, which is also the sequence of the next one. */

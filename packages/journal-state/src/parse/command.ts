@@ -1,6 +1,11 @@
 import { canonicalJson, decodeUtf8, Slabs } from '../canonical.ts';
 import { addedInVersion3, isForSeveralNodes } from '../apply/node-list.ts';
-import { RULES_BEFORE_NODE_LISTS, RULES_NEWEST } from '../apply/rules.ts';
+import {
+  RULES_BEFORE_NODE_LISTS,
+  RULES_FOR_SEVERAL_NODES,
+  RULES_NEWEST,
+  RULES_WITH_LEVELS,
+} from '../apply/rules.ts';
 import { JournalStateError } from '../errors.ts';
 import {
   CURSOR_DETAIL_SIZE_BYTES_MAX,
@@ -213,6 +218,7 @@ const COMMANDS: {
     type: () => 'PublishAuthority',
   }),
   MoveCursor: objectOf<CommandOf<'MoveCursor'>>({ cursor, type: () => 'MoveCursor' }),
+  RaiseFeatureLevel: objectOf<CommandOf<'RaiseFeatureLevel'>>({ type: () => 'RaiseFeatureLevel' }),
   StoreContent: objectOf<CommandOf<'StoreContent'>>({
     author: parseIdentity,
     data: base64,
@@ -279,8 +285,9 @@ export function parseEnvelope(json: unknown): CommandEnvelope {
 
 /** Returns the version of the rules for a new command that contains none. */
 export function rulesFor(command: JournalCommand): number {
+  if (command.type === 'RaiseFeatureLevel') return RULES_WITH_LEVELS;
   return isForSeveralNodes(command) || addedInVersion3(command) !== undefined
-    ? RULES_NEWEST
+    ? RULES_FOR_SEVERAL_NODES
     : RULES_BEFORE_NODE_LISTS;
 }
 

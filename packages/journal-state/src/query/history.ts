@@ -94,8 +94,8 @@ export function diffConfigs(from: EffectiveConfig, to: EffectiveConfig): StateDe
 }
 
 /**
- * Returns the newest `limit` changes of a key in one scope or in all, the oldest first. Each one is read from the
- * journal on demand.
+ * Returns the newest `limit` changes of a key, in any spelling, in one scope or in all, the oldest first. Each one is
+ * read from the journal on demand.
  */
 export function* keyChanges(
   tables: Tables,
@@ -103,10 +103,11 @@ export function* keyChanges(
   key: string,
   { scope, limit = Infinity }: HistoryFilter,
 ): Generator<KeyChange, void, undefined> {
-  const of = tables.scopes.keys.find(kind, key);
-  if (of === undefined) return;
-  const own = scope === undefined ? undefined : tables.scopes.find(scope)?.cell(of);
-  const cells = scope === undefined ? of.cells : own === undefined ? [] : [own];
+  const { keys } = tables.scopes;
+  const layer = scope === undefined ? undefined : tables.scopes.find(scope);
+  const cells = [keys.find(kind, key) ?? [], keys.otherSpellings(kind, key)]
+    .flat()
+    .flatMap((of) => (scope === undefined ? of.cells : (layer?.cell(of) ?? [])));
   let reader = new VersionReader(tables.entries);
   for (const [at, change] of newestChanges(cells, limit).entries()) {
     // The reader keeps all entries that it has read, so it is replaced regularly.

@@ -1,8 +1,9 @@
+import { RULES_WITH_LEVELS } from '../apply/rules.ts';
 import { encodeBase64 } from '../base64.ts';
 import { encodeUtf8 } from '../canonical.ts';
 import { segmentRecords } from '../log/segment-log.ts';
 import type { Segment, SegmentLog } from '../log/segment-log.ts';
-import type { CapturedChunk } from '../tables/cow-table.ts';
+import type { CapturedChunk, CapturedTable } from '../tables/cow-table.ts';
 import type { NodeRecord } from '../tables/nodes.ts';
 import { keptResult } from '../tables/requests.ts';
 import type { RequestRecord } from '../tables/requests.ts';
@@ -12,10 +13,10 @@ import type { StoredOverlay } from '../view.ts';
 
 /**
  * Increased when older versions cannot read the new format. 2: requests have callers. 3: entries change several nodes, nodes
- * are removed, report and enroll, there are groups, and files have contents. A journal without these has format 2, so that the previous version
- * can read it.
+ * are removed, report and enroll, there are groups, and files have contents. 4: the summary has the feature level. A
+ * snapshot has the oldest format that can hold the journal, so that all members can read it during an upgrade.
  */
-export const SNAPSHOT_FORMAT = 3;
+export const SNAPSHOT_FORMAT = 4;
 
 /**
  * A part of a snapshot. Each record is one JSON document without newlines. The content of a full section never changes
@@ -42,6 +43,8 @@ export interface SnapshotSummary {
   readonly cursors?: readonly ExportCursor[];
   readonly digest: string;
   readonly entries: number;
+  /** From format 4 on. Before that, it follows from the format. */
+  readonly feature_level?: number;
   /** Omitted if there are none. */
   readonly former_clusters?: readonly string[];
   readonly format: number;
@@ -53,7 +56,7 @@ export interface SnapshotSummary {
   readonly requests_total: number;
 }
 
-/** Returns true if the journal contains something that the previous version cannot read. */
+/** Returns true if the journal contains something that format 2 cannot hold. */
 const hasNewContent = ({ authorities, contents, entries, groups, nodes }: Tables): boolean =>
   entries.hasNodeLists ||
   nodes.hasRemoved ||
@@ -62,18 +65,26 @@ const hasNewContent = ({ authorities, contents, entries, groups, nodes }: Tables
   groups.hasChanged ||
   authorities.size + contents.size > 0;
 
+function formatOf(tables: Tables): number {
+  if (tables.featureLevel >= RULES_WITH_LEVELS) return SNAPSHOT_FORMAT;
+  if (hasNewContent(tables)) return 3;
+  return tables.featureLevel === 0 ? 1 : 2;
+}
+
 export function captureSnapshot(tables: Tables, digest: string): JournalSnapshot {
   const nodes = tables.nodes.capture();
   const overlays = tables.overlays.capture();
   const requests = tables.requests.capture();
+  const format = formatOf(tables);
   const summary: SnapshotSummary = {
     ...(tables.authorities.size === 0 ? {} : { authorities: tables.authorities.all() }),
     clock: tables.clock,
     ...(tables.cursors.size === 0 ? {} : { cursors: tables.cursors.capture() }),
     digest,
     entries: tables.entries.length,
+    ...(format < 4 ? {} : { feature_level: tables.featureLevel }),
     ...(tables.formerClusters.length === 0 ? {} : { former_clusters: tables.formerClusters }),
-    format: hasNewContent(tables) ? SNAPSHOT_FORMAT : 2,
+    format,
     nodes: nodes.length,
     nodes_changes: tables.nodes.changes,
     operations: tables.operations.length,
@@ -83,7 +94,7 @@ export function captureSnapshot(tables: Tables, digest: string): JournalSnapshot
   let sections: readonly JournalSnapshotSection[] = [
     { key: 'summary', sealed: false, records: () => [jsonBytes(summary)] },
     ...Array.from(nodes.chunks(), nodesSection),
-    ...Array.from(requests.chunks(), requestsSection),
+    ...(format === 1 ? [requestsByAge(requests)] : Array.from(requests.chunks(), requestsSection)),
     ...history('entries', tables.entries.segments),
     ...history('operations', tables.operations.segments),
     ...overlays.map(overlaySection),
@@ -129,6 +140,18 @@ function requestsSection({
           command === undefined ? { at, request_id, result } : { at, caller, command, request_id, result },
         );
       }
+    },
+  };
+}
+
+/** Format 1 lists the requests by age, without their positions. */
+function requestsByAge(requests: CapturedTable<RequestRecord>): JournalSnapshotSection {
+  return {
+    key: 'requests/open',
+    sealed: false,
+    *records() {
+      for (const { kept, request_id } of [...requests].sort((a, b) => a.at - b.at))
+        yield jsonBytes({ request_id, result: keptResult(kept) });
     },
   };
 }

@@ -50,6 +50,9 @@ export function parseSummary(json: JsonRecord): SnapshotSummary {
     ...(cursors.length === 0 ? {} : { cursors: cursors.map((cursor: unknown) => parseCursor(cursor)) }),
     digest: text(json['digest'], 'digest', 128),
     entries: count(json['entries'], 'entries'),
+    ...(json['feature_level'] === undefined
+      ? {}
+      : { feature_level: count(json['feature_level'], 'feature_level') }),
     ...(former.length === 0
       ? {}
       : { former_clusters: former.map((name: unknown) => text(name, 'former_clusters', 1024)) }),

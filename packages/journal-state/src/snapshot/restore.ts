@@ -1,3 +1,4 @@
+import { RULES_FOR_SEVERAL_NODES, RULES_NEWEST } from '../apply/rules.ts';
 import { decodeBase64 } from '../base64.ts';
 import { decodeUtf8, formatHash } from '../canonical.ts';
 import { JournalStateError, isJournalStateError } from '../errors.ts';
@@ -175,6 +176,15 @@ export class RestoreBuilder {
       throw new JournalStateError('snapshotUnsupported', `snapshot: has format ${String(format)}, ${known}`);
     }
     this.#summary = parseSummary(json);
+    const level = this.#summary.feature_level ?? (format === 1 ? 0 : RULES_FOR_SEVERAL_NODES);
+    if (level > RULES_NEWEST) {
+      const known = `this version reads levels up to ${String(RULES_NEWEST)}`;
+      throw new JournalStateError(
+        'snapshotUnsupported',
+        `snapshot: has feature level ${String(level)}, ${known}`,
+      );
+    }
+    this.#tables.featureLevel = level;
   }
 
   #beginNodes(key: string): void {

@@ -22,6 +22,11 @@ export class OverlayTable {
     this.digest.add(overlayDigest(overlay));
   }
 
+  clear(): void {
+    for (const overlay of this.#overlays.values()) this.digest.remove(overlayDigest(overlay));
+    this.#overlays.clear();
+  }
+
   /** Returns all overlays, sorted by virtual cluster. */
   capture(): readonly StoredOverlay[] {
     return [...this.#overlays.values()].sort((a, b) => (a.vcluster_id < b.vcluster_id ? -1 : 1));

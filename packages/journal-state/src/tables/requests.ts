@@ -73,6 +73,13 @@ export class RequestTable {
     return slot === undefined ? undefined : this.#records.at(slot);
   }
 
+  /** Finds a request of a log without versions. */
+  findWithoutCaller(request_id: string): RequestRecord | undefined {
+    if (this.#callers.find('') === undefined) return undefined;
+    const found = this.find({ caller: '', command: undefined, request_id });
+    return found?.command === undefined ? found : undefined;
+  }
+
   /** Adds a request that `find` does not find. */
   remember({ caller, request_id, command }: Request, result: CommandResult): void {
     const free = this.#makeRoom(caller);

@@ -1,5 +1,5 @@
 /** The whole state of the journal, and how an entry changes the tables that follow from it. */
-import { RULES_NEWEST } from '../apply/rules.ts';
+import { RULES_NEWEST, RULES_WITH_LEVELS } from '../apply/rules.ts';
 import { canonicalJson, encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
 import type { Sha256 } from '../canonical.ts';
 import { ConfigFold } from '../config/fold.ts';
@@ -58,6 +58,8 @@ export class Tables {
   readonly fold: ConfigFold;
   /** The version of the rules for the present command. Outside of `apply`, the newest one. */
   rules: number = RULES_NEWEST;
+  /** See `levelOfRules`. It never decreases. */
+  featureLevel = 0;
   /** The latest time of a command. No later record has an earlier time. */
   clock: Timestamp = FIRST_TIME;
   formerClusters: readonly string[] = [];
@@ -184,6 +186,7 @@ export class Tables {
         ? {}
         : { contents: { count: this.contents.size, digest: this.contents.digest.toString() } }),
       entries: { count: this.entries.length, head: this.entries.headHash },
+      ...(this.featureLevel < RULES_WITH_LEVELS ? {} : { feature_level: this.featureLevel }),
       nodes: { changes: this.nodes.changes, count: this.nodes.size, digest: this.nodes.digest.toString() },
       operations: { count: this.operations.length, head: this.operations.headHash },
       overlays: { count: this.overlays.size, digest: this.overlays.digest.toString() },
