@@ -2,10 +2,14 @@
 import { join } from 'node:path';
 
 /**
- * Format of the log, stored in `identity.json`. A directory with a newer format is refused. In format 1, each log file
- * contained one append. Format 2 can read such files.
+ * The newest format of a directory, stored in `identity.json`. A directory with a newer format is refused. In format 1,
+ * each log file contains one append. Format 2 can read such files. Format 3 has the files of format 2, and marks
+ * entries that programs of version 0.1 would misread.
  */
-export const FORMAT_VERSION = 2;
+export const FORMAT_VERSION = 3;
+
+/** The format that is written unless the program asks for another one. */
+export const DEFAULT_FORMAT = 2;
 
 /**
  * The newest format of snapshots. Format 2 adds sized batches, for records with newlines. A snapshot without them has

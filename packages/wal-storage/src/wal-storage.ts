@@ -40,6 +40,11 @@ export interface WalStorageOptions {
    */
   readonly joinSplitRecords?:
     ((lines: readonly Uint8Array[], count: number, key: string) => Iterable<Uint8Array>) | undefined;
+  /**
+   * Returns the format that the directory needs, 1 to 3. It is asked at the start and before each append, and the format
+   * never decreases. 2 by default. @internal
+   */
+  readonly format?: () => number;
 }
 
 export interface WalStorage {
@@ -58,6 +63,7 @@ const OPTIONS: Readonly<Record<keyof WalStorageOptions, true>> = {
   fileSystem: true,
   onWarning: true,
   joinSplitRecords: true,
+  format: true,
 };
 
 /**
@@ -101,6 +107,7 @@ export function openWalStorage(options: WalStorageOptions): WalStorage {
     ...(options.fileSizeBytes === undefined ? {} : { fileSizeBytes: options.fileSizeBytes }),
     tailCacheSizeBytes: options.tailCacheSizeBytes ?? TAIL_CACHE_SIZE_BYTES,
     newestSnapshot: () => snapshots.newest(),
+    format: options.format,
   });
   return { log, snapshots };
 }

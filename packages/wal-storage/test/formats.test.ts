@@ -1,5 +1,5 @@
 /** Tests directories that earlier versions of this package wrote. */
-import { cpSync, readFileSync, rmSync } from 'node:fs';
+import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import { toLogIndex, toNodeId, toTerm } from '@pact-journal/raft-core';
 import { expect, it } from 'vitest';
@@ -28,12 +28,17 @@ async function close({ log, snapshots }: WalStorage): Promise<void> {
 
 const OLD = join(import.meta.dirname, 'formats', '1');
 
+function logFiles(dataDir: string): string[] {
+  const wal = join(dataDir, 'raft', 'wal');
+  return readdirSync(wal).map((name) => readFileSync(join(wal, name), 'utf8'));
+}
+
 function formatOf(dataDir: string): unknown {
   const identity: unknown = JSON.parse(readFileSync(join(dataDir, 'raft', 'identity.json'), 'utf8'));
   return (identity as { readonly format: unknown }).format;
 }
 
-it('a repair upgrades a directory from format 1 to 2, so that earlier versions refuse it', async () => {
+it('a repair keeps the format of a directory', async () => {
   const [dataDir, copy] = [temporaryDirectory(), temporaryDirectory()];
   for (const path of [dataDir, copy]) cpSync(OLD, path, { recursive: true });
   rmSync(join(dataDir, 'raft/wal/6.json'));
@@ -42,8 +47,38 @@ it('a repair upgrades a directory from format 1 to 2, so that earlier versions r
   expect(formatOf(dataDir)).toBe(1);
   await repairWal(dataDir, peers);
   await peers.close();
-  expect(formatOf(dataDir)).toBe(2);
+  expect(formatOf(dataDir)).toBe(1);
   expect(await verifyWal(dataDir)).toMatchObject({ ok: true, files: 1, lastIndex: 13 });
+  expect(logFiles(dataDir).at(-1)).not.toMatch(/\n\n/u);
+});
+
+it('writes one append per file until the program asks for a later format, and never goes back', async () => {
+  const dataDir = temporaryDirectory();
+  let format = 1;
+  const { log } = openWalStorage({ dataDir, clusterId: 'alps', nodeId: 1, format: () => format });
+  await log.open();
+  const append = (index: number): Promise<void> => {
+    const entry = {
+      index: toLogIndex(index),
+      term: toTerm(1),
+      type: 'normal',
+      data: Buffer.from('{}'),
+    } as const;
+    return log.append({ entries: [entry], hardState: undefined, mustSync: true });
+  };
+  await append(1);
+  await append(2);
+  expect(formatOf(dataDir)).toBe(1);
+  expect(logFiles(dataDir).map((text) => text.split('\n').length - 1)).toEqual([1, 1]);
+  format = 3;
+  await append(3);
+  format = 1;
+  await append(4);
+  await log.close();
+  expect(formatOf(dataDir)).toBe(3);
+  expect(await verifyWal(dataDir)).toMatchObject({ ok: true, files: 2, lastIndex: 4 });
+  await close(await open(dataDir));
+  expect(formatOf(dataDir)).toBe(3);
 });
 
 it('R35: a directory of format 1, with one append per file, is upgraded to format 2', async () => {

@@ -75,8 +75,8 @@ describe('the directory', () => {
   it('R5: a newer format is refused', async () => {
     const fileSystem = await directory();
     const { encodeDocument } = await import('../src/checksum.ts');
-    fileSystem.putFile(`${RAFT}/identity.json`, encodeDocument({ format: 3, something: 'new' }));
-    expect(await refused(fileSystem)).toMatchObject({ code: 'newerFormat', message: matching(/format 3/) });
+    fileSystem.putFile(`${RAFT}/identity.json`, encodeDocument({ format: 4, something: 'new' }));
+    expect(await refused(fileSystem)).toMatchObject({ code: 'newerFormat', message: matching(/format 4/) });
   });
 
   it('R6: a directory in use is refused', async () => {

@@ -1,16 +1,9 @@
 /** Checks and recovers the log at startup. RECOVERY.md lists every case. */
 import { dirname, join } from 'node:path';
-import { WalStorageError, ioError, isWalStorageError, systemErrorCode } from '../errors.ts';
+import { WalStorageError, ioError, systemErrorCode } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
-import {
-  BOUNDS_FILE,
-  COMMITTED_FILE,
-  FORMAT_VERSION,
-  IDENTITY_FILE,
-  VOTE_FILE,
-  walFileName,
-} from '../layout.ts';
+import { BOUNDS_FILE, COMMITTED_FILE, IDENTITY_FILE, VOTE_FILE, walFileName } from '../layout.ts';
 import type { Layout } from '../layout.ts';
 import {
   REJOIN_REPAIR,
@@ -36,7 +29,6 @@ import { finishTruncation } from './truncation.ts';
 export type NewestSnapshot = () => Promise<{ readonly index: number; readonly term: number } | undefined>;
 
 export interface OpenLogOptions {
-  readonly identity: MemberIdentity;
   readonly onWarning: WarningHandler;
   readonly payload: PayloadFormat;
   readonly newestSnapshot?: NewestSnapshot;
@@ -50,12 +42,12 @@ export interface OpenedLog {
   readonly commit: number;
 }
 
+/** Call `prepareDirectory` first. */
 export async function openLog(
   fileSystem: FileSystem,
   layout: Layout,
   options: OpenLogOptions,
 ): Promise<OpenedLog> {
-  const format = await prepareDirectory(fileSystem, layout, options.identity);
   const vote = await readVote(fileSystem, layout.raft);
   let bounds = await readBounds(fileSystem, layout.raft);
   const snapshot = await options.newestSnapshot?.();
@@ -86,7 +78,6 @@ export async function openLog(
   await removeAll(fileSystem, layout.raft, await temporariesIn(fileSystem, layout.raft), options.onWarning);
   await removeAll(fileSystem, layout.wal, listing.temporaries, options.onWarning);
   await removeCompacted(fileSystem, layout.wal, [...leftovers]);
-  if (format < FORMAT_VERSION) await upgradeFormat(fileSystem, layout, options.identity);
   if (beyond !== undefined)
     return startAfterSnapshot(fileSystem, layout, files, vote, beyond, options.onWarning);
   if (recovered.lastFile !== undefined)
@@ -98,20 +89,6 @@ export async function openLog(
     return { index, lastChecksum: bounds.compactedChecksum, vote, bounds, commit };
   }
   return { index, lastChecksum, vote, bounds, commit };
-}
-
-/** Writes the current format, so that older versions refuse the directory. They would report new files as damaged. */
-async function upgradeFormat(
-  fileSystem: FileSystem,
-  layout: Layout,
-  identity: MemberIdentity,
-): Promise<void> {
-  try {
-    await writeIdentity(fileSystem, layout.raft, identity);
-  } catch (error) {
-    // A full disk must not prevent the start. The next start retries.
-    if (!isWalStorageError(error, 'diskFull')) throw error;
-  }
 }
 
 /** Deletes log files. This is durable only after a sync of the directory. A crash before it can leave any of them. */
@@ -148,20 +125,21 @@ async function syncAncestors(fileSystem: FileSystem, layout: Layout): Promise<vo
 }
 
 /**
- * Initializes a new directory, or checks that an existing one is complete and belongs to this member. Returns its
- * format.
+ * Initializes a new directory in `format`, or checks that an existing one is complete and belongs to this member.
+ * Returns its format.
  */
-async function prepareDirectory(
+export async function prepareDirectory(
   fileSystem: FileSystem,
   layout: Layout,
   identity: MemberIdentity,
+  format: number,
 ): Promise<number> {
   const found = await readIdentity(fileSystem, layout.raft);
   if (found === undefined) {
     await makeDirectories(fileSystem, layout);
     await syncAncestors(fileSystem, layout);
-    await initialize(fileSystem, layout, identity);
-    return FORMAT_VERSION;
+    await initialize(fileSystem, layout, identity, format);
+    return format;
   }
   if (found.clusterId !== identity.clusterId || found.nodeId !== identity.nodeId) {
     const [owner, self] = [found, identity].map(
@@ -179,7 +157,12 @@ async function prepareDirectory(
 }
 
 /** Writes the identity last. So after a crash, the next start initializes the directory again. */
-async function initialize(fileSystem: FileSystem, layout: Layout, identity: MemberIdentity): Promise<void> {
+async function initialize(
+  fileSystem: FileSystem,
+  layout: Layout,
+  identity: MemberIdentity,
+  format: number,
+): Promise<void> {
   const used =
     classifyFiles(await listDirectory(fileSystem, layout.wal)).files.length > 0 ||
     (await listDirectory(fileSystem, layout.snapshots)).some((item) => item.kind === 'file') ||
@@ -199,7 +182,7 @@ async function initialize(fileSystem: FileSystem, layout: Layout, identity: Memb
     compactedChecksum: 0,
     truncateFrom: undefined,
   });
-  await writeIdentity(fileSystem, layout.raft, identity);
+  await writeIdentity(fileSystem, layout.raft, identity, format);
 }
 
 /** Returns true if the vote or the bounds have changed since the directory was initialized. */

@@ -20,18 +20,18 @@ import type {
   Term,
 } from '@pact-journal/raft-core';
 import { TimeSlicer } from '@pact-journal/zstd';
-import { WalStorageError, ioError, isWalStorageError } from '../errors.ts';
+import { WalStorageError, ioError, isShortage, isWalStorageError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { DirectoryLock, FileSystem } from '../fs/file-system.ts';
-import { VOTE_FILE, layoutOf, walFileName } from '../layout.ts';
+import { DEFAULT_FORMAT, VOTE_FILE, layoutOf, walFileName } from '../layout.ts';
 import type { Layout } from '../layout.ts';
-import { writeBounds, writeVote } from '../meta/metadata.ts';
+import { writeBounds, writeIdentity, writeVote } from '../meta/metadata.ts';
 import type { Bounds, MemberIdentity, Vote } from '../meta/metadata.ts';
 import { replaceFile } from '../meta/replace-file.ts';
 import { CommitHint } from './commit-hint.ts';
 import type { PayloadFormat } from './line.ts';
 import { EntryLocations } from './entry-locations.ts';
-import { openLog, removeLogFiles } from './open-log.ts';
+import { openLog, prepareDirectory, removeLogFiles } from './open-log.ts';
 import type { NewestSnapshot } from './open-log.ts';
 import { readEntries, readLineChecksum } from './reader.ts';
 import { WriteRetrier } from './write-retrier.ts';
@@ -64,6 +64,8 @@ export interface WalLogStoreOptions {
   readonly payload: PayloadFormat;
   /** Returns the newest usable snapshot. If given, `open` checks that the log and the snapshots fit together. */
   readonly newestSnapshot?: NewestSnapshot;
+  /** See `WalStorageOptions.format`. @internal */
+  readonly format?: (() => number) | undefined;
 }
 
 /** An entry can become a record of a snapshot, which must fit into one chunk. */
@@ -77,6 +79,7 @@ export class WalLogStore implements LogStore {
   #lock: DirectoryLock | undefined;
   #state: 'new' | 'open' | 'closed' = 'new';
   #failure: unknown;
+  #format = DEFAULT_FORMAT;
   #index = new EntryLocations(0, 0);
   #cache: TailCache;
   #vote: Vote = { term: 0, vote: 0 };
@@ -105,6 +108,7 @@ export class WalLogStore implements LogStore {
       entriesPerFile: options.entriesPerFile,
       fileSizeBytes: options.fileSizeBytes ?? FILE_SIZE_BYTES,
       payload: options.payload,
+      format: () => this.#format,
       attempt: (work) => this.#retrier.run(work),
     });
   }
@@ -123,7 +127,10 @@ export class WalLogStore implements LogStore {
       throw new WalStorageError('closed', `opening ${this.#layout.raft}: this store was already opened`);
     this.#lock = await this.#fileSystem.lock(this.#layout.raft);
     try {
+      const { identity } = this.#options;
+      this.#format = await prepareDirectory(this.#fileSystem, this.#layout, identity, this.#wantedFormat);
       const opened = await openLog(this.#fileSystem, this.#layout, this.#options);
+      if (this.#format < this.#wantedFormat) await this.#raiseFormat();
       this.#index = opened.index;
       this.#vote = opened.vote;
       this.#bounds = opened.bounds;
@@ -146,6 +153,22 @@ export class WalLogStore implements LogStore {
       this.#state = 'closed';
       await this.#releaseLock();
       throw error;
+    }
+  }
+
+  get #wantedFormat(): number {
+    return this.#options.format?.() ?? DEFAULT_FORMAT;
+  }
+
+  /** Makes older versions refuse the directory. They would report new files as damaged. */
+  async #raiseFormat(): Promise<void> {
+    const format = this.#wantedFormat;
+    try {
+      await writeIdentity(this.#fileSystem, this.#layout.raft, this.#options.identity, format);
+      this.#format = format;
+    } catch (error) {
+      // A shortage must not prevent the start. The log keeps its format, and the next append retries.
+      if (!isWalStorageError(error) || !isShortage(error.cause)) throw error;
     }
   }
 
@@ -173,6 +196,7 @@ export class WalLogStore implements LogStore {
       const { entries, hardState } = batch;
       const first = entries[0];
       if (first !== undefined) this.#checkAppend(entries, first);
+      if (this.#format < this.#wantedFormat) await this.#raiseFormat();
       if (hardState !== undefined && !this.#isVoteOf(hardState)) await this.#persistVote(hardState);
       if (first !== undefined) {
         if (first.index <= this.#index.lastIndex) await this.#truncate(first.index);

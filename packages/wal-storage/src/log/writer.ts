@@ -30,6 +30,8 @@ export interface LogWriterOptions {
   /** The log starts a new file when the current one reaches this size. */
   readonly fileSizeBytes: number;
   readonly payload: PayloadFormat;
+  /** Returns the format of the directory. In format 1, a file has one append and no filler. */
+  readonly format: () => number;
   /** Runs a write, and can retry it if the disk is full. */
   readonly attempt: <Result>(work: () => Promise<Result>) => Promise<Result>;
 }
@@ -102,6 +104,7 @@ export class LogWriter {
   }
 
   #isFull(nextIndex: number, end: number): boolean {
+    if (end > 0 && this.#options.format() === 1) return true;
     return nextIndex - this.#file >= this.#options.entriesPerFile || end >= this.#options.fileSizeBytes;
   }
 

@@ -117,9 +117,10 @@ export function writeIdentity(
   fileSystem: FileSystem,
   directory: string,
   identity: MemberIdentity,
+  format: number,
 ): Promise<void> {
   return writeDocument(fileSystem, directory, IDENTITY_FILE, {
-    format: FORMAT_VERSION,
+    format,
     cluster_id: identity.clusterId,
     node_id: identity.nodeId,
   });

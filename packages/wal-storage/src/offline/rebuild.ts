@@ -58,6 +58,8 @@ export class LocalEntries {
 }
 
 export interface RebuildPlan {
+  /** The format of the directory. The new log has it too. */
+  readonly format: number;
   /** Start of the new log. */
   readonly start: Bounds;
   /** An unfinished truncation of the damaged log. */
@@ -81,6 +83,7 @@ export async function rebuildLog(
       entriesPerFile: Infinity,
       fileSizeBytes: FILE_SIZE_BYTES,
       payload: 'auto',
+      format: () => plan.format,
       attempt: (work) => work(),
     });
     await writer.moveTo({ lastFile: undefined, lastChecksum: plan.start.compactedChecksum });

@@ -12,8 +12,8 @@ import type { Entry, SnapshotSource, StoredSnapshot } from '@pact-journal/raft-c
 import { WalStorageError } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 import type { Layout } from '../layout.ts';
-import { COPY_FROM_MEMBERS, writeIdentity } from '../meta/metadata.ts';
-import type { Bounds, MemberIdentity } from '../meta/metadata.ts';
+import { COPY_FROM_MEMBERS } from '../meta/metadata.ts';
+import type { Bounds } from '../meta/metadata.ts';
 import { DirectorySnapshotStore } from '../snapshot/directory-snapshot-store.ts';
 import { LocalEntries, rebuildLog, finishSwap } from './rebuild.ts';
 import { mergeRanges } from './file-report.ts';
@@ -93,7 +93,7 @@ export function repairWal(
       damagedLogPath: undefined,
     };
     if (before.ok) return nothing;
-    const { bounds, identity } = requireRepairable(found);
+    const { bounds, format } = requireRepairable(found);
     const snapshot = await snapshotIfNeeded(found, bounds, peers);
     const start = startAfter(bounds, snapshot?.stored);
     const lost = await findLostEnd(found, peers);
@@ -104,11 +104,10 @@ export function repairWal(
     const taken = { fetched: mergeRanges(missing), snapshotIndex: snapshot?.stored.meta.index };
     if (options.dryRun === true) return { ...nothing, ...taken };
     if (snapshot !== undefined) await installSnapshot(fileSystem, layout, found, snapshot);
-    // The repaired log has the current format. Older versions refuse the directory from now on.
-    await writeIdentity(fileSystem, layout.raft, identity);
     const local = new LocalEntries(fileSystem, layout, found);
     const last = Math.max(before.lastIndex, start.compactedIndex, ...lost.map(({ to }) => to));
     const { droppedFrom, damagedLogPath } = await rebuildLog(fileSystem, layout, {
+      format,
       start,
       truncateFrom: bounds.truncateFrom,
       last,
@@ -125,7 +124,7 @@ function clip(from: number, to: number, first: number): IndexRange[] {
 
 function requireRepairable(found: DirectoryReport): {
   readonly bounds: Bounds;
-  readonly identity: MemberIdentity;
+  readonly format: number;
 } {
   const { bounds, identity } = found;
   const unrepairable = found.verification.findings.find(
@@ -134,7 +133,7 @@ function requireRepairable(found: DirectoryReport): {
       (UNREPAIRABLE.has(code) || path?.endsWith('identity.json') || path?.endsWith('bounds.json')),
   );
   if (unrepairable === undefined && bounds !== undefined && identity !== undefined)
-    return { bounds, identity };
+    return { bounds, format: identity.format };
   throw new WalStorageError(
     'unproven',
     `repairing ${found.layout.raft}: ${unrepairable?.message ?? 'its identity is unknown'}. Other members do not have this data. To repair: ${COPY_FROM_MEMBERS}`,

@@ -38,7 +38,7 @@ export interface OfflineOptions {
 /** The result of checking a directory. */
 export interface DirectoryReport {
   readonly layout: Layout;
-  readonly identity: MemberIdentity | undefined;
+  readonly identity: (MemberIdentity & { readonly format: number }) | undefined;
   readonly commitHint: number;
   readonly bounds: Bounds | undefined;
   readonly files: readonly FileReport[];
