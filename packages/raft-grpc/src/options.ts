@@ -8,6 +8,7 @@ import { findAddressProblem } from './address.ts';
 import type { DecodeLimits } from './codec/decode.ts';
 import { RaftGrpcError } from './errors.ts';
 import type { TransportEvent } from './events.ts';
+import type { FeatureOptions } from './features.ts';
 import { compareVersions, type SoftwareRelease } from './inbound/version-rule.ts';
 
 const KIB = 1024;
@@ -123,6 +124,8 @@ export interface GrpcTransportOptions {
   readonly answerCall?: (from: NodeId, data: Uint8Array) => Promise<Uint8Array>;
   /** The version of this program. Default: every version of the program is accepted. */
   readonly release?: SoftwareRelease;
+  /** The feature levels of this program. Default: none. @internal */
+  readonly features?: FeatureOptions;
   /**
    * Returns the time of day, in milliseconds since 1970. Peers get it in each handshake, and then at the interval
    * `timeOfDayIntervalMs`. Default: none.
@@ -185,6 +188,7 @@ const OPTIONS: Readonly<Record<keyof GrpcTransportOptions, true>> = {
   verifyPeer: true,
   answerCall: true,
   release: true,
+  features: true,
   timeOfDayMs: true,
   limits: true,
   timings: true,

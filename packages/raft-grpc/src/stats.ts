@@ -1,5 +1,6 @@
 import type { TransportPeerStats } from '@pact-journal/raft-core';
 import type { RefusalReason } from './codec/decode.ts';
+import type { PeerFeatures } from './features.ts';
 import type { CallerRefusal } from './inbound/caller-refusal.ts';
 
 /** The traffic to one peer. */
@@ -8,6 +9,8 @@ export interface GrpcPeerStats extends TransportPeerStats {
   readonly address: string;
   /** The version of the peer's program, or an empty text if the peer has not sent it. */
   readonly softwareVersion: string;
+  /** What the peer has announced in its last handshake. @internal */
+  readonly features?: PeerFeatures;
   /** Why the last connection failed or broke. Undefined while both connections are up. */
   readonly lastError: string | undefined;
 }

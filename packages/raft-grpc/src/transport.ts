@@ -14,6 +14,7 @@ import type { RefusalReason } from './codec/decode.ts';
 import { controlTypes } from './codec/types.ts';
 import { plain } from './codec/snapshot.ts';
 import { isRaftGrpcError, RaftGrpcError } from './errors.ts';
+import { featuresOf } from './features.ts';
 import { Lane as WireLane, RaftTransportServiceDefinition } from './gen/raft/v1/raft.ts';
 import type { Hello } from './gen/raft/v1/raft.ts';
 import type { CallerRefusal } from './inbound/caller-refusal.ts';
@@ -148,6 +149,8 @@ export class GrpcTransport implements Transport {
     if (messages.length === 0) return;
     const link = this.#linkTo(to);
     if (link === undefined) return;
+    const refusal = link.features && this.#options.features?.refusal(to, link.features);
+    if (refusal !== undefined) for (const lane of [link.control, link.bulk]) lane.refuse(refusal);
     const control = messages.filter(({ type }) => controlTypes.has(type));
     if (control.length > 0) link.control.send(control);
     if (control.length === messages.length) return;
@@ -233,7 +236,9 @@ export class GrpcTransport implements Transport {
       timings: this.#options.timings,
       open: () => openClient(this.#options, { id: peer, address }),
       hello: (lane) => this.#hello(peer, lane === 'control' ? WireLane.CONTROL : WireLane.BULK),
-      check: (answer) => findVersionMismatch(this.#hello(peer, WireLane.UNSPECIFIED), answer),
+      check: (answer) =>
+        findVersionMismatch(this.#hello(peer, WireLane.UNSPECIFIED), answer) ??
+        this.#options.features?.refusal(peer, featuresOf(answer)),
       connected: (lane, answer) => {
         this.#options.onEvent?.({ type: 'connected', peer, lane, address });
         if (answer !== undefined) this.#handshakeDone(peer, answer);
@@ -255,11 +260,15 @@ export class GrpcTransport implements Transport {
     this.#maxEntryBytes = Math.min(this.#options.limits.maxEntryBytes, ...limits);
   }
 
-  #handshakeDone(peer: NodeId, { softwareVersion, timeMs, maxEntryBytes }: Hello): void {
+  #handshakeDone(peer: NodeId, hello: Hello): void {
+    const { softwareVersion, timeMs, maxEntryBytes } = hello;
     if (maxEntryBytes > 0) this.#entryLimits.set(peer, maxEntryBytes);
     this.#updateEntryLimit();
     const link = this.#links.get(peer);
-    if (link !== undefined) link.softwareVersion = softwareVersion;
+    if (link !== undefined) {
+      link.softwareVersion = softwareVersion;
+      link.features = featuresOf(hello);
+    }
     this.#peerTime(peer, timeMs);
   }
 

@@ -247,6 +247,8 @@ export interface TransportPeerStats {
   readonly droppedMessages: number;
   /** Connections after the first one. */
   readonly reconnects: number;
+  /** True if the peer runs a version of raft-core that cannot answer `MsgHello`. @internal */
+  readonly predatesHello?: boolean;
 }
 
 /** Sends messages between members. Raft tolerates loss, delay, duplication and reordering, but not corruption. */

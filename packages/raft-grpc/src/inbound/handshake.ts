@@ -1,6 +1,8 @@
 import type { ServerDuplexStream, ServerUnaryCall, ServerWritableStream } from '@grpc/grpc-js';
 import { status } from '@grpc/grpc-js';
 import type { NodeId } from '@pact-journal/raft-core';
+import { featuresOf } from '../features.ts';
+import { Lane } from '../gen/raft/v1/raft.ts';
 import type { Hello } from '../gen/raft/v1/raft.ts';
 import type { PeerIdentity } from '../options.ts';
 import type { CallerRefusal } from './caller-refusal.ts';
@@ -36,6 +38,10 @@ function verify(call: AnyCall, hello: Hello | undefined, host: InboundHost): Nod
   const nodeId = hello.nodeId as NodeId;
   const denial = host.options.verifyPeer?.({ nodeId, ...certificateOf(call) });
   if (denial !== undefined) return { kind: 'identity', code: status.PERMISSION_DENIED, details: denial };
+  // Tools that repair a member make single calls, and announce no level.
+  const behind =
+    hello.lane === Lane.UNSPECIFIED ? undefined : host.options.features?.refusal(nodeId, featuresOf(hello));
+  if (behind !== undefined) return { kind: 'version', code: status.FAILED_PRECONDITION, details: behind };
   const other = host.callers.findOther(nodeId, hello.address);
   if (other !== undefined) {
     const details = `node ${nodeId} is connected from ${other}; stop that process, or give this one its own id`;

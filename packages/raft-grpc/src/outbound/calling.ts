@@ -10,6 +10,7 @@ export type CallerOptions = Pick<
   | 'id'
   | 'clusterId'
   | 'release'
+  | 'features'
   | 'timeOfDayMs'
   | 'channelCredentials'
   | 'channelOptions'
@@ -42,7 +43,7 @@ export function openClient(options: CallerOptions, peer: Pick<Member, 'id' | 'ad
 
 /** Creates a handshake. `address` is the peer port of this node, or empty if it has none. */
 export function helloFrom(
-  options: Pick<CallerOptions, 'id' | 'clusterId' | 'release' | 'timeOfDayMs' | 'limits'>,
+  options: Pick<CallerOptions, 'id' | 'clusterId' | 'release' | 'features' | 'timeOfDayMs' | 'limits'>,
   { to, lane, address }: { readonly to: NodeId; readonly lane: Hello['lane']; readonly address: string },
 ): Hello {
   return {
@@ -54,6 +55,8 @@ export function helloFrom(
     oldestPeerVersion: options.release?.oldestPeer ?? '',
     timeMs: Math.round(options.timeOfDayMs?.() ?? 0),
     maxEntryBytes: options.limits.maxEntryBytes,
+    featureLevel: options.features?.level,
+    holdsFeatureLevel: options.features?.holds,
     lane,
     toNodeId: to,
     address,

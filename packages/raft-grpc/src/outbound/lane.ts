@@ -132,6 +132,11 @@ export class Lane {
     this.#stream?.write(encodeHello(this.#host.hello(this.name)));
   }
 
+  /** Closes an open connection to a peer that is no longer compatible. The next handshake decides again. */
+  refuse(reason: string): void {
+    if (this.#state === 'ready' && this.#stream !== undefined) this.#fail(this.#stream, reason, true);
+  }
+
   /** Sends queued messages for at most `drainMs`, then closes the connection. */
   async close(): Promise<void> {
     const stream = this.#stream;

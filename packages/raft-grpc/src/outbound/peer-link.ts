@@ -1,5 +1,6 @@
 import type { Client } from '@grpc/grpc-js';
 import type { NodeId } from '@pact-journal/raft-core';
+import type { PeerFeatures } from '../features.ts';
 import type { GrpcPeerStats } from '../stats.ts';
 import { Lane } from './lane.ts';
 import type { LaneHost } from './lane.ts';
@@ -14,6 +15,7 @@ export class PeerLink {
   readonly bulk: Lane;
   /** The version of the peer's program, or an empty text if the peer has not sent it. */
   softwareVersion = '';
+  features: PeerFeatures | undefined;
   readonly #host: LaneHost;
   #calls: { readonly client: Client; readonly idle: NodeJS.Timeout } | undefined;
 
@@ -42,7 +44,7 @@ export class PeerLink {
   }
 
   stats(): GrpcPeerStats {
-    const { control, bulk } = this;
+    const { control, bulk, features } = this;
     return {
       address: this.address,
       connected: control.state === 'ready' && bulk.state === 'ready',
@@ -52,6 +54,7 @@ export class PeerLink {
       droppedMessages: control.droppedMessages + bulk.droppedMessages,
       reconnects: Math.max(0, control.connections - 1) + Math.max(0, bulk.connections - 1),
       softwareVersion: this.softwareVersion,
+      ...(features === undefined ? {} : { features, predatesHello: features.predatesHello }),
       lastError: control.lastError ?? bulk.lastError,
     };
   }

@@ -1,5 +1,6 @@
 import { createMessage } from '../../core/message.ts';
 import { NO_NODE } from '../../core/types.ts';
+import type { NodeId } from '../../core/types.ts';
 import type { NodeParts } from '../node-parts.ts';
 import { bootstrapMeta } from '../storage/recovery.ts';
 import type { Recovered } from '../storage/recovery.ts';
@@ -11,6 +12,7 @@ import { memberAddressChanged, ownAddressChange, ownMember } from './address-cha
 /** Creates the handshake of a node. */
 export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Recovered): MemberHandshake {
   const { id, electionTicks, bootstrap, transport, newId } = loop.options;
+  const predatesHello = (peer: NodeId): boolean => transport.stats(peer)?.predatesHello === true;
   const handshake: MemberHandshake = new MemberHandshake(
     {
       id,
@@ -33,7 +35,10 @@ export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Reco
       },
       conflictsWithCommitted: (entry) => loop.core.conflictsWithCommitted(entry),
       acknowledgedBy: (peer) => loop.core.acknowledgedBy(peer),
-      send: (to, message) => transport.send(to, [message]),
+      predatesHello,
+      send: (to, message) => {
+        if (!predatesHello(to)) transport.send(to, [message]);
+      },
       ownAddressChange: () => ownAddressChange(loop),
       ownMember: () => ownMember(loop),
       memberAddressChanged: (member) => memberAddressChanged(loop, member),

@@ -20,11 +20,13 @@
  *
  * If too many nodes lost their data, that never happens. Then a person can accept the loss on a node that has data. This is
  * safe if all voters answer, because no other one can return with entries that the group has replaced.
+ *
+ * Versions without group ids cannot answer. A group that they founded has no id, and admits members without a report.
  */
 import { createMessage } from '../../core/message.ts';
 import type { ConfState, EntryId, Message, NodeId, Term } from '../../core/types.ts';
 import type { HandshakeHost } from './handshake-host.ts';
-import { canHold, decodeHello, encodeHello, reaches, replaces, sameGroup } from './hello.ts';
+import { canHold, decodeHello, encodeHello, reaches, replaces, sameGroup, UNNAMED_GROUP } from './hello.ts';
 import type { Hello } from './hello.ts';
 import type { Participation } from './participation.ts';
 
@@ -68,6 +70,7 @@ export class MemberHandshake {
   #reported = '';
   /** See `RaftNode.acceptDataLoss`. */
   #acceptsLoss = false;
+  #hasOlderLeader = false;
 
   constructor(host: HandshakeHost, hasLostData: boolean, replacedBy: readonly NodeId[] = []) {
     this.#host = host;
@@ -166,6 +169,7 @@ export class MemberHandshake {
     }
     if (this.#waiting === 'bootstrapping' && !this.#host.founders.includes(from) && this.#hasNoData())
       this.#enterDataLost();
+    if (this.#joinsOlderLeader(message)) return true;
     if (!this.#knows(from)) return false;
     // This group still has a leader, so it was replaced by mistake.
     if (this.#waiting === 'replaced' && (type === 'MsgHeartbeat' || type === 'MsgApp')) this.#start();
@@ -238,7 +242,8 @@ export class MemberHandshake {
   /** Called when the group was bootstrapped on this node, or joined through the leader's snapshot. */
   joined(): void {
     this.#bootstrapFrom = undefined;
-    if (this.#waiting === 'bootstrapping') this.#wait(undefined);
+    const isLearner = !votersOf(this.#host.localReport().confState).includes(this.#host.id);
+    if (this.#waiting === 'bootstrapping' || (this.#hasOlderLeader && isLearner)) this.#wait(undefined);
     else this.#sendHellos('all');
   }
 
@@ -251,13 +256,22 @@ export class MemberHandshake {
   }
 
   #enterDataLost(): void {
+    this.#hasOlderLeader = false;
     this.#answered.clear();
     this.#wait('dataLost');
+  }
+
+  /** Returns true if a leader that cannot answer sends this new node its first data. A voter still waits afterwards. */
+  #joinsOlderLeader({ type, from, commit }: Message): boolean {
+    if (this.#waiting !== 'dataLost' || !this.#hasNoData() || !this.#host.predatesHello(from)) return false;
+    this.#hasOlderLeader = true;
+    return type === 'MsgApp' || type === 'MsgSnap' || (type === 'MsgHeartbeat' && commit === 0);
   }
 
   /** Returns true for members of this group that have sent a report. Requests the report if it is missing. */
   #knows(peer: NodeId): boolean {
     if (this.#known.has(peer)) return !this.#isOtherGroup(peer);
+    if (this.#host.localReport().groupId === UNNAMED_GROUP) return true;
     this.#ask(peer);
     return false;
   }
@@ -281,7 +295,7 @@ export class MemberHandshake {
     // An existing group may have more members than the list. They call this node as soon as it runs.
     if (!this.#isRestored && this.#ticks < CALL_ELECTIONS * electionTicks) return;
     const others = this.#others(founders);
-    if (others.some((other) => this.#bootstrapDiffers(other))) return;
+    if (others.some((other) => this.#bootstrapDiffers(other) || this.#host.predatesHello(other))) return;
     const patient = allowIncomplete && this.#ticks > 4 * electionTicks;
     const present = others.filter((other) => this.#known.has(other) || !patient);
     if (this.#isRestored) {

@@ -129,6 +129,12 @@ export interface Hello {
   timeMs: number;
   /** The largest entry that the node lets the group have, in bytes of its data; 0 if it does not say. */
   maxEntryBytes: number;
+  /** The highest feature level that the program can read. The program defines the levels. Missing if it has none. */
+  featureLevel?:
+    | number
+    | undefined;
+  /** The program asks the group not to raise its feature level. */
+  holdsFeatureLevel?: boolean | undefined;
 }
 
 /** One write of a message stream. */
@@ -362,6 +368,8 @@ function createBaseHello(): Hello {
     oldestPeerVersion: "",
     timeMs: 0,
     maxEntryBytes: 0,
+    featureLevel: undefined,
+    holdsFeatureLevel: undefined,
   };
 }
 
@@ -399,6 +407,12 @@ export const Hello: MessageFns<Hello> = {
     }
     if (message.maxEntryBytes !== 0) {
       writeUint64(writer.uint32(120), message.maxEntryBytes);
+    }
+    if (message.featureLevel !== undefined) {
+      writer.uint32(128).uint32(message.featureLevel);
+    }
+    if (message.holdsFeatureLevel !== undefined) {
+      writer.uint32(136).bool(message.holdsFeatureLevel);
     }
     return writer;
   },
@@ -504,6 +518,22 @@ export const Hello: MessageFns<Hello> = {
             message.maxEntryBytes = readUint64(reader);
             continue;
           }
+          case 16: {
+            if (tag !== 128) {
+              break;
+            }
+
+            message.featureLevel = reader.uint32();
+            continue;
+          }
+          case 17: {
+            if (tag !== 136) {
+              break;
+            }
+
+            message.holdsFeatureLevel = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -532,6 +562,8 @@ export const Hello: MessageFns<Hello> = {
     message.oldestPeerVersion = object.oldestPeerVersion ?? "";
     message.timeMs = object.timeMs ?? 0;
     message.maxEntryBytes = object.maxEntryBytes ?? 0;
+    message.featureLevel = object.featureLevel ?? undefined;
+    message.holdsFeatureLevel = object.holdsFeatureLevel ?? undefined;
     return message;
   },
 };
