@@ -71,6 +71,8 @@ export function membersFromWire(answer: {
     lag_ms: member.lagMs ?? null,
     promoting: member.promoting,
     version: member.version,
+    feature_level: member.featureLevel ?? null,
+    holds_feature_level: member.holdsFeatureLevel ?? false,
   }));
 }
 
@@ -104,6 +106,7 @@ export function statusFromWire(status: journal.GetStatusResponse): ClusterStatus
     version: status.version,
     uptime_ms: status.uptimeMs,
     insecure: status.insecure,
+    feature_level: status.featureLevel ?? null,
     disk: diskFromWire(status.disk),
     certificates: status.certificates.map(({ purpose, subject, path, notAfter }) => ({
       purpose,

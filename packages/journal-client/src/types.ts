@@ -104,6 +104,10 @@ export interface MemberSummary {
   readonly promoting: boolean;
   /** The version of the member's program, or an empty text if it is unknown. */
   readonly version: string;
+  /** The highest feature level that the member can read. Null if it is unknown. */
+  readonly feature_level?: number | null;
+  /** True if the member keeps the feature level of the cluster from rising. */
+  readonly holds_feature_level?: boolean;
 }
 
 /** The file system of a data directory. Sizes are in bytes. */
@@ -156,6 +160,8 @@ export interface ClusterStatus {
   readonly version: string;
   readonly uptime_ms: number;
   readonly insecure: boolean;
+  /** The feature level of the cluster. Null if the server has version 0.1. */
+  readonly feature_level?: number | null;
   /** Null if the file system does not report its size. */
   readonly disk: DiskStatus | null;
   /** Empty without TLS. */

@@ -15,6 +15,8 @@ export interface OverlayContent {
   readonly version: number;
   readonly config: EffectiveConfig;
   readonly policy: VClusterPolicy;
+  /** The value of a mount is only its source, as at feature level 0. @internal */
+  readonly plainMounts?: boolean;
 }
 
 /** Sorted by name, because object keys are sorted. `DELTA_KINDS` has another order. */
@@ -36,12 +38,12 @@ export function canonicalContent(content: OverlayContent): Uint8Array<ArrayBuffe
 export function* canonicalPieces(content: OverlayContent): Generator<string, void> {
   let separator = '{';
   for (const name of KINDS_BY_NAME.filter((kind) => kind < 'policy')) {
-    yield* kindPieces(`${separator}"${name}":`, name, content.config[name]);
+    yield* kindPieces(`${separator}"${name}":`, name, content);
     separator = ',';
   }
   yield `,"policy":${stableStringify(content.policy)}`;
   for (const name of KINDS_BY_NAME.filter((kind) => kind > 'policy')) {
-    yield* kindPieces(`,"${name}":`, name, content.config[name]);
+    yield* kindPieces(`,"${name}":`, name, content);
   }
   yield `,"vcluster_id":${JSON.stringify(content.vcluster_id)},"version":${content.version}}`;
 }
@@ -49,13 +51,13 @@ export function* canonicalPieces(content: OverlayContent): Generator<string, voi
 function* kindPieces(
   opening: string,
   kind: DeltaKind,
-  items: ReadonlyMap<string, EffectiveItem>,
+  { config, plainMounts }: OverlayContent,
 ): Generator<string, void> {
   let piece = `${opening}[`;
   let separator = '';
   let count = 0;
-  for (const [key, item] of inKeyOrder(items)) {
-    piece += separator + itemText(kind, key, item);
+  for (const [key, item] of inKeyOrder(config[kind])) {
+    piece += separator + itemText(kind, key, item, plainMounts);
     separator = ',';
     if (++count % PIECE_ITEMS === 0) {
       yield piece;
@@ -79,9 +81,14 @@ export function inKeyOrder(
   return items;
 }
 
-export function itemText(kind: DeltaKind, key: string, item: Pick<EffectiveItem, 'value' | 'spec'>): string {
+export function itemText(
+  kind: DeltaKind,
+  key: string,
+  item: Pick<EffectiveItem, 'value' | 'spec'>,
+  plainMounts = false,
+): string {
   const spec = item.spec === undefined ? '' : `"spec":${specText(item.spec)},`;
-  const text = kind === 'mounts' ? mountText(item) : item.value;
+  const text = kind === 'mounts' && !plainMounts ? mountText(item) : item.value;
   const value = text === null ? 'null' : JSON.stringify(text);
   return `{"action":"Add","key":${JSON.stringify(key)},"previous":null,${spec}"value":${value}}`;
 }

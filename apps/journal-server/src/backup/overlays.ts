@@ -23,6 +23,10 @@ function checkOverlay(state: JournalState, overlay: StoredOverlay): string | und
   } catch (error) {
     return `cannot be decompressed: ${error instanceof Error ? error.message : String(error)}`;
   }
-  const declared = canonicalContent(overlayContentOf(state, overlay.vcluster_id));
-  return content.equals(Buffer.from(declared)) ? undefined : 'differs from the declared configuration';
+  const declared = overlayContentOf(state, overlay.vcluster_id);
+  // Overlays of feature level 0 have plain mounts. Both forms stand for the same configuration.
+  const isRight = [false, true].some((plainMounts) =>
+    content.equals(canonicalContent({ ...declared, plainMounts })),
+  );
+  return isRight ? undefined : 'differs from the declared configuration';
 }

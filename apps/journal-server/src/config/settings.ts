@@ -83,6 +83,12 @@ export const settings = {
       false,
       'start a new cluster even if some of cluster.members do not respond; if they have data, you get two clusters',
     ),
+    holdFeatureLevel: setting(
+      flag(),
+      'hold-feature-level',
+      false,
+      'keep the feature level of the cluster after an upgrade, so that you can still downgrade',
+    ),
     readdress: setting(
       flag(),
       'readdress',

@@ -21,6 +21,9 @@ export interface MemberFacts {
   readonly promoting: boolean;
   /** Version of its program, or an empty string if unknown. */
   readonly version: string;
+  /** The highest feature level that it can read. Undefined if unknown. */
+  readonly featureLevel: number | undefined;
+  readonly holdsFeatureLevel: boolean;
 }
 
 /** The file system of the data directory. Sizes are in bytes. */

@@ -3,7 +3,7 @@ import { status } from '@grpc/grpc-js';
 import { BootFiles } from '@pact-journal/boot-files';
 import { BootServer, type BootCallEnd } from '@pact-journal/boot-stream';
 import { journal } from '@pact-journal/journal-proto';
-import { encodeCommand, RULES_NEWEST, timestampToMs } from '@pact-journal/journal-state';
+import { encodeCommand, timestampToMs } from '@pact-journal/journal-state';
 import type { Timestamp } from '@pact-journal/journal-state';
 import type { OverlayManager } from '@pact-journal/overlay-builder';
 import type { ServerConfig } from '../config/index.ts';
@@ -19,9 +19,10 @@ import { watchIsolation } from './raft/isolation.ts';
 import type { Checkpoints } from './raft/checkpoints.ts';
 import { DiskWatch, endingCertificates, staleEmergencies, tooLargeOverlays } from './alarms/conditions.ts';
 import { DiskUsage } from './alarms/disk-usage.ts';
-import type { CertificateFacts, MemberFacts } from './facts.ts';
+import type { CertificateFacts } from './facts.ts';
 import { LeaderJobs, type LeaderJobsOptions } from './lifecycle/leader-jobs.ts';
-import { findOlderMember } from './lifecycle/release.ts';
+import { FIRST_LEVEL } from './levels/feature-levels.ts';
+import { LevelRaiser } from './levels/level-raiser.ts';
 import { AUTH_DISCOVERY_PATH, authDiscovery, endpointRoutes } from './health/endpoints.ts';
 import { Expirer } from './clock/expirer.ts';
 import { precheck } from './raft/precheck.ts';
@@ -107,9 +108,6 @@ export function createParts(options: PartsOptions): Parts {
   const refusal = (): string | undefined => membership.refusal ?? dataProtection.refusal ?? isolation();
   const now = (): Timestamp => clock.timestamp();
   const journal = (): JournalMachine['state'] => machine.state;
-  // The newest rules end changes of nodes with the emergency. Older members do not know these rules.
-  const isEmergency = (): boolean => journal().emergencies(now()).length > 0 && olderMember() === undefined;
-  const olderMember = (): MemberFacts | undefined => findOlderMember(group.facts().members, version);
   const writer = new JournalWriter(
     {
       propose: (data) => {
@@ -122,7 +120,7 @@ export function createParts(options: PartsOptions): Parts {
         return outcome;
       },
     },
-    (envelope) => encodeCommand(isEmergency() ? { ...envelope, rules: RULES_NEWEST } : envelope),
+    (envelope) => encodeCommand(group.level.writable(envelope)),
     now,
     { log, tracing },
     (envelope, encoded) => precheck(machine, envelope, encoded, group.whoLeads() === undefined),
@@ -132,6 +130,7 @@ export function createParts(options: PartsOptions): Parts {
     machine,
     writer,
     leads: () => group.whoLeads() === undefined,
+    plainMounts: () => group.level.levels.current === FIRST_LEVEL,
     rebuildDelayMs: config.overlay.rebuildDelay,
     observer: (event) => {
       metrics.overlay(event);
@@ -207,7 +206,7 @@ export function createParts(options: PartsOptions): Parts {
   metrics.add((registry) => {
     registerDataProtection(registry, dataProtection.backup, dataProtection.check);
   });
-  const clientWriter = checkNodes(writer, olderMember);
+  const clientWriter = checkNodes(writer, (name) => journal().nodeState(name) !== undefined);
   const enrollment = createEnrollment({
     config,
     journal,
@@ -367,6 +366,13 @@ function createJobs(
       now,
       isTimeDecided: () => clock.isDecided,
     }),
+    raiser: new LevelRaiser({
+      levels: group.level.levels,
+      members: () => group.level.members(),
+      applied: () => machine.state.level.applied,
+      writer,
+      log,
+    }),
     refusal,
     presence,
     ...(loki === undefined ? {} : { loki }),
@@ -411,6 +417,7 @@ function createControl(
       return { index: stored.meta.index, fetchedBytes };
     },
     whoLeads: () => group.whoLeads(),
+    featureLevel: () => group.level.levels.current,
     leaderClient,
     version,
     startedMs,

@@ -264,7 +264,8 @@ export class RunningServer {
     if (group === undefined)
       throw new Error('assertion failed: a server is opened before it is asked whether it is ready');
     // With a full disk, it cannot become the leader, but it serves reads and boots.
-    if (group.isSoleVoter()) await Promise.race([group.leads(), group.waitsForRoom]);
+    if (group.isSoleVoter())
+      await Promise.race([group.leads().then(() => this.#parts?.jobs.raiseLevel()), group.waitsForRoom]);
     const { node, listen } = this.#config;
     const { role } = group.facts();
     return {

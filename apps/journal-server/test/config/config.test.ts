@@ -376,7 +376,8 @@ describe('shipped configurations', () => {
     const source = await readFile(file, 'utf8');
     const missing = settingRows
       .filter((row) => row.section !== 'lattice' || mode === 'co-located')
-      .filter((row) => !['cluster.members', 'cluster.join'].includes(row.key))
+      // Earlier releases refuse a file with `hold_feature_level`, so it is only a comment.
+      .filter((row) => !['cluster.members', 'cluster.join', 'cluster.hold_feature_level'].includes(row.key))
       .filter((row) => loaded.settings.find((item) => item.row === row)?.origin === 'default');
     expect(missing.map((row) => row.key)).toEqual([]);
     expect(source).toContain('[[cluster.members]]');

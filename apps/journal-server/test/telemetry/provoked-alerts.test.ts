@@ -138,7 +138,11 @@ test.concurrent(
 
     await alerts.provokes(['PactJournalDown'], () => cluster.node(one.id).kill('SIGKILL'));
     await alerts.provokes(['PactMixedVersions', 'PactRaftCallersRefused'], async () =>
-      cluster.startNode(one.id, { program: SERVE_AS, env: { TEST_VERSION: '0.0.1' } }),
+      cluster.startNode(one.id, {
+        program: SERVE_AS,
+        env: { TEST_VERSION: '0.0.1' },
+        flags: ['--cluster-id', 'other', '--data-dir', `${one.dataDir}-other`],
+      }),
     );
     await cluster.node(one.id).kill('SIGKILL');
     await plantDivergence(one.dataDir);

@@ -50,12 +50,18 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
       member.id === first.node_id ? { status: first } : ask(context, journal, member),
     ),
   );
-  const members = first.members.map((member, at) => describe(member, answers[at] ?? {}));
   const alarms: AlarmStatus[] = answers.flatMap(({ status }) => status?.alarms ?? []);
   // A removed member is not in the list, but its alarms matter too.
   if (!first.members.some(({ id }) => id === first.node_id)) alarms.push(...first.alarms);
   const nodes = await reportNodes(journal);
-  return { ...first, members, alarms, ...(nodes === undefined ? {} : { nodes }) };
+  // The first member can be an older one, which reports no level.
+  const levels = answers.flatMap(({ status }) => status?.feature_level ?? []);
+  const feature_level = levels.length === 0 ? null : Math.max(...levels);
+  const known = answers
+    .map(({ status }) => status)
+    .find((status) => typeof status?.feature_level === 'number');
+  const members = first.members.map((member, at) => describe(withLevel(member, known), answers[at] ?? {}));
+  return { ...first, feature_level, members, alarms, ...(nodes === undefined ? {} : { nodes }) };
 }
 
 async function ask(context: CliContext, journal: JournalClient, member: MemberSummary): Promise<Answer> {
@@ -74,6 +80,12 @@ async function ask(context: CliContext, journal: JournalClient, member: MemberSu
     const status = await journal.status({ ...call, member: id }).catch(() => undefined);
     return status?.node_id === id ? { status, problem } : { problem };
   }
+}
+
+function withLevel(member: MemberSummary, status: ClusterStatus | undefined): MemberSummary {
+  const { feature_level = null, holds_feature_level = false } =
+    status?.members.find(({ id }) => id === member.id) ?? member;
+  return { ...member, feature_level, holds_feature_level };
 }
 
 function describe(member: MemberSummary, { status, problem }: Answer): MemberReport {

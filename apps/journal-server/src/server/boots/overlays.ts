@@ -23,12 +23,14 @@ export interface OverlaysOptions {
   readonly machine: JournalMachine;
   readonly writer: JournalWriter;
   readonly leads: () => boolean;
+  /** Returns true while the cluster needs the overlays of the first feature level. */
+  readonly plainMounts: () => boolean;
   readonly rebuildDelayMs: number;
   readonly observer: OverlayObserver;
 }
 
 export function createOverlays(options: OverlaysOptions): Overlays {
-  const { machine, writer, leads, rebuildDelayMs, observer } = options;
+  const { machine, writer, leads, plainMounts, rebuildDelayMs, observer } = options;
   const compressor = new WorkerCompressor();
   const view = (): JournalMachine['state'] => machine.state;
   const store = async (overlay: StoredOverlay): Promise<void> => {
@@ -37,7 +39,9 @@ export function createOverlays(options: OverlaysOptions): Overlays {
     const { data } = overlay;
     const base64 = Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('base64');
     const command = { type: 'SetOverlay', overlay: { ...overlay, data: base64 } } as const;
-    const proposed = await writer.proposeWithNext(command, NEXT_PROPOSAL_MS).catch((error: unknown) => {
+    // An overlay with plain mounts must not wait, because the level could rise meanwhile.
+    const waitMs = plainMounts() ? 0 : NEXT_PROPOSAL_MS;
+    const proposed = await writer.proposeWithNext(command, waitMs).catch((error: unknown) => {
       if (leads()) throw error;
       return undefined; // The next leader builds the overlay.
     });
@@ -48,7 +52,7 @@ export function createOverlays(options: OverlaysOptions): Overlays {
   const limit = new OverlayLimit(view, compressor);
   // Other members forward the command to the leader.
   writer.checkFirst = (command) => (leads() ? limit.check(command) : undefined);
-  const manager = new OverlayManager({ view, compressor, store, observer });
+  const manager = new OverlayManager({ view, compressor, store, observer, plainMounts });
   const rebuilder = new OverlayRebuilder({ manager, view, coalesceMs: rebuildDelayMs });
   return {
     manager,

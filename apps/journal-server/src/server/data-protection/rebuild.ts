@@ -92,6 +92,8 @@ export async function installFetchedState(config: ServerConfig, { stored }: Fetc
     clusterId: config.cluster.id,
     nodeId: id,
     payload: 'json',
+    // The directory keeps the format of its feature level.
+    format: () => 1,
   });
   await log.open();
   try {

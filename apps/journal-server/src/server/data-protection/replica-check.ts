@@ -11,6 +11,7 @@ import { MARK_INTERVAL, type Checkpoints, type DigestMark } from '../raft/checkp
 import type { ClusterFacts, MemberFacts } from '../facts.ts';
 import type { LeaderClient } from '../rpc/leader-client.ts';
 import type { JournalMachine } from '../raft/journal-machine.ts';
+import { UNNAMED_GROUP } from '../levels/group-level.ts';
 import type { Logger } from '../lifecycle/log.ts';
 
 export interface ReplicaCheckOptions {
@@ -124,7 +125,7 @@ export class ReplicaCheck {
     for (const mark of checkpoints.marksAfter(after)) this.#note(nodeId, mark);
     for (const answer of answers) {
       // A member with another journal under the same name has no fault. It can have the only copy of its entries.
-      if (answer === undefined || answer.groupId !== groupId) continue;
+      if (answer === undefined || !hasJournal(answer, groupId)) continue;
       if (answer.removed) removed(answer.appliedIndex);
       for (const mark of answer.marks) this.#note(answer.nodeId, mark);
       // Use its present digest too, if this member has recorded its own at the same index.
@@ -230,6 +231,11 @@ export class ReplicaCheck {
     const message = `the state of ${nodes(this.#differing)} differs from ${nodes(sound)} at log index ${String(index)}: rebuild it with "pact-journal member rebuild ${String(this.#differing[0])}"`;
     alarms.raise(OTHERS, message);
   }
+}
+
+/** The first release has a journal, but sends no group id. */
+function hasJournal({ groupId, appliedIndex }: journal.GetDigestResponse, own: string): boolean {
+  return groupId === own || (groupId === '' && appliedIndex > 0 && own === UNNAMED_GROUP);
 }
 
 function isRefusal(error: unknown): boolean {

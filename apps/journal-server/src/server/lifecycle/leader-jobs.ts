@@ -4,11 +4,13 @@ import type { OverlayRebuilder } from '@pact-journal/overlay-builder';
 import type { LokiShipper } from '../../loki/index.ts';
 import type { Presence } from '../enrollment/presence.ts';
 import type { Expirer } from '../clock/expirer.ts';
+import type { LevelRaiser } from '../levels/level-raiser.ts';
 import type { Logger } from './log.ts';
 
 export interface LeaderJobsOptions {
   readonly rebuilder: OverlayRebuilder;
   readonly expirer: Expirer;
+  readonly raiser: LevelRaiser;
   readonly presence: Presence;
   /** Returns the reason why this member must not be the leader, or undefined. */
   readonly refusal: () => string | undefined;
@@ -38,10 +40,16 @@ export class LeaderJobs {
 
   end(): void {
     this.#leading = false;
+    this.#options.raiser.stop();
     this.#options.rebuilder.stop();
     this.#options.expirer.stop();
     this.#options.presence.stop();
     this.#options.loki?.stop();
+  }
+
+  /** Resolves when the leader has tried to raise the feature level. */
+  raiseLevel(): Promise<void> {
+    return this.#options.raiser.raise();
   }
 
   /** Call it with the changes of every applied command. */
@@ -58,6 +66,7 @@ export class LeaderJobs {
     try {
       await caughtUp();
       if (!this.#leading || leadership !== this.#leadership || refusal() !== undefined) return;
+      this.#options.raiser.start();
       rebuilder.start();
       expirer.start();
       presence.start();

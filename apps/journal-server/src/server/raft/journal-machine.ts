@@ -2,6 +2,7 @@
 import {
   decodeCommand,
   JournalState,
+  RULES_NEWEST,
   isJournalStateError,
   type ApplyOutcome,
   type CommandResult,
@@ -28,6 +29,16 @@ function requestIdIn(data: Uint8Array): string | undefined {
 function isUnrecorded({ changes }: ApplyOutcome): boolean {
   const { cursor, entry, operation, overlay } = changes;
   return (entry ?? operation ?? overlay ?? cursor) === undefined;
+}
+
+/** Stops this member at a command of a later version. If it only refused the command, its state would be wrong. */
+function checkLevel({ data, index }: Entry): void {
+  const end = Buffer.from(data.subarray(-64)).toString('latin1');
+  const level = Number(/"rules":(\d+),"time":"[^"]*"\}$/u.exec(end)?.[1] ?? 0);
+  if (level <= RULES_NEWEST) return;
+  throw new Error(
+    `log entry ${String(index)} has feature level ${String(level)}, but this version reads levels up to ${String(RULES_NEWEST)}: start a newer version`,
+  );
 }
 
 /** Receives the changes of a batch of applied commands. */
@@ -81,6 +92,7 @@ export class JournalMachine implements StateMachine<CommandResult> {
     const startedMs = this.#tracing === undefined ? 0 : performance.now();
     for (const entry of entries) {
       const outcome = this.#state.applyBytes(entry.data);
+      if (outcome.result.type === 'ValidationError') checkLevel(entry);
       results.push(outcome.result);
       changes.push(outcome.changes);
       if (isUnrecorded(outcome)) this.#countUnrecorded(entry.data);

@@ -1,13 +1,13 @@
 import type { Member, RaftStatus } from '@pact-journal/raft-core';
 import type { ClusterFacts, MemberFacts, NodeRole } from '../facts.ts';
+import type { MemberLevel } from '../levels/feature-levels.ts';
 import type { Readdress } from './readdressed-transport.ts';
 
 export interface FactSources {
   readonly status: RaftStatus;
   readonly clusterId: string;
   readonly readdress: Readdress;
-  /** Returns the program version of a member, or an empty string. */
-  readonly versionOf: (id: number) => string;
+  readonly levelOf: (id: number) => MemberLevel;
   /** On the leader, returns how long ago the entry after `index` was committed, in milliseconds. */
   readonly committedForMs: (index: number) => number;
 }
@@ -31,6 +31,7 @@ export function factsOf(sources: FactSources): ClusterFacts {
       const { id, address, attributes } = readdress(member);
       const { matchIndex, promoting } = member;
       const isLearner = member.role === 'learner' || member.role === 'demoting';
+      const { version, level, holds } = sources.levelOf(id);
       return {
         id,
         role: id === status.leaderId ? 'leader' : isLearner ? 'learner' : 'follower',
@@ -42,7 +43,9 @@ export function factsOf(sources: FactSources): ClusterFacts {
         lagEntries: matchIndex === undefined ? undefined : Math.max(0, status.commitIndex - matchIndex),
         lagMs: matchIndex === undefined ? undefined : sources.committedForMs(matchIndex),
         promoting,
-        version: sources.versionOf(id),
+        version,
+        featureLevel: level,
+        holdsFeatureLevel: holds,
       };
     }),
   };

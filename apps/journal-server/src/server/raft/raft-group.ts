@@ -42,7 +42,7 @@ import { portLimits, limitsOf } from '../rpc/port-limits.ts';
 import { PeerEventLog } from './peer-events.ts';
 import { factsOf } from './raft-facts.ts';
 import { readdressed, type Readdress } from './readdressed-transport.ts';
-import { releaseOf } from '../lifecycle/release.ts';
+import { GroupLevel } from '../levels/group-level.ts';
 import type { SilentMember } from './silent-members.ts';
 import type { SnapshotFacts } from '../services/cluster-service.ts';
 
@@ -61,6 +61,7 @@ export interface RaftGroupOptions {
 export class RaftGroup {
   readonly node: RaftNode<CommandResult>;
   readonly changes: MembershipChanges;
+  readonly level: GroupLevel;
   readonly #config: ServerConfig;
   readonly snapshots: DirectorySnapshotStore;
   readonly logStore: Pick<WalStorage['log'], 'firstIndex' | 'entries' | 'shortage'>;
@@ -73,7 +74,6 @@ export class RaftGroup {
   readonly #joiner: Parameters<typeof askToJoin>[0];
   readonly #transport: GrpcTransport;
   readonly #commitTimes = new CommitTimes();
-  readonly #version: string;
 
   private constructor(
     node: RaftNode<CommandResult>,
@@ -81,7 +81,8 @@ export class RaftGroup {
       transport,
       storage,
       waitsForRoom,
-    }: { transport: GrpcTransport; storage: WalStorage; waitsForRoom: Promise<void> },
+      level,
+    }: { transport: GrpcTransport; storage: WalStorage; waitsForRoom: Promise<void>; level: GroupLevel },
     options: RaftGroupOptions,
   ) {
     const { config, version } = options;
@@ -90,7 +91,7 @@ export class RaftGroup {
     this.logStore = storage.log;
     this.waitsForRoom = waitsForRoom;
     this.#transport = transport;
-    this.#version = version;
+    this.level = level;
     this.#config = config;
     this.#readdress = readdress(config);
     this.#self = selfMember(config, version);
@@ -154,13 +155,15 @@ export class RaftGroup {
     const waitsForRoom = new Promise<void>((resolve) => {
       outOfRoom = resolve;
     });
-    const storage = openWalStorage({
+    const level = new GroupLevel(config, version, machine, () => storage.snapshots.latest()?.meta.groupId);
+    const storage: WalStorage = openWalStorage({
       dataDir,
       clusterId: config.cluster.id,
       nodeId: id,
       entriesPerFile: config.storage.entriesPerFile,
       // Commands are canonical JSON on one line.
       payload: 'json',
+      format: () => level.levels.directoryFormat,
       onWarning: ({ message, ...where }) => {
         log.warn(where, message);
         if (where.code === 'writesPaused') outOfRoom();
@@ -175,7 +178,7 @@ export class RaftGroup {
     const { heartbeatInterval, electionTimeout, maxPendingSize } = config.raft;
     const peerLog = new PeerEventLog(options.alarms, log);
     const { clock } = options;
-    const transport = transportFor(options, (event) => {
+    const transport = transportFor(options, level, (event) => {
       if (event.type === 'peerTime') clock.peerSaid(event.peer, event.timeMs);
       peerLog.observe(event);
     });
@@ -197,6 +200,7 @@ export class RaftGroup {
       logRetentionEntries: config.storage.retainedEntries,
       logRetentionBytes: config.storage.snapshotIntervalSize,
     });
+    level.attach(node, transport);
     logDataLoss(node, log);
     if (isNew && bootstrap?.members.length === 1) await firstStart(node);
     const compareVoters = (): void => {
@@ -207,7 +211,7 @@ export class RaftGroup {
       peerLog.keepOnly(members);
       compareVoters();
     });
-    return new RaftGroup(node, { transport, storage, waitsForRoom }, options);
+    return new RaftGroup(node, { transport, storage, waitsForRoom, level }, options);
   }
 
   facts(): ClusterFacts {
@@ -215,8 +219,7 @@ export class RaftGroup {
       status: this.node.status(),
       clusterId: this.#config.cluster.id,
       readdress: this.#readdress,
-      versionOf: (id) =>
-        id === this.#self.id ? this.#version : (this.#transport.stats(toNodeId(id))?.softwareVersion ?? ''),
+      levelOf: (id) => this.level.member(id),
       committedForMs: (index) => this.#commitTimes.committedForMs(index, performance.now()),
     });
   }
@@ -373,16 +376,18 @@ function joinerOf({ config, log, signal, security }: RaftGroupOptions): Paramete
 
 function transportFor(
   { config, version, security, clock }: RaftGroupOptions,
+  level: GroupLevel,
   onEvent: (event: TransportEvent) => void,
 ): GrpcTransport {
   const { listen, advertise } = config;
-  const release = releaseOf(version);
   const transport = new GrpcTransport({
     id: toNodeId(config.node.id),
     clusterId: config.cluster.id,
     listen: formatAddress(listen.raft),
     advertise: formatAddress(advertise.raft ?? listen.raft),
-    ...(release === undefined ? {} : { release }),
+    // The version is only shown. The feature level decides who can be a member.
+    ...(/^\d/u.test(version) ? { release: { version, oldestPeer: '0' } } : {}),
+    features: level.announcement,
     timeOfDayMs: () => clock.counted(),
     ...security.peerTransport(),
     connectionGuard: new ConnectionAcceptor({

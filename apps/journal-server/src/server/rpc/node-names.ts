@@ -5,18 +5,9 @@
  * logs of earlier versions contain such names and must produce the same state.
  */
 import { status } from '@grpc/grpc-js';
-import {
-  addedInVersion3,
-  authorOf,
-  changesConfiguration,
-  isForSeveralNodes,
-  nodesIn,
-  type JournalCommand,
-} from '@pact-journal/journal-state';
+import { changesConfiguration, nodesIn, type JournalCommand } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
-import { nodeIdentity } from '../../auth/index.ts';
 import { hasSecret } from '../../capture/secrets/secrets.ts';
-import type { MemberFacts } from '../facts.ts';
 import type { JournalWriter } from '../raft/writer.ts';
 
 const HOST_LIST = /[[\],]/u;
@@ -24,28 +15,17 @@ const HOST_LIST = /[[\],]/u;
 /** The methods of the writer that client calls use. */
 export type ClientWriter = Pick<JournalWriter, 'submit' | 'append'>;
 
-/** `olderMember`: returns a member that cannot apply a command for several nodes, if there is one. */
-export function checkNodes(writer: JournalWriter, olderMember: () => MemberFacts | undefined): ClientWriter {
-  const checked = <Command extends JournalCommand>(given: Command): Command => {
-    const command = isReported(given) && olderMember() !== undefined ? byNode(given) : given;
-    const name = nodesOf(command).find((node) => HOST_LIST.test(node));
+/** `isKnown`: returns true if the journal has a node with this name. Such a node can still be changed and removed. */
+export function checkNodes(writer: JournalWriter, isKnown: (name: string) => boolean): ClientWriter {
+  const checked = <Command extends JournalCommand>(command: Command): Command => {
+    const name = nodesOf(command).find((node) => HOST_LIST.test(node) && !isKnown(node));
     if (name !== undefined)
       throw new RpcError(
         status.INVALID_ARGUMENT,
         `${JSON.stringify(name)} is a list of nodes: send one name per node`,
       );
     checkMounts(command);
-    const other = addedInVersion3(command);
-    const older = other !== undefined || isForSeveralNodes(command) ? olderMember() : undefined;
-    if (older === undefined) return command;
-    const what =
-      other === undefined
-        ? 'change several nodes at once: upgrade it, or change one node at a time'
-        : `${other}: upgrade it first`;
-    throw new RpcError(
-      status.FAILED_PRECONDITION,
-      `member ${String(older.id)} runs version ${older.version}, which cannot ${what}`,
-    );
+    return command;
   };
   return {
     submit: async (command, ...whose) => writer.submit(checked(command), ...whose),
@@ -74,16 +54,6 @@ function checkMounts(command: JournalCommand): void {
           'name a file in its options, such as credentials=PATH, and store that file with --allow-secret',
       );
   }
-}
-
-const isReported = (command: JournalCommand): boolean => authorOf(command)?.reported_by !== undefined;
-
-/** Older members only know the node as the author of what it reports. So it is the author until they are upgraded. */
-function byNode<Command extends JournalCommand>(command: Command): Command {
-  const author = nodeIdentity(authorOf(command)?.reported_by ?? '');
-  if (command.type === 'AppendEntry') return { ...command, entry: { ...command.entry, author } };
-  if (command.type !== 'RecordOperation') return command;
-  return { ...command, operation: { ...command.operation, author } };
 }
 
 function nodesOf(command: JournalCommand): readonly string[] {

@@ -56,6 +56,7 @@ export interface ClusterControl {
   boots(): journal.GetBootLoadResponse;
   /** Returns undefined while this member is the leader. */
   whoLeads(): NotLeaderError | undefined;
+  featureLevel(): number;
   readonly leaderClient: LeaderClient;
   readonly version: string;
   readonly startedMs: number;
@@ -74,7 +75,8 @@ export function clusterService(
     const elsewhere = control.whoLeads();
     if (elsewhere === undefined || wasForwarded(context.call)) return members();
     const deadlineMs = performance.now() + LEADER_TIMEOUT_MS;
-    return control.leaderClient.unary(methods.listMembers, {}, context, elsewhere, deadlineMs).catch(members);
+    const answer = control.leaderClient.unary(methods.listMembers, {}, context, elsewhere, deadlineMs);
+    return withLevels(await answer.catch(members), control.facts());
   };
   /** Forwards the call if the request names another member. Only members have the certificates to call each other. */
   const atMember = <Request extends { readonly member?: number | undefined }, Response>(
@@ -141,6 +143,20 @@ export function clusterService(
   };
 }
 
+/** Adds what this member knows about feature levels, because an older leader reports none. */
+function withLevels(
+  { members }: journal.ListMembersResponse,
+  own: ClusterFacts,
+): { members: journal.MemberStatus[] } {
+  return {
+    members: members.map((member) => {
+      const known = member.featureLevel === undefined && own.members.find(({ id }) => id === member.id);
+      if (known === false || known === undefined) return member;
+      return { ...member, featureLevel: known.featureLevel, holdsFeatureLevel: known.holdsFeatureLevel };
+    }),
+  };
+}
+
 /**
  * Returns true if the calling member was removed after its last log entry. This is only certain if this member has the
  * same history. With another history, the caller can have the only copy of its entries.
@@ -177,6 +193,7 @@ function statusToWire(
     version: control.version,
     uptimeMs: Math.round(performance.now() - control.startedMs),
     insecure: control.insecure,
+    featureLevel: control.featureLevel(),
     certificates: control.certificates().map(certificateToWire),
   };
 }

@@ -1,8 +1,6 @@
 /** Tests that deferred commands are proposed together with others. */
 import { encodeCommand, type CommandEnvelope, type JournalCommand } from '@pact-journal/journal-state';
 import { expect, test, vi } from 'vitest';
-import type { MemberFacts } from '../../../src/server/facts.ts';
-import { findOlderMember } from '../../../src/server/lifecycle/release.ts';
 import { checkNodes } from '../../../src/server/rpc/node-names.ts';
 import { JournalWriter } from '../../../src/server/raft/writer.ts';
 
@@ -93,32 +91,7 @@ test('a command is not deferred if there were no other proposals recently', asyn
 test('a command keeps the caller of its request ID', async () => {
   const submit = vi.fn();
   const command = { type: 'UpdateNodeState', node_id: 'n1', state: 'Drifted' } as const;
-  const writer = checkNodes({ submit } as unknown as JournalWriter, () => undefined);
+  const writer = checkNodes({ submit } as unknown as JournalWriter, () => false);
   await writer.submit(command, 'deploy-17', 'ada');
   expect(submit).toHaveBeenCalledExactlyOnceWith(command, 'deploy-17', 'ada');
 });
-
-test.each([
-  ['0.1.0', '0.2.0', 'refused'],
-  ['0.2.0', '0.3.0', 'submitted'],
-  ['0.1.0', '0.1.0', 'submitted'],
-  ['', '0.2.0', 'submitted'],
-])(
-  'with a member of version %j, a leader of version %s: several nodes are %s',
-  async (other, own, expected) => {
-    const submit = vi.fn();
-    const members = [own, other].map((version, at) => ({ id: at + 1, version })) as MemberFacts[];
-    const writer = checkNodes({ submit } as unknown as JournalWriter, () => findOlderMember(members, own));
-    const author = { principal: 'ada', principal_type: 'Human', role: 'admin' } as const;
-    const one = { type: 'AssignNode', node_id: 'n1', vcluster_id: 'ml', author } as const;
-    await writer.submit(one, undefined);
-    const { node_id: _one, ...move } = one;
-    const several = writer.submit({ ...move, type: 'AssignNodes', node_ids: ['n1', 'n2'] }, undefined);
-    if (expected === 'refused') {
-      await expect(several).rejects.toThrow(
-        'member 2 runs version 0.1.0, which cannot change several nodes at once',
-      );
-    } else await several;
-    expect(submit).toHaveBeenCalledTimes(expected === 'refused' ? 1 : 2);
-  },
-);

@@ -62,6 +62,12 @@ export interface MemberStatus {
     | undefined;
   /** The member is a learner that gets a vote when it is up to date. */
   promoting: boolean;
+  /** The highest feature level that the member can read. Missing if it is unknown. */
+  featureLevel?:
+    | number
+    | undefined;
+  /** The member keeps the feature level of the cluster from rising. */
+  holdsFeatureLevel?: boolean | undefined;
 }
 
 /** A problem that an operator must solve. */
@@ -120,6 +126,8 @@ export interface GetStatusResponse {
     | undefined;
   /** The certificates that it uses and trusts. Empty without TLS. */
   certificates: CertificateStatus[];
+  /** The feature level of the cluster. No member writes anything above it. Missing on servers of version 0.1. */
+  featureLevel?: number | undefined;
 }
 
 /** The file system of the data directory. */
@@ -424,6 +432,8 @@ function createBaseMemberStatus(): MemberStatus {
     lagEntries: undefined,
     lagMs: undefined,
     promoting: false,
+    featureLevel: undefined,
+    holdsFeatureLevel: undefined,
   };
 }
 
@@ -461,6 +471,12 @@ export const MemberStatus: MessageFns<MemberStatus> = {
     }
     if (message.promoting !== false) {
       writer.uint32(88).bool(message.promoting);
+    }
+    if (message.featureLevel !== undefined) {
+      writer.uint32(96).uint32(message.featureLevel);
+    }
+    if (message.holdsFeatureLevel !== undefined) {
+      writer.uint32(104).bool(message.holdsFeatureLevel);
     }
     return writer;
   },
@@ -566,6 +582,22 @@ export const MemberStatus: MessageFns<MemberStatus> = {
             message.promoting = reader.bool();
             continue;
           }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.featureLevel = reader.uint32();
+            continue;
+          }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.holdsFeatureLevel = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -594,6 +626,8 @@ export const MemberStatus: MessageFns<MemberStatus> = {
     message.lagEntries = object.lagEntries ?? undefined;
     message.lagMs = object.lagMs ?? undefined;
     message.promoting = object.promoting ?? false;
+    message.featureLevel = object.featureLevel ?? undefined;
+    message.holdsFeatureLevel = object.holdsFeatureLevel ?? undefined;
     return message;
   },
 };
@@ -712,6 +746,7 @@ function createBaseGetStatusResponse(): GetStatusResponse {
     insecure: false,
     disk: undefined,
     certificates: [],
+    featureLevel: undefined,
   };
 }
 
@@ -773,6 +808,9 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
     }
     for (const v of message.certificates) {
       CertificateStatus.encode(v!, writer.uint32(154).fork()).join();
+    }
+    if (message.featureLevel !== undefined) {
+      writer.uint32(160).uint32(message.featureLevel);
     }
     return writer;
   },
@@ -942,6 +980,14 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
             message.certificates.push(CertificateStatus.decode(reader, reader.uint32()));
             continue;
           }
+          case 20: {
+            if (tag !== 160) {
+              break;
+            }
+
+            message.featureLevel = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -980,6 +1026,7 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
       ? DiskStatus.fromPartial(object.disk)
       : undefined;
     message.certificates = object.certificates?.map((e) => CertificateStatus.fromPartial(e)) || [];
+    message.featureLevel = object.featureLevel ?? undefined;
     return message;
   },
 };

@@ -44,6 +44,7 @@ function print(out: Output, report: ClusterReport): void {
     ['committed', String(report.commit_index)],
     ['applied', String(report.applied_index)],
     ['answered by', `member ${String(report.node_id)} (${report.role}, version ${report.version})`],
+    ...levelFields(report),
     ...certificateFields(report),
     ...insecureFields(out, report),
   ]);
@@ -118,6 +119,22 @@ function row(member: MemberReport): readonly string[] {
 
 function share(part: number, whole: number): string {
   return `${String(whole === 0 ? 0 : Math.floor((100 * part) / whole))}%`;
+}
+
+/** Shows the feature level, and the members that keep it from rising. Older servers report none. */
+function levelFields({
+  feature_level: level,
+  members,
+}: ClusterReport): readonly (readonly [string, string])[] {
+  if (level === undefined || level === null) return [];
+  const note = (what: string, found: readonly MemberReport[]): readonly string[] =>
+    found.length === 0 ? [] : [`${what} ${found.map(({ id }) => `member ${String(id)}`).join(', ')}`];
+  const highest = Math.max(...members.map(({ feature_level }) => feature_level ?? level));
+  const holding = members.filter(({ holds_feature_level }) => holds_feature_level === true);
+  const older = members.filter(({ feature_level }) => (feature_level ?? level) < highest);
+  return [
+    ['feature level', [String(level), ...note('held by', holding), ...note('waits for', older)].join('; ')],
+  ];
 }
 
 /** Shows the certificate that expires first. */

@@ -1,0 +1,83 @@
+/** Connects the feature level to the Raft node, its transport and its state. */
+import type { CommandEnvelope, CommandResult, JournalCommand } from '@pact-journal/journal-state';
+import { RULES_NEWEST } from '@pact-journal/journal-state';
+import { toNodeId, type RaftNode } from '@pact-journal/raft-core';
+import type { FeatureOptions, GrpcTransport } from '@pact-journal/raft-grpc';
+import type { ServerConfig } from '../../config/index.ts';
+import type { JournalMachine } from '../raft/journal-machine.ts';
+import { checkForFirstLeader, commandAtLevel } from './command-at-level.ts';
+import { FeatureLevels, FIRST_LEVEL, levelOf, type MemberLevel } from './feature-levels.ts';
+
+/** The group id that raft-core reports for a cluster that the first release has founded. */
+export const UNNAMED_GROUP = 'unnamed';
+
+export class GroupLevel {
+  readonly levels: FeatureLevels;
+  /** What the transport announces to the other members, and whom it refuses. */
+  readonly announcement: FeatureOptions;
+  readonly #machine: JournalMachine;
+  #node: RaftNode<CommandResult> | undefined;
+  #transport: GrpcTransport | undefined;
+
+  /** `groupId`: returns the group id in the newest snapshot. */
+  constructor(
+    config: ServerConfig,
+    version: string,
+    machine: JournalMachine,
+    groupId: () => string | undefined,
+  ) {
+    const holds = config.cluster.holdFeatureLevel;
+    this.#machine = machine;
+    this.levels = new FeatureLevels({
+      self: { id: config.node.id, version, holds },
+      applied: () => machine.state.level.applied,
+      hasGroupId: () => (groupId() ?? UNNAMED_GROUP) !== UNNAMED_GROUP,
+    });
+    const isFounding = (): boolean => this.#node?.status().participation.waiting === 'bootstrapping';
+    this.announcement = {
+      level: RULES_NEWEST,
+      holds,
+      refusal: (peer, features) => this.levels.refusal(peer, features, isFounding),
+    };
+  }
+
+  /** Call it when the node has started. The storage and the transport need the level before that. */
+  attach(node: RaftNode<CommandResult>, transport: GrpcTransport): void {
+    this.#node = node;
+    this.#transport = transport;
+  }
+
+  member(id: number): MemberLevel {
+    if (id === this.levels.self.id) return this.levels.self;
+    const { features, connected = false } = this.#transport?.stats(toNodeId(id)) ?? {};
+    return {
+      id,
+      version: features?.softwareVersion ?? '',
+      level: features && levelOf(features),
+      holds: features?.holds ?? false,
+      isConnected: connected,
+    };
+  }
+
+  members(): readonly MemberLevel[] {
+    return this.#node?.status().members.map(({ id }) => this.member(id)) ?? [];
+  }
+
+  /** Returns the envelope as this member can propose it. Throws `RpcError` if it needs a higher level. */
+  writable(envelope: CommandEnvelope): CommandEnvelope {
+    const level = this.levels.current;
+    if (level === RULES_NEWEST || this.#node?.status().role === 'leader')
+      return commandAtLevel(envelope, level, this.#machine.state, () => this.members());
+    // The state of a follower can be behind. It cannot propose anyway, and forwards the request.
+    this.checkForLeader(() => envelope.command);
+    return { ...envelope, rules: level };
+  }
+
+  /** On a follower: throws `RpcError` if the leader is too old to refuse the command itself. */
+  checkForLeader(command: () => JournalCommand): void {
+    if (this.levels.current > FIRST_LEVEL) return;
+    const leaderId = this.#node?.status().leaderId ?? 0;
+    if (leaderId !== 0 && this.member(leaderId).level === FIRST_LEVEL)
+      checkForFirstLeader(command(), () => this.members());
+  }
+}
