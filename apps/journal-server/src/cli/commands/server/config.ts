@@ -65,7 +65,14 @@ function report(findings: readonly Finding[], { out }: CliContext): void {
   if (last !== undefined) throw new CliError('refused', last);
 }
 
-function described(item: EffectiveSetting): readonly [string, unknown] {
+interface DescribedSetting {
+  readonly value: unknown;
+  readonly origin: string;
+  readonly variable: string;
+  readonly flag: string;
+}
+
+function described(item: EffectiveSetting): readonly [string, DescribedSetting] {
   const { row } = item;
   return [
     row.key,
