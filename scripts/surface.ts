@@ -2,9 +2,9 @@
  * `pnpm surface` checks that today's code keeps the public surface of every release.
  * `pnpm surface record NAME [CHECKOUT]` records a release. CHECKOUT must be installed, and defaults to this one.
  */
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { fail, root, scriptArgs } from './lib/workspace.mjs';
 import { findProblems } from './surface/check.ts';
 import { collectSurface } from './surface/collect.ts';
@@ -20,7 +20,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'pact-surface-'));
 process.once('exit', () => rmSync(scratch, { recursive: true, force: true }));
 
 const releases = readReleases(folder);
-const surface = collectSurface(resolve(checkout ?? root), scratch);
+const surface = collectSurface(realpathSync(checkout ?? root), scratch);
 if (action === undefined) {
   check(releases, surface);
   console.log(`the public surface of ${releases.map((each) => each.name).join(', ')} is unbroken`);

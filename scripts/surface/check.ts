@@ -1,5 +1,5 @@
 /** Decides whether today's surface keeps the promises of all releases. */
-import { findBreaks, type Break } from './compare.ts';
+import { findBreaks, type Break } from './types/compare.ts';
 import type { Exception } from './exceptions.ts';
 import { findProtoBreaks } from './protos.ts';
 import type { Release, Surface } from './records.ts';

@@ -1,7 +1,7 @@
 /** Compares the proto files of two surfaces with `buf breaking`. */
 import { spawnSync } from 'node:child_process';
 import { command, root, workspaceEnv } from '../lib/workspace.mjs';
-import type { Break } from './compare.ts';
+import type { Break } from './types/compare.ts';
 
 /** The exit status of buf if it has findings. */
 const FINDINGS = 100;

@@ -33,12 +33,20 @@ const WIDER: ReadonlyMap<string, readonly string[]> = new Map([
 ]);
 
 export function findBreaks(recorded: ReadonlySet<string>, later: ReadonlySet<string>): Break[] {
-  const gone = [...recorded].filter((line) => !isDeclaration(line) && !later.has(line));
+  const gone = [...recorded].filter(
+    (line) => !isDeclaration(line) && !later.has(line) && !isRefined(line, later),
+  );
   const changed = new Comparison(new Declarations(recorded), new Declarations(later)).run();
   const all = [...gone.map((line) => ({ line, reason: 'is gone' })), ...changed];
   const reasons = new Map<string, Set<string>>();
   for (const { line, reason } of all) reasons.set(line, (reasons.get(line) ?? new Set<string>()).add(reason));
   return [...reasons].map(([line, texts]) => ({ line, reason: [...texts].join('; ') }));
+}
+
+/** Returns true if the line names a JSON field of unknown type, and the later surface knows more about that field. */
+function isRefined(line: string, later: ReadonlySet<string>): boolean {
+  if (!/^json .* [.[]\S*$/u.test(line)) return false;
+  return [...later].some((each) => each.startsWith(line) && /[ .[]/u.test(each.charAt(line.length)));
 }
 
 class Comparison {

@@ -4,7 +4,7 @@
  */
 import ts from 'typescript';
 import { alternativesOf, print, shape, union, type Shape } from './shape.ts';
-import { hasFlag, hasTag, isForeign } from './sources.ts';
+import { hasFlag, hasTag, isForeign } from '../sources.ts';
 
 const { TypeFlags, SymbolFlags, ObjectFlags, ModifierFlags } = ts;
 const ABSENT = TypeFlags.Undefined | TypeFlags.Null;

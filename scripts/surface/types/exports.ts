@@ -1,6 +1,6 @@
 /** Lists the exports of all entry points, with every type that they mention. */
 import ts from 'typescript';
-import { hasFlag, hasTag, original, type Sources } from './sources.ts';
+import { hasFlag, hasTag, original, type Sources } from '../sources.ts';
 import { TypeWriter } from './type-writer.ts';
 
 interface Export {
