@@ -107,7 +107,6 @@ test.each<[string, string, string?]>([
   ['set files /a --content a --mode 0684 --global', '--mode: expected an octal mode such as "0644"'],
   ['set files /a --mode 0600 --secret --global', '--secret: only a content can be secret'],
   ['set kernel vm.a 1 --secret --global', '--secret: only files'],
-  ['set files /a --content a --options ro --global', '--options: only mounts'],
   ['policy set compute --set regulated=maybe', '--set: regulated: expected true or false'],
   ['policy set compute --set enforcement_mode=', 'enforcement_mode: expected observe'],
   ['policy set compute --set audit_retention_days=7y', 'audit_retention_days: expected a number'],
@@ -124,4 +123,13 @@ test.each<[string, string, string?]>([
   expect(result.code).toBe(2);
   expect(failureLine(result)).toContain(message);
   expect(await output('log', '--json')).toBe(before);
+});
+
+test('an option of another kind causes a warning, and the value is committed', async () => {
+  const result = await run('set', 'files', '/a', '--content', 'a', '--options', 'ro', '--global');
+  expect(result).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining('--options: only mounts') as string,
+  });
+  expect((await bootFiles('n1'))['a']).toBe('0644 a\n');
 });

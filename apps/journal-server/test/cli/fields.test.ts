@@ -1,5 +1,5 @@
 /** Each field has one type in all formats. */
-import { DELTA_KINDS, parseStateDelta, type StateDelta } from '@pact-journal/journal-state';
+import { DELTA_KINDS, parsePolicy, parseStateDelta, type StateDelta } from '@pact-journal/journal-state';
 import { describe, expect, test } from 'vitest';
 import { formatDelta } from '../../src/cli/commands/change/capture.ts';
 import { readSource } from '../../src/cli/import/read.ts';
@@ -7,7 +7,8 @@ import { Omissions } from '../../src/cli/import/source.ts';
 import { documentOf } from '../../src/cli/input/configuration.ts';
 import { deltaOfDocument } from '../../src/cli/input/delta-input.ts';
 import { doubtsAbout } from '../../src/cli/input/fields/doubts.ts';
-import { parseFormat, type Format } from '../../src/cli/input/formats.ts';
+import { typedPolicyFields } from '../../src/cli/input/fields/policy.ts';
+import { checkIsSysctl, parseFormat, type Format } from '../../src/cli/input/formats.ts';
 import { NewFiles } from '../../src/cli/input/new-files.ts';
 import { fromPactTables } from '../../src/cli/input/pact-tables.ts';
 import { writeDocument } from '../../src/cli/output/documents.ts';
@@ -47,12 +48,12 @@ describe('modes', () => {
     ['0o777', 0o777, WITH_OCTAL],
     ['0511', 0o511, WITH_OCTAL],
     ['0x1a4', 0o644, ['toml']],
-    ['420', 0o644, ['json', 'delta']],
+    ['420', 0o644, ['toml', 'json', 'delta']],
     ['511', 0o777, ['delta']],
     ['2770', 0o2770, TABLES],
     ['1755', 0o1755, TABLES],
     ['1528', 0o2770, ALL],
-    ['1444', 0o2644, ['json', 'delta']],
+    ['1444', 0o2644, ['toml', 'json', 'delta']],
   ])('%s has the bits %i in %j', (given, mode, forms) => {
     for (const form of forms) expect(FORMS[form](given).files[0]?.spec, form).toEqual({ mode });
   });
@@ -64,9 +65,9 @@ describe('modes', () => {
     ['684', TABLES],
     ['511', TABLES],
     ['417', TABLES],
-    ['1444', ['toml', 'yaml']],
+    ['1444', ['yaml']],
     ['64', TABLES],
-    ['420', ['toml', 'yaml']],
+    ['420', ['yaml']],
     ...['755', '2770', '1755', '1770', '2711', '2664', '730', '622', '111', '540', '544', '705'].map(
       (given): [string, Forms] => [given, ['delta']],
     ),
@@ -105,6 +106,11 @@ test.each<[Format, string, string]>([
     'services: {a: yes, b: no, c: {state: on}}',
     'a.service: enabled; b.service: disabled; c.service: enabled',
   ],
+  ['toml', '[kernel]\ndev.a.state = 1\ndev.a.values = 2', 'dev.a.state: 1; dev.a.values: 2'],
+  ['toml', 'kernel.vm.a = 1024.0', 'vm.a: 1024'],
+  ['json', '{"kernel":{"vm.a":1024.0}}', 'vm.a: 1024'],
+  ['json', '{"mounts":{"/a":{"source":"b","read_only":null}}}', '/a: b'],
+  ['toml', 'packages.zope.session = "5"', 'zope.session: 5'],
   ['sysctl', '# old Mac\rvm.a = 1\r', 'vm.a: 1'],
   ['fstab', 'nas:/m\\303\\274 /m nfs ro 0 0  # home', '/m: nas:/m\u00fc'],
 ])('%s %j declares %s', (format, text, lines) => {
@@ -136,6 +142,10 @@ test.each<[Format, string, string]>([
   ['yaml', 'services: {a: {enabled: yes, masked: yes}}', 'exactly one state'],
   ['yaml', 'packages: {a: {state: present}}', 'unknown attribute "state"'],
   ['yaml', 'packages: {a: {ver: "23"}}', 'unknown attribute "ver"'],
+  ['toml', 'packages.epel.release = "9"', 'write the whole key in quotes'],
+  ['yaml', 'kernel: {vm.a: {valeu: 1}}', 'did you mean value?'],
+  ['toml', 'kernel.vm.a.state = "absent"', 'unknown attribute "state"'],
+  ['toml', 'kernel.vm.a = 1.5', 'kernel vm.a: write the value in quotes'],
   ['toml', 'packages.a = 23.0', 'packages a: write the value in quotes'],
   ['json', '{"packages":{"a":23.0}}', 'packages a: write the value in quotes'],
   ['sysctl', 'ClusterName=hpc', '"ClusterName" is not a kernel parameter'],
@@ -160,8 +170,33 @@ test('spaces between mount options are not part of them', () => {
 });
 
 test('the tables kernel and sysctl add up', () => {
-  const document = fromPactTables(parse('toml', 'kernel.vm.a = 1\nsysctl.vm.b = 2'));
+  const document = fromPactTables(parse('toml', 'kernel.vm.a = 1\nsysctl.vm.b = 2'), expect.fail);
   expect(linesOf(deltaOfDocument(document, 'site'))).toBe('vm.a: 1; vm.b: 2');
+});
+
+test("a service in PACT's tables can have other fields beside its state, unless they look misspelled", () => {
+  const warnings: string[] = [];
+  const readPact = (text: string): string =>
+    linesOf(
+      deltaOfDocument(
+        fromPactTables(parse('toml', text), (each) => warnings.push(each)),
+        'site',
+      ),
+    );
+  expect(readPact('[services.a.socket]\nstate = "running"\nrestart = "always"')).toBe('a.socket: running');
+  expect(warnings).toEqual(['services a.socket: ignored restart: the journal stores only the state']);
+  expect(() => readPact('[services.a]\nstate = "running"\nmaskde = true')).toThrow('did you mean masked?');
+});
+
+test.each(['/etc/sysctl.d/50-zfs.conf', '99-sysctl.conf'])('%s can set any kernel parameter', (name) => {
+  const text = 'spl.hostid = 1';
+  expect(() => checkIsSysctl({ name, text })).not.toThrow();
+  expect(() => checkIsSysctl({ name: 'spark.conf', text })).toThrow('pass --format sysctl');
+});
+
+test('a policy can have a category of an agent that resembles a kind', () => {
+  const fields = { require_ack_categories: ['cpu'] };
+  expect(parsePolicy(typedPolicyFields(fields, 'site'), 'ml')).toMatchObject(fields);
 });
 
 test('capture and export keep every mode, and texts that look like other types', () => {

@@ -59,7 +59,13 @@ function itemsOf(kind: DeltaKind, items: unknown, where: string): readonly Item[
 }
 
 /** Returns the item with this key, and the items whose keys continue it after a dot. */
-function itemsAt(kind: DeltaKind, key: string, value: unknown, whereKind: string): readonly Item[] {
+function itemsAt(
+  kind: DeltaKind,
+  key: string,
+  value: unknown,
+  whereKind: string,
+  parent = key,
+): readonly Item[] {
   const { value: parseValue, table: parseTable, continuesKey } = KINDS[kind];
   const where = `${whereKind} ${key}`;
   if (!isTable(value)) return [{ action: 'Add', key, value: parseValue(value, where) }];
@@ -67,14 +73,16 @@ function itemsAt(kind: DeltaKind, key: string, value: unknown, whereKind: string
   const entries = Object.entries(value);
   // An empty `[kernel.vm]` is only a heading.
   if (entries.length === 0 && (kind !== 'kernel' || key.includes('.'))) parseValue(value, where);
-  const hasFields = entries.some(([name, inner]) => !continuesKey(name, inner));
+  const hasFields = entries.some(([name, inner]) => !continuesKey(name, inner, parent));
   // Beside fields, a single value is a field too, unless it is a VLAN.
   const isLonger = ([name, inner]: [string, unknown]): boolean =>
-    continuesKey(name, inner) && (!hasFields || isTable(inner) || kind === 'network');
+    continuesKey(name, inner, parent) && (!hasFields || isTable(inner) || kind === 'network');
   const fields = Object.fromEntries(entries.filter((entry) => !isLonger(entry)));
   return [
     ...(hasFields ? [{ action: 'Add', key, ...parseTable(fields, where) }] : []),
-    ...entries.filter(isLonger).flatMap(([name, inner]) => itemsAt(kind, `${key}.${name}`, inner, whereKind)),
+    ...entries
+      .filter(isLonger)
+      .flatMap(([name, inner]) => itemsAt(kind, `${key}.${name}`, inner, whereKind, name)),
   ];
 }
 

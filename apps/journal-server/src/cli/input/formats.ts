@@ -2,7 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { basename, extname } from 'node:path';
 import { CliError } from '../errors.ts';
-import { refuse } from './fields/values.ts';
+import { Fraction, refuse } from './fields/values.ts';
 import { parseJson, withUnixLines, type InputText } from './input.ts';
 import { parseChoice } from './parse.ts';
 import { parseToml } from './toml.ts';
@@ -34,7 +34,7 @@ export function parseFormat(given: InputText, format: Format, expected: string):
   const input = withUnixLines(given);
   switch (format) {
     case 'json':
-      return parseJson(input, expected, withoutFractions);
+      return parseJson(input, expected, withFractions);
     case 'toml':
       return parseToml(input);
     case 'yaml':
@@ -46,10 +46,10 @@ export function parseFormat(given: InputText, format: Format, expected: string):
   }
 }
 
-/** `23.0` would become `23`. No field accepts NaN. A mode is a number, so it loses nothing. */
-function withoutFractions(key: string, value: unknown, context?: { readonly source?: string }): unknown {
+/** `23.0` would become `23`. A mode is a number, so it loses nothing. */
+function withFractions(key: string, value: unknown, context?: { readonly source?: string }): unknown {
   return key !== 'mode' && typeof value === 'number' && context?.source?.includes('.') === true
-    ? Number.NaN
+    ? new Fraction(value)
     : value;
 }
 
@@ -57,10 +57,11 @@ function withoutFractions(key: string, value: unknown, context?: { readonly sour
 const SYSCTL_FOLDER =
   /^\/?(?:abi|crypto|debug|dev|fs|fscache|kernel|lnet|lustre|net|sunrpc|user|vm|xen)[./]/u;
 
-/** Throws unless a `.conf` file sets kernel parameters. Many other programs use this extension too. */
+/** Throws unless the path or the keys show that a `.conf` file sets kernel parameters. Many other programs use this extension too. */
 export function checkIsSysctl(input: InputText): void {
   const lines = linesOf(withUnixLines(input), '#;').map((line) => ({ ...line, key: sysctlOf(line)[0] }));
-  const isKnown = lines.some(({ key }) => SYSCTL_FOLDER.test(key));
+  const isKnown =
+    /(?:sysctl\.d\/[^/]*|sysctl[^/]*)$/u.test(input.name) || lines.some(({ key }) => SYSCTL_FOLDER.test(key));
   const wrong = lines.find(({ key }) => !isKnown || !/[./]/u.test(key));
   if (wrong !== undefined) refuseSysctl(wrong.key, wrong.where, '; if it is one, pass --format sysctl');
 }

@@ -6,17 +6,37 @@
  *     [vcluster.ml.services.slurmd]
  *     state = "running"
  */
-import { isTable, type Table } from './fields/values.ts';
+import { SERVICE_FIELDS } from './fields/kinds.ts';
+import { isTable, misspells, type Table } from './fields/values.ts';
 
 /** Returns the same configuration with our names for `deltaOfDocument`. Our names are accepted too. */
-export function fromPactTables(document: unknown): unknown {
+export function fromPactTables(document: unknown, warn: (text: string) => void): unknown {
   if (!isTable(document)) return document;
-  const { files, kernel, sysctl, ...others } = document;
+  const { files, kernel, services, sysctl, ...others } = document;
   return {
     ...others,
     ...(sysctl === undefined ? given('kernel', kernel) : { kernel: merged(kernel, sysctl) }),
     ...given('files', eachTable(files, renamed('content_hash', 'hash'))),
+    ...given('services', isTable(services) ? withoutAgentFields(services, '', warn) : services),
   };
+}
+
+/** A service of PACT can have fields such as `restart` beside its state. The journal does not store them. */
+function withoutAgentFields(services: Table, prefix: string, warn: (text: string) => void): Table {
+  const kept = Object.entries(services).map(([name, fields]): [string, unknown] => {
+    if (!isTable(fields)) return [name, fields];
+    if (fields['state'] === undefined || isTable(fields['state']))
+      return [name, withoutAgentFields(fields, `${prefix}${name}.`, warn)];
+    const isIgnored = ([field, value]: [string, unknown]): boolean =>
+      misspells(field, Object.keys(SERVICE_FIELDS)) === undefined && !(isTable(value) && 'state' in value);
+    const ignored = Object.entries(fields)
+      .filter(isIgnored)
+      .map(([field]) => field);
+    if (ignored.length > 0)
+      warn(`services ${prefix}${name}: ignored ${ignored.join(', ')}: the journal stores only the state`);
+    return [name, Object.fromEntries(Object.entries(fields).filter((entry) => !isIgnored(entry)))];
+  });
+  return Object.fromEntries(kept);
 }
 
 /** The reverse of `fromPactTables`, for a document from `documentOf`. */

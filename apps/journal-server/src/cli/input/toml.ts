@@ -2,13 +2,13 @@
 import { parse, TomlError } from 'smol-toml';
 import { tomlReason } from '../../config/toml-source.ts';
 import { CliError } from '../errors.ts';
+import { Fraction, isList, isTable } from './fields/values.ts';
 import type { InputText } from './input.ts';
 
-/** Matches the numbers whose spelling matters. It also matches strings and comments, to skip their contents. */
+/** Matches the modes whose spelling matters. It also matches strings and comments, to skip their contents. */
 const TOKENS = new RegExp(
   [
     String.raw`(?<![\w-])((?:mode|"mode"|'mode')[ \t]*=[ \t]*)(0\w+)(?=[\s,}#]|$)`,
-    String.raw`(=[ \t]*)[+-]?\d[\d_]*\.\d+(?=[\s,}#]|$)`,
     String.raw`"""[^"\\]*(?:(?:\\[^]|"(?!""))[^"\\]*)*"{3,5}`,
     String.raw`'''[^]*?'{3,5}`,
     String.raw`"[^"\\\n]*(?:\\[^][^"\\\n]*)*"`,
@@ -18,24 +18,27 @@ const TOKENS = new RegExp(
   'g',
 );
 
-/**
- * The parser returns the same value for `0o777` and `511`, and for `23.0` and `23.00`. So a mode with a leading zero
- * becomes an octal text, and a fraction becomes NaN, which no field accepts.
- */
+/** The parser returns the same value for `0o777` and `511`. So a mode with a leading zero becomes an octal text. */
 function withSpellings(text: string): string {
-  return text.replace(TOKENS, (token: string, mode?: string, digits?: string, beforeFraction?: string) => {
-    if (beforeFraction !== undefined) return `${beforeFraction}nan`;
+  return text.replace(TOKENS, (token: string, mode?: string, digits?: string) => {
     if (mode === undefined || digits === undefined) return token;
     const bits = /^0[box]/u.test(digits) ? Number(digits.replaceAll('_', '')) : Number.NaN;
     return `${mode}"${Number.isNaN(bits) ? digits : `0${bits.toString(8)}`}"`;
   });
 }
 
-/** Returns integers as `bigint`. Errors name the line, and the key if the mistake is in its value. */
+function withFractions(value: unknown): unknown {
+  if (typeof value === 'number') return new Fraction(value);
+  if (isList(value)) return value.map(withFractions);
+  if (!isTable(value)) return value;
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, withFractions(inner)]));
+}
+
+/** Returns integers as `bigint`, and other numbers as `Fraction`. Errors name the line, and the key if the mistake is in its value. */
 export function parseToml({ name, text }: InputText): unknown {
   const source = withSpellings(text);
   try {
-    return parse(source, { integersAsBigInt: true });
+    return withFractions(parse(source, { integersAsBigInt: true }));
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
     const line = source.split('\n')[error.line - 1] ?? '';

@@ -105,7 +105,7 @@ async function readSite(
 ): Promise<readonly NewConfigEntry[]> {
   const input = await readInput(context, flags.file);
   const site = parseFormat(input, flags.format ?? formatOf(flags.file), 'a site file');
-  const tables = tablesOfSite(site, input.name).map(({ scope, document, where }) => ({
+  const tables = tablesOfSite(site, input.name, context).map(({ scope, document, where }) => ({
     scope,
     where,
     delta: deltaOfDocument(files.takeFrom(document, flags.file, where), where),
@@ -133,7 +133,7 @@ interface ScopeTable {
   readonly where: string;
 }
 
-function tablesOfSite(site: unknown, name: string): readonly ScopeTable[] {
+function tablesOfSite(site: unknown, name: string, { out }: CliContext): readonly ScopeTable[] {
   return tablesIn(site, name).flatMap(([part, table]): readonly ScopeTable[] => {
     const where = `${name}: ${part}`;
     switch (part) {
@@ -144,7 +144,7 @@ function tablesOfSite(site: unknown, name: string): readonly ScopeTable[] {
       case 'vcluster':
         return vclustersIn(table, where).map((each) => ({
           ...each,
-          document: fromPactTables(each.document),
+          document: fromPactTables(each.document, (text) => out.warn(`${each.where}: ${text}`)),
         }));
       case 'nodes':
         return tablesIn(table, where).map(([list, document]) => ({

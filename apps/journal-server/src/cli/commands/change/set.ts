@@ -26,16 +26,14 @@ const OPTIONS_OF_KINDS = {
   mounts: ['type', 'options'],
 } as const;
 
-/** Refuses options that would have no effect. */
-function checkOptions(kind: DeltaKind, flags: SetFlags): void {
-  for (const [other, options] of Object.entries(OPTIONS_OF_KINDS)) {
-    const option = options.find((name) => flags[name] !== undefined);
-    if (other !== kind && option !== undefined)
-      throw new CliError(
-        'usage',
-        `--${option}: only ${other} have this option: remove it, or use "set ${other}"`,
-      );
-  }
+/** Warns of options without an effect. Refuses a `--secret` without an effect, because the value would be public. */
+function checkOptions(kind: DeltaKind, flags: SetFlags, { out }: CliContext): void {
+  for (const [other, options] of Object.entries(OPTIONS_OF_KINDS))
+    for (const option of options.filter((name) => other !== kind && flags[name] !== undefined)) {
+      const message = `--${option}: only ${other} have this option: remove it, or use "set ${other}"`;
+      if (option === 'secret') throw new CliError('usage', message);
+      out.warn(message);
+    }
   if (flags.secret === true && (flags.from ?? flags.content) === undefined)
     throw new CliError('usage', '--secret: only a content can be secret: add --from FILE or --content TEXT');
 }
@@ -65,7 +63,7 @@ export function register(program: Command, context: CliContext): void {
     const { from, content, mode, owner, template, secret } = flags;
     if (kind !== 'files' && (from ?? content) !== undefined)
       throw new CliError('usage', `${kind} ${key}: only files have contents: pass a value`);
-    checkOptions(kind, flags);
+    checkOptions(kind, flags, context);
     const spec =
       kind === 'files' ? { mode, owner, template } : { fs_type: flags.type, options: flags.options };
     const hasSpec = Object.values(spec).some((attribute) => attribute !== undefined);

@@ -6,9 +6,12 @@ import { mode } from './mode.ts';
 import {
   boolean,
   commaList,
+  flag,
+  Fraction,
   isTable,
   matching,
   meantBy,
+  misspells,
   parseFields,
   required,
   text,
@@ -29,11 +32,11 @@ const quoted =
 export const FILE_FIELDS = {
   content: quoted('text', 'Welcome'),
   source: quoted('path', 'files/motd'),
-  secret: boolean,
+  secret: flag,
   hash: text('sha256:9f86...'),
   mode,
   owner: matching((owner) => /^[^:\n]*(?::[^:\n]*)?$/u.test(owner), 'a user and a group such as "root:adm"'),
-  template: boolean,
+  template: flag,
 };
 
 /** The fields of a file with a hash. `export` writes every owner that the journal has stored. */
@@ -50,7 +53,7 @@ export const MOUNT_FIELDS = {
   source: required('nas:/home'),
   type: text('nfs4'),
   options: mountOptions,
-  read_only: boolean,
+  read_only: flag,
 };
 
 const isAddress = (address: string): boolean => isIP(address) !== 0;
@@ -88,8 +91,15 @@ const serviceState: ValueParser<string> = (value, where) => {
   return isEnabled ? 'enabled' : 'disabled';
 };
 
-const SERVICE_FIELDS = { enabled: boolean, masked: boolean, state: serviceState };
-const KERNEL_FIELDS = { value: required('1') };
+/** Programs write a computed number as 1024.0, but the kernel needs 1024. */
+const kernelValue: ValueParser<string> = (value, where) =>
+  required('1')(value instanceof Fraction ? value.value : value, where);
+
+/** TOML reads the end of `epel.release = "9"` as a field. */
+const QUOTE_THE_KEY = '; if it is the end of the key, write the whole key in quotes';
+
+export const SERVICE_FIELDS = { enabled: boolean, masked: boolean, state: serviceState };
+const KERNEL_FIELDS = { value: kernelValue };
 const PACKAGE_FIELDS = { version: text('23.10') };
 const gpuModel = required('A100');
 
@@ -106,13 +116,19 @@ interface Kind {
   readonly table: (table: Table, where: string) => Declared;
   /**
    * Returns true if a name in a table continues the key, and false if it is meant as a field. TOML reads
-   * `vm.swappiness = 10` and `eth0.mtu = 9000` alike.
+   * `vm.swappiness = 10` and `eth0.mtu = 9000` alike. `parent` is the name of the table, as the file spells it.
    */
-  readonly continuesKey?: (name: string, value: unknown) => boolean;
+  readonly continuesKey?: (name: string, value: unknown, parent: string) => boolean;
 }
 
 const UNIT_STATE =
-  /^(?:enabled|disabled|masked|static|indirect|running|started|stopped|(?:in)?active)(?:-runtime)?$/u;
+  /^(?:enabled|disabled|masked|static|indirect|linked|alias|generated|running|started|stopped|(?:in)?active)(?:-runtime)?$/u;
+
+/** Below a whole key such as "vm.swappiness", a misspelled `value` and the `state` of Ansible are meant as fields. */
+function isKernelField(name: string, value: unknown, parent: string): boolean {
+  if (name === 'value' || (name === 'state' && (value === 'present' || value === 'absent'))) return true;
+  return parent.includes('.') && (name === 'state' || meantBy(name, ['value']) !== undefined);
+}
 
 /** Fields that other tools have for packages. */
 const FOREIGN_PACKAGE_FIELD =
@@ -143,14 +159,13 @@ export const KINDS: Readonly<Record<DeltaKind, Kind>> = {
   },
   kernel: {
     value: KERNEL_FIELDS.value,
-    table: (table, where) => ({ value: parseFields(KERNEL_FIELDS, table, where).value }),
-    continuesKey: (name, value) =>
-      isTable(value) || (name !== 'state' && meantBy(name, ['value']) === undefined),
+    table: (table, where) => ({ value: parseFields(KERNEL_FIELDS, table, where, QUOTE_THE_KEY).value }),
+    continuesKey: (name, value, parent) => isTable(value) || !isKernelField(name, value, parent),
   },
   packages: {
     value: PACKAGE_FIELDS.version,
-    table: (table, where) => ({ value: parseFields(PACKAGE_FIELDS, table, where).version }),
-    continuesKey: (name) => meantBy(name, ['version']) === undefined && !FOREIGN_PACKAGE_FIELD.test(name),
+    table: (table, where) => ({ value: parseFields(PACKAGE_FIELDS, table, where, QUOTE_THE_KEY).version }),
+    continuesKey: (name) => misspells(name, ['version']) === undefined && !FOREIGN_PACKAGE_FIELD.test(name),
   },
   gpu: {
     value: gpuModel,
@@ -175,13 +190,13 @@ function mountOf(table: Table, where: string): Declared {
 }
 
 function interfaceOf(table: Table, where: string): Declared {
-  const fields = Object.entries(parseFields(INTERFACE_FIELDS, table, where));
+  const fields = Object.entries(parseFields(INTERFACE_FIELDS, table, where, QUOTE_THE_KEY));
   return { value: fields.map(([name, value]) => `${name}=${value}`).join(' ') };
 }
 
 /** A unit has one state, so its fields must agree. An enabled unit starts at boot. */
 function serviceOf(table: Table, where: string): Declared {
-  const { enabled, masked, state } = parseFields(SERVICE_FIELDS, table, where);
+  const { enabled, masked, state } = parseFields(SERVICE_FIELDS, table, where, QUOTE_THE_KEY);
   const value = masked === true ? 'masked' : enabled === undefined ? state : serviceState(enabled, where);
   const agreeing = [undefined, value, ...(value === 'enabled' ? ['started', 'running'] : ['stopped'])];
   const isContradicted = value === 'masked' && (enabled === true || masked === false);

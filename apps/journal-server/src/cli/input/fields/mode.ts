@@ -3,7 +3,7 @@
  * and programs write the value of the bits (420).
  */
 import { CliError } from '../../errors.ts';
-import { refuse, spellingOf, type ValueParser } from './values.ts';
+import { refuse, spellingOf, Unquoted, type ValueParser } from './values.ts';
 
 const EXPECTED = 'an octal mode such as "0644"';
 
@@ -71,8 +71,8 @@ export const mode: ValueParser<number> = (value, where) => {
   const number = bareNumber(value);
   if (number === undefined) return digits ?? refuse(value, where, EXPECTED);
   const reading = readingOf(number);
-  // Only JSON yields the type `number`. It has no octal numbers, so 0o644 in a program arrives as 420.
-  if (reading === 'bits' && (digits === undefined || typeof value === 'number')) return number;
+  // A program that writes JSON or TOML turns 0o644 into 420. In YAML, 420 could also be the text "420".
+  if (reading === 'bits' && (digits === undefined || !(value instanceof Unquoted))) return number;
   if (digits === undefined) return refuse(value, where, EXPECTED);
   return reading === 'digits' ? digits : refuseAmbiguous(number, where);
 };

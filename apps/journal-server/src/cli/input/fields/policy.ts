@@ -1,7 +1,7 @@
 /** Parses the fields of a policy, from a file or from `--set`. The default of a field determines its type. */
 import { defaultPolicy, DELTA_KINDS } from '@pact-journal/journal-state';
 import { CliError } from '../../errors.ts';
-import { boolean, isList, meantBy, refuse, type Table } from './values.ts';
+import { boolean, isList, misspells, refuse, type Table } from './values.ts';
 
 const DEFAULTS: Table = { ...defaultPolicy('any') };
 
@@ -30,7 +30,7 @@ function typed(field: string, value: unknown, where: string): unknown {
 function categories(value: unknown, where: string): unknown {
   if (!isList(value)) return refuse(value, where, 'a list such as ["kernel","mounts"]');
   for (const category of value) {
-    const meant = typeof category === 'string' ? meantBy(category, DELTA_KINDS) : undefined;
+    const meant = typeof category === 'string' ? misspells(category, DELTA_KINDS) : undefined;
     if (meant !== undefined && meant !== category) refuse(category, where, `a kind such as "${meant}"`);
   }
   return value;

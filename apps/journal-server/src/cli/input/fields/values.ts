@@ -19,12 +19,21 @@ export class Unquoted {
   }
 }
 
+/** A number with a decimal point in JSON or TOML. Its spelling is lost: 23.10 and 23.1 are the same. */
+export class Fraction {
+  readonly value: number;
+
+  constructor(value: number) {
+    this.value = value;
+  }
+}
+
 export const isList = (value: unknown): value is readonly unknown[] => Array.isArray(value);
 
 export const isTable = (value: unknown): value is Table =>
   typeof value === 'object' &&
   value !== null &&
-  !(isList(value) || value instanceof Date || value instanceof Unquoted);
+  !(isList(value) || value instanceof Date || value instanceof Unquoted || value instanceof Fraction);
 
 export const isBlank = (value: unknown): boolean =>
   value === null || (value instanceof Unquoted && value.text === '');
@@ -59,7 +68,12 @@ export function text(example: string): ValueParser<string> {
   return (value, where) => {
     const spelling = typeof value === 'boolean' ? undefined : spellingOf(value);
     if (spelling !== undefined) return spelling;
-    if (typeof value === 'number' || typeof value === 'boolean' || value instanceof Date)
+    if (
+      typeof value === 'number' ||
+      typeof value === 'boolean' ||
+      value instanceof Date ||
+      value instanceof Fraction
+    )
       throw new CliError('usage', `${where}: write the value in quotes, such as "${example}"`);
     return refuse(value, where, `a value such as "${example}"`);
   };
@@ -92,6 +106,9 @@ export function truthOf(value: unknown): boolean | undefined {
 export const boolean: ValueParser<boolean> = (value, where) =>
   truthOf(value) ?? refuse(value, where, 'true or false');
 
+/** Parses a switch that is off by default. Programs write null for a field that is not set. */
+export const flag: ValueParser<boolean> = (value, where) => value !== null && boolean(value, where);
+
 /** Parses one value or a list of values, and joins them with commas. */
 export function commaList(parse: ValueParser<string>): ValueParser<string> {
   return (value, where) => (isList(value) ? value : [value]).map((part) => parse(part, where)).join(',');
@@ -102,14 +119,28 @@ export function meantBy(name: string, known: readonly string[]): string | undefi
   return known.find((other) => distance(name.toLowerCase(), other) <= (other.length > 4 ? 2 : 1));
 }
 
-/** Parses each field of a table, and refuses unknown fields. */
-export function parseFields<Of extends FieldTypes>(fields: Of, table: Table, where: string): ValuesOf<Of> {
+/** Like `meantBy`, where other names are valid too: `session` is not a misspelled `version`. */
+export function misspells(name: string, known: readonly string[]): string | undefined {
+  const first = name.charAt(0).toLowerCase();
+  return meantBy(
+    name,
+    known.filter((other) => other.startsWith(first)),
+  );
+}
+
+/** Parses each field of a table, and refuses unknown fields. `advice` ends the message of such a refusal. */
+export function parseFields<Of extends FieldTypes>(
+  fields: Of,
+  table: Table,
+  where: string,
+  advice = '',
+): ValuesOf<Of> {
   const values = Object.entries(table).map(([name, value]) => {
     const parse = Object.hasOwn(fields, name) ? fields[name] : undefined;
     if (parse !== undefined) return [name, parse(value, `${where}: ${name}`)];
     const known = Object.keys(fields);
     const meant = meantBy(name, known);
-    const hint = meant === undefined ? '' : `; did you mean ${meant}?`;
+    const hint = meant === undefined ? advice : `; did you mean ${meant}?`;
     throw new CliError('usage', `${where}: unknown attribute "${name}": use ${known.join(', ')}${hint}`);
   });
   return Object.fromEntries(values) as ValuesOf<Of>;
