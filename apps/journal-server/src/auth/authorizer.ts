@@ -83,8 +83,12 @@ export function authorizeMethod(caller: Caller, row: Row, rolesClaim?: string): 
       const roles = rolesOf(caller);
       if (roles.length === 0) throw noRole(caller, rolesClaim);
       const actions = row.actionOf === undefined ? [row.action] : CHANGES;
+      const advice = row.action === 'administer' ? ': this needs the role pact-platform-admin' : '';
       if (!roles.some((role) => actions.some((action) => may(role, action))))
-        throw new AuthError('roleInsufficient', `${named(caller)} is not allowed to call ${row.path}`);
+        throw new AuthError(
+          'roleInsufficient',
+          `${named(caller)} is not allowed to call ${row.path}${advice}`,
+        );
     }
   }
 }

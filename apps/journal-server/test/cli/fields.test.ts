@@ -174,7 +174,7 @@ test('the tables kernel and sysctl add up', () => {
   expect(linesOf(deltaOfDocument(document, 'site'))).toBe('vm.a: 1; vm.b: 2');
 });
 
-test("a service in PACT's tables can have other fields beside its state, unless they look misspelled", () => {
+test("a service in PACT's tables can have other fields next to its state, unless they look misspelled", () => {
   const warnings: string[] = [];
   const readPact = (text: string): string =>
     linesOf(

@@ -85,6 +85,12 @@ describe('a new name', () => {
     }
   });
 
+  test('gets a state only after it is assigned, and the error names that command', async () => {
+    expect(failureLine(await run('node', 'set-state', 'x9', 'Committed'))).toContain(
+      'node assign NODE VCLUSTER --create',
+    );
+  });
+
   test('is reported if there is nothing to list', async () => {
     expect((await run('log', '--node', 'x9')).stderr).toMatch(/^there is no node "x9"/u);
     expect((await run('history', 'kernel', 'vm.swapiness')).stderr).toBe(

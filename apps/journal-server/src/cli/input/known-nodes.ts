@@ -79,12 +79,16 @@ export async function requireNodes(
 }
 
 /** Throws if the journal has never had one of these nodes, because its name is probably misspelled. */
-export async function checkNodes(journal: JournalClient, names: readonly ComputeNodeId[]): Promise<void> {
+export async function checkNodes(
+  journal: JournalClient,
+  names: readonly ComputeNodeId[],
+  advice = '',
+): Promise<void> {
   const known = await knownNodes(journal, names);
   for (const name of names) {
     if (known.has(name)) continue;
     // A rollback can restore a removed node.
     const { done } = await journal.entries({ scope: { Node: name }, limit: 1 }).next();
-    if (done === true) throw new CliError('refused', `there is no node ${JSON.stringify(name)}`);
+    if (done === true) throw new CliError('refused', `there is no node ${JSON.stringify(name)}${advice}`);
   }
 }

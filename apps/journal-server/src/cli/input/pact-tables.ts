@@ -21,7 +21,7 @@ export function fromPactTables(document: unknown, warn: (text: string) => void):
   };
 }
 
-/** A service of PACT can have fields such as `restart` beside its state. The journal does not store them. */
+/** A service of PACT can have fields such as `restart` next to its state. The journal does not store them. */
 function withoutAgentFields(services: Table, prefix: string, warn: (text: string) => void): Table {
   const kept = Object.entries(services).map(([name, fields]): [string, unknown] => {
     if (!isTable(fields)) return [name, fields];

@@ -47,7 +47,8 @@ function checkMounts(command: JournalCommand): void {
       );
     const mount = spec !== undefined && 'fs_type' in spec ? spec : undefined;
     const isWhole = value !== null && value !== '' && mount !== undefined && mount.fs_type !== '';
-    if (action === 'Add' && !isWhole) throw refused('needs a type and a source');
+    if (action === 'Add' && !isWhole)
+      throw refused('needs a type and a source: write "value": "nas:/home" and "spec": {"fs_type": "nfs4"}');
     if (hasSecret(`${value ?? ''} ${mount?.source ?? ''} ${mount?.options ?? ''}`))
       throw refused(
         'contains a password, and everybody who can read the configuration would see it: ' +

@@ -172,7 +172,11 @@ async function resetEntry(
 async function setStates(context: CliContext, names: readonly string[], state: ConfigState): Promise<void> {
   await withJournal(context, async (journal) => {
     const nodes = await expandNodes(context, journal, names);
-    await checkNodes(journal, nodes);
+    await checkNodes(
+      journal,
+      nodes,
+      ': if it is new, first run "pact-journal node assign NODE VCLUSTER --create"',
+    );
     const { done, failure } = await changeEach(
       nodes,
       (name) => name,
