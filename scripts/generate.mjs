@@ -3,10 +3,8 @@
  * Generates the wire code from proto/: messages and services (buf and ts-proto, both from node_modules) and the
  * descriptors that gRPC reflection serves.
  *
- *   node scripts/generate.mjs             writes the generated folders
- *   node scripts/generate.mjs --check     writes nothing, and exits with 1 if the folders are outdated
- *   node scripts/generate.mjs --contract  also updates the contract with which `buf breaking` compares the services.
- *                                         Only for additions: existing services must not change
+ *   node scripts/generate.mjs          writes the generated folders
+ *   node scripts/generate.mjs --check  writes nothing, and exits with 1 if the folders are outdated
  */
 import { execFileSync } from 'node:child_process';
 import {
@@ -152,10 +150,6 @@ if (process.argv.includes('--check')) {
   for (const [path, content] of output) {
     mkdirSync(dirname(join(root, path)), { recursive: true });
     writeFileSync(join(root, path), content);
-  }
-  if (process.argv.includes('--contract')) {
-    const files = ['config', 'journal', 'stream', 'policy'].map((name) => `--path=proto/pact/${name}.proto`);
-    buf('build', ...files, '--exclude-source-info', '-o', 'proto/contract.binpb');
   }
   console.log(`wrote ${output.size} files`);
 }

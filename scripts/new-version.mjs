@@ -1,27 +1,55 @@
-/** `pnpm new-version`: raises the version of all packages, and moves the texts in `.changeset/` to CHANGELOG.md. */
+/**
+ * `pnpm new-version`: raises the version of all packages, moves the texts in `.changeset/` to CHANGELOG.md, and records
+ * the public surface. A paragraph that begins with `Upgrade:` or `Incompatible:` goes under the first or second heading.
+ * `--no-surface` skips the surface, for a trial in a partial copy of the repository.
+ */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fail, root, runOrExit } from './lib/workspace.mjs';
+import { fail, root, runOrExit, scriptArgs } from './lib/workspace.mjs';
 
-const HEADINGS = { major: 'Incompatible changes', minor: 'New and changed', patch: 'Fixed' };
+const HEADINGS = {
+  upgrade: 'Upgrading',
+  major: 'Incompatible changes',
+  minor: 'New and changed',
+  patch: 'Fixed',
+};
+const MARKS = { Upgrade: 'upgrade', Incompatible: 'major' };
 const read = (file) => readFileSync(join(root, file), 'utf8');
 
 const files = readdirSync(join(root, '.changeset')).filter((file) => file.endsWith('.md'));
 if (files.length === 0) fail('there are no changes since the newest version: .changeset has no .md file');
-const changes = files.map((file) => {
+const changes = files.sort().flatMap((file) => {
   const [, header, text] = read(`.changeset/${file}`).split(/^---\n/m);
   const packages = Array.from(header.matchAll(/@pact-journal\/([\w-]+)/g), ([, name]) => name);
-  return {
-    type: Object.keys(HEADINGS).find((type) => header.includes(`: ${type}\n`)),
-    item: `- **${packages.join(', ')}**: ${text.trim()}`.replace(/\n(?=.)/g, '\n  '),
-  };
+  const bump = Object.keys(HEADINGS).find((type) => header.includes(`: ${type}\n`));
+  return text
+    .trim()
+    .split(/\n{2,}/)
+    .map((paragraph) => {
+      const [, mark, rest] = /^(?:(Upgrade|Incompatible):\s+)?(.*)/s.exec(paragraph);
+      return {
+        type: MARKS[mark] ?? bump,
+        item: `- **${packages.join(', ')}**: ${rest}`.replaceAll('\n', '\n  '),
+      };
+    });
 });
+// A broken surface stops this command before it changes any file.
+await surface();
 await runOrExit('changeset', ['version']);
 
-let section = `## ${JSON.parse(read('apps/journal-server/package.json')).version}\n\n`;
+const { version } = JSON.parse(read('apps/journal-server/package.json'));
+let section = `## ${version}\n\n`;
 for (const [type, heading] of Object.entries(HEADINGS)) {
   const items = changes.filter((change) => change.type === type).map(({ item }) => `${item}\n`);
   if (items.length > 0) section += `### ${heading}\n\n${items.join('')}\n`;
 }
 // The newest version comes first.
-writeFileSync(join(root, 'CHANGELOG.md'), read('CHANGELOG.md').replace(/^(?=## )/m, section));
+writeFileSync(
+  join(root, 'CHANGELOG.md'),
+  read('CHANGELOG.md').replace(/^(?=## )/m, () => section),
+);
+await surface('record', version);
+
+async function surface(...args) {
+  if (!scriptArgs().includes('--no-surface')) await runOrExit('node', ['scripts/surface.ts', ...args]);
+}

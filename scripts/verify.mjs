@@ -18,8 +18,8 @@ const OTHERS = {
   formatting: ['prettier', ['--check', '--log-level=warn', '.']],
   'wire contract lint': ['buf', ['lint']],
   'wire contract formatting': ['buf', ['format', '--diff', '--exit-code']],
-  'wire contract unbroken': ['buf', ['breaking', '--against', 'proto/contract.binpb']],
   'generated code is current': node('scripts/generate.mjs', '--check'),
+  'public surface and wire contract unbroken': node('scripts/surface.ts'),
   'import directions': [
     'depcruise',
     ['--config=.dependency-cruiser.mjs', '--output-type=err', 'packages', 'apps'],

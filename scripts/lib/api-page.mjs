@@ -21,7 +21,7 @@ export function apiPage(directory) {
   const { name, description, exports } = manifestOf(directory);
   const declarations = new Declarations();
   const entries = Object.entries(exports)
-    .filter(([path, target]) => typeof target?.import === 'object' && !path.includes('worker'))
+    .filter(([path, target]) => typeof target?.import === 'object' && !/worker|^\.\/internal\b/.test(path))
     .map(([path, target]) => ({
       path: name + path.slice(1),
       names: declarations.exportsOf(resolve(directory, target.import.types)),
@@ -91,6 +91,24 @@ function commentOf(node, anchors) {
   return `\n${text.trim()}\n`;
 }
 
+const parsed = (path, text) => ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
+
+/** Removes the declarations and the members that have the tag `@internal`. */
+function withoutInternal(source) {
+  const kept = [];
+  let from = 0;
+  const visit = (node) => {
+    if (!ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal')) {
+      ts.forEachChild(node, visit);
+      return;
+    }
+    kept.push(source.text.slice(from, node.pos));
+    from = node.end;
+  };
+  ts.forEachChild(source, visit);
+  return from === 0 ? source : parsed(source.fileName, kept.join('') + source.text.slice(from));
+}
+
 /** The declarations in the files of one package. */
 class Declarations {
   #files = new Map();
@@ -98,7 +116,8 @@ class Declarations {
   /** Returns the names that a file exports, with their declarations, or with the other package that has them. */
   exportsOf(path) {
     const { exported } = this.#file(path);
-    return new Map([...exported].map(([name, from]) => [name, this.#resolve(path, from)]));
+    const found = [...exported].map(([name, from]) => [name, this.#resolve(path, from)]);
+    return new Map(found.filter(([, { nodes, from }]) => nodes !== undefined || from !== undefined));
   }
 
   /** Returns the declarations that these ones mention, directly or not, by their first node. */
@@ -133,7 +152,7 @@ class Declarations {
   #file(path) {
     const known = this.#files.get(path);
     if (known !== undefined) return known;
-    const source = ts.createSourceFile(path, readFileSync(path, 'utf8'), ts.ScriptTarget.Latest, true);
+    const source = withoutInternal(parsed(path, readFileSync(path, 'utf8')));
     const file = { declared: new Map(), imported: new Map(), exported: new Map() };
     const declare = (name, node) => file.declared.set(name, [...(file.declared.get(name) ?? []), node]);
     for (const statement of source.statements) {

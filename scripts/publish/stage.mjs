@@ -46,7 +46,9 @@ export function stagePackages(directory, { raisesVersion }) {
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   const hasChanges = readdirSync(join(root, '.changeset')).some((file) => file.endsWith('.md'));
   if (raisesVersion && hasChanges)
-    command(process.execPath, [join(directory, 'scripts', 'new-version.mjs')], { cwd: directory });
+    command(process.execPath, [join(directory, 'scripts', 'new-version.mjs'), '--no-surface'], {
+      cwd: directory,
+    });
   for (const path of PUBLISHED) linkToRepository(directory, path);
 }
 

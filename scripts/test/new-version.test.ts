@@ -14,13 +14,23 @@ const CHANGE = `---
 One line.
 Another.
 `;
+const FIX = `---
+'@pact-journal/zstd': patch
+---
 
-it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md', () => {
+A fix.
+
+Incompatible: A flag is refused.
+
+Upgrade: Restart.
+`;
+
+it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, upgrade steps first', () => {
   const copy = mkdtempSync(join(tmpdir(), 'pact-journal-version-'));
   onTestFinished(() => rmSync(copy, { recursive: true }));
   const skipped = new Set(['node_modules', 'src', 'test', 'dist']);
   for (const path of [
-    '.changeset',
+    '.changeset/config.json',
     'CHANGELOG.md',
     'apps',
     'package.json',
@@ -34,12 +44,22 @@ it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md', () => {
     });
   symlinkSync(join(root, 'node_modules'), join(copy, 'node_modules'));
   writeFileSync(join(copy, '.changeset/test.md'), CHANGE);
-  execFileSync(process.execPath, ['scripts/new-version.mjs'], { cwd: copy, stdio: 'pipe' });
+  writeFileSync(join(copy, '.changeset/a-fix.md'), FIX);
+  // The copy has no sources to read a surface from.
+  writeFileSync(join(copy, 'scripts/surface.ts'), "console.log('surface', ...process.argv.slice(2));");
+  const output = execFileSync(process.execPath, ['scripts/new-version.mjs'], { cwd: copy, stdio: 'pipe' });
 
   const { version } = JSON.parse(readFileSync(join(copy, 'packages/zstd/package.json'), 'utf8'));
   const [, section] = readFileSync(join(copy, 'CHANGELOG.md'), 'utf8').split(/^## /m);
-  expect(section).toMatch(
-    `${version}\n\n### Incompatible changes\n\n- **zstd, raft-core**: One line.\n  Another.\n`,
-  );
+  expect(section?.trim().split('\n\n')).toEqual([
+    version,
+    '### Upgrading',
+    '- **zstd**: Restart.',
+    '### Incompatible changes',
+    '- **zstd**: A flag is refused.\n- **zstd, raft-core**: One line.\n  Another.',
+    '### Fixed',
+    '- **zstd**: A fix.',
+  ]);
+  expect(String(output)).toContain(`surface record ${version}`);
   expect(existsSync(join(copy, '.changeset/test.md'))).toBe(false);
 });

@@ -52,7 +52,7 @@ function descendants(parent: Command, prefix: string): { path: string; command: 
 }
 
 /** Each line states that something is accepted, so a command that accepts more keeps its lines. */
-export function commandLines(path: string, { options, registeredArguments }: Command): string[] {
+function commandLines(path: string, { options, registeredArguments }: Command): string[] {
   const least = registeredArguments.filter(({ required }) => required).length;
   const most = registeredArguments.some(({ variadic }) => variadic)
     ? ARGUMENTS_MAX

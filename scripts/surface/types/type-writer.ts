@@ -120,7 +120,7 @@ export class TypeWriter {
     return shape('=>', ...parameters, this.#describe(signature.getReturnType(), `${place}~result`));
   }
 
-  /** Returns the notation for a type. If the type needs lines of its own, `place` becomes its name. */
+  /** Returns the notation for a type. If the type needs its own lines, `place` becomes its name. */
   #describe(type: ts.Type, place: string): Shape {
     const known = this.#names.get(type);
     if (known !== undefined) return shape(known);

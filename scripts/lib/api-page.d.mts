@@ -1,0 +1,2 @@
+export function indexPage(directories: readonly string[]): string;
+export function apiPage(directory: string): string;
