@@ -39,7 +39,10 @@ export interface PeerServer {
 export async function listen(host: InboundHost): Promise<PeerServer> {
   const { options } = host;
   const service = createService(host);
-  const injector = service.createConnectionInjector(ServerCredentials.createInsecure());
+  // With `serverCredentials`, the listener is plain and grpc-js does the TLS handshake.
+  const injector = service.createConnectionInjector(
+    options.serverCredentials ?? ServerCredentials.createInsecure(),
+  );
   const listener = createListener(options, (socket) => injector.injectConnection(socket));
   const port = await bind(listener, options.listen);
   const leaveWindows = widenWindows(port, options.limits.windowBytes);
