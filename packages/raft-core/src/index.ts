@@ -69,3 +69,4 @@ export { RaftNode } from './runtime/raft-node.ts';
 export type { MemberStatus, QueueSizes, RaftStatus } from './runtime/status.ts';
 export { systemClock } from './runtime/system-clock.ts';
 export { findUnknownOption } from './runtime/unknown-option.ts';
+export type { EntryType } from './core/deprecated/index.ts';

@@ -11,7 +11,9 @@ function undocumented(program: ts.Program, entry: string): readonly string[] {
   const file = program.getSourceFile(entry);
   const module = file === undefined ? undefined : checker.getSymbolAtLocation(file);
   if (module === undefined) throw new Error(`${entry} is not a module`);
-  const silent = (symbol: ts.Symbol): boolean => symbol.getDocumentationComment(checker).length === 0;
+  const silent = (symbol: ts.Symbol): boolean =>
+    symbol.getDocumentationComment(checker).length === 0 &&
+    !symbol.getJsDocTags().some(({ name, text }) => name === 'deprecated' && text !== undefined);
   return checker.getExportsOfModule(module).flatMap((exported) => {
     const symbol =
       (exported.flags & ts.SymbolFlags.Alias) === 0 ? exported : checker.getAliasedSymbol(exported);

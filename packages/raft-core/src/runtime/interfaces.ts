@@ -29,7 +29,8 @@ export interface SnapshotMeta extends SnapshotMetadata {
   readonly members: readonly Member[];
   /**
    * Random id of the group, chosen when it was bootstrapped. Members with another id are rejected. Empty for restored
-   * data that belongs to no group yet. Undefined in snapshots from versions without group ids.
+   * data that belongs to no group yet. Undefined if the snapshot was stored without it: the node then accepts
+   * members of every group.
    */
   readonly groupId?: string;
   /** For restored data that replaces its old group: the id of that group. Its members then refuse to start. */
@@ -68,6 +69,9 @@ export interface LogAppend {
  * called at any time, also during an append.
  *
  * The node stops after any rejected promise and never retries, because an fsync that failed once must not be repeated.
+ * A store should keep `hardState.required`. Without it, a node that lost data and restarts before it has caught up
+ * is protected only if a member with the lost entries answers at its start.
+ *
  * A store may let `append`, `compact` and `reset` wait while its disk is full; a leader then transfers its leadership.
  */
 export interface LogStore {

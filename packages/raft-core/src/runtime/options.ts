@@ -126,9 +126,11 @@ export interface RaftNodeOptions<Result> {
 
   /** Receives every decision of the core, for logs and tests. Default: none, which saves an object per decision. */
   readonly onCoreEvent?: RaftEventSink;
+  /** @deprecated Use `commitIndexDelayMs`. */
+  readonly commitNoticeDelayMs?: number;
 }
 
-type Optional = 'bootstrap' | 'initialPeers' | 'ownAddress' | 'onCoreEvent';
+type Optional = 'bootstrap' | 'initialPeers' | 'ownAddress' | 'onCoreEvent' | 'commitNoticeDelayMs';
 type Defaulted = Omit<RaftNodeOptions<never>, 'stateMachine' | Optional>;
 
 /** The options with all defaults. */
@@ -184,6 +186,7 @@ const OTHERS: Readonly<Record<OtherOption, true>> = {
   ownAddress: true,
   readOnlyOption: true,
   onCoreEvent: true,
+  commitNoticeDelayMs: true,
 };
 
 /** Applies defaults and validates the ranges. Throws `invalidArgument`. */
@@ -209,7 +212,7 @@ export function resolveOptions<Result>(options: RaftNodeOptions<Result>): Resolv
     pendingProposalsMaxBytes: options.pendingProposalsMaxBytes ?? 64 * MIB,
     pendingReadsMax: options.pendingReadsMax ?? 100_000,
     messageMaxBytes,
-    commitIndexDelayMs: options.commitIndexDelayMs ?? 10,
+    commitIndexDelayMs: options.commitIndexDelayMs ?? options.commitNoticeDelayMs ?? 10,
     inflightMaxMessages: options.inflightMaxMessages ?? 256,
     inflightMaxBytes: options.inflightMaxBytes ?? Math.max(16 * MIB, messageMaxBytes),
     inboxMaxBytes: options.inboxMaxBytes ?? 64 * MIB,

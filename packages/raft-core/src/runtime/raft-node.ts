@@ -178,6 +178,11 @@ export class RaftNode<Result> {
     this.#loop.core.setCampaignPriority(priority);
   }
 
+  /** @deprecated Use `setCampaignPriority`. True is `low`. */
+  setReluctant(reluctant: boolean): void {
+    this.#loop.core.setReluctant(reluctant);
+  }
+
   /**
    * Continues the group after most members lost their data. Call it on a member that has data, and run all members, the
    * lost ones with empty stores. They then copy what the present members have. Everything else is lost. Does nothing if

@@ -3,7 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { normalize } from '../../conformance/compare.ts';
 import { parseDataFile } from '../../conformance/data-file.ts';
 import { runSuite } from '../../conformance/suite.ts';
-import { quoteBytes } from '../../conformance/render/index.ts';
+import { quoteBytes } from '../../src/core/deprecated/index.ts';
 import { bytes } from './network.ts';
 
 const folder = join(import.meta.dirname, 'scripts');

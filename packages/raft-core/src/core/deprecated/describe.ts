@@ -1,9 +1,9 @@
-import { decodeConfChange } from '../../src/core/confchange/codec.ts';
-import { isRaftCoreError, isStorageError } from '../../src/core/errors.ts';
-import { NO_INDEX } from '../../src/core/ids.ts';
-import type { Ready } from '../../src/core/ready.ts';
-import type { TrackerConfig } from '../../src/core/tracker/configuration.ts';
-import type { ProgressState, ProgressStatus } from '../../src/core/tracker/progress.ts';
+import { decodeConfChange } from '../confchange/codec.ts';
+import { isRaftCoreError, isStorageError } from '../errors.ts';
+import { NO_INDEX } from '../ids.ts';
+import type { Ready } from '../ready.ts';
+import type { TrackerConfig } from '../tracker/configuration.ts';
+import type { ProgressState, ProgressStatus } from '../tracker/progress.ts';
 import type {
   ConfChangeSingle,
   ConfChangeType,
@@ -16,8 +16,8 @@ import type {
   ReadState,
   Role,
   Snapshot,
-} from '../../src/core/types.ts';
-import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, NO_NODE } from '../../src/core/types.ts';
+} from '../types.ts';
+import { LOCAL_APPEND_THREAD, LOCAL_APPLY_THREAD, NO_NODE } from '../types.ts';
 import { quoteBytes } from './quote.ts';
 
 /*
@@ -25,6 +25,7 @@ import { quoteBytes } from './quote.ts';
  * messages and configurations, and decimal in persisted data.
  */
 
+/** @deprecated Use the `Role` itself. */
 export const ROLE_NAMES: Readonly<Record<Role, string>> = {
   follower: 'StateFollower',
   candidate: 'StateCandidate',
@@ -51,8 +52,17 @@ const CHANGE_LETTERS: Readonly<Record<ConfChangeType, string>> = {
   updateNode: 'u',
 };
 
-/** Describes a message. The text has several lines if it has several entries, a snapshot or responses. */
-export function describeMessage(message: Message, indent = ''): string {
+/**
+ * Returns the data of an entry as text.
+ * @deprecated Format the data yourself.
+ */
+export type DataFormatter = (data: Uint8Array) => string;
+
+/**
+ * Describes a message. The text has several lines if it has several entries, a snapshot or responses.
+ * @deprecated Log the fields of the argument.
+ */
+export function describeMessage(message: Message, format: DataFormatter = quoteBytes, indent = ''): string {
   const { entries, snapshot, responses } = message;
   let text =
     `${indent}${describeTarget(message.from)}->${describeTarget(message.to)} ${message.type}` +
@@ -62,31 +72,34 @@ export function describeMessage(message: Message, indent = ''): string {
   if (message.vote !== NO_NODE) text += ` Vote:${message.vote}`;
   const [first] = entries;
   if (first !== undefined && entries.length === 1) {
-    text += ` Entries:[${describeEntry(first)}]`;
+    text += ` Entries:[${describeEntry(first, format)}]`;
   } else if (entries.length > 1) {
-    const lines = entries.map((entry) => `\n${indent}  ${describeEntry(entry)}`);
+    const lines = entries.map((entry) => `\n${indent}  ${describeEntry(entry, format)}`);
     text += ` Entries:[${lines.join('')}\n${indent}]`;
   }
   if (snapshot !== undefined && snapshot.metadata.index !== NO_INDEX) {
     text += `\n${indent}  Snapshot: ${describeSnapshot(snapshot)}`;
   }
   if (responses.length > 0) {
-    const lines = responses.map((response) => `\n${describeMessage(response, `${indent}  `)}`);
+    const lines = responses.map((response) => `\n${describeMessage(response, format, `${indent}  `)}`);
     text += ` Responses:[${lines.join('')}\n${indent}]`;
   }
   return text;
 }
 
-function describeEntry(entry: Entry): string {
-  const content = entry.type === 'normal' ? quoteBytes(entry.data) : describeEncodedChange(entry.data);
+/** @deprecated Log the fields of the argument. */
+export function describeEntry(entry: Entry, format: DataFormatter = quoteBytes): string {
+  const content = entry.type === 'normal' ? format(entry.data) : describeEncodedChange(entry.data);
   return `${entry.term}/${entry.index} ${ENTRY_NAMES[entry.type]}${content === '' ? '' : ` ${content}`}`;
 }
 
-export function describeEntries(entries: readonly Entry[]): string {
-  return entries.map((entry) => `${describeEntry(entry)}\n`).join('');
+/** @deprecated Log the fields of the argument. */
+export function describeEntries(entries: readonly Entry[], format: DataFormatter = quoteBytes): string {
+  return entries.map((entry) => `${describeEntry(entry, format)}\n`).join('');
 }
 
-export function describeReady(ready: Ready): string {
+/** @deprecated Log the fields of the argument. */
+export function describeReady(ready: Ready, format: DataFormatter = quoteBytes): string {
   let text = '';
   if (ready.softState !== undefined) {
     text += `Lead:${ready.softState.leader} State:${ROLE_NAMES[ready.softState.role]}\n`;
@@ -94,35 +107,41 @@ export function describeReady(ready: Ready): string {
   if (ready.hardState !== undefined) text += `HardState ${describeHardState(ready.hardState)}\n`;
   if (ready.readStates.length > 0)
     text += `ReadStates [${ready.readStates.map(describeReadState).join(' ')}]\n`;
-  if (ready.entries.length > 0) text += `Entries:\n${describeEntries(ready.entries)}`;
+  if (ready.entries.length > 0) text += `Entries:\n${describeEntries(ready.entries, format)}`;
   if (ready.snapshot !== undefined) text += `Snapshot ${describeSnapshot(ready.snapshot)}\n`;
   if (ready.committedEntries.length > 0) {
-    text += `CommittedEntries:\n${describeEntries(ready.committedEntries)}`;
+    text += `CommittedEntries:\n${describeEntries(ready.committedEntries, format)}`;
   }
   if (ready.messages.length > 0) {
-    text += `Messages:\n${ready.messages.map((message) => `${describeMessage(message)}\n`).join('')}`;
+    text += `Messages:\n${ready.messages.map((message) => `${describeMessage(message, format)}\n`).join('')}`;
   }
   return text === '' ? '<empty Ready>' : `Ready MustSync=${ready.mustSync}:\n${text}`;
 }
 
-function describeHardState(state: HardState): string {
+/** @deprecated Log the fields of the argument. */
+export function describeHardState(state: HardState): string {
   const vote = state.vote === NO_NODE ? '' : ` Vote:${state.vote}`;
   return `Term:${state.term}${vote} Commit:${state.commit}`;
 }
 
+/** @deprecated Log the fields of the argument. */
 export function describeSnapshot(snapshot: Snapshot): string {
   const { index, term, confState } = snapshot.metadata;
   return `Index:${index} Term:${term} ConfState:${describeConfState(confState)}`;
 }
 
-function describeConfState(state: ConfState): string {
+/** @deprecated Log the fields of the argument. */
+export function describeConfState(state: ConfState): string {
   return (
     `Voters:${list(state.voters)} VotersOutgoing:${list(state.votersOutgoing)}` +
     ` Learners:${list(state.learners)} LearnersNext:${list(state.learnersNext)} AutoLeave:${state.autoLeave}`
   );
 }
 
-/** Describes a configuration, for example `voters=(1 2 4)&&(1 2 3) learners=(5) autoleave`. */
+/**
+ * Describes a configuration, for example `voters=(1 2 4)&&(1 2 3) learners=(5) autoleave`.
+ * @deprecated Log the fields of the argument.
+ */
 export function describeConfig(config: TrackerConfig): string {
   const { incoming, outgoing } = config.voters;
   let text = `voters=${set(incoming)}${outgoing.length > 0 ? `&&${set(outgoing)}` : ''}`;
@@ -132,7 +151,10 @@ export function describeConfig(config: TrackerConfig): string {
   return text;
 }
 
-/** Describes a progress, for example `StateReplicate match=14 next=17 paused inflight=2[full]`. */
+/**
+ * Describes a progress, for example `StateReplicate match=14 next=17 paused inflight=2[full]`.
+ * @deprecated Log the fields of the argument.
+ */
 export function describeProgress(progress: ProgressStatus): string {
   let text = `${PROGRESS_NAMES[progress.state]} match=${progress.match} next=${progress.next}`;
   if (progress.isLearner) text += ' learner';
@@ -145,7 +167,10 @@ export function describeProgress(progress: ProgressStatus): string {
   return text;
 }
 
-/** Describes the progress of all members, one per line, sorted by id. */
+/**
+ * Describes the progress of all members, one per line, sorted by id.
+ * @deprecated Log the fields of the argument.
+ */
 export function describeProgressMap(progress: ReadonlyMap<NodeId, ProgressStatus>): string {
   return [...progress]
     .sort(([a], [b]) => a - b)
@@ -153,12 +178,18 @@ export function describeProgressMap(progress: ReadonlyMap<NodeId, ProgressStatus
     .join('');
 }
 
-/** Describes membership changes, for example `v1 l2 r3`. */
-function describeConfChanges(changes: readonly ConfChangeSingle[]): string {
+/**
+ * Describes membership changes, for example `v1 l2 r3`.
+ * @deprecated Log the fields of the argument.
+ */
+export function describeConfChanges(changes: readonly ConfChangeSingle[]): string {
   return changes.map(({ type, nodeId }) => `${CHANGE_LETTERS[type]}${nodeId}`).join(' ');
 }
 
-/** Returns the message that etcd's library has for this error, or the error's own message. */
+/**
+ * Returns the message that etcd's library has for this error, or the error's own message.
+ * @deprecated Use `code` and `message` of the error.
+ */
 export function describeError(error: unknown): string {
   if (isRaftCoreError(error)) {
     switch (error.code) {
@@ -186,8 +217,11 @@ export function describeError(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** Returns a node id in hexadecimal, or the name of a local storage thread. */
-function describeTarget(id: NodeId): string {
+/**
+ * Returns a node id in hexadecimal, or the name of a local storage thread.
+ * @deprecated Use the id itself.
+ */
+export function describeTarget(id: NodeId): string {
   switch (id) {
     case NO_NODE:
       return 'None';

@@ -1,14 +1,30 @@
-/** Text in the format of etcd's Raft library, which the conformance scripts compare. Not part of the package. */
+/**
+ * Names of the first release. Most of them return text in the format of etcd's Raft library. The conformance scripts
+ * compare that text, and the core does not use it.
+ */
+import type { LogEntryType } from '../types.ts';
+
 export {
+  describeConfChanges,
   describeConfig,
+  describeConfState,
   describeEntries,
+  describeEntry,
   describeError,
+  describeHardState,
   describeMessage,
+  describeProgress,
   describeProgressMap,
   describeReady,
+  describeSnapshot,
+  describeTarget,
   ROLE_NAMES,
 } from './describe.ts';
+export type { DataFormatter } from './describe.ts';
 export { renderEvent } from './log-line.ts';
-export type { LogLevel } from './log-line.ts';
+export type { LogLevel, LogLine } from './log-line.ts';
 export { describeMajority } from './majority.ts';
 export { quoteBytes } from './quote.ts';
+
+/** @deprecated Use `LogEntryType`. */
+export type EntryType = LogEntryType;

@@ -36,7 +36,8 @@ export async function installSnapshot<Result>(
   const stored = loop.receiver.take(snapshot);
   const { index, term, confState, members, groupId } = stored.meta;
   // When a group is bootstrapped, this node has saved the first snapshot itself.
-  const isOwn = snapshotStore.latest() === stored;
+  const latest = snapshotStore.latest();
+  const isOwn = latest?.meta.index === index && latest.manifest.sha256 === stored.manifest.sha256;
   await loop.applyWorker.untilIdle();
   await loop.snapshotter.exclusive(async () => {
     if (!isOwn) await snapshotStore.install(stored);
