@@ -148,7 +148,10 @@ export interface StorageWarning {
     | 'snapshotBeyondLog'
     | 'cleanupFailed'
     | 'writesPaused'
-    | 'writesResumed';
+    | 'writesResumed'
+    // Deprecated: these problems are reported as `removalFailed` and `cleanupFailed`.
+    | 'leftoverRemoved'
+    | 'notCollected';
   readonly message: string;
   readonly path: string;
   readonly index?: number;

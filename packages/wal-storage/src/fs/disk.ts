@@ -1,6 +1,7 @@
 /** Accesses the local disk through `node:fs`. */
 import { fdatasync, fsync, ftruncate, promises, read, write } from 'node:fs';
 import { fstatSync, readSync, renameSync, statSync, writeSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { systemErrorCode } from '../errors.ts';
 import { closeDescriptor, openDescriptor, reserveDescriptors, withDescriptor } from './descriptors.ts';
 import { acquireDirectoryLock } from './directory-lock.ts';
@@ -100,9 +101,13 @@ class DiskFile implements OpenFile {
   async close(): Promise<void> {
     closeDescriptor(this.#fd);
   }
+
+  empty(): Promise<void> {
+    return this.truncate(0);
+  }
 }
 
-function openFile(path: string, flags: string): OpenFile {
+function openFile(path: string, flags: string): DiskFile {
   return new DiskFile(openDescriptor(path, flags, FILE_MODE));
 }
 
@@ -141,7 +146,13 @@ export class DiskFileSystem implements FileSystem {
     }
   }
 
-  async open(path: string, mode: 'read' | 'create' | 'update'): Promise<OpenFile> {
+  // The file has all optional methods. With two generic signatures, a subclass may still return any `OpenFile`.
+  open<File extends OpenFile = Required<OpenFile>>(path: string, mode: 'read'): Promise<File>;
+  open<File extends OpenFile = Required<OpenFile>>(
+    path: string,
+    mode: 'read' | 'create' | 'update',
+  ): Promise<File>;
+  async open(path: string, mode: 'read' | 'create' | 'update'): Promise<Required<OpenFile>> {
     if (mode === 'read') return openFile(path, 'r');
     if (mode === 'create') return openFile(path, 'wx+');
     try {
@@ -187,5 +198,11 @@ export class DiskFileSystem implements FileSystem {
 
   lock(directory: string, purpose?: LockPurpose): Promise<DirectoryLock> {
     return acquireDirectoryLock(directory, purpose);
+  }
+
+  /** @deprecated Use `rename`, then `syncDirectory`. */
+  async renameDurably(from: string, to: string): Promise<void> {
+    await this.rename(from, to);
+    await this.syncDirectory(dirname(to));
   }
 }

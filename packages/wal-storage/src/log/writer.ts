@@ -140,11 +140,12 @@ export class LogWriter {
     try {
       const written = needsFiller ? this.#writeAndFill(file, bytes) : file.writeDurably(bytes, this.#end);
       // If the file was deleted, the write would succeed, but the entries would be lost.
-      const isThere = file.isAt(this.#path);
+      const isThere = file.isAt?.(this.#path);
       if (this.#nameIsDurable) await written;
       else await waitForAll(written, this.#fileSystem.syncDirectory(this.#directory));
       this.#nameIsDurable = true;
-      if (!isThere) throw removedWhileOpen(this.#path);
+      if (!(isThere ?? (await this.#fileSystem.size(this.#path)) !== undefined))
+        throw removedWhileOpen(this.#path);
     } catch (error) {
       throw ioError(error, 'appending to the log', this.#path);
     }

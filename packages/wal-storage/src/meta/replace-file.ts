@@ -1,5 +1,6 @@
 /** Replaces files atomically: after a crash, a file has either the old contents or the new ones. */
 import { join } from 'node:path';
+import { renameAtOnce } from '../fs/rename-at-once.ts';
 import { isShortage } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 
@@ -33,7 +34,7 @@ export async function writeWholeFile(
   } finally {
     await file.close();
   }
-  const renamed = fileSystem.rename(temporary, path);
+  const renamed = renameAtOnce(fileSystem, file, temporary, path);
   onReplaced?.();
   await renamed;
 }

@@ -7,3 +7,4 @@ export { FaultyFileSystem } from './faulty-file-system.ts';
 export type { SystemCallObserver, InjectedFault, SystemCall } from './faulty-file-system.ts';
 export { MemoryDisk } from './memory-disk.ts';
 export type { DirectoryNode, DiskNode, Fate, FileNode } from './memory-disk.ts';
+export type { CallObserver } from './deprecated.ts';

@@ -153,6 +153,11 @@ export class MemoryDisk {
     this.#pending.push({ kind: 'truncate', file, sizeBytes });
   }
 
+  /** @deprecated Use `truncate(file, 0)`. */
+  empty(file: FileNode): void {
+    this.truncate(file, 0);
+  }
+
   syncFile(file: FileNode): void {
     this.#settle((item) => isContentsOf(item, file));
   }
