@@ -71,3 +71,4 @@ export type { PolicyAction } from './policy/actions.ts';
 export type { Evaluation, EvaluationRequest } from './policy/evaluate.ts';
 export type { ActiveEmergency } from './tables/emergencies.ts';
 export type { Assignment } from './tables/nodes.ts';
+export type { DriftedNode } from './deprecated.ts';

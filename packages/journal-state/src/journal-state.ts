@@ -10,6 +10,7 @@ import type { Sha256 } from './canonical.ts';
 import { EffectiveConfigs, toEnd } from './config/effective.ts';
 import { resolveKey } from './config/fold.ts';
 import { NodeDeltas } from './config/node-delta.ts';
+import { driftedNodes, withAssignment, type DriftedNode } from './deprecated.ts';
 import { readCommand } from './parse/command.ts';
 import { declarations } from './query/declarations.ts';
 import type { Declaration } from './query/declarations.ts';
@@ -123,7 +124,7 @@ export class JournalState implements JournalView {
    */
   apply(envelope: CommandEnvelope): ApplyOutcome {
     this.#digest = undefined;
-    return applyEnvelope(this.#tables, envelope, undefined);
+    return withAssignment(applyEnvelope(this.#tables, envelope, undefined));
   }
 
   /** Applies the bytes of `encodeCommand`. Bytes that are not JSON are refused as `malformed`. */
@@ -135,7 +136,7 @@ export class JournalState implements JournalView {
     } catch (error) {
       return { result: validationError(error), changes: NO_CHANGES, repeated: false };
     }
-    return applyEnvelope(this.#tables, read.envelope, 0, read.entryText);
+    return withAssignment(applyEnvelope(this.#tables, read.envelope, 0, read.entryText));
   }
 
   /**
@@ -390,6 +391,11 @@ export class JournalState implements JournalView {
   /** Returns the nodes of one virtual cluster, or of all. `hasName` skips others before their summary is created. */
   nodes(vcluster?: VClusterId, hasName = (_id: ComputeNodeId): boolean => true): Generator<NodeSummary> {
     return nodeSummaries(this.#tables, this.#deltas, vcluster, hasName);
+  }
+
+  /** @deprecated Use `nodes`, and keep those whose `config_state` is `Drifted`. */
+  driftedNodes(): Iterable<DriftedNode> {
+    return driftedNodes(this);
   }
 
   /** What nodes have reported after their boot. */

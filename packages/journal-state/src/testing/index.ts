@@ -2,3 +2,4 @@ export * from './builders.ts';
 export { JournalFixture, restoreFrom } from './fixture.ts';
 export { ReferenceModel, plainConfigAt, unsetKeys } from './model.ts';
 export type { PlainConfig } from './model.ts';
+export { aimed, commandLogs, deltas, PROPERTY_SCOPES } from './deprecated.ts';
