@@ -22,9 +22,10 @@ export interface BootSource {
   waitForSequence(sequence: number, signal: AbortSignal): Promise<void>;
   /**
    * Resolves when this member has applied everything that was committed before the call. Rejects if that cannot be
-   * determined.
+   * determined. Without it, a subscriber that is ahead of this member waits for its entries. If it names the entry that
+   * it follows, it must try another member.
    */
-  catchUp(): Promise<unknown>;
+  catchUp?(): Promise<unknown>;
   /** Calls back once after each batch of new entries. Returns a function that removes the listener. */
   onAppended(listener: () => void): () => void;
   /**
@@ -38,4 +39,9 @@ export interface BootSource {
 export function checkSource(source: BootSource): void {
   const refusal = source.refusal?.();
   if (refusal !== undefined) throw new BootStreamError('unavailable', `${refusal}: try another member`);
+}
+
+/** Returns true if the node can get certificates from the journal. Views for the first release have no registry. */
+export function isRegistered(view: Partial<Pick<JournalView, 'registry'>>, nodeId: string): boolean {
+  return view.registry?.get(nodeId) !== undefined;
 }

@@ -9,6 +9,7 @@ import type {
 } from 'node:http2';
 import type { AddressInfo, Socket } from 'node:net';
 import type { Admission, Admitted } from './admission.ts';
+import { breakOff } from './calls/break-off.ts';
 import { Deadlines } from './calls/deadlines.ts';
 import type { Expiring } from './calls/deadlines.ts';
 import { serveDuplex } from './calls/duplex.ts';
@@ -301,6 +302,11 @@ export class RpcServer<Identity = unknown> {
     const path = headers[':path'] ?? '';
     const method = this.#methods.get(path);
     const response = new ResponseStream(stream, share);
+    const { forward } = this.#options;
+    if (method === undefined && forward !== undefined) {
+      const forwarded = forward(stream, headers, identity, (code) => breakOff(stream, code));
+      return this.#expireAt(expiresAtMs, response, forwarded);
+    }
     if (method === undefined)
       return response.end(
         new RpcError(CODES.unimplemented, `The server does not implement the method ${path}`),

@@ -1,5 +1,7 @@
 import type { VClusterPolicy } from '@pact-journal/journal-state';
 import { loadZstd } from '@pact-journal/zstd';
+import { followUpdates } from '../deprecated/subscribe.ts';
+import type { ConfigUpdate, SubscribeOptions } from '../deprecated/subscribe.ts';
 import { BootStreamError } from '../errors.ts';
 import { DATA_SIZE_BYTES_MAX, RAW_SIZE_BYTES_MAX } from '../limits.ts';
 import { KNOWN_OVERLAY_KEY, MIN_SEQUENCE_KEY, NODE_DELTA_KEY } from '../metadata.ts';
@@ -112,6 +114,11 @@ export class BootClient {
   /** Receives and verifies the data of a boot, but does not decompress it. For load tests and caches. */
   async fetch(options: BootOptions): Promise<FetchedBoot> {
     return this.#attempt(options, (fetched) => fetched);
+  }
+
+  /** @deprecated Use `watch` of `@pact-journal/journal-client`. */
+  subscribe(options: SubscribeOptions): AsyncGenerator<ConfigUpdate, void> {
+    return followUpdates(this.#endpoints, options);
   }
 
   /** Closes the connections. Open calls fail. */

@@ -1,12 +1,15 @@
 import type { stream } from '@pact-journal/journal-proto';
-import type { ResponseStream } from '@pact-journal/rpc-server';
+import { conditionsOf, responseOf } from '../deprecated/server-call.ts';
+import type { ServerCall } from '../deprecated/server-call.ts';
 import { BootStreamError } from '../errors.ts';
 import { DEFAULT_BOOT_LIMITS } from '../limits.ts';
 import type { BootLimits } from '../limits.ts';
+import { isRegistered } from '../source.ts';
 import type { BootSource } from '../source.ts';
 import { Boots } from './boots.ts';
 import type { AdmittedBoot } from './boots.ts';
 import type { Interest } from './interest.ts';
+import type { BootResponse } from './response.ts';
 import { statusOf } from './status.ts';
 import { Subscriptions } from './subscriptions.ts';
 import type { SubscriptionStats, SubscriptionTerms } from './subscriptions.ts';
@@ -52,14 +55,22 @@ export class BootServer {
     const { nodeId, vclusterId } = request;
     const isPlaceholder = nodeId !== '' && vclusterId === DEFAULT_VCLUSTER;
     const view = this.#source.view();
-    const isKnown = view.assignment(nodeId) !== undefined || view.registry.get(nodeId) !== undefined;
+    const isKnown = view.assignment(nodeId) !== undefined || isRegistered(view, nodeId);
     return isPlaceholder && isKnown ? { ...request, vclusterId: '' } : request;
   }
 
+  /** @deprecated Pass a `ResponseStream`. This form serves a boot that `admitBoot` has admitted. */
+  boot(call: ServerCall, request: stream.BootConfigRequest, minSequence: number | undefined): void;
   /** Serves a boot. Throws `overloaded` if too many are open. */
-  boot(call: ResponseStream, request: stream.BootConfigRequest, conditions: BootConditions): void {
-    this.#admit(call);
-    this.#boots.serve(call, request, conditions);
+  boot(call: BootResponse, request: stream.BootConfigRequest, conditions: BootConditions): void;
+  boot(
+    call: BootResponse | ServerCall,
+    request: stream.BootConfigRequest,
+    conditions?: BootConditions | number,
+  ): void {
+    const response = responseOf(call);
+    if (typeof conditions === 'object') this.#admit(response);
+    this.#boots.serve(response, request, conditionsOf(conditions));
   }
 
   /**
@@ -73,6 +84,12 @@ export class BootServer {
   }
 
   #admit(call: Pick<AdmittedBoot, 'onceClosed'>): void {
+    this.admitBoot();
+    call.onceClosed(() => this.releaseBoot());
+  }
+
+  /** @deprecated Use `admit`, which also releases the boot. */
+  admitBoot(): void {
     if (this.#closed) throw this.#shuttingDown();
     if (this.#bootsActive >= this.limits.bootStreamsMax) {
       this.#bootsRefused += 1;
@@ -81,18 +98,26 @@ export class BootServer {
     }
     this.#bootsActive += 1;
     this.#bootsAdmitted += 1;
-    call.onceClosed(() => this.#releaseBoot());
   }
 
-  #releaseBoot(): void {
+  /** @deprecated Use `admit`, which also releases the boot. */
+  releaseBoot(): void {
     this.#bootsActive -= 1;
     if (this.#bootsActive > 0) return;
     for (const resolve of this.#whenIdle.splice(0)) resolve();
   }
 
-  subscribe(call: ResponseStream, request: stream.SubscribeRequest, terms: SubscriptionTerms): void {
+  /** @deprecated Pass a `ResponseStream` and the terms. */
+  subscribe(call: ServerCall, request: stream.SubscribeRequest): void;
+  /** Serves a subscription until the client or the server ends it. */
+  subscribe(call: BootResponse, request: stream.SubscribeRequest, terms: SubscriptionTerms): void;
+  subscribe(
+    call: BootResponse | ServerCall,
+    request: stream.SubscribeRequest,
+    terms: SubscriptionTerms = {},
+  ): void {
     if (this.#closed) call.end(statusOf(this.#shuttingDown()));
-    else this.#subscriptions.serve(call, request, terms);
+    else this.#subscriptions.serve(responseOf(call), request, terms);
   }
 
   stats(): BootServerStats {

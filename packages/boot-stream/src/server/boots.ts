@@ -6,10 +6,11 @@ import { FairQueue, OK } from '@pact-journal/rpc-server';
 import type { Frame, ResponseStream } from '@pact-journal/rpc-server';
 import { BootStreamError } from '../errors.ts';
 import type { BootLimits } from '../limits.ts';
-import { checkSource } from '../source.ts';
+import { checkSource, isRegistered } from '../source.ts';
 import type { BootSource } from '../source.ts';
 import { closingFrames, framesOf, isEmpty, overlayFrames } from '../wire/frames.ts';
 import { DividedOverlays } from './divided-overlays.ts';
+import type { BootResponse } from './response.ts';
 import { statusOf } from './status.ts';
 import { checkId } from './validate.ts';
 import type { BootConditions } from './validate.ts';
@@ -44,7 +45,7 @@ export class Boots {
   }
 
   /** Answers the call, now or later. */
-  serve(call: ResponseStream, request: stream.BootConfigRequest, conditions: BootConditions): void {
+  serve(call: BootResponse, request: stream.BootConfigRequest, conditions: BootConditions): void {
     this.queue(call, () => this.#serve(call, request, conditions));
   }
 
@@ -63,7 +64,7 @@ export class Boots {
     checkSource(this.#source);
   }
 
-  #serve(call: ResponseStream, request: stream.BootConfigRequest, conditions: BootConditions): void {
+  #serve(call: BootResponse, request: stream.BootConfigRequest, conditions: BootConditions): void {
     const { minSequence } = conditions;
     call.sendHeaders();
     try {
@@ -81,7 +82,7 @@ export class Boots {
   }
 
   async #serveFenced(
-    call: ResponseStream,
+    call: BootResponse,
     request: stream.BootConfigRequest,
     minSequence: number,
     conditions: BootConditions,
@@ -112,10 +113,9 @@ export class Boots {
   /** Reads everything in one turn of the event loop, so that the overlay and the delta belong to the same state. */
   #content(request: stream.BootConfigRequest, { appliesDelta }: BootConditions): BootContent {
     const view = this.#source.view();
-    const isRegistered = view.registry.get(request.nodeId) !== undefined;
     const vclusterId =
       request.vclusterId === ''
-        ? (view.assignment(request.nodeId) ?? (isRegistered ? NO_VCLUSTER : undefined))
+        ? (view.assignment(request.nodeId) ?? (isRegistered(view, request.nodeId) ? NO_VCLUSTER : undefined))
         : request.vclusterId;
     if (vclusterId === undefined) {
       throw new BootStreamError(
@@ -134,7 +134,7 @@ export class Boots {
    * because other virtual clusters, and a restored journal, can have other overlays with the same version.
    */
   #send(
-    call: ResponseStream,
+    call: BootResponse,
     { nodeDelta, overlay, divided }: BootContent,
     { knownOverlay }: BootConditions,
   ): void {
@@ -162,7 +162,7 @@ export class Boots {
    * the stream.
    */
   #sendOverlay(
-    call: ResponseStream,
+    call: BootResponse,
     frames: readonly Frame[],
     first: number,
     end: (last?: Frame) => void,
@@ -179,7 +179,7 @@ export class Boots {
     end(frames.at(-1));
   }
 
-  #finish(call: ResponseStream, nodeDelta: NodeDelta, baseVersion: number, last: Frame = []): void {
+  #finish(call: BootResponse, nodeDelta: NodeDelta, baseVersion: number, last: Frame = []): void {
     try {
       // The member may have stopped serving boots while the overlay was built or sent.
       checkSource(this.#source);

@@ -3,7 +3,6 @@ import type { stream } from '@pact-journal/journal-proto';
 import { nodesIn } from '@pact-journal/journal-state';
 import type { ConfigEntry, EntrySeq, JournalView } from '@pact-journal/journal-state';
 import { FairQueue } from '@pact-journal/rpc-server';
-import type { ResponseStream } from '@pact-journal/rpc-server';
 import { BootStreamError } from '../errors.ts';
 import type { BootLimits } from '../limits.ts';
 import { checkSource } from '../source.ts';
@@ -11,6 +10,7 @@ import type { BootSource } from '../source.ts';
 import { UpdateFrames } from '../wire/updates.ts';
 import { entriesOf, vclustersOfMove } from './interest.ts';
 import type { Interest } from './interest.ts';
+import type { BootResponse } from './response.ts';
 import { statusOf } from './status.ts';
 import { checkId } from './validate.ts';
 
@@ -27,7 +27,7 @@ export interface SubscriptionTerms {
  * connection has room. So no update is lost or repeated, and a slow subscriber needs no memory.
  */
 interface Subscriber {
-  readonly call: ResponseStream;
+  readonly call: BootResponse;
   readonly interest: Interest;
   /** Throws a BootStreamError if the caller may no longer get these updates. */
   readonly authorize: ((interest: Interest) => void) | undefined;
@@ -85,7 +85,7 @@ export class Subscriptions {
   }
 
   /** Serves the call until the client or the server ends it. */
-  serve(call: ResponseStream, request: stream.SubscribeRequest, terms: SubscriptionTerms): void {
+  serve(call: BootResponse, request: stream.SubscribeRequest, terms: SubscriptionTerms): void {
     const { follows } = terms;
     // If a member does not serve boots, its history can differ from the one that the client will follow.
     const isServing = this.#source.refusal?.() === undefined;
@@ -102,7 +102,8 @@ export class Subscriptions {
       }
       // An empty journal has no entry that a client can have seen.
       const isAhead = request.fromSequence > this.#source.view().entryCount;
-      if (isAhead && (follows !== undefined || this.#source.view().entryCount > 0)) {
+      const canCheck = this.#source.catchUp !== undefined && this.#source.view().entryCount > 0;
+      if (isAhead && (follows !== undefined || canCheck)) {
         void this.#serveAhead(call, request, terms);
         return;
       }
@@ -118,12 +119,13 @@ export class Subscriptions {
    * The client has seen more entries than this member has. Either the member is behind, or the journal was restored.
    */
   async #serveAhead(
-    call: ResponseStream,
+    call: BootResponse,
     request: stream.SubscribeRequest,
     terms: SubscriptionTerms,
   ): Promise<void> {
     try {
-      await this.#source.catchUp().catch((error: unknown) => {
+      const caughtUp = this.#source.catchUp?.() ?? Promise.reject(new Error('the source has no catchUp'));
+      await caughtUp.catch((error: unknown) => {
         const message = 'this member lacks entries that the subscriber has seen: try another member';
         throw new BootStreamError('unavailable', message, { cause: error });
       });
@@ -143,7 +145,7 @@ export class Subscriptions {
     return sequence === view.entryCount ? view.headHash : view.entry((sequence - 1) as EntrySeq)?.hash;
   }
 
-  #begin(call: ResponseStream, request: stream.SubscribeRequest, { authorize }: SubscriptionTerms): void {
+  #begin(call: BootResponse, request: stream.SubscribeRequest, { authorize }: SubscriptionTerms): void {
     const subscriber: Subscriber = {
       call,
       interest: this.#interestOf(request),
