@@ -4,6 +4,7 @@
  * - Before TypeScript 5.7, `Uint8Array` and `Buffer` have no type parameter.
  * - The types of @bufbuild/protobuf need TypeScript 5.7 too. Callers of the generated code need only a small part of them.
  * - tsup exports each name of a namespace (`export * as config`) only as a value or only as a type. Many are both.
+ * - fast-check is optional. Programs without it must compile, also if they import `./testing` of journal-state.
  */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,6 +34,8 @@ function finished(text) {
     .replace(/^type (\w+_([\w$]+)) = \2;$/gm, (line, alias, name) =>
       values.has(name) && !values.has(alias) ? `declare const ${alias}: typeof ${name};\n${line}` : line,
     )
+    .replace(/^import 'fast-check';\n/m, '')
+    .replace(/^import .* from 'fast-check';$/m, '// @ts-ignore: an optional dependency\n$&')
     .replace(/^ {2}export type \{/gm, '  export {')
     .replace(/^import \{[^}]*\} from '@bufbuild\/protobuf\/wire';$/m, PROTOBUF);
 }

@@ -33,7 +33,12 @@ const FORBIDDEN_CODE = [
     pattern: /\b(it|test|describe)\.(sk[i]p|on[l]y|to[d]o)\b|expect\(tr[u]e\)/,
     what: 'a test that does not test',
   },
-  { pattern: /@ts-(ig[n]ore|no[c]heck|expect-err[o]r)|eslint-dis[a]ble/, what: 'an escape from the checks' },
+  {
+    pattern: /@ts-(ig[n]ore|no[c]heck|expect-err[o]r)|eslint-dis[a]ble/,
+    what: 'an escape from the checks',
+    // It writes such a comment into the published declarations, for an optional dependency.
+    allowed: /^scripts\/finish-types\.mjs$/,
+  },
 ];
 
 /** Every word in the sources. */
@@ -50,10 +55,12 @@ for (const file of tracked) {
       if (pattern.test(line) && !allowed?.test(file)) report(`${file}:${at + 1}`, what);
     }
     if (!isCode) continue;
-    for (const { pattern, what } of FORBIDDEN_CODE) if (pattern.test(line)) report(`${file}:${at + 1}`, what);
+    for (const { pattern, what, allowed } of FORBIDDEN_CODE)
+      if (pattern.test(line) && !allowed?.test(file)) report(`${file}:${at + 1}`, what);
   }
   if (/\/src\/|\.proto$/.test(file)) for (const [word] of text.matchAll(/\w+/g)) words.add(word);
-  if (/\/src\/.*\.ts$/.test(file)) {
+  // A deprecated name stays, even if another package uses it now.
+  if (/\/src\/.*\.ts$/.test(file) && !/\/deprecated[./]/.test(file)) {
     for (const [, name] of text.matchAll(/^export (?:abstract )?(?:type|interface|class) (\w+)/gm)) {
       if (types.has(name)) report(file, `${types.get(name)} also exports a type ${name}: rename one`);
       types.set(name, file);

@@ -27,6 +27,8 @@ export function apiPage(directory) {
       names: declarations.exportsOf(resolve(directory, target.import.types)),
     }));
 
+  const deprecated = takeDeprecated(entries.map(({ names }) => names));
+
   /** The name under which the page shows each declaration. */
   const shown = new Map();
   for (const [exportedAs, { nodes }] of entries.flatMap(({ names }) => [...names]))
@@ -37,7 +39,7 @@ export function apiPage(directory) {
   let text = `# ${name}\n\n${NOTE}\n\n${description}. [README](../../packages/${basename(directory)}/README.md)\n`;
   const written = new Set();
   for (const { path, names } of entries) {
-    text += `\n## \`${path}\`\n`;
+    if (names.size > 0) text += `\n## \`${path}\`\n`;
     const again = [];
     for (const [exportedAs, found] of [...names].sort(byName)) {
       const [first] = found.nodes ?? [];
@@ -57,7 +59,51 @@ export function apiPage(directory) {
     .map(([, { name: localName, nodes }]) => [localName.replace(/\$\w+$/, ''), nodes]);
   if (others.length > 0) text += '\n## Types without an export\n';
   for (const [localName, nodes] of others.sort(byName)) text += section(localName, nodes, anchors);
-  return text;
+  return text + deprecatedSection(deprecated);
+}
+
+/** Returns the advice in the `@deprecated` tag of a declaration, or undefined if it has none. */
+function adviceOf(node) {
+  const tag = node.jsDoc?.at(-1).tags?.find(ts.isJSDocDeprecatedTag);
+  return tag && (ts.getTextOfJSDocComment(tag.comment) ?? '').replace(/\s+/g, ' ');
+}
+
+/** Returns the deprecated members of a declaration, at any depth. */
+function deprecatedIn(node) {
+  const found = [];
+  ts.forEachChild(node, (child) => {
+    found.push(...(adviceOf(child) === undefined ? deprecatedIn(child) : [child]));
+  });
+  return found;
+}
+
+/** Removes the deprecated names from the exports of each entry. Returns them and all deprecated members, with the advice. */
+function takeDeprecated(exportsOfEntries) {
+  const deprecated = new Map();
+  for (const names of exportsOfEntries) {
+    for (const [name, { nodes = [] }] of names) {
+      const advice = nodes.map(adviceOf);
+      if (nodes.length > 0 && !advice.includes(undefined)) {
+        deprecated.set(name, advice[0]);
+        names.delete(name);
+      } else {
+        for (const member of nodes.flatMap(deprecatedIn))
+          if (member.name !== undefined) deprecated.set(`${name}.${member.name.getText()}`, adviceOf(member));
+      }
+    }
+  }
+  return deprecated;
+}
+
+/** Returns one list, in which names with the same advice share a line. */
+function deprecatedSection(deprecated) {
+  const lines = new Map();
+  for (const [name, advice] of [...deprecated].sort(byName))
+    lines.set(advice, [...(lines.get(advice) ?? []), `\`${name}\``]);
+  const list = [...lines].map(([advice, names]) => `- ${names.join(', ')}: ${advice}\n`).join('');
+  return list === ''
+    ? ''
+    : `\n## Deprecated\n\nPrograms for earlier releases can still use these names.\n\n${list}`;
 }
 
 const byName = ([left], [right]) => (left < right ? -1 : 1);
@@ -71,8 +117,14 @@ function section(name, nodes, anchors) {
 }
 
 function codeOf(node, hasComment) {
-  return node
-    .getText(node.getSourceFile(), hasComment)
+  const source = node.getSourceFile();
+  let code = '';
+  let at = node.getStart(source, hasComment);
+  for (const member of deprecatedIn(node)) {
+    code += source.text.slice(at, member.getFullStart());
+    at = member.getEnd();
+  }
+  return (code + source.text.slice(at, node.getEnd()))
     .replace(/^((?:\/\*\*[^]*?\*\/\s*)?)(?:export )?declare /, '$1')
     .replace(/^ *#private;\n/gm, '')
     .replace(/\b(\w+)\$\w+\b/g, '$1')
@@ -125,7 +177,7 @@ class Declarations {
     const found = new Map();
     const visit = (node, path) => {
       // Some classes are only for reading. Their constructors take internal types.
-      if (ts.isConstructorDeclaration(node)) return;
+      if (ts.isConstructorDeclaration(node) || adviceOf(node) !== undefined) return;
       if (ts.isIdentifier(node)) {
         const { nodes: used, path: place, name } = this.#resolve(path, { name: node.text });
         if (used === undefined || found.has(used[0])) return;
