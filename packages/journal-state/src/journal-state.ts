@@ -34,10 +34,8 @@ import { nodesReached } from './query/reach.ts';
 import { NodeRegistry } from './query/registry.ts';
 import { evaluate } from './policy/evaluate.ts';
 import type { Evaluation, EvaluationRequest } from './policy/evaluate.ts';
-import { captureSnapshot } from './snapshot/capture.ts';
-import type { JournalSnapshot } from './snapshot/capture.ts';
-import { isPresent } from './tables/nodes.ts';
-import type { Assignment } from './tables/nodes.ts';
+import { captureSnapshot, type JournalSnapshot } from './snapshot/capture.ts';
+import { isPresent, type Assignment } from './tables/nodes.ts';
 import { Tables } from './tables/tables.ts';
 import { msToTimestamp } from './timestamp.ts';
 import type {

@@ -19,7 +19,7 @@ const textOf = (data: Uint8Array): string => new TextDecoder().decode(data);
 class FirstFileSystem extends FaultyFileSystem {
   override async open(path: string, mode: 'read' | 'create' | 'update'): Promise<OpenFile> {
     const { read, write, empty, writeDurably, sync, close } = await super.open(path, mode);
-    return { read, write, empty, writeDurably, sync, close };
+    return { read, write, empty, writeDurably, sync, close } as OpenFile;
   }
 
   override async rename(from: string, to: string): Promise<void> {

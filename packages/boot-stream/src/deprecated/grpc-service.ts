@@ -5,9 +5,9 @@ import { FOLLOWS_KEY, stream } from '@pact-journal/journal-proto';
 import { FRAME_PREFIX_BYTES } from '@pact-journal/rpc-server';
 import type { CallStatus, Frame } from '@pact-journal/rpc-server';
 import type { BootServer } from '../server/boot-server.ts';
-import type { BootResponse } from '../server/response.ts';
 import { statusOf } from '../server/status.ts';
 import { parseConditions } from '../server/validate.ts';
+import type { ServerCall } from './server-call.ts';
 
 const asIs = (message: Buffer): Buffer => message;
 const { streamBootConfig, subscribeConfigUpdates } = stream.BootConfigServiceDefinition;
@@ -39,12 +39,12 @@ export function bootServiceHandlers(server: BootServer): UntypedServiceImplement
   };
 }
 
-class GrpcJsResponse implements BootResponse {
+class GrpcJsResponse implements ServerCall {
+  onClose: (() => void) | undefined;
   onDrain: (() => void) | undefined;
   closed = false;
   readonly share: unknown;
   readonly #call: ServerWritableStream<unknown, Buffer>;
-  readonly #whenClosed: (() => void)[] = [];
   #ended = false;
 
   constructor(call: ServerWritableStream<unknown, Buffer>) {
@@ -57,11 +57,6 @@ class GrpcJsResponse implements BootResponse {
   /** Returns the first value of a key in the metadata of the request. */
   header(name: string): string | undefined {
     return this.#call.metadata.get(name)[0]?.toString();
-  }
-
-  onceClosed(listener: () => void): void {
-    if (this.closed) listener();
-    else this.#whenClosed.push(listener);
   }
 
   sendHeaders(more: Readonly<Record<string, string>> = {}): void {
@@ -90,8 +85,9 @@ class GrpcJsResponse implements BootResponse {
   }
 
   #close(): void {
+    if (this.closed) return;
     this.closed = true;
-    for (const listener of this.#whenClosed.splice(0)) listener();
+    this.onClose?.();
   }
 }
 

@@ -5,7 +5,7 @@ import type { BootConditions } from '../server/validate.ts';
 
 /** @deprecated Use `ResponseStream` of `@pact-journal/rpc-server`. */
 export interface ServerCall {
-  sendHeaders(): void;
+  sendHeaders(more?: Readonly<Record<string, string>>): void;
   /** Queues one message. Returns false if enough is queued. */
   write(frame: Frame): boolean;
   /** Sends the frames in `closing`, then the status. */
@@ -39,7 +39,7 @@ export function responseOf(call: BootResponse | ServerCall): BootResponse {
         listener();
       };
     },
-    sendHeaders: () => call.sendHeaders(),
+    sendHeaders: (more) => call.sendHeaders(more),
     write: (frame) => call.write(frame),
     end: (status, closing) => call.end(status, closing),
     abort: () => call.abort(),

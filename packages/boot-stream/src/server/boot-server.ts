@@ -1,4 +1,5 @@
 import type { stream } from '@pact-journal/journal-proto';
+import type { ResponseStream } from '@pact-journal/rpc-server';
 import { conditionsOf, responseOf } from '../deprecated/server-call.ts';
 import type { ServerCall } from '../deprecated/server-call.ts';
 import { BootStreamError } from '../errors.ts';
@@ -9,7 +10,6 @@ import type { BootSource } from '../source.ts';
 import { Boots } from './boots.ts';
 import type { AdmittedBoot } from './boots.ts';
 import type { Interest } from './interest.ts';
-import type { BootResponse } from './response.ts';
 import { statusOf } from './status.ts';
 import { Subscriptions } from './subscriptions.ts';
 import type { SubscriptionStats, SubscriptionTerms } from './subscriptions.ts';
@@ -59,12 +59,16 @@ export class BootServer {
     return isPlaceholder && isKnown ? { ...request, vclusterId: '' } : request;
   }
 
-  /** @deprecated Pass a `ResponseStream`. This form serves a boot that `admitBoot` has admitted. */
-  boot(call: ServerCall, request: stream.BootConfigRequest, minSequence: number | undefined): void;
-  /** Serves a boot. Throws `overloaded` if too many are open. */
-  boot(call: BootResponse, request: stream.BootConfigRequest, conditions: BootConditions): void;
+  /** @deprecated Pass a `ResponseStream`. Unless you pass conditions, call `admitBoot` first. */
   boot(
-    call: BootResponse | ServerCall,
+    call: ServerCall,
+    request: stream.BootConfigRequest,
+    conditions: BootConditions | number | undefined,
+  ): void;
+  /** Serves a boot. Throws `overloaded` if too many are open. */
+  boot(call: ResponseStream, request: stream.BootConfigRequest, conditions: BootConditions): void;
+  boot(
+    call: ResponseStream | ServerCall,
     request: stream.BootConfigRequest,
     conditions?: BootConditions | number,
   ): void {
@@ -108,11 +112,11 @@ export class BootServer {
   }
 
   /** @deprecated Pass a `ResponseStream` and the terms. */
-  subscribe(call: ServerCall, request: stream.SubscribeRequest): void;
+  subscribe(call: ServerCall, request: stream.SubscribeRequest, terms?: SubscriptionTerms): void;
   /** Serves a subscription until the client or the server ends it. */
-  subscribe(call: BootResponse, request: stream.SubscribeRequest, terms: SubscriptionTerms): void;
+  subscribe(call: ResponseStream, request: stream.SubscribeRequest, terms: SubscriptionTerms): void;
   subscribe(
-    call: BootResponse | ServerCall,
+    call: ResponseStream | ServerCall,
     request: stream.SubscribeRequest,
     terms: SubscriptionTerms = {},
   ): void {

@@ -146,7 +146,7 @@ export class DiskFileSystem implements FileSystem {
     }
   }
 
-  // The file has all optional methods. With two generic signatures, a subclass may still return any `OpenFile`.
+  // The file has the deprecated `empty` too. With two generic signatures, a subclass may still return any `OpenFile`.
   open<File extends OpenFile = Required<OpenFile>>(path: string, mode: 'read'): Promise<File>;
   open<File extends OpenFile = Required<OpenFile>>(
     path: string,

@@ -12,8 +12,8 @@ export interface OpenFile {
   read(into: Uint8Array, position: number): Promise<number>;
   /** Writes all of `data` at `position`, or rejects. Durable only after `sync`. */
   write(data: Uint8Array, position: number): Promise<void>;
-  /** Shortens the file. Durable only after `sync`. Without it, each start copies the newest file of the log. */
-  truncate?(sizeBytes: number): Promise<void>;
+  /** Shortens the file. Durable only after `sync`. */
+  truncate(sizeBytes: number): Promise<void>;
   /** Calls `write`, then `sync`. For small data, the sync has already started when this returns its promise. */
   writeDurably(data: Uint8Array, position: number): Promise<void>;
   /**
@@ -21,12 +21,15 @@ export interface OpenFile {
    * the data was lost.
    */
   sync(): Promise<void>;
-  /** Returns false if the file at `path` was deleted or replaced. Without it, only a deletion is detected. */
-  isAt?(path: string): boolean;
+  /** Returns false if the file at `path` was deleted or replaced. */
+  isAt(path: string): boolean;
   close(): Promise<void>;
   /** @deprecated Use `truncate(0)`. */
   empty?(): Promise<void>;
 }
+
+/** A file of any file system. Those for the first release have neither `truncate` nor `isAt`. */
+export type AnyOpenFile = Omit<OpenFile, 'truncate' | 'isAt'> & Partial<OpenFile>;
 
 export interface DirectoryItem {
   readonly name: string;

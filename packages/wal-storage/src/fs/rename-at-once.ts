@@ -1,4 +1,4 @@
-import type { FileSystem, OpenFile } from './file-system.ts';
+import type { AnyOpenFile, FileSystem } from './file-system.ts';
 
 /**
  * Renames `file`, which has its new name before this returns its promise. In a file system for the first release, files
@@ -6,7 +6,7 @@ import type { FileSystem, OpenFile } from './file-system.ts';
  */
 export function renameAtOnce(
   fileSystem: FileSystem,
-  file: OpenFile,
+  file: AnyOpenFile,
   from: string,
   to: string,
 ): Promise<void> {

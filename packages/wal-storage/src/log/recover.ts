@@ -3,7 +3,7 @@ import { basename, dirname, join } from 'node:path';
 import { TimeSlicer } from '@pact-journal/zstd';
 import { WalStorageError, ioError, isShortage } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
-import type { DirectoryItem, FileSystem } from '../fs/file-system.ts';
+import type { AnyOpenFile, DirectoryItem, FileSystem } from '../fs/file-system.ts';
 import { parseWalFileName, walFileName } from '../layout.ts';
 import { replaceFile, TEMPORARY_SUFFIX } from '../meta/replace-file.ts';
 import type { Bounds } from '../meta/metadata.ts';
@@ -222,7 +222,7 @@ async function rewriteLastAppend(
   path: string,
   { bytes, position }: NonNullable<LastFile['lastAppend']>,
 ): Promise<void> {
-  const opened = await fileSystem.open(path, 'update');
+  const opened: AnyOpenFile = await fileSystem.open(path, 'update');
   try {
     // A full disk must not prevent the start.
     await opened.write(bytes, position).catch((error: unknown) => {

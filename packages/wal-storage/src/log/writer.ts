@@ -7,7 +7,7 @@
 import { join } from 'node:path';
 import type { Entry } from '@pact-journal/raft-core';
 import { WalStorageError, ioError, isShortage } from '../errors.ts';
-import type { FileSystem, OpenFile } from '../fs/file-system.ts';
+import type { AnyOpenFile, FileSystem, OpenFile } from '../fs/file-system.ts';
 import { walFileName } from '../layout.ts';
 import { encodeAppend } from './line.ts';
 import type { PayloadFormat } from './line.ts';
@@ -135,7 +135,7 @@ export class LogWriter {
   /** Can be retried: the next attempt overwrites what a failed one has written. */
   async #writeDurably(bytes: Uint8Array, isLast: boolean): Promise<void> {
     this.#open ??= await this.#openFile('update');
-    const file = this.#open;
+    const file: AnyOpenFile = this.#open;
     const needsFiller = !isLast && this.#end + bytes.length > this.#filledTo;
     try {
       const written = needsFiller ? this.#writeAndFill(file, bytes) : file.writeDurably(bytes, this.#end);
@@ -151,7 +151,7 @@ export class LogWriter {
     }
   }
 
-  async #writeAndFill(file: OpenFile, bytes: Uint8Array): Promise<void> {
+  async #writeAndFill(file: AnyOpenFile, bytes: Uint8Array): Promise<void> {
     await file.write(bytes, this.#end);
     const end = this.#end + bytes.length;
     const wanted = Math.min(Math.max(end, FILL_SIZE_BYTES_MIN), FILLER_SIZE_BYTES_MAX);

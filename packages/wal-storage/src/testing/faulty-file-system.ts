@@ -144,7 +144,7 @@ export class FaultyFileSystem implements FileSystem {
     return this.disk.exists(path) ? this.disk.file(path).current.length : undefined;
   }
 
-  // The file has all optional methods. With two generic signatures, a subclass may still return any `OpenFile`.
+  // The file has the deprecated `empty` too. With two generic signatures, a subclass may still return any `OpenFile`.
   open<File extends OpenFile = Required<OpenFile>>(path: string, mode: 'read'): Promise<File>;
   open<File extends OpenFile = Required<OpenFile>>(
     path: string,
