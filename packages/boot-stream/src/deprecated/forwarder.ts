@@ -52,7 +52,7 @@ class ForwardedCall {
   readonly #stream: ServerHttp2Stream;
   /** Resets the stream of the client. */
   readonly breakOff: (code: number) => void;
-  /** These trailers replace those of the server. */
+  /** These trailers replace the trailers of the server. */
   verdict: OutgoingHttpHeaders | undefined;
 
   constructor(stream: ServerHttp2Stream, breakOff: (code: number) => void) {

@@ -8,6 +8,7 @@ export type LogLevel = 'DEBUG' | 'INFO' | 'WARN' | 'ERROR';
 
 /** @deprecated Log the fields of the `RaftEvent`. */
 export interface LogLine {
+  /** How important the line is. */
   readonly level: LogLevel;
   /** Without the level. */
   readonly text: string;
