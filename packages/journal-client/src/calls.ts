@@ -7,6 +7,7 @@ import type { Endpoint, Endpoints } from './endpoints.ts';
 import { JournalClientError } from './errors.ts';
 import { asClientError, errorOf, failureOf, noResponse } from './failures.ts';
 import type { AttemptFailure } from './failures.ts';
+import { requestFor } from './first-release.ts';
 import type { CallOptions, ResolvedClientOptions, WriteOptions } from './options.ts';
 
 /**
@@ -59,14 +60,16 @@ export class Calls {
     convert: (response: Response) => Result,
     wanted?: (response: Response) => boolean,
   ): Promise<Result> {
-    const attempt = ({ endpoint, metadata, deadline }: Attempt): Promise<Response> => {
+    const attempt = async ({ endpoint, metadata, deadline }: Attempt): Promise<Response> => {
+      const sent = await requestFor({ ...endpoint, metadata, deadline }, method.path, request);
+      if (isAborted(call)) throw aborted(call);
       return new Promise<Response>((resolve, reject) => {
         const empty = `${call.doing}: ${endpoint.address} sent an empty answer`;
         const running = endpoint.client.makeUnaryRequest(
           method.path,
           method.requestSerialize,
           method.responseDeserialize,
-          request,
+          sent,
           metadata,
           { deadline },
           (error: ServiceError | null, response?: Response) => {
@@ -133,13 +136,15 @@ export class Calls {
     call: CallDescription,
   ): AsyncGenerator<Response, void> {
     let address = '';
-    const opened = await this.#repeat(call, async ({ endpoint, metadata }) => {
+    const opened = await this.#repeat(call, async ({ endpoint, metadata, deadline }) => {
       address = endpoint.address;
+      const sent = await requestFor({ ...endpoint, metadata, deadline }, method.path, request);
+      if (isAborted(call)) throw aborted(call);
       const messages: ClientReadableStream<Response> = endpoint.client.makeServerStreamRequest(
         method.path,
         method.requestSerialize,
         method.responseDeserialize,
-        request,
+        sent,
         metadata,
         {},
       );

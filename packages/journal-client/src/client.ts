@@ -1,6 +1,7 @@
 import {
   configStateFromWire,
   entryTypeToWire,
+  firstRelease,
   journal,
   fromJson,
   newOperationToWire,
@@ -229,7 +230,7 @@ export class JournalClient extends PolicyCalls {
       { sequence },
       options,
       ({ entry, ownValues }) => ({
-        ...fromJson<ConfigEntry>(entry, 'entry'),
+        ...firstRelease.entry.decode(entry, 'entry'),
         ...(ownValues === undefined
           ? {}
           : { own_values: fromJson<NonNullable<EntryDetail['own_values']>>(ownValues, 'own_values') }),
@@ -248,8 +249,11 @@ export class JournalClient extends PolicyCalls {
       limit: filter.limit,
       since: filter.since,
     };
+    // A server of the first release ignores `since`.
+    const isRecent = ({ timestamp }: ConfigEntry): boolean =>
+      filter.since === undefined || Date.parse(timestamp) >= Date.parse(filter.since);
     return this.#calls.list('listing entries', query.listJournalEntries, request, options, ({ entries }) =>
-      entries.map((entry) => fromJson<ConfigEntry>(entry, 'entries')),
+      entries.map((entry) => firstRelease.entry.decode(entry, 'entries')).filter(isRecent),
     );
   }
 
@@ -263,7 +267,7 @@ export class JournalClient extends PolicyCalls {
     const request = { kind, key, scope: optionalScope(filter.scope), limit: filter.limit };
     const doing = `reading the history of ${kind} ${key}`;
     return this.#calls.list(doing, query.getHistory, request, options, ({ entries }) =>
-      entries.map((entry) => fromJson<ConfigEntry>(entry, 'entries')),
+      entries.map((entry) => firstRelease.entry.decode(entry, 'entries')),
     );
   }
 
@@ -276,7 +280,7 @@ export class JournalClient extends PolicyCalls {
       rightAsOf: right.as_of,
     };
     return await this.#calls.read('comparing configurations', query.diff, request, options, ({ delta }) =>
-      fromJson<StateDelta>(delta, 'delta'),
+      firstRelease.delta.decode(delta, 'delta'),
     );
   }
 
@@ -292,7 +296,7 @@ export class JournalClient extends PolicyCalls {
       query.getEffectiveConfig,
       request,
       options,
-      ({ items }) => items.map((item) => fromJson<BlamedItem>(item, 'items')),
+      ({ items }) => items.map((item) => firstRelease.item.decode(item, 'items')),
     );
   }
 
@@ -311,7 +315,7 @@ export class JournalClient extends PolicyCalls {
   ): Promise<readonly EmergencyStatus[]> {
     const request = { staleOnly: filter.stale_only };
     return await this.#calls.read('listing emergencies', query.listEmergencies, request, options, (answer) =>
-      answer.emergencies.map((emergency) => fromJson<EmergencyStatus>(emergency, 'emergencies')),
+      answer.emergencies.map((emergency) => firstRelease.emergency.decode(emergency, 'emergencies')),
     );
   }
 

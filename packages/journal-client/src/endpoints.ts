@@ -1,5 +1,5 @@
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
-import { firstConnected, isConnecting, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
+import { firstConnected, firstRelease, isConnecting, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
 import { JournalClientError } from './errors.ts';
 import type { ResolvedClientOptions } from './options.ts';
 
@@ -81,6 +81,7 @@ export class Endpoints {
   /** Returns the metadata of a call, with a current token. */
   async metadata(requestId?: string): Promise<Metadata> {
     const metadata = new Metadata();
+    metadata.set(firstRelease.READS_JSON_KEY, '1');
     const token = await this.#options.token();
     if (token !== undefined) metadata.set('authorization', `Bearer ${token}`);
     if (requestId !== undefined) metadata.set(REQUEST_ID_KEY, requestId);

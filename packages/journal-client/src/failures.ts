@@ -1,7 +1,7 @@
 /** Interprets failed gRPC calls, for the caller and for the next attempt. */
 import { status } from '@grpc/grpc-js';
 import type { ServiceError, StatusObject } from '@grpc/grpc-js';
-import { isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
+import { firstRelease, isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
 import { isJournalStateError } from '@pact-journal/journal-state';
 import { isJournalClientError, JournalClientError } from './errors.ts';
 
@@ -58,12 +58,13 @@ export function failureOfStatus(
 ): AttemptFailure {
   const [validationCode] = metadata.get(VALIDATION_CODE_KEY);
   const answered = metadata.get('content-type').length > 0;
+  const isUnknownCall = code === status.UNIMPLEMENTED && details.startsWith('The server does not implement');
   const kind = kindOf(code, details, answered);
   return {
     kind,
     endpoint,
     grpcCode: code,
-    reason: details,
+    reason: isUnknownCall ? `${details}; the versions differ, or ${endpoint} is no journal server` : details,
     outcomeUnknown: kind === 'noAnswer' || metadata.get(OUTCOME_KEY).includes('unknown'),
     validationCode: validationCode === undefined ? undefined : String(validationCode),
     cause,
@@ -129,6 +130,11 @@ export function errorOf(
 /** Converts errors of the conversion to `malformed`. Returns other errors unchanged. */
 export function asClientError(error: unknown, doing: string): unknown {
   if (isJournalClientError(error)) return error;
+  if (error instanceof firstRelease.VersionsDifferError) {
+    // A spool keeps a record that fails with this code.
+    const details = { cause: error, grpcCode: status.UNIMPLEMENTED };
+    return new JournalClientError('refused', `${doing}: ${error.message}`, details);
+  }
   if (isWireError(error) || isJournalStateError(error))
     return new JournalClientError('malformed', `${doing}: ${error.message}`, { cause: error });
   return error;

@@ -2,7 +2,13 @@
  * Converts answers to the journal's types. Invalid answers fail with `malformed`, or with a `WireError` that becomes
  * it.
  */
-import { fromJson, identityToWire, scopeToWire, timestampFromWire } from '@pact-journal/journal-proto';
+import {
+  firstRelease,
+  fromJson,
+  identityToWire,
+  scopeToWire,
+  timestampFromWire,
+} from '@pact-journal/journal-proto';
 import type { config, journal, policy } from '@pact-journal/journal-proto';
 import type { Scope, StateDelta, VClusterId } from '@pact-journal/journal-state';
 import { JournalClientError } from './errors.ts';
@@ -44,7 +50,7 @@ export function assignReceiptFromWire(answer: journal.AssignNodeResponse): Assig
 
 export function previewFromWire(answer: journal.PreviewEntryResponse): EntryPreview {
   return {
-    delta: fromJson<StateDelta>(answer.delta, 'delta'),
+    delta: firstRelease.delta.decode(answer.delta, 'delta'),
     nodes: answer.nodes.map(({ nodeIds, delta }) => ({
       node_ids: nodeIds,
       delta: fromJson<StateDelta>(delta, 'nodes.delta'),

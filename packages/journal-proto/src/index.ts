@@ -26,3 +26,7 @@ export * from './map/node.ts';
 export * from './map/report.ts';
 export * from './map/overlay.ts';
 export * from './map/json.ts';
+
+/** @internal Only for the packages of the journal. It can change in any release. */
+export * as firstRelease from './first-release/index.ts';
+export * from './deprecated.ts';

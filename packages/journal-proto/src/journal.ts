@@ -1,5 +1,6 @@
 /** The package pact.journal: the older service, and the journal's other services. */
 export * from './gen/pact/journal.ts';
+export * from './gen/pact/journal_admin.ts';
 export * from './gen/pact/journal_append.ts';
 export * from './gen/pact/journal_audit.ts';
 export * from './gen/pact/journal_backup.ts';

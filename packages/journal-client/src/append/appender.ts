@@ -236,6 +236,15 @@ export class Appender implements SessionHost {
     this.#flush();
   }
 
+  unsupported(pending: PendingAppend, error: unknown): void {
+    const { doing, lastFailure, uncertain } = pending;
+    // Another server may have appended it in an earlier attempt.
+    this.#reject(
+      pending,
+      uncertain && lastFailure !== undefined ? errorOf(doing, [lastFailure], true) : error,
+    );
+  }
+
   outcome(
     pending: PendingAppend,
     outcome: NonNullable<journal.AppendOutcome['outcome']>,
@@ -300,7 +309,8 @@ export class Appender implements SessionHost {
       pending.lastFailure = failure;
       if (failure.kind !== 'notConnected') pending.uncertain = true;
     }
-    if (failure.kind === 'notConnected') for (const pending of this.#outbox) pending.lastFailure = failure;
+    if (failure.kind === 'notConnected' || unanswered.length === 0)
+      for (const pending of this.#outbox) pending.lastFailure = failure;
     this.#endpoints.defer(session.endpoint.address);
     if (isFinal(failure, session)) {
       for (const pending of [...unanswered, ...this.#outbox.splice(0)])

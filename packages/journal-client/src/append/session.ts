@@ -1,8 +1,8 @@
 import { Metadata, status } from '@grpc/grpc-js';
 import type { ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-js';
-import { journal } from '@pact-journal/journal-proto';
+import { firstRelease, journal } from '@pact-journal/journal-proto';
 import type { Endpoint } from '../endpoints.ts';
-import { failureOfStatus } from '../failures.ts';
+import { asClientError, failureOfStatus } from '../failures.ts';
 import type { AttemptFailure } from '../failures.ts';
 import { encodeRequest } from './pending.ts';
 import type { PendingAppend } from './pending.ts';
@@ -23,6 +23,8 @@ export interface SessionHost {
   ): void;
   /** Reports the end of the stream. The outcome of unanswered appends is unknown. */
   over(session: AppendSession, unanswered: readonly PendingAppend[], failure: AttemptFailure): void;
+  /** Reports an append that was not sent, because the release of the server cannot do it. */
+  unsupported(pending: PendingAppend, error: unknown): void;
   /** Reports that the stream accepts messages again. */
   writable(): void;
 }
@@ -49,6 +51,8 @@ export class AppendSession {
   #answeredMs = 0;
   /** Runs while there are unanswered appends. */
   #watch: NodeJS.Timeout | undefined;
+  /** Undefined until the server has answered. Nothing is sent before. */
+  #isFirstRelease: boolean | undefined;
   #blocked = false;
   #over = false;
   /** True if the server was the leader when the stream was opened, or since the first answer. */
@@ -75,21 +79,43 @@ export class AppendSession {
     });
     this.#call.on('error', (error: ServiceError) => this.#end(error, error));
     this.#call.on('status', (end: StatusObject) => this.#end(end, undefined));
+    firstRelease.runsOn({ client: endpoint.client, metadata, deadline: Date.now() + patienceMs }).then(
+      (isFirstRelease) => {
+        this.#isFirstRelease = isFirstRelease;
+        this.#host.writable();
+      },
+      (error: ServiceError) => {
+        this.#end(error, error);
+        this.#call.cancel();
+      },
+    );
   }
 
   get writable(): boolean {
-    return !this.#over && !this.#blocked;
+    return !this.#over && !this.#blocked && this.#isFirstRelease !== undefined;
   }
 
   /** Sends the appends in one message. The caller checks the limits. */
   send(batch: readonly PendingAppend[]): void {
     const sentMs = performance.now();
+    const items: Uint8Array[] = [];
     for (const pending of batch) {
+      try {
+        items.push(this.#isFirstRelease === true ? this.#forFirstRelease(pending.item) : pending.item);
+      } catch (error) {
+        this.#host.unsupported(pending, asClientError(error, pending.doing));
+        continue;
+      }
       pending.inFlight = true;
       this.#unanswered.set(pending.correlationId, { pending, sentMs, overtaken: false });
     }
     this.#watchOldest();
-    this.#blocked = !this.#call.write(encodeRequest(batch.map(({ item }) => item)));
+    if (items.length > 0) this.#blocked = !this.#call.write(encodeRequest(items));
+  }
+
+  #forFirstRelease(item: Uint8Array): Uint8Array {
+    const converted = firstRelease.encodeItem(journal.AppendItem.decode(item), this.endpoint.address);
+    return journal.AppendItem.encode(converted).finish();
   }
 
   /** Ends the requests. Answers are still processed. */

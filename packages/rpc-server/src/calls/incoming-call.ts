@@ -1,4 +1,4 @@
-import type { IncomingHttpHeaders } from 'node:http2';
+import type { Http2Session, IncomingHttpHeaders } from 'node:http2';
 import { CODES, RpcError } from '../status.ts';
 import type { ResponseStream } from './response-stream.ts';
 
@@ -6,7 +6,8 @@ import type { ResponseStream } from './response-stream.ts';
 export type CallOrigin = Pick<
   ResponseStream,
   'address' | 'onceClosed' | 'share' | 'startedMs' | 'statusCode'
->;
+> &
+  Partial<Pick<ResponseStream, 'connection'>>;
 
 /** The headers, the caller and the deadline of a call. */
 export class IncomingCall<Identity = unknown> {
@@ -38,6 +39,11 @@ export class IncomingCall<Identity = unknown> {
   /** The address of the client. Undefined after its connection is closed. */
   get address(): string | undefined {
     return this.#response.address;
+  }
+
+  /** @internal The connection of the call. Undefined after it is closed. */
+  get connection(): Http2Session | undefined {
+    return this.#response.connection;
   }
 
   /** Returns the first value of a metadata key, or undefined if the key is missing. `name` must be in lower case. */

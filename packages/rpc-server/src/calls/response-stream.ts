@@ -1,5 +1,5 @@
 import { constants } from 'node:http2';
-import type { OutgoingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
+import type { Http2Session, OutgoingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import { CODES, trailersOf } from '../status.ts';
 import type { CallStatus } from '../status.ts';
 import { breakOff } from './break-off.ts';
@@ -47,6 +47,11 @@ export class ResponseStream {
   get address(): string | undefined {
     const session = this.#stream.session as ServerHttp2Session | undefined;
     return session?.socket.remoteAddress;
+  }
+
+  /** @internal The connection of the call. Undefined after it is closed. */
+  get connection(): Http2Session | undefined {
+    return this.#stream.session;
   }
 
   /** Calls back once when the call has ended for any reason. */

@@ -19,9 +19,10 @@ export function endpointError(error: unknown, endpoints: readonly string[]): Cli
   if (error.name !== 'JournalClientError' && error.name !== 'BootStreamError') return undefined;
   const where = endpoints.join(', ');
   if (isUnimplemented(error)) {
+    if (error.message.includes('the versions differ:')) return undefined;
     const method = /\/[\w.]+\/\w+/u.exec(error.message)?.[0];
     const known = method === undefined ? 'unknown method' : `unknown method ${method}`;
-    const text = `${where} responds, but is not a journal server (${known}): ${PORT_HINT}`;
+    const text = `${where} responds, but is not a journal server (${known}), or the versions differ: upgrade the server, or ${PORT_HINT}`;
     return new CliError('refused', text, { cause: error });
   }
   const untrusted = tlsProblem(error.message);

@@ -102,7 +102,8 @@ async function clusterAnswer(
 async function waitingForPeople(
   calls: ServiceCalls,
 ): Promise<Pick<answers.ClusterAnswer, 'emergencies' | 'approvals'>> {
-  const { emergencies } = await calls.unary(query.listEmergencies, { staleOnly: false });
+  const listed = await calls.list(query.listEmergencies, { staleOnly: false });
+  const emergencies = listed.flatMap((answer) => answer.emergencies);
   const { approvals } = await calls.unary(policy.PolicyServiceDefinition.listPendingApprovals, {});
   return {
     emergencies: emergencies.map((json) => fromJson<EmergencyStatus>(json, 'emergencies')),

@@ -13,13 +13,14 @@ import {
 } from '@pact-journal/rpc-server';
 import { BOOT_PATHS, type Caller, type Security } from '../../auth/index.ts';
 import type { ServerConfig } from '../../config/index.ts';
-import { enrollment, journal, policy, reportToWire } from '@pact-journal/journal-proto';
+import { enrollment, firstRelease, journal, policy, reportToWire } from '@pact-journal/journal-proto';
 import type { EnrollmentParts } from '../enrollment/enrollment.ts';
 import { HttpCertificates, isCertificatePath } from '../enrollment/http-certificates.ts';
 import type { HttpBoots } from '../boots/http-boots.ts';
 import { HttpReports } from '../boots/http-reports.ts';
 import { ReportQueue } from '../boots/report-queue.ts';
 import { healthAndReflection, type HealthService } from '../health/health.ts';
+import { ClientForms } from './client-forms.ts';
 import { limitPerAddress } from './port-limits.ts';
 import type { ServiceMethods } from './rpc.ts';
 import { AppendService, type AppendServiceOptions } from '../services/append-service.ts';
@@ -87,7 +88,8 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
       return admission instanceof Promise ? admission.then(noted) : noted(admission);
     });
   const tls = security.clientTls();
-  const appends = new AppendService(context, options.append);
+  const forms = new ClientForms();
+  const appends = new AppendService(context, options.append, forms);
   const backups = backupService(
     context,
     control.facts().nodeId,
@@ -105,7 +107,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
   const { certificates } = options.enrollment;
   const httpCertificates = new HttpCertificates({ access, rpc, observer, certificates });
   const services: Record<string, RpcMethod<Caller>> = {
-    ...byPath(journal.ConfigServiceDefinition, configService(context)),
+    ...byPath(journal.ConfigServiceDefinition, configService(context, forms)),
     ...byPath(journal.JournalAppendServiceDefinition, appends),
     ...byPath(journal.NodeServiceDefinition, nodeService(context)),
     ...byPath(journal.AuditServiceDefinition, auditService(context)),
@@ -113,7 +115,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     ...byPath(journal.ClusterServiceDefinition, clusterService(context, control)),
     ...byPath(journal.BackupServiceDefinition, backups),
     ...byPath(journal.OverlayServiceDefinition, overlayService(context)),
-    ...byPath(journal.JournalQueryServiceDefinition, queryService(context)),
+    ...byPath(journal.JournalQueryServiceDefinition, queryService(context, forms)),
     ...byPath(policy.PolicyServiceDefinition, policyService(context)),
     ...byPath(
       enrollment.EnrollmentServiceDefinition,
@@ -138,7 +140,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     }),
   };
   const names = Object.keys(services).map((path) => path.split('/')[1] ?? '');
-  const health = healthAndReflection([...new Set(names)]);
+  const health = healthAndReflection([...new Set(names), firstRelease.READS_BOTH_FORMS]);
   const served = { methods: { ...services, ...health.methods }, statusOf: rpc.failure };
   const get: GetOptions<Caller> = {
     prefix: BOOT_PATHS,

@@ -1,6 +1,6 @@
 /** Maps errors to gRPC statuses and trailers. See https://grpc.io/docs/guides/status-codes/. */
 import { status } from '@grpc/grpc-js';
-import { isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
+import { firstRelease, isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
 import { isJournalStateError, type CommandResult, type ValidationCode } from '@pact-journal/journal-state';
 import { isOverlayError, type OverlayErrorCode } from '@pact-journal/overlay-builder';
 import { isNotLeaderError, isRaftError, type RaftErrorCode } from '@pact-journal/raft-core';
@@ -66,6 +66,7 @@ const overlayStatus: Readonly<Record<OverlayErrorCode, status>> = {
 export function statusOf(error: unknown): CallStatus | undefined {
   if (isRpcError(error)) return error;
   if (isWireError(error)) return failed(status.INVALID_ARGUMENT, error);
+  if (error instanceof firstRelease.VersionsDifferError) return failed(status.FAILED_PRECONDITION, error);
   if (isOverlayError(error)) return failed(overlayStatus[error.code], error);
   if (isJournalStateError(error)) {
     if (error.code === 'unknownSequence') return failed(status.NOT_FOUND, error);

@@ -260,6 +260,8 @@ function askedError({ id, grpc }: AskedMember, { code, details, metadata }: Serv
 
 /** Converts the error of a forwarded call. */
 function forwardedError({ code, details, metadata }: ServiceError): RpcError {
+  if (code === status.UNIMPLEMENTED && details.startsWith('The server does not implement'))
+    return new RpcError(code, 'the versions differ: the member that must answer lacks this call: upgrade it');
   const message = hasAnswer(metadata) ? details : `cannot connect to the leader: ${details.trim()}`;
   return new RpcError(
     code === status.CANCELLED ? status.UNAVAILABLE : code,

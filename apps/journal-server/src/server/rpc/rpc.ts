@@ -24,7 +24,7 @@ import type { Attempt, HeldWrite, LeaderHold } from './leader-hold.ts';
 import { refusalReason, statusOf } from './grpc-status.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import { decodeLimited, requestBytesMax } from './request-limits.ts';
-import { PAUSE, READ_TURNS, TURN_MS, type Pause } from '../services/pages.ts';
+import { map, PAUSE, READ_TURNS, TURN_MS, type Pause } from '../services/pages.ts';
 import type { Tracing } from '../metrics/tracing.ts';
 
 /** The data of a call that handlers use. */
@@ -63,6 +63,13 @@ export type UnaryHandler<Request, Response> = (
 type Messages = Pick<ResponseStream, 'closed' | 'drained' | 'end' | 'write'>;
 
 type OpenStream = (message: Buffer, call: IncomingCall<Caller>, response: Messages) => Promise<void>;
+
+/** The response to a call with several messages. */
+interface EncodedResponse {
+  readonly messages: Iterable<Buffer | Pause>;
+  /** The call ends when this has resolved. */
+  readonly beforeEnd?: (() => Promise<void>) | undefined;
+}
 
 export type ServiceMethods<Definition> = { readonly [Name in keyof Definition]: RpcMethod<Caller> };
 
@@ -169,12 +176,21 @@ export class RpcHost {
     method: MethodDefinition<Request, Response>,
     handler: (request: Request, caller: Caller) => Iterable<Response | Pause>,
   ): ServerStreamMethod<Caller> {
+    return this.encodedStream(method, (request, caller) => ({
+      messages: map(handler(request, caller), method.responseSerialize),
+    }));
+  }
+
+  /** Like {@link stream}, but the handler encodes the messages. */
+  encodedStream<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    handler: (request: Request, caller: Caller, call: IncomingCall<Caller>) => EncodedResponse,
+  ): ServerStreamMethod<Caller> {
     const { observer, requestSizeBytesMax } = this.#options;
     const open: OpenStream = async (message, call, response) => {
       await READ_TURNS.turn(call.share);
       const request = decoded(method, message);
-      const messages = (caller: Caller): Iterable<Response | Pause> => handler(request, caller);
-      await this.#writeAll(method, request, messages, call, response);
+      await this.#writeAll(method.path, request, (caller) => handler(request, caller, call), call, response);
     };
     this.#streams.set(method.path, open);
     return {
@@ -210,10 +226,10 @@ export class RpcHost {
   }
 
   /** Checks the rights of the caller again after each wait, because they can end while a client reads slowly. */
-  async #writeAll<Request, Response>(
-    { path, responseSerialize }: MethodDefinition<Request, Response>,
-    request: Request,
-    messages: (caller: Caller) => Iterable<Response | Pause>,
+  async #writeAll(
+    path: string,
+    request: unknown,
+    answer: (caller: Caller) => EncodedResponse,
     call: IncomingCall<Caller>,
     response: Messages,
   ): Promise<void> {
@@ -221,15 +237,16 @@ export class RpcHost {
     const caller = access.callerOf(call.identity);
     access.authorize(caller, path, request, call);
     const slicer = new TimeSlicer(TURN_MS);
-    for (const message of messages(caller)) {
+    const { messages, beforeEnd } = answer(caller);
+    for (const message of messages) {
       if (response.closed) return;
-      if (message !== PAUSE && !response.write([framed(responseSerialize(message))]))
-        await response.drained();
+      if (message !== PAUSE && !response.write([framed(message)])) await response.drained();
       else if (message !== PAUSE && !slicer.isUsedUp) continue;
       await READ_TURNS.turn(call.share);
       access.authorize(caller, path, request, call);
       slicer.restart();
     }
+    if (beforeEnd !== undefined) await beforeEnd();
     response.end(OK);
   }
 

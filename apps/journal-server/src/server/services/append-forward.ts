@@ -2,6 +2,7 @@
 import { status, type ClientDuplexStream, type ServiceError } from '@grpc/grpc-js';
 import { journal, OUTCOME_KEY } from '@pact-journal/journal-proto';
 import type { NotLeaderError } from '@pact-journal/raft-core';
+import { conversionFailure, leaderForm, type ItemConverter } from './append-leader-form.ts';
 import type { LeaderClient, ReceivedCall } from '../rpc/leader-client.ts';
 import { statusOf } from '../rpc/grpc-status.ts';
 import { failureOutcome } from './append-outcome.ts';
@@ -13,6 +14,10 @@ interface Onward {
   readonly stream: ClientDuplexStream<journal.AppendStreamRequest, journal.AppendStreamResponse>;
   /** Number of unanswered items per correlation id. A client can use the same id several times. */
   readonly pending: Map<number, number>;
+  /** Undefined until the leader has reported which form of entries it reads. */
+  convert: ItemConverter | undefined;
+  /** The messages that wait for this report. */
+  readonly waiting: journal.AppendStreamRequest[];
 }
 
 export class ForwardedAppends {
@@ -42,7 +47,7 @@ export class ForwardedAppends {
     try {
       const onward = this.#towards(leader);
       for (const id of ids) onward.pending.set(id, (onward.pending.get(id) ?? 0) + 1);
-      if (!onward.stream.write(message)) this.#hold(true);
+      this.#write(onward, message);
     } catch (error) {
       const known = statusOf(error);
       if (known === undefined) throw error;
@@ -54,26 +59,56 @@ export class ForwardedAppends {
     for (const { stream } of this.#streams) stream.cancel();
   }
 
+  /** Sends the items in the form that the leader reads. Items that have no such form fail. */
+  #write(onward: Onward, message: journal.AppendStreamRequest): void {
+    const { convert } = onward;
+    if (convert === undefined) {
+      onward.waiting.push(message);
+      return;
+    }
+    const refused: journal.AppendOutcome[] = [];
+    const items = message.items.flatMap((item) => {
+      try {
+        return convert(item);
+      } catch (error) {
+        refused.push(failureOutcome(item.correlationId, conversionFailure(error)));
+        return [];
+      }
+    });
+    if (items.length > 0 && !onward.stream.write({ items })) this.#hold(true);
+    if (refused.length > 0) this.#answered(onward, refused);
+  }
+
+  #answered(onward: Onward, outcomes: readonly journal.AppendOutcome[]): void {
+    for (const { correlationId: id } of outcomes) {
+      const left = (onward.pending.get(id) ?? 0) - 1;
+      if (left > 0) onward.pending.set(id, left);
+      else onward.pending.delete(id);
+    }
+    this.#decided(outcomes);
+  }
+
   #towards(leader: NotLeaderError): Onward {
     if (this.#current?.leaderId === leader.leaderId) return this.#current;
     const { client, metadata } = this.#leaderClient.towards(leader, this.#call);
-    this.#current?.stream.end();
+    if (this.#current?.convert !== undefined) this.#current.stream.end();
     const stream = client.makeBidiStreamRequest(
       appendStream.path,
       appendStream.requestSerialize,
       appendStream.responseDeserialize,
       metadata,
     );
-    const onward: Onward = { leaderId: leader.leaderId, stream, pending: new Map() };
+    const onward: Onward = {
+      leaderId: leader.leaderId,
+      stream,
+      pending: new Map(),
+      convert: undefined,
+      waiting: [],
+    };
     this.#streams.add(onward);
     this.#current = onward;
     stream.on('data', ({ outcomes }: journal.AppendStreamResponse) => {
-      for (const { correlationId: id } of outcomes) {
-        const left = (onward.pending.get(id) ?? 0) - 1;
-        if (left > 0) onward.pending.set(id, left);
-        else onward.pending.delete(id);
-      }
-      this.#decided(outcomes);
+      this.#answered(onward, outcomes);
     });
     stream.on('drain', () => {
       this.#hold(false);
@@ -84,6 +119,22 @@ export class ForwardedAppends {
     stream.on('end', () => {
       this.#ended(onward, status.UNAVAILABLE, 'the leader ended the stream');
     });
+    leaderForm(client, metadata, this.#call.caller).then(
+      (convert) => {
+        if (!this.#streams.has(onward)) return;
+        onward.convert = convert;
+        this.#hold(false);
+        for (const message of onward.waiting.splice(0)) this.#write(onward, message);
+        if (this.#current !== onward) stream.end();
+      },
+      (error: ServiceError) => {
+        if (!this.#streams.has(onward)) return;
+        const isTransient = error.code === status.CANCELLED || error.code === status.DEADLINE_EXCEEDED;
+        this.#ended(onward, isTransient ? status.UNAVAILABLE : error.code, error.details);
+        stream.cancel();
+      },
+    );
+    this.#hold(true);
     return onward;
   }
 

@@ -1,6 +1,6 @@
 /** JournalAppendService: many commands at the same time on one stream. */
 import { status } from '@grpc/grpc-js';
-import { journal, fromJson, newOperationFromWire } from '@pact-journal/journal-proto';
+import { firstRelease, journal, fromJson, newOperationFromWire } from '@pact-journal/journal-proto';
 import { appendChecked, parseIdentity, parseNewEntry } from '@pact-journal/journal-state';
 import type { JournalCommand, NewConfigEntry } from '@pact-journal/journal-state';
 import type { NotLeaderError } from '@pact-journal/raft-core';
@@ -20,6 +20,7 @@ import {
   reportedAuthor,
   type Caller,
 } from '../../auth/index.ts';
+import type { ClientForms } from '../rpc/client-forms.ts';
 import type { LeaderClient, ReceivedCall } from '../rpc/leader-client.ts';
 import { refusalReason, statusOf } from '../rpc/grpc-status.ts';
 import { decoded, PASSED_ON_MESSAGE, type CallObserver } from '../rpc/rpc.ts';
@@ -44,20 +45,23 @@ export interface AppendServiceOptions {
   readonly messageSizeBytesMax: number;
 }
 
+type SessionOptions = AppendServiceOptions & { readonly forms: ClientForms };
+type SessionCall = Pick<IncomingCall, 'address' | 'connection' | 'header' | 'onCancel' | 'path'>;
+
 /** The service and its open streams. */
 export class AppendService {
   readonly appendStream: DuplexMethod<Caller>;
   readonly #sessions = new Set<AppendSession>();
   #draining = false;
 
-  constructor(context: ServiceContext, options: AppendServiceOptions) {
+  constructor(context: ServiceContext, options: AppendServiceOptions, forms: ClientForms) {
     this.appendStream = {
       type: 'duplex',
       maxMessageBytes: options.messageSizeBytesMax,
       windowBytes: WINDOW_BYTES,
       open: (call, stream) => {
         const passed = { call, caller: context.access.callerOf(call.identity) };
-        const session = new AppendSession(passed, stream, context, options, () =>
+        const session = new AppendSession(passed, stream, context, { ...options, forms }, () =>
           this.#sessions.delete(session),
         );
         this.#sessions.add(session);
@@ -77,10 +81,10 @@ export class AppendService {
 /** The stream of one client. Outcomes from the same turn of the event loop share a message. */
 class AppendSession implements DuplexListener {
   readonly #caller: Caller;
-  readonly #call: Pick<IncomingCall, 'address'>;
+  readonly #call: SessionCall;
   readonly #stream: DuplexStream;
   readonly #context: ServiceContext;
-  readonly #options: AppendServiceOptions;
+  readonly #options: SessionOptions;
   readonly #forwarded: ForwardedAppends;
   readonly #startedMs = performance.now();
   #outcomes: journal.AppendOutcome[] = [];
@@ -97,10 +101,10 @@ class AppendSession implements DuplexListener {
   readonly #whenClosed: (() => void)[];
 
   constructor(
-    call: ReceivedCall & { readonly call: Pick<IncomingCall, 'address'> },
+    call: ReceivedCall & { readonly call: SessionCall },
     stream: DuplexStream,
     context: ServiceContext,
-    options: AppendServiceOptions,
+    options: SessionOptions,
     whenClosed: () => void,
   ) {
     this.#caller = call.caller;
@@ -143,6 +147,9 @@ class AppendSession implements DuplexListener {
       const count = `${String(message.items.length)} items in one message`;
       throw invalid(`items: ${count}; at most ${String(ITEMS_PER_MESSAGE_MAX)} are allowed`);
     }
+    const entry = message.items.find(({ command }) => command?.$case === 'entry')?.command?.value;
+    if (entry instanceof Uint8Array)
+      this.#options.forms.noteEntry(this.#call, firstRelease.isNewEntry(entry));
     this.#inFlight += message.items.length;
     this.#regulate();
     const elsewhere = this.#options.whoLeads();
@@ -205,13 +212,19 @@ class AppendSession implements DuplexListener {
     switch (item.command?.$case) {
       case 'entry':
       case 'replacement': {
-        const claimed = fromJson<Partial<NewConfigEntry>>(item.command.value, 'entry');
+        const { $case, value } = item.command;
+        const isFirstRelease = $case === 'entry' && firstRelease.isNewEntry(value);
+        const json = isFirstRelease ? firstRelease.newEntryAsJson(value) : value;
+        const claimed = fromJson<Partial<NewConfigEntry>>(json, 'entry');
         const { author } = access.authorizeBy(ENTRY_ROW, caller, claimed, this.#call);
         const by = entryAuthor(caller, author, claimed.entry_type, () =>
           claimed.author === undefined ? undefined : parseIdentity(claimed.author, 'entry.author'),
         );
-        const command = appendChecked(parseNewEntry({ ...claimed, ...authored(by) }, 'entry'));
-        return item.command.$case === 'entry' ? command : { ...command, replace: true };
+        const entry = parseNewEntry({ ...claimed, ...authored(by) }, 'entry');
+        // In the first release, `previous` is a note and no condition.
+        if (isFirstRelease) return { entry, type: 'AppendEntry' };
+        const command = appendChecked(entry);
+        return $case === 'entry' ? command : { ...command, replace: true };
       }
       case 'operation': {
         const { author } = access.authorizeBy(

@@ -12,6 +12,7 @@ import { entryAuthor, type Caller } from '../../auth/index.ts';
 import { authored, claimedBy, notFound, requiredId, unknownNode, type ServiceContext } from './context.ts';
 import { map } from './pages.ts';
 import { readableEntries } from './readable.ts';
+import type { ClientForms } from '../rpc/client-forms.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 
 const methods = journal.ConfigServiceDefinition;
@@ -19,7 +20,7 @@ const methods = journal.ConfigServiceDefinition;
 /** The command line `pact` sends this name if its user names no node. */
 const ALL_NODES = 'local';
 
-export function configService(context: ServiceContext): ServiceMethods<typeof methods> {
+export function configService(context: ServiceContext, forms: ClientForms): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state, overlays } = context;
   return {
     appendEntry: rpc.write(methods.appendEntry, async (request, { requestId, author, caller }) => {
@@ -49,9 +50,10 @@ export function configService(context: ServiceContext): ServiceMethods<typeof me
         entryToWire(scope !== undefined && isNodeList(entry.scope) ? { ...entry, scope } : entry),
       );
     }),
-    getOverlay: rpc.unary(methods.getOverlay, async (request) => {
+    getOverlay: rpc.unary(methods.getOverlay, async (request, { call }) => {
       const vclusterId = requiredId(request.vclusterId, 'vcluster_id');
       const overlay = await overlays.current(vclusterId);
+      forms.noteOverlay(call, overlay.version);
       return overlayToWire({ ...overlay, version: overlay.version as EntrySeq });
     }),
   };

@@ -1,6 +1,7 @@
 /** JournalQueryService: queries to the state of this member. */
 import {
   entryTypeFromWire,
+  firstRelease,
   journal,
   deltaKindFromWire,
   fromJson,
@@ -33,37 +34,63 @@ import { notFound, requiredId, unknownNode, unknownVCluster, type ServiceContext
 import { map, PAUSE, pages, pausing, runWithPauses, take, type Pause } from './pages.ts';
 import { previewSteps } from './preview.ts';
 import { newest, readableBy, readableEntries, readableScopes } from './readable.ts';
+import { listMethod } from './query-lists.ts';
+import { withBothForms, type ClientForms } from '../rpc/client-forms.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 
 const methods = journal.JournalQueryServiceDefinition;
 const ENTRIES_PER_MESSAGE = 256;
 const ITEMS_PER_MESSAGE = 2_000;
 
-export function queryService(context: ServiceContext): ServiceMethods<typeof methods> {
+/** Converts an entry of the first release to JSON, before the table of roles reads it. */
+const previewEntry = {
+  ...methods.previewEntry,
+  requestDeserialize: (bytes: Buffer): journal.PreviewEntryRequest & { readonly isFirstRelease: boolean } => {
+    const { entry, replace } = methods.previewEntry.requestDeserialize(bytes);
+    const isFirstRelease = firstRelease.isNewEntry(entry);
+    return { entry: isFirstRelease ? firstRelease.newEntryAsJson(entry) : entry, replace, isFirstRelease };
+  },
+};
+
+export function queryService(context: ServiceContext, forms: ClientForms): ServiceMethods<typeof methods> {
   const { rpc, journal: state, now } = context;
+  const host = { rpc, forms };
   return {
-    getJournalEntry: rpc.unary(methods.getJournalEntry, ({ sequence }, { caller }) => {
+    getJournalEntry: rpc.unary(withBothForms(methods.getJournalEntry), ({ sequence }, { caller, call }) => {
       const entry = state().entry(sequence as EntrySeq);
       if (entry === undefined) throw notFound(noEntry(sequence, state().entryCount));
       const ownValues = valuesThatMove(context, entry, caller);
-      return { entry: toJson(entry), ownValues: ownValues && toJson(ownValues) };
+      const { bytes, first } = forms.single(call, firstRelease.entry, entry);
+      return { entry: bytes, first, ownValues: ownValues && toJson(ownValues) };
     }),
-    listJournalEntries: rpc.stream(methods.listJournalEntries, (request, caller) => {
-      const found = readableEntries(filterOf(request), caller, context);
-      return map(entryPages(found), (entries) => ({ entries }));
-    }),
-    getEffectiveConfig: rpc.stream(methods.getEffectiveConfig, function* ({ scope, asOf }) {
-      const now = state();
-      const latest = now.entryCount === 0 ? undefined : now.entryCount - 1;
-      const config = yield* pausing(configSteps(now, scopeFromWire(scope), asOf));
-      const items = effectiveItems(now, config);
-      const answered = asOf ?? latest;
-      const messages = map(pages(items, ITEMS_PER_MESSAGE), (page) => ({
-        items: page,
-        asOf: answered,
-      }));
-      yield* orOne(messages, { items: [], asOf: answered });
-    }),
+    listJournalEntries: listMethod(
+      host,
+      methods.listJournalEntries,
+      'entries',
+      (request, { caller, encoder }) => {
+        const found = readableEntries(filterOf(request), caller, context);
+        const field = isWholeChain(request) ? firstRelease.hashedEntry : firstRelease.entry;
+        return map(entryPages(found, encoder(field)), (entries) => ({ entries }));
+      },
+    ),
+    getEffectiveConfig: listMethod(
+      host,
+      methods.getEffectiveConfig,
+      'items',
+      function* ({ scope, asOf }, { call, encoder }) {
+        const now = state();
+        const latest = now.entryCount === 0 ? undefined : now.entryCount - 1;
+        const config = yield* pausing(configSteps(now, scopeFromWire(scope), asOf));
+        const field = forms.hasOverlay(call, asOf) ? firstRelease.overlayItem : firstRelease.item;
+        const items = map(effectiveItems(now, config), encoder(field));
+        const answered = asOf ?? latest;
+        const messages = map(pages(items, ITEMS_PER_MESSAGE), (page) => ({
+          items: page,
+          asOf: answered,
+        }));
+        yield* orOne(messages, { items: [], asOf: answered });
+      },
+    ),
     listDeclarations: rpc.stream(methods.listDeclarations, ({ scope }, caller) => {
       const wanted = optionalScopeFromWire(scope);
       checkKnown(state(), wanted ?? 'Global');
@@ -73,37 +100,51 @@ export function queryService(context: ServiceContext): ServiceMethods<typeof met
       const declarations = map(take(found, Infinity, isReadable), toJson);
       return map(pages(declarations, ITEMS_PER_MESSAGE), (page) => ({ declarations: page }));
     }),
-    diff: rpc.unary(methods.diff, async (request) => {
+    diff: rpc.unary(withBothForms(methods.diff), async (request, { call }) => {
       const leftScope = scopeFromWire(request.leftScope, 'left_scope');
       const rightScope = scopeFromWire(request.rightScope, 'right_scope');
       const left = await runWithPauses(configSteps(state(), leftScope, request.leftAsOf));
       const right = await runWithPauses(configSteps(state(), rightScope, request.rightAsOf));
-      return { delta: toJson(diffConfigs(left, right)) };
+      const { bytes, first } = forms.single(call, firstRelease.delta, diffConfigs(left, right));
+      return { delta: bytes, first };
     }),
-    getHistory: rpc.stream(methods.getHistory, ({ kind, key, scope, limit }, caller) => {
-      const deltaKind = deltaKindFromWire(kind);
-      const wanted = optionalScopeFromWire(scope);
-      const isReadable = wanted === undefined ? readableBy(caller, context) : undefined;
-      const filter = { scope: wanted, limit: isReadable === undefined ? limit : undefined };
-      const all = state().keyChanges(deltaKind, requiredId(key, 'key'), filter);
-      const changes = isReadable === undefined ? all : newest(all, limit ?? Infinity, isReadable);
-      const found = map(changes, (change) => entryOfChange(state(), deltaKind, key, change));
-      return map(entryPages(found), (entries) => ({ entries }));
-    }),
-    previewEntry: rpc.unary(methods.previewEntry, async (request) => {
+    getHistory: listMethod(
+      host,
+      methods.getHistory,
+      'entries',
+      ({ kind, key, scope, limit }, { caller, encoder }) => {
+        const deltaKind = deltaKindFromWire(kind);
+        const wanted = optionalScopeFromWire(scope);
+        const isReadable = wanted === undefined ? readableBy(caller, context) : undefined;
+        const filter = { scope: wanted, limit: isReadable === undefined ? limit : undefined };
+        const all = state().keyChanges(deltaKind, requiredId(key, 'key'), filter);
+        const changes = isReadable === undefined ? all : newest(all, limit ?? Infinity, isReadable);
+        const found = map(changes, (change) => entryOfChange(state(), deltaKind, key, change));
+        return map(entryPages(found, encoder(firstRelease.entry)), (entries) => ({ entries }));
+      },
+    ),
+    previewEntry: rpc.unary(previewEntry, async (request, { call }) => {
+      forms.noteEntry(call, request.isFirstRelease);
       const now = state();
       const entry = parseNewEntry(fromJson(request.entry, 'entry'), 'entry');
       const steps = previewSteps(now, request.replace ? now.replacingEntry(entry) : entry);
       const { delta, nodes, ...preview } = await runWithPauses(steps);
       const changes = nodes.map((change) => ({ ...change, delta: toJson(change.delta) }));
-      return { ...preview, delta: toJson(delta), nodes: changes };
+      const encode = request.isFirstRelease ? firstRelease.delta.encode : toJson;
+      return { ...preview, delta: encode(delta), nodes: changes };
     }),
-    listEmergencies: rpc.unary(methods.listEmergencies, ({ staleOnly }, { caller }) => {
-      const found = state()
-        .emergencies(now())
-        .filter(readableBy(caller, context) ?? (() => true));
-      return { emergencies: found.filter(({ stale }) => stale || !staleOnly).map(toJson) };
-    }),
+    listEmergencies: listMethod(
+      host,
+      methods.listEmergencies,
+      'emergencies',
+      ({ staleOnly }, { caller, encoder }) => {
+        const found = state()
+          .emergencies(now())
+          .filter(readableBy(caller, context) ?? (() => true));
+        const wanted = found.filter(({ stale }) => stale || !staleOnly);
+        return [{ emergencies: wanted.map(encoder(firstRelease.emergency)) }];
+      },
+    ),
   };
 }
 
@@ -148,13 +189,22 @@ function filterOf(request: journal.ListJournalEntriesRequest): EntryFilterWithMo
   };
 }
 
+/** Returns true for the request of `verify`, which computes the hash of each entry. */
+function isWholeChain({ toSequence, entryTypes, ...others }: journal.ListJournalEntriesRequest): boolean {
+  const isFiltered = entryTypes.length > 0 || Object.values(others).some((value) => value !== undefined);
+  return toSequence !== undefined && !isFiltered;
+}
+
 function* declarationsIn(state: JournalState, scopes: readonly Scope[]): Generator<Declaration> {
   for (const scope of scopes) yield* state.declarations(scope);
 }
 
 /** Splits entries into messages. */
-function entryPages(entries: Iterable<ConfigEntry | Pause>): Iterable<Uint8Array[] | Pause> {
-  return pages(map(entries, toJson), ENTRIES_PER_MESSAGE);
+function entryPages(
+  entries: Iterable<ConfigEntry | Pause>,
+  encode: (entry: ConfigEntry) => Uint8Array,
+): Iterable<Uint8Array[] | Pause> {
+  return pages(map(entries, encode), ENTRIES_PER_MESSAGE);
 }
 
 /** Throws for an unknown name, because an empty result would hide a misspelled one. */
@@ -178,7 +228,7 @@ function* configSteps(
     : yield* state.effectiveConfigSteps(scope, asOf as EntrySeq);
 }
 
-function* effectiveItems(state: JournalState, config: EffectiveConfig): Generator<Uint8Array> {
+function* effectiveItems(state: JournalState, config: EffectiveConfig): Generator<BlamedItem> {
   const entries = new Map<EntrySeq, Pick<ConfigEntry, 'timestamp' | 'author'>>();
   for (const kind of DELTA_KINDS) {
     for (const [key, { value, spec, set_by }] of config[kind]) {
@@ -188,13 +238,7 @@ function* effectiveItems(state: JournalState, config: EffectiveConfig): Generato
       const { author, timestamp } = entry;
       entries.set(set_by, { author, timestamp });
       const set = { set_at: entry.timestamp, set_author: entry.author, set_by };
-      yield toJson({
-        key,
-        kind,
-        ...set,
-        ...(spec === undefined ? {} : { spec }),
-        value,
-      } satisfies BlamedItem);
+      yield { key, kind, ...set, ...(spec === undefined ? {} : { spec }), value };
     }
   }
 }
