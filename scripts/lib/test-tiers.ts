@@ -16,8 +16,8 @@ const QUICK_IN_SERVER = [
   'server/clock/{expirer,journal-clock}',
   'server/enrollment/*',
   'server/raft/{leader-client,precheck,removal,writer}',
-  'server/rpc/{documented-limits,request-limits}',
-  'server/services/{pages,query-service,services}',
+  'server/rpc/{documented-limits,repeats,request-limits}',
+  'server/services/{first-release,pages,query-service,services}',
   'telemetry/event-loop-delay',
 ].map((pattern) => testFiles(`${SERVER}/${pattern}`));
 

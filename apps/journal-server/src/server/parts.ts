@@ -256,6 +256,7 @@ export function createParts(options: PartsOptions): Parts {
     append: { leaderClient, whoLeads: () => group.whoLeads(), observer, messageSizeBytesMax: maxMessageSize },
     bootServer,
     httpBoots,
+    plainMounts: () => group.level.levels.current === FIRST_LEVEL,
     publicPages: new Map([[AUTH_DISCOVERY_PATH, () => authDiscovery(config)]]),
     limits: config.limits,
     maxConnections: clientPlaces(config),

@@ -21,7 +21,7 @@ export interface ForwarderHost {
 /** Timeout of one attempt for a batch. The next attempt uses the same request IDs. */
 const ATTEMPT_DEADLINE_MS = 30_000;
 
-/** Reasons that may disappear, such as an expired token or a missing role. */
+/** Reasons that may disappear, such as an expired token, a missing role or an older server. */
 const LATER: ReadonlySet<number> = new Set<number>([
   status.UNAUTHENTICATED,
   status.PERMISSION_DENIED,
@@ -86,6 +86,8 @@ async function forward(host: ForwarderHost, record: SpoolRecord, signal: AbortSi
     if (!isJournalClientError(error)) return { kind: 'again', reason };
     // An earlier attempt recorded the operation, but its answer was lost.
     if (error.validationCode === 'duplicateOperation') return { kind: 'done' };
+    // The cluster accepts the record after its upgrade.
+    if (error.validationCode === 'featureLevelTooLow') return { kind: 'again', reason };
     const final = error.code === 'malformed' || (error.code === 'refused' && !LATER.has(error.grpcCode ?? 0));
     return { kind: final ? 'rejected' : 'again', reason };
   }

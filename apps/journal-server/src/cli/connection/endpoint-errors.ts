@@ -55,7 +55,7 @@ const TLS_PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/alert protocol version|unsupported protocol/iu, 'the server does not support TLS 1.3'],
 ];
 
-function isUnimplemented(error: Error): boolean {
+export function isUnimplemented(error: Error): boolean {
   if ('grpcCode' in error && error.grpcCode === GRPC_UNIMPLEMENTED) return true;
   return 'code' in error && error.code === 'unsupported' && error.message.includes('does not implement');
 }

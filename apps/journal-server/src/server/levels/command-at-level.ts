@@ -1,5 +1,6 @@
 /** Writes each command so that all members of the cluster apply it in the same way. */
 import { status } from '@grpc/grpc-js';
+import { VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
 import {
   addedInVersion3,
   authorOf,
@@ -54,6 +55,7 @@ function checkFirstLevel(command: JournalCommand, members: () => readonly Member
   throw new RpcError(
     status.FAILED_PRECONDITION,
     `the cluster ${levels}: ${stepsToLevel(SECOND_LEVEL, members())}`,
+    { [VALIDATION_CODE_KEY]: 'featureLevelTooLow' },
   );
 }
 

@@ -24,7 +24,7 @@ export type WithFirstForm<Response> = Response & { readonly first?: Uint8Array |
 /** What the server knows about the client on one connection. */
 interface Client {
   isFirstRelease: boolean;
-  /** The version of the last overlay that it has read. */
+  /** The version of the last overlay with texts of mounts that it has read. */
   overlayVersion?: number;
   /** By a checksum of the method and the request. */
   readonly repeats: Map<number, Repeats>;
@@ -45,6 +45,12 @@ const REQUESTS_PER_CONNECTION_MAX = 16;
 
 export class ClientForms {
   readonly #clients = new WeakMap<object, Client>();
+  readonly #hasPlainMounts: () => boolean;
+
+  /** `hasPlainMounts`: returns true while overlays have the form of the first release. */
+  constructor(hasPlainMounts: () => boolean) {
+    this.#hasPlainMounts = hasPlainMounts;
+  }
 
   /** Remembers the form of an entry that the client has sent. */
   noteEntry(call: Call, isFirstRelease: boolean): void {
@@ -54,10 +60,10 @@ export class ClientForms {
 
   noteOverlay(call: Call, version: number): void {
     const client = this.#clientOf(call);
-    if (client !== undefined) client.overlayVersion = version;
+    if (client !== undefined && !this.#hasPlainMounts()) client.overlayVersion = version;
   }
 
-  /** Returns true if the last overlay that the client has read has this version. */
+  /** Returns true if the last overlay that the client has read has this version, and texts of mounts. */
   hasOverlay(call: Call, version: number | undefined): boolean {
     return version !== undefined && this.#clientOf(call)?.overlayVersion === version;
   }

@@ -47,6 +47,8 @@ export interface ClientPortOptions {
   readonly bootServer: BootServer;
   readonly httpBoots: HttpBoots;
   readonly publicPages: PublicPages;
+  /** Returns true while the cluster needs the overlays of the first feature level. */
+  readonly plainMounts: () => boolean;
   readonly limits: ServerConfig['limits'];
   readonly maxConnections: number;
   readonly security: Pick<
@@ -88,7 +90,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
       return admission instanceof Promise ? admission.then(noted) : noted(admission);
     });
   const tls = security.clientTls();
-  const forms = new ClientForms();
+  const forms = new ClientForms(options.plainMounts);
   const appends = new AppendService(context, options.append, forms);
   const backups = backupService(
     context,
