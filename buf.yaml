@@ -27,7 +27,3 @@ lint:
       - proto/pact/policy.proto
     RPC_REQUEST_RESPONSE_UNIQUE:
       - proto/pact/journal.proto
-breaking:
-  use:
-    - FILE
-    - PACKAGE

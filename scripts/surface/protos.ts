@@ -3,6 +3,7 @@ import { spawnSync } from 'node:child_process';
 import { command, root, workspaceEnv } from '../lib/workspace.mjs';
 import type { Break } from './types/compare.ts';
 
+const RULES = 'surface/proto-rules.yaml';
 /** The exit status of buf if it has findings. */
 const FINDINGS = 100;
 
@@ -11,9 +12,9 @@ export function buildImage(checkout: string, image: string): void {
   command('buf', ['build', checkout, '--exclude-source-info', '--output', image]);
 }
 
-/** Returns the findings of the rules in buf.yaml. The text of a finding serves as its line. */
+/** Returns the findings of the rules. The text of a finding serves as its line. */
 export function findProtoBreaks(recorded: string, later: string): Break[] {
-  const args = ['breaking', later, '--against', recorded, '--config', 'buf.yaml', '--error-format', 'json'];
+  const args = ['breaking', later, '--against', recorded, '--config', RULES, '--error-format', 'json'];
   const { status, stdout, stderr, error } = spawnSync('buf', args, {
     cwd: root,
     env: workspaceEnv(),
