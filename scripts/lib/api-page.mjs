@@ -64,7 +64,7 @@ export function apiPage(directory) {
 
 /** Returns the advice in the `@deprecated` tag of a declaration, or undefined if it has none. */
 function adviceOf(node) {
-  const tag = node.jsDoc?.at(-1).tags?.find(ts.isJSDocDeprecatedTag);
+  const tag = node.jsDoc?.at(-1)?.tags?.find(ts.isJSDocDeprecatedTag);
   return tag && (ts.getTextOfJSDocComment(tag.comment) ?? '').replace(/\s+/g, ' ');
 }
 
