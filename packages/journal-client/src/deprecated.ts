@@ -3,10 +3,16 @@ import type * as state from '@pact-journal/journal-state';
 import type { ApprovalSummary, MemberSummary } from './types.ts';
 
 /** @deprecated Use `EmergencyStatus` of `@pact-journal/journal-state`. */
-export type EmergencyStatus = Omit<state.EmergencyStatus, 'sequence'> & { readonly sequence: number };
+export type EmergencyStatus = Omit<state.EmergencyStatus, 'reason' | 'sequence' | 'ttl_seconds'> & {
+  readonly reason: string;
+  readonly sequence: number;
+};
 
 /** @deprecated Use `HistoryFilter` of `@pact-journal/journal-state`. */
-export type HistoryFilter = state.HistoryFilter;
+export interface HistoryFilter {
+  readonly scope: state.Scope | undefined;
+  readonly limit: number | undefined;
+}
 
 /** @deprecated Use `MemberSummary`. */
 export type MemberStatus = MemberSummary;

@@ -70,7 +70,7 @@ export const hashedEntry: Field<ConfigEntry> = {
   },
 };
 
-/** Returns true if a delta has attributes that today's messages carry, and those of the first release do not. */
+/** Returns true if a delta has attributes that the first release ignores when it decodes the message. */
 function hasNewAttributes(delta: StateDelta | null): boolean {
   const isNewFile = ({ spec, previous_spec }: DeltaItem): boolean =>
     previous_spec !== undefined || (spec !== undefined && 'template' in spec);

@@ -7,7 +7,9 @@
  * - The client sends an entry in the first form.
  * - The client behaves like a journal-client that cannot decode a list: see {@link Repeats}.
  *
- * A wrong choice never yields wrong data. Each client fails to decode the other form and repeats its call.
+ * A wrong choice never yields wrong data, because each client fails to decode the other form. journal-client then repeats
+ * its call. The exception is about one JSON list in twelve, which the first release reports as malformed at once. Only
+ * other bytes could prevent that, and the second release has priority.
  */
 import { crc32 } from 'node:zlib';
 import type { MethodDefinition } from '@grpc/grpc-js';
