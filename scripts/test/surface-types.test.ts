@@ -24,6 +24,7 @@ const COMPATIBLE: readonly Change[] = [
   ['a first result', fn('(): void'), fn('(): number | undefined')],
   ['a new argument of a callback', fn('(g: () => void): void'), fn('(g: (a: string) => void): void')],
   ['a new option', takes('a: string'), takes('a?: string; b?: number')],
+  ['an option that can be left out', takes('a: string | undefined'), takes('a?: string | undefined')],
   ['a new field of a result', gives('a?: string'), gives('a: string; b: number')],
   ['a new code', gives('code: "a"'), gives('code: "a" | "b"')],
   [

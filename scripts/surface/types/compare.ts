@@ -169,7 +169,9 @@ class Comparison {
   #compareMembers(old: Member, now: Member, use: Use): readonly Difference[] {
     if (use.writes && old.isOptional && !now.isOptional) return [{ reason: 'is now required' }];
     if (use.reads && !old.isOptional && now.isOptional) return [{ reason: 'is now optional' }];
-    return this.#compare(old.type, now.type, use);
+    // The line of an optional member leaves out `undefined`.
+    const type = now.isOptional && !old.isOptional ? union([now.type, shape('undefined')]) : now.type;
+    return this.#compare(old.type, type, use);
   }
 
   #compareCalls(old: Shape, now: Shape, use: Use): Difference[] {
