@@ -24,7 +24,11 @@ export function apiPage(directory) {
     .filter(([path, target]) => typeof target?.import === 'object' && !/worker|^\.\/internal\b/.test(path))
     .map(([path, target]) => ({
       path: name + path.slice(1),
-      names: declarations.exportsOf(resolve(directory, target.import.types)),
+      names: withoutInternalExports(
+        declarations.exportsOf(resolve(directory, target.import.types)),
+        directory,
+        target,
+      ),
     }));
 
   const deprecated = takeDeprecated(entries.map(({ names }) => names));
@@ -145,12 +149,23 @@ function commentOf(node, anchors) {
 
 const parsed = (path, text) => ts.createSourceFile(path, text, ts.ScriptTarget.Latest, true);
 
+const isInternal = (node) => ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal');
+
+/** Removes the names of the `export` statements that have the tag `@internal`. The build drops these comments. */
+function withoutInternalExports(names, directory, target) {
+  const path = resolve(directory, target['@pact-journal/source']);
+  const { statements } = parsed(path, readFileSync(path, 'utf8'));
+  const clauses = statements.filter(isInternal).flatMap(({ exportClause }) => exportClause ?? []);
+  const hidden = clauses.flatMap((clause) => clause.elements ?? clause).map(({ name }) => name.text);
+  return new Map([...names].filter(([name]) => !hidden.includes(name)));
+}
+
 /** Removes the declarations and the members that have the tag `@internal`. */
 function withoutInternal(source) {
   const kept = [];
   let from = 0;
   const visit = (node) => {
-    if (!ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal')) {
+    if (!isInternal(node)) {
       ts.forEachChild(node, visit);
       return;
     }

@@ -54,8 +54,12 @@ export function isForeign(node: ts.Node): boolean {
   return node.getSourceFile().fileName.includes('/node_modules/');
 }
 
+/** Returns true if the comment of a declaration, or of the `export` statement that names it, has the tag. */
 export function hasTag(symbol: ts.Symbol | undefined, tag: 'internal' | 'deprecated'): boolean {
-  const tags = symbol?.declarations?.flatMap((node) => ts.getJSDocTags(node)) ?? [];
+  const tags =
+    symbol?.declarations?.flatMap((node) =>
+      ts.getJSDocTags(ts.findAncestor(node, ts.isExportDeclaration) ?? node),
+    ) ?? [];
   return tags.some(({ tagName }) => tagName.text === tag);
 }
 

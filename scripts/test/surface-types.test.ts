@@ -41,6 +41,7 @@ const COMPATIBLE: readonly Change[] = [
   ],
   ['a name for an inline type', fn('(o: { a: string }): void'), takes('a: string')],
   ['a changed private member', 'export class C { private a = 1; #b = 1; }', 'export class C {}'],
+  ['a removed internal export', 'const a = 1;\n/** @internal */\nexport { a };', 'export {};'],
   ['a removed internal name', '/** @internal */\nexport const a = 1;', 'export {};'],
   ['a removed internal member', gives('\n/** @internal */\na: string; b: string'), gives('b: string')],
 ];

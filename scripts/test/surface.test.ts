@@ -75,8 +75,12 @@ test('a JSON field of unknown type can get a type, but cannot go', () => {
 
 test('an API page leaves out internal names, members and entry points', () => {
   const folder = newFolder();
-  const entry = (name: string): object => ({ import: { types: `./dist/${name}.d.ts` } });
+  const entry = (name: string): object => ({
+    '@pact-journal/source': './index.ts',
+    import: { types: `./dist/${name}.d.ts` },
+  });
   mkdirSync(join(folder, 'dist'));
+  writeFileSync(join(folder, 'index.ts'), "/** @internal */\nexport * as hiddenSpace from './c.ts';");
   writeFileSync(
     join(folder, 'package.json'),
     JSON.stringify({ name: 'a', exports: { '.': entry('a'), './internal/b': entry('b') } }),
@@ -91,7 +95,8 @@ test('an API page leaves out internal names, members and entry points', () => {
       hiddenMember: 1;
       shownMember: 1;
     }
-    export { hiddenName, type Shown };`,
+    declare namespace hiddenSpace {}
+    export { hiddenName, hiddenSpace, type Shown };`,
   );
   expect(apiPage(folder)).toContain('shownMember');
   expect(apiPage(folder)).not.toMatch(/hidden|internal/u);

@@ -14,7 +14,7 @@ export function exportLines({ program, entryPoints }: Sources): string[] {
   const exportsOf = (module: ts.Symbol | undefined, prefix: string): Export[] =>
     (module === undefined ? [] : checker.getExportsOfModule(module)).flatMap((exported) => {
       const [name, symbol] = [prefix + exported.name, original(checker, exported)];
-      if (hasTag(symbol, 'internal')) return [];
+      if (hasTag(symbol, 'internal') || hasTag(exported, 'internal')) return [];
       return hasFlag(symbol, ts.SymbolFlags.Module) ? exportsOf(symbol, `${name}.`) : [{ name, symbol }];
     });
   const all = [...entryPoints].flatMap(([entry, file]) => {
