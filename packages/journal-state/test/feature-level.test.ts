@@ -85,7 +85,7 @@ describe('a key that is stored in another spelling', () => {
     ['services', 'sshd.service', 'sshd'],
     ['kernel', 'vm/swappiness', 'vm.swappiness'],
     ['mounts', '/home/', '/home'],
-    ['files', '/etc//motd', '/etc/motd'],
+    ['files', '/etc/motd', '/etc//motd'],
   ] as const)('can be changed, overridden, found and removed: %s %s', (kind, old, key) => {
     const journal = stored(aCommit(ml, { [kind]: { [old]: 'old' } }));
     commit(journal, aCommit(ml, { [kind]: { [key]: 'new' } }));
@@ -114,6 +114,15 @@ describe('a key that is stored in another spelling', () => {
     commit(changed, aCommit(ml, { services: { 'sshd.service': 'c' } }));
     commit(removed, aCommit(ml, { services: { 'sshd.service': null } }));
     expect([values(changed, ml), values(removed, ml)]).toEqual([['sshd.service=c'], []]);
+  });
+
+  it('gives way to the normal path of a file, because nodes get no other one', () => {
+    const old = aCommit(ml, { files: { '/etc//key': { value: 'old', spec: { mode: 0o600 } } } });
+    const [changed, removed] = [stored(old), stored(old)];
+    commit(changed, aCommit(ml, { files: { '/etc/key': { action: 'Modify', value: 'new' } } }));
+    commit(removed, aCommit(ml, { files: { '/etc/key': null } }));
+    expect([values(changed, ml), values(removed, ml)]).toEqual([['/etc/key=new'], []]);
+    expect(changed.effectiveItem(ml, 'files', '/etc/key')?.spec).toEqual({ mode: 0o600 });
   });
 
   it('is the one that `previous` is compared with', () => {

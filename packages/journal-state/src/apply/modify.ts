@@ -80,7 +80,8 @@ function checkNew(kind: DeltaKind, { key, value, spec }: DeltaItem, scope: Scope
   throw new JournalStateError('nothingToModify', `${path}: must be given, because ${why}`, { path });
 }
 
-function wholeItem(kind: DeltaKind, item: DeltaItem, present: EffectiveItem | undefined): DeltaItem {
+/** Returns a Modify with the missing fields of the present item. */
+export function wholeItem(kind: DeltaKind, item: DeltaItem, present: EffectiveItem | undefined): DeltaItem {
   const { action, cleared: _done, key, previous, previous_spec, spec: _named, ...rest } = item;
   const value =
     kind === 'mounts' ? item.value || (present?.value ?? null) : (rest.value ?? present?.value ?? null);

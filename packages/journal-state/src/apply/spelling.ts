@@ -12,6 +12,8 @@ import { sameScope, scopesIn } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { DeltaItem, DeltaKind, NewConfigEntry, StateDelta } from '../types.ts';
+import type { EffectiveItem } from '../view.ts';
+import { wholeItem } from './modify.ts';
 import { RULES_WITH_LEVELS } from './rules.ts';
 
 /** The layers of a scope that an entry changes. */
@@ -60,21 +62,45 @@ function respelled(
     const own = keys.find(kind, item.key);
     return others.length === 0
       ? [item]
-      : itemsFor(item, own === undefined ? others : [own, ...others], places);
+      : itemsFor(kind, item, own === undefined ? others : [own, ...others], places);
   });
 }
 
 /** Returns the item under the spelling that is in use, and items that end the other spellings in this scope. */
-function itemsFor(item: DeltaItem, spellings: readonly ConfigKey[], places: readonly Place[]): DeltaItem[] {
+function itemsFor(
+  kind: DeltaKind,
+  item: DeltaItem,
+  spellings: readonly ConfigKey[],
+  places: readonly Place[],
+): readonly DeltaItem[] {
   const declared = spellings.filter((of) => places.some(({ all }) => resolveKey(all, of) !== undefined));
   const inEffect = declared.filter((of) => places.some(({ all }) => resolveKey(all, of)));
-  const [chosen, ...rest] = item.action === 'Unset' || inEffect.length === 0 ? declared : inEffect;
-  const used = chosen ?? spellings.find(({ cells }) => cells.some(({ isUnset }) => !isUnset));
+  const affected = item.action === 'Unset' || inEffect.length === 0 ? declared : inEffect;
+  const used = affected[0] ?? spellings.find(({ cells }) => cells.some(({ isUnset }) => !isUnset));
   if (used === undefined) return [item];
-  const endings = rest.map((of): DeltaItem => {
-    const isInherited = item.action !== 'Unset' && places.some(({ wider }) => resolveKey(wider, of));
-    const action = isInherited || item.action === 'Remove' ? 'Remove' : 'Unset';
-    return { action, key: of.key, previous: null, value: null };
-  });
-  return [{ ...item, key: used.key }, ...endings];
+  const present = resolveKey(places[0]?.all ?? [], used) ?? undefined;
+  const changed = (kind === 'files' ? underNormalPath(item, present) : undefined) ?? {
+    ...item,
+    key: used.key,
+  };
+  const endings = affected
+    .filter((of) => of.key !== changed.key && (item.action === 'Unset' || inEffect.includes(of)))
+    .map((of): DeltaItem => {
+      const isInherited = item.action !== 'Unset' && places.some(({ wider }) => resolveKey(wider, of));
+      const action = isInherited || item.action === 'Remove' ? 'Remove' : 'Unset';
+      return { action, key: of.key, previous: null, value: null };
+    });
+  return [changed, ...endings];
+}
+
+/**
+ * Nodes get only files with a normal path, so a new value keeps that path, and takes over the attributes of the other
+ * spelling. Returns undefined for other items, and for a condition that the stored spelling must refuse.
+ */
+function underNormalPath(item: DeltaItem, present: EffectiveItem | undefined): DeltaItem | undefined {
+  const { action, if_missing, key, previous } = item;
+  if (action === 'Remove' || action === 'Unset' || key !== canonicalKey('files', key)) return undefined;
+  if (present === undefined) return item;
+  if (if_missing === true || (previous !== null && previous !== present.value)) return undefined;
+  return action === 'Add' ? item : wholeItem('files', item, present);
 }
