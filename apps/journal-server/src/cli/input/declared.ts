@@ -1,5 +1,6 @@
 /** Reads configuration from the journal as deltas with `Add` and `Remove` items. */
 import {
+  canonicalKey,
   DELTA_KINDS,
   formatScope,
   isNodeList,
@@ -108,7 +109,7 @@ export async function checkUnset(
   const declared = new Set<string>();
   for await (const { kind, item } of declarationsIn(journal, scope)) {
     const name = `${kind} ${item.key}`;
-    if (keys.has(name)) return;
+    if (keys.has(name) || keys.has(`${kind} ${canonicalKey(kind, item.key)}`)) return;
     declared.add(name);
   }
   const [first = ''] = keys;

@@ -4,8 +4,16 @@ import { CliError } from '../errors.ts';
 /** Protects the memory from a wrong range. No cluster has so many nodes. */
 const NODES_MAX = 100_000;
 
+/** `=NAME` is one node, also if the name looks like a list. The first release accepted such names. */
+const LITERAL = '=';
+
+/** Returns the node that a single name of a host list stands for. */
+export const nodeNamed = (name: string): string =>
+  name.startsWith(LITERAL) ? name.slice(LITERAL.length) : name;
+
 /** Returns each name once, in the order of the text. Errors name the option. */
 export function parseHostList(option: string, text: string): readonly string[] {
+  if (text.startsWith(LITERAL) && text !== LITERAL) return [text];
   const names = new Set<string>();
   for (const part of splitOutsideBrackets(option, text)) {
     for (const name of expand(option, part)) {
@@ -71,7 +79,7 @@ export function oneHost(option: string): (text: string) => string {
 export function onlyOne(option: string, names: readonly string[]): string {
   const [name] = names;
   const isOne = name !== undefined && names.length === 1;
-  if (isOne && !SEVERAL.test(name)) return name;
+  if (isOne && !SEVERAL.test(name)) return nodeNamed(name);
   const given = isOne ? name : String(names.length);
   throw new CliError('usage', `${option}: this command takes one node, not ${given}`);
 }

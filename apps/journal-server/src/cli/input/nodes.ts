@@ -10,7 +10,7 @@ import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { scopeOf, type NodesFlags } from '../options.ts';
 import { formatCount } from '../output/tables.ts';
-import { parseHostList } from './host-list.ts';
+import { nodeNamed, parseHostList } from './host-list.ts';
 import { readInput } from './input.ts';
 import { checkPatterns } from './known-nodes.ts';
 import { checkVCluster } from './unknown-vcluster.ts';
@@ -63,7 +63,7 @@ export async function expandNodes(
       ? await nodesOfGroup(journal, name.slice(GROUP.length))
       : name.startsWith(FILE)
         ? await expandNodes(context, journal, await namesInFile(context, name.slice(FILE.length)))
-        : [name];
+        : [nodeNamed(name)];
     for (const node of found) nodes.add(node);
   }
   await checkPatterns(journal, [...nodes]);
