@@ -594,7 +594,7 @@ function createBaseNodeList(): NodeList {
 
 export const NodeList: MessageFns<NodeList> = {
   encode(message: NodeList, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.nodeIds) {
+    for (const v of message.nodeIds ?? []) {
       writer.uint32(10).string(v!);
     }
     return writer;
@@ -740,25 +740,25 @@ function createBaseStateDelta(): StateDelta {
 
 export const StateDelta: MessageFns<StateDelta> = {
   encode(message: StateDelta, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.mounts) {
+    for (const v of message.mounts ?? []) {
       MountDelta.encode(v!, writer.uint32(10).fork()).join();
     }
-    for (const v of message.files) {
+    for (const v of message.files ?? []) {
       FileDelta.encode(v!, writer.uint32(18).fork()).join();
     }
-    for (const v of message.network) {
+    for (const v of message.network ?? []) {
       NetworkDelta.encode(v!, writer.uint32(26).fork()).join();
     }
-    for (const v of message.services) {
+    for (const v of message.services ?? []) {
       ServiceDelta.encode(v!, writer.uint32(34).fork()).join();
     }
-    for (const v of message.kernel) {
+    for (const v of message.kernel ?? []) {
       KernelDelta.encode(v!, writer.uint32(42).fork()).join();
     }
-    for (const v of message.packages) {
+    for (const v of message.packages ?? []) {
       PackageDelta.encode(v!, writer.uint32(50).fork()).join();
     }
-    for (const v of message.gpu) {
+    for (const v of message.gpu ?? []) {
       GpuDelta.encode(v!, writer.uint32(58).fork()).join();
     }
     return writer;
@@ -879,7 +879,7 @@ export const MountDelta: MessageFns<MountDelta> = {
     if (message.actual !== undefined) {
       MountSpec.encode(message.actual, writer.uint32(34).fork()).join();
     }
-    for (const v of message.cleared) {
+    for (const v of message.cleared ?? []) {
       writer.uint32(802).string(v!);
     }
     return writer;

@@ -757,7 +757,7 @@ function createBaseBatchRegisterNodesRequest(): BatchRegisterNodesRequest {
 
 export const BatchRegisterNodesRequest: MessageFns<BatchRegisterNodesRequest> = {
   encode(message: BatchRegisterNodesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.nodes) {
+    for (const v of message.nodes ?? []) {
       RegisterNodeRequest.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;
@@ -812,7 +812,7 @@ function createBaseBatchRegisterNodesResponse(): BatchRegisterNodesResponse {
 
 export const BatchRegisterNodesResponse: MessageFns<BatchRegisterNodesResponse> = {
   encode(message: BatchRegisterNodesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.results) {
+    for (const v of message.results ?? []) {
       BatchNodeResult.encode(v!, writer.uint32(10).fork()).join();
     }
     if (message.succeeded !== 0) {
@@ -1767,7 +1767,7 @@ function createBaseListNodesResponse(): ListNodesResponse {
 
 export const ListNodesResponse: MessageFns<ListNodesResponse> = {
   encode(message: ListNodesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.nodes) {
+    for (const v of message.nodes ?? []) {
       NodeSummary.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;

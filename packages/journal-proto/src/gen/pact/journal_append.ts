@@ -101,7 +101,7 @@ function createBaseAppendStreamRequest(): AppendStreamRequest {
 
 export const AppendStreamRequest: MessageFns<AppendStreamRequest> = {
   encode(message: AppendStreamRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.items) {
+    for (const v of message.items ?? []) {
       AppendItem.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;
@@ -278,7 +278,7 @@ function createBaseAppendStreamResponse(): AppendStreamResponse {
 
 export const AppendStreamResponse: MessageFns<AppendStreamResponse> = {
   encode(message: AppendStreamResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.outcomes) {
+    for (const v of message.outcomes ?? []) {
       AppendOutcome.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;

@@ -467,7 +467,7 @@ function createBaseListOperationsResponse(): ListOperationsResponse {
 
 export const ListOperationsResponse: MessageFns<ListOperationsResponse> = {
   encode(message: ListOperationsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.operations) {
+    for (const v of message.operations ?? []) {
       Operation.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;

@@ -779,10 +779,10 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
     if (message.snapshotIndex !== 0) {
       writeUint64(writer.uint32(72), message.snapshotIndex);
     }
-    for (const v of message.members) {
+    for (const v of message.members ?? []) {
       MemberStatus.encode(v!, writer.uint32(82).fork()).join();
     }
-    for (const v of message.alarms) {
+    for (const v of message.alarms ?? []) {
       Alarm.encode(v!, writer.uint32(90).fork()).join();
     }
     if (message.entries !== 0) {
@@ -806,7 +806,7 @@ export const GetStatusResponse: MessageFns<GetStatusResponse> = {
     if (message.disk !== undefined) {
       DiskStatus.encode(message.disk, writer.uint32(146).fork()).join();
     }
-    for (const v of message.certificates) {
+    for (const v of message.certificates ?? []) {
       CertificateStatus.encode(v!, writer.uint32(154).fork()).join();
     }
     if (message.featureLevel !== undefined) {
@@ -1264,7 +1264,7 @@ function createBaseListMembersResponse(): ListMembersResponse {
 
 export const ListMembersResponse: MessageFns<ListMembersResponse> = {
   encode(message: ListMembersResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.members) {
+    for (const v of message.members ?? []) {
       MemberStatus.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;
@@ -1422,7 +1422,7 @@ function createBaseAddLearnerResponse(): AddLearnerResponse {
 
 export const AddLearnerResponse: MessageFns<AddLearnerResponse> = {
   encode(message: AddLearnerResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.members) {
+    for (const v of message.members ?? []) {
       MemberStatus.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;
@@ -1532,7 +1532,7 @@ function createBasePromoteMemberResponse(): PromoteMemberResponse {
 
 export const PromoteMemberResponse: MessageFns<PromoteMemberResponse> = {
   encode(message: PromoteMemberResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.members) {
+    for (const v of message.members ?? []) {
       MemberStatus.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;
@@ -1642,7 +1642,7 @@ function createBaseRemoveMemberResponse(): RemoveMemberResponse {
 
 export const RemoveMemberResponse: MessageFns<RemoveMemberResponse> = {
   encode(message: RemoveMemberResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.members) {
+    for (const v of message.members ?? []) {
       MemberStatus.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;
@@ -1764,7 +1764,7 @@ function createBaseReplaceMemberResponse(): ReplaceMemberResponse {
 
 export const ReplaceMemberResponse: MessageFns<ReplaceMemberResponse> = {
   encode(message: ReplaceMemberResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.members) {
+    for (const v of message.members ?? []) {
       MemberStatus.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;
@@ -2275,7 +2275,7 @@ export const GetDigestResponse: MessageFns<GetDigestResponse> = {
     if (message.operations !== 0) {
       writeUint64(writer.uint32(48), message.operations);
     }
-    for (const v of message.marks) {
+    for (const v of message.marks ?? []) {
       DigestMark.encode(v!, writer.uint32(58).fork()).join();
     }
     if (message.removed !== false) {
@@ -2664,7 +2664,7 @@ export const GetBootLoadResponse: MessageFns<GetBootLoadResponse> = {
     if (message.periodMs !== 0) {
       writer.uint32(32).uint32(message.periodMs);
     }
-    for (const v of message.periods) {
+    for (const v of message.periods ?? []) {
       BootPeriod.encode(v!, writer.uint32(42).fork()).join();
     }
     return writer;

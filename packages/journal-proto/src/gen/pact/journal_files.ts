@@ -225,7 +225,7 @@ function createBaseFindMissingContentsRequest(): FindMissingContentsRequest {
 
 export const FindMissingContentsRequest: MessageFns<FindMissingContentsRequest> = {
   encode(message: FindMissingContentsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.hashes) {
+    for (const v of message.hashes ?? []) {
       writer.uint32(10).string(v!);
     }
     return writer;
@@ -280,7 +280,7 @@ function createBaseFindMissingContentsResponse(): FindMissingContentsResponse {
 
 export const FindMissingContentsResponse: MessageFns<FindMissingContentsResponse> = {
   encode(message: FindMissingContentsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.hashes) {
+    for (const v of message.hashes ?? []) {
       writer.uint32(10).string(v!);
     }
     return writer;

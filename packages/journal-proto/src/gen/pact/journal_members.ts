@@ -234,7 +234,7 @@ function createBaseListSessionsResponse(): ListSessionsResponse {
 
 export const ListSessionsResponse: MessageFns<ListSessionsResponse> = {
   encode(message: ListSessionsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.nodes) {
+    for (const v of message.nodes ?? []) {
       NodeSessions.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;

@@ -406,10 +406,10 @@ function createBaseReportNodesRequest(): ReportNodesRequest {
 
 export const ReportNodesRequest: MessageFns<ReportNodesRequest> = {
   encode(message: ReportNodesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.nodes) {
+    for (const v of message.nodes ?? []) {
       BootedNode.encode(v!, writer.uint32(10).fork()).join();
     }
-    for (const v of message.differences) {
+    for (const v of message.differences ?? []) {
       NodeDifference.encode(v!, writer.uint32(18).fork()).join();
     }
     return writer;
@@ -769,7 +769,7 @@ function createBaseAssignNodesRequest(): AssignNodesRequest {
 
 export const AssignNodesRequest: MessageFns<AssignNodesRequest> = {
   encode(message: AssignNodesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.nodeIds) {
+    for (const v of message.nodeIds ?? []) {
       writer.uint32(10).string(v!);
     }
     if (message.vclusterId !== undefined) {
@@ -1250,7 +1250,7 @@ export const NodeDrift: MessageFns<NodeDrift> = {
     if (message.count !== 0) {
       writer.uint32(24).uint32(message.count);
     }
-    for (const v of message.first) {
+    for (const v of message.first ?? []) {
       writer.uint32(34).string(v!);
     }
     if (message.full !== false) {
@@ -1562,7 +1562,7 @@ function createBaseListNodesResponse(): ListNodesResponse {
 
 export const ListNodesResponse: MessageFns<ListNodesResponse> = {
   encode(message: ListNodesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.nodes) {
+    for (const v of message.nodes ?? []) {
       NodeSummary.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;
@@ -1620,7 +1620,7 @@ export const SetGroupRequest: MessageFns<SetGroupRequest> = {
     if (message.name !== "") {
       writer.uint32(10).string(message.name);
     }
-    for (const v of message.nodeIds) {
+    for (const v of message.nodeIds ?? []) {
       writer.uint32(18).string(v!);
     }
     if (message.author !== undefined) {
@@ -1822,7 +1822,7 @@ function createBaseListGroupsResponse(): ListGroupsResponse {
 
 export const ListGroupsResponse: MessageFns<ListGroupsResponse> = {
   encode(message: ListGroupsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.groups) {
+    for (const v of message.groups ?? []) {
       NodeGroup.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;
@@ -1880,7 +1880,7 @@ export const NodeGroup: MessageFns<NodeGroup> = {
     if (message.name !== "") {
       writer.uint32(10).string(message.name);
     }
-    for (const v of message.nodeIds) {
+    for (const v of message.nodeIds ?? []) {
       writer.uint32(18).string(v!);
     }
     return writer;

@@ -473,7 +473,7 @@ function createBaseListOverlaysResponse(): ListOverlaysResponse {
 
 export const ListOverlaysResponse: MessageFns<ListOverlaysResponse> = {
   encode(message: ListOverlaysResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.overlays) {
+    for (const v of message.overlays ?? []) {
       OverlayInfo.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;

@@ -342,7 +342,7 @@ export const ListJournalEntriesRequest: MessageFns<ListJournalEntriesRequest> = 
     }
     if (message.entryTypes.length !== 0) {
       writer.uint32(18).fork();
-      for (const v of message.entryTypes) {
+      for (const v of message.entryTypes ?? []) {
         writer.int32(v);
       }
       writer.join();
@@ -478,7 +478,7 @@ function createBaseListJournalEntriesResponse(): ListJournalEntriesResponse {
 
 export const ListJournalEntriesResponse: MessageFns<ListJournalEntriesResponse> = {
   encode(message: ListJournalEntriesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.entries) {
+    for (const v of message.entries ?? []) {
       writer.uint32(10).bytes(v!);
     }
     return writer;
@@ -600,7 +600,7 @@ function createBaseGetEffectiveConfigResponse(): GetEffectiveConfigResponse {
 
 export const GetEffectiveConfigResponse: MessageFns<GetEffectiveConfigResponse> = {
   encode(message: GetEffectiveConfigResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.items) {
+    for (const v of message.items ?? []) {
       writer.uint32(10).bytes(v!);
     }
     if (message.asOf !== undefined) {
@@ -722,7 +722,7 @@ function createBaseListDeclarationsResponse(): ListDeclarationsResponse {
 
 export const ListDeclarationsResponse: MessageFns<ListDeclarationsResponse> = {
   encode(message: ListDeclarationsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.declarations) {
+    for (const v of message.declarations ?? []) {
       writer.uint32(10).bytes(v!);
     }
     return writer;
@@ -1018,7 +1018,7 @@ function createBaseGetHistoryResponse(): GetHistoryResponse {
 
 export const GetHistoryResponse: MessageFns<GetHistoryResponse> = {
   encode(message: GetHistoryResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.entries) {
+    for (const v of message.entries ?? []) {
       writer.uint32(10).bytes(v!);
     }
     return writer;
@@ -1162,7 +1162,7 @@ export const PreviewEntryResponse: MessageFns<PreviewEntryResponse> = {
     if (message.wantsApproval !== false) {
       writer.uint32(40).bool(message.wantsApproval);
     }
-    for (const v of message.nodes) {
+    for (const v of message.nodes ?? []) {
       NodesPreview.encode(v!, writer.uint32(50).fork()).join();
     }
     return writer;
@@ -1262,7 +1262,7 @@ function createBaseNodesPreview(): NodesPreview {
 
 export const NodesPreview: MessageFns<NodesPreview> = {
   encode(message: NodesPreview, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.nodeIds) {
+    for (const v of message.nodeIds ?? []) {
       writer.uint32(10).string(v!);
     }
     if (message.delta.length !== 0) {
@@ -1384,7 +1384,7 @@ function createBaseListEmergenciesResponse(): ListEmergenciesResponse {
 
 export const ListEmergenciesResponse: MessageFns<ListEmergenciesResponse> = {
   encode(message: ListEmergenciesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.emergencies) {
+    for (const v of message.emergencies ?? []) {
       writer.uint32(10).bytes(v!);
     }
     return writer;

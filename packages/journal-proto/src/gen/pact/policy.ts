@@ -579,16 +579,16 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
     if (message.emergencyWindowSeconds !== 0) {
       writer.uint32(48).uint32(message.emergencyWindowSeconds);
     }
-    for (const v of message.autoConvergeCategories) {
+    for (const v of message.autoConvergeCategories ?? []) {
       writer.uint32(58).string(v!);
     }
-    for (const v of message.requireAckCategories) {
+    for (const v of message.requireAckCategories ?? []) {
       writer.uint32(66).string(v!);
     }
     if (message.enforcementMode !== "") {
       writer.uint32(74).string(message.enforcementMode);
     }
-    for (const v of message.roleBindings) {
+    for (const v of message.roleBindings ?? []) {
       RoleBinding.encode(v!, writer.uint32(82).fork()).join();
     }
     if (message.regulated !== false) {
@@ -606,10 +606,10 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
     if (message.supervisorBackend !== "") {
       writer.uint32(122).string(message.supervisorBackend);
     }
-    for (const v of message.execWhitelist) {
+    for (const v of message.execWhitelist ?? []) {
       writer.uint32(130).string(v!);
     }
-    for (const v of message.shellWhitelist) {
+    for (const v of message.shellWhitelist ?? []) {
       writer.uint32(138).string(v!);
     }
     if (message.emergencyAllowed !== false) {
@@ -837,10 +837,10 @@ export const RoleBinding: MessageFns<RoleBinding> = {
     if (message.role !== "") {
       writer.uint32(10).string(message.role);
     }
-    for (const v of message.principals) {
+    for (const v of message.principals ?? []) {
       writer.uint32(18).string(v!);
     }
-    for (const v of message.allowedActions) {
+    for (const v of message.allowedActions ?? []) {
       writer.uint32(26).string(v!);
     }
     return writer;
@@ -1142,7 +1142,7 @@ function createBaseListApprovalsResponse(): ListApprovalsResponse {
 
 export const ListApprovalsResponse: MessageFns<ListApprovalsResponse> = {
   encode(message: ListApprovalsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.approvals) {
+    for (const v of message.approvals ?? []) {
       PendingApprovalEntry.encode(v!, writer.uint32(10).fork()).join();
     }
     return writer;

@@ -577,7 +577,7 @@ export const SendRequest: MessageFns<SendRequest> = {
     if (message.hello !== undefined) {
       Hello.encode(message.hello, writer.uint32(10).fork()).join();
     }
-    for (const v of message.messages) {
+    for (const v of message.messages ?? []) {
       Message.encode(v!, writer.uint32(18).fork()).join();
     }
     return writer;
@@ -789,28 +789,28 @@ export const ConfState: MessageFns<ConfState> = {
   encode(message: ConfState, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.voters.length !== 0) {
       writer.uint32(10).fork();
-      for (const v of message.voters) {
+      for (const v of message.voters ?? []) {
         writeUint64(writer, v);
       }
       writer.join();
     }
     if (message.votersOutgoing.length !== 0) {
       writer.uint32(18).fork();
-      for (const v of message.votersOutgoing) {
+      for (const v of message.votersOutgoing ?? []) {
         writeUint64(writer, v);
       }
       writer.join();
     }
     if (message.learners.length !== 0) {
       writer.uint32(26).fork();
-      for (const v of message.learners) {
+      for (const v of message.learners ?? []) {
         writeUint64(writer, v);
       }
       writer.join();
     }
     if (message.learnersNext.length !== 0) {
       writer.uint32(34).fork();
-      for (const v of message.learnersNext) {
+      for (const v of message.learnersNext ?? []) {
         writeUint64(writer, v);
       }
       writer.join();
@@ -1128,7 +1128,7 @@ export const Message: MessageFns<Message> = {
     if (message.index !== 0) {
       writeUint64(writer.uint32(48), message.index);
     }
-    for (const v of message.entries) {
+    for (const v of message.entries ?? []) {
       Entry.encode(v!, writer.uint32(58).fork()).join();
     }
     if (message.commit !== 0) {
@@ -1674,13 +1674,13 @@ export const StoredSnapshot: MessageFns<StoredSnapshot> = {
     if (message.metadata !== undefined) {
       SnapshotMetadata.encode(message.metadata, writer.uint32(10).fork()).join();
     }
-    for (const v of message.members) {
+    for (const v of message.members ?? []) {
       Member.encode(v!, writer.uint32(18).fork()).join();
     }
     if (message.manifest !== undefined) {
       SnapshotChunkRef.encode(message.manifest, writer.uint32(26).fork()).join();
     }
-    for (const v of message.chunks) {
+    for (const v of message.chunks ?? []) {
       SnapshotChunkRef.encode(v!, writer.uint32(34).fork()).join();
     }
     if (message.groupId !== undefined) {
@@ -2003,7 +2003,7 @@ function createBaseReadCommittedResponse(): ReadCommittedResponse {
 
 export const ReadCommittedResponse: MessageFns<ReadCommittedResponse> = {
   encode(message: ReadCommittedResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
-    for (const v of message.entries) {
+    for (const v of message.entries ?? []) {
       Entry.encode(v!, writer.uint32(10).fork()).join();
     }
     if (message.commitIndex !== 0) {
