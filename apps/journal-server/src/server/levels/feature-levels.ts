@@ -10,7 +10,7 @@ import type { PeerFeatures } from '@pact-journal/raft-grpc';
 export const FIRST_LEVEL = 0;
 export const SECOND_LEVEL = 3;
 
-/** What this member knows about a member. */
+/** The announcement of a member, and its connection. */
 export interface MemberLevel {
   readonly id: number;
   readonly version: string;
@@ -31,7 +31,7 @@ export interface FeatureLevelsOptions {
 export class FeatureLevels {
   readonly self: MemberLevel;
   readonly #options: FeatureLevelsOptions;
-  /** The level that this member has chosen as the leader. Its first command may not be applied yet. */
+  /** The level that this member has chosen as the leader. Its first command might not be applied yet. */
   #chosen = FIRST_LEVEL;
 
   constructor(options: FeatureLevelsOptions) {

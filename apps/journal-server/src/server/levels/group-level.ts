@@ -13,7 +13,7 @@ export const UNNAMED_GROUP = 'unnamed';
 
 export class GroupLevel {
   readonly levels: FeatureLevels;
-  /** What the transport announces to the other members, and whom it refuses. */
+  /** What the transport announces to the other members, and which members it refuses. */
   readonly announcement: FeatureOptions;
   readonly #machine: JournalMachine;
   #node: RaftNode<CommandResult> | undefined;

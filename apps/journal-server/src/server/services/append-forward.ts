@@ -119,7 +119,7 @@ export class ForwardedAppends {
     stream.on('end', () => {
       this.#ended(onward, status.UNAVAILABLE, 'the leader ended the stream');
     });
-    leaderForm(client, metadata, this.#call.caller).then(
+    leaderForm(client, metadata, this.#call.caller, leader.leaderId).then(
       (convert) => {
         if (!this.#streams.has(onward)) return;
         onward.convert = convert;

@@ -15,12 +15,17 @@ const TIMEOUT_MS = 5_000;
 const PLACEHOLDER: Identity = { principal: 'caller', principal_type: 'Human', role: 'caller' };
 
 /** Asks the leader which form it reads. Rejects with the `ServiceError` if it does not answer. */
-export async function leaderForm(client: Client, metadata: Metadata, caller: Caller): Promise<ItemConverter> {
+export async function leaderForm(
+  client: Client,
+  metadata: Metadata,
+  caller: Caller,
+  leaderId: number,
+): Promise<ItemConverter> {
   const leader = { client, metadata, deadline: Date.now() + TIMEOUT_MS };
   if (await firstRelease.readsBothForms(leader)) return (item) => item;
   if (!(await firstRelease.runsOn(leader))) return asJson;
   const author = caller.kind === 'unauthenticated' ? undefined : PLACEHOLDER;
-  return (item) => firstRelease.encodeItem(item, 'the leader', author);
+  return (item) => firstRelease.encodeItem(item, `the leader, member ${String(leaderId)},`, author);
 }
 
 function asJson(item: journal.AppendItem): journal.AppendItem {
