@@ -4,11 +4,17 @@ import { TIERS } from './scripts/lib/test-tiers.ts';
 /** Tests run on the sources: every workspace package exports them under the `@pact-journal/source` condition. */
 const conditions = ['@pact-journal/source', 'node', 'import', 'default'];
 
+/** The release is built once for all files. Each test restarts members many times. */
+const UPGRADE = { globalSetup: ['scripts/lib/release-setup.ts'], testTimeout: 300_000 };
+
 export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
-    projects: TIERS.map((test) => ({ extends: true, test })),
+    projects: TIERS.map((tier) => ({
+      extends: true,
+      test: { ...tier, ...(tier.name === 'upgrade' ? UPGRADE : {}) },
+    })),
     setupFiles: ['scripts/lib/property-seed.ts'],
     testTimeout: 60_000,
     hookTimeout: 60_000,

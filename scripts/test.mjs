@@ -1,6 +1,6 @@
 /**
- * `npm test` and `npm run test:system`: installs, then runs one tier of the tests from the sources. Files that are named
- * as arguments run in either tier. The last line is `N passed, N failed`.
+ * `npm test`, `npm run test:system` and `npm run test:upgrade`: installs, then runs one tier of the tests from the
+ * sources. Files that are named as arguments run in any tier. The last line is `N passed, N failed`.
  */
 import { ensureInstalled, run, scriptArgs } from './lib/workspace.mjs';
 

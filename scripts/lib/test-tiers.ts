@@ -1,4 +1,4 @@
-/** Divides the test files between `npm test` and `npm run test:system`. Every file is in exactly one tier. */
+/** Divides the test files between `npm test`, `npm run test:system` and `npm run test:upgrade`. Every file is in exactly one tier. */
 
 const testFiles = (pattern: string): string => `${pattern}.test.ts`;
 const SERVER = 'apps/journal-server/test';
@@ -15,9 +15,11 @@ const QUICK_IN_SERVER = [
   'server/boots/overlay-estimate',
   'server/clock/{expirer,journal-clock}',
   'server/enrollment/*',
+  'server/levels/*',
   'server/raft/{leader-client,precheck,removal,writer}',
   'server/rpc/{documented-limits,repeats,request-limits}',
   'server/services/{first-release,pages,query-service,services}',
+  'stored/*',
   'telemetry/event-loop-delay',
 ].map((pattern) => testFiles(`${SERVER}/${pattern}`));
 
@@ -35,6 +37,9 @@ const SYSTEM_ELSEWHERE = [
   'scripts/test/contributing',
 ].map(testFiles);
 
+/** These run an earlier release, which is built from the git history. */
+const UPGRADE = testFiles(`${SERVER}/upgrade/*`);
+
 interface Tier {
   readonly name: string;
   readonly include: string[];
@@ -50,5 +55,10 @@ export const TIERS: readonly Tier[] = [
     ],
     exclude: SYSTEM_ELSEWHERE,
   },
-  { name: 'system', include: [testFiles(`${SERVER}/**/*`), ...SYSTEM_ELSEWHERE], exclude: QUICK_IN_SERVER },
+  {
+    name: 'system',
+    include: [testFiles(`${SERVER}/**/*`), ...SYSTEM_ELSEWHERE],
+    exclude: [...QUICK_IN_SERVER, UPGRADE],
+  },
+  { name: 'upgrade', include: [UPGRADE], exclude: [] },
 ];

@@ -18,6 +18,8 @@ export interface CliOptions {
   readonly stdin?: string;
   /** Runs this program instead of the command line. */
   readonly program?: string;
+  /** The program is built, and must not load the sources of its packages. */
+  readonly isBuilt?: boolean;
   /** For `runHere`: simulates a terminal on stdout and stderr. */
   readonly terminal?: boolean;
   /** Limit for open files of the process. */
@@ -35,7 +37,8 @@ export function startCli(args: readonly string[], options: CliOptions = {}): Cli
     NO_COLOR: _noColor,
     ...inherited
   } = process.env;
-  const command = [process.execPath, '--conditions=@pact-journal/source', options.program ?? MAIN, ...args];
+  const conditions = options.isBuilt === true ? [] : ['--conditions=@pact-journal/source'];
+  const command = [process.execPath, ...conditions, options.program ?? MAIN, ...args];
   const { openFilesMax } = options;
   const limited =
     openFilesMax === undefined

@@ -1,0 +1,140 @@
+/** Opens what each release has stored. `record.ts` writes these fixtures with the real release. */
+import { cpSync, readdirSync, readFileSync, rmSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { zstdDecompressSync } from 'node:zlib';
+import { BootClient } from '@pact-journal/boot-stream';
+import { JournalClient, openSpool } from '@pact-journal/journal-client';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { runHere } from '../cli/run-cli.ts';
+import { TestCluster } from '../support/test-cluster.ts';
+import { contentsOf, type Contents } from './contents.ts';
+import { JOB, SPOOLED } from './story.ts';
+
+const RELEASES = join(import.meta.dirname, 'releases');
+
+describe.each(readdirSync(RELEASES))('what %s has stored', (release) => {
+  const expected = JSON.parse(readFileSync(join(RELEASES, release, 'contents.json'), 'utf8')) as Contents;
+  let cluster: TestCluster;
+  let directory: string;
+  let dataDir: string;
+  let endpoint: string;
+  let client: JournalClient;
+
+  async function done(command: string, stdin = ''): Promise<string> {
+    const { code, stdout, stderr } = await runHere(command.split(' '), {
+      env: { PACT_ENDPOINT: endpoint },
+      stdin,
+    });
+    expect(code, `${command}: ${stdout}${stderr}`).toBe(0);
+    return stdout;
+  }
+
+  /** The TTL and the approval end at the start, so entries follow the recorded ones. */
+  async function expectRecorded(journal: JournalClient): Promise<void> {
+    const found = await contentsOf(journal);
+    expect({ ...found, entries: found.entries.slice(0, expected.entries.length) }).toEqual(expected);
+  }
+
+  async function booted(pattern: RegExp): Promise<string[]> {
+    const lines = (await done('boot n1 --full')).split('\n');
+    return lines.filter((line) => pattern.test(line)).map((line) => line.trim());
+  }
+
+  beforeAll(async () => {
+    cluster = await TestCluster.prepare();
+    dataDir = cluster.places[0]?.dataDir ?? '';
+    endpoint = cluster.places[0]?.grpc ?? '';
+    directory = dirname(dataDir);
+    cpSync(join(RELEASES, release), directory, { recursive: true });
+    cpSync(join(directory, 'data'), dataDir, { recursive: true });
+    await cluster.startNode(1).ready();
+    client = new JournalClient({ endpoints: [endpoint] });
+  });
+
+  afterAll(async () => {
+    client.close();
+    await cluster.stop();
+  });
+
+  test('has no damage', async () => {
+    expect(await done(`verify ${directory}/data`)).toContain('no damage');
+    expect(await done(`backup verify file://${directory}/backup`)).toContain('no damage');
+  });
+
+  test('opens with the same log and the same configuration', async () => {
+    await expectRecorded(client);
+    expect(await done('verify')).toContain('no damage');
+  });
+
+  test('is restored from its backup', async () => {
+    const other = await TestCluster.prepare();
+    const { dataDir: restored = '', grpc = '' } = other.places[0] ?? {};
+    await done(
+      `restore --from file://${directory}/backup --data-dir ${restored} --node-id 1 --same-cluster-id`,
+    );
+    const node = other.startNode(1);
+    const journal = new JournalClient({ endpoints: [grpc] });
+    onTestFinished(async () => {
+      journal.close();
+      await node.kill('SIGTERM');
+      rmSync(dirname(restored), { recursive: true });
+    });
+    await node.ready();
+    await expectRecorded(journal);
+  });
+
+  test('ends its TTL and its approval', async () => {
+    await expect.poll(() => done('blame --vcluster debug')).not.toContain('a = 1');
+    await expect.poll(() => client.approvals()).toEqual([]);
+  });
+
+  test('gives a repeated request its first answer', async () => {
+    const { sequence } = await client.append(JOB.entry, { requestId: JOB.requestId });
+    expect(sequence).toBeLessThan(expected.entries.length);
+  });
+
+  test('forwards its spool', async () => {
+    const spool = await openSpool({ directory: join(directory, 'spool'), client });
+    await spool.drain();
+    expect(spool.status()).toMatchObject({ forwarded: 1, rejected: 0 });
+    await spool.close();
+    expect(await done('log --node n1 --json')).toContain(`"policy_ref":"${String(SPOOLED.policy_ref)}"`);
+  });
+
+  test('boots nodes with the present form of a mount', async () => {
+    const boots = new BootClient({ endpoints: [endpoint] });
+    onTestFinished(() => boots.close());
+    const { overlay } = await boots.boot({ nodeId: 'n1' });
+    expect(zstdDecompressSync(overlay.data).toString()).toContain('"value":"nfs4:nas:/home (hard)"');
+  });
+
+  test.each([
+    ['services', 'sshd.service', 'disabled', /sshd/u],
+    ['kernel', 'vm.swappiness', '10', /swappiness/u],
+    ['mounts', '/home', 'nas2:/home', /\/home/u],
+    ['files', '/etc/motd', `sha256:${'1'.repeat(64)}`, /motd/u],
+  ])('can be changed and removed under the usual spelling: %s %s', async (kind, key, value, pattern) => {
+    await done(`set ${kind} ${key} ${value} --vcluster ml`);
+    expect(await booted(pattern)).toEqual([expect.stringContaining(value.slice(0, 16))]);
+    await done(`unset ${kind} ${key} --vcluster ml`);
+    expect(await booted(pattern)).toEqual([]);
+    await done('rollback --to 1 --vcluster ml');
+    expect(await booted(pattern)).toHaveLength(1);
+    await done('commit --vcluster ml -f -', JSON.stringify({ [kind]: [{ action: 'Remove', key }] }));
+    expect(await booted(pattern)).toEqual([]);
+  });
+
+  test('can be removed completely', async () => {
+    await done(`rollback --to ${String(expected.entries.length - 1)} --vcluster ml`);
+    for await (const { kind, item } of client.declarations({ VCluster: 'ml' }))
+      await done(`unset ${kind} ${item.key} --vcluster ml`);
+    for await (const { node_id } of client.nodes()) {
+      await done(`set kernel c 3 --node =${node_id}`);
+      await done(`node remove =${node_id}`);
+    }
+    expect(await done('node list --json')).not.toContain('node_id');
+    expect(await done('blame --vcluster ml')).not.toMatch(/vcluster ml/u);
+    await cluster.stopAll('SIGTERM');
+    expect(await done(`verify ${dataDir}`)).toContain('no damage');
+  });
+});

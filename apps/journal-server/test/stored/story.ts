@@ -1,0 +1,45 @@
+/** What each release stores for the fixtures in `releases`. Changing it makes the recorded ones useless. */
+import type { Scope } from '@pact-journal/journal-state';
+import { aCommit, anEntry } from '@pact-journal/journal-state/testing';
+
+/** A request whose answer was lost. */
+export const JOB = { entry: aCommit({ VCluster: 'jobs' }, { kernel: { a: '1' } }), requestId: 'job-1' };
+
+export const SPOOLED = anEntry({ entry_type: 'DriftDetected', scope: { Node: 'n1' }, policy_ref: 'spooled' });
+
+/** The configuration of these scopes is recorded. No TTL changes it. */
+export const SCOPES: readonly Scope[] = [
+  'Global',
+  { VCluster: 'ml' },
+  { VCluster: 'guarded' },
+  { Node: 'n1' },
+];
+
+/** Programs can store keys in any spelling, and the command line of the first release did so too. */
+export const UNUSUAL = aCommit(
+  { VCluster: 'ml' },
+  {
+    services: { sshd: 'enabled' },
+    kernel: { 'vm/swappiness': '60' },
+    files: { '/etc//motd': { value: `sha256:${'0'.repeat(64)}`, spec: { mode: 0o644 } } },
+    mounts: {
+      '/home/': {
+        value: 'nas:/home',
+        spec: { fs_type: 'nfs4', options: 'hard', read_only: false, source: 'nas:/home' },
+      },
+    },
+  },
+);
+
+/** Only the first release accepts these. */
+export const FIRST_RELEASE_ONLY = [
+  aCommit({ Node: 'c[1-2]' }, { kernel: { a: '1' } }),
+  aCommit({ VCluster: 'ml' }, { mounts: { '/untyped': 'nas:/untyped' } }),
+];
+
+/** Commands that the first release does not have. */
+export const LATER_COMMANDS = [
+  'set files /etc/issue --content welcome --global',
+  'set kernel b 2 --node n[1-3] --create',
+  'group set rack1 n[1-2]',
+];

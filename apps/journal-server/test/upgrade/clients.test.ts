@@ -1,0 +1,117 @@
+/** Runs the clients of a real release against the present server, and the reverse. */
+import { join } from 'node:path';
+import type { JournalClient } from '@pact-journal/journal-client';
+import {
+  aCommit,
+  anEmergencyEnd,
+  anEmergencyStart,
+  anEntry,
+  anIdentity,
+} from '@pact-journal/journal-state/testing';
+import { anOperation, aPolicy, aRollback, seq, vcluster } from '@pact-journal/journal-state/testing';
+import { expect, onTestFinished, test } from 'vitest';
+import { all } from '../stored/contents.ts';
+import { TestCluster } from '../support/test-cluster.ts';
+import { loadRelease, present, type Program } from './support/programs.ts';
+
+const release = await loadRelease();
+const ml = vcluster('ml');
+const spec = { fs_type: 'nfs4', options: 'hard', read_only: false, source: 'nas:/home' };
+const first = aCommit(ml, { kernel: { a: '1' }, mounts: { '/home': { value: spec.source, spec } } });
+const second = aCommit(ml, { kernel: { a: '2' } }, { message: 'why', ttl_seconds: 900 });
+
+/** The calls of a program that was written for the first release. */
+const CALLS: Readonly<Record<string, (client: JournalClient) => Promise<unknown>>> = {
+  append: async (client) => (await client.append(first)).sequence,
+  preview: async (client) => (await client.preview(second)).delta,
+  request: async (client) => (await client.append(second, { requestId: 'job' })).sequence,
+  repeat: async (client) => (await client.append(second, { requestId: 'job' })).sequence,
+  emergency: async (client) => (await client.append(anEmergencyStart(ml))).sequence,
+  entry: (client) => client.entry(seq(1)),
+  entries: (client) => all(client.entries()),
+  history: (client) => all(client.history('kernel', 'a')),
+  diff: (client) => client.diff({ scope: 'Global', as_of: null }, { scope: ml, as_of: null }),
+  effectiveConfig: (client) => all(client.effectiveConfig(ml)),
+  emergencies: (client) => client.emergencies(),
+  end: async (client) => (await client.append(anEmergencyEnd(ml))).sequence,
+  rollback: async (client) => (await client.append(aRollback(ml, 0))).sequence,
+  recordOperation: (client) =>
+    client.recordOperation(anOperation('first')).then(() => all(client.operations())),
+  setPolicy: (client) =>
+    client.setPolicy('ml', aPolicy('ml'), anIdentity(), 'why').then(() => client.policy('ml')),
+  assignNode: (client) =>
+    client.assignNode('n1', 'ml').then(async () => (await client.node('n1')).vcluster_id),
+  refusal: (client) =>
+    client
+      .append(anEntry({ parent: seq(99) }))
+      .catch(({ validationCode }: { validationCode: string }) => validationCode),
+};
+
+const COMMANDS = [
+  'commit --vcluster ml -f -',
+  'commit --vcluster ml -f - --ttl 15m',
+  'log',
+  'verify',
+  'diff 0 1 --vcluster ml',
+  'blame --vcluster ml',
+  'rollback --to 0',
+  'emergency start --vcluster ml -m cooling',
+  'emergency end --vcluster ml',
+  'boot n1 --vcluster ml',
+  'overlay verify ml',
+  'status',
+];
+
+/** Times and hashes differ between two journals. */
+const VARIES = /^(?:hash|timestamp|\w+_at)$/u;
+const comparable = (answer: unknown): unknown =>
+  JSON.parse(JSON.stringify(answer, (name, value: unknown) => (VARIES.test(name) ? undefined : value)));
+
+async function serve(server: Program): Promise<{ readonly endpoint: string; readonly dataDir: string }> {
+  const cluster = await TestCluster.prepare();
+  onTestFinished(() => cluster.stop());
+  const { grpc, data_dir } = await cluster.startNode(1, server.start).ready();
+  return { endpoint: grpc, dataDir: data_dir };
+}
+
+async function answersOf(program: Program, server: Program): Promise<Record<string, unknown>> {
+  const { endpoint, dataDir } = await serve(server);
+  const client = new program.client.JournalClient({ endpoints: [endpoint] });
+  onTestFinished(() => client.close());
+  const answers: Record<string, unknown> = {};
+  for (const [name, call] of Object.entries(CALLS)) answers[name] = comparable(await call(client));
+  const spool = await program.client.openSpool({ directory: join(dataDir, '..', 'spool'), client });
+  await spool.append(anEntry({ entry_type: 'DriftDetected', scope: { Node: 'n1' } }));
+  await spool.drain();
+  expect(spool.status()).toMatchObject({ forwarded: 1, rejected: 0 });
+  await spool.close();
+  return answers;
+}
+
+const PAIRS = [
+  { name: 'the release against the present server', program: release, server: present },
+  { name: 'the present version against the release', program: present, server: release },
+];
+
+test.for(PAIRS)(
+  'journal-client and its spool get the answers of the release: $name',
+  async ({ program, server }) => {
+    const expected = await answersOf(release, release);
+    expect(expected).toMatchObject({ append: 0, request: 1, repeat: 1, refusal: 'parentNotBefore' });
+    expect(await answersOf(program, server)).toMatchObject(expected);
+  },
+);
+
+test.for(PAIRS)('the command line works: $name', async ({ program, server }) => {
+  const { endpoint } = await serve(server);
+  for (const [turn, command] of COMMANDS.entries()) {
+    const stdin = JSON.stringify({ kernel: [{ action: 'Add', key: 'vm.swappiness', value: String(turn) }] });
+    const author = /^(?:commit|rollback|emergency)/u.test(command) ? ['--author', 'ada'] : [];
+    const { code, stdout, stderr } = await program.run([...command.split(' '), ...author], {
+      env: { PACT_ENDPOINT: endpoint },
+      stdin,
+    });
+    expect(code, `${command}: ${stderr}`).toBe(0);
+    if (command.startsWith('boot')) expect(stdout).toContain('vm.swappiness = 0');
+  }
+});

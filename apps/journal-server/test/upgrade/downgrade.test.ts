@@ -1,0 +1,94 @@
+/** Holds the feature level of a real release, goes back to that release, and is refused once the level has risen. */
+import { rmSync } from 'node:fs';
+import { expect, onTestFinished, test } from 'vitest';
+import { MEMBERS, MixedCluster, PATIENCE } from './support/mixed-cluster.ts';
+import { loadRelease, present } from './support/programs.ts';
+import { Traffic } from './support/traffic.ts';
+
+const release = await loadRelease();
+const HOLD = { flags: ['--hold-feature-level'] };
+
+/** Commands that need no later feature than the first release has. Many of them have a newer form in the log. */
+const CHANGES = [
+  'set mounts /home nas:/home --type nfs4 --options hard --vcluster ml',
+  'set mounts /home --options soft --vcluster ml',
+  'set services sshd enabled --vcluster ml --ttl 1h',
+  'node assign n1 ml --create',
+  'emergency start --node n1 -m cooling',
+  'set kernel vm.swappiness 1 --node n1',
+  'emergency end --node n1',
+  'rollback --to 0 --node n1',
+  'op record --node n1 --detail uptime',
+  'policy set ml --set drift_sensitivity=3',
+  'backup create',
+];
+
+test('a cluster that holds its level goes back to the release with all data, and the release finds no damage', async () => {
+  const mixed = await MixedCluster.start(release);
+  onTestFinished(() => mixed.stop());
+  const traffic = new Traffic(mixed, [release, present]);
+  onTestFinished(() => traffic.stop());
+  await traffic.goesOn();
+  for (const id of await mixed.leaderLast()) await mixed.restart(id, present, HOLD);
+  const leader = await mixed.leader();
+  for (const change of CHANGES) await mixed.done(present, change.split(' '), leader);
+  for (const id of MEMBERS) await mixed.done(present, ['snapshot'], id);
+  expect(await mixed.done(present, ['status'])).toContain(
+    `feature level  ${String(release.level)}; held by member 1, member 2, member 3\n`,
+  );
+  for (const id of await mixed.leaderLast()) {
+    await traffic.goesOn();
+    await mixed.cluster.node(id).kill('SIGTERM');
+    await mixed.done(release, ['verify', mixed.cluster.node(id).place.dataDir]);
+    await mixed.start(id, release);
+    await traffic.expectCurrent(id);
+  }
+  await traffic.expectWhole();
+  await mixed.done(release, ['verify']);
+  await mixed.cluster.stopAll('SIGTERM');
+  await mixed.done(release, ['verify', mixed.backupUrl]);
+});
+
+test('the level waits for the last member, and then the release is refused with both versions', async () => {
+  const mixed = await MixedCluster.start(release);
+  onTestFinished(() => mixed.stop());
+  const [first = 0, second = 0, last = 0] = await mixed.leaderLast();
+  const earlier = (await mixed.status()).version;
+  const several = ['set', 'kernel', 'a', '1', '--node', 'n[1-2]', '--create'];
+  for (const id of [first, second]) await mixed.restart(id, present);
+  // The first release has no command for several nodes, and any later one has.
+  const refusals = new Map([
+    [last, `the versions differ: ${mixed.cluster.node(last).place.grpc} runs the first release`],
+    [first, `but has level 0: upgrade member ${String(last)} (version ${earlier})`],
+  ]);
+  for (const [leader, refusal] of refusals) {
+    await mixed.lead(leader);
+    const refused = { code: 4, stderr: expect.stringContaining(refusal) as string };
+    expect(await mixed.run(present, several, leader)).toMatchObject(
+      release.level === 0 ? refused : { code: 0 },
+    );
+  }
+  expect(await mixed.done(present, ['status'])).toContain(
+    `feature level  ${String(release.level)}; waits for member ${String(last)}\n`,
+  );
+  await mixed.expectEqualDigests();
+
+  await mixed.restart(last, present);
+  await expect.poll(async () => (await mixed.status()).feature_level, PATIENCE).toBe(present.level);
+  await mixed.done(present, several);
+  await mixed.expectEqualDigests();
+  await mixed.cluster.node(last).kill('SIGTERM');
+  const refused = mixed.launch(last, release);
+  expect((await refused.exited).code).not.toBe(0);
+  expect(refused.log).toContain('start the version that wrote it, or a newer one');
+
+  rmSync(refused.place.dataDir, { recursive: true });
+  mixed.launch(last, release);
+  const { version } = await mixed.client(present, first).status();
+  const alarms = async (): Promise<unknown> =>
+    (await mixed.status()).alarms.filter(({ code, node_id }) => code === 'peerRefused' && node_id === first);
+  const words = `runs version ${earlier} with feature level ${String(release.level)}, but member ${String(first)} runs version ${version}`;
+  await expect.poll(alarms, PATIENCE).toMatchObject([{ message: expect.stringContaining(words) as string }]);
+  await mixed.done(present, several, first);
+  expect(await mixed.client(present, last).digest()).toMatchObject({ entries: 0 });
+});

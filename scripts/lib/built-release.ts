@@ -1,0 +1,37 @@
+/** Builds an earlier release from the git history, once per commit. */
+import { existsSync, mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import { capture, command, fail, workspaceEnv } from './workspace.mjs';
+
+const CACHE = join(process.env['XDG_CACHE_HOME'] ?? join(homedir(), '.cache'), 'pact-journal', 'releases');
+
+/** Returns the directory of a built checkout of this commit or tag. Ends the process if it cannot be built. */
+export function builtRelease(name: string): string {
+  const found = capture('git', ['rev-parse', '--verify', '--quiet', '--end-of-options', `${name}^{commit}`]);
+  if (found.code !== 0)
+    fail(`${name} is no commit of this repository: name a release, or run git fetch --unshallow`);
+  const commit = found.stdout.trim();
+  const directory = join(CACHE, commit);
+  const stamp = join(directory, '.built');
+  if (existsSync(stamp)) return directory;
+  process.stderr.write(`building ${name} in ${directory} (once, takes about a minute) ...\n`);
+  rmSync(directory, { recursive: true, force: true });
+  mkdirSync(directory, { recursive: true });
+  const archive = join(directory, 'sources.tar');
+  command('git', ['archive', `--output=${archive}`, commit]);
+  const there = { cwd: directory, env: workspaceEnv({ CI: 'true' }) };
+  command('tar', ['-xf', archive], there);
+  // A release with the zstd package also runs on the zstd in Node, which saves compiling one.
+  const scripts = existsSync(join(directory, 'packages', 'zstd')) ? ['--ignore-scripts'] : [];
+  command('pnpm', ['install', '--frozen-lockfile', ...scripts], there);
+  command('pnpm', ['--filter=@pact-journal/console', 'run', 'build'], there);
+  // Declaration files would take most of the time, and no test reads them.
+  command(
+    'pnpm',
+    ['--filter=@pact-journal/journal-server...', 'exec', 'tsup', '--no-dts', '--silent'],
+    there,
+  );
+  writeFileSync(stamp, '');
+  return directory;
+}
