@@ -177,7 +177,9 @@ export class MixedCluster {
 
 export async function untilReady(node: TestNode): Promise<void> {
   await node.ready();
-  const answer = async (): Promise<number | string> =>
-    (await node.http('/ready').catch(() => undefined))?.status ?? node.log;
-  await expect.poll(answer, PATIENCE).toBe(200);
+  const answer = async (): Promise<string> => {
+    const response = await node.http('/ready').catch(() => undefined);
+    return response?.ok === true ? 'ready' : `${String(await response?.text())}\n${node.log.slice(-4_000)}`;
+  };
+  await expect.poll(answer, PATIENCE).toBe('ready');
 }
