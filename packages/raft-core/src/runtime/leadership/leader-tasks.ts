@@ -58,6 +58,9 @@ export class LeaderTasks {
     const { progress } = core.status();
     for (const peer of peers.overdueSnapshots(progress, options.snapshotTimeoutMs))
       core.reportSnapshot(peer, 'failed');
+    // The core keeps waiting if the log was compacted beyond the acknowledged snapshot.
+    for (const [peer, { state, match, pendingSnapshot }] of progress)
+      if (state === 'snapshot' && match >= pendingSnapshot) core.reportSnapshot(peer, 'finished');
     this.#watchDisk(progress);
     this.#promoteLearners(progress);
   }

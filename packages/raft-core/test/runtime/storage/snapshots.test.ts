@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { toNodeId } from '../../../src/core/ids.ts';
-import type { RaftNode } from '../../../src/index.ts';
+import type { Message, RaftNode } from '../../../src/index.ts';
 import { bytes, Cluster, member, type ClusterOptions, type NodeOptions } from '../cluster.ts';
 
 const FOUR = toNodeId(4);
@@ -206,6 +206,26 @@ describe('a follower that needs compacted entries', () => {
     cluster.network.heal();
     await cluster.converge(leader);
     expect(dropped).toBe(2);
+    expect(follower.status().appliedIndex).toBe(leader.status().appliedIndex);
+    await cluster.stopAll();
+  });
+
+  it('gets the next snapshot at once if the log was compacted during the transfer', async () => {
+    const { cluster, leader, lagging: follower } = await lagging();
+    const held: Message[] = [];
+    cluster.network.setFilter((message) => {
+      if (message.type === 'MsgAppResp' && message.from === follower.id && !message.reject)
+        held.push(message);
+      return !held.includes(message);
+    });
+    cluster.network.heal();
+    await cluster.clock.advance(1000);
+    expect(held).not.toEqual([]);
+    await fill(cluster, leader, 300);
+    await cluster.clock.advance(1000);
+    cluster.network.setFilter(undefined);
+    cluster.site(follower.id).transport?.send(leader.id, held);
+    await cluster.clock.advance(3000);
     expect(follower.status().appliedIndex).toBe(leader.status().appliedIndex);
     await cluster.stopAll();
   });
