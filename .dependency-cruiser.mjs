@@ -1,7 +1,8 @@
 /**
  * The direction of imports. Arrows point down only:
  *
- *   journal-server -> { boot-stream, boot-files, raft-grpc, wal-storage, journal-client }
+ *   journal-server -> { host-capture }
+ *                  -> { boot-stream, boot-files, raft-grpc, wal-storage, journal-client }
  *                  -> { overlay-builder, raft-core, journal-proto, rpc-server } -> { journal-state, zstd }
  *
  * raft-core and journal-state know nothing of anybody: the server adapts one to the other.
@@ -21,6 +22,7 @@ const MAY_IMPORT = {
   'boot-files': ['journal-state', 'zstd'],
   'boot-stream': ['overlay-builder', 'journal-proto', 'journal-state', 'rpc-server', 'zstd'],
   'journal-client': ['journal-proto', 'journal-state'],
+  'host-capture': ['boot-files', 'journal-state'],
 };
 
 const directions = Object.entries(MAY_IMPORT).map(([name, allowed]) => ({
@@ -29,6 +31,29 @@ const directions = Object.entries(MAY_IMPORT).map(([name, allowed]) => ({
   from: { path: `^packages/${name}/src/` },
   to: { path: '^(packages|apps)/', pathNot: [name, ...allowed].map((other) => `^packages/${other}/`) },
 }));
+
+const APP = '^apps/journal-server/src/';
+/** The parts of the application, from top to bottom. The last one includes the helpers that are in no folder. */
+const LAYERS = {
+  cli: 'cli/',
+  dev: 'dev/',
+  server: 'server/',
+  loki: 'loki/',
+  config: '(config/|[^/]+$)',
+};
+
+const layers = Object.entries(LAYERS)
+  .slice(1)
+  .map(([name, path], at) => ({
+    name: `${name}-imports-nothing-above-it`,
+    severity: 'error',
+    from: { path: APP + path },
+    to: {
+      path: Object.values(LAYERS)
+        .slice(0, at + 1)
+        .map((above) => APP + above),
+    },
+  }));
 
 const onlyOnNode = '^packages/journal-state/src/node/';
 
@@ -67,6 +92,7 @@ const pure = [
 export default {
   forbidden: [
     ...directions,
+    ...layers,
     ...pure,
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     { name: 'no-missing-modules', severity: 'error', from: {}, to: { couldNotResolve: true } },
@@ -98,7 +124,10 @@ export default {
       comment: 'A package is entered through its exports, never by a path into its sources.',
       severity: 'error',
       from: { path: '^(packages|apps)/([^/]+)/(src|test)/' },
-      to: { path: '^packages/([^/]+)/src/.+/', pathNot: ['^packages/$2/', '/src/[^/]+/index\\.ts$'] },
+      to: {
+        path: '^packages/([^/]+)/src/.+/',
+        pathNot: ['^packages/$2/', '/src/[^/]+/index\\.ts$', '/src/internal/[^/]+$'],
+      },
     },
   ],
   options: {

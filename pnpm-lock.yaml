@@ -391,6 +391,9 @@ importers:
       '@pact-journal/boot-stream':
         specifier: workspace:^
         version: link:../../packages/boot-stream
+      '@pact-journal/host-capture':
+        specifier: workspace:*
+        version: link:../../packages/host-capture
       '@pact-journal/journal-client':
         specifier: workspace:^
         version: link:../../packages/journal-client
@@ -538,6 +541,15 @@ importers:
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2
+
+  packages/host-capture:
+    dependencies:
+      '@pact-journal/boot-files':
+        specifier: workspace:^
+        version: link:../boot-files
+      '@pact-journal/journal-state':
+        specifier: workspace:^
+        version: link:../journal-state
 
   packages/journal-client:
     dependencies:

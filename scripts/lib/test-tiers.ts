@@ -7,8 +7,7 @@ const SERVER = 'apps/journal-server/test';
 const QUICK_IN_SERVER = [
   'auth/{certificates,former-clusters,moved-nodes,programs,refusals,roles,without-provider}',
   'backup/{config-check,hostile,last-directory,retention}',
-  'capture/{identity,image,mounts,secrets}',
-  'cli/{directories,documented-commands,export,fields,formats,import,json-input,launcher,names,several-nodes}',
+  'cli/{capture,directories,documented-commands,export,fields,formats,import,json-input,launcher,names,several-nodes}',
   'config/*',
   'server/leader-loss',
   'server/alarms/{alarm-log,conditions,disk-usage,space-guard}',
@@ -27,6 +26,7 @@ const QUICK_IN_SERVER = [
 const SYSTEM_ELSEWHERE = [
   // These need other programs: tar, sh, git or a compiler.
   'packages/boot-files/test/{archive,cloud-init,owners}',
+  'packages/host-capture/test/{booted,host,services,tree}',
   'packages/zstd/test/implementations',
   'scripts/test/prose',
   // These start many processes or clusters.

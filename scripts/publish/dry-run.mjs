@@ -26,6 +26,7 @@ import { PUBLISHED, manifestIn, publishPackages, stagePackages } from './stage.m
 const SIZE_KIB_MAX = {
   'boot-files': 100,
   'boot-stream': 150,
+  'host-capture': 100,
   'journal-client': 200,
   'journal-proto': 800,
   'journal-server': 2000,

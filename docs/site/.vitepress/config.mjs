@@ -9,7 +9,14 @@ const REPOSITORY = 'https://github.com/pact-journal/pact-journal/blob/main/';
 const LEFT_OUT = ['ARCHITECTURE.md', 'CHANGELOG.md', 'CONTRIBUTING.md', 'packages/raft-core/conformance/**'];
 
 const page = (text, file) => ({ text, link: `/${file}` });
-const packages = ['journal-client', 'boot-stream', 'boot-files', 'journal-state', 'journal-proto'];
+const packages = [
+  'journal-client',
+  'boot-stream',
+  'boot-files',
+  'journal-state',
+  'journal-proto',
+  'host-capture',
+];
 const raft = ['raft', 'raft-core', 'wal-storage', 'raft-grpc'];
 const readme = (name) => page(name, `packages/${name}/README`);
 

@@ -7,7 +7,7 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { entrySeq, timestampToMs, type ExportCursor, type JournalState } from '@pact-journal/journal-state';
-import type { Logger } from '../server/lifecycle/log.ts';
+import type { Logger } from 'pino';
 import { collect, encodePush, type Batch, type BatchLimits } from './batch.ts';
 import { START, type LineOptions, type Position } from './line.ts';
 import { push, type LokiTarget, type PushOutcome } from './push.ts';

@@ -1,7 +1,7 @@
 /** Finds kernel parameters and mounts in variables. Each site has its own names, so the shape of a value counts too. */
 import { canonicalKey } from '@pact-journal/journal-state';
 import type { DeltaKind, MountSpec } from '@pact-journal/journal-state';
-import { hasSecret } from '../../capture/secrets/secrets.ts';
+import { hasSecret } from '@pact-journal/host-capture/internal/secrets';
 import { MOUNT_FIELDS as DECLARED_FIELDS } from '../input/fields/kinds.ts';
 import { boolean, matching, refuse } from '../input/fields/values.ts';
 import { isEmpty, isList, isTable, type Omissions, type ImportedItem, type Table } from './source.ts';

@@ -10,8 +10,8 @@ import {
   type Identity,
 } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
+import { isSecretFile, secretRefusal } from '@pact-journal/host-capture/internal/secrets';
 import { CliError } from '../errors.ts';
-import { isSecretFile, secretRefusal } from '../../capture/secrets/secret-file.ts';
 import { FILE_FIELDS } from './fields/kinds.ts';
 import { isTable, parseFields, type Table } from './fields/values.ts';
 

@@ -7,7 +7,7 @@
 import { status } from '@grpc/grpc-js';
 import { changesConfiguration, nodesIn, type JournalCommand } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
-import { hasSecret } from '../../capture/secrets/secrets.ts';
+import { hasSecret } from '@pact-journal/host-capture/internal/secrets';
 import type { JournalWriter } from '../raft/writer.ts';
 
 const HOST_LIST = /[[\],]/u;

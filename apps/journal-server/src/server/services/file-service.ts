@@ -4,8 +4,8 @@ import { identityFromWire, journal, scopeFromWire } from '@pact-journal/journal-
 import { FILE_CONTENT_SIZE_BYTES_MAX, fileOfNode, type Scope } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
+import { secretRefusal, secretSteps } from '@pact-journal/host-capture/internal/secrets';
 import type { Caller } from '../../auth/index.ts';
-import { secretRefusal, secretSteps } from '../../capture/secrets/secret-file.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { invalid, notFound, notPossible, requiredId, type ServiceContext } from './context.ts';
 import { runWithPauses } from './pages.ts';

@@ -14,7 +14,7 @@ import { DELTA_KINDS, type DeltaItem, type DeltaKind } from '@pact-journal/journ
 import { aCommit, node, vcluster } from '@pact-journal/journal-state/testing';
 import fc from 'fast-check';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
-import { captureHost, completeDelta } from '../../../src/capture/index.ts';
+import { captureHost, completeDelta } from '@pact-journal/host-capture';
 import { append, call, stubs, type Stubs } from '../../support/calls.ts';
 import { needs } from '../../support/programs.ts';
 import { TestCluster } from '../../support/test-cluster.ts';

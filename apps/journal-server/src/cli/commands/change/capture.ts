@@ -41,7 +41,7 @@ export function register(program: Command, context: CliContext): void {
     .option('-o, --output <file>', 'write to this file instead of stdout')
     .action(async (flags: CaptureFlags) => {
       await checkRoot(flags.root);
-      const { captureHost, completeDelta } = await import('../../../capture/index.ts');
+      const { captureHost, completeDelta } = await import('@pact-journal/host-capture');
       const capture = await captureHost({
         root: flags.root,
         ...(flags.include === undefined ? {} : { include: flags.include }),

@@ -5,10 +5,10 @@ import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { DELTA_KINDS } from '@pact-journal/journal-state';
 import { describe, expect, test } from 'vitest';
-import { captureHost, completeDelta } from '../../src/capture/index.ts';
-import { parseGpus } from '../../src/capture/host/gpus.ts';
-import { parseRpm } from '../../src/capture/host/packages.ts';
-import { needs } from '../support/programs.ts';
+import { captureHost, completeDelta } from '../src/index.ts';
+import { parseGpus } from '../src/host/gpus.ts';
+import { parseRpm } from '../src/host/packages.ts';
+import { needs } from '../../../scripts/lib/test-programs.ts';
 import { put, root, values } from './system.ts';
 
 function sha256(content: string): string {

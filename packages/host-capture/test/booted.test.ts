@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { BootFiles } from '@pact-journal/boot-files';
 import { aCommit, JournalFixture, vcluster } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
-import { captureHost, completeDelta } from '../../src/capture/index.ts';
+import { captureHost, completeDelta } from '../src/index.ts';
 import { put, root } from './system.ts';
 
 test('mounts and interfaces are captured as declared, until they change', async () => {

@@ -3,9 +3,9 @@ import { execFileSync } from 'node:child_process';
 import { mkdirSync, rmSync, symlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
-import { captureHost } from '../../src/capture/index.ts';
-import { parseUnitFiles } from '../../src/capture/host/services.ts';
-import { needs } from '../support/programs.ts';
+import { captureHost } from '../src/index.ts';
+import { parseUnitFiles } from '../src/host/services.ts';
+import { needs } from '../../../scripts/lib/test-programs.ts';
 import { link, put, root, values } from './system.ts';
 
 const UNITS = 'usr/lib/systemd/system';

@@ -32,3 +32,13 @@ export function link(path: string, target: string): void {
 export function values(items: readonly DeltaItem[]): Record<string, string | null> {
   return Object.fromEntries(items.map(({ key, value }) => [key, value]));
 }
+
+/** Creates the files of a node with the name n017 and the address 10.0.0.17. */
+export function layOutNode(): void {
+  put('etc/hostname', 'n017\n');
+  put('proc/sys/kernel/hostname', 'n017.cluster.example\n');
+  put('proc/net/fib_trie', '     |-- 10.0.0.17\n        /32 host LOCAL\n');
+  put('proc/net/if_inet6', 'fd000000000000000000000000000017 04 40 00 82     eth0\n');
+  put('sys/class/net/eth0/address', '02:00:00:00:00:17\n');
+  put('sys/class/net/eth0/mtu', '1500\n');
+}

@@ -1,23 +1,9 @@
 /** Tests that settings of a single machine are separated from settings that all machines share. */
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import type { StateDelta } from '@pact-journal/journal-state';
 import { describe, expect, test } from 'vitest';
-import { captureHost } from '../../src/capture/index.ts';
-import { runHere } from '../cli/run-cli.ts';
-import { link, put, root, values } from './system.ts';
+import { captureHost } from '../src/index.ts';
+import { layOutNode, link, put, root, values } from './system.ts';
 
 const uuid = '0b1c2d3e-4f50-6172-8394-a5b6c7d8e9f0';
-
-/** Creates the files of a node with the name n017 and the address 10.0.0.17. */
-function layOutNode(): void {
-  put('etc/hostname', 'n017\n');
-  put('proc/sys/kernel/hostname', 'n017.cluster.example\n');
-  put('proc/net/fib_trie', '     |-- 10.0.0.17\n        /32 host LOCAL\n');
-  put('proc/net/if_inet6', 'fd000000000000000000000000000017 04 40 00 82     eth0\n');
-  put('sys/class/net/eth0/address', '02:00:00:00:00:17\n');
-  put('sys/class/net/eth0/mtu', '1500\n');
-}
 
 describe('files', () => {
   test.each([
@@ -123,42 +109,6 @@ test('sysctls, interfaces and units are recognized by name and by value', async 
     eth0: 'mtu=1500 address=02:00:00:00:00:17',
   });
   expect(values(hostDelta.services)).toEqual({ [unit]: 'static' });
-});
-
-describe('the command', () => {
-  async function capture(...args: readonly string[]): Promise<{ delta: StateDelta; stderr: string }> {
-    const { code, stdout, stderr } = await runHere(['capture', '--root', root, ...args]);
-    expect(code, stderr).toBe(0);
-    return { delta: JSON.parse(stdout) as StateDelta, stderr };
-  }
-
-  test("omits and counts the machine's own items, or includes them, or writes them to a file", async () => {
-    layOutNode();
-    const plain = await capture();
-    expect(plain.stderr).toContain("skipped: 3 host's own, ");
-    expect(values(plain.delta.network)).toEqual({ eth0: 'mtu=1500' });
-
-    const complete = await capture('--identity');
-    expect(complete.stderr).not.toContain("host's own");
-    expect(values(complete.delta.network)).toEqual({ eth0: 'mtu=1500 address=02:00:00:00:00:17' });
-    expect(Object.keys(values(complete.delta.files))).toEqual(['/etc/hostname']);
-
-    const file = join(root, 'n017.json');
-    const split = await capture('--split-host', file);
-    expect(split.delta).toEqual(plain.delta);
-    expect(split.stderr).toContain(`wrote 3 host's own to ${file}`);
-    const own = JSON.parse(readFileSync(file, 'utf8')) as StateDelta;
-    expect(own).toEqual(complete.delta);
-  });
-
-  test('never includes the machine ID or a secret, even with --identity', async () => {
-    put('etc/machine-id', `${'0f'.repeat(16)}\n`);
-    put('etc/ssh/ssh_host_rsa_key', `${'-'.repeat(5)}BEGIN PRIVATE KEY${'-'.repeat(5)}\n`);
-    put('etc/kernel/entry-token', `${'0f'.repeat(16)}\n`);
-    const { delta } = await capture('--identity');
-    expect(Object.keys(values(delta.files))).toEqual(['/etc/kernel/entry-token']);
-    expect((await capture()).delta.files).toEqual([]);
-  });
 });
 
 test('if an image contains /proc and /sys of the running host, their items are omitted and counted', async () => {

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { parseMountInfoLine, unescapeOctal } from '../../src/capture/host/mounts.ts';
-import { captureHost } from '../../src/capture/index.ts';
+import { parseMountInfoLine, unescapeOctal } from '../src/host/mounts.ts';
+import { captureHost } from '../src/index.ts';
 import { put, root } from './system.ts';
 
 describe('parseMountInfoLine', () => {

@@ -3,8 +3,8 @@ import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 import { type DeltaItem, DELTA_KINDS } from '@pact-journal/journal-state';
 import { beforeAll, describe, expect, test } from 'vitest';
-import { captureHost, type Capture } from '../../src/capture/index.ts';
-import { needs } from '../support/programs.ts';
+import { captureHost, type Capture } from '../src/index.ts';
+import { needs } from '../../../scripts/lib/test-programs.ts';
 
 let capture: Capture;
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { isKeyFile, isSecretName } from '../../src/capture/secrets/secret-names.ts';
-import { hasSecret, SecretScanner } from '../../src/capture/secrets/secrets.ts';
+import { isKeyFile, isSecretName } from '../src/secrets/secret-names.ts';
+import { hasSecret, SecretScanner } from '../src/secrets/secrets.ts';
 
 /** Created at run time, so that secret scanners do not report these examples. */
 const dashes = '-'.repeat(5);

@@ -1,7 +1,7 @@
 /** Tests captures of images that do not run, so the kernel knows nothing about them. */
 import { expect, test } from 'vitest';
-import { Accounts } from '../../src/capture/host/accounts.ts';
-import { captureHost } from '../../src/capture/index.ts';
+import { Accounts } from '../src/host/accounts.ts';
+import { captureHost } from '../src/index.ts';
 import { put, root, values } from './system.ts';
 
 test('sysctls are those that administrators have set, in the order of sysctl --system', async () => {

@@ -30,6 +30,7 @@ export interface CaptureOptions {
   readonly include?: readonly DeltaKind[];
   /** Larger files are skipped. In bytes. */
   readonly etcMaxBytes?: number;
+  /** @internal */
   readonly run?: CommandRunner;
   /** Called before each kind. */
   readonly onKind?: (kind: DeltaKind) => void;
@@ -44,7 +45,7 @@ export interface Capture {
   /** The items that belong to this machine, or have a part that does. They are complete, and replace those in `delta`. */
   readonly hostDelta: StateDelta;
   /** The skipped items. */
-  readonly leftOut: ReturnType<LeftOut['list']>;
+  readonly leftOut: readonly { readonly kind: DeltaKind; readonly reason: string; readonly count: number }[];
 }
 
 const READERS: {

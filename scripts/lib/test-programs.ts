@@ -1,0 +1,47 @@
+/** External programs that some tests need. If one is missing, the test is skipped and shows how to install it. */
+import { accessSync, constants } from 'node:fs';
+import { delimiter, join } from 'node:path';
+import type { TestContext } from 'vitest';
+
+/** The Debian package of each program. */
+const PACKAGES = {
+  chromium: 'chromium',
+  'cloud-init': 'cloud-init',
+  cpio: 'cpio',
+  curl: 'curl',
+  'dpkg-query': 'dpkg',
+  faketime: 'faketime',
+  findmnt: 'util-linux',
+  openssl: 'openssl',
+  prlimit: 'util-linux',
+  prometheus: 'prometheus',
+  promtool: 'prometheus',
+  python3: 'python3',
+  systemctl: 'systemd',
+  'systemd-analyze': 'systemd',
+  zstd: 'zstd',
+} as const;
+
+const MULTIARCH: Readonly<Record<string, string>> = { x64: 'x86_64-linux-gnu', arm64: 'aarch64-linux-gnu' };
+/** The library that `faketime` preloads to change the time of day of a process. */
+export const faketimeLibrary = `/usr/lib/${MULTIARCH[process.arch] ?? process.arch}/faketime/libfaketimeMT.so.1`;
+
+type Program = keyof typeof PACKAGES;
+
+export function isInstalled(program: Program): boolean {
+  return (process.env['PATH'] ?? '').split(delimiter).some((folder) => {
+    try {
+      accessSync(join(folder, program), constants.X_OK);
+      return true;
+    } catch {
+      return false;
+    }
+  });
+}
+
+/** Skips the test unless all these programs are installed. In `beforeEach`, it applies to all tests. */
+export function needs(context: TestContext, ...programs: readonly Program[]): void {
+  const missing = programs.filter((program) => !isInstalled(program));
+  const packages = [...new Set(missing.map((program) => PACKAGES[program]))].join(' ');
+  context.skip(missing.length > 0, `needs ${missing.join(', ')}: apt-get install ${packages}`);
+}
