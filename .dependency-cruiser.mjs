@@ -1,7 +1,7 @@
 /**
  * The direction of imports. Arrows point down only:
  *
- *   journal-server -> { host-capture }
+ *   journal-server -> { host-capture, journal-backup }
  *                  -> { boot-stream, boot-files, raft-grpc, wal-storage, journal-client }
  *                  -> { overlay-builder, raft-core, journal-proto, rpc-server } -> { journal-state, zstd }
  *
@@ -23,6 +23,7 @@ const MAY_IMPORT = {
   'boot-stream': ['overlay-builder', 'journal-proto', 'journal-state', 'rpc-server', 'zstd'],
   'journal-client': ['journal-proto', 'journal-state'],
   'host-capture': ['boot-files', 'journal-state'],
+  'journal-backup': ['journal-state', 'overlay-builder', 'raft-core', 'wal-storage', 'zstd'],
 };
 
 const directions = Object.entries(MAY_IMPORT).map(([name, allowed]) => ({

@@ -367,12 +367,6 @@ importers:
 
   apps/journal-server:
     dependencies:
-      '@aws-sdk/client-s3':
-        specifier: 'catalog:'
-        version: 3.1175.0
-      '@aws-sdk/lib-storage':
-        specifier: 'catalog:'
-        version: 3.1175.0(@aws-sdk/client-s3@3.1175.0)
       '@bufbuild/protobuf':
         specifier: 'catalog:'
         version: 2.17.0
@@ -394,6 +388,9 @@ importers:
       '@pact-journal/host-capture':
         specifier: workspace:*
         version: link:../../packages/host-capture
+      '@pact-journal/journal-backup':
+        specifier: workspace:*
+        version: link:../../packages/journal-backup
       '@pact-journal/journal-client':
         specifier: workspace:^
         version: link:../../packages/journal-client
@@ -550,6 +547,30 @@ importers:
       '@pact-journal/journal-state':
         specifier: workspace:^
         version: link:../journal-state
+
+  packages/journal-backup:
+    dependencies:
+      '@aws-sdk/client-s3':
+        specifier: 'catalog:'
+        version: 3.1175.0
+      '@aws-sdk/lib-storage':
+        specifier: 'catalog:'
+        version: 3.1175.0(@aws-sdk/client-s3@3.1175.0)
+      '@pact-journal/journal-state':
+        specifier: workspace:^
+        version: link:../journal-state
+      '@pact-journal/overlay-builder':
+        specifier: workspace:^
+        version: link:../overlay-builder
+      '@pact-journal/raft-core':
+        specifier: workspace:^
+        version: link:../raft-core
+      '@pact-journal/wal-storage':
+        specifier: workspace:^
+        version: link:../wal-storage
+      '@pact-journal/zstd':
+        specifier: workspace:^
+        version: link:../zstd
 
   packages/journal-client:
     dependencies:

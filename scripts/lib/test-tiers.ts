@@ -6,7 +6,7 @@ const SERVER = 'apps/journal-server/test';
 /** Most tests of the server start several processes, so they are system tests unless they are listed here. */
 const QUICK_IN_SERVER = [
   'auth/{certificates,former-clusters,moved-nodes,programs,refusals,roles,without-provider}',
-  'backup/{config-check,hostile,last-directory,retention}',
+  'backup/{config-check,last-directory}',
   'cli/{capture,directories,documented-commands,export,fields,formats,import,json-input,launcher,names,several-nodes}',
   'config/*',
   'server/leader-loss',

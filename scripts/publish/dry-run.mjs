@@ -27,6 +27,7 @@ const SIZE_KIB_MAX = {
   'boot-files': 100,
   'boot-stream': 150,
   'host-capture': 100,
+  'journal-backup': 400,
   'journal-client': 200,
   'journal-proto': 800,
   'journal-server': 2000,

@@ -16,6 +16,7 @@ const packages = [
   'journal-state',
   'journal-proto',
   'host-capture',
+  'journal-backup',
 ];
 const raft = ['raft', 'raft-core', 'wal-storage', 'raft-grpc'];
 const readme = (name) => page(name, `packages/${name}/README`);

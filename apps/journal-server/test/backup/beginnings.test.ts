@@ -6,7 +6,7 @@ import { RaftError, RaftNode, systemClock, toNodeId } from '@pact-journal/raft-c
 import { MemoryLogStore, MemoryNetwork, MemorySnapshotStore } from '@pact-journal/raft-core/testing';
 import { pino } from 'pino';
 import { expect, test, vi } from 'vitest';
-import { LagClock } from '../../src/backup/export/lag.ts';
+import { LagClock } from '@pact-journal/journal-backup/internal/backup';
 import { loadConfig } from '../../src/config/index.ts';
 import { Alarms } from '../../src/server/alarms/alarms.ts';
 import { Checkpoints } from '../../src/server/raft/checkpoints.ts';

@@ -2,12 +2,14 @@
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, renameSync, rmSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { findLoss } from '../../src/backup/export/losses.ts';
-import { FOLDERS } from '../../src/backup/format/keys.ts';
-import { Repository } from '../../src/backup/format/repository.ts';
-import { DirectoryStore } from '../../src/backup/store/directory-store.ts';
-import { listAll } from '../../src/backup/store/object-store.ts';
-import { openStore } from '../../src/backup/store/open-store.ts';
+import {
+  findLoss,
+  FOLDERS,
+  Repository,
+  DirectoryStore,
+  listAll,
+  openStore,
+} from '@pact-journal/journal-backup/internal/backup';
 import { runHere } from '../cli/run-cli.ts';
 import { usePlaces, verified } from './exporting-cluster.ts';
 import { LocalCluster } from './local-cluster.ts';

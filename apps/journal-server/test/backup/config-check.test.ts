@@ -5,8 +5,7 @@ import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
-import { Repository } from '../../src/backup/format/repository.ts';
-import { openStore } from '../../src/backup/store/open-store.ts';
+import { Repository, openStore } from '@pact-journal/journal-backup/internal/backup';
 import { runHere } from '../cli/run-cli.ts';
 import { usePlaces } from './exporting-cluster.ts';
 

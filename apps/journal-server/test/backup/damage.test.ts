@@ -20,9 +20,7 @@ import fc from 'fast-check';
 import { JournalClient } from '@pact-journal/journal-client';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import { Repository } from '../../src/backup/format/repository.ts';
-import { openStore } from '../../src/backup/store/open-store.ts';
-import { verifyBackup } from '../../src/backup/verify.ts';
+import { Repository, openStore, verifyBackup } from '@pact-journal/journal-backup/internal/backup';
 import { failureLine, runHere } from '../cli/run-cli.ts';
 import { killAllNodes, TestCluster } from '../support/test-cluster.ts';
 

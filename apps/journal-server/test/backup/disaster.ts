@@ -9,16 +9,19 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { JournalClient } from '@pact-journal/journal-client';
 import type { ConfigEntry, EntrySeq } from '@pact-journal/journal-state';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
-import { verifyDataDirectory } from '../../src/backup/data-directory.ts';
-import { isBackupError } from '../../src/backup/errors.ts';
-import { Repository } from '../../src/backup/format/repository.ts';
-import type { BackupSnapshotRecord } from '../../src/backup/format/snapshot-record.ts';
-import { planRestore } from '../../src/backup/plan.ts';
-import type { Target } from '../../src/backup/replay.ts';
-import { backupSource } from '../../src/backup/backup-source.ts';
-import { restore, type Restored } from '../../src/backup/restore.ts';
-import { openStore } from '../../src/backup/store/open-store.ts';
-import { verifyBackup } from '../../src/backup/verify.ts';
+import {
+  verifyDataDirectory,
+  Repository,
+  type BackupSnapshotRecord,
+  planRestore,
+  type Target,
+  backupSource,
+  restore,
+  type Restored,
+  openStore,
+  verifyBackup,
+} from '@pact-journal/journal-backup/internal/backup';
+import { isBackupError } from '@pact-journal/journal-backup';
 import { raftMember } from '../../src/server/raft/members.ts';
 import { TestCluster } from '../support/test-cluster.ts';
 

@@ -4,11 +4,13 @@ import { join } from 'node:path';
 import { JournalClient } from '@pact-journal/journal-client';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { expect, test, vi } from 'vitest';
-import { Repository } from '../../src/backup/format/repository.ts';
-import { prune } from '../../src/backup/retention.ts';
-import { openStore } from '../../src/backup/store/open-store.ts';
-import { readTimeline } from '../../src/backup/timeline.ts';
-import { verifyBackup } from '../../src/backup/verify.ts';
+import {
+  Repository,
+  prune,
+  openStore,
+  readTimeline,
+  verifyBackup,
+} from '@pact-journal/journal-backup/internal/backup';
 import { failureLine, runHere } from '../cli/run-cli.ts';
 import { S3_ENVIRONMENT, S3Server, type Fault } from '../support/s3-server.ts';
 import { TestCluster } from '../support/test-cluster.ts';

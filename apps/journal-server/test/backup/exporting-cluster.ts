@@ -5,9 +5,12 @@ import { join } from 'node:path';
 import { JournalClient } from '@pact-journal/journal-client';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { afterAll, afterEach, beforeAll, expect, vi } from 'vitest';
-import { Repository } from '../../src/backup/format/repository.ts';
-import { openStore } from '../../src/backup/store/open-store.ts';
-import { verifyBackup, type BackupVerification } from '../../src/backup/verify.ts';
+import {
+  Repository,
+  openStore,
+  verifyBackup,
+  type BackupVerification,
+} from '@pact-journal/journal-backup/internal/backup';
 import { S3_ENVIRONMENT, S3Server } from '../support/s3-server.ts';
 import { killAllNodes, TestCluster } from '../support/test-cluster.ts';
 

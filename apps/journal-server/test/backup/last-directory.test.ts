@@ -16,7 +16,7 @@ import { aCommit, anEnvelope, vcluster } from '@pact-journal/journal-state/testi
 import { NO_NODE, toLogIndex, toNodeId, toTerm, type SnapshotMeta } from '@pact-journal/raft-core';
 import { openWalStorage } from '@pact-journal/wal-storage';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { verifyDataDirectory } from '../../src/backup/data-directory.ts';
+import { verifyDataDirectory } from '@pact-journal/journal-backup/internal/backup';
 import { JournalMachine } from '../../src/server/raft/journal-machine.ts';
 import { failureLine, runHere } from '../cli/run-cli.ts';
 

@@ -13,9 +13,8 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test, vi } from 'vitest';
-import type { BackupErrorCode } from '../../src/backup/errors.ts';
-import { listAll, sourceOf, type ObjectStore } from '../../src/backup/store/object-store.ts';
-import { openStore } from '../../src/backup/store/open-store.ts';
+import type { BackupErrorCode } from '@pact-journal/journal-backup';
+import { listAll, sourceOf, type ObjectStore, openStore } from '@pact-journal/journal-backup/internal/backup';
 import { failureLine, runHere } from '../cli/run-cli.ts';
 import { S3_ENVIRONMENT, S3Server } from '../support/s3-server.ts';
 

@@ -13,7 +13,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import type { JournalState } from '@pact-journal/journal-state';
 import { afterAll, expect, test } from 'vitest';
-import { verifyDataDirectory } from '../../src/backup/data-directory.ts';
+import { verifyDataDirectory } from '@pact-journal/journal-backup/internal/backup';
 import { failureLine, runCli, runHere, type CliResult } from '../cli/run-cli.ts';
 import { item, person, writeSite, type RustDirectory } from './rust-directory.ts';
 

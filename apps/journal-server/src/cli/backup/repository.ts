@@ -1,7 +1,12 @@
 /** Opens the backup that a command works on. */
-import { Repository } from '../../backup/format/repository.ts';
-import { openDirectory, openStore } from '../../backup/store/open-store.ts';
-import { repeatIfSlow, RepeatingStore, type RepeatListener } from '../../backup/store/repeating-store.ts';
+import {
+  Repository,
+  openDirectory,
+  openStore,
+  repeatIfSlow,
+  RepeatingStore,
+  type RepeatListener,
+} from '@pact-journal/journal-backup/internal/backup';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';

@@ -1,14 +1,19 @@
 /** The sources of `restore`: a backup, or the data directory of a stopped member. */
 import { openRemains, type DirectoryRemains } from '@pact-journal/wal-storage';
-import { backupSource } from '../../backup/backup-source.ts';
-import { directorySource } from '../../backup/directory-source.ts';
-import { Repository } from '../../backup/format/repository.ts';
-import { planRestore, type Reach, type RestorePlan } from '../../backup/plan.ts';
-import type { Target } from '../../backup/replay.ts';
-import type { Restored, RestoreSource } from '../../backup/restore.ts';
-import { CountedStore } from '../../backup/store/counted-store.ts';
-import { localDirectory } from '../../backup/store/open-store.ts';
-import { verifyBackup } from '../../backup/verify.ts';
+import {
+  backupSource,
+  directorySource,
+  Repository,
+  planRestore,
+  type Reach,
+  type RestorePlan,
+  type Target,
+  type Restored,
+  type RestoreSource,
+  CountedStore,
+  localDirectory,
+  verifyBackup,
+} from '@pact-journal/journal-backup/internal/backup';
 import { startByteProgress, type ByteProgress } from '../output/byte-progress.ts';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';

@@ -1,9 +1,11 @@
 /** Tries the services that the configuration names. A service that fails now can work later, so it gets a warning. */
 import { randomUUID } from 'node:crypto';
-import { within } from '../../backup/deadline.ts';
-import { Repository } from '../../backup/format/repository.ts';
-import type { ObjectStore } from '../../backup/store/object-store.ts';
-import { openStore } from '../../backup/store/open-store.ts';
+import {
+  within,
+  Repository,
+  type ObjectStore,
+  openStore,
+} from '@pact-journal/journal-backup/internal/backup';
 import type { ServerConfig } from '../../config/index.ts';
 import { push } from '../../loki/index.ts';
 import { reasonOf, type Finding } from './finding.ts';

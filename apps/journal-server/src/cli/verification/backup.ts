@@ -1,5 +1,4 @@
-import type { Repository } from '../../backup/format/repository.ts';
-import { verifyBackup } from '../../backup/verify.ts';
+import { type Repository, verifyBackup } from '@pact-journal/journal-backup/internal/backup';
 import { startByteProgress, type ByteProgress } from '../output/byte-progress.ts';
 import type { CliContext } from '../context.ts';
 import { formatBytes, formatCount, formatMoment } from '../output/tables.ts';

@@ -1,4 +1,4 @@
-import { verifyDataDirectory } from '../../backup/data-directory.ts';
+import { verifyDataDirectory } from '@pact-journal/journal-backup/internal/backup';
 import { refuseForeignDirectory } from '../../server/lifecycle/foreign-directory.ts';
 import type { CliContext } from '../context.ts';
 import { chainOf, report } from './report.ts';

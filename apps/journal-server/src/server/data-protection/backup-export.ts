@@ -3,15 +3,22 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { toLogIndex, type LogStore, type RaftNode, type SnapshotStore } from '@pact-journal/raft-core';
+import { BackupError, isBackupError } from '@pact-journal/journal-backup';
+import {
+  BackupClaim,
+  type ClaimOptions,
+  timeOfCommandFrom,
+  type CommittedLog,
+  Exporter,
+  type ExportObserver,
+  type ExportPart,
+  LagClock,
+  SnapshotUploader,
+  type SnapshotUpload,
+  Repository,
+  openStore,
+} from '@pact-journal/journal-backup/internal/backup';
 import type { ServerConfig } from '../../config/index.ts';
-import { BackupError, isBackupError } from '../../backup/errors.ts';
-import { BackupClaim, type ClaimOptions } from '../../backup/export/claim.ts';
-import { timeOfCommandFrom, type CommittedLog } from '../../backup/export/committed-log.ts';
-import { Exporter, type ExportObserver, type ExportPart } from '../../backup/export/exporter.ts';
-import { LagClock } from '../../backup/export/lag.ts';
-import { SnapshotUploader, type SnapshotUpload } from '../../backup/export/snapshot-upload.ts';
-import { Repository } from '../../backup/format/repository.ts';
-import { openStore } from '../../backup/store/open-store.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import { checkpointOf, type Checkpoints } from '../raft/checkpoints.ts';
 import type { JournalMachine } from '../raft/journal-machine.ts';

@@ -3,10 +3,14 @@
  * the next leader can be stopping too, or can lack the store.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { within } from '../../backup/deadline.ts';
-import { isBackupError, isTemporary } from '../../backup/errors.ts';
-import { appliedEntry, type CommittedLog } from '../../backup/export/committed-log.ts';
-import type { Exporter } from '../../backup/export/exporter.ts';
+import {
+  within,
+  isTemporary,
+  appliedEntry,
+  type CommittedLog,
+  type Exporter,
+} from '@pact-journal/journal-backup/internal/backup';
+import { isBackupError } from '@pact-journal/journal-backup';
 
 const RETRY_MS = 500;
 

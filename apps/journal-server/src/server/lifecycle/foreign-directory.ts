@@ -1,7 +1,7 @@
 /** Recognizes data directories of other programs, so that a server never writes into them. */
 import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { findRustJournal } from '../../rust-journal/directory.ts';
+import { findRustJournal } from '@pact-journal/journal-backup/internal/rust-journal';
 import type { Logger } from './log.ts';
 import { ServerError, systemCode } from './errors.ts';
 

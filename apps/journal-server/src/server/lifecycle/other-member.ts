@@ -1,6 +1,6 @@
 /** Recognizes the data directory of another member, so that a server never uses it. */
 import { inspectWal } from '@pact-journal/wal-storage';
-import { isUnused } from '../../backup/data-directory.ts';
+import { isUnused } from '@pact-journal/journal-backup/internal/backup';
 import type { ServerConfig } from '../../config/index.ts';
 import { ServerError } from './errors.ts';
 

@@ -1,6 +1,6 @@
 /** Records the digests of this member's state at earlier log indexes. */
 import type { JournalState } from '@pact-journal/journal-state';
-import type { Checkpoint } from '../../backup/format/log-batch.ts';
+import type { Checkpoint } from '@pact-journal/journal-backup/internal/backup';
 
 /**
  * Every member records its digest at the multiples of this number, so that the indexes are equal. A digest costs half

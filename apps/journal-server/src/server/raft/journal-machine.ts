@@ -2,7 +2,6 @@
 import {
   decodeCommand,
   JournalState,
-  RULES_NEWEST,
   isJournalStateError,
   type ApplyOutcome,
   type CommandResult,
@@ -10,6 +9,7 @@ import {
 } from '@pact-journal/journal-state';
 import { nativeSha256, restoreJournal, type SnapshotSections } from '@pact-journal/journal-state/node';
 import type { Entry, SnapshotContent, StateMachine } from '@pact-journal/raft-core';
+import { applyLogEntry } from '@pact-journal/journal-backup/internal/backup';
 import type { Checkpoints } from './checkpoints.ts';
 import { MARK_INTERVAL } from './checkpoints.ts';
 import type { Logger } from '../lifecycle/log.ts';
@@ -29,16 +29,6 @@ function requestIdIn(data: Uint8Array): string | undefined {
 function isUnrecorded({ changes }: ApplyOutcome): boolean {
   const { cursor, entry, operation, overlay } = changes;
   return (entry ?? operation ?? overlay ?? cursor) === undefined;
-}
-
-/** Stops this member at a command of a later version. If it only refused the command, its state would be wrong. */
-function checkLevel({ data, index }: Entry): void {
-  const end = Buffer.from(data.subarray(-64)).toString('latin1');
-  const level = Number(/"rules":(\d+),"time":"[^"]*"\}$/u.exec(end)?.[1] ?? 0);
-  if (level <= RULES_NEWEST) return;
-  throw new Error(
-    `log entry ${String(index)} has feature level ${String(level)}, but this version reads levels up to ${String(RULES_NEWEST)}: start a newer version`,
-  );
 }
 
 /** Receives the changes of a batch of applied commands. */
@@ -91,8 +81,7 @@ export class JournalMachine implements StateMachine<CommandResult> {
     const changes: StateChanges[] = [];
     const startedMs = this.#tracing === undefined ? 0 : performance.now();
     for (const entry of entries) {
-      const outcome = this.#state.applyBytes(entry.data);
-      if (outcome.result.type === 'ValidationError') checkLevel(entry);
+      const outcome = applyLogEntry(this.#state, entry);
       results.push(outcome.result);
       changes.push(outcome.changes);
       if (isUnrecorded(outcome)) this.#countUnrecorded(entry.data);

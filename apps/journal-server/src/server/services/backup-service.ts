@@ -2,7 +2,8 @@
 import { journal } from '@pact-journal/journal-proto';
 import { status } from '@grpc/grpc-js';
 import type { NotLeaderError } from '@pact-journal/raft-core';
-import { isBackupError, isTemporary } from '../../backup/errors.ts';
+import { isBackupError } from '@pact-journal/journal-backup';
+import { isTemporary } from '@pact-journal/journal-backup/internal/backup';
 import { wasForwarded } from '../rpc/leader-client.ts';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { BackupExport } from '../data-protection/backup-export.ts';

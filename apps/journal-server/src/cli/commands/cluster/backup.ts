@@ -1,11 +1,15 @@
 /** `pact-journal backup`: manages restore points in an object store or a directory. */
 import type { Command } from 'commander';
-import type { Repository } from '../../../backup/format/repository.ts';
-import { piecesOf, type BackupSnapshotRecord } from '../../../backup/format/snapshot-record.ts';
-import { reachOf, type Reach } from '../../../backup/plan.ts';
-import { prune } from '../../../backup/retention.ts';
-import { STORE_URL_HELP } from '../../../backup/store/open-store.ts';
-import { readTimeline } from '../../../backup/timeline.ts';
+import {
+  type Repository,
+  piecesOf,
+  type BackupSnapshotRecord,
+  reachOf,
+  type Reach,
+  prune,
+  STORE_URL_HELP,
+  readTimeline,
+} from '@pact-journal/journal-backup/internal/backup';
 import type { CliContext } from '../../context.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { parseCount, parseDuration } from '../../input/parse.ts';

@@ -1,11 +1,12 @@
 /** `pact-journal import`: creates a data directory from the one of the Rust journal. */
 import type { Command } from 'commander';
-import { Replay } from '../../../backup/replay.ts';
-import { restore, type Restored } from '../../../backup/restore.ts';
-import { requireTarget } from '../../../backup/target-directory.ts';
+import { Replay, restore, type Restored, requireTarget } from '@pact-journal/journal-backup/internal/backup';
+import {
+  findRustJournal,
+  importRustJournal,
+  type RustImport,
+} from '@pact-journal/journal-backup/internal/rust-journal';
 import { addSettingFlags, configSources, loadConfig } from '../../../config/index.ts';
-import { findRustJournal } from '../../../rust-journal/directory.ts';
-import { importRustJournal, type RustImport } from '../../../rust-journal/import.ts';
 import { founders } from '../../../server/raft/members.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';

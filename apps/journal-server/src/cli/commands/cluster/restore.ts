@@ -2,10 +2,14 @@
 import { timestampToMs } from '@pact-journal/journal-state';
 import type { Member } from '@pact-journal/raft-core';
 import { Option, type Command } from 'commander';
-import { requireTarget } from '../../../backup/target-directory.ts';
-import type { Target } from '../../../backup/replay.ts';
-import { rehearseRestore, restore, type Restored } from '../../../backup/restore.ts';
-import { STORE_URL_HELP } from '../../../backup/store/open-store.ts';
+import {
+  requireTarget,
+  type Target,
+  rehearseRestore,
+  restore,
+  type Restored,
+  STORE_URL_HELP,
+} from '@pact-journal/journal-backup/internal/backup';
 import {
   addSettingFlags,
   configSources,

@@ -1,6 +1,6 @@
 /** `pact-journal verify`: proves that no entry was changed or removed. */
 import type { Command } from 'commander';
-import { IDENTITY_KEY } from '../../../backup/format/keys.ts';
+import { IDENTITY_KEY } from '@pact-journal/journal-backup/internal/backup';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { directoryContains, withRepository } from '../../backup/repository.ts';

@@ -5,11 +5,11 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { msToTimestamp } from '@pact-journal/journal-state';
 import { afterAll, expect, test } from 'vitest';
-import { Repository } from '../../src/backup/format/repository.ts';
-import { planRestore } from '../../src/backup/plan.ts';
-import { prune, type PruneReport } from '../../src/backup/retention.ts';
-import { DirectoryStore } from '../../src/backup/store/directory-store.ts';
-import { sourceOf } from '../../src/backup/store/object-store.ts';
+import { Repository } from '../src/format/repository.ts';
+import { planRestore } from '../src/plan.ts';
+import { prune, type PruneReport } from '../src/retention.ts';
+import { DirectoryStore } from '../src/store/directory-store.ts';
+import { sourceOf } from '../src/store/object-store.ts';
 
 const HOUR_MS = 3_600_000;
 const DAY_MS = 24 * HOUR_MS;

@@ -154,7 +154,7 @@ async function saveState(
   replay: Replay,
   meta: SnapshotMeta,
 ): Promise<void> {
-  const content = replay.machine.snapshot();
+  const content = replay.state.snapshot();
   try {
     await snapshots.save(meta, content);
   } finally {

@@ -1,6 +1,6 @@
 /** Verifies the data directory of a stopped member: its log, its snapshots and the resulting state. */
-import type { JournalState } from '@pact-journal/journal-state';
-import { isJournalStateError } from '@pact-journal/journal-state';
+import { isJournalStateError, JournalState } from '@pact-journal/journal-state';
+import { nativeSha256, restoreJournal } from '@pact-journal/journal-state/node';
 import {
   DirectorySnapshotStore,
   DiskFileSystem,
@@ -8,7 +8,7 @@ import {
   openRemains,
   type DirectoryRemains,
 } from '@pact-journal/wal-storage';
-import { JournalMachine } from '../server/raft/journal-machine.ts';
+import { applyLogEntry } from './log-entry.ts';
 import { checkOverlays } from './overlays.ts';
 
 export interface DirectoryVerification {
@@ -85,7 +85,6 @@ interface Replayed {
 
 /** Loads the newest snapshot, and applies the log entries after it, up to `last`. */
 async function replay(dataDir: string, remains: DirectoryRemains, last: number): Promise<Replayed> {
-  const machine = new JournalMachine();
   const snapshots = new DirectorySnapshotStore({
     dataDir,
     clusterId: remains.clusterId ?? '',
@@ -95,14 +94,17 @@ async function replay(dataDir: string, remains: DirectoryRemains, last: number):
   });
   await snapshots.newest();
   const stored = snapshots.latest();
-  if (stored !== undefined) await machine.restore(snapshots.load(stored));
+  const state =
+    stored === undefined
+      ? new JournalState({ sha256: nativeSha256 })
+      : await restoreJournal(snapshots.load(stored));
   let index: number = stored?.meta.index ?? 0;
   let changesMembers = false;
   for (const entry of remains.entriesAfter(index, stored?.meta.term ?? 0)) {
     if (entry.index > last) break;
     if (entry.type !== 'normal') changesMembers = true;
-    else if (entry.data.length > 0) machine.apply([entry]);
+    else if (entry.data.length > 0) applyLogEntry(state, entry);
     index = entry.index;
   }
-  return { state: machine.state, index, changesMembers };
+  return { state, index, changesMembers };
 }

@@ -4,16 +4,16 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
+import { toNodeId } from '@pact-journal/raft-core';
 import { afterAll, expect, test } from 'vitest';
-import { sealObject } from '../../src/backup/format/document.ts';
-import { decodeBatch } from '../../src/backup/format/log-batch.ts';
-import { Repository } from '../../src/backup/format/repository.ts';
-import { decodeSnapshotRecord } from '../../src/backup/format/snapshot-record.ts';
-import { planRestore } from '../../src/backup/plan.ts';
-import { backupSource } from '../../src/backup/backup-source.ts';
-import { restore } from '../../src/backup/restore.ts';
-import { openStore } from '../../src/backup/store/open-store.ts';
-import { raftMember } from '../../src/server/raft/members.ts';
+import { sealObject } from '../src/format/document.ts';
+import { decodeBatch } from '../src/format/log-batch.ts';
+import { Repository } from '../src/format/repository.ts';
+import { decodeSnapshotRecord } from '../src/format/snapshot-record.ts';
+import { planRestore } from '../src/plan.ts';
+import { backupSource } from '../src/backup-source.ts';
+import { restore } from '../src/restore.ts';
+import { openStore } from '../src/store/open-store.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'pact-hostile-'));
 afterAll(() => rmSync(directory, { recursive: true }));
@@ -85,7 +85,7 @@ test('a snapshot with an invalid manifest is refused, and leaves no files', asyn
   await repository.store.create(SNAPSHOT_KEY, bytes);
   const plan = await planRestore(repository, { kind: 'end' });
   const dataDir = join(directory, 'target');
-  const members = [raftMember(1, '127.0.0.1:1', '127.0.0.1:2', '', '')];
+  const members = [{ id: toNodeId(1), address: '127.0.0.1:1', attributes: {} }];
   await expect(
     restore(backupSource(repository, plan), { dataDir, clusterId: 'new', nodeId: 1, members, learners: [] }),
   ).rejects.toMatchObject({ name: 'BackupError', code: 'damaged' });

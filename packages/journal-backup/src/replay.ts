@@ -1,12 +1,13 @@
 /** Computes the state at a point from a snapshot and the log after it. Verifies every hash. */
-import { isJournalStateError, type JournalState } from '@pact-journal/journal-state';
+import { isJournalStateError, JournalState } from '@pact-journal/journal-state';
+import { nativeSha256, restoreJournal } from '@pact-journal/journal-state/node';
 import type { Entry, StoredSnapshot } from '@pact-journal/raft-core';
 import type { DirectorySnapshotStore } from '@pact-journal/wal-storage';
-import { JournalMachine } from '../server/raft/journal-machine.ts';
 import { damagedObject } from './errors.ts';
 import { commandTime, type LogBatch } from './format/log-batch.ts';
 import { snapshotKey } from './format/keys.ts';
 import type { BackupSnapshotRecord } from './format/snapshot-record.ts';
+import { applyLogEntry } from './log-entry.ts';
 import { asDamage } from './snapshots.ts';
 
 /** The keys of the sections with journal entries start with this. */
@@ -23,12 +24,12 @@ export type Target =
 
 /** A state to which log entries are applied one by one. */
 export class Replay {
-  readonly #machine: JournalMachine;
+  readonly state: JournalState;
   #index: number;
   #term: number;
 
-  private constructor(machine: JournalMachine, index: number, term: number) {
-    this.#machine = machine;
+  private constructor(state: JournalState, index: number, term: number) {
+    this.state = state;
     this.#index = index;
     this.#term = term;
   }
@@ -65,19 +66,18 @@ export class Replay {
     stored: StoredSnapshot,
     onEntries: (entries: number) => void = () => undefined,
   ): Promise<Replay> {
-    const machine = new JournalMachine();
-    await machine.restore(counted(snapshots.load(stored), onEntries));
-    return new Replay(machine, stored.meta.index, stored.meta.term);
+    const state = await restoreJournal(counted(snapshots.load(stored), onEntries));
+    return new Replay(state, stored.meta.index, stored.meta.term);
   }
 
   /** Returns the state of a new cluster. */
   static fromNothing(): Replay {
-    return new Replay(new JournalMachine(), 1, 1);
+    return new Replay(new JournalState({ sha256: nativeSha256 }), 1, 1);
   }
 
   /** Returns a state that this program has not created with its own log. */
   static fromState(state: JournalState, index: number, term: number): Replay {
-    return new Replay(new JournalMachine({ state }), index, term);
+    return new Replay(state, index, term);
   }
 
   /** The index of the last applied log entry. */
@@ -87,15 +87,6 @@ export class Replay {
 
   get term(): number {
     return this.#term;
-  }
-
-  get state(): JournalState {
-    return this.#machine.state;
-  }
-
-  /** The state machine, for taking a snapshot. */
-  get machine(): JournalMachine {
-    return this.#machine;
   }
 
   /** Returns true if the target is reached, or if the next command would be after it. */
@@ -122,7 +113,7 @@ export class Replay {
   /** Applies the next entry, or returns true if the target is reached. */
   advance(entry: Entry, target: Target): boolean {
     if (this.reached(target) || isBeyond(target, entry)) return true;
-    if (entry.type === 'normal' && entry.data.length > 0) this.#machine.apply([entry]);
+    if (entry.type === 'normal' && entry.data.length > 0) applyLogEntry(this.state, entry);
     this.#index = entry.index;
     this.#term = entry.term;
     return false;
