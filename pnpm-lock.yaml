@@ -388,6 +388,9 @@ importers:
       '@pact-journal/host-capture':
         specifier: workspace:*
         version: link:../../packages/host-capture
+      '@pact-journal/journal-auth':
+        specifier: workspace:*
+        version: link:../../packages/journal-auth
       '@pact-journal/journal-backup':
         specifier: workspace:*
         version: link:../../packages/journal-backup
@@ -418,9 +421,6 @@ importers:
       '@pact-journal/zstd':
         specifier: workspace:^
         version: link:../../packages/zstd
-      '@peculiar/x509':
-        specifier: 'catalog:'
-        version: 2.2.0
       cli-progress:
         specifier: 'catalog:'
         version: 3.12.0
@@ -439,9 +439,6 @@ importers:
       grpc-health-check:
         specifier: 'catalog:'
         version: 2.1.0
-      jose:
-        specifier: 'catalog:'
-        version: 6.2.18
       jsonc-parser:
         specifier: 'catalog:'
         version: 3.3.1
@@ -457,9 +454,6 @@ importers:
       prom-client:
         specifier: 'catalog:'
         version: 15.1.3
-      reflect-metadata:
-        specifier: 'catalog:'
-        version: 0.2.2
       smol-toml:
         specifier: 'catalog:'
         version: 1.9.1
@@ -491,6 +485,9 @@ importers:
       fauxqs:
         specifier: 'catalog:'
         version: 2.4.1(typescript@5.9.3)
+      jose:
+        specifier: 'catalog:'
+        version: 6.2.18
       oidc-provider:
         specifier: 'catalog:'
         version: 9.13.3
@@ -547,6 +544,36 @@ importers:
       '@pact-journal/journal-state':
         specifier: workspace:^
         version: link:../journal-state
+
+  packages/journal-auth:
+    dependencies:
+      '@grpc/grpc-js':
+        specifier: 'catalog:'
+        version: 1.14.7
+      '@pact-journal/boot-stream':
+        specifier: workspace:^
+        version: link:../boot-stream
+      '@pact-journal/journal-proto':
+        specifier: workspace:^
+        version: link:../journal-proto
+      '@pact-journal/journal-state':
+        specifier: workspace:^
+        version: link:../journal-state
+      '@pact-journal/raft-grpc':
+        specifier: workspace:^
+        version: link:../raft-grpc
+      '@pact-journal/rpc-server':
+        specifier: workspace:^
+        version: link:../rpc-server
+      '@peculiar/x509':
+        specifier: 'catalog:'
+        version: 2.2.0
+      jose:
+        specifier: 'catalog:'
+        version: 6.2.18
+      reflect-metadata:
+        specifier: 'catalog:'
+        version: 0.2.2
 
   packages/journal-backup:
     dependencies:

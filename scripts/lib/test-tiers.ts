@@ -27,6 +27,7 @@ const SYSTEM_ELSEWHERE = [
   // These need other programs: tar, sh, git or a compiler.
   'packages/boot-files/test/{archive,cloud-init,owners}',
   'packages/host-capture/test/{booted,host,services,tree}',
+  'packages/journal-auth/test/node-certificate',
   'packages/zstd/test/implementations',
   'scripts/test/prose',
   // These start many processes or clusters.

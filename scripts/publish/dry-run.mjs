@@ -27,6 +27,7 @@ const SIZE_KIB_MAX = {
   'boot-files': 100,
   'boot-stream': 150,
   'host-capture': 100,
+  'journal-auth': 400,
   'journal-backup': 400,
   'journal-client': 200,
   'journal-proto': 800,
@@ -143,6 +144,8 @@ function writeProject(directory, url, staged) {
   );
   writeFileSync(join(directory, 'entries.json'), JSON.stringify(entries));
   const uses = entries
+    // Users do not compile against these.
+    .filter((entry) => !entry.includes('/internal/'))
     .map((entry, at) => `import * as entry${at} from '${entry}';\nvoid entry${at};\n`)
     .join('');
   writeFileSync(join(directory, 'entries.ts'), uses);

@@ -1,6 +1,6 @@
 /** Explains why a member does not respond. */
+import { UNKNOWN_AUTHORITY } from '@pact-journal/journal-auth/internal/helpers';
 import { parseAddress } from './config/address.ts';
-import { UNKNOWN_AUTHORITY } from './reason.ts';
 
 /** Messages of OpenSSL, Node, grpc-js and the clients in this project. */
 const EXPLANATIONS: readonly (readonly [RegExp, (address: string) => string])[] = [

@@ -17,6 +17,7 @@ const packages = [
   'journal-proto',
   'host-capture',
   'journal-backup',
+  'journal-auth',
 ];
 const raft = ['raft', 'raft-core', 'wal-storage', 'raft-grpc'];
 const readme = (name) => page(name, `packages/${name}/README`);

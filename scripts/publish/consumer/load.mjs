@@ -9,7 +9,13 @@ const namesIn = (exported) =>
     .sort()
     .join();
 
-for (const path of JSON.parse(readFileSync('entries.json', 'utf8'))) {
+/** Returns false if the package of an entry point declares that it needs a newer Node. */
+function isSupported(path) {
+  const { engines } = require(`${path.split('/', 2).join('/')}/package.json`);
+  return Number.parseInt(process.versions.node) >= Number.parseInt(engines.node.replace('>=', ''));
+}
+
+for (const path of JSON.parse(readFileSync('entries.json', 'utf8')).filter(isSupported)) {
   const esm = namesIn(await import(path));
   const cjs = namesIn(require(path));
   if (esm === '') throw new Error(`${path} exports nothing`);

@@ -33,13 +33,6 @@ export function formatAddress(address: Address): string {
     : `${address.host}:${String(address.port)}`;
 }
 
-/**
- * Returns whether only this machine can reach the host. Names are not resolved: only `localhost` counts as loopback.
- */
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
-}
-
 /** Returns whether the host stands for all interfaces. A server can listen on it, but no client can connect to it. */
 export function isWildcard(host: string): boolean {
   return host === '0.0.0.0' || host === '::';

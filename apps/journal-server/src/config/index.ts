@@ -1,9 +1,10 @@
 /** Reads and checks the configuration of a member. */
-export { formatAddress, isWildcard, isLoopback, parseAddress, type Address } from './address.ts';
+export { formatAddress, isWildcard, parseAddress, type Address } from './address.ts';
+export { isLoopback, authenticates } from '@pact-journal/journal-auth/internal/helpers';
 export { ConfigError, isConfigError, type ConfigErrorCode, type ConfigProblem } from './errors.ts';
 export { addSettingFlags, configSources } from './flags.ts';
 export { CONFIG_FILE_VARIABLE, loadConfig, type ConfigSources, type LoadedConfig } from './load.ts';
-export { authenticates, hasPeerTls } from './security.ts';
+export { hasPeerTls } from './security.ts';
 export { settingsReference } from './reference.ts';
 export { formatMember, type ConfiguredMember } from './members.ts';
 export {

@@ -1,4 +1,5 @@
 /** The settings for TLS and authentication. */
+import { TOKEN_DEFAULTS } from '@pact-journal/journal-auth/internal/helpers';
 import { setting } from './setting.ts';
 import { duration, oneOf, optionalText, optionalUrl, someOf, text, textList } from './value-types.ts';
 
@@ -85,25 +86,25 @@ export const authSettings = {
   algorithms: setting(
     someOf(...TOKEN_ALGORITHMS),
     'auth-algorithm',
-    ['RS256', 'PS256', 'ES256', 'EdDSA'],
+    [...TOKEN_DEFAULTS.algorithms],
     'accepted signature algorithms',
   ),
   clockSkew: setting(
     duration(0, 60_000),
     'auth-clock-skew',
-    30_000,
+    TOKEN_DEFAULTS.clockSkewMs,
     'tolerated difference between the clocks of the provider and this member, for exp and nbf',
   ),
   rolesClaim: setting(
     text('NAME', 256),
     'auth-roles-claim',
-    'pact_role',
+    TOKEN_DEFAULTS.rolesClaim,
     'claim with the role or the roles of a user',
   ),
   nodeClaim: setting(
     text('NAME', 256),
     'auth-node-claim',
-    'pact_node_id',
+    TOKEN_DEFAULTS.nodeClaim,
     'claim with the name of a compute node; a token with this claim belongs to a compute node',
   ),
   metrics: setting(

@@ -1,18 +1,10 @@
 /** Checks the settings for TLS and authentication. */
-import { isLoopback } from './address.ts';
+import { authenticates, isLoopback } from '@pact-journal/journal-auth/internal/helpers';
 import type { ConfigProblem } from './errors.ts';
 import type { ServerConfig } from './settings.ts';
 
 /** Returns the source of a setting's value. */
 export type OriginOf = (key: string) => string;
-
-/**
- * Returns whether the client port authenticates callers. If not, everyone who can reach the port can change
- * everything.
- */
-export function authenticates({ auth, tls }: Pick<ServerConfig, 'auth' | 'tls'>): boolean {
-  return auth.issuer !== '' || tls.clientCa !== '';
-}
 
 /** Returns whether the members use mutual TLS. */
 export function hasPeerTls({ peer }: Pick<ServerConfig, 'peer'>): boolean {

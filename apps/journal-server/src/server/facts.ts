@@ -37,16 +37,6 @@ export interface DiskFacts {
   readonly totalBytes: number;
 }
 
-/** A certificate that this member uses or trusts. */
-export interface CertificateFacts {
-  /** For example `peer` or `client CA`. */
-  readonly purpose: string;
-  /** The subject. */
-  readonly subject: string;
-  readonly path: string;
-  readonly notAfter: Date;
-}
-
 export interface ClusterFacts {
   readonly nodeId: number;
   readonly clusterId: string;

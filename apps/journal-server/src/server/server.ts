@@ -1,8 +1,9 @@
 /** One journal server, from start to stop. */
 import { timestampToMs } from '@pact-journal/journal-state';
 import type { RaftError } from '@pact-journal/raft-core';
+import { Security } from '@pact-journal/journal-auth/internal/auth';
+import { replaceFile } from '../directories.ts';
 import { formatAddress, type Address, type ServerConfig } from '../config/index.ts';
-import { Security } from '../auth/index.ts';
 import { logAlarms } from './alarms/alarm-log.ts';
 import { Alarms } from './alarms/alarms.ts';
 import { watchClock } from './clock/clock-watch.ts';
@@ -113,7 +114,7 @@ export class RunningServer {
   async open(): Promise<void> {
     const { log } = this;
     const [config, version] = [this.#config, this.#version];
-    const security = await Security.open({ config, log });
+    const security = await Security.open({ config, log, replaceFile });
     this.#security = security;
     if (config.node.insecure) {
       const who = security.enforced ? 'everyone on the network can read the traffic' : EVERYBODY;

@@ -6,8 +6,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { readDocument } from '../../src/auth/tokens/provider-document.ts';
-import { initCerts } from '../../src/certs/init.ts';
+import { readDocument } from '@pact-journal/journal-auth/internal/auth';
+import { initCerts } from '@pact-journal/journal-auth';
 import { failureLine, runHere, type CliResult } from '../cli/run-cli.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'pact-certificates-'));

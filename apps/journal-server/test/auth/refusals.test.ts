@@ -5,10 +5,14 @@ import type { AddressInfo } from 'node:net';
 import { Metadata, status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { memberUri, nodeUri } from '../../src/auth/tls/certificates.ts';
-import type { AuthReason } from '../../src/auth/errors.ts';
-import { TokenVerifier, type TokenVerifierOptions } from '../../src/auth/tokens/tokens.ts';
-import { Authority, type Issued, type Subject } from '../../src/certs/authority.ts';
+import {
+  memberUri,
+  nodeUri,
+  type AuthReason,
+  TokenVerifier,
+  type TokenVerifierOptions,
+} from '@pact-journal/journal-auth/internal/auth';
+import { Authority, type Issued, type Subject } from '@pact-journal/journal-auth/internal/certs';
 import { signingKey, type SigningKey } from '../support/openid-provider.ts';
 import { callPath, clientOf, type Ended } from '../support/raw-call.ts';
 import { bearer, CLUSTER_ID, SecuredCluster } from '../support/secured-cluster.ts';
@@ -424,7 +428,7 @@ describe('a new token', () => {
 
 describe('keys', () => {
   it('are read again for an unknown key, but at most once per interval', async () => {
-    const { IssuerKeys } = await import('../../src/auth/tokens/issuer-keys.ts');
+    const { IssuerKeys } = await import('@pact-journal/journal-auth/internal/auth');
     let forgotten = 0;
     const keys = new IssuerKeys({
       issuer: cluster.provider.issuer,
@@ -465,7 +469,7 @@ describe('keys', () => {
     ['the keys have an address without TLS', { jwks_uri: 'http://10.255.255.1/jwks' }, ''],
     ['the response is not JSON', 'hello', ''],
   ])('cannot be read if %s, and the call fails with UNAVAILABLE', async (_why, document, message) => {
-    const { IssuerKeys } = await import('../../src/auth/tokens/issuer-keys.ts');
+    const { IssuerKeys } = await import('@pact-journal/journal-auth/internal/auth');
     const server = createServer((_request, response) => {
       if (document === undefined) return void response.destroy();
       response.end(

@@ -14,8 +14,7 @@ import {
 } from '@pact-journal/journal-proto';
 import type { EntryType } from '@pact-journal/journal-state';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { authorize, rowOf } from '../../src/auth/authorizer.ts';
-import { ROLES } from '../../src/auth/roles.ts';
+import { authorize, rowOf, ROLES } from '@pact-journal/journal-auth/internal/auth';
 import { callPath, clientOf } from '../support/raw-call.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 

@@ -9,7 +9,7 @@ import { MIN_SEQUENCE_KEY } from '@pact-journal/boot-stream';
 import { journal } from '@pact-journal/journal-proto';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeEach, expect, test } from 'vitest';
-import { initCerts } from '../../src/certs/init.ts';
+import { initCerts } from '@pact-journal/journal-auth';
 import { localSocketPath } from '../../src/directories.ts';
 import { DEFECT_MESSAGE } from '../../src/server/rpc/rpc.ts';
 import { runHere, type CliResult } from '../cli/run-cli.ts';

@@ -1,5 +1,5 @@
 /** Explains why a connection to an endpoint failed. */
-import { UNKNOWN_AUTHORITY } from '../../reason.ts';
+import { UNKNOWN_AUTHORITY } from '@pact-journal/journal-auth/internal/helpers';
 import { CliError } from '../errors.ts';
 
 const PORT_HINT = 'use the gRPC port, which is 9443 by default; if the server uses TLS, pass --ca FILE';

@@ -1,5 +1,5 @@
 /** Explains why an OpenID provider refused a request, or why it cannot be reached. */
-import { innermostReason, UNKNOWN_AUTHORITY } from '../../reason.ts';
+import { innermostReason, UNKNOWN_AUTHORITY } from '@pact-journal/journal-auth/internal/helpers';
 
 /** Returns true if the provider responded and refused the request. Its reason is in two fields (RFC 6749). */
 export function isRefusal(

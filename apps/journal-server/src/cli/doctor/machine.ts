@@ -5,7 +5,12 @@ import { access, open, readFile, rm, statfs } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { isWalStorageError } from '@pact-journal/wal-storage';
-import { certificateFacts, Materials, ProviderSettingError, readKeys } from '../../auth/index.ts';
+import {
+  certificateFacts,
+  Materials,
+  ProviderSettingError,
+  readKeys,
+} from '@pact-journal/journal-auth/internal/auth';
 import type { ServerConfig } from '../../config/index.ts';
 import { DiskWatch, endingCertificates } from '../../server/alarms/conditions.ts';
 import { systemCode } from '../../server/lifecycle/errors.ts';

@@ -3,7 +3,8 @@ import { toNodeId, type Member } from '@pact-journal/raft-core';
 import { isRaftGrpcError, PeerLogs, type PeerLogsOptions } from '@pact-journal/raft-grpc';
 import { inspectWal, openDirectoryPeers, type RepairPeers } from '@pact-journal/wal-storage';
 import { pino } from 'pino';
-import { Security } from '../../auth/index.ts';
+import { Security } from '@pact-journal/journal-auth/internal/auth';
+import { replaceFile } from '../../directories.ts';
 import { formatAddress, loadConfig } from '../../config/index.ts';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
@@ -85,7 +86,7 @@ async function configured(context: CliContext, file: string | undefined): Promis
   if (file === undefined) return { members: [], tls: {}, close: () => undefined };
   const sources = { file, environment: context.env, flags: {} };
   const { config } = await loadConfig(sources).catch(asUsageError(context));
-  const security = await Security.open({ config, log: pino({ level: 'silent' }) });
+  const security = await Security.open({ config, log: pino({ level: 'silent' }), replaceFile });
   const { channelCredentials, channelOptions } = security.peerTransport();
   return {
     members: config.cluster.members.map(({ id, raft }) => ({

@@ -1,7 +1,8 @@
 /** Alarms that follow from the present state. Nothing raises or clears them. */
 import { formatScope, type JournalState, type Scope } from '@pact-journal/journal-state';
+import type { CertificateFacts } from '@pact-journal/journal-auth/internal/auth';
 import type { Alarm } from './alarms.ts';
-import type { CertificateFacts, DiskFacts } from '../facts.ts';
+import type { DiskFacts } from '../facts.ts';
 
 const DAY_MS = 86_400_000;
 /** Warn a month before a certificate expires. */

@@ -1,8 +1,8 @@
 /** Logs failed boots and overlays. Repeated failures share a line, because thousands of boots can fail at once. */
 import type { BootCallEnd } from '@pact-journal/boot-stream';
 import type { OverlayEvent } from '@pact-journal/overlay-builder';
+import { RepeatLog } from '@pact-journal/journal-auth/internal/helpers';
 import type { Logger } from '../lifecycle/log.ts';
-import { RepeatLog } from '../alarms/repeat-log.ts';
 import { DEFECT_MESSAGE } from '../rpc/rpc.ts';
 
 const MESSAGES = {

@@ -1,5 +1,4 @@
 /** Boots over HTTP, for systems without an agent: the configuration of a node as an archive. */
-import { BOOT_PATHS, revokedNode } from '../../auth/index.ts';
 import { RETRY_AFTER_KEY, statusOf, type BootCallEnd, type BootServer } from '@pact-journal/boot-stream';
 import {
   ARCHIVE_FORMATS,
@@ -10,6 +9,7 @@ import {
 } from '@pact-journal/boot-files';
 import { OK, respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import { status } from '@grpc/grpc-js';
+import { BOOT_PATHS, revokedNode } from '@pact-journal/journal-auth/internal/auth';
 import { REPORT_SCRIPT_PATH, sendReportScript } from './report-script.ts';
 
 export interface HttpBootsOptions {

@@ -9,7 +9,7 @@ import {
   type NodeReport,
 } from '@pact-journal/journal-state';
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
-import { BOOT_PATHS, type Access, type Caller } from '../../auth/index.ts';
+import { BOOT_PATHS, type Access, type Caller } from '@pact-journal/journal-auth/internal/auth';
 import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
 import { nodeIn } from './http-boots.ts';
 import type { ReportQueue } from './report-queue.ts';

@@ -15,7 +15,7 @@ import {
   sendPieces,
   type HttpExchange,
 } from '@pact-journal/rpc-server';
-import { BOOT_PATHS, type Security } from '../../auth/index.ts';
+import { BOOT_PATHS, type Security } from '@pact-journal/journal-auth/internal/auth';
 import type { Address } from '../../config/index.ts';
 import {
   CONNECTION_REQUESTS_MAX,

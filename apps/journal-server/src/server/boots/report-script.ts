@@ -2,7 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HttpExchange } from '@pact-journal/rpc-server';
-import { BOOT_PATHS } from '../../auth/index.ts';
+import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/auth';
 import { findPackage } from '../../package-folder.ts';
 
 const NAME = 'pact-report.sh';

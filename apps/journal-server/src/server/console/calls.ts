@@ -9,7 +9,7 @@ import {
   type Admit,
   type CallOrigin,
 } from '@pact-journal/rpc-server';
-import type { Access, Caller } from '../../auth/index.ts';
+import type { Access, Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { RpcHost } from '../rpc/rpc.ts';
 import type { ClientPort } from '../rpc/client-port.ts';
 

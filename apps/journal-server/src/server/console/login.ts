@@ -4,7 +4,7 @@
  */
 import { status } from '@grpc/grpc-js';
 import { RpcError } from '@pact-journal/rpc-server';
-import { readDocument } from '../../auth/index.ts';
+import { readDocument } from '@pact-journal/journal-auth/internal/auth';
 import type { ServerConfig } from '../../config/index.ts';
 import { invalid } from '../services/context.ts';
 

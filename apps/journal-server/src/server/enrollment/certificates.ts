@@ -9,8 +9,8 @@ import {
   type NodeRegistry,
 } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
-import { nodeUri } from '../../auth/tls/certificates.ts';
-import { issueNodeCertificate, keyHashOf, requestedKey } from '../../certs/node-certificate.ts';
+import { nodeUri } from '@pact-journal/journal-auth/internal/auth';
+import { issueNodeCertificate, keyHashOf, requestedKey } from '@pact-journal/journal-auth/internal/certs';
 import { invalid } from '../services/context.ts';
 import type { FailedAttempts } from './failed-attempts.ts';
 import type { OwnAuthority } from './own-authority.ts';

@@ -5,7 +5,7 @@
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NodeAuthority } from '@pact-journal/journal-state';
-import { openIssuer, type NodeIssuer } from '../../certs/node-certificate.ts';
+import { openIssuer, type NodeIssuer } from '@pact-journal/journal-auth/internal/certs';
 import { replaceFile } from '../../directories.ts';
 
 export interface OwnAuthorityOptions {
@@ -62,7 +62,7 @@ export class OwnAuthority {
   async #create(path: string): Promise<NodeIssuer> {
     const { clusterId, memberId } = this.#options;
     // Most members never need this module, and it takes long to load.
-    const { Authority } = await import('../../certs/authority.ts');
+    const { Authority } = await import('@pact-journal/journal-auth/internal/certs');
     const name = `${clusterId} member ${String(memberId)} compute node authority`;
     const { cert, key } = await Authority.create(name, VALID_DAYS);
     await replaceFile(path, `${cert}${key}`);

@@ -4,6 +4,7 @@ import { createServer as createTlsServer, type Server as TlsServer } from 'node:
 import type { Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { ConnectionAcceptor, peerName } from '@pact-journal/rpc-server';
+import type { PortCertificate } from '@pact-journal/journal-auth/internal/auth';
 import { isLoopback, type Address } from '../../config/index.ts';
 import { limitsOf } from '../rpc/port-limits.ts';
 
@@ -35,13 +36,6 @@ const BACKLOG = 4_096;
 const LATENESS_MS = 1_000;
 /** Time for running responses when the server closes, in milliseconds. */
 const CLOSE_MS = 500;
-
-/** The certificate of a port. Its fields are PEM. */
-export interface PortCertificate {
-  readonly cert: string;
-  readonly key: string;
-  readonly minVersion: 'TLSv1.3';
-}
 
 export interface HttpOptions {
   readonly address: Address;

@@ -1,9 +1,9 @@
 /** Checks before the server opens a port or the data directory. */
-import { Materials } from '../../auth/index.ts';
+import { Materials } from '@pact-journal/journal-auth/internal/auth';
 import type { ServerConfig } from '../../config/index.ts';
 import { openTracing } from '../metrics/tracing.ts';
 
-/** Reads the certificates and loads the optional packages. Throws the `ServerError` that would prevent a start. */
+/** Reads the certificates and loads the optional packages. Throws the error that would prevent a start. */
 export async function checkFiles(config: ServerConfig, version: string): Promise<void> {
   const materials = await Materials.load({ config, onFailure: () => undefined });
   materials.close();

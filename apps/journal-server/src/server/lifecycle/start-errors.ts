@@ -2,6 +2,7 @@
 import { isJournalStateError } from '@pact-journal/journal-state';
 import { isRaftError } from '@pact-journal/raft-core';
 import { isWalStorageError, type WalStorageErrorCode } from '@pact-journal/wal-storage';
+import { MaterialsError } from '@pact-journal/journal-auth/internal/auth';
 import { ServerError, isServerError, type ServerErrorCode } from './errors.ts';
 
 const storageMeaning: Readonly<Record<WalStorageErrorCode, ServerErrorCode>> = {
@@ -34,6 +35,7 @@ const storageMeaning: Readonly<Record<WalStorageErrorCode, ServerErrorCode>> = {
 export function startError(error: unknown): ServerError {
   for (let cause = error; cause instanceof Error; cause = cause.cause) {
     if (isServerError(cause)) return cause;
+    if (cause instanceof MaterialsError) return new ServerError('refused', cause.message, { cause: error });
     if (isWalStorageError(cause))
       return new ServerError(storageMeaning[cause.code], cause.message, { cause: error });
     if (isJournalStateError(cause)) return new ServerError('damaged', cause.message, { cause: error });

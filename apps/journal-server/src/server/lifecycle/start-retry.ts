@@ -5,10 +5,10 @@
 import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { RepeatLog } from '@pact-journal/journal-auth/internal/helpers';
 import type { ServerConfig } from '../../config/index.ts';
 import { systemCode } from './errors.ts';
 import type { Logger } from './log.ts';
-import { RepeatLog } from '../alarms/repeat-log.ts';
 
 const RETRY_MS = 1_000;
 

@@ -3,13 +3,16 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Metadata, status, type ServiceError } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import type { Member } from '@pact-journal/raft-core';
-import { AUTH_REASON_KEY, type AuthReason } from '../../auth/errors.ts';
-import type { MemberChannel } from '../../auth/index.ts';
+import {
+  AUTH_REASON_KEY,
+  type AuthReason,
+  type MemberChannel,
+} from '@pact-journal/journal-auth/internal/auth';
+import { RepeatLog } from '@pact-journal/journal-auth/internal/helpers';
 import { formatAddress, type Address } from '../../config/index.ts';
 import { isServerError, ServerError } from '../lifecycle/errors.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import { raftMember } from './members.ts';
-import { RepeatLog } from '../alarms/repeat-log.ts';
 
 const CALL_TIMEOUT_MS = 5_000;
 const RETRY_MS = 1_000;

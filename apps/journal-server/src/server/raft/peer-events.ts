@@ -1,7 +1,7 @@
 /** Logs refused connections between members, and raises an alarm for them. */
 import type { TransportEvent } from '@pact-journal/raft-grpc';
+import { RepeatLog } from '@pact-journal/journal-auth/internal/helpers';
 import type { Alarms } from '../alarms/alarms.ts';
-import { RepeatLog } from '../alarms/repeat-log.ts';
 import type { Logger } from '../lifecycle/log.ts';
 
 const CODE = 'peerRefused';

@@ -21,9 +21,9 @@ import {
   type TransportEvent,
 } from '@pact-journal/raft-grpc';
 import { openWalStorage, type DirectorySnapshotStore, type WalStorage } from '@pact-journal/wal-storage';
+import type { Security } from '@pact-journal/journal-auth/internal/auth';
 import { formatAddress, type ServerConfig } from '../../config/index.ts';
 import { makeDirectory } from '../../directories.ts';
-import type { Security } from '../../auth/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import { CommitTimes } from '../clock/commit-times.ts';
 import type { ClusterFacts } from '../facts.ts';

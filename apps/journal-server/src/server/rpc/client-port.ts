@@ -11,7 +11,7 @@ import {
   type RpcMethod,
   type RpcServerOptions,
 } from '@pact-journal/rpc-server';
-import { BOOT_PATHS, type Caller, type Security } from '../../auth/index.ts';
+import { BOOT_PATHS, type Caller, type Security } from '@pact-journal/journal-auth/internal/auth';
 import type { ServerConfig } from '../../config/index.ts';
 import { enrollment, firstRelease, journal, policy, reportToWire } from '@pact-journal/journal-proto';
 import type { EnrollmentParts } from '../enrollment/enrollment.ts';

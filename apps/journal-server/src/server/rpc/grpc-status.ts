@@ -5,7 +5,7 @@ import { isJournalStateError, type CommandResult, type ValidationCode } from '@p
 import { isOverlayError, type OverlayErrorCode } from '@pact-journal/overlay-builder';
 import { isNotLeaderError, isRaftError, type RaftErrorCode } from '@pact-journal/raft-core';
 import { isRpcError, RpcError, type CallStatus } from '@pact-journal/rpc-server';
-import type { AuthReason } from '../../auth/index.ts';
+import type { AuthReason } from '@pact-journal/journal-auth/internal/auth';
 
 /** Codes that need another status than `FAILED_PRECONDITION`. */
 const STATUS_OF_CODE: Readonly<Partial<Record<ValidationCode, status>>> = {

@@ -3,7 +3,12 @@ import { Client, Metadata, status, type MethodDefinition, type ServiceError } fr
 import { OUTCOME_KEY, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
 import type { Member, NotLeaderError } from '@pact-journal/raft-core';
 import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';
-import { encodeCaller, ON_BEHALF_KEY, type Caller, type MemberChannel } from '../../auth/index.ts';
+import {
+  encodeCaller,
+  ON_BEHALF_KEY,
+  type Caller,
+  type MemberChannel,
+} from '@pact-journal/journal-auth/internal/auth';
 
 /** Contains the id of the member that forwarded a call. A call is forwarded only once, so that it cannot loop. */
 export const FORWARDED_KEY = 'x-pact-forwarded-by';

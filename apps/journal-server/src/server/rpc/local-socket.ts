@@ -6,7 +6,7 @@ import { chmod, mkdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { RpcServer, type RpcServerOptions } from '@pact-journal/rpc-server';
-import { localRoot, type Caller } from '../../auth/index.ts';
+import { localRoot, type Caller } from '@pact-journal/journal-auth/internal/auth';
 import { localSocketPath } from '../../directories.ts';
 import type { Logger } from '../lifecycle/log.ts';
 

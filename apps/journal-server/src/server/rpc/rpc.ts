@@ -17,7 +17,7 @@ import {
   type UnaryMethod,
 } from '@pact-journal/rpc-server';
 import { TimeSlicer } from '@pact-journal/zstd';
-import { isAuthError, type Access, type Caller, type Grant } from '../../auth/index.ts';
+import { isAuthError, type Access, type Caller, type Grant } from '@pact-journal/journal-auth/internal/auth';
 import { cutLongWords } from '../../long-words.ts';
 import type { LeaderClient } from './leader-client.ts';
 import type { Attempt, HeldWrite, LeaderHold } from './leader-hold.ts';

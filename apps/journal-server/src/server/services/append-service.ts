@@ -19,7 +19,7 @@ import {
   OPERATION_ROW,
   reportedAuthor,
   type Caller,
-} from '../../auth/index.ts';
+} from '@pact-journal/journal-auth/internal/auth';
 import type { ClientForms } from '../rpc/client-forms.ts';
 import type { LeaderClient, ReceivedCall } from '../rpc/leader-client.ts';
 import { refusalReason, statusOf } from '../rpc/grpc-status.ts';

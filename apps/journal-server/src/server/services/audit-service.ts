@@ -1,6 +1,6 @@
 /** AuditService: the audit log of remote commands and shell sessions. */
 import { journal, newOperationFromWire, operationToWire } from '@pact-journal/journal-proto';
-import { reportedAuthor } from '../../auth/index.ts';
+import { reportedAuthor } from '@pact-journal/journal-auth/internal/auth';
 import { authored, claimedBy, type ServiceContext } from './context.ts';
 import { map, pages } from './pages.ts';
 import { readableOperations } from './readable.ts';

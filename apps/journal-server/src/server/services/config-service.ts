@@ -8,7 +8,7 @@ import {
   overlayToWire,
 } from '@pact-journal/journal-proto';
 import { isNodeList, type EntryFilter, type EntrySeq } from '@pact-journal/journal-state';
-import { entryAuthor, type Caller } from '../../auth/index.ts';
+import { entryAuthor, type Caller } from '@pact-journal/journal-auth/internal/auth';
 import { authored, claimedBy, notFound, requiredId, unknownNode, type ServiceContext } from './context.ts';
 import { map } from './pages.ts';
 import { readableEntries } from './readable.ts';

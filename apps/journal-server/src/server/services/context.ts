@@ -1,9 +1,9 @@
 import { status } from '@grpc/grpc-js';
+import type { Access } from '@pact-journal/journal-auth/internal/auth';
 import type { Logger } from '../lifecycle/log.ts';
 import { identityFromWire, type config } from '@pact-journal/journal-proto';
 import type { Author, Identity, JournalState, Timestamp } from '@pact-journal/journal-state';
 import type { OverlayManager } from '@pact-journal/overlay-builder';
-import type { Access } from '../../auth/index.ts';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { RpcHost } from '../rpc/rpc.ts';
 import type { ClientWriter } from '../rpc/node-names.ts';

@@ -5,7 +5,7 @@ import { FILE_CONTENT_SIZE_BYTES_MAX, fileOfNode, type Scope } from '@pact-journ
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
 import { secretRefusal, secretSteps } from '@pact-journal/host-capture/internal/secrets';
-import type { Caller } from '../../auth/index.ts';
+import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { invalid, notFound, notPossible, requiredId, type ServiceContext } from './context.ts';
 import { runWithPauses } from './pages.ts';

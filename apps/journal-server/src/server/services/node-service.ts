@@ -8,7 +8,7 @@ import {
   reportFromWire,
 } from '@pact-journal/journal-proto';
 import { deltaSize, type Identity, type JournalState, type NodeSummary } from '@pact-journal/journal-state';
-import { vclustersOf, type Caller } from '../../auth/index.ts';
+import { vclustersOf, type Caller } from '@pact-journal/journal-auth/internal/auth';
 import { requiredId, unknownNode, type ServiceContext } from './context.ts';
 import { map, pages, take } from './pages.ts';
 import { readableBy } from './readable.ts';

@@ -23,8 +23,13 @@ import {
   type Identity,
   type JournalState,
 } from '@pact-journal/journal-state';
-import { approvalScopes, isLocalRoot, NODE_ROLE, readingTargets } from '../../auth/index.ts';
 import { RpcError } from '@pact-journal/rpc-server';
+import {
+  approvalScopes,
+  isLocalRoot,
+  NODE_ROLE,
+  readingTargets,
+} from '@pact-journal/journal-auth/internal/auth';
 import { invalid, notFound, requiredId, type ServiceContext } from './context.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 

@@ -28,7 +28,7 @@ import {
   type Scope,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import type { Caller } from '../../auth/index.ts';
+import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import { bounds, noEntry } from './config-service.ts';
 import { notFound, requiredId, unknownNode, unknownVCluster, type ServiceContext } from './context.ts';
 import { map, PAUSE, pages, pausing, runWithPauses, take, type Pause } from './pages.ts';

@@ -9,7 +9,7 @@ import type {
   Scope,
 } from '@pact-journal/journal-state';
 import { TimeSlicer } from '@pact-journal/zstd';
-import { readingTargets, vclustersOf, type Caller } from '../../auth/index.ts';
+import { readingTargets, vclustersOf, type Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { ServiceContext } from './context.ts';
 import { PAUSE, take, TURN_MS, type Pause } from './pages.ts';
 

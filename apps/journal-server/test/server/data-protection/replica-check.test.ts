@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { JournalClient } from '@pact-journal/journal-client';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { afterEach, expect, test, vi } from 'vitest';
-import { initCerts } from '../../../src/certs/init.ts';
+import { initCerts } from '@pact-journal/journal-auth';
 import { failureLine, runCli, runHere } from '../../cli/run-cli.ts';
 import { plantDivergence } from '../../support/divergence.ts';
 import { OpenIdProvider } from '../../support/openid-provider.ts';

@@ -3,7 +3,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { initCerts } from '../../../src/certs/init.ts';
+import { initCerts } from '@pact-journal/journal-auth';
 import { failureLine, runHere } from '../../cli/run-cli.ts';
 import { logFiles } from '../../support/log-files.ts';
 import { TestCluster } from '../../support/test-cluster.ts';

@@ -10,7 +10,7 @@ import { Client, credentials, type ClientDuplexStream } from '@grpc/grpc-js';
 import { journal, newEntryToWire, policy, stream } from '@pact-journal/journal-proto';
 import { anEntry, node } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { initCerts } from '../../../src/certs/init.ts';
+import { initCerts } from '@pact-journal/journal-auth';
 import { localSocketPath } from '../../../src/directories.ts';
 import { append, commitOf, stubs } from '../../support/calls.ts';
 import { OpenIdProvider } from '../../support/openid-provider.ts';

@@ -40,7 +40,7 @@ export function register(program: Command, context: CliContext): void {
         .default(365),
     )
     .action(async (flags: InitFlags) => {
-      const { initCerts } = await import('../../../certs/init.ts');
+      const { initCerts } = await import('@pact-journal/journal-auth');
       for (const node of flags.node ?? []) {
         if (!/^[A-Za-z0-9._-]{1,253}$/.test(node))
           throw new CliError('usage', `--node: ${JSON.stringify(node)} is not the name of a compute node`);
@@ -73,7 +73,7 @@ export function register(program: Command, context: CliContext): void {
         .default(365),
     )
     .action(async (names: readonly string[], flags: Pick<InitFlags, 'dir' | 'days'>) => {
-      const { renewCerts } = await import('../../../certs/renew.ts');
+      const { renewCerts } = await import('@pact-journal/journal-auth');
       const report = await renewCerts({ folder: resolve(flags.dir), names, days: flags.days });
       if (context.globals.json) return context.out.json(report);
       const until = report.notAfter.toISOString().slice(0, 10);

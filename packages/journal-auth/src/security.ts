@@ -5,16 +5,13 @@ import { createSecureContext, type SecureContext } from 'node:tls';
 import { credentials, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
 import type { GrpcTransport, GrpcTransportOptions } from '@pact-journal/raft-grpc';
 import { addressOf, type Admit, type RpcServer, type TlsOptions } from '@pact-journal/rpc-server';
-import { authenticates, type ServerConfig } from '../config/index.ts';
-import type { CertificateFacts } from '../server/facts.ts';
-import type { PortCertificate } from '../server/health/http.ts';
-import type { Logger } from '../server/lifecycle/log.ts';
-import { RepeatLog } from '../server/alarms/repeat-log.ts';
+import { authenticates, type SecurityConfig, type SecurityLog } from './options.ts';
+import { RepeatLog } from './repeat-log.ts';
 import { certificateName, MEMBER_SERVER_NAME } from './tls/certificates.ts';
 import { Authenticator } from './authenticator.ts';
 import type { Caller } from './caller.ts';
 import { IssuerKeys } from './tokens/issuer-keys.ts';
-import { KeyFile } from './tokens/key-file.ts';
+import { KeyFile, type ReplaceFile } from './tokens/key-file.ts';
 import { Materials, type TlsIdentity, type TlsFiles } from './tls/materials.ts';
 import { peerHandshakeFailure } from './tls/peer-handshakes.ts';
 import { MEMBER_CHANNEL_OPTIONS, memberCredentials, peerContext, peerTransportTls } from './tls/peer-tls.ts';
@@ -23,8 +20,9 @@ import { RegisteredNodes, type RegisteredNodesOptions } from './tls/registered-n
 import { TokenVerifier } from './tokens/tokens.ts';
 
 export interface SecurityOptions {
-  readonly config: ServerConfig;
-  readonly log: Logger;
+  readonly config: SecurityConfig;
+  readonly log: SecurityLog;
+  readonly replaceFile: ReplaceFile;
 }
 
 /** Connection options for the client port of a member. */
@@ -35,14 +33,32 @@ export interface MemberChannel {
   readonly trusted: boolean;
 }
 
+/** The certificate of a port. Its fields are PEM. */
+export interface PortCertificate {
+  readonly cert: string;
+  readonly key: string;
+  readonly minVersion: 'TLSv1.3';
+}
+
+/** A certificate that this member uses or trusts. */
+export interface CertificateFacts {
+  /** For example `peer` or `client CA`. */
+  readonly purpose: string;
+  /** The subject. */
+  readonly subject: string;
+  readonly path: string;
+  readonly notAfter: Date;
+}
+
 /** In the data directory. */
 const KEY_FILE = 'openid-keys.json';
 
 export class Security {
-  readonly #config: ServerConfig;
+  readonly #config: SecurityConfig;
   readonly #materials: Materials;
   readonly #refusalLog: RefusalLog;
-  readonly #log: Logger;
+  readonly #log: SecurityLog;
+  readonly #keyFile: KeyFile;
   #memberContext: SecureContext | undefined;
   #clientPort: Pick<RpcServer, 'closeConnections' | 'renewTls'> | undefined;
   #registeredNodes: RegisteredNodes | undefined;
@@ -52,9 +68,10 @@ export class Security {
   readonly #problems: RepeatLog;
   readonly #listeners: (() => void)[] = [];
 
-  private constructor({ config, log }: SecurityOptions, materials: Materials) {
+  private constructor({ config, log, replaceFile }: SecurityOptions, materials: Materials) {
     this.#config = config;
     this.#log = log;
+    this.#keyFile = new KeyFile(join(config.node.dataDir, KEY_FILE), replaceFile);
     this.#materials = materials;
     this.#refusalLog = new RefusalLog(log);
     this.#problems = new RepeatLog(log);
@@ -62,7 +79,7 @@ export class Security {
     this.#memberContext = contextFor(peer);
   }
 
-  /** Throws `ServerError` if certificates or keys are invalid. */
+  /** Throws `MaterialsError` if certificates or keys are invalid. */
   static async open(options: SecurityOptions): Promise<Security> {
     const { config, log } = options;
     const materials = await Materials.load({
@@ -270,7 +287,7 @@ export class Security {
     if (auth.issuer === '') return undefined;
     const keys = new IssuerKeys({
       issuer: auth.issuer,
-      file: new KeyFile(join(this.#config.node.dataDir, KEY_FILE)),
+      file: this.#keyFile,
       caFile: auth.issuerCa,
       onFailure: (reason) => {
         const fields = { issuer: auth.issuer, reason };
@@ -306,7 +323,7 @@ function contextFor(identity: TlsIdentity | undefined): SecureContext | undefine
 
 /** Describes the certificates in the files that the configuration names. */
 export function certificateFacts(
-  { tls, peer }: Pick<ServerConfig, 'tls' | 'peer'>,
+  { tls, peer }: Pick<SecurityConfig, 'tls' | 'peer'>,
   files: TlsFiles,
 ): readonly CertificateFacts[] {
   return [

@@ -1,5 +1,5 @@
 /** Logs problems that repeat: the first one at once, and then at most one line per minute with a count. */
-import type { Logger } from '../lifecycle/log.ts';
+import type { SecurityLog } from './options.ts';
 
 const INTERVAL_MS = 60_000;
 /** Limits the memory, because callers can influence the keys, for example with their addresses. */
@@ -19,11 +19,11 @@ interface Problem {
 }
 
 export class RepeatLog {
-  readonly #log: Logger;
+  readonly #log: SecurityLog;
   readonly #intervalMs: number;
   readonly #problems = new Map<string, Problem>();
 
-  constructor(log: Logger, { intervalMs = INTERVAL_MS }: RepeatLogOptions = {}) {
+  constructor(log: SecurityLog, { intervalMs = INTERVAL_MS }: RepeatLogOptions = {}) {
     this.#log = log;
     this.#intervalMs = intervalMs;
   }

@@ -5,7 +5,7 @@ import { TLSSocket } from 'node:tls';
 import type { Admission, CallHead } from '@pact-journal/rpc-server';
 import { authorizeMethod, rowOf } from './authorizer.ts';
 import { callerName, decodeCaller, type Caller, type ComputeNode, type MemberNode } from './caller.ts';
-import { keyHashOf } from '../certs/node-certificate.ts';
+import { keyHashOf } from './certs/node-certificate.ts';
 import {
   certificateName,
   computeNodeOf,

@@ -2,8 +2,7 @@
 import { createHash, createPrivateKey, type X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
-import type { ServerConfig } from '../../config/index.ts';
-import { ServerError } from '../../server/lifecycle/errors.ts';
+import type { SecurityConfig } from '../options.ts';
 import { isIssuedBy, namedMember, parseCertificates } from './certificates.ts';
 
 /** A certificate with its key, and the authorities for the other side. All are PEM. */
@@ -25,7 +24,13 @@ export interface TlsFiles {
   readonly peer: TlsIdentity | undefined;
 }
 
-type MaterialsConfig = Pick<ServerConfig, 'tls' | 'peer' | 'node' | 'cluster' | 'auth'>;
+type MaterialsConfig = Pick<SecurityConfig, 'tls' | 'peer' | 'node' | 'cluster' | 'auth'>;
+
+/** A certificate or a key is missing or invalid. The message is one line for the operator. */
+export class MaterialsError extends Error {
+  override readonly name = 'MaterialsError';
+  readonly code = 'refused';
+}
 
 export interface MaterialsOptions {
   readonly config: MaterialsConfig;
@@ -54,13 +59,13 @@ export class Materials {
     this.#timer = setInterval(() => void this.reload(), tls.reloadInterval).unref();
   }
 
-  /** Throws {@link ServerError} `refused` if a file is missing or does not match the others. */
+  /** Throws {@link MaterialsError} if a file is missing or does not match the others. */
   static async load(options: MaterialsOptions): Promise<Materials> {
     try {
       const { files, digest } = await readAll(options.config);
       return new Materials(options, files, digest);
     } catch (error) {
-      throw new ServerError('refused', reasonOf(error), { cause: error });
+      throw new MaterialsError(reasonOf(error), { cause: error });
     }
   }
 

@@ -1,6 +1,8 @@
 /** Stores the public keys of the OpenID provider, so that a restart does not need the provider. */
 import { readFile } from 'node:fs/promises';
-import { replaceFile } from '../../directories.ts';
+
+/** Creates or replaces a file. Resolves when it is durable. */
+export type ReplaceFile = (path: string, text: string) => Promise<void>;
 
 /** Public keys as the provider publishes them. */
 export interface StoredKeys {
@@ -12,9 +14,11 @@ export interface StoredKeys {
 
 export class KeyFile {
   readonly #path: string;
+  readonly #replace: ReplaceFile;
 
-  constructor(path: string) {
+  constructor(path: string, replace: ReplaceFile) {
     this.#path = path;
+    this.#replace = replace;
   }
 
   /** Returns undefined if the file is missing or invalid. */
@@ -29,7 +33,7 @@ export class KeyFile {
 
   /** Resolves when the keys are durable. */
   async write(keys: StoredKeys): Promise<void> {
-    await replaceFile(this.#path, `${JSON.stringify(keys)}\n`);
+    await this.#replace(this.#path, `${JSON.stringify(keys)}\n`);
   }
 }
 

@@ -19,7 +19,10 @@ export interface ComputeNode {
   readonly kind: 'node';
   readonly nodeId: string;
   readonly expiresAtMs: number;
-  /** Identifies a certificate that a member has issued. Undefined for all other credentials. */
+  /**
+   * Identifies a certificate that a member has issued. Undefined for all other credentials.
+   * @internal
+   */
   readonly issued?: { readonly serial: string; readonly keyHash: string };
 }
 

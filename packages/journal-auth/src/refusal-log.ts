@@ -1,5 +1,5 @@
-import type { Logger } from '../server/lifecycle/log.ts';
-import { RepeatLog, type RepeatLogOptions } from '../server/alarms/repeat-log.ts';
+import type { SecurityLog } from './options.ts';
+import { RepeatLog, type RepeatLogOptions } from './repeat-log.ts';
 import { AUTH_REASONS, type AuthReason } from './errors.ts';
 
 /** A refused call. */
@@ -35,7 +35,7 @@ export class RefusalLog {
   /** Contains all reasons from the start. Otherwise, Prometheus sees no increase at the first refusal. */
   readonly #counts = new Map<string, number>(AUTH_REASONS.map((reason) => [reason, 0]));
 
-  constructor(log: Logger, options?: RepeatLogOptions) {
+  constructor(log: SecurityLog, options?: RepeatLogOptions) {
     this.#lines = new RepeatLog(log, options);
   }
 

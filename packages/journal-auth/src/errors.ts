@@ -103,6 +103,7 @@ export class AuthError extends RpcError {
   /** The owner of a token that is genuine but refused. For the log. */
   readonly caller: string | undefined;
 
+  /** @internal */
   constructor(
     reason: AuthReason,
     message: string,

@@ -3,7 +3,7 @@ import { X509Certificate } from 'node:crypto';
 import { mkdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { isIP } from 'node:net';
-import { alternativeNames, memberUri, nodeUri } from '../auth/tls/certificates.ts';
+import { alternativeNames, memberUri, nodeUri } from '../tls/certificates.ts';
 import { Authority, type Issued } from './authority.ts';
 
 export interface CertsPlan {

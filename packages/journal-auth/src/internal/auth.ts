@@ -1,0 +1,25 @@
+/** Only for the packages of pact-journal. These names can change in any release. */
+export { Access, type AccessOptions } from '../access.ts';
+export { BOOT_PATHS, ENROLL_PATH, RENEW_PATH, vclustersOf, type Grant } from '../authorizer.ts';
+export { encodeCaller, NODE_ROLE, nodeIdentity, type Caller } from '../caller.ts';
+export { AUTH_REASON_KEY, AuthError, isAuthError, revokedNode, type AuthReason } from '../errors.ts';
+export { ON_BEHALF_KEY } from '../authenticator.ts';
+export { isLocalRoot, localRoot } from '../local-root.ts';
+export { entryAuthor, reportedAuthor } from '../reported-author.ts';
+export { approvalScopes, ENTRY_ROW, OPERATION_ROW, readingTargets, ROLES } from '../roles.ts';
+export {
+  certificateFacts,
+  Security,
+  type CertificateFacts,
+  type MemberChannel,
+  type PortCertificate,
+} from '../security.ts';
+export { Materials, MaterialsError } from '../tls/materials.ts';
+export { ProviderSettingError, readDocument } from '../tokens/provider-document.ts';
+export { readKeys } from '../tokens/provider-keys.ts';
+export { authorize, rowOf } from '../authorizer.ts';
+export { RefusalLog } from '../refusal-log.ts';
+export { MEMBER_SERVER_NAME, memberUri, nodeUri } from '../tls/certificates.ts';
+export { peerTransportTls } from '../tls/peer-tls.ts';
+export { IssuerKeys } from '../tokens/issuer-keys.ts';
+export { TokenVerifier, type TokenVerifierOptions } from '../tokens/tokens.ts';

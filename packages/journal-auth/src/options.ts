@@ -1,0 +1,47 @@
+/** What this package needs from the program that uses it. */
+import { isIP } from 'node:net';
+
+/** The settings of a member that concern security. An empty text turns a setting off. Times are in milliseconds. */
+export interface SecurityConfig {
+  readonly node: { readonly id: number; readonly dataDir: string };
+  readonly cluster: { readonly id: string };
+  readonly tls: Texts<'cert' | 'key' | 'clientCa' | 'spiffePath'> & { readonly reloadInterval: number };
+  readonly peer: Texts<'cert' | 'key' | 'ca'>;
+  readonly auth: Texts<'issuer' | 'issuerCa' | 'audience' | 'rolesClaim' | 'nodeClaim'> & {
+    readonly algorithms: readonly string[];
+    readonly clockSkew: number;
+  };
+  readonly limits: { readonly maxStreamsPerIdentity: number };
+}
+
+type Texts<Name extends string> = Readonly<Record<Name, string>>;
+
+/** The part of a pino logger that this package calls. */
+export interface SecurityLog {
+  info(message: string): void;
+  warn(fields: object, message: string): void;
+  error(fields: object, message: string): void;
+}
+
+/** The defaults of a server and of `createTokenVerifier`. */
+export const TOKEN_DEFAULTS = {
+  algorithms: ['RS256', 'PS256', 'ES256', 'EdDSA'],
+  clockSkewMs: 30_000,
+  rolesClaim: 'pact_role',
+  nodeClaim: 'pact_node_id',
+} as const;
+
+/**
+ * Returns whether the client port authenticates callers. If not, everyone who can reach the port can change
+ * everything.
+ */
+export function authenticates({ auth, tls }: Pick<SecurityConfig, 'auth' | 'tls'>): boolean {
+  return auth.issuer !== '' || tls.clientCa !== '';
+}
+
+/**
+ * Returns whether only this machine can reach the host. Names are not resolved: only `localhost` counts as loopback.
+ */
+export function isLoopback(host: string): boolean {
+  return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
+}
