@@ -1,7 +1,7 @@
 /**
  * The direction of imports. Arrows point down only:
  *
- *   journal-server -> { host-capture, journal-backup, journal-auth }
+ *   journal-server -> { host-capture, journal-backup, journal-auth, site-config }
  *                  -> { boot-stream, boot-files, raft-grpc, wal-storage, journal-client }
  *                  -> { overlay-builder, raft-core, journal-proto, rpc-server } -> { journal-state, zstd }
  *
@@ -25,6 +25,7 @@ const MAY_IMPORT = {
   'host-capture': ['boot-files', 'journal-state'],
   'journal-backup': ['journal-state', 'overlay-builder', 'raft-core', 'wal-storage', 'zstd'],
   'journal-auth': ['boot-stream', 'journal-proto', 'journal-state', 'raft-grpc', 'rpc-server'],
+  'site-config': ['host-capture', 'journal-state'],
 };
 
 const directions = Object.entries(MAY_IMPORT).map(([name, allowed]) => ({

@@ -415,6 +415,9 @@ importers:
       '@pact-journal/rpc-server':
         specifier: workspace:^
         version: link:../../packages/rpc-server
+      '@pact-journal/site-config':
+        specifier: workspace:*
+        version: link:../../packages/site-config
       '@pact-journal/wal-storage':
         specifier: workspace:^
         version: link:../../packages/wal-storage
@@ -439,9 +442,6 @@ importers:
       grpc-health-check:
         specifier: 'catalog:'
         version: 2.1.0
-      jsonc-parser:
-        specifier: 'catalog:'
-        version: 3.3.1
       openid-client:
         specifier: 'catalog:'
         version: 6.9.1
@@ -457,9 +457,6 @@ importers:
       smol-toml:
         specifier: 'catalog:'
         version: 1.9.1
-      yaml:
-        specifier: 'catalog:'
-        version: 2.9.1
       zod:
         specifier: 'catalog:'
         version: 4.6.7
@@ -491,6 +488,9 @@ importers:
       oidc-provider:
         specifier: 'catalog:'
         version: 9.13.3
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
     optionalDependencies:
       zstd-napi:
         specifier: 'catalog:'
@@ -708,6 +708,27 @@ importers:
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
+
+  packages/site-config:
+    dependencies:
+      '@pact-journal/host-capture':
+        specifier: workspace:*
+        version: link:../host-capture
+      '@pact-journal/journal-state':
+        specifier: workspace:^
+        version: link:../journal-state
+      fastest-levenshtein:
+        specifier: 'catalog:'
+        version: 1.0.16
+      jsonc-parser:
+        specifier: 'catalog:'
+        version: 3.3.1
+      smol-toml:
+        specifier: 'catalog:'
+        version: 1.9.1
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
 
   packages/wal-storage:
     dependencies:

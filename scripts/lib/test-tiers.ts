@@ -7,7 +7,7 @@ const SERVER = 'apps/journal-server/test';
 const QUICK_IN_SERVER = [
   'auth/{certificates,former-clusters,moved-nodes,programs,refusals,roles,without-provider}',
   'backup/{config-check,last-directory}',
-  'cli/{capture,directories,documented-commands,export,fields,formats,import,json-input,launcher,names,several-nodes}',
+  'cli/{capture,directories,documented-commands,export,import,json-input,launcher,names,round-trip,several-nodes}',
   'config/*',
   'server/leader-loss',
   'server/alarms/{alarm-log,conditions,disk-usage,space-guard}',

@@ -38,6 +38,7 @@ const SIZE_KIB_MAX = {
   'raft-core': 700,
   'raft-grpc': 250,
   'rpc-server': 200,
+  'site-config': 200,
   'wal-storage': 400,
   zstd: 50,
 };

@@ -18,6 +18,7 @@ const packages = [
   'host-capture',
   'journal-backup',
   'journal-auth',
+  'site-config',
 ];
 const raft = ['raft', 'raft-core', 'wal-storage', 'raft-grpc'];
 const readme = (name) => page(name, `packages/${name}/README`);

@@ -50,6 +50,8 @@ const TYPED_FAILURES: ReadonlyMap<string, CliErrorCode> = new Map([
   ['permissionDenied', 'refused'],
   ['invalidOption', 'usage'],
   ['invalidUrl', 'usage'],
+  ['invalidInput', 'usage'],
+  ['looksSecret', 'refused'],
   ['slow', 'unreachable'],
   ['denied', 'refused'],
   ['foreignCluster', 'refused'],

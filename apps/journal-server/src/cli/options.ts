@@ -9,8 +9,8 @@ import {
   type Scope,
 } from '@pact-journal/journal-state';
 import { Argument, Option, type Command } from 'commander';
+import { collectHosts, onlyOne } from '@pact-journal/site-config/internal/host-list';
 import { CliError } from './errors.ts';
-import { collectHosts, onlyOne } from './input/host-list.ts';
 import { parseChoice, parseCount } from './input/parse.ts';
 
 export interface ScopeFlags {

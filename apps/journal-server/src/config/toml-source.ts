@@ -1,5 +1,6 @@
 import { readFile } from 'node:fs/promises';
 import { parse, TomlError } from 'smol-toml';
+import { tomlReason } from '@pact-journal/site-config/internal/text';
 import { ConfigError } from './errors.ts';
 
 /** A parsed TOML file that can return the line of a key. */
@@ -41,18 +42,6 @@ export function parseToml(path: string, source: string): TomlSource {
     const where = `${path}:${String(error.line)}:${String(error.column)}`;
     throw new ConfigError([{ code: 'syntax', where, message }], { cause: error });
   }
-}
-
-const TOML_HINTS: readonly (readonly [RegExp, string])[] = [
-  [/^control characters|^unfinished string/, 'a closing quote is probably missing'],
-  [/^invalid value|numeric literal/, 'text needs quotes'],
-];
-
-/** Returns one line without the place, and what the error usually means. */
-export function tomlReason({ message }: TomlError): string {
-  const reason = message.split('\n')[0]?.replace(/^Invalid TOML document: /, '') ?? '';
-  const hint = TOML_HINTS.find(([pattern]) => pattern.test(reason))?.[1];
-  return hint === undefined ? reason : `${reason}: ${hint}`;
 }
 
 /**

@@ -3,10 +3,13 @@ import { canonicalKey, DELTA_KINDS, deltaSize, type StateDelta } from '@pact-jou
 import { deltas } from '@pact-journal/journal-state/properties';
 import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { documentOf, sameItem } from '../../src/cli/input/configuration.ts';
-import { deltaOfDocument } from '../../src/cli/input/delta-input.ts';
-import { parseFormat } from '../../src/cli/input/formats.ts';
-import { writeDocument } from '../../src/cli/output/documents.ts';
+import {
+  documentOf,
+  sameItem,
+  deltaOfDocument,
+  parseFormat,
+  writeDocument,
+} from '@pact-journal/site-config/internal/files';
 import { startJournal, type RunningJournal } from './journal-process.ts';
 import { failureLine, runHere, type CliResult } from './run-cli.ts';
 

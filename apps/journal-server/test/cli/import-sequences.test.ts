@@ -8,11 +8,9 @@ import { aCommit, aRollback } from '@pact-journal/journal-state/testing';
 import fc from 'fast-check';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { stringify } from 'yaml';
+import { readSource, wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
 import { applyPlan } from '../../src/cli/import/apply-plan.ts';
 import { isEmpty, planOf, type Plan } from '../../src/cli/import/plan.ts';
-import { readSource } from '../../src/cli/import/read.ts';
-import { wantedBy } from '../../src/cli/import/scopes.ts';
-import { Omissions } from '../../src/cli/import/source.ts';
 import { startJournal, type RunningJournal } from './journal-process.ts';
 
 const ROUNDS = Number(process.env['PACT_ROUNDS'] ?? 50);

@@ -3,9 +3,7 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readSource } from '../../src/cli/import/read.ts';
-import { wantedBy } from '../../src/cli/import/scopes.ts';
-import { Omissions } from '../../src/cli/import/source.ts';
+import { readSource, wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
 import { startJournal, type RunningJournal } from './journal-process.ts';
 import { failureLine, runHere, type CliResult } from './run-cli.ts';
 

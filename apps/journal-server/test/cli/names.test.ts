@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { JournalClient } from '@pact-journal/journal-client';
 import { foldNames } from '@pact-journal/journal-state';
-import { parseHostList } from '../../src/cli/input/host-list.ts';
+import { parseHostList } from '@pact-journal/site-config/internal/host-list';
 import { unknownVCluster } from '../../src/cli/input/unknown-vcluster.ts';
 import { startJournal, type RunningJournal } from './journal-process.ts';
 import { failureLine, runHere, type CliResult } from './run-cli.ts';

@@ -12,10 +12,10 @@ import {
   type VClusterId,
 } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { sameItem } from '../input/configuration.ts';
+import { sameItem } from '@pact-journal/site-config/internal/files';
+import type { Settings, Wanted } from '@pact-journal/site-config/internal/import';
 import { declaredItems, noItems, type DeclaringScope, type Items } from '../input/declared.ts';
 import { checkReadable, knownVClusters } from '../input/unknown-vcluster.ts';
-import type { Settings, Wanted } from './scopes.ts';
 
 /** Nodes that move from one virtual cluster to another. */
 export interface Move {

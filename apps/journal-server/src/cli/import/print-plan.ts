@@ -1,10 +1,10 @@
 /** Prints what an import would change. */
 import { deltaSize, foldNames, formatScope, nodesIn, type StateDelta } from '@pact-journal/journal-state';
+import type { Omissions } from '@pact-journal/site-config/internal/import';
 import type { CliContext } from '../context.ts';
 import { countDelta, formatCounts, printDelta } from '../output/render.ts';
 import { formatCount, shorten } from '../output/tables.ts';
 import type { Change, Plan } from './plan.ts';
-import type { Omissions } from './source.ts';
 
 /** Longer lists of nodes are cut. */
 const NODES_WIDTH = 60;

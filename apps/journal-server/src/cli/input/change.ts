@@ -7,6 +7,7 @@ import {
   type StateDelta,
 } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
+import { NewFiles, type SecretFlags } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';
@@ -26,7 +27,7 @@ import { appendEach } from './each-node.ts';
 import { checkedEntry } from './new-entry.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from './new-names.ts';
 import { withWholeInterfaces } from './network-attributes.ts';
-import { NewFiles, storeContents, type SecretFlags } from './new-files.ts';
+import { storeContents } from './contents.ts';
 import { selectScope } from './nodes.ts';
 import { parseDuration } from './parse.ts';
 import { readableSecrets } from './secret-modes.ts';

@@ -6,12 +6,12 @@ import {
   type EntryScope,
 } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
+import { nodeNamed, parseHostList } from '@pact-journal/site-config/internal/host-list';
+import { readInput } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { scopeOf, type NodesFlags } from '../options.ts';
 import { formatCount } from '../output/tables.ts';
-import { nodeNamed, parseHostList } from './host-list.ts';
-import { readInput } from './input.ts';
 import { checkPatterns } from './known-nodes.ts';
 import { checkVCluster } from './unknown-vcluster.ts';
 

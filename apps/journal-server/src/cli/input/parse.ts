@@ -1,6 +1,7 @@
 /** Parsers for the values of options. */
 import { DELTA_KINDS, type DeltaKind } from '@pact-journal/journal-state';
 import { closest, distance } from 'fastest-levenshtein';
+import { FORMATS, type Format } from '@pact-journal/site-config/internal/files';
 import { CliError } from '../errors.ts';
 
 /** Parses a whole number from `min` to `max`. */
@@ -62,6 +63,10 @@ export function parseChoice<Name extends string>(
     throw new CliError('usage', `${option}: "${text}" is not one of ${names.join(', ')}${hint(text, names)}`);
   };
 }
+
+/** Parses `--format`. sysctl.d(5) is the name of the folder, and also of the format. */
+export const parseFormatName = (text: string): Format =>
+  parseChoice('--format', FORMATS)(text.replace(/^sysctl\.d$/u, 'sysctl'));
 
 /** Parses a comma-separated list of kinds. */
 export function parseKinds(option: string): (text: string) => readonly DeltaKind[] {

@@ -1,8 +1,7 @@
 /** `pact-journal policy evaluate`: checks permissions. */
 import type { Command } from 'commander';
+import { readDelta, NewFiles } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../context.ts';
-import { readDelta } from '../input/delta-input.ts';
-import { NewFiles } from '../input/new-files.ts';
 import { CliError } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';
 import {

@@ -8,9 +8,9 @@ import {
   type DeltaKind,
   type StateDelta,
 } from '@pact-journal/journal-state';
+import { sameItem } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
-import { sameItem } from '../input/configuration.ts';
 import type { DeclaringScope } from '../input/declared.ts';
 import { describeValue } from '../output/render.ts';
 

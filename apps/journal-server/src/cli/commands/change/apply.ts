@@ -5,24 +5,25 @@ import {
   isNodeList,
   scopeOfNodes,
   type NewConfigEntry,
-  type Scope,
 } from '@pact-journal/journal-state';
 import type { EntryPreview, JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
+import {
+  readTables,
+  doubtsAbout,
+  FORMATS,
+  type Format,
+  NewFiles,
+  type SecretFlags,
+} from '@pact-journal/site-config/internal/files';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { deltaOfDocument } from '../../input/delta-input.ts';
-import { doubtsAbout } from '../../input/fields/doubts.ts';
-import { isTable } from '../../input/fields/values.ts';
-import { FORMATS, formatOf, parseFormat, parseFormatName, type Format } from '../../input/formats.ts';
-import { parseHostList } from '../../input/host-list.ts';
-import { readInput } from '../../input/input.ts';
+import { parseFormatName } from '../../input/parse.ts';
 import { commitEntry } from '../../input/new-entry.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
-import { addSecretOption, NewFiles, storeContents, type SecretFlags } from '../../input/new-files.ts';
+import { addSecretOption, storeContents } from '../../input/contents.ts';
 import { scopeOfNames } from '../../input/nodes.ts';
-import { fromPactTables } from '../../input/pact-tables.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { countDelta, describeScope, formatCounts, printDelta } from '../../output/render.ts';
 import { printPending } from '../../policy/approvals.ts';
@@ -103,13 +104,7 @@ async function readSite(
   flags: ApplyFlags & { readonly file: string },
   files: NewFiles,
 ): Promise<readonly NewConfigEntry[]> {
-  const input = await readInput(context, flags.file);
-  const site = parseFormat(input, flags.format ?? formatOf(flags.file), 'a site file');
-  const tables = tablesOfSite(site, input.name, context).map(({ scope, document, where }) => ({
-    scope,
-    where,
-    delta: deltaOfDocument(files.takeFrom(document, flags.file, where), where),
-  }));
+  const tables = await readTables(context, flags.file, files, flags.format);
   const entries: NewConfigEntry[] = [];
   for (const { scope, delta, where } of tables) {
     for (const doubt of doubtsAbout(delta, where)) context.out.warn(doubt);
@@ -124,50 +119,6 @@ async function readSite(
     );
   }
   return entries;
-}
-
-interface ScopeTable {
-  /** `nodes`: a host list, which can contain `@NAME`. */
-  readonly scope: Scope | { readonly nodes: readonly string[] };
-  readonly document: unknown;
-  readonly where: string;
-}
-
-function tablesOfSite(site: unknown, name: string, { out }: CliContext): readonly ScopeTable[] {
-  return tablesIn(site, name).flatMap(([part, table]): readonly ScopeTable[] => {
-    const where = `${name}: ${part}`;
-    switch (part) {
-      case 'global':
-        return [{ scope: 'Global', document: table, where }];
-      case 'vclusters':
-        return vclustersIn(table, where);
-      case 'vcluster':
-        return vclustersIn(table, where).map((each) => ({
-          ...each,
-          document: fromPactTables(each.document, (text) => out.warn(`${each.where}: ${text}`)),
-        }));
-      case 'nodes':
-        return tablesIn(table, where).map(([list, document]) => ({
-          scope: { nodes: parseHostList(where, list) },
-          document,
-          where: `${where} ${list}`,
-        }));
-      default:
-        throw new CliError('usage', `${name}: unknown table "${part}": use global, vclusters or nodes`);
-    }
-  });
-}
-
-const vclustersIn = (table: unknown, where: string): readonly ScopeTable[] =>
-  tablesIn(table, where).map(([vcluster, document]) => ({
-    scope: { VCluster: vcluster },
-    document,
-    where: `${where} ${vcluster}`,
-  }));
-
-function tablesIn(value: unknown, where: string): readonly (readonly [string, unknown])[] {
-  if (isTable(value)) return Object.entries(value);
-  throw new CliError('usage', `${where}: expected a table`);
 }
 
 interface Change {

@@ -1,10 +1,10 @@
 /** `pact-journal commit`: declares a change for a scope. */
 import type { Command } from 'commander';
+import { readDelta, FORMATS, type Format } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../../context.ts';
-import { addSecretOption } from '../../input/new-files.ts';
+import { addSecretOption } from '../../input/contents.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
-import { readDelta } from '../../input/delta-input.ts';
-import { FORMATS, parseFormatName, type Format } from '../../input/formats.ts';
+import { parseFormatName } from '../../input/parse.ts';
 
 interface CommitFlags extends ChangeFlags {
   readonly file: string;

@@ -11,16 +11,20 @@ import {
   type StateDelta,
 } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
+import {
+  documentOf,
+  sameItem,
+  readDelta,
+  NewFiles,
+  writeDocument,
+} from '@pact-journal/site-config/internal/files';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
 import { effectiveItems } from '../../input/declared.ts';
-import { documentOf, sameItem } from '../../input/configuration.ts';
-import { readDelta } from '../../input/delta-input.ts';
-import { addSecretOption, NewFiles } from '../../input/new-files.ts';
+import { addSecretOption } from '../../input/contents.ts';
 import { requiredScope } from '../../options.ts';
-import { writeDocument } from '../../output/documents.ts';
 
 type Values = ReadonlyMap<string, DeltaItem>;
 

@@ -1,11 +1,16 @@
 /** `pact-journal policy`: shows and changes the policy of a virtual cluster, and approves changes. */
 import { parsePolicy, type VClusterPolicy } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
+import {
+  parseAssignment,
+  typedPolicyFields,
+  isTable,
+  type Table,
+  parseJson,
+  readInput,
+} from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { parseAssignment, typedPolicyFields } from '../../input/fields/policy.ts';
-import { isTable, type Table } from '../../input/fields/values.ts';
-import { parseJson, readInput } from '../../input/input.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { remarkVCluster } from '../../input/unknown-vcluster.ts';
 import { withJournal } from '../../connection/journal.ts';

@@ -11,15 +11,13 @@ import {
 } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { Option, type Command } from 'commander';
+import { documentOf, toPactTables, writeDocument } from '@pact-journal/site-config/internal/files';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { documentOf } from '../../input/configuration.ts';
 import { declaredItems, noItems } from '../../input/declared.ts';
 import { commitEntry } from '../../input/new-entry.ts';
-import { toPactTables } from '../../input/pact-tables.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
-import { writeDocument } from '../../output/documents.ts';
 import { countDelta, describeScope, formatCounts, printDelta } from '../../output/render.ts';
 import { printPending } from '../../policy/approvals.ts';
 import {

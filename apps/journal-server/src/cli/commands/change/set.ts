@@ -2,12 +2,11 @@
 import { canonicalKey } from '@pact-journal/journal-state';
 import type { DeltaKind } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
+import { checkedDelta, FILE_FIELDS, KINDS, MOUNT_FIELDS } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
-import { checkedDelta } from '../../input/delta-input.ts';
-import { FILE_FIELDS, KINDS, MOUNT_FIELDS } from '../../input/fields/kinds.ts';
-import { addSecretOption } from '../../input/new-files.ts';
+import { addSecretOption } from '../../input/contents.ts';
 import { kindArgument } from '../../options.ts';
 
 interface SetFlags extends ChangeFlags {

@@ -2,9 +2,9 @@
 import { canonicalKey } from '@pact-journal/journal-state';
 import type { DeltaKind } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
+import { checkedDelta } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../../context.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
-import { checkedDelta } from '../../input/delta-input.ts';
 import { kindArgument } from '../../options.ts';
 
 export function register(program: Command, context: CliContext): void {

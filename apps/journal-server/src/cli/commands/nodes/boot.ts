@@ -1,9 +1,9 @@
 /** `pact-journal boot`: boots like a compute node. */
 import { DELTA_KINDS } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
+import { oneHost } from '@pact-journal/site-config/internal/host-list';
 import type { BootReport } from '../../boots/boot.ts';
 import type { CliContext } from '../../context.ts';
-import { oneHost } from '../../input/host-list.ts';
 import { parseCount } from '../../input/parse.ts';
 import { describeValue } from '../../output/render.ts';
 import { withVCluster } from '../../input/unknown-vcluster.ts';

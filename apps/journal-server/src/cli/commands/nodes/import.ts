@@ -1,17 +1,15 @@
 /** `pact-journal node import`: takes over the nodes of Warewulf and Ansible. */
 import { basename } from 'node:path';
 import type { Command } from 'commander';
+import { readSource, wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
+import { readInput } from '@pact-journal/site-config/internal/files';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { applyPlan, type Applied } from '../../import/apply-plan.ts';
 import { isEmpty, planOf, type Plan } from '../../import/plan.ts';
 import { printPlan } from '../../import/print-plan.ts';
-import { readSource } from '../../import/read.ts';
-import { wantedBy } from '../../import/scopes.ts';
-import { Omissions } from '../../import/source.ts';
 import { confirm } from '../../input/confirm.ts';
-import { readInput } from '../../input/input.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { formatCount } from '../../output/tables.ts';
 

@@ -10,12 +10,12 @@ import {
   type StateDelta,
 } from '@pact-journal/journal-state';
 import { Argument, Option, type Command } from 'commander';
+import { oneHost } from '@pact-journal/site-config/internal/host-list';
 import type { CliContext } from '../../context.ts';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { appendEach, changeEach } from '../../input/each-node.ts';
 import { CliError } from '../../errors.ts';
 import { declaredKeys } from '../../input/declared.ts';
-import { oneHost } from '../../input/host-list.ts';
 import { checkNodes, requireNodes } from '../../input/known-nodes.ts';
 import { assignNodes } from '../../input/assign-nodes.ts';
 import { commitEntry } from '../../input/new-entry.ts';

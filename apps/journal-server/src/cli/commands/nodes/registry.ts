@@ -1,12 +1,12 @@
 /** `pact-journal node register` and `node decommission`: decide which compute nodes get certificates. */
 import type { HardwareIdentity } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
+import { oneHost } from '@pact-journal/site-config/internal/host-list';
+import { readInput } from '@pact-journal/site-config/internal/files';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { changeEach } from '../../input/each-node.ts';
-import { oneHost } from '../../input/host-list.ts';
-import { readInput } from '../../input/input.ts';
 import { expandNodes, NODES_HELP, parseNodes } from '../../input/nodes.ts';
 import { formatCount } from '../../output/tables.ts';
 

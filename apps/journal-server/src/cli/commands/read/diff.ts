@@ -1,8 +1,8 @@
 /** `pact-journal diff`: compares two configurations. */
 import type { EntrySeq, Scope } from '@pact-journal/journal-state';
 import { Argument, Option, type Command } from 'commander';
+import { oneHost } from '@pact-journal/site-config/internal/host-list';
 import type { CliContext } from '../../context.ts';
-import { oneHost } from '../../input/host-list.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { addScopeOptions, parseSequence, requiredScope, type ScopeFlags } from '../../options.ts';
 import { countDelta, formatCounts, printDelta } from '../../output/render.ts';

@@ -10,14 +10,20 @@ import {
 } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
+import {
+  documentOf,
+  FORMATS,
+  type Format,
+  LINE_FORMATS,
+  writeDocument,
+  writeLines,
+} from '@pact-journal/site-config/internal/files';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { documentOf } from '../../input/configuration.ts';
 import { declaredItems, effectiveItems } from '../../input/declared.ts';
-import { FORMATS, parseFormatName, type Format } from '../../input/formats.ts';
+import { parseFormatName } from '../../input/parse.ts';
 import { addScopeOptions, scopeOf, type ScopeFlags } from '../../options.ts';
-import { LINE_FORMATS, writeDocument, writeLines } from '../../output/documents.ts';
 import { formatCount, shorten } from '../../output/tables.ts';
 
 interface ExportFlags extends ScopeFlags {

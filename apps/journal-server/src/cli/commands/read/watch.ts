@@ -2,8 +2,8 @@
 import { isJournalClientError, type JournalClient } from '@pact-journal/journal-client';
 import type { EntrySeq } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
+import { oneHost } from '@pact-journal/site-config/internal/host-list';
 import { bootEndpoints, type CliContext } from '../../context.ts';
-import { oneHost } from '../../input/host-list.ts';
 import { untilInterrupted } from '../../interruption.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { parseSequence } from '../../options.ts';

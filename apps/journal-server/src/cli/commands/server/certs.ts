@@ -1,9 +1,9 @@
 /** `pact-journal certs`: creates certificates for a site without its own certificate authority. */
 import { resolve } from 'node:path';
 import { Option, type Command } from 'commander';
+import { collectHosts } from '@pact-journal/site-config/internal/host-list';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { collectHosts } from '../../input/host-list.ts';
 import { parseCount } from '../../input/parse.ts';
 
 interface InitFlags {

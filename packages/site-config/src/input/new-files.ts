@@ -1,17 +1,10 @@
-/** Reads the contents of files that a command declares, and stores them before it commits their hashes. */
+/** Reads the contents of files that a command declares. They must be stored before their hashes are committed. */
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import type { JournalClient } from '@pact-journal/journal-client';
-import {
-  canonicalKey,
-  FILE_CONTENT_SIZE_BYTES_MAX,
-  templateProblem,
-  type Identity,
-} from '@pact-journal/journal-state';
-import type { Command } from 'commander';
+import { canonicalKey, FILE_CONTENT_SIZE_BYTES_MAX, templateProblem } from '@pact-journal/journal-state';
 import { isSecretFile, secretRefusal } from '@pact-journal/host-capture/internal/secrets';
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 import { FILE_FIELDS } from './fields/kinds.ts';
 import { isTable, parseFields, type Table } from './fields/values.ts';
 
@@ -26,18 +19,19 @@ interface NewFile extends FileOptions {
   readonly content: Uint8Array;
 }
 
-interface MissingFile extends NewFile {
+export interface MissingFile extends NewFile {
+  readonly hash: string;
   /** The journal has the content, and everybody can read it. */
   readonly isPublic: boolean;
 }
 
-export interface SecretFlags {
-  readonly allowSecret?: boolean;
+/** The part of a `JournalClient` that tells which contents the journal lacks. */
+interface ContentHolder {
+  missingContents(hashes: readonly string[]): Promise<readonly string[]>;
 }
 
-export function addSecretOption(command: Command): Command {
-  const effect = 'only administrators and nodes with the file can read them';
-  return command.option('--allow-secret', `store contents that look like secrets; ${effect}`);
+export interface SecretFlags {
+  readonly allowSecret?: boolean;
 }
 
 export class NewFiles {
@@ -76,20 +70,20 @@ export class NewFiles {
    * Returns the files whose contents the journal does not have, and all with secret contents: storing a public content
    * again as a secret makes it secret.
    */
-  async missing(journal: JournalClient): Promise<readonly MissingFile[]> {
+  async missing(journal: ContentHolder): Promise<readonly MissingFile[]> {
     if (this.#files.size === 0) return [];
     const missing = new Set(await journal.missingContents([...this.#files.keys()]));
     return [...this.#files]
-      .map(([hash, file]) => ({ ...file, isPublic: !missing.has(hash) }))
+      .map(([hash, file]) => ({ ...file, hash, isPublic: !missing.has(hash) }))
       .filter(({ secret, isPublic }) => secret === true || !isPublic);
   }
 
   /** Returns the contents to store. Throws if one of them looks like a secret. */
-  async checked(journal: JournalClient): Promise<readonly MissingFile[]> {
+  async checked(journal: ContentHolder): Promise<readonly MissingFile[]> {
     const missing = await this.missing(journal);
     for (const { content, secret, ...file } of missing)
       if (secret !== true && looksSecret(file, content))
-        throw new CliError('refused', secretRefusal(file.path));
+        throw new SiteConfigError('looksSecret', secretRefusal(file.path));
     return missing;
   }
 
@@ -97,7 +91,8 @@ export class NewFiles {
     if (!('content' in file || 'source' in file)) return file;
     const { content, source, hash, secret, template } = parseFields(FILE_FIELDS, file, where);
     const given = [content, source, hash].filter((value) => value !== undefined);
-    if (given.length > 1) throw new CliError('usage', `${where}: pass only one of content, source and hash`);
+    if (given.length > 1)
+      throw new SiteConfigError('invalidInput', `${where}: pass only one of content, source and hash`);
     const bytes =
       source === undefined ? Buffer.from(content ?? '') : readSource(resolve(folder, source), where);
     const { content: _content, source: _source, secret: _secret, ...rest } = file;
@@ -110,7 +105,7 @@ export class NewFiles {
   #add(content: Uint8Array, options: FileOptions, where: string): string {
     if (content.length > FILE_CONTENT_SIZE_BYTES_MAX) throw tooLarge(where, content.length);
     const problem = options.template === true ? templateProblem(content) : undefined;
-    if (problem !== undefined) throw new CliError('usage', `${where}: ${problem}`);
+    if (problem !== undefined) throw new SiteConfigError('invalidInput', `${where}: ${problem}`);
     const hash = `sha256:${createHash('sha256').update(content).digest('hex')}`;
     const isSecret =
       options.secret === true ||
@@ -120,16 +115,6 @@ export class NewFiles {
     this.#files.set(hash, { ...options, content, secret });
     return hash;
   }
-}
-
-/** Stores contents that {@link NewFiles.checked} has returned. */
-export async function storeContents(
-  journal: JournalClient,
-  contents: readonly MissingFile[],
-  author: Identity,
-): Promise<void> {
-  for (const { content, path, secret = false } of contents)
-    await journal.storeContent(content, author, { path, secret });
 }
 
 /** A template with `password = {{variables.x}}` shows the variable to everybody who can read the file. */
@@ -142,18 +127,18 @@ function looksSecret({ path, template }: FileOptions, content: Uint8Array): bool
 function readSource(path: string, where: string): Uint8Array {
   try {
     const info = statSync(path);
-    if (!info.isFile()) throw new CliError('usage', `${where}: ${path} is not a file`);
+    if (!info.isFile()) throw new SiteConfigError('invalidInput', `${where}: ${path} is not a file`);
     if (info.size > FILE_CONTENT_SIZE_BYTES_MAX) throw tooLarge(where, info.size);
     return readFileSync(path);
   } catch (error) {
-    if (error instanceof CliError) throw error;
+    if (error instanceof SiteConfigError) throw error;
     const isMissing = error instanceof Error && 'code' in error && error.code === 'ENOENT';
     const reason = isMissing ? 'does not exist' : `cannot be read: ${String(error)}`;
-    throw new CliError('usage', `${where}: ${path} ${reason}`, { cause: error });
+    throw new SiteConfigError('invalidInput', `${where}: ${path} ${reason}`, { cause: error });
   }
 }
 
-function tooLarge(where: string, sizeBytes: number): CliError {
+function tooLarge(where: string, sizeBytes: number): SiteConfigError {
   const limit = `a file can have only ${String(FILE_CONTENT_SIZE_BYTES_MAX)}`;
-  return new CliError('usage', `${where}: has ${String(sizeBytes)} bytes, but ${limit}`);
+  return new SiteConfigError('invalidInput', `${where}: has ${String(sizeBytes)} bytes, but ${limit}`);
 }

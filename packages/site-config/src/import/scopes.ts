@@ -1,8 +1,7 @@
 /** Decides which virtual cluster each imported node joins, and which scope declares its settings. */
 import type { ComputeNodeId, VClusterId } from '@pact-journal/journal-state';
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 import { sameItem } from '../input/configuration.ts';
-import { formatCount } from '../output/tables.ts';
 import type { Omissions, ImportedItem, Source, SourceNode, Variables } from './source.ts';
 
 /** Settings by kind and key. */
@@ -63,9 +62,9 @@ function membersOf(
   const [first] = unclear;
   if (first === undefined) return members;
   const groups = [...new Set(unclear.flatMap(({ candidates }) => candidates))];
-  throw new CliError(
-    'usage',
-    `${formatCount(unclear.length)} nodes are in several groups, for example ${first.name} in ${first.candidates.join(' and ')}: ` +
+  throw new SiteConfigError(
+    'invalidInput',
+    `${unclear.length.toLocaleString('en-US')} nodes are in several groups, for example ${first.name} in ${first.candidates.join(' and ')}: ` +
       `choose the virtual clusters with --vcluster-from, for example --vcluster-from ${groups.slice(0, 3).join(',')}`,
   );
 }
@@ -75,7 +74,10 @@ function checkGroups(nodes: readonly SourceNode[], from: readonly string[]): voi
   const unknown = from.find((name) => !known.has(name));
   if (unknown === undefined) return;
   const names = [...known].sort().join(', ');
-  throw new CliError('usage', `--vcluster-from: no node is in the group "${unknown}": use ${names}`);
+  throw new SiteConfigError(
+    'invalidInput',
+    `--vcluster-from: no node is in the group "${unknown}": use ${names}`,
+  );
 }
 
 /** Returns a function for the settings of a node. Nodes without own variables share the result. */

@@ -2,7 +2,7 @@
  * Parses file modes. A text is always octal. A bare number has two readings: people write the digits of chmod (644),
  * and programs write the value of the bits (420).
  */
-import { CliError } from '../../errors.ts';
+import { SiteConfigError } from '../../errors.ts';
 import { refuse, spellingOf, Unquoted, type ValueParser } from './values.ts';
 
 const EXPECTED = 'an octal mode such as "0644"';
@@ -59,8 +59,8 @@ export function meantMode(bits: number): number | undefined {
 function refuseAmbiguous(number: number, where: string): never {
   const digits = `"${String(number).padStart(4, '0')}"`;
   const choices = number > 0o7777 ? digits : `${digits} or "${formatMode(number)}"`;
-  throw new CliError(
-    'usage',
+  throw new SiteConfigError(
+    'invalidInput',
     `${where}: the number ${String(number)} is ambiguous: write the octal mode in quotes, ${choices}`,
   );
 }

@@ -9,7 +9,7 @@ import {
   type Scalar,
   type YAMLMap,
 } from 'yaml';
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 import { Unquoted } from './fields/values.ts';
 import type { InputText } from './input.ts';
 
@@ -27,7 +27,10 @@ export function parseYaml({ name, text }: InputText, purpose: 'configuration' | 
   // With `uniqueKeys`, the time grows with the square of the number of keys.
   const document = parseDocument(text, { schema: 'failsafe', merge: true, uniqueKeys: false, lineCounter });
   const refuse = (offset: number | undefined, reason: string): never => {
-    throw new CliError('usage', `${name}, line ${String(lineCounter.linePos(offset ?? 0).line)}: ${reason}`);
+    throw new SiteConfigError(
+      'invalidInput',
+      `${name}, line ${String(lineCounter.linePos(offset ?? 0).line)}: ${reason}`,
+    );
   };
   const [problem] = document.errors;
   if (problem !== undefined) refuse(problem.pos[0], problem.message.split(' at line')[0] ?? '');
@@ -63,9 +66,13 @@ export function parseYaml({ name, text }: InputText, purpose: 'configuration' | 
     return document.toJS({ maxAliasCount: ALIASES_MAX });
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new CliError('usage', `${name}: ${reason}; "<<: *base" needs an earlier table with "&base"`, {
-      cause: error,
-    });
+    throw new SiteConfigError(
+      'invalidInput',
+      `${name}: ${reason}; "<<: *base" needs an earlier table with "&base"`,
+      {
+        cause: error,
+      },
+    );
   }
 }
 

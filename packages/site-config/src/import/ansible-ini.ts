@@ -1,6 +1,6 @@
 /** Reads Ansible inventories in the INI format. */
 import { parse } from 'yaml';
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 import type { InputText } from '../input/input.ts';
 import { AnsibleInventory } from './ansible.ts';
 import type { Omissions, Source } from './source.ts';
@@ -19,7 +19,10 @@ export function readAnsibleIni({ name, text }: InputText, omitted: Omissions): S
     const [, section, kind = 'hosts'] = /^\[([^\]:]+)(?::(\w+))?\]\s*(?:#.*)?$/u.exec(line) ?? [];
     if (section !== undefined) {
       if (!['hosts', 'children', 'vars'].includes(kind))
-        throw new CliError('usage', `${where}: unknown section "${kind}": use children or vars`);
+        throw new SiteConfigError(
+          'invalidInput',
+          `${where}: unknown section "${kind}": use children or vars`,
+        );
       group = section;
       part = kind;
       inventory.group(section);
@@ -39,7 +42,8 @@ export function readAnsibleIni({ name, text }: InputText, omitted: Omissions): S
 
 function assignment(text: string, where: string): readonly [string, unknown] {
   const [, key, value] = /^([^=\s]+)\s*=\s*(.*)$/su.exec(text) ?? [];
-  if (key === undefined || value === undefined) throw new CliError('usage', `${where}: expected name=value`);
+  if (key === undefined || value === undefined)
+    throw new SiteConfigError('invalidInput', `${where}: expected name=value`);
   return [key, valueOf(unquoted(value))];
 }
 

@@ -10,7 +10,7 @@
  * The table `remove` lists keys per kind that must not exist, even if a wider scope has them.
  */
 import { DELTA_KINDS, type DeltaItem, type DeltaKind, type StateDelta } from '@pact-journal/journal-state';
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 import { typedItems } from './fields/delta-item.ts';
 import { KINDS } from './fields/kinds.ts';
 import { formatMode } from './fields/mode.ts';
@@ -27,7 +27,7 @@ const ATTRIBUTES: Readonly<Partial<Record<DeltaKind, Readonly<Record<string, str
 /** Returns the state delta as JSON. Kinds that are lists already are the items of a delta. Errors begin with `name`. */
 export function deltaOf(document: unknown, name: string): unknown {
   if (!isTable(document))
-    throw new CliError('usage', `${name}: expected one table per kind, such as [kernel]`);
+    throw new SiteConfigError('invalidInput', `${name}: expected one table per kind, such as [kernel]`);
   const { remove, ...tables } = document;
   const delta = new Map(
     Object.entries(tables).map(([kind, items]): [string, unknown] => [
@@ -43,9 +43,11 @@ export function deltaOf(document: unknown, name: string): unknown {
 }
 
 function removedItems(remove: unknown, where: string): readonly (readonly [string, readonly Item[]])[] {
-  if (!isTable(remove)) throw new CliError('usage', `${where}: expected one list of keys per kind`);
+  if (!isTable(remove))
+    throw new SiteConfigError('invalidInput', `${where}: expected one list of keys per kind`);
   return Object.entries(remove).map(([kind, keys]) => {
-    if (!isList(keys)) throw new CliError('usage', `${where}: ${kind}: expected a list of keys`);
+    if (!isList(keys))
+      throw new SiteConfigError('invalidInput', `${where}: ${kind}: expected a list of keys`);
     return [kind, keys.map((key) => ({ action: 'Remove', key: required('NAME')(key, `${where}: ${kind}`) }))];
   });
 }

@@ -2,7 +2,7 @@
 import type { DeltaItem, DeltaKind, StateDelta } from '@pact-journal/journal-state';
 import { stringify } from 'smol-toml';
 import { Document, visit } from 'yaml';
-import { visibleJson } from '../../visible-text.ts';
+import { visibleJson } from './visible.ts';
 import { sameItem } from '../input/configuration.ts';
 import { deltaOfDocument } from '../input/delta-input.ts';
 import { parseFormat, type Format } from '../input/formats.ts';

@@ -1,6 +1,6 @@
 /** Parses the fields of a policy, from a file or from `--set`. The default of a field determines its type. */
 import { defaultPolicy, DELTA_KINDS } from '@pact-journal/journal-state';
-import { CliError } from '../../errors.ts';
+import { SiteConfigError } from '../../errors.ts';
 import { boolean, isList, misspells, refuse, type Table } from './values.ts';
 
 const DEFAULTS: Table = { ...defaultPolicy('any') };
@@ -40,7 +40,10 @@ function categories(value: unknown, where: string): unknown {
 export function parseAssignment(text: string): readonly [string, unknown] {
   const at = text.indexOf('=');
   if (at < 1)
-    throw new CliError('usage', `--set: "${text}" is not field=value, for example enforcement_mode=warn`);
+    throw new SiteConfigError(
+      'invalidInput',
+      `--set: "${text}" is not field=value, for example enforcement_mode=warn`,
+    );
   const [field, given] = [text.slice(0, at), text.slice(at + 1)];
   // An unset shell variable must not turn enforcement off.
   if (field === 'enforcement_mode' && given === '')

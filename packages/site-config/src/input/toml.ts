@@ -1,7 +1,7 @@
 /** Reads configuration in TOML. */
 import { parse, TomlError } from 'smol-toml';
-import { tomlReason } from '../../config/toml-source.ts';
-import { CliError } from '../errors.ts';
+import { tomlReason } from './toml-reason.ts';
+import { SiteConfigError } from '../errors.ts';
 import { Fraction, isList, isTable } from './fields/values.ts';
 import type { InputText } from './input.ts';
 
@@ -44,8 +44,12 @@ export function parseToml({ name, text }: InputText): unknown {
     const line = source.split('\n')[error.line - 1] ?? '';
     const key = /([\w.-]+)["']?\s*=\s*[\w.+-]*$/u.exec(line.slice(0, error.column).slice(-200))?.[1];
     const hint = key === undefined ? '' : `; write ${key} = "VALUE"`;
-    throw new CliError('usage', `${name}, line ${String(error.line)}: ${tomlReason(error)}${hint}`, {
-      cause: error,
-    });
+    throw new SiteConfigError(
+      'invalidInput',
+      `${name}, line ${String(error.line)}: ${tomlReason(error)}${hint}`,
+      {
+        cause: error,
+      },
+    );
   }
 }

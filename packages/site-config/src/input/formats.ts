@@ -1,19 +1,14 @@
 /** The formats of configuration files. */
 import { isUtf8 } from 'node:buffer';
 import { basename, extname } from 'node:path';
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 import { Fraction, refuse } from './fields/values.ts';
 import { parseJson, withUnixLines, type InputText } from './input.ts';
-import { parseChoice } from './parse.ts';
 import { parseToml } from './toml.ts';
 import { parseYaml } from './yaml.ts';
 
 export const FORMATS = ['json', 'toml', 'yaml', 'sysctl', 'fstab'] as const;
 export type Format = (typeof FORMATS)[number];
-
-/** Parses `--format`. sysctl.d(5) is the name of the folder, and also of the format. */
-export const parseFormatName = (text: string): Format =>
-  parseChoice('--format', FORMATS)(text.replace(/^sysctl\.d$/u, 'sysctl'));
 
 const BY_EXTENSION: Readonly<Record<string, Format>> = {
   '.toml': 'toml',
@@ -69,8 +64,8 @@ export function checkIsSysctl(input: InputText): void {
 const AS_FILE = 'To deliver the file itself, use "pact-journal set files PATH --from FILE"';
 
 function refuseSysctl(key: string, where: string, hint = ''): never {
-  throw new CliError(
-    'usage',
+  throw new SiteConfigError(
+    'invalidInput',
     `${where}: "${key}" is not a kernel parameter such as vm.swappiness${hint}. ${AS_FILE}`,
   );
 }
@@ -92,8 +87,12 @@ function linesOf({ name, text }: InputText, comments: string): readonly Line[] {
 function sysctlOf({ text, where }: Line): readonly [string, string] {
   const [, key = '', value] = /^-?\s*([^=\s]+)\s*=\s*(.*)$/u.exec(text) ?? [];
   if (value === undefined)
-    throw new CliError('usage', `${where}: expected key = value, such as vm.swappiness = 10. ${AS_FILE}`);
-  if (key.includes('*')) throw new CliError('usage', `${where}: name each parameter instead of "${key}"`);
+    throw new SiteConfigError(
+      'invalidInput',
+      `${where}: expected key = value, such as vm.swappiness = 10. ${AS_FILE}`,
+    );
+  if (key.includes('*'))
+    throw new SiteConfigError('invalidInput', `${where}: name each parameter instead of "${key}"`);
   // `export` writes any stored key, always with a space before the equals sign.
   if (!/[./]/u.test(key) && !text.startsWith(`${key} =`)) refuseSysctl(key, where);
   return [key, value];
@@ -107,7 +106,7 @@ function mountOf({ text, where }: Line): readonly (readonly [string, object])[] 
     .split(/\s+/u)
     .map(unescape);
   if (source === undefined || path === undefined || type === undefined)
-    throw new CliError('usage', `${where}: expected device, mount point and type`);
+    throw new SiteConfigError('invalidInput', `${where}: expected device, mount point and type`);
   if (numbers.length > 2 || !numbers.every((number) => /^\d+$/u.test(number)))
     refuse(
       numbers.join(' '),

@@ -1,7 +1,7 @@
 /** The fields of each kind with their types, and the item that a table of these fields declares. */
 import { isIP } from 'node:net';
 import { canonicalKey, type DeltaKind } from '@pact-journal/journal-state';
-import { CliError } from '../../errors.ts';
+import { SiteConfigError } from '../../errors.ts';
 import { mode } from './mode.ts';
 import {
   boolean,
@@ -26,7 +26,7 @@ const quoted =
   (value, where) => {
     if (typeof value === 'string') return value;
     if (value instanceof Unquoted) return value.text;
-    throw new CliError('usage', `${where}: write the ${what} in quotes, such as "${example}"`);
+    throw new SiteConfigError('invalidInput', `${where}: write the ${what} in quotes, such as "${example}"`);
   };
 
 export const FILE_FIELDS = {
@@ -177,8 +177,8 @@ export const KINDS: Readonly<Record<DeltaKind, Kind>> = {
 function fileOf(table: Table, where: string): Declared {
   const { hash, secret, ...spec } = parseFields(HASHED_FILE_FIELDS, table, where);
   if (secret === true)
-    throw new CliError(
-      'usage',
+    throw new SiteConfigError(
+      'invalidInput',
       `${where}: secret: only a content can be secret: add content = "TEXT" or source = "FILE"`,
     );
   return { value: hash, spec };
@@ -202,8 +202,8 @@ function serviceOf(table: Table, where: string): Declared {
   const isContradicted = value === 'masked' && (enabled === true || masked === false);
   if (value !== undefined && agreeing.includes(state) && !isContradicted) return { value };
   const names = Object.keys(table).join(', ');
-  throw new CliError(
-    'usage',
+  throw new SiteConfigError(
+    'invalidInput',
     `${where}: ${names}: expected exactly one state, such as enabled = true or masked = true`,
   );
 }

@@ -2,8 +2,7 @@
 import { isUtf8 } from 'node:buffer';
 import { readFile, stat } from 'node:fs/promises';
 import { visit } from 'jsonc-parser';
-import type { CliContext } from '../context.ts';
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 
 /** Maximum size in bytes. No entry or policy is larger. */
 const MAX_INPUT_BYTES = 64 * 1024 * 1024;
@@ -14,23 +13,31 @@ export interface InputText {
   readonly text: string;
 }
 
+export interface InputContext {
+  readonly stdin: AsyncIterable<string | Buffer>;
+  readonly out: { warn(text: string): void };
+}
+
 /** Reads a file, or standard input for `-`. Errors name the file. */
-export async function readInput(context: CliContext, path: string): Promise<InputText> {
+export async function readInput(context: InputContext, path: string): Promise<InputText> {
   if (path === '-') return { name: 'standard input', text: await readStandardInput(context) };
   try {
     const info = await stat(path);
     if (info.isDirectory())
-      throw new CliError('usage', `${path}: is a directory: pass a JSON file, or - for standard input`);
+      throw new SiteConfigError(
+        'invalidInput',
+        `${path}: is a directory: pass a JSON file, or - for standard input`,
+      );
     if (info.size > MAX_INPUT_BYTES) throw tooLarge(path);
     return { name: path, text: decoded(path, await readFile(path)) };
   } catch (error) {
     throw isSystemError(error)
-      ? new CliError('usage', `${path}: ${describeSystemError(error)}`, { cause: error })
+      ? new SiteConfigError('invalidInput', `${path}: ${describeSystemError(error)}`, { cause: error })
       : error;
   }
 }
 
-async function readStandardInput(context: CliContext): Promise<string> {
+async function readStandardInput(context: InputContext): Promise<string> {
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
   for await (const chunk of context.stdin) {
@@ -50,8 +57,8 @@ function decoded(name: string, bytes: Buffer): string {
   const at = bytes.findIndex((byte, position) => byte !== again[position]);
   const line = bytes.subarray(0, at).toString('latin1').split('\n').length;
   const found = `0x${(bytes[at] ?? 0).toString(16)}`;
-  throw new CliError(
-    'usage',
+  throw new SiteConfigError(
+    'invalidInput',
     `${name}, line ${String(line)}: byte ${found} is not UTF-8: save the file as UTF-8`,
   );
 }
@@ -62,8 +69,11 @@ export const withUnixLines = ({ name, text }: InputText): InputText => ({
   text: text.replace(/\r\n?/gu, '\n'),
 });
 
-function tooLarge(name: string): CliError {
-  return new CliError('usage', `${name}: too large: the maximum is ${String(MAX_INPUT_BYTES)} bytes`);
+function tooLarge(name: string): SiteConfigError {
+  return new SiteConfigError(
+    'invalidInput',
+    `${name}: too large: the maximum is ${String(MAX_INPUT_BYTES)} bytes`,
+  );
 }
 
 interface SystemError {
@@ -87,17 +97,22 @@ export function parseJson(
   expected: string,
   reviver?: (key: string, value: unknown) => unknown,
 ): unknown {
-  if (input.text.trim() === '') throw new CliError('usage', `${input.name}: is empty, expected ${expected}`);
+  if (input.text.trim() === '')
+    throw new SiteConfigError('invalidInput', `${input.name}: is empty, expected ${expected}`);
   try {
     const value: unknown = JSON.parse(input.text, reviver);
     checkFields(input);
     return value;
   } catch (error) {
-    if (error instanceof CliError) throw error;
+    if (error instanceof SiteConfigError) throw error;
     const reason = error instanceof Error ? error.message : String(error);
-    throw new CliError('usage', `${input.name}: invalid JSON (${reason}), expected ${expected}`, {
-      cause: error,
-    });
+    throw new SiteConfigError(
+      'invalidInput',
+      `${input.name}: invalid JSON (${reason}), expected ${expected}`,
+      {
+        cause: error,
+      },
+    );
   }
 }
 
@@ -105,7 +120,7 @@ export function parseJson(
 function checkFields({ name, text }: InputText): void {
   const objects: Set<string>[] = [];
   const refuse = (line: number, what: string): never => {
-    throw new CliError('usage', `${name}, line ${String(line + 1)}: ${what}`);
+    throw new SiteConfigError('invalidInput', `${name}, line ${String(line + 1)}: ${what}`);
   };
   const checkText = (value: unknown, line: number): void => {
     if (typeof value === 'string' && /\p{Surrogate}/u.test(value))

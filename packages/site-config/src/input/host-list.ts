@@ -1,5 +1,5 @@
 /** Parses lists of compute nodes such as `n001,n002` and `r[1-2]n[001-512]`, like Slurm and pdsh. */
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 
 /** Protects the memory from a wrong range. No cluster has so many nodes. */
 const NODES_MAX = 100_000;
@@ -17,7 +17,8 @@ export function parseHostList(option: string, text: string): readonly string[] {
   const names = new Set<string>();
   for (const part of splitOutsideBrackets(option, text)) {
     for (const name of expand(option, part)) {
-      if (name === '') throw new CliError('usage', `${option}: "${text}" contains an empty name`);
+      if (name === '')
+        throw new SiteConfigError('invalidInput', `${option}: "${text}" contains an empty name`);
       names.add(name);
       if (names.size > NODES_MAX) throw tooMany(option, text);
     }
@@ -34,11 +35,12 @@ export function collectHosts(
 
 function splitOutsideBrackets(option: string, text: string): readonly string[] {
   const parts = text.match(/(?:[^,[\]]|\[[^[\]]*\])+|,/gu) ?? [''];
-  if (parts.join('') !== text) throw new CliError('usage', `${option}: "${text}" has an unmatched bracket`);
+  if (parts.join('') !== text)
+    throw new SiteConfigError('invalidInput', `${option}: "${text}" has an unmatched bracket`);
   // A comma without a name before or after it.
   const names = parts.filter((part) => part !== ',');
   if (names.length !== parts.length - names.length + 1)
-    throw new CliError('usage', `${option}: "${text}" contains an empty name`);
+    throw new SiteConfigError('invalidInput', `${option}: "${text}" contains an empty name`);
   return names.map((name) => name.trim());
 }
 
@@ -59,13 +61,19 @@ function numbersOf(option: string, pattern: string, range: string): readonly str
   const { first = '', last = first } = match?.groups ?? {};
   const count = Number(last) - Number(first) + 1;
   if (match === null || count < 1)
-    throw new CliError('usage', `${option}: "${range}" in "${pattern}" is not a range such as 001-512`);
+    throw new SiteConfigError(
+      'invalidInput',
+      `${option}: "${range}" in "${pattern}" is not a range such as 001-512`,
+    );
   if (count > NODES_MAX) throw tooMany(option, pattern);
   return Array.from({ length: count }, (_, at) => String(Number(first) + at).padStart(first.length, '0'));
 }
 
-function tooMany(option: string, text: string): CliError {
-  return new CliError('usage', `${option}: "${text}" names more than ${String(NODES_MAX)} nodes`);
+function tooMany(option: string, text: string): SiteConfigError {
+  return new SiteConfigError(
+    'invalidInput',
+    `${option}: "${text}" names more than ${String(NODES_MAX)} nodes`,
+  );
 }
 
 /** `@NAME` and `file:PATH` stand for several nodes. */
@@ -81,5 +89,5 @@ export function onlyOne(option: string, names: readonly string[]): string {
   const isOne = name !== undefined && names.length === 1;
   if (isOne && !SEVERAL.test(name)) return nodeNamed(name);
   const given = isOne ? name : String(names.length);
-  throw new CliError('usage', `${option}: this command takes one node, not ${given}`);
+  throw new SiteConfigError('invalidInput', `${option}: this command takes one node, not ${given}`);
 }

@@ -1,8 +1,8 @@
 /** Configuration files in the formats that people and programs write. */
 import type { StateDelta } from '@pact-journal/journal-state';
 import { describe, expect, test } from 'vitest';
-import { deltaOfDocument } from '../../src/cli/input/delta-input.ts';
-import { formatOf, parseFormat, type Format } from '../../src/cli/input/formats.ts';
+import { deltaOfDocument } from '../src/input/delta-input.ts';
+import { formatOf, parseFormat, type Format } from '../src/input/formats.ts';
 
 function read(format: Format, text: string): StateDelta {
   return deltaOfDocument(parseFormat({ name: 'site', text }, format, 'a state delta'), 'site');

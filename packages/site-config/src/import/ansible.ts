@@ -1,5 +1,5 @@
 /** Reads Ansible inventories. */
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 import { expandHosts } from './ansible-hosts.ts';
 import {
   isTable,
@@ -118,7 +118,10 @@ export class AnsibleInventory {
     const depthOf = (name: string, below: readonly string[]): number => {
       if (name === 'all') return 0;
       if (below.includes(name))
-        throw new CliError('usage', `the group "${name}" contains itself: remove it from its children`);
+        throw new SiteConfigError(
+          'invalidInput',
+          `the group "${name}" contains itself: remove it from its children`,
+        );
       const known = depths.get(name);
       if (known !== undefined) return known;
       const parents = [...this.group(name).parents].map((parent) => depthOf(parent, [...below, name]));
@@ -140,11 +143,14 @@ export function readAnsibleYaml(document: Table, omitted: Omissions): Source {
   const inventory = new AnsibleInventory(omitted);
   const readGroup = (name: string, value: unknown): void => {
     if (value !== '' && value !== null && !isTable(value))
-      throw new CliError('usage', `${name}: expected a group with hosts, vars or children`);
+      throw new SiteConfigError('invalidInput', `${name}: expected a group with hosts, vars or children`);
     const { hosts, vars, children, ...unknown } = tableOf(value, name);
     const [field] = Object.keys(unknown);
     if (field !== undefined)
-      throw new CliError('usage', `${name}: unknown field "${field}": a group has hosts, vars and children`);
+      throw new SiteConfigError(
+        'invalidInput',
+        `${name}: unknown field "${field}": a group has hosts, vars and children`,
+      );
     inventory.addGroupVariables(name, tableOf(vars, `${name}: vars`));
     for (const [pattern, variables] of Object.entries(namesIn(hosts, `${name}: hosts`)))
       inventory.addHosts(name, pattern, tableOf(variables, `${name}: hosts: ${pattern}`));

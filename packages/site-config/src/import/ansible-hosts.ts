@@ -1,5 +1,5 @@
 /** Expands the host patterns of Ansible inventories. */
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 
 /** Protects the memory from a wrong range. */
 const HOSTS_MAX = 100_000;
@@ -23,7 +23,7 @@ function partsOf(range: string, pattern: string): readonly string[] {
   const isNumeric = /^\d{1,15}$/u.test(first) && /^\d{1,15}$/u.test(last);
   const isAlphabetic = /^[a-z]$/iu.test(first) && /^[a-z]$/iu.test(last);
   if ((!isNumeric && !isAlphabetic) || !/^[1-9]\d{0,5}$/u.test(step))
-    throw new CliError('usage', `"${range}" in "${pattern}" is not a range such as 001:512`);
+    throw new SiteConfigError('invalidInput', `"${range}" in "${pattern}" is not a range such as 001:512`);
   const from = isNumeric ? Number(first) : first.charCodeAt(0);
   const to = isNumeric ? Number(last) : last.charCodeAt(0);
   const count = Math.floor((to - from) / Number(step)) + 1;
@@ -34,5 +34,5 @@ function partsOf(range: string, pattern: string): readonly string[] {
   });
 }
 
-const tooMany = (pattern: string): CliError =>
-  new CliError('usage', `"${pattern}" names more than ${String(HOSTS_MAX)} hosts`);
+const tooMany = (pattern: string): SiteConfigError =>
+  new SiteConfigError('invalidInput', `"${pattern}" names more than ${String(HOSTS_MAX)} hosts`);

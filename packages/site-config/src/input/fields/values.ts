@@ -1,6 +1,6 @@
 /** The basic types of fields. A parser accepts its type as any format or option spells it, and refuses the rest. */
 import { distance } from 'fastest-levenshtein';
-import { CliError } from '../../errors.ts';
+import { SiteConfigError } from '../../errors.ts';
 
 export type Table = Readonly<Record<string, unknown>>;
 
@@ -52,7 +52,7 @@ export function spellingOf(value: unknown): string | undefined {
 
 /** Throws a usage error. `expected` names the type and gives an example. */
 export function refuse(value: unknown, where: string, expected: string): never {
-  throw new CliError('usage', `${where}: expected ${expected}, but found ${described(value)}`);
+  throw new SiteConfigError('invalidInput', `${where}: expected ${expected}, but found ${described(value)}`);
 }
 
 function described(value: unknown): string {
@@ -74,7 +74,7 @@ export function text(example: string): ValueParser<string> {
       value instanceof Date ||
       value instanceof Fraction
     )
-      throw new CliError('usage', `${where}: write the value in quotes, such as "${example}"`);
+      throw new SiteConfigError('invalidInput', `${where}: write the value in quotes, such as "${example}"`);
     return refuse(value, where, `a value such as "${example}"`);
   };
 }
@@ -141,7 +141,10 @@ export function parseFields<Of extends FieldTypes>(
     const known = Object.keys(fields);
     const meant = meantBy(name, known);
     const hint = meant === undefined ? advice : `; did you mean ${meant}?`;
-    throw new CliError('usage', `${where}: unknown attribute "${name}": use ${known.join(', ')}${hint}`);
+    throw new SiteConfigError(
+      'invalidInput',
+      `${where}: unknown attribute "${name}": use ${known.join(', ')}${hint}`,
+    );
   });
   return Object.fromEntries(values) as ValuesOf<Of>;
 }

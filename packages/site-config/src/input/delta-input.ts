@@ -8,12 +8,11 @@ import {
   type StateDelta,
   canonicalKey,
 } from '@pact-journal/journal-state';
-import type { CliContext } from '../context.ts';
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 import { deltaOf } from './configuration.ts';
 import { doubtsAbout } from './fields/doubts.ts';
 import { checkIsSysctl, formatOf, parseFormat, type Format } from './formats.ts';
-import { readInput } from './input.ts';
+import { readInput, type InputContext } from './input.ts';
 import type { NewFiles } from './new-files.ts';
 
 /** Maximum size of everything else in an entry, in bytes: author, message, hash and names. */
@@ -24,7 +23,7 @@ const ENTRY_OVERHEAD_BYTES = 70 * 1024;
  * name the file and the line or field.
  */
 export async function readDelta(
-  context: CliContext,
+  context: InputContext,
   path: string,
   files: NewFiles,
   format?: Format,
@@ -52,15 +51,19 @@ export function checkedDelta(json: unknown, name: string): StateDelta {
   try {
     delta = parseStateDelta(withCleared(json));
   } catch (error) {
-    throw new CliError('usage', `${name}: ${error instanceof Error ? error.message : String(error)}`, {
-      cause: error,
-    });
+    throw new SiteConfigError(
+      'invalidInput',
+      `${name}: ${error instanceof Error ? error.message : String(error)}`,
+      {
+        cause: error,
+      },
+    );
   }
   const sizeBytes = Buffer.byteLength(canonicalJson(delta));
   const allowedBytes = ENTRY_SIZE_BYTES_MAX - ENTRY_OVERHEAD_BYTES;
   if (sizeBytes > allowedBytes) {
-    throw new CliError(
-      'usage',
+    throw new SiteConfigError(
+      'invalidInput',
       `${name}: the delta has ${String(sizeBytes)} bytes, but an entry can contain only ${String(allowedBytes)}: split it into several commits`,
     );
   }

@@ -1,5 +1,5 @@
 /** Reads the nodes of other systems. */
-import { CliError } from '../errors.ts';
+import { SiteConfigError } from '../errors.ts';
 import { withUnixLines, type InputText } from '../input/input.ts';
 import { parseYaml } from '../input/yaml.ts';
 import { readAnsibleIni } from './ansible-ini.ts';
@@ -10,15 +10,15 @@ import { isWarewulf, readWarewulf } from './warewulf.ts';
 /** Recognizes the format by the content. Errors name the file. */
 export function readSource(given: InputText, omitted: Omissions): Source {
   const input = withUnixLines(given);
-  if (input.text.trim() === '') throw new CliError('usage', `${input.name}: is empty`);
+  if (input.text.trim() === '') throw new SiteConfigError('invalidInput', `${input.name}: is empty`);
   try {
     if (isIni(input.text)) return readAnsibleIni(input, omitted);
     const document = parseYaml(input, 'inventory');
     if (!isTable(document)) return readAnsibleIni(input, omitted);
     return isWarewulf(document) ? readWarewulf(document, omitted) : readAnsibleYaml(document, omitted);
   } catch (error) {
-    if (!(error instanceof CliError) || error.message.startsWith(input.name)) throw error;
-    throw new CliError(error.code, `${input.name}: ${error.message}`, { cause: error });
+    if (!(error instanceof SiteConfigError) || error.message.startsWith(input.name)) throw error;
+    throw new SiteConfigError(error.code, `${input.name}: ${error.message}`, { cause: error });
   }
 }
 

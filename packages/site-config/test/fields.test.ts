@@ -1,17 +1,14 @@
 /** Each field has one type in all formats. */
-import { DELTA_KINDS, parsePolicy, parseStateDelta, type StateDelta } from '@pact-journal/journal-state';
+import { DELTA_KINDS, parsePolicy, type StateDelta } from '@pact-journal/journal-state';
 import { describe, expect, test } from 'vitest';
-import { formatDelta } from '../../src/cli/commands/change/capture.ts';
-import { readSource } from '../../src/cli/import/read.ts';
-import { Omissions } from '../../src/cli/import/source.ts';
-import { documentOf } from '../../src/cli/input/configuration.ts';
-import { deltaOfDocument } from '../../src/cli/input/delta-input.ts';
-import { doubtsAbout } from '../../src/cli/input/fields/doubts.ts';
-import { typedPolicyFields } from '../../src/cli/input/fields/policy.ts';
-import { checkIsSysctl, parseFormat, type Format } from '../../src/cli/input/formats.ts';
-import { NewFiles } from '../../src/cli/input/new-files.ts';
-import { fromPactTables } from '../../src/cli/input/pact-tables.ts';
-import { writeDocument } from '../../src/cli/output/documents.ts';
+import { readSource } from '../src/import/read.ts';
+import { Omissions } from '../src/import/source.ts';
+import { deltaOfDocument } from '../src/input/delta-input.ts';
+import { doubtsAbout } from '../src/input/fields/doubts.ts';
+import { typedPolicyFields } from '../src/input/fields/policy.ts';
+import { checkIsSysctl, parseFormat, type Format } from '../src/input/formats.ts';
+import { NewFiles } from '../src/input/new-files.ts';
+import { fromPactTables } from '../src/input/pact-tables.ts';
 
 const parse = (format: Format, text: string): unknown =>
   parseFormat({ name: 'site', text }, format, 'a delta');
@@ -197,22 +194,6 @@ test.each(['/etc/sysctl.d/50-zfs.conf', '99-sysctl.conf'])('%s can set any kerne
 test('a policy can have a category of an agent that resembles a kind', () => {
   const fields = { require_ack_categories: ['cpu'] };
   expect(parsePolicy(typedPolicyFields(fields, 'site'), 'ml')).toMatchObject(fields);
-});
-
-test('capture and export keep every mode, and texts that look like other types', () => {
-  const texts = ['', '~', 'null', 'yes', 'True', '010', '1.0', '<<', 'a\r\nb', 'mode = 0o644 '];
-  const items = texts.map((value, at) => ({ action: 'Add', key: `a${String(at)}.service`, value }));
-  const files = Array.from({ length: 0o10000 }, (_, mode) => ({
-    action: 'Add',
-    key: `/${String(mode)}`,
-    spec: { mode },
-  }));
-  // The state of a service can be a boolean.
-  const services = items.filter(({ value }) => !['yes', 'True'].includes(value));
-  const delta = parseStateDelta({ files, kernel: items, network: items, packages: items, services });
-  expect(read('json', formatDelta(delta))).toEqual(delta);
-  for (const format of ['json', 'toml', 'yaml'] as const)
-    expect(read(format, writeDocument(documentOf(delta), format)), format).toEqual(delta);
 });
 
 test.each([

@@ -1,0 +1,20 @@
+/** Stores the contents of files before a command commits their hashes. */
+import type { JournalClient } from '@pact-journal/journal-client';
+import type { Identity } from '@pact-journal/journal-state';
+import type { Command } from 'commander';
+import type { MissingFile } from '@pact-journal/site-config/internal/files';
+
+export function addSecretOption(command: Command): Command {
+  const effect = 'only administrators and nodes with the file can read them';
+  return command.option('--allow-secret', `store contents that look like secrets; ${effect}`);
+}
+
+/** Stores contents that `NewFiles.checked` has returned. */
+export async function storeContents(
+  journal: JournalClient,
+  contents: readonly MissingFile[],
+  author: Identity,
+): Promise<void> {
+  for (const { content, path, secret = false } of contents)
+    await journal.storeContent(content, author, { path, secret });
+}

@@ -1,0 +1,2 @@
+export { isSiteConfigError, SiteConfigError, type SiteConfigErrorCode } from './errors.ts';
+export { readSiteFile, type SiteContent, type SiteFile, type SiteTable } from './site.ts';

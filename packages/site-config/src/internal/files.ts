@@ -1,0 +1,13 @@
+/** Only for the packages of pact-journal. These names can change in any release. */
+export { documentOf, sameItem } from '../input/configuration.ts';
+export { checkedDelta, deltaOfDocument, readDelta } from '../input/delta-input.ts';
+export { doubtsAbout } from '../input/fields/doubts.ts';
+export { FILE_FIELDS, KINDS, MOUNT_FIELDS } from '../input/fields/kinds.ts';
+export { parseAssignment, typedPolicyFields } from '../input/fields/policy.ts';
+export { isTable, type Table } from '../input/fields/values.ts';
+export { FORMATS, parseFormat, type Format } from '../input/formats.ts';
+export { parseJson, readInput } from '../input/input.ts';
+export { NewFiles, type MissingFile, type SecretFlags } from '../input/new-files.ts';
+export { toPactTables } from '../input/pact-tables.ts';
+export { LINE_FORMATS, writeDocument, writeLines } from '../output/documents.ts';
+export { readTables } from '../site.ts';

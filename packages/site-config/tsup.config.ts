@@ -1,0 +1,12 @@
+import { defineConfig } from 'tsup';
+import { libraryOptions } from '../../tsup.base.ts';
+
+export default defineConfig(
+  libraryOptions({
+    index: 'src/index.ts',
+    'internal-files': 'src/internal/files.ts',
+    'internal-host-list': 'src/internal/host-list.ts',
+    'internal-import': 'src/internal/import.ts',
+    'internal-text': 'src/internal/text.ts',
+  }),
+);
