@@ -1,9 +1,12 @@
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import { FairQueue } from '../src/index.ts';
 import { busy } from './support/busy.ts';
 
 describe('FairQueue', () => {
   it('runs little work at once', () => {
+    // On a busy machine, even this work can use up a turn.
+    const clock = vi.spyOn(performance, 'now').mockReturnValue(0);
+    onTestFinished(() => clock.mockRestore());
     const done: number[] = [];
     const queue = new FairQueue();
     for (const n of [1, 2, 3]) queue.run(0, () => void done.push(n));
