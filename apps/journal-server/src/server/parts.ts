@@ -119,7 +119,7 @@ export function createParts(options: PartsOptions): Parts {
         return outcome;
       },
     },
-    (envelope) => encodeCommand(group.level.writable(envelope)),
+    (envelope) => encodeCommand(group.level.writable(envelope, group.whoLeads())),
     now,
     { log, tracing },
     (envelope, encoded) => precheck(machine, envelope, encoded, group.whoLeads() === undefined),

@@ -1,7 +1,7 @@
 /** Connects the feature level to the Raft node, its transport and its state. */
-import type { CommandEnvelope, CommandResult, JournalCommand } from '@pact-journal/journal-state';
+import type { CommandEnvelope, CommandResult } from '@pact-journal/journal-state';
 import { RULES_NEWEST } from '@pact-journal/journal-state';
-import { toNodeId, type RaftNode } from '@pact-journal/raft-core';
+import { toNodeId, type NotLeaderError, type RaftNode } from '@pact-journal/raft-core';
 import type { FeatureOptions, GrpcTransport } from '@pact-journal/raft-grpc';
 import type { ServerConfig } from '../../config/index.ts';
 import type { JournalMachine } from '../raft/journal-machine.ts';
@@ -63,21 +63,20 @@ export class GroupLevel {
     return this.#node?.status().members.map(({ id }) => this.member(id)) ?? [];
   }
 
-  /** Returns the envelope as this member can propose it. Throws `RpcError` if it needs a higher level. */
-  writable(envelope: CommandEnvelope): CommandEnvelope {
+  /**
+   * Returns the envelope as this member can propose it. Throws `RpcError` if it needs a higher level. `elsewhere` is the
+   * leader, unless this member leads.
+   */
+  writable(envelope: CommandEnvelope, elsewhere: NotLeaderError | undefined): CommandEnvelope {
     const level = this.levels.current;
-    if (level === RULES_NEWEST || this.#node?.status().role === 'leader')
-      return commandAtLevel(envelope, level, this.#machine.state, () => this.members());
-    // The state of a follower can be behind. It cannot propose anyway, and forwards the request.
-    this.checkForLeader(() => envelope.command);
-    return { ...envelope, rules: level };
-  }
-
-  /** On a follower: throws `RpcError` if the leader is too old to refuse the command itself. */
-  checkForLeader(command: () => JournalCommand): void {
-    if (this.levels.current > FIRST_LEVEL) return;
-    const leaderId = this.#node?.status().leaderId ?? 0;
+    const members = (): readonly MemberLevel[] => this.members();
+    if (elsewhere === undefined || level > FIRST_LEVEL)
+      return commandAtLevel(envelope, level, this.#machine.state, members);
+    // The first release would ignore a part of a forwarded request that it does not know, instead of refusing it.
+    const { leaderId } = elsewhere;
     if (leaderId !== 0 && this.member(leaderId).level === FIRST_LEVEL)
-      checkForFirstLeader(command(), () => this.members());
+      checkForFirstLeader(envelope.command, members);
+    // Only the leader has the present state, which the form of the command depends on.
+    throw elsewhere;
   }
 }
