@@ -39,10 +39,12 @@ async function valueOf(client: JournalClient, VCluster: string): Promise<unknown
   return undefined;
 }
 
-test.for([
+const LEADERS = [
   { leader: 'the release', upgradedLeads: false },
   { leader: 'the present version', upgradedLeads: true },
-])(
+];
+
+test.for(LEADERS)(
   'commits and boots continue, and what has begun ends, while $leader leads',
   async ({ upgradedLeads }, context) => {
     needs(context, 'faketime');
@@ -96,17 +98,24 @@ test.for([
   },
 );
 
-test('an empty member of the present version joins a cluster of the release, and gets a vote', async () => {
-  const mixed = await MixedCluster.start(release);
-  onTestFinished(() => mixed.stop());
-  await mixed.client(release).append(aCommit({ VCluster: 'ml' }, { kernel: { a: '1' } }));
-  const joined = await mixed.join(present);
-  await untilReady(joined);
-  await expect
-    .poll(async () => (await mixed.run(present, ['member', 'promote', '4'])).code, PATIENCE)
-    .toBe(0);
-  // Three of four voters are needed, so the commit proves that the new one takes part.
-  const [follower = 0] = await mixed.leaderLast();
-  await mixed.cluster.node(follower).kill('SIGTERM');
-  expect(await mixed.client(release).append(aCommit({ VCluster: 'ml' }))).toMatchObject({ sequence: 1 });
-});
+test.for(LEADERS)(
+  'an empty member of the present version joins and gets a vote while $leader leads',
+  async ({ upgradedLeads }) => {
+    const mixed = await MixedCluster.start(release);
+    onTestFinished(() => mixed.stop());
+    await mixed.client(release).append(aCommit({ VCluster: 'ml' }, { kernel: { a: '1' } }));
+    if (upgradedLeads) {
+      await mixed.restart(1, present);
+      await mixed.lead(1);
+    }
+    const joined = await mixed.join(present);
+    await untilReady(joined);
+    await expect
+      .poll(async () => (await mixed.run(present, ['member', 'promote', '4'])).code, PATIENCE)
+      .toBe(0);
+    // Three of four voters are needed, so the commit proves that the new one takes part.
+    const [follower = 0] = await mixed.leaderLast();
+    await mixed.cluster.node(follower).kill('SIGTERM');
+    expect(await mixed.client(release).append(aCommit({ VCluster: 'ml' }))).toMatchObject({ sequence: 1 });
+  },
+);

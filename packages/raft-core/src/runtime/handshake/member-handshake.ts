@@ -70,7 +70,7 @@ export class MemberHandshake {
   #reported = '';
   /** See `RaftNode.acceptDataLoss`. */
   #acceptsLoss = false;
-  #hasOlderLeader = false;
+  #hasOlderVoters = false;
 
   constructor(host: HandshakeHost, hasLostData: boolean, replacedBy: readonly NodeId[] = []) {
     this.#host = host;
@@ -169,7 +169,7 @@ export class MemberHandshake {
     }
     if (this.#waiting === 'bootstrapping' && !this.#host.founders.includes(from) && this.#hasNoData())
       this.#enterDataLost();
-    if (this.#joinsOlderLeader(message)) return true;
+    if (this.#joinsOlderMembers(message)) return true;
     if (!this.#knows(from)) return false;
     // This group still has a leader, so it was replaced by mistake.
     if (this.#waiting === 'replaced' && (type === 'MsgHeartbeat' || type === 'MsgApp')) this.#start();
@@ -243,7 +243,7 @@ export class MemberHandshake {
   joined(): void {
     this.#bootstrapFrom = undefined;
     const isLearner = !votersOf(this.#host.localReport().confState).includes(this.#host.id);
-    if (this.#waiting === 'bootstrapping' || (this.#hasOlderLeader && isLearner)) this.#wait(undefined);
+    if (this.#waiting === 'bootstrapping' || (this.#hasOlderVoters && isLearner)) this.#wait(undefined);
     else this.#sendHellos('all');
   }
 
@@ -256,15 +256,19 @@ export class MemberHandshake {
   }
 
   #enterDataLost(): void {
-    this.#hasOlderLeader = false;
+    this.#hasOlderVoters = false;
     this.#answered.clear();
     this.#wait('dataLost');
   }
 
-  /** Returns true if a leader that cannot answer sends this new node its first data. A voter still waits afterwards. */
-  #joinsOlderLeader({ type, from, commit }: Message): boolean {
-    if (this.#waiting !== 'dataLost' || !this.#hasNoData() || !this.#host.predatesHello(from)) return false;
-    this.#hasOlderLeader = true;
+  /** Returns true for the first data of a new node whose group has voters that cannot answer. A voter still waits. */
+  #joinsOlderMembers({ type, from, commit }: Message): boolean {
+    if (this.#waiting !== 'dataLost' || !this.#hasNoData()) return false;
+    const report = this.#known.get(from);
+    const voters = report?.groupId === UNNAMED_GROUP ? votersOf(report.confState) : [];
+    if (voters.includes(this.#host.id) || ![from, ...voters].some((id) => this.#host.predatesHello(id)))
+      return false;
+    this.#hasOlderVoters = true;
     return type === 'MsgApp' || type === 'MsgSnap' || (type === 'MsgHeartbeat' && commit === 0);
   }
 
