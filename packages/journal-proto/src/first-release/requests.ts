@@ -1,6 +1,6 @@
 /** Converts the entry of a request between JSON and the NewEntry of the first release. */
-import { appendChecked, DELTA_KINDS, parseNewEntry } from '@pact-journal/journal-state';
-import type { Author, DeltaItem, NewConfigEntry } from '@pact-journal/journal-state';
+import { appendChecked, changesConfiguration, DELTA_KINDS, parseNewEntry } from '@pact-journal/journal-state';
+import type { Author, DeltaItem, DeltaKind, NewConfigEntry } from '@pact-journal/journal-state';
 import { NewEntry } from '../gen/pact/journal_admin.ts';
 import type { AppendItem } from '../gen/pact/journal_append.ts';
 import { OperationType } from '../gen/pact/journal_audit.ts';
@@ -47,11 +47,17 @@ export function encodeNewEntry(entry: NewConfigEntry, replace: boolean, server: 
   return NewEntry.encode(newEntryToWire(entry)).finish();
 }
 
-function lackingFor({ scope, state_delta }: NewConfigEntry): string | undefined {
+function lackingFor({ entry_type, scope, state_delta }: NewConfigEntry): string | undefined {
   if (scope !== 'Global' && 'Nodes' in scope) return 'change several nodes at once';
   const items = DELTA_KINDS.flatMap((kind) => state_delta?.[kind] ?? []);
   if (items.some(({ action }) => action === 'Unset')) return 'unset a key';
   if (items.some(({ cleared }) => cleared !== undefined)) return 'clear the attributes of a mount';
+  const isChange = changesConfiguration(entry_type) || entry_type === 'PendingApproval';
+  // That release replaces the whole item, so the fields that a Modify leaves out would be lost.
+  const isPartial = (kind: DeltaKind, { action, value }: DeltaItem): boolean =>
+    action === 'Modify' && (value === null || kind === 'mounts' || kind === 'files');
+  if (isChange && DELTA_KINDS.some((kind) => state_delta?.[kind].some((item) => isPartial(kind, item))))
+    return 'keep the other fields of a mount or a file in a Modify (an Add of the whole item works)';
   return items.some(isTemplate) ? 'store templates' : undefined;
 }
 
