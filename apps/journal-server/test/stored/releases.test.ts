@@ -4,7 +4,7 @@ import { dirname, join } from 'node:path';
 import { zstdDecompressSync } from 'node:zlib';
 import { BootClient } from '@pact-journal/boot-stream';
 import { JournalClient, openSpool } from '@pact-journal/journal-client';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { runHere } from '../cli/run-cli.ts';
 import { TestCluster } from '../support/test-cluster.ts';
 import { contentsOf, type Contents } from './contents.ts';
@@ -49,6 +49,8 @@ describe.each(readdirSync(RELEASES))('what %s has stored', (release) => {
     cpSync(join(directory, 'data'), dataDir, { recursive: true });
     await cluster.startNode(1).ready();
     client = new JournalClient({ endpoints: [endpoint] });
+    // The member replaces the address that it had when the fixture was recorded.
+    await vi.waitFor(async () => expect(await client.members()).toMatchObject([{ grpc: endpoint }]), 30_000);
   });
 
   afterAll(async () => {
@@ -106,6 +108,12 @@ describe.each(readdirSync(RELEASES))('what %s has stored', (release) => {
     onTestFinished(() => boots.close());
     const { overlay } = await boots.boot({ nodeId: 'n1' });
     expect(zstdDecompressSync(overlay.data).toString()).toContain('"value":"nfs4:nas:/home (hard)"');
+  });
+
+  test('is not changed by an edit that changes nothing', async () => {
+    vi.stubEnv('VISUAL', 'true');
+    onTestFinished(() => void vi.unstubAllEnvs());
+    expect(await done('edit --vcluster ml')).toBe('nothing changed\n');
   });
 
   test.each([

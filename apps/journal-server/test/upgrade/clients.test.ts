@@ -115,3 +115,22 @@ test.for(PAIRS)('the command line works: $name', async ({ program, server }) => 
     if (command.startsWith('boot')) expect(stdout).toContain('vm.swappiness = 0');
   }
 });
+
+test('the present command line changes what the release has stored, and loses no field of it', async () => {
+  const { endpoint } = await serve(release);
+  const client = new release.client.JournalClient({ endpoints: [endpoint] });
+  onTestFinished(() => client.close());
+  await client.append(first);
+  await client.append(aCommit(ml, { services: { sshd: 'enabled' } }));
+  const run = (command: string): ReturnType<Program['run']> =>
+    present.run([...command.split(' '), '--vcluster', 'ml'], { env: { PACT_ENDPOINT: endpoint } });
+  expect(await run('set services sshd disabled')).toMatchObject({ code: 0 });
+  const partial = await run('set mounts /home --options ro');
+  const refused = { code: 4, stderr: expect.stringContaining('the versions differ') as string };
+  expect(partial).toMatchObject(release.level === 0 ? refused : { code: 0 });
+  const items = await all(client.effectiveConfig(ml));
+  expect(items.filter(({ kind }) => kind !== 'kernel')).toMatchObject([
+    { key: '/home', value: spec.source, spec: { fs_type: 'nfs4' } },
+    { key: 'sshd', value: 'disabled' },
+  ]);
+});

@@ -7,6 +7,7 @@ import { printPending } from '../policy/approvals.ts';
 import { describeScope } from '../output/render.ts';
 import { exitCodeError } from '../server-errors.ts';
 import { formatCount } from '../output/tables.ts';
+import { withStoredSpellings } from './stored-spellings.ts';
 
 /** Maximum number of simultaneous calls. */
 const CALLS_MAX = 64;
@@ -72,7 +73,7 @@ export async function appendEach(
   options: AppendOptions = {},
 ): Promise<void> {
   const { done, failure } = await changeEach(
-    entries,
+    await withStoredSpellings(journal, entries),
     ({ scope }) => formatScope(scope),
     (entry) => journal.append(entry, options),
     APPENDS_MAX,

@@ -4,6 +4,7 @@ import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
+  canonicalKey,
   DELTA_KINDS,
   deltaSize,
   formatScope,
@@ -35,7 +36,7 @@ export function register(program: Command, context: CliContext): void {
   addSecretOption(command);
   addChangeOptions(command).action(async (flags: ChangeFlags) => {
     const scope = requiredScope(flags);
-    const before = await withJournal(context, (journal) => effectiveItems(journal, scope));
+    const before = usuallySpelled(await withJournal(context, (journal) => effectiveItems(journal, scope)));
     const folder = await mkdtemp(join(tmpdir(), 'pact-edit-'));
     const file = join(folder, 'configuration.toml');
     const head = `# The configuration of ${formatScope(scope)}. Save and close this file to commit your changes.\n`;
@@ -52,6 +53,19 @@ export function register(program: Command, context: CliContext): void {
     }
     await rm(folder, { recursive: true });
   });
+}
+
+/** The edited file is read with the usual spelling of each key. Another one would count as a change. */
+function usuallySpelled(stored: StateDelta): StateDelta {
+  const kinds = DELTA_KINDS.map((kind) => {
+    const items = new Map<string, DeltaItem>();
+    for (const item of stored[kind]) {
+      const key = canonicalKey(kind, item.key);
+      if (key === item.key || !items.has(key)) items.set(key, { ...item, key });
+    }
+    return [kind, [...items.values()]];
+  });
+  return Object.fromEntries(kinds) as StateDelta;
 }
 
 function runEditor(file: string): void {
