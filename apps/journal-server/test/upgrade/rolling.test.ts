@@ -12,7 +12,7 @@ import { Traffic } from './support/traffic.ts';
 
 const release = await loadRelease();
 /** Members that were away need a snapshot to catch up. */
-const SHORT_LOG = ['--snapshot-interval-entries', '50', '--retained-entries', '50'];
+const SHORT_LOG = ['--snapshot-interval-entries', '100', '--retained-entries', '50'];
 const AFTER_THE_TTL = { LD_PRELOAD: faketimeLibrary, FAKETIME: '+20m', FAKETIME_DONT_FAKE_MONOTONIC: '1' };
 
 const drift = (spool: string): NewConfigEntry =>
