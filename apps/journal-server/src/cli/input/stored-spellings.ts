@@ -6,10 +6,11 @@ import {
   scopesIn,
   type DeltaItem,
   type DeltaKind,
+  type NamedKey,
   type NewConfigEntry,
+  type Scope,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import { effectiveItems } from './declared.ts';
 
 /** From this feature level on, every member finds the stored spelling itself. */
 const LEVEL_WITH_SPELLINGS = 4;
@@ -27,7 +28,7 @@ export async function withStoredSpellings(
   const respelled: NewConfigEntry[] = [];
   for (const entry of entries) {
     const [scope = 'Global'] = scopesIn(entry.scope);
-    const stored = await effectiveItems(journal, scope).catch(() => undefined);
+    const stored = await keysIn(journal, scope).catch(() => undefined);
     const { state_delta } = entry;
     respelled.push(
       stored && state_delta ? { ...entry, state_delta: spelledLike(stored, state_delta) } : entry,
@@ -36,9 +37,15 @@ export async function withStoredSpellings(
   return respelled;
 }
 
-function spelledLike(stored: StateDelta, delta: StateDelta): StateDelta {
+async function keysIn(journal: JournalClient, scope: Scope): Promise<readonly NamedKey[]> {
+  const keys: NamedKey[] = [];
+  for await (const { kind, key } of journal.effectiveConfig(scope)) keys.push({ kind, key });
+  return keys;
+}
+
+function spelledLike(stored: readonly NamedKey[], delta: StateDelta): StateDelta {
   const itemsOf = (kind: DeltaKind): readonly DeltaItem[] => {
-    const present = new Set(stored[kind].map(({ key }) => key));
+    const present = new Set(stored.flatMap((named) => (named.kind === kind ? [named.key] : [])));
     const named = new Set(delta[kind].map(({ key }) => key));
     const spellings = new Map([...present].map((key) => [canonicalKey(kind, key), key]));
     return delta[kind].map((item) => {
