@@ -78,7 +78,9 @@ describe('the documentation of an alert', () => {
     for (const [, metric = ''] of text.matchAll(/`(pact_\w+)`/gu)) expect(metrics).toContain(`\`${metric}\``);
     for (const [, path = '', anchor = ''] of text.matchAll(/\]\(([^)#]*)#([^)]*)\)/gu))
       expect(anchors(page(path === '' ? 'docs/ALERTS.md' : `docs/${path}`))).toContain(anchor);
-    const sources = globSync('apps/journal-server/src/**/*.ts', { cwd: ROOT }).map(page).join('');
+    const sources = globSync('{apps/journal-server,packages/journal-*}/src/**/*.ts', { cwd: ROOT })
+      .map(page)
+      .join('');
     for (const [, line = ''] of text.matchAll(/log (?:line|has)\s`([^`]+)`/gu))
       expect(sources).toContain(line);
   });

@@ -65,8 +65,10 @@ test('a commit is one trace over several members, and a boot is a separate trace
   const follower = cluster.running.find((node) => node !== leader);
   const client = stubs(follower?.place.grpc ?? '');
   await append(client, commitOf('vm.traced', '1', { VCluster: 'ml' }), { 'x-pact-request-id': 'traced' });
+  // The follower might not have applied the commit yet.
+  const leading = stubs(leader.place.grpc);
   await new Promise<void>((resolve, reject) => {
-    const boot = client.boot.streamBootConfig({
+    const boot = leading.boot.streamBootConfig({
       nodeId: 'n1',
       vclusterId: 'ml',
       lastKnownVersion: undefined,
@@ -77,6 +79,7 @@ test('a commit is one trace over several members, and a boot is a separate trace
       .on('end', resolve);
   });
   client.close();
+  leading.close();
 
   const ofCommit = (): readonly Received[] =>
     spans.filter(({ attributes }) => valueOf(attributes, 'pact.request_id') === 'traced');
