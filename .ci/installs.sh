@@ -14,8 +14,13 @@ case $1 in
   tarballs)
     grep '^  npm install ' "$source" | bash -ex
     node --input-type=module - "$checkout"/packages/* <<'END'
-import { basename } from 'node:path';
-for (const folder of process.argv.slice(2)) await import(`@pact-journal/${basename(folder)}`);
+import { readFileSync } from 'node:fs';
+for (const folder of process.argv.slice(2)) {
+  const { name, engines } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));
+  // The packages that the server consists of need a newer Node.
+  const [, oldest] = /^>=(\d+)/.exec(engines.node);
+  if (parseInt(process.versions.node) >= Number(oldest)) await import(name);
+}
 END
     ;;
   *) echo "unknown source $1: use git or tarballs" >&2 && exit 2 ;;
