@@ -81,6 +81,22 @@ it('writes one append per file until the program asks for a later format, and ne
   expect(formatOf(dataDir)).toBe(3);
 });
 
+it('pads no append in format 1, wherever it ends, because the first release would report damage', async () => {
+  const dataDir = temporaryDirectory();
+  const { log } = openWalStorage({ dataDir, clusterId: 'alps', nodeId: 1, format: () => 1 });
+  await log.open();
+  for (let index = 1; index <= 60; index += 1) {
+    const data = Buffer.from(JSON.stringify({ text: 'x'.repeat(350 + index) }));
+    const entry = { index: toLogIndex(index), term: toTerm(1), type: 'normal', data } as const;
+    await log.append({ entries: [entry], hardState: undefined, mustSync: true });
+  }
+  await log.close();
+  const files = logFiles(dataDir);
+  expect(files.map(({ length }) => length)).toContain(512);
+  expect(files.filter((text) => text.includes(' '))).toEqual([]);
+  expect(await verifyWal(dataDir)).toMatchObject({ ok: true, lastIndex: 60 });
+});
+
 it('R35: a directory of format 1, with one append per file, is upgraded to format 2', async () => {
   const dataDir = temporaryDirectory();
   cpSync(OLD, dataDir, { recursive: true });

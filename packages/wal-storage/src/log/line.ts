@@ -115,7 +115,7 @@ function digits(value: number): number {
 
 /**
  * Encodes the entries of one append. `previousChecksum` is the checksum of the line before them, and `position` is
- * their offset in the file.
+ * their offset in the file. Format 1 of the directory has no filler, and its readers refuse padding.
  */
 export function encodeAppend(
   entries: readonly Entry[],
@@ -123,10 +123,11 @@ export function encodeAppend(
   format: PayloadFormat,
   position: number,
   allocate: (sizeBytes: number) => Buffer = (sizeBytes) => Buffer.allocUnsafe(sizeBytes),
+  isPadded = true,
 ): EncodedAppend {
   const embedded = entries.map(({ data }) => isEmbeddable(data, format));
   const sizeBytes = entries.reduce((sum, entry, at) => sum + lineSize(entry, embedded[at] === true), 0);
-  const appendField = encodeAppendField(entries.length, sizeBytes, position);
+  const appendField = encodeAppendField(entries.length, sizeBytes, position, isPadded);
   const bytes = allocate(sizeBytes + appendField.length);
   const offsets: number[] = [];
   let at = 0;
@@ -158,13 +159,13 @@ export function encodeAppend(
  * Encodes the `append` field. `otherBytes` is the size of the append without this field. The field is padded with
  * spaces if the append would otherwise end at a sector boundary: see `sector.ts`.
  */
-function encodeAppendField(entries: number, otherBytes: number, position: number): string {
+function encodeAppendField(entries: number, otherBytes: number, position: number, isPadded: boolean): string {
   let spaces = '';
   let total = otherBytes;
   for (;;) {
     const text = `"append":{"entries":${entries},"bytes":${total}${spaces}},`;
     if (otherBytes + text.length !== total) total = otherBytes + text.length;
-    else if (mayEndAt(position + total)) return text;
+    else if (!isPadded || mayEndAt(position + total)) return text;
     else spaces += ' ';
   }
 }

@@ -42,11 +42,12 @@ export interface OpenedLog {
   readonly commit: number;
 }
 
-/** Call `prepareDirectory` first. */
+/** Call `prepareDirectory` first, which returns the `format`. */
 export async function openLog(
   fileSystem: FileSystem,
   layout: Layout,
   options: OpenLogOptions,
+  format: number,
 ): Promise<OpenedLog> {
   const vote = await readVote(fileSystem, layout.raft);
   let bounds = await readBounds(fileSystem, layout.raft);
@@ -60,7 +61,14 @@ export async function openLog(
   }
   let files = listing.files;
   if (bounds.truncateFrom !== undefined) {
-    files = await finishTruncation(fileSystem, layout.wal, files, bounds.truncateFrom, options.payload);
+    files = await finishTruncation(
+      fileSystem,
+      layout.wal,
+      files,
+      bounds.truncateFrom,
+      options.payload,
+      format > 1,
+    );
     bounds = { ...bounds, truncateFrom: undefined };
     await writeBounds(fileSystem, layout.raft, bounds);
   }

@@ -31,6 +31,7 @@ export function cutFile(
   file: number,
   from: number,
   payload: PayloadFormat,
+  isPadded: boolean,
 ): CutFile | undefined {
   const bytes = new FileBuffer().read(fileSystem, path);
   const appends = scanFile(bytes, file);
@@ -45,7 +46,14 @@ export function cutFile(
       const lastChecksum = last?.checksum ?? 0;
       if (kept.length === 0) return { contents: [whole], sizeBytes: end, lastChecksum, movedOffsets: [] };
       const entries = kept.map((line) => entryOf(bytes, line));
-      const encoded = encodeAppend(entries, kept[0]?.previousChecksum ?? 0, payload, end);
+      const encoded = encodeAppend(
+        entries,
+        kept[0]?.previousChecksum ?? 0,
+        payload,
+        end,
+        undefined,
+        isPadded,
+      );
       return {
         contents: [whole, encoded.bytes],
         sizeBytes: end + encoded.bytes.length,
@@ -71,6 +79,7 @@ export async function finishTruncation(
   files: readonly number[],
   from: number,
   payload: PayloadFormat,
+  isPadded: boolean,
 ): Promise<readonly number[]> {
   try {
     for (const file of files) if (file >= from) await fileSystem.remove(join(directory, walFileName(file)));
@@ -79,7 +88,7 @@ export async function finishTruncation(
     const last = remaining.at(-1);
     if (last === undefined) return remaining;
     const name = walFileName(last);
-    const cut = cutFile(fileSystem, join(directory, name), last, from, payload);
+    const cut = cutFile(fileSystem, join(directory, name), last, from, payload, isPadded);
     if (cut !== undefined) await replaceFile(fileSystem, directory, name, cut.contents);
     return remaining;
   } catch (error) {

@@ -129,7 +129,7 @@ export class WalLogStore implements LogStore {
     try {
       const { identity } = this.#options;
       this.#format = await prepareDirectory(this.#fileSystem, this.#layout, identity, this.#wantedFormat);
-      const opened = await openLog(this.#fileSystem, this.#layout, this.#options);
+      const opened = await openLog(this.#fileSystem, this.#layout, this.#options, this.#format);
       if (this.#format < this.#wantedFormat) await this.#raiseFormat();
       this.#index = opened.index;
       this.#vote = opened.vote;
@@ -269,7 +269,10 @@ export class WalLogStore implements LogStore {
   async #truncate(from: number): Promise<void> {
     const { file } = this.#index.locate(from);
     const path = join(this.#layout.wal, walFileName(file));
-    const cut = file < from ? cutFile(this.#fileSystem, path, file, from, this.#options.payload) : undefined;
+    const cut =
+      file < from
+        ? cutFile(this.#fileSystem, path, file, from, this.#options.payload, this.#format > 1)
+        : undefined;
     const lastChecksum = cut?.lastChecksum ?? this.#checksumOf(from - 1);
     // If the last compacted entry is in the rewritten file, its line may have a new checksum.
     const isKnown = cut === undefined || this.#bounds.compactedIndex < file;

@@ -94,7 +94,14 @@ export class LogWriter {
     const first = entries[0]?.index ?? 0;
     if (this.#file === 0 || this.#isFull(first, this.#end)) await this.#begin(first);
     const some = takeAppend(entries, entriesPerFile - (first - this.#file));
-    const encoded = encodeAppend(some, this.#lastChecksum, payload, this.#end, this.#buffer.take);
+    const encoded = encodeAppend(
+      some,
+      this.#lastChecksum,
+      payload,
+      this.#end,
+      this.#buffer.take,
+      this.#options.format() > 1,
+    );
     const isFull = this.#isFull(first + some.length, this.#end + encoded.bytes.length);
     await attempt(() => this.#writeDurably(encoded.bytes, isFull));
     this.#end += encoded.bytes.length;

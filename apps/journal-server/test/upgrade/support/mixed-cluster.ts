@@ -149,7 +149,7 @@ export class MixedCluster {
   /** Returns the output of a command that must succeed. */
   async done(...command: Parameters<MixedCluster['run']>): Promise<string> {
     const { code, stdout, stderr } = await this.run(...command);
-    expect(code, `${command[0].name}: ${command[1].join(' ')}: ${stderr}`).toBe(0);
+    expect(code, `${command[0].name}: ${command[1].join(' ')}: ${stdout}${stderr}`).toBe(0);
     return stdout;
   }
 
