@@ -1,7 +1,7 @@
 /**
  * The direction of imports. Arrows point down only:
  *
- *   journal-server -> { host-capture, journal-backup, journal-auth, site-config }
+ *   journal-server -> { journal-cli, host-capture, journal-backup, journal-auth, site-config }
  *                  -> { boot-stream, boot-files, raft-grpc, wal-storage, journal-client }
  *                  -> { overlay-builder, raft-core, journal-proto, rpc-server } -> { journal-state, zstd }
  *
@@ -26,6 +26,15 @@ const MAY_IMPORT = {
   'journal-backup': ['journal-state', 'overlay-builder', 'raft-core', 'wal-storage', 'zstd'],
   'journal-auth': ['boot-stream', 'journal-proto', 'journal-state', 'raft-grpc', 'rpc-server'],
   'site-config': ['host-capture', 'journal-state'],
+  'journal-cli': [
+    'boot-stream',
+    'host-capture',
+    'journal-client',
+    'journal-proto',
+    'journal-state',
+    'rpc-server',
+    'site-config',
+  ],
 };
 
 const directions = Object.entries(MAY_IMPORT).map(([name, allowed]) => ({

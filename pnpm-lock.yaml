@@ -394,9 +394,9 @@ importers:
       '@pact-journal/journal-backup':
         specifier: workspace:*
         version: link:../../packages/journal-backup
-      '@pact-journal/journal-client':
-        specifier: workspace:^
-        version: link:../../packages/journal-client
+      '@pact-journal/journal-cli':
+        specifier: workspace:*
+        version: link:../../packages/journal-cli
       '@pact-journal/journal-proto':
         specifier: workspace:^
         version: link:../../packages/journal-proto
@@ -413,7 +413,7 @@ importers:
         specifier: workspace:^
         version: link:../../packages/raft-grpc
       '@pact-journal/rpc-server':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/rpc-server
       '@pact-journal/site-config':
         specifier: workspace:*
@@ -424,12 +424,6 @@ importers:
       '@pact-journal/zstd':
         specifier: workspace:^
         version: link:../../packages/zstd
-      cli-progress:
-        specifier: 'catalog:'
-        version: 3.12.0
-      cli-table3:
-        specifier: 'catalog:'
-        version: 0.6.5
       commander:
         specifier: 'catalog:'
         version: 15.1.0
@@ -442,9 +436,6 @@ importers:
       grpc-health-check:
         specifier: 'catalog:'
         version: 2.1.0
-      openid-client:
-        specifier: 'catalog:'
-        version: 6.9.1
       pino:
         specifier: 'catalog:'
         version: 10.4.0
@@ -473,9 +464,9 @@ importers:
       '@opentelemetry/sdk-trace':
         specifier: 'catalog:'
         version: 3.1.0(@opentelemetry/api@1.10.0)
-      '@types/cli-progress':
-        specifier: 'catalog:'
-        version: 3.11.6
+      '@pact-journal/journal-client':
+        specifier: workspace:^
+        version: link:../../packages/journal-client
       '@types/oidc-provider':
         specifier: 'catalog:'
         version: 9.12.1
@@ -563,7 +554,7 @@ importers:
         specifier: workspace:^
         version: link:../raft-grpc
       '@pact-journal/rpc-server':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../rpc-server
       '@peculiar/x509':
         specifier: 'catalog:'
@@ -598,6 +589,58 @@ importers:
       '@pact-journal/zstd':
         specifier: workspace:^
         version: link:../zstd
+
+  packages/journal-cli:
+    dependencies:
+      '@grpc/grpc-js':
+        specifier: 'catalog:'
+        version: 1.14.7
+      '@pact-journal/boot-stream':
+        specifier: workspace:^
+        version: link:../boot-stream
+      '@pact-journal/host-capture':
+        specifier: workspace:*
+        version: link:../host-capture
+      '@pact-journal/journal-client':
+        specifier: workspace:^
+        version: link:../journal-client
+      '@pact-journal/journal-proto':
+        specifier: workspace:^
+        version: link:../journal-proto
+      '@pact-journal/journal-state':
+        specifier: workspace:^
+        version: link:../journal-state
+      '@pact-journal/rpc-server':
+        specifier: workspace:*
+        version: link:../rpc-server
+      '@pact-journal/site-config':
+        specifier: workspace:*
+        version: link:../site-config
+      cli-progress:
+        specifier: 'catalog:'
+        version: 3.12.0
+      cli-table3:
+        specifier: 'catalog:'
+        version: 0.6.5
+      commander:
+        specifier: 'catalog:'
+        version: 15.1.0
+      fastest-levenshtein:
+        specifier: 'catalog:'
+        version: 1.0.16
+      openid-client:
+        specifier: 'catalog:'
+        version: 6.9.1
+    devDependencies:
+      '@types/cli-progress':
+        specifier: 'catalog:'
+        version: 3.11.6
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
+      yaml:
+        specifier: 'catalog:'
+        version: 2.9.1
 
   packages/journal-client:
     dependencies:

@@ -1,9 +1,8 @@
 /** Prints a page with the help of every command. It needs `--conditions=@pact-journal/source`. */
-import { Context } from '../../apps/journal-server/src/cli/context.ts';
-import { EXAMPLES } from '../../apps/journal-server/src/cli/examples.ts';
-import { createProgram } from '../../apps/journal-server/src/cli/program.ts';
+import { SERVER_COMMANDS } from '../../apps/journal-server/src/cli/registry.ts';
+import { Context, createProgram, EXAMPLES } from '../../packages/journal-cli/src/internal/program.ts';
 
-const context = new Context(process, {}, () => createProgram(context, 'all'));
+const context = new Context(process, {}, () => createProgram(context, 'all', SERVER_COMMANDS));
 const program = await context.wholeProgram();
 const codeBlock = (lines) => ['```sh', ...lines, '```', ''];
 const cell = (text) => text.replaceAll('|', String.raw`\|`);

@@ -1,4 +1,11 @@
 import { defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
 
-export default defineConfig(libraryOptions({ index: 'src/index.ts', testing: 'src/testing/index.ts' }));
+export default defineConfig(
+  libraryOptions({
+    index: 'src/index.ts',
+    testing: 'src/testing/index.ts',
+    'internal-host': 'src/internal/host.ts',
+    'internal-network': 'src/internal/network.ts',
+  }),
+);

@@ -7,7 +7,7 @@ const SERVER = 'apps/journal-server/test';
 const QUICK_IN_SERVER = [
   'auth/{certificates,former-clusters,moved-nodes,programs,refusals,roles,without-provider}',
   'backup/{config-check,last-directory}',
-  'cli/{capture,directories,documented-commands,export,import,json-input,launcher,names,round-trip,several-nodes}',
+  'cli/{documented-commands,launcher}',
   'config/*',
   'server/leader-loss',
   'server/alarms/{alarm-log,conditions,disk-usage,space-guard}',
@@ -32,6 +32,8 @@ const SYSTEM_ELSEWHERE = [
   'scripts/test/prose',
   // These start many processes or clusters.
   'apps/examples/test/kv',
+  'packages/journal-cli/test/{cluster,emergency,endpoints,fields-at-boot,files,import-sequences,new-names}',
+  'packages/journal-cli/test/{promote,queries,storm,terminal}',
   'packages/raft/test/{readme,start-raft}',
   'packages/raft-core/test/sim/mutants',
   'packages/wal-storage/test/kill',

@@ -29,6 +29,7 @@ const SIZE_KIB_MAX = {
   'host-capture': 100,
   'journal-auth': 400,
   'journal-backup': 400,
+  'journal-cli': 400,
   'journal-client': 200,
   'journal-proto': 800,
   'journal-server': 2000,
@@ -127,7 +128,8 @@ function checkFiles(storage) {
     check(`${name}: publint`, 'publint', ['run', tarball, '--level', 'warning', '--strict'], {
       env: workspaceEnv(),
     });
-    const types = ['--format', 'ascii', '--profile', 'node16', '--no-emoji', tarball];
+    const profile = name === 'journal-cli' ? 'esm-only' : 'node16';
+    const types = ['--format', 'ascii', '--profile', profile, '--no-emoji', tarball];
     check(`${name}: the types match the formats`, 'attw', types, { env: workspaceEnv() });
   }
 }
@@ -285,7 +287,8 @@ export async function dryRun() {
   const lock = JSON.parse(readFileSync(join(project, 'package-lock.json'), 'utf8')).packages;
   const copies = Object.keys(lock).filter((path) => path.endsWith('node_modules/@grpc/grpc-js'));
   report(copies.length === 1, 'there is one copy of @grpc/grpc-js', copies.join('\n'));
-  checkWithoutZstd(lock);
+  checkWithout(lock, WITHOUT_ZSTD, ['zstd-napi']);
+  checkWithout(lock, ['@pact-journal/journal-cli'], ['@pact-journal/journal-server', '@aws-sdk/client-s3']);
 
   checkLinks(project);
   await buildTrace(project);
@@ -318,8 +321,8 @@ export async function dryRun() {
   return failed === 0;
 }
 
-/** Checks in the lockfile that some packages depend on no native code, directly or not. */
-function checkWithoutZstd(lock) {
+/** Checks in the lockfile that some packages do not depend on others, directly or not. */
+function checkWithout(lock, packages, unwanted) {
   const needed = new Set();
   const visit = (name) => {
     if (needed.has(name)) return;
@@ -327,6 +330,6 @@ function checkWithoutZstd(lock) {
     const { dependencies, optionalDependencies } = lock[`node_modules/${name}`] ?? {};
     for (const next of Object.keys({ ...dependencies, ...optionalDependencies })) visit(next);
   };
-  WITHOUT_ZSTD.forEach(visit);
-  report(!needed.has('zstd-napi'), `${WITHOUT_ZSTD.join(', ')} install no zstd`);
+  packages.forEach(visit);
+  report(!unwanted.some((name) => needed.has(name)), `${packages.join(', ')}: no ${unwanted.join(', ')}`);
 }

@@ -19,6 +19,7 @@ const packages = [
   'journal-backup',
   'journal-auth',
   'site-config',
+  'journal-cli',
 ];
 const raft = ['raft', 'raft-core', 'wal-storage', 'raft-grpc'];
 const readme = (name) => page(name, `packages/${name}/README`);

@@ -1,5 +1,4 @@
 /** What this package needs from the program that uses it. */
-import { isIP } from 'node:net';
 
 /** The settings of a member that concern security. An empty text turns a setting off. Times are in milliseconds. */
 export interface SecurityConfig {
@@ -37,11 +36,4 @@ export const TOKEN_DEFAULTS = {
  */
 export function authenticates({ auth, tls }: Pick<SecurityConfig, 'auth' | 'tls'>): boolean {
   return auth.issuer !== '' || tls.clientCa !== '';
-}
-
-/**
- * Returns whether only this machine can reach the host. Names are not resolved: only `localhost` counts as loopback.
- */
-export function isLoopback(host: string): boolean {
-  return host === 'localhost' || host === '::1' || (isIP(host) === 4 && host.startsWith('127.'));
 }

@@ -1,6 +1,7 @@
-/** The modules of the application that the probe loads. Every release has them, under these paths. */
+/** The modules of the application that the probe loads. Up to 2081ab1c, the application contains journal-cli. */
+import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
-import { join } from 'node:path';
+import { basename, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 
 export interface CommandOption {
@@ -42,9 +43,10 @@ interface Modules {
   'cli/context.ts': { Context: new (streams: object, env: object, wholeProgram: () => void) => object };
   'cli/errors.ts': { EXIT_CODES: Readonly<Record<string, number>> };
   'cli/program.ts': {
-    createProgram: (context: object, wanted: 'all' | undefined) => Promise<Command>;
-    run: (args: readonly string[], streams: object, env: object) => Promise<number>;
+    createProgram: (context: object, wanted: 'all' | undefined, server?: object) => Promise<Command>;
+    run: (args: readonly string[], streams: object, env: object, server?: object) => Promise<number>;
   };
+  'cli/registry.ts': { SERVER_COMMANDS?: object };
   'config/index.ts': { settingRows: readonly SettingRow[] };
 }
 
@@ -57,7 +59,11 @@ export class Application {
   }
 
   async load<Path extends keyof Modules>(path: Path): Promise<Modules[Path]> {
-    return (await import(pathToFileURL(join(this.folder, path)).href)) as Modules[Path];
+    const own = join(this.folder, path);
+    const file = existsSync(own)
+      ? own
+      : join(this.folder, '../../../packages/journal-cli/src', basename(path));
+    return (await import(pathToFileURL(file).href)) as Modules[Path];
   }
 
   /** Returns the application's own copy of a dependency. */

@@ -18,10 +18,13 @@ export async function inspectCommands(
 ): Promise<{ lines: string[]; actions: Action[] }> {
   const { createProgram } = await application.load('cli/program.ts');
   const { Context } = await application.load('cli/context.ts');
+  const { SERVER_COMMANDS } = await application.load('cli/registry.ts');
   const context = new Context(process, {}, () => undefined);
 
   const callsOf = new Map<Command, Action['calls']>();
-  const prototype = Object.getPrototypeOf(await createProgram(context, undefined)) as Command;
+  const prototype = Object.getPrototypeOf(
+    await createProgram(context, undefined, SERVER_COMMANDS),
+  ) as Command;
   const { action } = prototype;
   prototype.action = function (handler) {
     const sites = getCallSites().filter(({ scriptName }) => scriptName.startsWith('file:'));
@@ -34,7 +37,7 @@ export async function inspectCommands(
     return action.call(this, handler);
   };
 
-  const program = await createProgram(context, 'all');
+  const program = await createProgram(context, 'all', SERVER_COMMANDS);
   const all = [{ path: program.name(), command: program }, ...descendants(program, '')];
   return {
     lines: all.flatMap(({ path, command }) => commandLines(path, command)),

@@ -17,7 +17,7 @@ export function jsonLines(program: ts.Program, actions: readonly Action[]): stri
 }
 
 const isCommandLine = (node: ts.Node): boolean =>
-  !isForeign(node) && node.getSourceFile().fileName.includes('/src/cli/');
+  !isForeign(node) && /\/(?:src\/cli|journal-cli\/src)\//u.test(node.getSourceFile().fileName);
 
 /** Returns the innermost call around a position. */
 function callAt(node: ts.Node, position: number): ts.CallExpression | undefined {

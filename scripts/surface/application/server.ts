@@ -69,9 +69,10 @@ async function freeAddresses(count: number): Promise<string[]> {
 /** Resolves when the server has printed its ready line. */
 async function serve(application: Application, flags: readonly string[]): Promise<void> {
   const { run } = await application.load('cli/program.ts');
+  const { SERVER_COMMANDS } = await application.load('cli/registry.ts');
   await new Promise((resolve, reject) => {
     const streams = { stdin: process.stdin, stdout: { write: resolve }, stderr: process.stderr };
-    run(['serve', '--json', ...flags], streams, {}).then(
+    run(['serve', '--json', ...flags], streams, {}, SERVER_COMMANDS).then(
       () => reject(new Error('the server has ended')),
       reject,
     );

@@ -1,20 +1,5 @@
 /** Entry point of the command line. It runs from `dist/cli.js`, or from the source with type stripping. */
-import { run } from './program.ts';
+import { main } from '@pact-journal/journal-cli/internal/program';
+import { SERVER_COMMANDS } from './registry.ts';
 
-// Deprecation warnings of Node are for developers, not for users of this program.
-process.noDeprecation = true;
-
-// The launcher sometimes starts this process with another Node. If the launcher is killed, this process ends too.
-if (process.env['PACT_JOURNAL_LAUNCHED'] === '1' && process.channel !== undefined) {
-  process.once('disconnect', () => process.kill(process.pid, 'SIGTERM'));
-  process.channel.unref();
-}
-
-// The program that reads our output has ended, for example `| head`.
-process.stdout.on('error', (error: NodeJS.ErrnoException) => {
-  if (error.code === 'EPIPE') process.exit(0);
-  throw error;
-});
-
-const exitCode = await run(process.argv.slice(2), process, process.env);
-process.stdout.write('', () => process.exit(exitCode));
+await main(SERVER_COMMANDS);

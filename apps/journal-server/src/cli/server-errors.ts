@@ -1,8 +1,12 @@
 /** Turns errors of servers into errors of the command line. */
+import {
+  type CliContext,
+  CliError,
+  EXIT_CODES,
+  type CliErrorCode,
+} from '@pact-journal/journal-cli/internal/commands';
 import { isConfigError } from '../config/index.ts';
 import { isServerError, type ServerErrorCode } from '../server/lifecycle/errors.ts';
-import type { CliContext } from './context.ts';
-import { CliError, EXIT_CODES, type CliErrorCode } from './errors.ts';
 
 /** For `catch`: prints all problems of a configuration except the last one, which the thrown error contains. */
 export function asUsageError(context: CliContext): (error: unknown) => never {

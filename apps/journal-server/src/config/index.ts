@@ -1,6 +1,12 @@
 /** Reads and checks the configuration of a member. */
-export { formatAddress, isWildcard, parseAddress, type Address } from './address.ts';
-export { isLoopback, authenticates } from '@pact-journal/journal-auth/internal/helpers';
+export {
+  formatAddress,
+  isWildcard,
+  parseAddress,
+  type Address,
+} from '@pact-journal/rpc-server/internal/network';
+export { authenticates } from '@pact-journal/journal-auth/internal/helpers';
+export { isLoopback } from '@pact-journal/rpc-server/internal/network';
 export { ConfigError, isConfigError, type ConfigErrorCode, type ConfigProblem } from './errors.ts';
 export { addSettingFlags, configSources } from './flags.ts';
 export { CONFIG_FILE_VARIABLE, loadConfig, type ConfigSources, type LoadedConfig } from './load.ts';

@@ -1,5 +1,5 @@
 import { z } from 'zod';
-import { formatAddress, type Address } from './address.ts';
+import { formatAddress, type Address } from '@pact-journal/rpc-server/internal/network';
 import { address, type ValueType } from './value-types.ts';
 
 /** A member in the configuration. */

@@ -1,7 +1,12 @@
 /** Checks settings that depend on each other, and fills in defaults that follow other settings. */
 import { resolve as resolvePath } from 'node:path';
-import { isLoopback } from '@pact-journal/journal-auth/internal/helpers';
-import { formatAddress, isWildcard, sameAddress, type Address } from './address.ts';
+import { isLoopback } from '@pact-journal/rpc-server/internal/network';
+import {
+  formatAddress,
+  isWildcard,
+  sameAddress,
+  type Address,
+} from '@pact-journal/rpc-server/internal/network';
 import type { ConfigProblem } from './errors.ts';
 import { lokiConflicts } from './loki-conflicts.ts';
 import type { ConfiguredMember } from './members.ts';

@@ -1,5 +1,6 @@
 /** Checks the settings for TLS and authentication. */
-import { authenticates, isLoopback } from '@pact-journal/journal-auth/internal/helpers';
+import { authenticates } from '@pact-journal/journal-auth/internal/helpers';
+import { isLoopback } from '@pact-journal/rpc-server/internal/network';
 import type { ConfigProblem } from './errors.ts';
 import type { ServerConfig } from './settings.ts';
 

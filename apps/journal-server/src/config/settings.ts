@@ -2,8 +2,8 @@
  * The table of settings. The type {@link ServerConfig}, the TOML keys, the variables, the flags with their help, and
  * `config check` are derived from it.
  */
-import { DEFAULT_DATA_DIR } from '../directories.ts';
-import { parseAddress, type Address } from './address.ts';
+import { DEFAULT_DATA_DIR } from '@pact-journal/rpc-server/internal/host';
+import { parseAddress, type Address } from '@pact-journal/rpc-server/internal/network';
 import { limitsSettings } from './limit-settings.ts';
 import { authSettings, peerSettings, tlsSettings } from './security-settings.ts';
 import { lokiSettings, tracingSettings } from './telemetry-settings.ts';

@@ -1,6 +1,6 @@
 /** The types of setting values. Each has a schema for TOML values, and a parser for variables and flags. */
 import { z } from 'zod';
-import { formatAddress, parseAddress, type Address } from './address.ts';
+import { formatAddress, parseAddress, type Address } from '@pact-journal/rpc-server/internal/network';
 
 export interface ValueType<T> {
   /** Checks and converts a TOML value. Its message describes a valid value. */

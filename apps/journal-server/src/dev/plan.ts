@@ -1,8 +1,8 @@
 /** Plans the members, ports and directories of a local cluster. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
+import { makeDirectory } from '@pact-journal/rpc-server/internal/host';
 import { DEFAULT_PORTS, parseAddress, type Address } from '../config/index.ts';
-import { makeDirectory } from '../directories.ts';
 
 export interface DevNode {
   readonly id: number;

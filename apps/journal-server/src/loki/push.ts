@@ -1,6 +1,6 @@
 /** Sends one request to the push API of Loki. */
 import { readFile } from 'node:fs/promises';
-import { innermostReason } from '@pact-journal/journal-auth/internal/helpers';
+import { innermostReason } from '@pact-journal/rpc-server/internal/network';
 
 /** The URL and the credentials. Secrets are read from files for each request, so they can change. */
 export interface LokiTarget {

@@ -1,7 +1,7 @@
 /** Runs a server in this process until a signal, the parent process or an error stops it. */
 import { constants } from 'node:os';
+import { lowerPriority } from '@pact-journal/rpc-server/internal/host';
 import type { ServerConfig } from '../config/index.ts';
-import { lowerPriority } from '../priority.ts';
 import { changeLevelOnSignal, type Logger } from './lifecycle/log.ts';
 import type { ReadyLine } from './lifecycle/ready-line.ts';
 import { startServer, type RunningServer } from './server.ts';

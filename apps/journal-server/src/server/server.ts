@@ -2,7 +2,7 @@
 import { timestampToMs } from '@pact-journal/journal-state';
 import type { RaftError } from '@pact-journal/raft-core';
 import { Security } from '@pact-journal/journal-auth/internal/auth';
-import { replaceFile } from '../directories.ts';
+import { replaceFile } from '../durable-files.ts';
 import { formatAddress, type Address, type ServerConfig } from '../config/index.ts';
 import { logAlarms } from './alarms/alarm-log.ts';
 import { Alarms } from './alarms/alarms.ts';

@@ -9,7 +9,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
-import type { Login } from '../../src/cli/connection/saved-logins.ts';
+import type { Login } from '@pact-journal/journal-cli/internal/commands';
 import { runHere, startCli, type CliResult } from '../cli/run-cli.ts';
 import { browse } from '../support/browser.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';

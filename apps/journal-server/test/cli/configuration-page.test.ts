@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startJournal, type RunningJournal } from './journal-process.ts';
+import { startJournal, type RunningJournal } from '../../../../packages/journal-cli/test/journal-process.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 

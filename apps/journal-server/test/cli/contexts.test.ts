@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, expect, onTestFinished, test } from 'vitest';
-import { startJournal, type RunningJournal } from './journal-process.ts';
+import { startJournal, type RunningJournal } from '../../../../packages/journal-cli/test/journal-process.ts';
 import { failureLine, runHere, startCli, type CliResult } from './run-cli.ts';
 
 let journal: RunningJournal;

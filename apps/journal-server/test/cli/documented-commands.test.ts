@@ -4,8 +4,8 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
 import { expect, test } from 'vitest';
-import { Context } from '../../src/cli/context.ts';
-import { createProgram } from '../../src/cli/program.ts';
+import { Context, createProgram } from '@pact-journal/journal-cli/internal/program';
+import { SERVER_COMMANDS } from '../../src/cli/registry.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const PAGES = ['.', 'docs', 'apps/journal-server'].flatMap((folder) =>
@@ -46,8 +46,8 @@ function faultIn(program: Command, words: readonly string[]): string | undefined
 }
 
 test('every command in the documentation exists, with its options', async () => {
-  const context: Context = new Context(process, {}, () => createProgram(context, 'all'));
-  const program = await createProgram(context, 'all');
+  const context: Context = new Context(process, {}, () => createProgram(context, 'all', SERVER_COMMANDS));
+  const program = await createProgram(context, 'all', SERVER_COMMANDS);
   const commands = PAGES.flatMap((page) => commandsIn(page).map((words) => ({ page, words })));
   expect(commands.length).toBeGreaterThan(80);
   const wrong = commands.flatMap(({ page, words }) => {

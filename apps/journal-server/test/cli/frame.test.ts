@@ -6,12 +6,9 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { Context } from '../../src/cli/context.ts';
-import { EXAMPLES } from '../../src/cli/examples.ts';
-import { Output } from '../../src/cli/output/output.ts';
-import { printTable } from '../../src/cli/output/tables.ts';
-import { createProgram } from '../../src/cli/program.ts';
-import { COMMANDS } from '../../src/cli/registry.ts';
+import { Context, EXAMPLES, createProgram, COMMANDS } from '@pact-journal/journal-cli/internal/program';
+import { SERVER_COMMANDS } from '../../src/cli/registry.ts';
+import { Output, printTable } from '@pact-journal/journal-cli/internal/commands';
 import { failureLine, runCli, runHere } from './run-cli.ts';
 
 let folder: string;
@@ -329,7 +326,7 @@ describe('capture', () => {
 describe('examples and tables', () => {
   test('every command has examples, and their options and arguments are valid', async () => {
     const context: Context = new Context(process, { XDG_CONFIG_HOME: '/nonexistent' }, () =>
-      createProgram(context, 'all'),
+      createProgram(context, 'all', SERVER_COMMANDS),
     );
     const program = await context.wholeProgram();
     const names = disarm(program);

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { COMMANDS } from '../../src/cli/registry.ts';
+import { COMMANDS } from '@pact-journal/journal-cli/internal/program';
 
 const packageFolder = fileURLToPath(new URL('../..', import.meta.url));
 const checkout = fileURLToPath(new URL('../../../..', import.meta.url));

@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { DELTA_KINDS, type ConfigEntry, type DeltaItem, type StateDelta } from '@pact-journal/journal-state';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { startJournal, type RunningJournal } from './journal-process.ts';
+import { startJournal, type RunningJournal } from '../../../../packages/journal-cli/test/journal-process.ts';
 import { failureLine, runCli, runHere, type CliResult } from './run-cli.ts';
 
 let journal: RunningJournal;

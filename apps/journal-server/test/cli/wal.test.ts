@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { logFiles } from '../support/log-files.ts';
-import { startJournal, type RunningJournal } from './journal-process.ts';
+import { startJournal, type RunningJournal } from '../../../../packages/journal-cli/test/journal-process.ts';
 import { failureLine, runHere } from './run-cli.ts';
 
 let journal: RunningJournal;

@@ -10,7 +10,7 @@ import { journal } from '@pact-journal/journal-proto';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import { initCerts } from '@pact-journal/journal-auth';
-import { localSocketPath } from '../../src/directories.ts';
+import { localSocketPath } from '@pact-journal/rpc-server/internal/host';
 import { DEFECT_MESSAGE } from '../../src/server/rpc/rpc.ts';
 import { runHere, type CliResult } from '../cli/run-cli.ts';
 import { alertRules } from '../support/alert-rules.ts';

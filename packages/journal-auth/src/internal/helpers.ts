@@ -1,4 +1,3 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
-export { authenticates, isLoopback, TOKEN_DEFAULTS } from '../options.ts';
-export { innermostReason, UNKNOWN_AUTHORITY } from '../reason.ts';
+export { authenticates, TOKEN_DEFAULTS } from '../options.ts';
 export { RepeatLog } from '../repeat-log.ts';

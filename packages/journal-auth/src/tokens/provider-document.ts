@@ -3,7 +3,7 @@ import { readFile } from 'node:fs/promises';
 import { request as requestHttp, type IncomingMessage } from 'node:http';
 import { request as requestHttps } from 'node:https';
 import { getCACertificates } from 'node:tls';
-import { innermostReason, UNKNOWN_AUTHORITY } from '../reason.ts';
+import { innermostReason, UNKNOWN_AUTHORITY } from '@pact-journal/rpc-server/internal/network';
 
 const REQUEST_TIMEOUT_MS = 5_000;
 const DOCUMENT_SIZE_BYTES_MAX = 512 * 1024;

@@ -1,7 +1,7 @@
 /** Reads the public keys of an OpenID provider. */
 import { createPublicKey } from 'node:crypto';
 import type { JSONWebKeySet } from 'jose';
-import { isLoopback } from '../options.ts';
+import { isLoopback } from '@pact-journal/rpc-server/internal/network';
 import { ProviderSettingError, readDocument } from './provider-document.ts';
 
 const KEY_TYPES: ReadonlySet<unknown> = new Set(['RSA', 'EC', 'OKP']);

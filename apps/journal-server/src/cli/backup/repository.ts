@@ -7,9 +7,7 @@ import {
   RepeatingStore,
   type RepeatListener,
 } from '@pact-journal/journal-backup/internal/backup';
-import type { CliContext } from '../context.ts';
-import { CliError } from '../errors.ts';
-import { withJournal } from '../connection/journal.ts';
+import { type CliContext, CliError, withJournal } from '@pact-journal/journal-cli/internal/commands';
 
 /** Opens the backup at an address. Without an address, opens the one to which the cluster exports. */
 export async function withRepository<Result>(

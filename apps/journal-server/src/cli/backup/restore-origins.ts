@@ -14,12 +14,17 @@ import {
   localDirectory,
   verifyBackup,
 } from '@pact-journal/journal-backup/internal/backup';
-import { startByteProgress, type ByteProgress } from '../output/byte-progress.ts';
-import type { CliContext } from '../context.ts';
-import { CliError } from '../errors.ts';
+import {
+  startByteProgress,
+  type ByteProgress,
+  type CliContext,
+  CliError,
+  formatBytes,
+  formatCount,
+  formatMoment,
+} from '@pact-journal/journal-cli/internal/commands';
 import { refuseForeignDirectory } from '../../server/lifecycle/foreign-directory.ts';
 import { directoryContains, withRepository } from './repository.ts';
-import { formatBytes, formatCount, formatMoment } from '../output/tables.ts';
 import { reachJson } from '../commands/cluster/backup.ts';
 
 export interface RestoreOrigin {

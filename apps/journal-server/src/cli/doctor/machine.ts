@@ -11,6 +11,7 @@ import {
   ProviderSettingError,
   readKeys,
 } from '@pact-journal/journal-auth/internal/auth';
+import { formatBytes, formatCount } from '@pact-journal/journal-cli/internal/commands';
 import type { ServerConfig } from '../../config/index.ts';
 import { DiskWatch, endingCertificates } from '../../server/alarms/conditions.ts';
 import { systemCode } from '../../server/lifecycle/errors.ts';
@@ -19,7 +20,6 @@ import { checkListeners, listenersOf } from '../../server/lifecycle/listening.ts
 import { refuseOtherMember } from '../../server/lifecycle/other-member.ts';
 import { portOwner } from '../../server/lifecycle/port-owner.ts';
 import { portLimits } from '../../server/rpc/port-limits.ts';
-import { formatBytes, formatCount } from '../output/tables.ts';
 import { reasonOf, type Finding } from './finding.ts';
 
 /** `runs` is true if the member with this configuration already runs. */

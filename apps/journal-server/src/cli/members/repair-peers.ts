@@ -4,10 +4,9 @@ import { isRaftGrpcError, PeerLogs, type PeerLogsOptions } from '@pact-journal/r
 import { inspectWal, openDirectoryPeers, type RepairPeers } from '@pact-journal/wal-storage';
 import { pino } from 'pino';
 import { Security } from '@pact-journal/journal-auth/internal/auth';
-import { replaceFile } from '../../directories.ts';
+import { type CliContext, CliError } from '@pact-journal/journal-cli/internal/commands';
+import { replaceFile } from '../../durable-files.ts';
 import { formatAddress, loadConfig } from '../../config/index.ts';
-import type { CliContext } from '../context.ts';
-import { CliError } from '../errors.ts';
 import { asUsageError } from '../server-errors.ts';
 
 export interface RepairFlags {

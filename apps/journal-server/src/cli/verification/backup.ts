@@ -1,8 +1,14 @@
 import { type Repository, verifyBackup } from '@pact-journal/journal-backup/internal/backup';
-import { startByteProgress, type ByteProgress } from '../output/byte-progress.ts';
-import type { CliContext } from '../context.ts';
-import { formatBytes, formatCount, formatMoment } from '../output/tables.ts';
-import { chainOf, report } from './report.ts';
+import {
+  startByteProgress,
+  type ByteProgress,
+  type CliContext,
+  formatBytes,
+  formatCount,
+  formatMoment,
+  chainOf,
+  report,
+} from '@pact-journal/journal-cli/internal/commands';
 
 export async function verifyRepository(
   context: CliContext,

@@ -1,7 +1,6 @@
 import { verifyDataDirectory } from '@pact-journal/journal-backup/internal/backup';
+import { type CliContext, chainOf, report } from '@pact-journal/journal-cli/internal/commands';
 import { refuseForeignDirectory } from '../../server/lifecycle/foreign-directory.ts';
-import type { CliContext } from '../context.ts';
-import { chainOf, report } from './report.ts';
 
 export async function verifyDirectory(
   context: CliContext,

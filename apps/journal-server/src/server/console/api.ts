@@ -22,9 +22,9 @@ import type {
   StateSummary,
 } from '@pact-journal/journal-state';
 import type { MethodDefinition } from '@grpc/grpc-js';
+import { noAnswerReason } from '@pact-journal/rpc-server/internal/network';
 import type { ClusterFacts } from '../facts.ts';
 import type { LeaderClient } from '../rpc/leader-client.ts';
-import { noAnswerReason } from '../../no-answer.ts';
 import { invalid, type ServiceContext } from '../services/context.ts';
 import { readableBy } from '../services/readable.ts';
 import type * as answers from './answers.ts';

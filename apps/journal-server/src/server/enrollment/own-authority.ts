@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NodeAuthority } from '@pact-journal/journal-state';
 import { openIssuer, type NodeIssuer } from '@pact-journal/journal-auth/internal/certs';
-import { replaceFile } from '../../directories.ts';
+import { replaceFile } from '../../durable-files.ts';
 
 export interface OwnAuthorityOptions {
   readonly dataDir: string;

@@ -1,6 +1,6 @@
 import { pino, type DestinationStream, type Logger as PinoLogger } from 'pino';
+import { visibleJson, visibleLogLine } from '@pact-journal/site-config/internal/text';
 import type { ServerConfig } from '../../config/index.ts';
-import { visibleJson, visibleLogLine } from '../../visible-text.ts';
 
 export type Logger = PinoLogger;
 

@@ -1,5 +1,5 @@
 /** Raises an alarm on the leader while other members do not respond to it. */
-import { noAnswerReason } from '../../no-answer.ts';
+import { noAnswerReason } from '@pact-journal/rpc-server/internal/network';
 import type { Alarm } from '../alarms/alarms.ts';
 import { section } from '../alarms/runbook.ts';
 

@@ -10,11 +10,18 @@ import {
   STORE_URL_HELP,
   readTimeline,
 } from '@pact-journal/journal-backup/internal/backup';
-import type { CliContext } from '../../context.ts';
-import { withJournal } from '../../connection/journal.ts';
-import { parseCount, parseDuration } from '../../input/parse.ts';
+import {
+  type CliContext,
+  withJournal,
+  parseCount,
+  parseDuration,
+  formatBytes,
+  formatCount,
+  formatMoment,
+  printFields,
+  printTable,
+} from '@pact-journal/journal-cli/internal/commands';
 import { withRepository } from '../../backup/repository.ts';
-import { formatBytes, formatCount, formatMoment, printFields, printTable } from '../../output/tables.ts';
 import { verifyRepository } from '../../verification/backup.ts';
 
 const LONG_MS = 6 * 3_600_000;

@@ -1,11 +1,9 @@
 /** `pact-journal doctor`: checks this machine as a member of a cluster. */
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
+import { type CliContext, CliError, printTable } from '@pact-journal/journal-cli/internal/commands';
 import { addSettingFlags, CONFIG_FILE_VARIABLE, configSources, loadConfig } from '../../../config/index.ts';
-import type { CliContext } from '../../context.ts';
 import type { Finding } from '../../doctor/finding.ts';
-import { CliError } from '../../errors.ts';
-import { printTable } from '../../output/tables.ts';
 import { asUsageError } from '../../server-errors.ts';
 
 /** The configuration file of an installed service. */

@@ -6,11 +6,15 @@ import {
   importRustJournal,
   type RustImport,
 } from '@pact-journal/journal-backup/internal/rust-journal';
+import {
+  type CliContext,
+  CliError,
+  formatCount,
+  formatMoment,
+  printFields,
+} from '@pact-journal/journal-cli/internal/commands';
 import { addSettingFlags, configSources, loadConfig } from '../../../config/index.ts';
 import { founders } from '../../../server/raft/members.ts';
-import type { CliContext } from '../../context.ts';
-import { CliError } from '../../errors.ts';
-import { formatCount, formatMoment, printFields } from '../../output/tables.ts';
 import { asUsageError } from '../../server-errors.ts';
 import { readVersion } from '../../version.ts';
 

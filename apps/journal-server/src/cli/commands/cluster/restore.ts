@@ -11,6 +11,15 @@ import {
   STORE_URL_HELP,
 } from '@pact-journal/journal-backup/internal/backup';
 import {
+  startByteProgress,
+  type CliContext,
+  CliError,
+  parseCount,
+  formatCount,
+  formatMoment,
+  printFields,
+} from '@pact-journal/journal-cli/internal/commands';
+import {
   addSettingFlags,
   configSources,
   loadConfig,
@@ -18,13 +27,8 @@ import {
   type ServerConfig,
 } from '../../../config/index.ts';
 import { founders } from '../../../server/raft/members.ts';
-import { startByteProgress } from '../../output/byte-progress.ts';
-import type { CliContext } from '../../context.ts';
-import { CliError } from '../../errors.ts';
-import { parseCount } from '../../input/parse.ts';
 import { withOrigin, type RestoreOrigin } from '../../backup/restore-origins.ts';
 import { asUsageError } from '../../server-errors.ts';
-import { formatCount, formatMoment, printFields } from '../../output/tables.ts';
 import { readVersion } from '../../version.ts';
 
 interface RestoreFlags {

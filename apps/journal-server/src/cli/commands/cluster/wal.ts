@@ -3,11 +3,15 @@ import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { WalRepair } from '@pact-journal/wal-storage';
-import type { CliContext } from '../../context.ts';
-import { CliError } from '../../errors.ts';
+import {
+  type CliContext,
+  CliError,
+  formatBytes,
+  formatCount,
+  printFields,
+} from '@pact-journal/journal-cli/internal/commands';
 import { refuseForeignDirectory } from '../../../server/lifecycle/foreign-directory.ts';
 import { openPeers, type RepairFlags } from '../../members/repair-peers.ts';
-import { formatBytes, formatCount, printFields } from '../../output/tables.ts';
 
 export function register(program: Command, context: CliContext): void {
   const wal = program

@@ -2,9 +2,7 @@
 import { resolve } from 'node:path';
 import { Option, type Command } from 'commander';
 import { collectHosts } from '@pact-journal/site-config/internal/host-list';
-import type { CliContext } from '../../context.ts';
-import { CliError } from '../../errors.ts';
-import { parseCount } from '../../input/parse.ts';
+import { type CliContext, CliError, parseCount } from '@pact-journal/journal-cli/internal/commands';
 
 interface InitFlags {
   readonly dir: string;

@@ -1,17 +1,20 @@
 /** `pact-journal config check`: prints the configuration of a server and the source of each value. */
 import type { Command } from 'commander';
 import {
+  type CliContext,
+  CliError,
+  printTable,
+  type Cell,
+} from '@pact-journal/journal-cli/internal/commands';
+import {
   addSettingFlags,
   configSources,
   loadConfig,
   settingsReference,
   type EffectiveSetting,
 } from '../../../config/index.ts';
-import type { CliContext } from '../../context.ts';
 import type { Finding } from '../../doctor/finding.ts';
-import { CliError } from '../../errors.ts';
 import { asUsageError, serverFailure } from '../../server-errors.ts';
-import { printTable, type Cell } from '../../output/tables.ts';
 import { readVersion } from '../../version.ts';
 
 export function register(program: Command, context: CliContext): void {

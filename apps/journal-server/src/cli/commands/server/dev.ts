@@ -1,5 +1,6 @@
 /** `pact-journal dev`: runs a local cluster in the foreground. */
 import { type Command, InvalidArgumentError } from 'commander';
+import { type CliContext, CliError } from '@pact-journal/journal-cli/internal/commands';
 import { loadConfig } from '../../../config/index.ts';
 import { ChildFailure, nodeFlags } from '../../../dev/child.ts';
 import { DevCluster } from '../../../dev/cluster.ts';
@@ -9,8 +10,6 @@ import { checkListeners } from '../../../server/lifecycle/listening.ts';
 import { createLogger } from '../../../server/lifecycle/log.ts';
 import type { ReadyLine } from '../../../server/lifecycle/ready-line.ts';
 import { runServer, untilAskedToStop, type StopRequest } from '../../../server/run.ts';
-import type { CliContext } from '../../context.ts';
-import { CliError } from '../../errors.ts';
 import { asUsageError, exitCodeError, serverFailure } from '../../server-errors.ts';
 import { readVersion } from '../../version.ts';
 

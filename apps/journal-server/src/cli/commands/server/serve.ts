@@ -1,5 +1,6 @@
 /** `pact-journal serve`: runs one journal server in the foreground. */
 import type { Command } from 'commander';
+import { type CliContext, describeFailure } from '@pact-journal/journal-cli/internal/commands';
 import {
   addSettingFlags,
   configSources,
@@ -12,8 +13,6 @@ import { createLogger, type Logger } from '../../../server/lifecycle/log.ts';
 import type { ReadyLine } from '../../../server/lifecycle/ready-line.ts';
 import { runServer, untilAskedToStop } from '../../../server/run.ts';
 import { ServiceManager } from '../../../server/lifecycle/service-manager.ts';
-import type { CliContext } from '../../context.ts';
-import { describeFailure } from '../../errors.ts';
 import { asUsageError, serverFailure } from '../../server-errors.ts';
 import { readVersion } from '../../version.ts';
 

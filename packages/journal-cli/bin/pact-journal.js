@@ -1,0 +1,20 @@
+#!/usr/bin/env node
+// Starts the command line. npm links only one `pact-journal` per project, so this one defers to an installed server.
+const [major, minor] = process.versions.node.split('.').map(Number);
+
+if (major > 22 || (major === 22 && minor >= 15)) {
+  const server = serverProgram();
+  if (server === undefined) await (await import('../dist/internal-program.js')).main({});
+  else await import(server);
+} else {
+  process.stderr.write(`pact-journal: needs Node 22.15 or newer, this is ${process.versions.node}\n`);
+  process.exitCode = 2;
+}
+
+function serverProgram() {
+  try {
+    return import.meta.resolve('@pact-journal/journal-server/bin/pact-journal.js');
+  } catch {
+    return undefined;
+  }
+}

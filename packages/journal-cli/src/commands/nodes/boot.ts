@@ -1,0 +1,80 @@
+/** `pact-journal boot`: boots like a compute node. */
+import { DELTA_KINDS } from '@pact-journal/journal-state';
+import type { Command } from 'commander';
+import { oneHost } from '@pact-journal/site-config/internal/host-list';
+import { markSpaces } from '@pact-journal/site-config/internal/text';
+import type { BootReport } from '../../boots/boot.ts';
+import type { CliContext } from '../../context.ts';
+import { parseCount } from '../../input/parse.ts';
+import { describeValue } from '../../output/render.ts';
+import { withVCluster } from '../../input/unknown-vcluster.ts';
+import { formatBytes, printFields } from '../../output/tables.ts';
+
+interface BootFlags {
+  readonly vcluster?: string;
+  readonly out?: string;
+  readonly minSequence?: number;
+  readonly full?: boolean;
+}
+
+/** Number of keys per kind that are shown without `--full`. */
+const SHOWN_KEYS = 10;
+
+export function register(program: Command, context: CliContext): void {
+  program
+    .command('boot')
+    .description(
+      "Boot like a compute node: receive the overlay and the node's delta, verify the checksums, and print or write the " +
+        'resulting configuration.',
+    )
+    .argument('<node>', "the node's name", oneHost('node'))
+    .option(
+      '--vcluster <name>',
+      'boot into this virtual cluster (default: the one that the node is assigned to)',
+    )
+    .option('--out <dir>', 'write one JSON file per kind, and boot.json, to this directory')
+    .option('--min-sequence <n>', 'wait until the server has this entry', parseCount('--min-sequence', 0))
+    .option('--full', `print all keys, not only the first ${String(SHOWN_KEYS)} of each kind`)
+    .action(async (node: string, flags: BootFlags) => {
+      const { bootNode, writeBoot } = await import('../../boots/boot.ts');
+      const request = { nodeId: node, vclusterId: flags.vcluster, minSequence: flags.minSequence };
+      const boot = (): ReturnType<typeof bootNode> => bootNode(context, request);
+      const report = await (flags.vcluster === undefined
+        ? boot()
+        : withVCluster(context, flags.vcluster, boot));
+      const { config, ...summary } = report;
+      if (flags.out !== undefined) await writeBoot(flags.out, report);
+      if (context.globals.json)
+        return context.out.json(flags.out === undefined ? { ...summary, config } : summary);
+      printSummary(context, report);
+      if (flags.out === undefined)
+        printConfig(context, report, flags.full === true ? Number.POSITIVE_INFINITY : SHOWN_KEYS);
+      else context.out.line(`written to ${flags.out}`);
+    });
+}
+
+function printSummary(context: CliContext, report: BootReport): void {
+  const counts = DELTA_KINDS.map((kind) => `${String(Object.keys(report.config[kind]).length)} ${kind}`);
+  printFields(context.out, [
+    ['node', report.node_id],
+    ['vcluster', report.vcluster_id],
+    ['versions', `overlay ${String(report.base_version)}, node ${String(report.node_version)}`],
+    ['overlay', `${formatBytes(report.overlay_size_bytes)}, ${report.overlay_checksum}`],
+    ['node delta', formatBytes(report.delta_size_bytes)],
+    ['duration', `${String(report.duration_ms)} ms`],
+    ['configuration', counts.join(', ')],
+  ]);
+}
+
+function printConfig(context: CliContext, report: BootReport, maxKeys: number): void {
+  const { out } = context;
+  for (const kind of DELTA_KINDS) {
+    const keys = Object.entries(report.config[kind]);
+    if (keys.length === 0) continue;
+    out.line('');
+    out.line(out.colors.bold(`${kind} (${String(keys.length)})`));
+    for (const [key, { value, spec }] of keys.slice(0, maxKeys))
+      out.line(`  ${markSpaces(key)} = ${describeValue(kind, value, spec)}`);
+    if (keys.length > maxKeys) out.line(out.colors.dim(`  … ${String(keys.length - maxKeys)} more (--full)`));
+  }
+}

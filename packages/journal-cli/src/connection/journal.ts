@@ -1,0 +1,57 @@
+/** Connects to the journal while a command runs. */
+import { accessSync, constants } from 'node:fs';
+import type { JournalClient, MemberCallOptions, MemberSummary } from '@pact-journal/journal-client';
+import { DEFAULT_DATA_DIR, localSocketPath } from '@pact-journal/rpc-server/internal/host';
+import { withSuggestion } from '../input/suggestions.ts';
+import { channelOf } from './channel.ts';
+import type { CliContext, GlobalOptions } from '../context.ts';
+
+/** Connects to the endpoints, and closes the connection after `use`. Loads gRPC only now. */
+export async function withJournal<Result>(
+  context: CliContext,
+  use: (journal: JournalClient) => Promise<Result>,
+  endpoints = usualEndpoints(context.globals),
+): Promise<Result> {
+  const { JournalClient: Client } = await import('@pact-journal/journal-client');
+  // A user waits, so the command fails at once if no server responds.
+  const journal = new Client({
+    endpoints,
+    unreachableTimeoutMs: 0,
+    ...(await channelOf(context)),
+  });
+  try {
+    return await use(journal);
+  } catch (error) {
+    throw await withSuggestion(journal, error);
+  } finally {
+    journal.close();
+  }
+}
+
+/**
+ * Connects to one member. Pass `at` to the calls that are about the member. On the local socket, the command has no
+ * certificates for the other members, so the local member forwards these calls.
+ */
+export async function withMember<Result>(
+  context: CliContext,
+  { id, grpc }: Pick<MemberSummary, 'id' | 'grpc'>,
+  use: (journal: JournalClient, at: Pick<MemberCallOptions, 'member'>) => Promise<Result>,
+): Promise<Result> {
+  const endpoints = usualEndpoints(context.globals);
+  const isLocal = endpoints.every((endpoint) => endpoint.startsWith('unix:'));
+  return isLocal
+    ? withJournal(context, (journal) => use(journal, { member: id }), endpoints)
+    : withJournal(context, (journal) => use(journal, {}), [grpc]);
+}
+
+/** Prefers the local socket. It needs no token, so root can always use it on a member. */
+function usualEndpoints({ endpoints, hasDefaultEndpoint, token, tls }: GlobalOptions): readonly string[] {
+  if (!hasDefaultEndpoint || token !== undefined || tls !== undefined) return endpoints;
+  const socket = localSocketPath(DEFAULT_DATA_DIR);
+  try {
+    accessSync(socket, constants.W_OK);
+    return [`unix:${socket}`];
+  } catch {
+    return endpoints;
+  }
+}

@@ -1,0 +1,18 @@
+/** Only for the packages of pact-journal. These names can change in any release. */
+export { registerVerify } from '../commands/cluster/verify.ts';
+export { withJournal } from '../connection/journal.ts';
+export type { Login } from '../connection/saved-logins.ts';
+export type { CliContext } from '../context.ts';
+export { CliError, describeFailure, EXIT_CODES, type CliErrorCode } from '../errors.ts';
+export { parseCount, parseDuration } from '../input/parse.ts';
+export { startByteProgress, type ByteProgress } from '../output/byte-progress.ts';
+export { Output } from '../output/output.ts';
+export {
+  formatBytes,
+  formatCount,
+  formatMoment,
+  printFields,
+  printTable,
+  type Cell,
+} from '../output/tables.ts';
+export { chainOf, report } from '../verification/report.ts';

@@ -1,0 +1,103 @@
+/** Collects the status of the cluster from all members. */
+import type {
+  AlarmStatus,
+  CertificateStatus,
+  ClusterStatus,
+  DiskStatus,
+  JournalClient,
+  MemberSummary,
+} from '@pact-journal/journal-client';
+import { noAnswerReason } from '@pact-journal/rpc-server/internal/network';
+import type { CliContext } from '../context.ts';
+import { withMember } from '../connection/journal.ts';
+import { reportNodes, type NodesReport } from './node-reports.ts';
+
+/** Time limit for one member, in milliseconds. */
+const MEMBER_TIMEOUT_MS = 2_000;
+
+/** A member and its own report. The fields are null if it does not respond. */
+export interface MemberReport extends MemberSummary {
+  /** False if it does not respond at its client address. */
+  readonly reachable: boolean;
+  /** Why it does not respond there, and what to do. */
+  readonly no_answer_reason: string | null;
+  readonly applied_index: number | null;
+  readonly uptime_ms: number | null;
+  readonly disk: DiskStatus | null;
+  readonly certificates: readonly CertificateStatus[] | null;
+  /** True if the member runs with `--insecure`. */
+  readonly insecure: boolean | null;
+}
+
+/** The status of one member, with the reports and alarms of all members. */
+export interface ClusterReport extends ClusterStatus {
+  readonly members: readonly MemberReport[];
+  /** Missing if the caller cannot list compute nodes. */
+  readonly nodes?: NodesReport;
+}
+
+/** The answer of a member, and the reason if it does not respond at its client address. */
+interface Answer {
+  readonly status?: ClusterStatus | undefined;
+  readonly problem?: string;
+}
+
+/** Requests the status of one endpoint, and then of every member in it. */
+export async function reportCluster(context: CliContext, journal: JournalClient): Promise<ClusterReport> {
+  const first = await journal.status();
+  const answers = await Promise.all(
+    first.members.map(async (member): Promise<Answer> =>
+      member.id === first.node_id ? { status: first } : ask(context, journal, member),
+    ),
+  );
+  const alarms: AlarmStatus[] = answers.flatMap(({ status }) => status?.alarms ?? []);
+  // A removed member is not in the list, but its alarms matter too.
+  if (!first.members.some(({ id }) => id === first.node_id)) alarms.push(...first.alarms);
+  const nodes = await reportNodes(journal);
+  // The first member can be an older one, which reports no level.
+  const levels = answers.flatMap(({ status }) => status?.feature_level ?? []);
+  const feature_level = levels.length === 0 ? null : Math.max(...levels);
+  const known = answers
+    .map(({ status }) => status)
+    .find((status) => typeof status?.feature_level === 'number');
+  const members = first.members.map((member, at) => describe(withLevel(member, known), answers[at] ?? {}));
+  return { ...first, feature_level, members, alarms, ...(nodes === undefined ? {} : { nodes }) };
+}
+
+async function ask(context: CliContext, journal: JournalClient, member: MemberSummary): Promise<Answer> {
+  const { id, grpc, active } = member;
+  if (grpc === '') return { problem: 'its client address is unknown' };
+  const call = { deadlineMs: MEMBER_TIMEOUT_MS };
+  try {
+    const status = await withMember(context, member, (own, at) => own.status({ ...call, ...at }));
+    if (status.node_id === id) return { status };
+    const other = `member ${String(status.node_id)} (version ${status.version}) answers instead`;
+    return { problem: `${other}: finish the upgrade, or correct the address` };
+  } catch (error) {
+    const problem = noAnswerReason(error, grpc);
+    if (active === false) return { problem };
+    // Other members can possibly reach it. Then its alarms are known, for example about its certificate.
+    const status = await journal.status({ ...call, member: id }).catch(() => undefined);
+    return status?.node_id === id ? { status, problem } : { problem };
+  }
+}
+
+function withLevel(member: MemberSummary, status: ClusterStatus | undefined): MemberSummary {
+  const { feature_level = null, holds_feature_level = false } =
+    status?.members.find(({ id }) => id === member.id) ?? member;
+  return { ...member, feature_level, holds_feature_level };
+}
+
+function describe(member: MemberSummary, { status, problem }: Answer): MemberReport {
+  return {
+    ...member,
+    version: status?.version ?? member.version,
+    reachable: problem === undefined,
+    no_answer_reason: problem ?? null,
+    applied_index: status?.applied_index ?? null,
+    uptime_ms: status?.uptime_ms ?? null,
+    disk: status?.disk ?? null,
+    certificates: status?.certificates ?? null,
+    insecure: status?.insecure ?? null,
+  };
+}

@@ -1,0 +1,104 @@
+/** Runs the command line from its sources, in a separate process or in this one. */
+import { spawn, type ChildProcessByStdio } from 'node:child_process';
+import { Readable, type Writable } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import type { TextStream } from '../src/output/output.ts';
+import { run } from '../src/program.ts';
+import type { ServerCommands } from '../src/registry.ts';
+
+/** A separate process has the commands of the server too. */
+const MAIN = fileURLToPath(new URL('../../../apps/journal-server/src/cli/main.ts', import.meta.url));
+
+export interface CliResult {
+  readonly code: number | null;
+  readonly stdout: string;
+  readonly stderr: string;
+}
+
+export interface CliOptions {
+  readonly env?: Readonly<Record<string, string>>;
+  readonly stdin?: string;
+  /** Runs this program instead of the command line. */
+  readonly program?: string;
+  /** The program is built, and must not load the sources of its packages. */
+  readonly isBuilt?: boolean;
+  /** For `runHere`: simulates a terminal on stdout and stderr. */
+  readonly terminal?: boolean;
+  /** Limit for open files of the process. */
+  readonly openFilesMax?: number;
+}
+
+export type CliProcess = ChildProcessByStdio<Writable, Readable, Readable>;
+
+/** Starts the command line, without environment variables of the test that would affect it. */
+export function startCli(args: readonly string[], options: CliOptions = {}): CliProcess {
+  const {
+    PACT_ENDPOINT: _endpoint,
+    PACT_TOKEN: _token,
+    PACT_TOKEN_FILE: _tokenFile,
+    NO_COLOR: _noColor,
+    ...inherited
+  } = process.env;
+  const conditions = options.isBuilt === true ? [] : ['--conditions=@pact-journal/source'];
+  const command = [process.execPath, ...conditions, options.program ?? MAIN, ...args];
+  const { openFilesMax } = options;
+  const limited =
+    openFilesMax === undefined
+      ? command
+      : ['sh', '-c', `ulimit -n ${String(openFilesMax)} && exec "$@"`, 'sh', ...command];
+  const [file = '', ...rest] = limited;
+  return spawn(file, rest, {
+    env: { ...inherited, ...options.env },
+    stdio: ['pipe', 'pipe', 'pipe'],
+  });
+}
+
+/** Runs the command line until it exits. */
+export async function runCli(args: readonly string[], options: CliOptions = {}): Promise<CliResult> {
+  const child = startCli(args, options);
+  const output = { stdout: '', stderr: '' };
+  child.stdout.setEncoding('utf8').on('data', (text: string) => (output.stdout += text));
+  child.stderr.setEncoding('utf8').on('data', (text: string) => (output.stderr += text));
+  // Ignore errors, because a command that fails early does not read its input.
+  child.stdin.on('error', () => undefined);
+  child.stdin.end(options.stdin ?? '');
+  const code = await new Promise<number | null>((resolve, reject) => {
+    child.once('error', reject);
+    child.once('close', resolve);
+  });
+  return { code, ...output };
+}
+
+/** Collects the written text. */
+class Collector implements TextStream {
+  text = '';
+  readonly isTTY: boolean;
+
+  constructor(isTTY = false) {
+    this.isTTY = isTTY;
+  }
+
+  write(text: string): boolean {
+    this.text += text;
+    return true;
+  }
+}
+
+/** Runs the command line in this process, which is faster. */
+export async function runHere(
+  args: readonly string[],
+  options: CliOptions = {},
+  server: ServerCommands = {},
+): Promise<CliResult> {
+  const [stdout, stderr] = [new Collector(options.terminal), new Collector(options.terminal)];
+  const stdin = Readable.from(options.stdin === undefined ? [] : [Buffer.from(options.stdin)]);
+  const code = await run(args, { stdout, stderr, stdin }, options.env ?? {}, server);
+  return { code, stdout: stdout.text, stderr: stderr.text };
+}
+
+/** Returns the error line without the name of the program. Throws if there are several lines. */
+export function failureLine(result: CliResult): string {
+  const lines = result.stderr.trimEnd().split('\n');
+  if (lines.length !== 1) throw new Error(`expected one line on stderr, got:\n${result.stderr}`);
+  return (lines[0] ?? '').replace(/^pact-journal: /u, '');
+}

@@ -1,0 +1,3 @@
+/** Only for the packages of pact-journal. These names can change in any release. */
+export { DEFAULT_DATA_DIR, localSocketPath, makeDirectory } from '../host/directories.ts';
+export { lowerPriority } from '../host/priority.ts';

@@ -1,0 +1,5 @@
+/** Only for the packages of pact-journal. These names can change in any release. */
+export { isLoopback } from '../host/address.ts';
+export { innermostReason, UNKNOWN_AUTHORITY } from '../host/reason.ts';
+export { formatAddress, isWildcard, parseAddress, sameAddress, type Address } from '../host/address.ts';
+export { noAnswerReason } from '../host/no-answer.ts';
