@@ -83,6 +83,11 @@ export default tseslint.config(
     },
   },
   {
+    // The wiring of the server reads from top to bottom.
+    files: ['apps/journal-server/src/server/{parts,wiring/*}.ts'],
+    rules: { '@typescript-eslint/no-use-before-define': ['error', { functions: false }] },
+  },
+  {
     files: PURE,
     ignores: ONLY_ON_NODE,
     rules: {

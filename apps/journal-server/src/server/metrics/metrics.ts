@@ -34,7 +34,7 @@ export class ServerMetrics {
   readonly #applied = new Map<EntryType, number>();
   readonly loki: LokiObserver;
 
-  constructor(sources: MetricSources) {
+  constructor() {
     const registers = [this.#registry];
     const counter = <Label extends string = never>(
       name: string,
@@ -123,8 +123,12 @@ export class ServerMetrics {
       },
     );
     this.loki = lokiMetrics(this.#registry);
-    registerScrapedMetrics(this.#registry, sources);
     collectProcessMetrics(this.#registry);
+  }
+
+  /** Adds the metrics that are read at each scrape. */
+  scrape(sources: MetricSources): void {
+    registerScrapedMetrics(this.#registry, sources);
   }
 
   /** Adds the metrics of another part of the server. */

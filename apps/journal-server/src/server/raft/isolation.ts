@@ -5,21 +5,16 @@ import { section } from '../alarms/runbook.ts';
 
 /**
  * Returns why this member must not boot compute nodes: another member has a different journal, and no leader confirms that this
- * one is right. Calls `onChange` whenever the answer can be another one.
+ * one is right. The answer can change at the events `participationChange` and `leaderChange`.
  */
-export function watchIsolation(
-  node: RaftNode<CommandResult>,
-  onChange: () => void,
-): () => string | undefined {
+export function watchIsolation(node: RaftNode<CommandResult>): () => string | undefined {
   const { participation, leaderId } = node.status();
   const now: { others: readonly number[]; leaderId: number } = { others: differing(participation), leaderId };
   node.on('participationChange', (changed) => {
     now.others = differing(changed);
-    onChange();
   });
   node.on('leaderChange', (changed) => {
     now.leaderId = changed.leaderId;
-    onChange();
   });
   return () =>
     now.others.length > 0 && (now.leaderId === 0 || now.others.includes(now.leaderId))

@@ -1,0 +1,34 @@
+/** Collects the alarms of all parts. */
+import type { OverlayManager } from '@pact-journal/overlay-builder';
+import type { Alarm } from '../alarms/alarms.ts';
+import { DiskWatch, endingCertificates, staleEmergencies, tooLargeOverlays } from '../alarms/conditions.ts';
+import type { DiskUsage } from '../alarms/disk-usage.ts';
+import { LeaderWatch } from '../raft/leader-watch.ts';
+import { QuotaWatch } from '../alarms/quota-watch.ts';
+import { SilentMembers } from '../raft/silent-members.ts';
+import type { PartsOptions } from './options.ts';
+
+/** Returns a function that lists all alarms that are raised on this member. */
+export function watchAlarms(
+  { alarms, machine, clock, group, security }: PartsOptions,
+  usage: DiskUsage,
+  overlays: OverlayManager,
+): () => readonly Alarm[] {
+  const disk = new DiskWatch();
+  const leader = new LeaderWatch(group.node, () => group.voters());
+  const silent = new SilentMembers();
+  const quotas = new QuotaWatch();
+  return () => [
+    ...alarms.list(),
+    ...leader.alarms(Date.now()),
+    ...silent.alarms(group.silentMembers(), Date.now()),
+    ...staleEmergencies(machine.state.emergencies(clock.timestamp())),
+    ...disk.alarms(usage.last, Date.now()),
+    ...quotas.alarms(
+      [...machine.state.crowdedQuotas(clock.timestamp()), ...machine.unrecorded.crowded(clock.timestamp())],
+      Date.now(),
+    ),
+    ...tooLargeOverlays(overlays.tooLarge()),
+    ...endingCertificates(security.certificates(), Date.now()),
+  ];
+}

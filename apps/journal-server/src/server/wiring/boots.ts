@@ -1,0 +1,108 @@
+/** Creates the parts that boot compute nodes. */
+import { status } from '@grpc/grpc-js';
+import { BootFiles } from '@pact-journal/boot-files';
+import { BootServer, type BootCallEnd } from '@pact-journal/boot-stream';
+import { BootFailureLog } from '../boots/boot-failures.ts';
+import { BootLoad } from '../boots/boot-load.ts';
+import { HttpBoots } from '../boots/http-boots.ts';
+import { watchIsolation } from '../raft/isolation.ts';
+import { FIRST_LEVEL } from '../levels/feature-levels.ts';
+import type { ServerMetrics } from '../metrics/metrics.ts';
+import { createOverlays, type Overlays } from '../boots/overlays.ts';
+import { ReplicaSource } from '../boots/replica-source.ts';
+import type { DataProtection } from '../data-protection/data-protection.ts';
+import type { Tracing } from '../metrics/tracing.ts';
+import type { JournalWriter } from '../raft/writer.ts';
+import type { PartsOptions } from './options.ts';
+
+export interface Boots {
+  readonly overlays: Overlays;
+  readonly source: ReplicaSource;
+  readonly bootServer: BootServer;
+  readonly bootFiles: BootFiles;
+  readonly httpBoots: HttpBoots;
+  readonly load: BootLoad;
+  /** Returns why this member must not boot compute nodes, or undefined. */
+  readonly refusal: () => string | undefined;
+  readonly isRevoked: (nodeId: string) => boolean;
+  readonly plainMounts: () => boolean;
+  readonly onBootEnd: (end: BootCallEnd) => void;
+}
+
+export function createBoots(
+  { config, group, machine, membership, log, tracing }: PartsOptions,
+  metrics: ServerMetrics,
+  writer: JournalWriter,
+  dataProtection: DataProtection,
+): Boots {
+  const { node } = group;
+  const plainMounts = (): boolean => group.level.levels.current === FIRST_LEVEL;
+  const failures = new BootFailureLog(log);
+  const overlays = createOverlays({
+    machine,
+    writer,
+    leads: () => group.whoLeads() === undefined,
+    plainMounts,
+    rebuildDelayMs: config.overlay.rebuildDelay,
+    observer: (event) => {
+      metrics.overlay(event);
+      failures.overlay(event);
+    },
+  });
+  const isolation = watchIsolation(node);
+  const refusal = (): string | undefined => membership.refusal ?? dataProtection.refusal ?? isolation();
+  const { maxConcurrentBootStreams, maxSubscribers } = config.limits;
+  const source = new ReplicaSource(machine, overlays.manager, {
+    refusal,
+    catchUp: () => node.linearizableRead(),
+  });
+  const bootServer = new BootServer({
+    source,
+    limits: { bootStreamsMax: maxConcurrentBootStreams, subscribersMax: maxSubscribers },
+  });
+  for (const event of ['participationChange', 'leaderChange'] as const)
+    node.on(event, () => {
+      bootServer.endRefused();
+    });
+  const load = new BootLoad(() => bootServer.stats().bootsActive);
+  const isRevoked = (nodeId: string): boolean => machine.state.registry.get(nodeId)?.state === 'Revoked';
+  const onBootEnd = (end: BootCallEnd): void => {
+    bootEnded(metrics, tracing, load, end);
+    failures.call(end);
+  };
+  const bootFiles = new BootFiles({ view: () => machine.state });
+  const httpBoots = new HttpBoots({
+    bootServer,
+    files: bootFiles,
+    isRevoked,
+    isInEmergency: (nodeId) => machine.state.nodeState(nodeId) === 'Emergency',
+    onEnd: onBootEnd,
+  });
+  return {
+    overlays,
+    source,
+    bootServer,
+    bootFiles,
+    httpBoots,
+    load,
+    refusal,
+    isRevoked,
+    plainMounts,
+    onBootEnd,
+  };
+}
+
+function bootEnded(
+  metrics: ServerMetrics,
+  tracing: Tracing | undefined,
+  load: BootLoad,
+  { method, statusCode, durationMs }: BootCallEnd,
+): void {
+  if (method === 'StreamBootConfig') {
+    const code = status[statusCode] ?? String(statusCode);
+    metrics.boot(code, durationMs);
+    load.ended(durationMs, code !== 'OK');
+    tracing?.ended('boot', durationMs, undefined, { code });
+  }
+  metrics.call(`/pact.stream.BootConfigService/${method}`, statusCode, durationMs);
+}

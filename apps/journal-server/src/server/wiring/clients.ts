@@ -1,0 +1,135 @@
+/** Creates what callers reach: enrollment, the client port and the console. */
+import type { Timestamp } from '@pact-journal/journal-state';
+import { Access } from '@pact-journal/journal-auth/internal/auth';
+import type { Alarm } from '../alarms/alarms.ts';
+import { Console } from '../console/console.ts';
+import { createEnrollment, type EnrollmentParts } from '../enrollment/enrollment.ts';
+import { AUTH_DISCOVERY_PATH, authDiscovery } from '../health/endpoints.ts';
+import { clientPlaces } from '../rpc/port-limits.ts';
+import { createClientPort, type ClientPort } from '../rpc/client-port.ts';
+import type { JournalMachine } from '../raft/journal-machine.ts';
+import type { ServerMetrics } from '../metrics/metrics.ts';
+import { RpcHost } from '../rpc/rpc.ts';
+import type { DataProtection } from '../data-protection/data-protection.ts';
+import type { ClusterControl } from '../services/cluster-service.ts';
+import { checkNodes } from '../rpc/node-names.ts';
+import type { PartsOptions } from './options.ts';
+import type { Writes } from './writes.ts';
+import type { Boots } from './boots.ts';
+
+export interface Served {
+  readonly metrics: ServerMetrics;
+  readonly writes: Writes;
+  readonly dataProtection: DataProtection;
+  readonly boots: Boots;
+  readonly alarms: () => readonly Alarm[];
+}
+
+export interface Clients {
+  readonly enrollment: EnrollmentParts;
+  readonly clientPort: ClientPort;
+  readonly console: Console;
+}
+
+export function createClients(options: PartsOptions, served: Served): Clients {
+  const { config, group, machine, clock, security, log, tracing } = options;
+  const { metrics, dataProtection } = served;
+  const { leaderClient, leaderHold } = served.writes;
+  const { bootServer, httpBoots, overlays, isRevoked, plainMounts, onBootEnd } = served.boots;
+  const { maxMessageSize } = config.limits;
+  const now = (): Timestamp => clock.timestamp();
+  const journal = (): JournalMachine['state'] => machine.state;
+  const access = new Access({
+    enforced: security.enforced,
+    view: journal,
+    isRevoked,
+    onRefusal: security.refused,
+  });
+  const writer = checkNodes(served.writes.writer, (name) => journal().nodeState(name) !== undefined);
+  const enrollment = createEnrollment({
+    config,
+    journal,
+    facts: () => group.facts(),
+    writer,
+    leaderClient,
+    leaderHold,
+    catchUp: () => group.node.linearizableRead(),
+    now,
+    log,
+  });
+  const observer = metrics.call.bind(metrics);
+  const rpc = new RpcHost({
+    log,
+    leaderClient,
+    leaderHold,
+    observer,
+    access,
+    tracing,
+    requestSizeBytesMax: maxMessageSize,
+  });
+  const context = { log, rpc, access, writer, journal, overlays: overlays.manager, now };
+  const clientPort = createClientPort({
+    context,
+    control: createControl(options, served),
+    dataProtection,
+    enrollment,
+    append: { leaderClient, whoLeads: () => group.whoLeads(), observer, messageSizeBytesMax: maxMessageSize },
+    bootServer,
+    httpBoots,
+    plainMounts,
+    publicPages: new Map([[AUTH_DISCOVERY_PATH, () => authDiscovery(config)]]),
+    limits: config.limits,
+    maxConnections: clientPlaces(config),
+    security,
+    onBootEnd,
+  });
+  machine.onChanges((changes) => {
+    if (changes.some(({ revoked }) => revoked !== undefined)) security.endRevoked();
+    if (changes.some(({ authority }) => authority === true)) security.nameAuthorities();
+  });
+  machine.onReplaced(() => {
+    security.endRevoked();
+    security.nameAuthorities();
+  });
+  const page = new Console({
+    config,
+    facts: () => group.facts(),
+    context,
+    access,
+    rpc,
+    methods: clientPort.served.methods,
+    admit: clientPort.admit,
+    leaderClient,
+  });
+  return { enrollment, clientPort, console: page };
+}
+
+function createControl(
+  { group, config, version, startedMs, security }: PartsOptions,
+  { writes: { leaderClient, usage }, boots, dataProtection, alarms }: Served,
+): ClusterControl {
+  return {
+    facts: () => group.facts(),
+    alarms,
+    boots: () => boots.load.report(boots.bootServer.stats()),
+    disk: () => usage.recent(),
+    certificates: () => security.certificates(),
+    addLearner: (member, promote) => group.changes.addLearner(member, promote),
+    promote: (id) => group.changes.promote(id),
+    remove: (id) => group.changes.remove(id),
+    replace: (oldId, newId) => group.changes.replace(oldId, newId),
+    transferLeadership: (to) => group.transferLeadership(to),
+    snapshot: () => group.snapshot(),
+    digestMarks: (after) => dataProtection.checkpoints.marksAfter(after),
+    rebuild: async () => {
+      const { stored, fetchedBytes } = await dataProtection.rebuild();
+      return { index: stored.meta.index, fetchedBytes };
+    },
+    whoLeads: () => group.whoLeads(),
+    featureLevel: () => group.level.levels.current,
+    leaderClient,
+    version,
+    startedMs,
+    insecure: config.node.insecure,
+  };
+}

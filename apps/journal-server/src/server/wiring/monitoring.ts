@@ -1,0 +1,62 @@
+/** Connects the parts to the metrics and the health checks. */
+import type { LokiShipper } from '../../loki/index.ts';
+import { endpointRoutes } from '../health/endpoints.ts';
+import type { HttpRoute } from '../health/http.ts';
+import { readiness } from '../health/readiness.ts';
+import { registerDataProtection } from '../data-protection/metrics.ts';
+import type { PartsOptions } from './options.ts';
+import type { Served } from './clients.ts';
+
+/** Returns the routes of the metrics port. */
+export function monitor(
+  options: PartsOptions,
+  {
+    metrics,
+    writes,
+    dataProtection,
+    boots,
+    loki,
+    alarms,
+  }: Served & { readonly loki: LokiShipper | undefined },
+): ReadonlyMap<string, HttpRoute> {
+  const { config, group, machine, clock, security, version } = options;
+  const { node } = group;
+  metrics.scrape({
+    facts: () => group.facts(),
+    raft: () => node.status(),
+    journal: () => machine.state,
+    overlays: () => boots.overlays.manager.stats(),
+    boots: () => boots.bootServer.stats(),
+    staleEmergencies: () => machine.state.emergencies(clock.timestamp()).filter(({ stale }) => stale).length,
+    refusedCallers: () => group.refusedCallers,
+    authFailures: () => security.refusalCounts,
+    disk: () => writes.usage.facts(),
+    loki: () => loki?.lag(clock.now()),
+    alarms,
+    pendingSizeBytesMax: config.raft.maxPendingSize,
+    version,
+  });
+  metrics.add((registry) => {
+    registerDataProtection(registry, dataProtection.backup, dataProtection.check);
+  });
+  machine.onChanges((changes) => {
+    metrics.changed(changes);
+  });
+  return endpointRoutes({
+    facts: () => group.facts(),
+    entries: () => machine.state.entryCount,
+    config,
+    version,
+    fatal: options.fatal,
+    unreadiness: readiness({
+      facts: () => group.facts(),
+      stopping: options.stopping,
+      fatal: options.fatal,
+      refusal: boots.refusal,
+      waiting: () => node.status().participation.waiting,
+      caughtUp: () => node.linearizableRead(),
+      timeoutMs: config.limits.readyTimeout,
+    }),
+    metrics: () => metrics.render(),
+  });
+}

@@ -1,0 +1,96 @@
+/** Creates the path of a command: to the leader, and from there into the Raft log. */
+import { journal } from '@pact-journal/journal-proto';
+import { encodeCommand } from '@pact-journal/journal-state';
+import { DiskUsage } from '../alarms/disk-usage.ts';
+import { precheck } from '../raft/precheck.ts';
+import { LeaderClient } from '../rpc/leader-client.ts';
+import { LeaderHold } from '../rpc/leader-hold.ts';
+import { readdress } from '../raft/members.ts';
+import type { ServerMetrics } from '../metrics/metrics.ts';
+import { SpaceGuard } from '../alarms/space-guard.ts';
+import { clientAddress } from '../raft/raft-facts.ts';
+import { JournalWriter } from '../raft/writer.ts';
+import type { PartsOptions } from './options.ts';
+
+/** Time limit for the disk status of another member, in milliseconds. */
+const STATUS_TIMEOUT_MS = 1_000;
+
+export interface Writes {
+  readonly leaderClient: LeaderClient;
+  readonly leaderHold: LeaderHold;
+  readonly usage: DiskUsage;
+  readonly writer: JournalWriter;
+}
+
+export function createWrites(options: PartsOptions, metrics: ServerMetrics): Writes {
+  const { config, group, machine, clock, security, log, tracing } = options;
+  const { node } = group;
+  const readdressed = readdress(config);
+  const leaderClient = new LeaderClient({
+    nodeId: config.node.id,
+    maxMessageSize: config.limits.maxMessageSize,
+    clientAddress: (member) => clientAddress(readdressed(member)),
+    channel: (memberId) => security.memberChannel(memberId),
+    shortage: () => group.shortage(),
+  });
+  const leaderHold = new LeaderHold({
+    node,
+    leads: () => group.whoLeads() === undefined,
+    isStopping: options.stopping,
+  });
+  security.onRenewal(() => {
+    leaderClient.renew();
+  });
+  const usage = new DiskUsage(config.node.dataDir, () => group.logStore.shortage === 'diskFull');
+  const space = guardSpace(options, usage, leaderClient);
+  const writer = new JournalWriter(
+    {
+      propose: (data) => {
+        const outcome = space.hasRoomFor(data.length)
+          ? node.propose(data)
+          : space.admit(data.length).then(() => node.propose(data));
+        outcome.catch((error: unknown) => {
+          metrics.proposalFailed(error);
+        });
+        return outcome;
+      },
+    },
+    (envelope) => encodeCommand(group.level.writable(envelope, group.whoLeads())),
+    () => clock.timestamp(),
+    { log, tracing },
+    (envelope, encoded) => precheck(machine, envelope, encoded, group.whoLeads() === undefined),
+  );
+  return { leaderClient, leaderHold, usage, writer };
+}
+
+function guardSpace(
+  { group, alarms, log }: PartsOptions,
+  usage: DiskUsage,
+  leaderClient: LeaderClient,
+): SpaceGuard {
+  const { getStatus } = journal.ClusterServiceDefinition;
+  const space = new SpaceGuard({
+    facts: () => group.facts(),
+    disk: async () => {
+      const disk = await usage.facts();
+      return disk && { ...disk, lacksDescriptors: group.logStore.shortage === 'tooManyFiles' };
+    },
+    ask: async (member) => {
+      const answer = await leaderClient.ask(member, getStatus, {}, STATUS_TIMEOUT_MS).catch(() => undefined);
+      const lacksDescriptors = answer?.alarms.some(({ code }) => code === 'tooManyFiles') === true;
+      return answer?.disk && { ...answer.disk, lacksDescriptors };
+    },
+    transferLeadership: (to) => group.transferLeadership(to),
+    abandon: (ageMs, why) => {
+      group.node.abandonProposals(ageMs, why);
+    },
+    alarms,
+    log,
+  });
+  group.node.on('roleChange', ({ role }) => {
+    if (role === 'leader') space.begin();
+    else space.end();
+  });
+  if (group.node.status().role === 'leader') space.begin();
+  return space;
+}
