@@ -137,3 +137,9 @@ function oneLine(text: string): string {
     .filter((line) => line !== '')
     .join(' ');
 }
+
+/** Creates an error from the exit status and the message of a child process. */
+export function exitCodeError(exitCode: number, message: string, cause: unknown): CliError {
+  const code = Object.entries(EXIT_CODES).find(([name, value]) => value === exitCode && name !== 'done')?.[0];
+  return new CliError(code !== undefined && isCliErrorCode(code) ? code : 'failed', message, { cause });
+}

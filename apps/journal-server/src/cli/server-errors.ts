@@ -1,10 +1,5 @@
 /** Turns errors of servers into errors of the command line. */
-import {
-  type CliContext,
-  CliError,
-  EXIT_CODES,
-  type CliErrorCode,
-} from '@pact-journal/journal-cli/internal/commands';
+import { type CliContext, CliError, type CliErrorCode } from '@pact-journal/journal-cli/internal/commands';
 import { isConfigError } from '../config/index.ts';
 import { isServerError, type ServerErrorCode } from '../server/lifecycle/errors.ts';
 
@@ -31,14 +26,4 @@ const meaning: Readonly<Record<ServerErrorCode, CliErrorCode>> = {
 export function serverFailure(error: unknown): never {
   if (isServerError(error)) throw new CliError(meaning[error.code], error.message, { cause: error });
   throw error;
-}
-
-/** Creates an error from the exit status and the message of a child process. */
-export function exitCodeError(exitCode: number, message: string, cause: unknown): CliError {
-  const code = Object.entries(EXIT_CODES).find(([name, value]) => value === exitCode && name !== 'done')?.[0];
-  return new CliError(isErrorCode(code) ? code : 'failed', message, { cause });
-}
-
-function isErrorCode(code: string | undefined): code is CliErrorCode {
-  return code !== undefined && code !== 'done' && code in EXIT_CODES;
 }

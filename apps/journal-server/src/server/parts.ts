@@ -10,12 +10,13 @@ import type { RaftGroup } from './raft/raft-group.ts';
 import { DataProtection } from './data-protection/data-protection.ts';
 import type { PartsOptions } from './wiring/options.ts';
 import { createWrites } from './wiring/writes.ts';
-import { type Boots, createBoots } from './wiring/boots.ts';
+import { type BootParts, createBoots } from './wiring/boots.ts';
 import { createJobs } from './wiring/jobs.ts';
 import { watchAlarms } from './wiring/alarms.ts';
 import { createClients, type Clients } from './wiring/clients.ts';
 
-export interface Parts extends Clients, Pick<Boots, 'overlays' | 'bootServer' | 'bootFiles' | 'httpBoots'> {
+export interface Parts
+  extends Clients, Pick<BootParts, 'overlays' | 'bootServer' | 'bootFiles' | 'httpBoots'> {
   readonly group: RaftGroup;
   /** Returns all alarms that are raised on this member. */
   readonly alarms: () => readonly Alarm[];

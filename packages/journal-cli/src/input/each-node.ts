@@ -2,10 +2,9 @@
 import { formatScope, nodesIn, type NewConfigEntry, type Scope } from '@pact-journal/journal-state';
 import type { AppendOptions, EntryReceipt, JournalClient } from '@pact-journal/journal-client';
 import type { CliContext } from '../context.ts';
-import { describeFailure, type CliError } from '../errors.ts';
+import { describeFailure, type CliError, exitCodeError } from '../errors.ts';
 import { printPending } from '../policy/approvals.ts';
 import { describeScope } from '../output/render.ts';
-import { exitCodeError } from '../../../../apps/journal-server/src/cli/server-errors.ts';
 import { formatCount } from '../output/tables.ts';
 import { withStoredSpellings } from './stored-spellings.ts';
 

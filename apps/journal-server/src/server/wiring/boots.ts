@@ -15,7 +15,7 @@ import type { Tracing } from '../metrics/tracing.ts';
 import type { JournalWriter } from '../raft/writer.ts';
 import type { PartsOptions } from './options.ts';
 
-export interface Boots {
+export interface BootParts {
   readonly overlays: Overlays;
   readonly source: ReplicaSource;
   readonly bootServer: BootServer;
@@ -34,7 +34,7 @@ export function createBoots(
   metrics: ServerMetrics,
   writer: JournalWriter,
   dataProtection: DataProtection,
-): Boots {
+): BootParts {
   const { node } = group;
   const plainMounts = (): boolean => group.level.levels.current === FIRST_LEVEL;
   const failures = new BootFailureLog(log);

@@ -15,13 +15,13 @@ import type { ClusterControl } from '../services/cluster-service.ts';
 import { checkNodes } from '../rpc/node-names.ts';
 import type { PartsOptions } from './options.ts';
 import type { Writes } from './writes.ts';
-import type { Boots } from './boots.ts';
+import type { BootParts } from './boots.ts';
 
 export interface Served {
   readonly metrics: ServerMetrics;
   readonly writes: Writes;
   readonly dataProtection: DataProtection;
-  readonly boots: Boots;
+  readonly boots: BootParts;
   readonly alarms: () => readonly Alarm[];
 }
 

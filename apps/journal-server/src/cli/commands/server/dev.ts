@@ -10,7 +10,7 @@ import { checkListeners } from '../../../server/lifecycle/listening.ts';
 import { createLogger } from '../../../server/lifecycle/log.ts';
 import type { ReadyLine } from '../../../server/lifecycle/ready-line.ts';
 import { runServer, untilAskedToStop, type StopRequest } from '../../../server/run.ts';
-import { asUsageError, exitCodeError, serverFailure } from '../../server-errors.ts';
+import { asUsageError, serverFailure } from '../../server-errors.ts';
 import { readVersion } from '../../version.ts';
 
 interface DevOptions extends DevRequest {
