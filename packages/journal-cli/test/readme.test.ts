@@ -15,5 +15,5 @@ it('the example in the README works', async () => {
     ['--conditions=@pact-journal/source', '--input-type=module-typescript', '--eval', example],
     { cwd: packageRoot },
   );
-  expect(stdout).toBe("0 [ 'kernel' ]\n");
+  expect(stdout).toBe('0 true\n');
 });

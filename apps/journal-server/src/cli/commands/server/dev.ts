@@ -1,6 +1,6 @@
 /** `pact-journal dev`: runs a local cluster in the foreground. */
 import { type Command, InvalidArgumentError } from 'commander';
-import { type CliContext, CliError } from '@pact-journal/journal-cli/internal/commands';
+import { type CliContext, CliError, exitCodeError } from '@pact-journal/journal-cli/internal/commands';
 import { loadConfig } from '../../../config/index.ts';
 import { ChildFailure, nodeFlags } from '../../../dev/child.ts';
 import { DevCluster } from '../../../dev/cluster.ts';
