@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # `scripts/check-stock-linux.sh ROOT`: boots a Debian that gets its configuration only from the journal, as
-# docs/STOCK-LINUX.md describes for cloud-init. It then drifts, and pact-report corrects and reports that. At the end,
+# docs/guides/stock-linux.md describes for cloud-init. It then drifts, and pact-report corrects and reports that. At the end,
 # a capture of ROOT is compared with what was declared.
 #
 # ROOT is the folder of a Debian with cloud-init, curl and systemd-networkd, and is changed. Needs root, systemd-nspawn,
@@ -48,7 +48,7 @@ ExecStart=/bin/sh /etc/check.sh
 [Install]
 WantedBy=multi-user.target
 END
-install_report=$(sed -n '/^curl .*--cacert/,/^chmod/p' docs/STOCK-LINUX.md | sed 's/journal.example.org/10.99.9.1/')
+install_report=$(sed -n '/^curl .*--cacert/,/^chmod/p' docs/guides/stock-linux.md | sed 's/journal.example.org/10.99.9.1/')
 cat >"$scratch/check.sh" <<END
 cloud-init status --wait
 {
@@ -88,7 +88,7 @@ install --mode=600 "$certs/node-n1/client.pem" "$machine/etc/pact/node.pem"
 install --mode=600 "$certs/node-n1/client.key" "$machine/etc/pact/node.key"
 
 echo '--- boot'
-parameters=$(sed -n '/^## With cloud-init/,$ s/^\(ds=nocloud.*\)/\1/p' docs/STOCK-LINUX.md | head -n 1)
+parameters=$(sed -n '/^## With cloud-init/,$ s/^\(ds=nocloud.*\)/\1/p' docs/guides/stock-linux.md | head -n 1)
 timeout --kill-after=10 120 systemd-nspawn --quiet --directory="$machine" --register=no --keep-unit --network-bridge=pact \
   --boot "${parameters/journal.example.org/10.99.9.1}" </dev/null >"$scratch/boot.log" 2>&1 || { tail -n 50 "$scratch/boot.log"; exit 1; }
 diff - "$machine/result" <<'END'

@@ -71,7 +71,7 @@ for (const file of tracked) {
     report(file, `${lines.length} lines; at most ${LINES_MAX}`);
 }
 
-for (const file of ['ARCHITECTURE.md', 'docs/GLOSSARY.md'])
+for (const file of ['ARCHITECTURE.md', 'docs/reference/glossary.md'])
   findings.push(...checkNames(file, readFileSync(join(root, file), 'utf8'), words));
 
 // Every package explains itself, and every runtime dependency is named with its reason.

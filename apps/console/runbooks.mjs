@@ -2,34 +2,30 @@
 import { readFileSync } from 'node:fs';
 import { marked } from 'marked';
 
-const PAGES = ['OPERATIONS.md', 'ALERTS.md'];
+const read = (page) => readFileSync(new URL(`../../docs/operations/${page}`, import.meta.url), 'utf8');
 
 /**
  * Returns the runbook of each alarm by its code: the row of the table of alarms, and the section that the row links to.
  * Links to other runbooks and sections become plain text, because the console works without a network.
  */
 export function readRunbooks() {
-  const pages = new Map(
-    PAGES.map((name) => [name, readFileSync(new URL(`../../docs/${name}`, import.meta.url), 'utf8')]),
-  );
-  const sections = new Map([...pages].flatMap(([name, text]) => sectionsOf(name, text)));
+  const sections = new Map(sectionsOf(read('runbooks.md')));
   const runbooks = {};
-  for (const [, code, meaning] of pages.get('OPERATIONS.md').matchAll(/^\| `(\w+)` +\| (.+?) +\|$/gm)) {
-    const [, page = '', anchor] = /\]\((\w+\.md)?#([\w-]+)\)/.exec(meaning) ?? [];
-    const section = sections.get(`${page || 'OPERATIONS.md'}#${anchor}`);
-    runbooks[code] = { meaning: htmlOf(meaning, true), ...section };
+  for (const [, code, meaning] of read('alarms.md').matchAll(/^\| `(\w+)` +\| (.+?) +\|$/gm)) {
+    const [, anchor] = /\]\(runbooks\.md#([\w-]+)\)/.exec(meaning) ?? [];
+    runbooks[code] = { meaning: htmlOf(meaning, true), ...sections.get(anchor) };
   }
   return runbooks;
 }
 
 /** Returns the sections of a page by their anchors. A section ends at the next heading of its level. */
-function sectionsOf(name, text) {
+function sectionsOf(text) {
   return [...text.matchAll(/^(##+) (.+)\n([^]*?)(?=^##+ |(?![^]))/gm)].map(([, , title, body]) => {
     const anchor = title
       .toLowerCase()
       .replace(/[^\w -]/g, '')
       .replaceAll(' ', '-');
-    return [`${name}#${anchor}`, { title, html: htmlOf(body) }];
+    return [anchor, { title, html: htmlOf(body) }];
   });
 }
 

@@ -58,8 +58,14 @@ export function writeServer(tree) {
   const unused = ['.bin', '.modules.yaml', '.pnpm', '.pnpm-workspace-state-v1.json', '@types', 'zstd-napi'];
   for (const name of unused) rmSync(join(tree, 'node_modules', name), { recursive: true, force: true });
   rmSync(join(tree, 'pnpm-lock.yaml'));
-  for (const page of ['ALERTS.md', 'OPERATIONS.md']) cpSync(join(root, 'docs', page), join(tree, page));
+  copyManual(tree);
   removeDevelopmentFiles(tree);
+}
+
+/** Copies the pages for operators to `docs` in `folder`. */
+export function copyManual(folder) {
+  const filter = (path) => !['api', 'site'].some((name) => path === join(root, 'docs', name));
+  cpSync(join(root, 'docs'), join(folder, 'docs'), { recursive: true, filter });
 }
 
 /** Copies an installed package and its dependencies, as `from` resolves them, to the release's node_modules. */

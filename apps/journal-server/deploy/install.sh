@@ -71,10 +71,9 @@ install_files() {
   "$root$program" completion bash >"$root$completion"
   cp "$here/deploy/systemd/pact-journal.service" "$root$unit"
   [ -e "$root$config" ] || cp "$here/config/standalone.toml" "$root$config"
-  # npm's package has no ALERTS.md and OPERATIONS.md.
-  for name in ALERTS.md BACKUP.md OPERATIONS.md SETTINGS.md TELEMETRY.md config deploy; do
-    [ ! -e "$here/$name" ] || ln -sfn "$tree/$name" "$root$docs/$name"
-  done
+  # Earlier versions linked single pages.
+  rm -f "$root$docs"/*.md
+  for name in config deploy docs; do ln -sfn "$tree/$name" "$root$docs/$name"; done
 }
 
 configure() {

@@ -1,4 +1,5 @@
 /** The website with all pages for users. It shows the same files as the repository. */
+import { readFileSync } from 'node:fs';
 import { dirname, relative, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { defineConfig } from 'vitepress';
@@ -23,6 +24,16 @@ const packages = [
 ];
 const raft = ['raft', 'raft-core', 'wal-storage', 'raft-grpc'];
 const readme = (name) => page(name, `packages/${name}/README`);
+/** The sections of the manual's table of contents, with the page that each row starts with. */
+const chapters = readFileSync(resolve(root, 'docs/README.md'), 'utf8')
+  .split(/^## /m)
+  .slice(1)
+  .map((section) => ({
+    text: section.split('\n')[0],
+    items: Array.from(section.matchAll(/^\| \[(.+?)\]\((\w.*?)\.md\)/gm), ([, text, file]) =>
+      page(text, `docs/${file}`),
+    ),
+  }));
 
 export default defineConfig({
   title: 'pact-journal',
@@ -44,51 +55,16 @@ export default defineConfig({
     search: { provider: 'local' },
     outline: [2, 3],
     sidebar: [
+      ...chapters,
       {
-        text: 'Start here',
+        text: 'Libraries',
         items: [
-          page('Overview', ''),
-          page('Try it', 'README#try-it'),
-          page('How it works', 'docs/HOW-IT-WORKS'),
-          page('Comparisons', 'docs/COMPARISONS'),
-          page('Glossary', 'docs/GLOSSARY'),
-        ],
-      },
-      {
-        text: "Operator's guide",
-        items: [
-          page('A secured cluster', 'docs/secured-cluster'),
-          page('Configuration', 'docs/CONFIGURATION'),
-          page('Operations', 'docs/OPERATIONS'),
-          page('Alerts', 'docs/ALERTS'),
-          page('Monitoring', 'apps/journal-server/TELEMETRY'),
-          page('Backups', 'apps/journal-server/BACKUP'),
-          page('Boots without an agent', 'docs/STOCK-LINUX'),
-          page('Node certificates', 'docs/NODE-CERTIFICATES'),
-          page('Switching from the Rust journal', 'docs/compatibility'),
-          page('Security', 'SECURITY'),
-        ],
-      },
-      {
-        text: 'Embedding',
-        items: [
-          page('Overview', 'docs/EMBEDDING'),
           { text: 'The journal', collapsed: true, items: packages.map(readme) },
           { text: 'Raft', collapsed: true, items: raft.map(readme) },
           page('Examples', 'apps/examples/README'),
         ],
       },
-      {
-        text: 'Reference',
-        items: [
-          page('Commands', 'apps/journal-server/README'),
-          page('All options and examples', 'docs/site/commands'),
-          page('Settings', 'apps/journal-server/SETTINGS'),
-          page('Metrics', 'apps/journal-server/TELEMETRY#prometheus-and-grafana'),
-          page('API of the packages', 'docs/api/README'),
-          page('Rules of the journal', 'packages/journal-state/RULES'),
-        ],
-      },
+      { text: 'Command help', items: [page('All options and examples', 'docs/site/commands')] },
     ],
   },
 });

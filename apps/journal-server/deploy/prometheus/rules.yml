@@ -1,4 +1,4 @@
-# Alerts about pact-journal. They expect a scrape job called pact-journal. docs/ALERTS.md lists them.
+# Alerts about pact-journal. They expect a scrape job called pact-journal. docs/operations/runbooks.md lists them.
 groups:
   - name: pact-journal-consensus
     rules:
@@ -10,7 +10,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot be scraped'
           description: 'The server does not answer on its metrics port.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactjournaldown'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactjournaldown'
       - alert: PactNoLeader
         expr: 'max by (job) (pact_alarms_raised{code="noLeader"}) > 0 unless on (job) max by (job) (pact_raft_leader) == 1'
         for: 30s
@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: 'no member leads'
           description: 'Nothing can be committed. Compute nodes still boot.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/OPERATIONS.md#most-members-are-lost'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#most-members-are-lost'
       - alert: PactLeaderChangesOften
         expr: 'max by (job) (increase(pact_raft_leader_changes_total[15m])) > 8'
         for: 1m
@@ -28,7 +28,7 @@ groups:
         annotations:
           summary: 'the leader changes often'
           description: 'Commits stop for a moment at each change.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactleaderchangesoften'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactleaderchangesoften'
       - alert: PactFollowerLost
         expr: 'pact_alarms_raised{code="memberSilent"} > 0'
         for: 30s
@@ -37,7 +37,7 @@ groups:
         annotations:
           summary: 'a member does not respond to the leader'
           description: 'The alarm memberSilent on {{ $labels.instance }} names it. One more loss may cost the majority.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/OPERATIONS.md#a-member-is-dead'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#a-member-is-dead'
       - alert: PactFollowerLags
         expr: 'pact_raft_replication_lag_seconds > 30'
         for: 2m
@@ -46,7 +46,7 @@ groups:
         annotations:
           summary: 'member {{ $labels.follower }} is {{ $value | humanizeDuration }} behind'
           description: 'Its disk or network is too slow for what is written, or it is loading a snapshot.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactfollowerlags'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactfollowerlags'
       - alert: PactAppendSlow
         expr: 'histogram_quantile(0.99, sum by (job, instance, le) (rate(pact_raft_append_duration_seconds_bucket[5m]))) > 0.1'
         for: 5m
@@ -55,7 +55,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} needs {{ $value | humanizeDuration }} to make an append durable'
           description: 'The disk of the data directory is slow (99th percentile).'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactappendslow'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactappendslow'
       - alert: PactProposalsSlow
         expr: 'histogram_quantile(0.99, sum by (job, le) (rate(pact_raft_proposal_duration_seconds_bucket[5m]))) > 1'
         for: 5m
@@ -64,7 +64,7 @@ groups:
         annotations:
           summary: 'commits take {{ $value | humanizeDuration }}'
           description: 'From proposal to application (99th percentile).'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactproposalsslow'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactproposalsslow'
       - alert: PactSnapshotOverdue
         expr: 'pact_raft_log_entries > 500000 and time() - pact_raft_snapshot_timestamp_seconds > 3600'
         for: 10m
@@ -73,7 +73,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has taken no snapshot for long'
           description: 'The log grows, and a restart reads all of it.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactsnapshotoverdue'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactsnapshotoverdue'
   - name: pact-journal-members
     rules:
       - alert: PactDataLost
@@ -84,7 +84,7 @@ groups:
         annotations:
           summary: 'a member has lost its data and does not get it back'
           description: '{{ $labels.instance }} raises the alarm {{ $labels.code }}.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/OPERATIONS.md#a-member-was-reinstalled'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#a-member-was-reinstalled'
       - alert: PactWrongJournal
         expr: 'pact_alarms_raised{code=~"otherJournal|historiesDiffer"} > 0'
         for: 1m
@@ -93,7 +93,7 @@ groups:
         annotations:
           summary: 'members have different journals'
           description: '{{ $labels.instance }} raises the alarm {{ $labels.code }}.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/OPERATIONS.md#a-member-has-another-journal'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#a-member-has-another-journal'
       - alert: PactReplicaDiffers
         expr: 'pact_alarms_raised{code=~"digestMismatch|replicaDiffers"} > 0'
         for: 1m
@@ -102,7 +102,7 @@ groups:
         annotations:
           summary: 'a replica differs from the others'
           description: '{{ $labels.instance }} raises the alarm {{ $labels.code }}.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/OPERATIONS.md#a-replica-differs'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#a-replica-differs'
       - alert: PactRaftCallersRefused
         expr: 'pact_alarms_raised{code="peerRefused"} > 0'
         for: 1m
@@ -111,7 +111,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} and another member refuse each other'
           description: 'Their versions, clusters or certificates do not fit.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactraftcallersrefused'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactraftcallersrefused'
       - alert: PactClusterNotStarted
         expr: 'pact_alarms_raised{code=~"waitingForMembers|memberListsDiffer"} > 0'
         for: 10m
@@ -120,7 +120,7 @@ groups:
         annotations:
           summary: 'a new cluster does not start'
           description: '{{ $labels.instance }} raises the alarm {{ $labels.code }}.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactclusternotstarted'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactclusternotstarted'
       - alert: PactNotAMember
         expr: 'pact_alarms_raised{code=~"notAMember|removed"} > 0'
         for: 10m
@@ -129,7 +129,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} runs and is not a member'
           description: 'It raises the alarm {{ $labels.code }}.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactnotamember'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactnotamember'
       - alert: PactMixedVersions
         expr: 'count by (job) (count by (job, version) (pact_build_info)) > 1'
         for: 1h
@@ -138,7 +138,7 @@ groups:
         annotations:
           summary: 'members run different versions'
           description: 'An upgrade was begun and not finished.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactmixedversions'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactmixedversions'
   - name: pact-journal-capacity
     rules:
       - alert: PactOverloaded
@@ -149,7 +149,7 @@ groups:
         annotations:
           summary: 'writes are refused as overload'
           description: 'Clients write faster than the cluster commits.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactoverloaded'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactoverloaded'
       - alert: PactProposalQueueFull
         expr: 'pact_raft_queue_bytes{queue="proposals"} > on (job, instance) group_left () 0.8 * pact_raft_pending_proposals_limit_bytes'
         for: 1m
@@ -158,7 +158,7 @@ groups:
         annotations:
           summary: 'the queue of proposals of {{ $labels.instance }} is nearly full'
           description: 'Beyond raft.max_pending_size, writes are refused.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactproposalqueuefull'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactproposalqueuefull'
       - alert: PactEventLoopBlocked
         expr: 'nodejs_eventloop_lag_p99_seconds > 0.25'
         for: 5m
@@ -167,7 +167,7 @@ groups:
         annotations:
           summary: 'the event loop of {{ $labels.instance }} is blocked for {{ $value | humanizeDuration }}'
           description: 'Heartbeats are late, and elections follow.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pacteventloopblocked'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pacteventloopblocked'
       - alert: PactDiskFillsUp
         expr: 'pact_alarms_raised{code="diskLow"} > 0'
         for: 10m
@@ -176,7 +176,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has little disk space left'
           description: 'If the disks of most members are full, nothing can be committed.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/OPERATIONS.md#a-disk-is-full'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#a-disk-is-full'
       - alert: PactDiskFull
         expr: 'pact_alarms_raised{code="diskFull"} > 0'
         for: 1m
@@ -185,7 +185,7 @@ groups:
         annotations:
           summary: 'the disks of too many members are full'
           description: 'Nothing can be committed. Compute nodes still boot.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/OPERATIONS.md#a-disk-is-full'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#a-disk-is-full'
       - alert: PactOutOfFileDescriptors
         expr: 'pact_alarms_raised{code="tooManyFiles"} > 0'
         for: 1m
@@ -194,7 +194,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has no file descriptor left'
           description: 'It stores nothing. If most members are like that, nothing can be committed.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactoutoffiledescriptors'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactoutoffiledescriptors'
       - alert: PactQuotaNearlyUsed
         expr: 'max by (job) (pact_alarms_raised{code="quotaNearlyUsed"}) > 0'
         for: 10m
@@ -203,7 +203,7 @@ groups:
         annotations:
           summary: 'a quota is nearly used up'
           description: 'Changes beyond it are refused.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactquotanearlyused'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactquotanearlyused'
   - name: pact-journal-boots
     rules:
       - alert: PactBootsRefused
@@ -214,7 +214,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} has too many boots at once'
           description: 'Compute nodes are told to try again later.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactbootsrefused'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactbootsrefused'
       - alert: PactBootsFail
         expr: 'sum by (job) (rate(pact_journal_boot_streams_total{code=~"INTERNAL|FAILED_PRECONDITION"}[5m])) > 0.05 * sum by (job) (rate(pact_journal_boot_streams_total{code=~"OK|INTERNAL|FAILED_PRECONDITION"}[5m]))'
         for: 5m
@@ -223,7 +223,7 @@ groups:
         annotations:
           summary: '{{ $value | humanize }} boots a second fail'
           description: 'These compute nodes do not start.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactbootsfail'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactbootsfail'
       - alert: PactOverlayTooLarge
         expr: 'max by (job) (pact_alarms_raised{code="overlayTooLarge"}) > 0'
         for: 1m
@@ -232,7 +232,7 @@ groups:
         annotations:
           summary: 'a boot overlay is too large'
           description: 'The compute nodes of that virtual cluster cannot boot.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactoverlaytoolarge'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactoverlaytoolarge'
       - alert: PactOverlaysStale
         expr: 'min by (job) (pact_journal_overlays_stale) > 0'
         for: 10m
@@ -241,7 +241,7 @@ groups:
         annotations:
           summary: '{{ $value }} boot overlays are older than their configuration'
           description: 'Boots still get the right configuration, and take longer.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactoverlaysstale'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactoverlaysstale'
       - alert: PactOverlayFailures
         expr: 'sum by (job, instance, stage) (increase(pact_journal_overlay_failures_total[10m])) > 0'
         for: 1m
@@ -250,7 +250,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot {{ $labels.stage }} boot overlays'
           description: 'Boots may fail.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactoverlayfailures'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactoverlayfailures'
       - alert: PactSubscribersCutOff
         expr: 'sum by (job, instance) (rate(pact_journal_subscribers_cut_off_total[10m])) > 0.1'
         for: 5m
@@ -259,7 +259,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cuts off subscribers that fall behind'
           description: 'They resume by themselves.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactsubscriberscutoff'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactsubscriberscutoff'
   - name: pact-journal-operations
     rules:
       - alert: PactBackupFails
@@ -270,7 +270,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} cannot export the backup'
           description: 'What is committed now is not in the backup.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactbackupfails'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactbackupfails'
       - alert: PactBackupLags
         expr: 'pact_alarms_raised{code="backupLagging"} > 0'
         for: 15m
@@ -279,7 +279,7 @@ groups:
         annotations:
           summary: 'the backup lags behind'
           description: 'Nothing fails, but the store is too slow.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactbackuplags'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactbackuplags'
       - alert: PactCertificateExpired
         expr: 'pact_alarms_raised{code="certificateExpired"} > 0'
         for: 1m
@@ -288,7 +288,7 @@ groups:
         annotations:
           summary: 'a certificate of {{ $labels.instance }} has expired'
           description: 'Clients and other members refuse it.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/OPERATIONS.md#a-certificate-has-expired'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#a-certificate-has-expired'
       - alert: PactCertificateEnds
         expr: 'pact_alarms_raised{code="certificateEnds"} > 0'
         for: 1m
@@ -297,7 +297,7 @@ groups:
         annotations:
           summary: 'a certificate of {{ $labels.instance }} expires soon'
           description: 'Renew it before clients and other members refuse it.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/OPERATIONS.md#a-certificate-has-expired'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#a-certificate-has-expired'
       - alert: PactClockWrong
         expr: 'pact_alarms_raised{code=~"clockJumped|clockDiffers"} > 0'
         for: 5m
@@ -306,7 +306,7 @@ groups:
         annotations:
           summary: 'the clock of {{ $labels.instance }} is wrong'
           description: 'The journal does not follow it. If two clocks differ and no majority decides, no TTL ends.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/OPERATIONS.md#a-clock-is-wrong'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#a-clock-is-wrong'
       - alert: PactJournalAhead
         expr: 'max by (job) (pact_alarms_raised{code="journalAhead"}) > 0'
         for: 5m
@@ -315,7 +315,7 @@ groups:
         annotations:
           summary: 'the newest time in the journal is ahead of the clocks'
           description: 'A clock was wrong earlier.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactjournalahead'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactjournalahead'
       - alert: PactEmergencyStale
         expr: 'max by (job) (pact_alarms_raised{code="staleEmergency"}) > 0'
         for: 5m
@@ -324,7 +324,7 @@ groups:
         annotations:
           summary: '{{ $value }} emergencies have outlived their window'
           description: 'They never end by themselves.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactemergencystale'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactemergencystale'
       - alert: PactCallsFail
         expr: 'sum by (job, instance, method) (increase(pact_grpc_requests_total{code="INTERNAL", method!~".*/StreamBootConfig"}[10m])) > 0'
         for: 1m
@@ -333,7 +333,7 @@ groups:
         annotations:
           summary: '{{ $labels.method }} fails on {{ $labels.instance }}'
           description: 'This is a defect of the program.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactcallsfail'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactcallsfail'
       - alert: PactAuthFailures
         expr: 'sum by (job, instance, reason) (increase(pact_auth_failures_total[10m])) > 50'
         for: 1m
@@ -342,7 +342,7 @@ groups:
         annotations:
           summary: '{{ $labels.instance }} refuses many callers: {{ $labels.reason }}'
           description: 'Credentials have expired, or an intruder tries some.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactauthfailures'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactauthfailures'
       - alert: PactLokiLags
         expr: 'max by (job) (pact_loki_lag_seconds) > 600'
         for: 5m
@@ -351,7 +351,7 @@ groups:
         annotations:
           summary: 'Loki is {{ $value | humanizeDuration }} behind the journal'
           description: 'Nothing is lost: the journal keeps the entries and sends them later.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactlokilags'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactlokilags'
       - alert: PactLokiRefuses
         expr: 'sum by (job) (increase(pact_loki_skipped_entries_total[1h])) > 0'
         for: 1m
@@ -360,4 +360,4 @@ groups:
         annotations:
           summary: 'journal entries are left out of Loki'
           description: 'The journal has them.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/ALERTS.md#pactlokirefuses'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactlokirefuses'

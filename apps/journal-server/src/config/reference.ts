@@ -1,4 +1,4 @@
-/** Generates SETTINGS.md from the table of settings. */
+/** Generates docs/reference/settings.md from the table of settings. */
 import { settingRows, type SettingRow } from './settings.ts';
 
 const INTRODUCTION = `# Settings of \`pact-journal serve\`

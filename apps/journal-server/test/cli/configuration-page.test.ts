@@ -1,23 +1,26 @@
-/** Runs the examples of docs/CONFIGURATION.md in order, and compares what they print. */
+/** Runs the examples of each guide in order on a new journal, and compares what they print. */
 import { execFile } from 'node:child_process';
-import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test } from 'vitest';
 import { startJournal, type RunningJournal } from '../../../../packages/journal-cli/test/journal-process.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
+const GUIDES = globSync('docs/guides/*.md', { cwd: ROOT }).filter((guide) =>
+  readFileSync(join(ROOT, guide), 'utf8').includes('```console\n'),
+);
 
 let journal: RunningJournal;
 let folder: string;
 
-beforeAll(async () => {
+beforeEach(async () => {
   folder = mkdtempSync(join(tmpdir(), 'pact-page-'));
   journal = await startJournal();
 });
 
-afterAll(async () => {
+afterEach(async () => {
   await journal.stop();
   rmSync(folder, { recursive: true });
 });
@@ -32,14 +35,18 @@ function shell(command: string): Promise<string> {
   });
 }
 
-test('every example prints what the page says', async () => {
-  const page = readFileSync(join(ROOT, 'docs/CONFIGURATION.md'), 'utf8');
-  const examples = [...page.matchAll(/```console\n(.*?)```/gs)].flatMap(([, block = '']) =>
-    block.split(/^\$ /m).filter((example) => example !== ''),
-  );
-  expect(examples.length).toBeGreaterThan(20);
-  for (const example of examples) {
-    const [command = '', ...lines] = example.split('\n');
-    expect({ command, output: await shell(command) }).toEqual({ command, output: lines.join('\n') });
-  }
-}, 240_000);
+test.each(GUIDES)(
+  'every example prints what %s says',
+  async (guide) => {
+    const page = readFileSync(join(ROOT, guide), 'utf8');
+    const examples = [...page.matchAll(/```console\n(.*?)```/gs)].flatMap(([, block = '']) =>
+      block.split(/^\$ /m).filter((example) => example !== ''),
+    );
+    expect(examples.length).toBeGreaterThan(0);
+    for (const example of examples) {
+      const [command = '', ...lines] = example.split('\n');
+      expect({ command, output: await shell(command) }).toEqual({ command, output: lines.join('\n') });
+    }
+  },
+  240_000,
+);

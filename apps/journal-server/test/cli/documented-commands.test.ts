@@ -1,5 +1,5 @@
 /** Checks the commands in all pages of the documentation against the program, without running them. */
-import { readdirSync, readFileSync } from 'node:fs';
+import { globSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import type { Command } from 'commander';
@@ -8,11 +8,7 @@ import { Context, createProgram } from '@pact-journal/journal-cli/internal/progr
 import { SERVER_COMMANDS } from '../../src/cli/registry.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
-const PAGES = ['.', 'docs', 'apps/journal-server'].flatMap((folder) =>
-  readdirSync(join(ROOT, folder))
-    .filter((name) => name.endsWith('.md') && name !== 'CHANGELOG.md')
-    .map((name) => join(folder, name)),
-);
+const PAGES = globSync(['README.md', 'docs/**/*.md'], { cwd: ROOT, exclude: ['docs/api', 'docs/site'] });
 
 /** Returns the words of each command in the code blocks of a page. */
 function commandsIn(page: string): readonly (readonly string[])[] {

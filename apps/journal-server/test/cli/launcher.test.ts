@@ -88,8 +88,8 @@ test('a checkout runs its sources and forwards signals', async () => {
   expect(await exited).toEqual([7, null]);
 });
 
-test('the README contains every command', () => {
-  const readme = readFileSync(join(packageFolder, 'README.md'), 'utf8');
-  const firstCells = Array.from(readme.matchAll(/^\| (`[^|]*)\|/gmu), ([, cell]) => cell).join('');
+test('the reference contains every command', () => {
+  const page = readFileSync(join(packageFolder, '../../docs/reference/commands.md'), 'utf8');
+  const firstCells = Array.from(page.matchAll(/^\| (`[^|]*)\|/gmu), ([, cell]) => cell).join('');
   for (const { name } of COMMANDS) expect(firstCells).toMatch(new RegExp(`\`${name}[ \`]`, 'u'));
 });

@@ -24,7 +24,7 @@ afterAll(async () => {
 
 /** Runs the example for compute nodes on this machine, with another address of the journal and of the node. */
 async function asNode(mac: string, name: 'enroll' | 'renew'): Promise<string> {
-  const page = readFileSync(new URL('../../../../docs/NODE-CERTIFICATES.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../docs/guides/node-certificates.md', import.meta.url), 'utf8');
   const [script = ''] = page.match(/(?<=```sh\n)#!\/bin\/sh[\s\S]+?(?=```)/u) ?? [];
   const own = script
     .replaceAll('/etc/pact', home)

@@ -390,8 +390,8 @@ describe('shipped configurations', () => {
   });
 });
 
-test('SETTINGS.md equals the output of `pact-journal config reference`', async () => {
-  const file = fileURLToPath(new URL('../../SETTINGS.md', import.meta.url));
+test('the page of settings equals the output of `pact-journal config reference`', async () => {
+  const file = fileURLToPath(new URL('../../../../docs/reference/settings.md', import.meta.url));
   expect(await readFile(file, 'utf8')).toBe(settingsReference());
 });
 

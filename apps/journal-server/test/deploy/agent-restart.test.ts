@@ -1,11 +1,14 @@
-/** Runs the check after the start of `pact-agent` from docs/compatibility.md, with the log lines that the agent writes. */
+/** Runs the check after the start of `pact-agent` from docs/operations/switching-from-rust.md, with the log lines that the agent writes. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-const page = readFileSync(new URL('../../../../docs/compatibility.md', import.meta.url), 'utf8');
+const page = readFileSync(
+  new URL('../../../../docs/operations/switching-from-rust.md', import.meta.url),
+  'utf8',
+);
 const [, check = ''] = /^ExecStartPost=\+\/bin\/sh -c '(.+)'$/mu.exec(page) ?? [];
 
 const COMPLETE = 'INFO pact_agent::boot: Boot sequence complete — node ready elapsed_ms=48';

@@ -8,8 +8,8 @@ import { OpenIdProvider } from '../support/openid-provider.ts';
 import { needs } from '../support/programs.ts';
 import { printedCommands, Site } from '../support/site/site.ts';
 
-const PAGE = 'OPERATIONS.md';
-const SET_UP = 'secured-cluster.md';
+const PAGE = 'operations/runbooks.md';
+const SET_UP = 'getting-started/secured-cluster.md';
 const DATA = 'var/lib/pact/journal';
 const WAIT = { timeout: 120_000, interval: 300 };
 
@@ -241,7 +241,7 @@ test('Most members are lost', async () => {
 
 test('every procedure of the page was followed', () => {
   const text = readFileSync(new URL(`../../../../docs/${PAGE}`, import.meta.url), 'utf8');
-  const [, page = ''] = text.split('\n## When things go wrong\n');
+  const [, page = ''] = text.split('\n## Repairing a cluster\n');
   const [sections = ''] = page.split(/^## /mu);
   expect([...sections.matchAll(/^### (.*)$/gmu)].map(([, name]) => name).sort()).toEqual(
     [...followed].sort(),

@@ -49,8 +49,10 @@ test('a release contains the dependencies from the lockfile and for tracing, but
     expect(names).not.toContain(development);
 });
 
-test('a release contains the pages for alerts', () => {
-  expect(files).toEqual(expect.arrayContaining(['ALERTS.md', 'OPERATIONS.md']));
+test('a release contains the manual', () => {
+  expect(files).toEqual(
+    expect.arrayContaining(['docs/operations/runbooks.md', 'docs/reference/settings.md']),
+  );
 });
 
 test('a release contains no types and source maps', () => {

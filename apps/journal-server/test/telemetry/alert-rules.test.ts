@@ -10,6 +10,7 @@ import { promtool } from '../support/prometheus.ts';
 
 const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 const PAGES = 'https://github.com/pact-journal/pact-journal/blob/main/';
+const RUNBOOKS = 'docs/operations/runbooks.md';
 const rules = alertRules();
 const page = (path: string): string => readFileSync(`${ROOT}${path}`, 'utf8');
 
@@ -41,10 +42,10 @@ describe('with promtool', () => {
 });
 
 describe('alarms', () => {
-  test('are the same as in the table of OPERATIONS.md', () => {
-    const [, after = ''] = page('docs/OPERATIONS.md').split('\n## Status and alarms\n');
-    const [section = ''] = after.split('\n## ');
-    const documented = [...section.matchAll(/^\| `(\w+)` /gmu)].map(([, code]) => code);
+  test('are the same as in their table', () => {
+    const documented = [...page('docs/operations/alarms.md').matchAll(/^\| `(\w+)` /gmu)].map(
+      ([, code]) => code,
+    );
     expect(documented.sort()).toEqual([...ALARM_CODES].sort());
   });
 
@@ -67,17 +68,17 @@ describe('the documentation of an alert', () => {
   });
 
   test('has only sections of existing alerts', () => {
-    const sections = [...page('docs/ALERTS.md').matchAll(/^### (\w+)$/gmu)].map(([, name]) => name);
-    const linked = rules.filter(({ runbook }) => runbook.includes('/ALERTS.md#')).map(({ name }) => name);
+    const sections = [...page(RUNBOOKS).matchAll(/^### (Pact\w+)$/gmu)].map(([, name]) => name);
+    const linked = rules.filter(({ runbook }) => runbook.includes('#pact')).map(({ name }) => name);
     expect(sections.sort()).toEqual(linked.sort());
   });
 
   test('contains only existing metrics, links and log lines', () => {
-    const text = page('docs/ALERTS.md');
-    const metrics = page('apps/journal-server/METRICS.md');
+    const text = page(RUNBOOKS);
+    const metrics = page('docs/reference/metrics.md');
     for (const [, metric = ''] of text.matchAll(/`(pact_\w+)`/gu)) expect(metrics).toContain(`\`${metric}\``);
     for (const [, path = '', anchor = ''] of text.matchAll(/\]\(([^)#]*)#([^)]*)\)/gu))
-      expect(anchors(page(path === '' ? 'docs/ALERTS.md' : `docs/${path}`))).toContain(anchor);
+      expect(anchors(page(path === '' ? RUNBOOKS : `docs/operations/${path}`))).toContain(anchor);
     const sources = globSync('{apps/journal-server,packages/journal-*}/src/**/*.ts', { cwd: ROOT })
       .map(page)
       .join('');

@@ -111,7 +111,7 @@ describe('the metrics', () => {
       .toEqual([]);
   });
 
-  test('are the same as in METRICS.md', async () => {
+  test('are the same as on their page', async () => {
     const text = await exposition(await cluster.leader());
     const described = text.matchAll(/^# HELP (pact_\S+) (.*)\n# TYPE \S+ (\S+)$/gmu);
     const rows = Array.from(
@@ -127,7 +127,7 @@ describe('the metrics', () => {
       '',
     ];
     // `vitest -u` writes the page.
-    await expect(page.join('\n')).toMatchFileSnapshot('../../METRICS.md');
+    await expect(page.join('\n')).toMatchFileSnapshot('../../../../docs/reference/metrics.md');
   });
 
   test('of replication show the lag of a stopped follower', async () => {

@@ -1,4 +1,4 @@
-/** Captures the files that a boot without an agent has written: see docs/STOCK-LINUX.md. */
+/** Captures the files that a boot without an agent has written: see docs/guides/stock-linux.md. */
 import { constants } from 'node:fs';
 import { open } from 'node:fs/promises';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-/** Sections of docs/OPERATIONS.md that alarms refer to. */
+/** Sections of docs/operations/runbooks.md that alarms refer to. */
 export const SECTIONS = [
   'Most members are lost',
   'A member is dead',
@@ -8,5 +8,5 @@ export const SECTIONS = [
 
 /** Returns a reference to a section. */
 export function section(name: (typeof SECTIONS)[number]): string {
-  return `"${name}" in docs/OPERATIONS.md`;
+  return `"${name}" in docs/operations/runbooks.md`;
 }

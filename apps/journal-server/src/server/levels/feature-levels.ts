@@ -1,7 +1,7 @@
 /**
  * The feature level of the cluster: the newest commands, snapshots and files that all members can read. A level is a
  * version of the rules of journal-state. Every command contains its level, so the first one at a higher level commits it.
- * See docs/upgrading.md.
+ * See docs/operations/upgrading.md.
  */
 import { RULES_NEWEST } from '@pact-journal/journal-state';
 import type { PeerFeatures } from '@pact-journal/raft-grpc';

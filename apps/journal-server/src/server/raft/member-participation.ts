@@ -55,7 +55,7 @@ const messages: Partial<Readonly<Record<AlarmCode, Message>>> = {
   },
   historiesDiffer: ({ conflicting }) =>
     conflicting.length > 0
-      ? `${list(conflicting)} and this member have different entries at the same log index, because a member ran with an old copy of its data. Keep both data directories, and see docs/OPERATIONS.md, "A member has another journal"`
+      ? `${list(conflicting)} and this member have different entries at the same log index, because a member ran with an old copy of its data. Keep both data directories, and see docs/operations/runbooks.md, "A member has another journal"`
       : undefined,
   otherJournal: ({ otherGroup, waiting }) => {
     if (otherGroup.length === 0) return undefined;

@@ -76,7 +76,7 @@ test('without a leader, the alarm contains the missing members and the solution'
   expect(alarm?.message).toMatch(
     /open 10\.0\.0\.2:9444 and 10\.0\.0\.4:9444 and 10\.0\.0\.5:9444 in the firewall/u,
   );
-  expect(alarm?.message).toMatch(/"Most members are lost" in docs\/OPERATIONS\.md$/u);
+  expect(alarm?.message).toMatch(/"Most members are lost" in docs\/operations\/runbooks\.md$/u);
   // An election is in progress.
   voters = { ...voters, missing: missing.slice(0, 1) };
   expect(watch.alarms(Date.now())).toEqual([]);
@@ -125,7 +125,7 @@ test('a member raises an alarm if it has not responded for a minute, with the re
 });
 
 test.each(SECTIONS)('the section "%s", to which alarms refer, exists', (name) => {
-  const page = readFileSync(new URL('../../../../../docs/OPERATIONS.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../../../docs/operations/runbooks.md', import.meta.url), 'utf8');
   expect(page).toContain(`\n### ${name}\n`);
 });
 

@@ -1,4 +1,4 @@
-/** The recipes in docs/STOCK-LINUX.md work, with the real programs and a real server. */
+/** The recipes in docs/guides/stock-linux.md work, with the real programs and a real server. */
 import { execFile } from 'node:child_process';
 import {
   existsSync,
@@ -20,7 +20,7 @@ import { needs } from '../../support/programs.ts';
 import { SecuredCluster } from '../../support/secured-cluster.ts';
 import { freePorts } from '../../support/test-cluster.ts';
 
-const PAGE = readFileSync(new URL('../../../../../docs/STOCK-LINUX.md', import.meta.url), 'utf8');
+const PAGE = readFileSync(new URL('../../../../../docs/guides/stock-linux.md', import.meta.url), 'utf8');
 const NODE = 'n1';
 
 let cluster: SecuredCluster;

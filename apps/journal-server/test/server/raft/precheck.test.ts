@@ -140,9 +140,9 @@ test('refused and repeated changes of a compute node are limited per day', async
   expect(await writer.submit(other, undefined)).toMatchObject({ sequence: 1 });
 });
 
-test('SECURITY.md contains the current quotas', async () => {
-  const text = await readFile(new URL('../../../../../SECURITY.md', import.meta.url), 'utf8');
-  const table = text.slice(text.indexOf('\n## Quotas\n'), text.indexOf('\n## What is not defended\n'));
+test('the page of limits contains the current quotas', async () => {
+  const text = await readFile(new URL('../../../../../docs/reference/limits.md', import.meta.url), 'utf8');
+  const table = text.slice(text.indexOf('\n## Quotas\n'));
   const limits = [...table.matchAll(/^\| [^|`]+ \| +([\d.,]+(?: MiB)?) +\|/gmu)].map(([, limit]) => limit);
   const count = (value: number): string => value.toLocaleString('en-US');
   const size = (bytes: number): string => `${count(bytes / 2 ** 20)} MiB`;

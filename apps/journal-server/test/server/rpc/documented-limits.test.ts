@@ -13,11 +13,11 @@ import {
 } from '../../../src/server/health/http.ts';
 import { requestBytesMax, SMALL_REQUEST_NUMBERS_MAX } from '../../../src/server/rpc/request-limits.ts';
 
-const SECURITY = new URL('../../../../../SECURITY.md', import.meta.url);
+const PAGE = new URL('../../../../../docs/reference/limits.md', import.meta.url);
 
 /** Returns the limits of each row of both tables by the first cell. */
 async function documented(): Promise<Readonly<Record<string, readonly string[]>>> {
-  const text = await readFile(SECURITY, 'utf8');
+  const text = await readFile(PAGE, 'utf8');
   const [, section = ''] = text.split('\n## Limits on connections and messages\n');
   const [tables = ''] = section.split('\n## ');
   const rows = [...tables.matchAll(/^\| (.+) \|$/gmu)].map(([, row = '']) => row.split(/ +\| +/u));
@@ -33,7 +33,7 @@ const mib = (bytes: number): string => `${count(bytes / 2 ** 20)} MiB`;
 const kib = (bytes: number): string => `${count(bytes / 2 ** 10)} KiB`;
 const seconds = (ms: number): string => `${String(ms / 1_000)} s`;
 
-test('SECURITY.md contains the current limits on connections and messages', async () => {
+test('the page of limits contains the current limits on connections and messages', async () => {
   const { config } = await loadConfig({ environment: {}, flags: { 'listen-boot-http': '127.0.0.1:9480' } });
   const { limits } = config;
   const many = portLimits(limits.maxConnections, 65_536);
@@ -83,7 +83,7 @@ test('SECURITY.md contains the current limits on connections and messages', asyn
     'time in which a client must read 16 KiB of each answer': [seconds(limits.stallTimeout)],
     'time without a call': [seconds(limits.idleTimeout)],
   });
-  const text = await readFile(SECURITY, 'utf8');
+  const text = await readFile(PAGE, 'utf8');
   expect(text).toContain(`headers of at most ${kib(REQUEST_HEADERS_BYTES_MAX)}`);
   expect(CONNECTION_REQUESTS_MAX).toBe(1);
 });

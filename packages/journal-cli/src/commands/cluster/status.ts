@@ -97,7 +97,7 @@ function noLeader({ members, alarms }: ClusterReport): CliError {
   const advice =
     answering >= needed
       ? 'try again in a few seconds; if there is still no leader, check the alarms and the logs of the voters'
-      : `start ${silent.join(' and ')} again; if their data is lost, see docs/OPERATIONS.md`;
+      : `start ${silent.join(' and ')} again; if their data is lost, see docs/operations/runbooks.md`;
   return new CliError('unreachable', `${counts}; ${advice}`);
 }
 
