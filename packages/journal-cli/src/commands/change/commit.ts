@@ -23,6 +23,15 @@ export function register(program: Command, context: CliContext): void {
   addSecretOption(command);
   addChangeOptions(command);
   command.action(async (flags: CommitFlags) => {
-    await commitChange(context, flags, (files) => readDelta(context, flags.file, files, flags.format));
+    await commitChange(context, flags, (files) => readDelta(context, flags.file, files, flags.format)).catch(
+      suggestForce,
+    );
   });
+}
+
+/** Names the flag in a refusal. The journal's own text cannot change, because it is a part of the digest. */
+function suggestForce(error: unknown): never {
+  if (error instanceof Error && error.message.endsWith('leave out previous'))
+    error.message = error.message.replace(/leave out previous$/u, 'overwrite it with --force');
+  throw error;
 }
