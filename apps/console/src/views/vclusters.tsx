@@ -100,8 +100,8 @@ function Policy({ policy }: Pick<VClusterAnswer, 'policy'>): JSX.Element {
         <dd>{duration(policy.base_commit_window_seconds * 1_000)}</dd>
         <dt>Emergency window</dt>
         <dd>{duration(policy.emergency_window_seconds * 1_000)}</dd>
-        <dt>Audit log kept</dt>
-        <dd>{count(policy.audit_retention_days)} days</dd>
+        <dt>Audit retention</dt>
+        <dd>{count(policy.audit_retention_days)} days (not enforced: the journal keeps every record)</dd>
         {lists.map(
           ([name, values]) =>
             values.length > 0 && (

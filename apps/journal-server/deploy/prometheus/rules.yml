@@ -19,7 +19,7 @@ groups:
         annotations:
           summary: 'no member leads'
           description: 'Nothing can be committed. Compute nodes still boot.'
-          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#most-members-are-lost'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#a-member-is-cut-off'
       - alert: PactLeaderChangesOften
         expr: 'max by (job) (increase(pact_raft_leader_changes_total[15m])) > 8'
         for: 1m

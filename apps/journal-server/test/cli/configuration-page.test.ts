@@ -35,6 +35,10 @@ function shell(command: string): Promise<string> {
   });
 }
 
+/** Hides times, and the hashes of entries, which depend on them. */
+const timeless = (text: string): string =>
+  text.replaceAll(/\d{4}-\d\d-\d\d[ T][\d:.]+|(?<=^hash +)sha256:\w+/gmu, '');
+
 test.each(GUIDES)(
   'every example prints what %s says',
   async (guide) => {
@@ -45,7 +49,8 @@ test.each(GUIDES)(
     expect(examples.length).toBeGreaterThan(0);
     for (const example of examples) {
       const [command = '', ...lines] = example.split('\n');
-      expect({ command, output: await shell(command) }).toEqual({ command, output: lines.join('\n') });
+      const output = timeless(await shell(command));
+      expect({ command, output }).toEqual({ command, output: timeless(lines.join('\n')) });
     }
   },
   240_000,

@@ -16,7 +16,7 @@ const VIEWS = {
   'config?node=node-1': 'vm.swappiness',
   boots: 'Boots per second',
   audit: 'No operation is recorded',
-  'runbook?alarm=noLeader': 'Most members are lost',
+  'runbook?alarm=noLeader': 'A member is cut off',
 };
 
 let cluster: SecuredCluster;

@@ -1,9 +1,9 @@
 /** Sections of docs/operations/runbooks.md that alarms refer to. */
 export const SECTIONS = [
+  'A member is cut off',
   'Most members are lost',
   'A member is dead',
   'A member has another journal',
-  'A member has a new address',
 ] as const;
 
 /** Returns a reference to a section. */

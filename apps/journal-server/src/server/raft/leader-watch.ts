@@ -36,8 +36,8 @@ export class LeaderWatch {
     if (leaderId !== 0 || (!isLost && nowMs - this.#sinceMs < ELECTION_MS)) return [];
     // Without a leader, this member cannot find out whether the others have one.
     const message = isLost
-      ? `this member cannot commit: ${named(missing.map(({ id }) => id))} not respond, and ${String(needed)} of ${String(voters.length)} voters are needed: start them again. If they run, open ${missing.map(({ address }) => address).join(' and ')} in the firewall. If they have new addresses, follow ${section('A member has a new address')}; if their data is lost, ${section('Most members are lost')}`
-      : `this member cannot commit: the other voters respond, but it receives no messages of a leader. If they have a leader, they cannot connect to this member: open ${ownAddress} in the firewall. Otherwise, check their logs for warnings`;
+      ? `this member cannot commit: ${named(missing.map(({ id }) => id))} not respond, and ${String(needed)} of ${String(voters.length)} voters are needed: start them again. If they run, open ${missing.map(({ address }) => address).join(' and ')} in the firewall. Start with ${section('A member is cut off')}; if their data is lost, follow ${section('Most members are lost')}`
+      : `this member cannot commit: the other voters respond, but it receives no messages of a leader. If they have a leader, they cannot connect to this member: open ${ownAddress} in the firewall. Otherwise, check their logs for warnings. See ${section('A member is cut off')}`;
     return [{ code: 'noLeader', message, since: new Date(this.#sinceMs) }];
   }
 }

@@ -76,7 +76,9 @@ test('without a leader, the alarm contains the missing members and the solution'
   expect(alarm?.message).toMatch(
     /open 10\.0\.0\.2:9444 and 10\.0\.0\.4:9444 and 10\.0\.0\.5:9444 in the firewall/u,
   );
-  expect(alarm?.message).toMatch(/"Most members are lost" in docs\/operations\/runbooks\.md$/u);
+  expect(alarm?.message).toMatch(
+    /"A member is cut off".*"Most members are lost" in docs\/operations\/runbooks\.md$/u,
+  );
   // An election is in progress.
   voters = { ...voters, missing: missing.slice(0, 1) };
   expect(watch.alarms(Date.now())).toEqual([]);
