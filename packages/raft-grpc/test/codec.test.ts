@@ -5,8 +5,7 @@ import { describe, expect, it } from 'vitest';
 import { findRefusal, decodeFrame } from '../src/codec/decode.ts';
 import type { DecodeLimits } from '../src/codec/decode.ts';
 import { encodeFrame, sizeMessage } from '../src/codec/encode.ts';
-import { messageTypeNumbers } from '../src/codec/types.ts';
-import { MalformedFrame } from '../src/codec/wire.ts';
+import { MalformedFrame, messageTypeNumbers } from '../src/codec/types.ts';
 import { SendRequest } from '../src/gen/raft/v1/raft.ts';
 import { anyMessage, toGenerated } from './support/arbitrary.ts';
 

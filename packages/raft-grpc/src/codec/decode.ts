@@ -1,12 +1,12 @@
 /**
- * Decodes `raft.v1.SendRequest` by hand. The limits apply while it reads, so a small frame cannot become millions of
- * objects. The data of entries is not copied.
+ * Decodes `raft.v1.SendRequest`. It counts messages and entries before it decodes them, so a small frame cannot become
+ * millions of objects. The data of entries is not copied.
  */
-import type { Entry, LogIndex, Message, NodeId, Snapshot, Term } from '@pact-journal/raft-core';
-import { Hello, Snapshot as WireSnapshot } from '../gen/raft/v1/raft.ts';
-import { isMembership, snapshotFromWire } from './snapshot.ts';
-import { entryTypes, forwardedTypes, localTypes, messageTypes } from './types.ts';
-import { FrameReader, LENGTH_DELIMITED, MalformedFrame, VARINT } from './wire.ts';
+import { BinaryReader, WireType } from '@bufbuild/protobuf/wire';
+import type { Entry, LogIndex, Message, NodeId, Term } from '@pact-journal/raft-core';
+import { Hello, Message as WireMessage } from '../gen/raft/v1/raft.ts';
+import { isMembership, plain, snapshotFromWire } from './snapshot.ts';
+import { entryTypes, FIELDS, forwardedTypes, localTypes, MalformedFrame, messageTypes } from './types.ts';
 
 /** Why a message of a peer was not delivered. */
 export type RefusalReason =
@@ -50,17 +50,6 @@ export interface DecodedFrame {
   readonly refused: readonly RefusalReason[];
 }
 
-/** Refuses one message. The others of its frame are still delivered. */
-class Refused extends Error {
-  readonly reason: RefusalReason;
-  constructor(reason: RefusalReason) {
-    super(reason);
-    this.reason = reason;
-  }
-}
-
-const NO_BYTES = new Uint8Array(0);
-const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 const NO_RESPONSES: readonly Message[] = Object.freeze([]);
 
 /**
@@ -68,129 +57,74 @@ const NO_RESPONSES: readonly Message[] = Object.freeze([]);
  * afterwards.
  */
 export function decodeFrame(bytes: Uint8Array, limits: DecodeLimits): DecodedFrame {
-  const reader = new FrameReader(bytes);
   const messages: Message[] = [];
   const refused: RefusalReason[] = [];
   let entries = 0;
   let hello: Hello | undefined;
-  while (!reader.atEnd) {
-    const tag = reader.varint();
-    if (tag === ((1 << 3) | LENGTH_DELIMITED)) {
-      hello = decodeHello(reader.bytes());
-    } else if (tag === ((2 << 3) | LENGTH_DELIMITED)) {
+  try {
+    forEachField(plain(bytes), (field, value) => {
+      if (field === FIELDS.hello) hello = Hello.decode(value);
+      if (field !== FIELDS.messages) return;
       if (messages.length + refused.length >= limits.maxMessages) {
         throw new MalformedFrame(`a frame has more than ${limits.maxMessages} messages`);
       }
-      const outer = reader.enter();
-      const end = reader.end;
-      try {
-        const message = decodeMessage(reader, limits, limits.maxEntries - entries);
-        entries += message.entries.length;
-        messages.push(message);
-      } catch (error) {
-        if (!(error instanceof Refused)) throw error;
-        refused.push(error.reason);
+      const decoded = decodeMessage(value, limits, limits.maxEntries - entries);
+      if (typeof decoded === 'string') refused.push(decoded);
+      else {
+        entries += decoded.entries.length;
+        messages.push(decoded);
       }
-      reader.leave(end, outer);
-    } else {
-      reader.skip(tag & 7);
-    }
+    });
+  } catch (cause) {
+    if (cause instanceof MalformedFrame) throw cause;
+    throw new MalformedFrame(`a frame cannot be read: ${String(cause)}`, { cause });
   }
   return { hello, messages, refused };
 }
 
-function decodeHello(bytes: Uint8Array): Hello {
-  try {
-    return Hello.decode(bytes);
-  } catch (error) {
-    throw new MalformedFrame('a handshake cannot be read', { cause: error });
+/** Calls `visit` with the number and the content of each length-delimited field, and skips the other fields. */
+function forEachField(bytes: Uint8Array, visit: (field: number, value: Uint8Array) => void): void {
+  const reader = new BinaryReader(bytes);
+  while (reader.pos < reader.len) {
+    const [field, wireType] = reader.tag();
+    if (wireType === WireType.LengthDelimited) visit(field, reader.bytes());
+    else reader.skip(wireType, field);
   }
 }
 
-function decodeSnapshot(bytes: Uint8Array): Snapshot {
-  try {
-    return snapshotFromWire(WireSnapshot.decode(bytes));
-  } catch (error) {
-    throw new MalformedFrame('a snapshot reference cannot be read', { cause: error });
+function decodeMessage(bytes: Uint8Array, limits: DecodeLimits, maxEntries: number): Message | RefusalReason {
+  let count = 0;
+  forEachField(bytes, (field) => {
+    if (field === FIELDS.entries) count += 1;
+  });
+  if (count > maxEntries) return 'tooManyEntries';
+  const wire = WireMessage.decode(bytes);
+  if (wire.context.length > limits.maxContextBytes) return 'tooLarge';
+  const entries: Entry[] = [];
+  for (const { term, index, type: typeNumber, data } of wire.entries) {
+    const type = entryTypes.get(typeNumber);
+    if (type === undefined) return 'unknownType';
+    entries.push({ term: term as Term, index: index as LogIndex, type, data });
   }
-}
-
-function decodeMessage(reader: FrameReader, limits: DecodeLimits, maxEntries: number): Message {
-  /** Each number is at the position of its field number in raft.proto. */
-  const numbers = [0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
-  let entries: Entry[] | undefined;
-  let snapshot: Snapshot | undefined;
-  let context: Uint8Array = NO_BYTES;
-  while (!reader.atEnd) {
-    const tag = reader.varint();
-    const wireType = tag & 7;
-    if (wireType === VARINT) {
-      const value = reader.varint();
-      if (tag >>> 3 < numbers.length) numbers[tag >>> 3] = value;
-    } else if (tag === ((7 << 3) | LENGTH_DELIMITED)) {
-      entries ??= [];
-      if (entries.length >= maxEntries) throw new Refused('tooManyEntries');
-      const outer = reader.enter();
-      entries.push(decodeEntry(reader));
-      reader.leave(reader.end, outer);
-    } else if (tag === ((10 << 3) | LENGTH_DELIMITED)) {
-      snapshot = decodeSnapshot(reader.bytes());
-    } else if (tag === ((13 << 3) | LENGTH_DELIMITED)) {
-      context = reader.bytes();
-      if (context.length > limits.maxContextBytes) throw new Refused('tooLarge');
-    } else {
-      reader.skip(wireType);
-    }
-  }
-  const [, typeNumber = 0, to, from, term, logTerm, index, , commit, vote, , reject, rejectHint] = numbers;
-  const type = messageTypes.get(typeNumber);
-  if (type === undefined) throw new Refused('unknownType');
-  if (localTypes.has(type)) throw new Refused('localType');
+  const type = messageTypes.get(wire.type);
+  if (type === undefined) return 'unknownType';
+  if (localTypes.has(type)) return 'localType';
   return {
     type,
-    to: to as NodeId,
-    from: from as NodeId,
-    term: term as Term,
-    logTerm: logTerm as Term,
-    index: index as LogIndex,
-    entries: entries ?? NO_ENTRIES,
-    commit: commit as LogIndex,
-    vote: vote as NodeId,
-    snapshot,
-    reject: reject !== 0,
-    rejectHint: rejectHint as LogIndex,
-    context,
+    to: wire.to as NodeId,
+    from: wire.from as NodeId,
+    term: wire.term as Term,
+    logTerm: wire.logTerm as Term,
+    index: wire.index as LogIndex,
+    entries,
+    commit: wire.commit as LogIndex,
+    vote: wire.vote as NodeId,
+    snapshot: wire.snapshot === undefined ? undefined : snapshotFromWire(wire.snapshot),
+    reject: wire.reject,
+    rejectHint: wire.rejectHint as LogIndex,
+    context: wire.context,
     responses: NO_RESPONSES,
   };
-}
-
-function decodeEntry(reader: FrameReader): Entry {
-  let term = 0;
-  let index = 0;
-  let typeNumber = 0;
-  let data: Uint8Array = NO_BYTES;
-  while (!reader.atEnd) {
-    const tag = reader.varint();
-    switch (tag) {
-      case (1 << 3) | VARINT:
-        term = reader.varint();
-        break;
-      case (2 << 3) | VARINT:
-        index = reader.varint();
-        break;
-      case (3 << 3) | VARINT:
-        typeNumber = reader.varint();
-        break;
-      case (4 << 3) | LENGTH_DELIMITED:
-        data = reader.bytes();
-        break;
-      default:
-        reader.skip(tag & 7);
-    }
-  }
-  const type = entryTypes.get(typeNumber);
-  if (type === undefined) throw new Refused('unknownType');
-  return { term: term as Term, index: index as LogIndex, type, data };
 }
 
 /** Returns why `self` must refuse this message of `peer`, or undefined if it is valid. */

@@ -16,7 +16,7 @@ import type {
   SnapshotMetadata as WireMetadata,
   StoredSnapshot as WireStoredSnapshot,
 } from '../gen/raft/v1/raft.ts';
-import { MalformedFrame } from './wire.ts';
+import { MalformedFrame } from './types.ts';
 
 function confStateToWire(state: ConfState): WireConfState {
   return {

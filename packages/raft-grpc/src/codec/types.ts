@@ -1,7 +1,15 @@
 import type { LogEntryType, MessageType } from '@pact-journal/raft-core';
 import { EntryType as WireEntryType, MessageType as WireMessageType } from '../gen/raft/v1/raft.ts';
 
-export const messageTypeNumbers: Readonly<Record<MessageType, number>> = {
+/** A frame that is not a valid protobuf message, or contains a number of 2^53 or more. */
+export class MalformedFrame extends Error {
+  override readonly name = 'MalformedFrame';
+}
+
+/** Field numbers in raft.proto: `hello` and `messages` of SendRequest, and `entries` of Message. */
+export const FIELDS = { hello: 1, messages: 2, entries: 7 } as const;
+
+export const messageTypeNumbers: Readonly<Record<MessageType, WireMessageType>> = {
   MsgHup: WireMessageType.HUP,
   MsgBeat: WireMessageType.BEAT,
   MsgProp: WireMessageType.PROP,

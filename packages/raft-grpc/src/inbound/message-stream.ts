@@ -3,7 +3,7 @@ import { status } from '@grpc/grpc-js';
 import type { Message, NodeId } from '@pact-journal/raft-core';
 import { findRefusal, decodeFrame } from '../codec/decode.ts';
 import type { DecodedFrame } from '../codec/decode.ts';
-import { MalformedFrame } from '../codec/wire.ts';
+import { MalformedFrame } from '../codec/types.ts';
 import { Lane } from '../gen/raft/v1/raft.ts';
 import type { SendResponse } from '../gen/raft/v1/raft.ts';
 import { checkHello } from './handshake.ts';

@@ -6,7 +6,6 @@ import type { LaneName } from '../events.ts';
 import { RaftTransportServiceDefinition, SendRequest } from '../gen/raft/v1/raft.ts';
 import type { Hello, SendResponse } from '../gen/raft/v1/raft.ts';
 import type { TransportLimits, TransportTimings } from '../options.ts';
-import { FrameMemory } from './frame-memory.ts';
 import { MessageQueue } from './queue.ts';
 import { findTlsProblem } from './tls-problem.ts';
 
@@ -43,7 +42,6 @@ export class Lane {
   readonly address: string;
   readonly #host: LaneHost;
   readonly #queue: MessageQueue;
-  readonly #memory = new FrameMemory();
   #state: LaneState = 'waiting';
   #client: Client | undefined;
   #stream: MessageStream | undefined;
@@ -238,15 +236,13 @@ export class Lane {
     ) {
       const stream = this.#stream;
       const batch = this.#queue.take(batchBytes, maxMessages, maxEntries);
-      const frame = encodeFrame(batch, this.#memory.take);
+      const frame = encodeFrame(batch);
       this.#unsentBytes += frame.length;
       this.sentMessages += batch.length;
       this.sentBytes += frame.length;
-      const more = stream.write(frame, (error: Error | null | undefined) => {
+      const more = stream.write(frame, () => {
         if (stream !== this.#stream) return;
         this.#unsentBytes -= frame.length;
-        // After a failed write, gRPC may still use the memory.
-        if (error === null || error === undefined) this.#memory.give(frame);
         this.#flush();
       });
       if (!more) this.#blocked = true;
