@@ -38,14 +38,6 @@ const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 export const encodeUtf8 = (text: string): Uint8Array => encoder.encode(text);
 
-/**
- * Copies a string. JavaScript can store a part of a long string as a reference, which keeps the long string in memory.
- */
-export function detached(text: string): string {
-  const copy: unknown = JSON.parse(JSON.stringify(text));
-  return typeof copy === 'string' ? copy : text;
-}
-
 /** Throws a TypeError if the bytes are not valid UTF-8. */
 export const decodeUtf8 = (bytes: Uint8Array): string => decoder.decode(bytes);
 

@@ -128,13 +128,13 @@ export class JournalState implements JournalView {
   /** Applies the bytes of `encodeCommand`. Bytes that are not JSON are refused as `malformed`. */
   applyBytes(bytes: Uint8Array): ApplyOutcome {
     this.#digest = undefined;
-    let read: ReturnType<typeof readCommand>;
+    let read: unknown;
     try {
       read = readCommand(bytes);
     } catch (error) {
       return { result: validationError(error), changes: NO_CHANGES, repeated: false };
     }
-    return withAssignment(applyEnvelope(this.#tables, read.envelope, 0, read.entryText));
+    return withAssignment(applyEnvelope(this.#tables, read, 0));
   }
 
   /**

@@ -1,6 +1,5 @@
 /** Appends a checked entry to the log, and returns what that changes. */
 import { changesConfiguration } from '../parse/entry.ts';
-import type { EntryText } from '../parse/plain-text.ts';
 import type { Layer } from '../config/layer.ts';
 import { SEVERAL_NODES } from '../log/entry-log.ts';
 import type { EntryExtras } from '../log/entry-log.ts';
@@ -58,7 +57,6 @@ export function append(
   tables: Tables,
   entry: NewConfigEntry,
   extras?: EntryExtras,
-  text?: EntryText,
 ): { readonly appended: ConfigEntry; readonly layers: readonly Layer[] } {
   const known = isNodeList(entry.scope) ? undefined : tables.scopes.find(entry.scope);
   // A new scope is added only with its first entry, so a refused entry changes nothing.
@@ -67,7 +65,7 @@ export function append(
   const isRollback = entry.entry_type === 'Rollback' && entry.expires === undefined && tables.rules >= 2;
   const appended = isRollback
     ? tables.entries.append(entry, tables.clock, position, { ...extras, keeps_until_changed: true })
-    : tables.entries.append(entry, tables.clock, position, extras, text);
+    : tables.entries.append(entry, tables.clock, position, extras);
   const layers = known === undefined ? tables.scopes.layersFor(entry.scope) : [known];
   tables.follow(appended, layers);
   return { appended, layers };

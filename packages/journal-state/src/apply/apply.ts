@@ -5,7 +5,6 @@ import { CURSORS_MAX, OVERLAY_SIZE_BYTES_MAX } from '../limits.ts';
 import { sameOperation } from '../log/operation-log.ts';
 import { parseCommand, parseRules, rulesFor } from '../parse/command.ts';
 import { isRecord, refuse, timestamp } from '../parse/fields.ts';
-import type { EntryText } from '../parse/plain-text.ts';
 import { payerOf } from '../tables/history-usage.ts';
 import { keptResult } from '../tables/requests.ts';
 import type { Request } from '../tables/requests.ts';
@@ -64,14 +63,9 @@ const REASON_LENGTH_MAX = 512;
 
 /**
  * Applies a command. Never throws: a malformed command gets an answer too. `rules`: the version of the rules for an
- * envelope that contains none. `entryText`: the parts of the entry's canonical JSON, if they are known.
+ * envelope that contains none.
  */
-export function applyEnvelope(
-  tables: Tables,
-  json: unknown,
-  rules: number | undefined,
-  entryText?: EntryText,
-): ApplyOutcome {
+export function applyEnvelope(tables: Tables, json: unknown, rules: number | undefined): ApplyOutcome {
   let request: Request | undefined;
   let hasNoOverlays = false;
   let outcome: ApplyOutcome;
@@ -93,7 +87,7 @@ export function applyEnvelope(
       const command = parsed ?? commandOf(json['command'], tables.rules);
       // A leader raises the level as soon as it starts, when its clock may still be wrong.
       if (time > tables.clock && command.type !== 'RaiseFeatureLevel') tables.clock = time;
-      outcome = remembered(tables, request, applyCommand(tables, command, entryText));
+      outcome = remembered(tables, request, applyCommand(tables, command));
     }
   } catch (error) {
     const result = validationError(error);
@@ -153,17 +147,13 @@ const entryAppended = ({ sequence, pending, changes }: Appended): ApplyOutcome =
 const moved = (outcome: ReturnType<typeof assignNodes>): ApplyOutcome =>
   'sequence' in outcome ? entryAppended(outcome) : done(outcome.changes);
 
-function applyCommand(
-  tables: Tables,
-  command: JournalCommand,
-  entryText: EntryText | undefined,
-): ApplyOutcome {
+function applyCommand(tables: Tables, command: JournalCommand): ApplyOutcome {
   switch (command.type) {
     case 'AppendEntry': {
       const entry = withStoredSpellings(tables, command.entry);
       if (command.check_previous === true) checkPrevious(tables, entry);
       if (command.replace === true) return entryAppended(appendEntry(tables, replacingEntry(tables, entry)));
-      return entryAppended(appendEntry(tables, entry, entry === command.entry ? entryText : undefined));
+      return entryAppended(appendEntry(tables, entry));
     }
     case 'SetPolicy':
       return entryAppended(

@@ -4,7 +4,6 @@
  */
 import { JournalStateError } from '../errors.ts';
 import { entrySeq, refuse } from '../parse/fields.ts';
-import type { EntryText } from '../parse/plain-text.ts';
 import { formatScope, namesNode, nodesIn, sameScope, singleScope } from '../parse/scope.ts';
 import type { EntryExtras } from '../log/entry-log.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -34,10 +33,10 @@ import { checkHistory, checkName, checkQuotas } from './quota.ts';
 import { isSystem, SYSTEM_IDENTITY } from './system.ts';
 
 /**
- * Appends an entry in its normal form. `text`: the parts of its canonical JSON, if they are known. @throws
- * JournalStateError with the code of the broken rule. Then nothing has changed
+ * Appends an entry in its normal form. @throws JournalStateError with the code of the broken rule. Then nothing has
+ * changed
  */
-export function appendEntry(tables: Tables, entry: NewConfigEntry, text?: EntryText): Appended {
+export function appendEntry(tables: Tables, entry: NewConfigEntry): Appended {
   checkEntry(tables, entry);
   checkSecretFiles(tables, entry);
   const ended = entry.expires === undefined ? undefined : tables.fold.endedBy(entry.expires);
@@ -47,7 +46,7 @@ export function appendEntry(tables: Tables, entry: NewConfigEntry, text?: EntryT
   // A Modify is completed only when the change is approved, because the other fields can change until then.
   if (proposed !== undefined) return ask(tables, entry, proposed);
   const ending = withEmergencyTtl(tables, whole);
-  const { appended, layers } = append(tables, ending, undefined, ending === entry ? text : undefined);
+  const { appended, layers } = append(tables, ending);
   return { sequence: appended.sequence, changes: changesOf(tables, appended, layers) };
 }
 

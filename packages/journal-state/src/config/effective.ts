@@ -159,10 +159,3 @@ function smallestKey(lists: readonly (readonly KeyCell[])[], heads: readonly num
   }
   return smallest;
 }
-
-/** Returns the number of keys of all kinds. */
-export function configSize(config: EffectiveConfig): number {
-  let size = 0;
-  for (const kind of DELTA_KINDS) size += config[kind].size;
-  return size;
-}

@@ -1,4 +1,3 @@
-import { detached } from '../canonical.ts';
 import { LargeMap } from '../log/large.ts';
 import { canonicalKey } from '../parse/canonical-key.ts';
 import { recordDigest } from '../tables/table-digest.ts';
@@ -47,8 +46,7 @@ export class KeyTable {
     const keys = this.#kinds[kind];
     let known = keys.get(key);
     if (known === undefined) {
-      // During a restore, the key can share memory with the text of an entry.
-      known = { kind, key: detached(key), digest: recordDigest(key, recordDigest(kind)), cells: [], kept: 0 };
+      known = { kind, key, digest: recordDigest(key, recordDigest(kind)), cells: [], kept: 0 };
       keys.set(known.key, known);
       this.#noteSpelling(known);
     }

@@ -1,4 +1,4 @@
-import { detachedScope, isNodeList } from '../parse/scope.ts';
+import { isNodeList } from '../parse/scope.ts';
 import { TableDigest } from '../tables/table-digest.ts';
 import type { ComputeNodeId, EntryScope, Scope, VClusterId } from '../types.ts';
 import { KeyTable } from './keys.ts';
@@ -60,8 +60,7 @@ export class ScopeTable {
     return this.#nodes.keys();
   }
 
-  #create(named: Scope): Layer {
-    const scope = detachedScope(named);
+  #create(scope: Scope): Layer {
     const layer = new Layer(scope, this.#layers.length, this.digest, this.largest);
     this.#layers.push(layer);
     if (scope !== 'Global') {

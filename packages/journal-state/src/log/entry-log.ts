@@ -1,11 +1,10 @@
-import { decodeUtf8, detached } from '../canonical.ts';
+import { decodeUtf8 } from '../canonical.ts';
 import type { Sha256 } from '../canonical.ts';
 import { JournalStateError, assert } from '../errors.ts';
 import { ENTRY_SIZE_BYTES_MAX } from '../limits.ts';
 import { ENTRY_TYPES, fieldAfterHash, unhashedEntry } from '../parse/entry.ts';
 import type { UnhashedEntry } from '../parse/entry.ts';
 import { entrySeq } from '../parse/fields.ts';
-import type { EntryText } from '../parse/plain-text.ts';
 import type { ConfigEntry, EntrySeq, EntryType, NewConfigEntry, Timestamp } from '../types.ts';
 import { ChainedLog } from './chained-log.ts';
 import type { VerifyLater } from './chained-log.ts';
@@ -26,8 +25,6 @@ const ENTRIES_MAX = 0xffff_fffe;
 const TYPE_NUMBERS: ReadonlyMap<EntryType, number> = new Map(
   ENTRY_TYPES.map((type, number) => [type, number]),
 );
-
-type IndexedEntry = Pick<ConfigEntry, 'sequence' | 'entry_type'>;
 
 /** Fields of an entry that only the journal sets. */
 export type EntryExtras = Pick<
@@ -73,22 +70,17 @@ export class EntryLog {
     return this.#chain.log;
   }
 
-  /**
-   * Appends an entry in its normal form. `text`: the parts of its canonical JSON, if they are known and there are no
-   * extra fields. @throws JournalStateError `tooLarge`. Then nothing is appended
-   */
+  /** Appends an entry in its normal form. @throws JournalStateError `tooLarge`. Then nothing is appended */
   append(
     entry: NewConfigEntry,
     timestamp: Timestamp,
     scope: ScopePosition,
     extras?: EntryExtras,
-    text?: EntryText,
   ): ConfigEntry {
     const sequence = entrySeq(this.length);
     const unhashed = unhashedEntry({ ...entry, ...extras, sequence, timestamp });
-    const json = text === undefined ? JSON.stringify(unhashed) : assembled(text, unhashed);
-    const split =
-      text === undefined ? json.indexOf(`,"${fieldAfterHash(unhashed)}":`) : text.beforeHash.length;
+    const json = JSON.stringify(unhashed);
+    const split = json.indexOf(`,"${fieldAfterHash(unhashed)}":`);
     const size = this.#chain.prepare(json, split);
     if (size > ENTRY_SIZE_BYTES_MAX) {
       const limit = String(ENTRY_SIZE_BYTES_MAX);
@@ -98,7 +90,7 @@ export class EntryLog {
       );
     }
     const appended = withHash(unhashed, this.#chain.commit());
-    this.#index(appended, entry.author.principal, scope);
+    this.index(appended, scope);
     return appended;
   }
 
@@ -114,15 +106,11 @@ export class EntryLog {
     this.#chain.claimed(verify);
   }
 
-  /** Adds the newest entry to the indexes after `restore`. */
-  restored(entry: IndexedEntry, principal: string, scope: ScopePosition): void {
-    this.#index(entry, principal, scope);
-  }
-
-  #index(entry: IndexedEntry, principal: string, scope: ScopePosition): void {
+  /** Adds the newest entry to the indexes. Call this after `restore`. */
+  index(entry: ConfigEntry, scope: ScopePosition): void {
     assert(entry.sequence < ENTRIES_MAX, 'sequences fit in 32 bits');
     const type = TYPE_NUMBERS.get(entry.entry_type) ?? 0;
-    const author = this.#authorNumber(principal);
+    const author = this.#authorNumber(entry.author.principal);
     this.#types.push(type);
     this.#scopes.push(scope.number);
     this.#previous.push(scope.newest + 1);
@@ -135,8 +123,7 @@ export class EntryLog {
     const known = this.#authorNumbers.get(principal);
     if (known !== undefined) return known;
     const number = this.#byAuthor.length;
-    // During a restore, the name can share memory with the text of an entry.
-    this.#authorNumbers.set(detached(principal), number);
+    this.#authorNumbers.set(principal, number);
     this.#byAuthor.push(new GrowableUint32());
     return number;
   }
@@ -208,12 +195,6 @@ export class EntryLog {
   ofAuthor(author: number): Indexed {
     return this.#byAuthor.at(author) ?? [];
   }
-}
-
-/** Returns the canonical JSON of the entry without its hash. */
-function assembled({ beforeHash, beforeSequence, stateDelta }: EntryText, entry: UnhashedEntry): string {
-  const { sequence, timestamp } = entry;
-  return `${beforeHash}${beforeSequence},"sequence":${String(sequence)},"state_delta":${stateDelta},"timestamp":"${timestamp}","ttl_seconds":null}`;
 }
 
 /** Changes the object itself, because a copy of each of a million entries would take most of the time. */

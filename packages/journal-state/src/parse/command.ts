@@ -41,8 +41,6 @@ import {
 } from './fields.ts';
 import type { JsonRecord } from './fields.ts';
 import { objectOf, orNull, textOf } from './object.ts';
-import { readPlainCommand } from './plain-text.ts';
-import type { EntryText } from './plain-text.ts';
 import { parsePolicy, withName } from './policy.ts';
 import { parseBootedNodes, parseDifferences } from './report.ts';
 import { parseNodes, parseScope } from './scope.ts';
@@ -305,17 +303,10 @@ export function encodeCommand(envelope: CommandEnvelope): Uint8Array {
 /** Separate memory for each command would take longer than encoding it. */
 const slabs = new Slabs();
 
-/**
- * Decodes the JSON of `encodeCommand` without checking it. If it appends a plain entry, also returns the parts of the
- * entry's canonical JSON. @throws JournalStateError `malformed` if it is not JSON
- */
-export function readCommand(bytes: Uint8Array): {
-  readonly envelope: unknown;
-  readonly entryText?: EntryText;
-} {
+/** Decodes the JSON of `encodeCommand` without checking it. @throws JournalStateError `malformed` if it is not JSON */
+export function readCommand(bytes: Uint8Array): unknown {
   try {
-    const text = decodeUtf8(bytes);
-    return readPlainCommand(text) ?? { envelope: JSON.parse(text) as unknown };
+    return JSON.parse(decodeUtf8(bytes));
   } catch (cause) {
     throw new JournalStateError('malformed', 'command: must be JSON in UTF-8', { cause });
   }
@@ -323,6 +314,6 @@ export function readCommand(bytes: Uint8Array): {
 
 /** Decodes and checks the bytes of `encodeCommand`. @throws JournalStateError like `parseEnvelope` */
 export function decodeCommand(bytes: Uint8Array): CommandEnvelope {
-  const command = parseEnvelope(readCommand(bytes).envelope);
+  const command = parseEnvelope(readCommand(bytes));
   return { ...command, rules: command.rules ?? 0 };
 }

@@ -1,4 +1,3 @@
-import { detached } from '../canonical.ts';
 import { assert } from '../errors.ts';
 import { LISTED_NODES_MAX } from '../limits.ts';
 import type { ComputeNodeId, EntryScope, NodeList, Scope } from '../types.ts';
@@ -96,12 +95,4 @@ export function sameScope(a: EntryScope, b: EntryScope): boolean {
   return (
     'Nodes' in b && a.Nodes.length === b.Nodes.length && a.Nodes.every((name, at) => name === b.Nodes[at])
   );
-}
-
-/** Returns a copy of the scope whose names share no memory with a longer text. */
-export function detachedScope<Of extends EntryScope>(scope: Of): Of;
-export function detachedScope(scope: EntryScope): EntryScope {
-  if (scope === 'Global') return scope;
-  if ('Nodes' in scope) return { Nodes: scope.Nodes.map(detached) };
-  return 'VCluster' in scope ? { VCluster: detached(scope.VCluster) } : { Node: detached(scope.Node) };
 }

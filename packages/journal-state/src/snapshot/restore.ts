@@ -8,7 +8,6 @@ import { REQUEST_IDS_MAX } from '../limits.ts';
 import { parseOverlay } from '../parse/command.ts';
 import { isRecord } from '../parse/fields.ts';
 import type { JsonRecord } from '../parse/fields.ts';
-import { readEntryFacts } from '../parse/plain-text.ts';
 import { SEVERAL_NODES } from '../log/entry-log.ts';
 import type { VerifyLater } from '../log/chained-log.ts';
 import type { Allocate } from '../log/segment-log.ts';
@@ -205,23 +204,14 @@ export class RestoreBuilder {
   }
 
   #restoreEntry(bytes: Uint8Array, text: string): void {
-    const facts = readEntryFacts(text);
-    if (facts === undefined) {
-      const json = this.#parse(text);
-      this.#verifyEntry(bytes, text, json['sequence'], json['hash']);
-      // The hash of the entry proves that a journal wrote it. It is verified before the restored journal is used.
-      const entry = json as unknown as ConfigEntry;
-      const layers = this.#tables.scopes.layersFor(entry.scope);
-      const [only = SEVERAL_NODES] = layers.length === 1 ? layers : [];
-      this.#tables.entries.restored(entry, entry.author.principal, only);
-      this.#tables.follow(entry, layers);
-    } else {
-      this.#verifyEntry(bytes, text, facts.sequence, facts.hash);
-      const layer = this.#tables.scopes.layer(facts.scope);
-      this.#tables.entries.restored(facts, facts.principal, layer);
-      this.#tables.followConfig(facts, [layer]);
-      this.#tables.history.add(facts.principal, facts.timestamp, bytes.length);
-    }
+    const json = this.#parse(text);
+    this.#verifyEntry(bytes, text, json['sequence'], json['hash']);
+    // The hash of the entry proves that a journal wrote it. It is verified before the restored journal is used.
+    const entry = json as unknown as ConfigEntry;
+    const layers = this.#tables.scopes.layersFor(entry.scope);
+    const [only = SEVERAL_NODES] = layers.length === 1 ? layers : [];
+    this.#tables.entries.index(entry, only);
+    this.#tables.follow(entry, layers);
   }
 
   #verifyEntry(bytes: Uint8Array, text: string, sequence: unknown, hash: unknown): void {

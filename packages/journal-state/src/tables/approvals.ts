@@ -1,6 +1,4 @@
-import { detached } from '../canonical.ts';
 import { LargeMap } from '../log/large.ts';
-import { detachedScope } from '../parse/scope.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type {
   ConfigEntry,
@@ -87,11 +85,10 @@ export class ApprovalTable {
     this.#pending.set(sequence, {
       sequence,
       entry_type,
-      // These are kept for half an hour, so they must not share memory with the text of a command.
-      scope: detachedScope(scope),
-      requester: detachedIdentity(author),
-      ...(decision === undefined ? {} : { approved_by: detachedIdentity(decision.by) }),
-      ...(assignment === undefined ? {} : { assignment: detachedMove(assignment) }),
+      scope,
+      requester: author,
+      ...(decision === undefined ? {} : { approved_by: decision.by }),
+      ...(assignment === undefined ? {} : { assignment }),
       created_at: timestamp,
       expires_at,
     });
@@ -103,12 +100,4 @@ export class ApprovalTable {
     this.#expirations.remove(pending);
     this.#decided.set(pending, by);
   }
-}
-
-function detachedIdentity({ principal, principal_type, role }: Identity): Identity {
-  return { principal: detached(principal), principal_type, role: detached(role) };
-}
-
-function detachedMove({ from, to }: NodeMove): NodeMove {
-  return { from: from === null ? null : detached(from), to: to === null ? null : detached(to) };
 }

@@ -1,4 +1,3 @@
-import { detached } from '../canonical.ts';
 import type { ComputeNodeId, NodeGroup } from '../types.ts';
 
 /** Groups of nodes. The table follows from the entries. */
@@ -29,7 +28,7 @@ export class GroupTable {
   set({ name, nodes }: NodeGroup): void {
     this.#hasChanged = true;
     if (nodes === null) this.#groups.delete(name);
-    else this.#groups.set(detached(name), nodes.map(detached));
+    else this.#groups.set(name, [...nodes]);
   }
 
   /** Takes removed nodes out of their groups. Groups without nodes end. */

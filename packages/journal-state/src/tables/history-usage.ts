@@ -1,4 +1,3 @@
-import { detached } from '../canonical.ts';
 import { HISTORY_SIZE_BYTES_MAX, NODE_HISTORY_SIZE_BYTES_MAX, QUOTA_ALARM_SHARE } from '../limits.ts';
 import { LargeMap } from '../log/large.ts';
 import type { Author, Timestamp } from '../types.ts';
@@ -35,10 +34,8 @@ export class HistoryUsage {
     }
     const before = this.#bytes.get(principal);
     const bytes = (before ?? 0) + sizeBytes;
-    // The name can share memory with the text of an entry.
-    const name = before === undefined ? detached(principal) : principal;
-    this.#bytes.set(name, bytes);
-    if (bytes >= QUOTA_ALARM_SHARE * historyQuotaOf(principal)) this.#crowded.add(detached(principal));
+    this.#bytes.set(principal, bytes);
+    if (bytes >= QUOTA_ALARM_SHARE * historyQuotaOf(principal)) this.#crowded.add(principal);
   }
 
   /** Returns how many bytes the author has added in the month of `now`. */

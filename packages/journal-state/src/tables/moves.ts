@@ -1,4 +1,3 @@
-import { detached } from '../canonical.ts';
 import { GrowableUint32 } from '../log/growable.ts';
 import type { Indexed } from '../log/growable.ts';
 import type { NodeMove, VClusterId } from '../types.ts';
@@ -16,7 +15,7 @@ export class MoveTable {
     for (const id of new Set([from, to])) {
       if (id === null) continue;
       let known = this.#sequences.get(id);
-      if (known === undefined) this.#sequences.set(detached(id), (known = new GrowableUint32()));
+      if (known === undefined) this.#sequences.set(id, (known = new GrowableUint32()));
       known.push(sequence);
     }
   }

@@ -1,4 +1,3 @@
-import { detached } from '../canonical.ts';
 import { REQUEST_IDS_MAX, REQUEST_IDS_TOTAL_MAX } from '../limits.ts';
 import { entrySeq } from '../parse/fields.ts';
 import type { CommandResult } from '../types.ts';
@@ -83,7 +82,7 @@ export class RequestTable {
   /** Adds a request that `find` does not find. */
   remember({ caller, request_id, command }: Request, result: CommandResult): void {
     const free = this.#makeRoom(caller);
-    const name = this.#callers.find(caller)?.name ?? detached(caller);
+    const name = this.#callers.find(caller)?.name ?? caller;
     const record = { at: this.total, caller: name, command, kept: keepResult(result), request_id };
     const slot = free ?? this.#records.length;
     if (free === undefined) this.#records.push(record);
