@@ -2,7 +2,8 @@
 import { randomUUID } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import type { ClientReadableStream, Metadata, MethodDefinition, ServiceError } from '@grpc/grpc-js';
-import { backoffMs, pause } from './backoff.ts';
+import { backoffMs } from '@pact-journal/journal-proto';
+import { pause } from './pause.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
 import { JournalClientError } from './errors.ts';
 import { asClientError, errorOf, failureOf, noResponse } from './failures.ts';

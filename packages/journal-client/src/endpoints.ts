@@ -1,5 +1,10 @@
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
-import { firstConnected, firstRelease, isConnecting, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
+import {
+  ConnectionPool,
+  firstRelease,
+  REQUEST_ID_KEY,
+  type PooledConnection,
+} from '@pact-journal/journal-proto';
 import { JournalClientError } from './errors.ts';
 import type { ResolvedClientOptions } from './options.ts';
 
@@ -7,19 +12,16 @@ import type { ResolvedClientOptions } from './options.ts';
 const HEAD_START_MS = 100;
 
 /** A server and the connection to it. */
-export interface Endpoint {
-  readonly address: string;
-  readonly client: Client;
-}
+export type Endpoint = PooledConnection;
 
 /** The configured servers, in the order in which calls try them. The last one that answered comes first. */
-export class Endpoints {
+export class Endpoints extends ConnectionPool {
   readonly #options: ResolvedClientOptions;
-  readonly #open = new Map<string, Endpoint>();
   #order: string[];
   #closed = false;
 
   constructor(options: ResolvedClientOptions) {
+    super((address) => openClient(address, options), HEAD_START_MS);
     this.#options = options;
     this.#order = [...options.endpoints];
   }
@@ -28,42 +30,10 @@ export class Endpoints {
     return this.#order;
   }
 
-  /** Returns the connection to a server, and opens it if necessary. Throws `closed`. */
-  at(address: string): Endpoint {
+  /** Throws `closed`. */
+  override at(address: string): Endpoint {
     if (this.#closed) throw new JournalClientError('closed', 'the client was closed');
-    let endpoint = this.#open.get(address);
-    if (endpoint === undefined) {
-      const isLocal = address.startsWith('unix:');
-      const client = new Client(address, isLocal ? credentials.createInsecure() : this.#options.credentials, {
-        'grpc.max_receive_message_length': this.#options.maxMessageBytes,
-        'grpc.max_send_message_length': this.#options.maxMessageBytes,
-        'grpc.initial_reconnect_backoff_ms': 50,
-        'grpc.min_reconnect_backoff_ms': 50,
-        'grpc.max_reconnect_backoff_ms': 1_000,
-        // Detects a server that lost its power.
-        'grpc.keepalive_time_ms': 10_000,
-        'grpc.keepalive_timeout_ms': 5_000,
-        'grpc.enable_retries': 0,
-        ...this.#options.channelOptions,
-      });
-      endpoint = { address, client };
-      this.#open.set(address, endpoint);
-    }
-    return endpoint;
-  }
-
-  /**
-   * Returns the first of these servers that accepts a connection. If none does, returns the first one that refused, so
-   * that the call fails with its reason. Returns undefined if no server responded within `timeoutMs`.
-   */
-  async connect(
-    addresses: readonly string[],
-    timeoutMs: number,
-    signal?: AbortSignal,
-  ): Promise<Endpoint | undefined> {
-    const servers = addresses.map((address) => this.at(address));
-    const connected = await firstConnected(servers, timeoutMs, signal, HEAD_START_MS);
-    return connected ?? servers.find((server) => !isConnecting(server));
+    return super.at(address);
   }
 
   /** Moves a server that answered to the front. */
@@ -88,9 +58,24 @@ export class Endpoints {
     return metadata;
   }
 
-  close(): void {
+  override close(): void {
     this.#closed = true;
-    for (const { client } of this.#open.values()) client.close();
-    this.#open.clear();
+    super.close();
   }
+}
+
+function openClient(address: string, options: ResolvedClientOptions): Client {
+  const isLocal = address.startsWith('unix:');
+  return new Client(address, isLocal ? credentials.createInsecure() : options.credentials, {
+    'grpc.max_receive_message_length': options.maxMessageBytes,
+    'grpc.max_send_message_length': options.maxMessageBytes,
+    'grpc.initial_reconnect_backoff_ms': 50,
+    'grpc.min_reconnect_backoff_ms': 50,
+    'grpc.max_reconnect_backoff_ms': 1_000,
+    // Detects a server that lost its power.
+    'grpc.keepalive_time_ms': 10_000,
+    'grpc.keepalive_timeout_ms': 5_000,
+    'grpc.enable_retries': 0,
+    ...options.channelOptions,
+  });
 }

@@ -1,7 +1,13 @@
 /** Interprets failed gRPC calls, for the caller and for the next attempt. */
 import { status } from '@grpc/grpc-js';
-import type { ServiceError, StatusObject } from '@grpc/grpc-js';
-import { firstRelease, isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
+import type { StatusObject } from '@grpc/grpc-js';
+import {
+  firstRelease,
+  isServiceError,
+  isWireError,
+  OUTCOME_KEY,
+  VALIDATION_CODE_KEY,
+} from '@pact-journal/journal-proto';
 import { isJournalStateError } from '@pact-journal/journal-state';
 import { isJournalClientError, JournalClientError } from './errors.ts';
 
@@ -23,10 +29,6 @@ export interface AttemptFailure {
   readonly outcomeUnknown: boolean;
   readonly validationCode: string | undefined;
   readonly cause: unknown;
-}
-
-export function isServiceError(error: unknown): error is ServiceError {
-  return error instanceof Error && 'code' in error && typeof error.code === 'number' && 'details' in error;
 }
 
 const NOT_CONNECTED =

@@ -29,4 +29,6 @@ export * from './map/json.ts';
 
 /** @internal Only for the packages of the journal. It can change in any release. */
 export * as firstRelease from './first-release/index.ts';
+/** @internal Only for the packages of the journal. It can change in any release. */
+export { backoffMs, ConnectionPool, isServiceError, type PooledConnection } from './pool.ts';
 export * from './deprecated.ts';

@@ -8,6 +8,7 @@
 import { setTimeout as delay } from 'node:timers/promises';
 import { entrySeq, timestampToMs, type ExportCursor, type JournalState } from '@pact-journal/journal-state';
 import type { Logger } from 'pino';
+import { backoffMs } from '@pact-journal/journal-proto';
 import { collect, encodePush, type Batch, type BatchLimits } from './batch.ts';
 import { START, type LineOptions, type Position } from './line.ts';
 import { push, type LokiTarget, type PushOutcome } from './push.ts';
@@ -188,9 +189,8 @@ export class LokiShipper {
 
   /** Waits with a doubling delay and jitter, and at least as long as Loki requests. */
   async #pause(atLeastMs: number, signal: AbortSignal): Promise<void> {
-    const doubled = Math.min(PAUSE_MS.last, PAUSE_MS.first * 2 ** Math.min(this.#failures, 10));
     this.#failures += 1;
-    const pauseMs = Math.max(atLeastMs, doubled * (0.75 + Math.random() / 2));
+    const pauseMs = Math.max(atLeastMs, backoffMs(this.#failures, PAUSE_MS.first, PAUSE_MS.last));
     await delay(pauseMs, undefined, { signal }).catch(() => undefined);
   }
 

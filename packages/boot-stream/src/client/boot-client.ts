@@ -1,5 +1,6 @@
 import type { VClusterPolicy } from '@pact-journal/journal-state';
 import { loadZstd } from '@pact-journal/zstd';
+import { backoffMs } from '@pact-journal/journal-proto';
 import { followUpdates } from '../deprecated/subscribe.ts';
 import type { ConfigUpdate, SubscribeOptions } from '../deprecated/subscribe.ts';
 import { BootStreamError } from '../errors.ts';
@@ -16,7 +17,7 @@ import {
 import type { NodeConfig } from './decode.ts';
 import { MemberConnections } from './member-connections.ts';
 import type { MemberConnection, EndpointsOptions } from './member-connections.ts';
-import { backoffMs, delay, fromServiceError, isRetryable } from './failures.ts';
+import { delay, fromServiceError, isRetryable } from './failures.ts';
 import { receiveBoot } from './receive.ts';
 import type { ReceivedOverlay } from './receive.ts';
 
@@ -136,7 +137,7 @@ export class BootClient {
       let endpoint: MemberConnection | undefined;
       try {
         const timeoutMs = Math.min(attemptMsMax, endMs - performance.now());
-        endpoint = await this.#endpoints.connect(attempt - 1, timeoutMs, options.signal);
+        endpoint = await this.#endpoints.next(attempt - 1, timeoutMs, options.signal);
         const result = finish(await this.#fetchFrom(endpoint, options, known, startedMs, endMs, attempt));
         this.#endpoints.prefer(endpoint);
         return result;
@@ -159,7 +160,7 @@ export class BootClient {
   #waitMs(attempt: number, failure: BootStreamError): number {
     const round = Math.floor(attempt / this.#endpoints.count);
     if (round === 0) return 0;
-    return Math.max(backoffMs(round, 100, 5_000), failure.retryAfterMs ?? 0);
+    return Math.max(backoffMs(round, 80, 4_000), failure.retryAfterMs ?? 0);
   }
 
   async #fetchFrom(

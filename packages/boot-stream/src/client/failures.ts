@@ -1,5 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import type { ServiceError } from '@grpc/grpc-js';
+import { isServiceError } from '@pact-journal/journal-proto';
 import { BootStreamError, isBootStreamError, STATUS_CODES } from '../errors.ts';
 import type { BootStreamErrorCode } from '../errors.ts';
 import { RESUME_FROM_KEY, RETRY_AFTER_KEY } from '../metadata.ts';
@@ -38,19 +39,9 @@ export function fromServiceError(error: unknown, address: string): BootStreamErr
   });
 }
 
-function isServiceError(error: unknown): error is ServiceError {
-  return error instanceof Error && 'code' in error && typeof error.code === 'number' && 'details' in error;
-}
-
 function numberIn(error: ServiceError, key: string): number | undefined {
   const text = error.metadata.get(key)[0]?.toString();
   return text !== undefined && /^\d{1,16}$/.test(text) ? Number(text) : undefined;
-}
-
-/** Returns an exponential delay, from which a random part of up to one half is subtracted. `failures` starts at 1. */
-export function backoffMs(failures: number, minMs: number, maxMs: number): number {
-  const fullMs = Math.min(maxMs, minMs * 2 ** Math.min(failures - 1, 20));
-  return fullMs * (0.5 + Math.random() / 2);
 }
 
 /** Rejects with `cancelled` if the signal is aborted. */

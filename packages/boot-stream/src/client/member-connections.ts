@@ -1,6 +1,6 @@
 import { credentials, Metadata } from '@grpc/grpc-js';
 import type { ChannelCredentials, ChannelOptions } from '@grpc/grpc-js';
-import { firstConnected, isConnecting, stream } from '@pact-journal/journal-proto';
+import { ConnectionPool, stream, type PooledConnection } from '@pact-journal/journal-proto';
 import { BootStreamError } from '../errors.ts';
 
 export interface EndpointsOptions {
@@ -14,18 +14,15 @@ export interface EndpointsOptions {
 }
 
 /** A member and the connection to it. */
-export interface MemberConnection {
-  readonly address: string;
-  readonly client: stream.BootConfigServiceClient;
-}
+export type MemberConnection = PooledConnection<stream.BootConfigServiceClient>;
 
 /**
  * The members that a client can call. The client chooses the first one at random, so that many nodes spread over all
  * members. It keeps a member that works.
  */
-export class MemberConnections {
+export class MemberConnections extends ConnectionPool<stream.BootConfigServiceClient> {
   /** In the order in which the client tries them. */
-  readonly #endpoints: MemberConnection[];
+  readonly #endpoints: string[];
   readonly #token: string | undefined;
   #preferred: number;
 
@@ -33,16 +30,17 @@ export class MemberConnections {
     if (options.endpoints.length === 0)
       throw new BootStreamError('invalidRequest', 'name at least one endpoint');
     const channelCredentials = options.credentials ?? credentials.createInsecure();
-    this.#endpoints = options.endpoints.map((address) => ({
-      address,
-      client: new stream.BootConfigServiceClient(address, channelCredentials, {
-        'grpc.max_receive_message_length': 4 * 1024 * 1024,
-        'grpc.use_local_subchannel_pool': 1,
-        'grpc.keepalive_time_ms': 30_000, // a member that lost power does not close its connections
-        'grpc.max_reconnect_backoff_ms': 10_000, // after a power cut, nodes wait for the journal
-        ...options.channelOptions,
-      }),
-    }));
+    super(
+      (address) =>
+        new stream.BootConfigServiceClient(address, channelCredentials, {
+          'grpc.max_receive_message_length': 4 * 1024 * 1024,
+          'grpc.use_local_subchannel_pool': 1,
+          'grpc.keepalive_time_ms': 30_000, // a member that lost power does not close its connections
+          'grpc.max_reconnect_backoff_ms': 10_000, // after a power cut, nodes wait for the journal
+          ...options.channelOptions,
+        }),
+    );
+    this.#endpoints = [...new Set(options.endpoints)].map((address) => this.at(address).address);
     this.#token = options.token;
     this.#preferred = Math.floor(Math.random() * this.#endpoints.length);
   }
@@ -55,26 +53,20 @@ export class MemberConnections {
    * Returns the nth member to try, from 0. If a member does not accept the connection in a fraction of a second, the
    * next one that does takes its place. Fails with `unavailable` if none has answered after `timeoutMs`.
    */
-  async connect(
-    attempt: number,
-    timeoutMs: number,
-    signal: AbortSignal | undefined,
-  ): Promise<MemberConnection> {
+  async next(attempt: number, timeoutMs: number, signal: AbortSignal | undefined): Promise<MemberConnection> {
     const { length } = this.#endpoints;
     const at = (this.#preferred + attempt) % length;
     const candidates = [...this.#endpoints.slice(at), ...this.#endpoints.slice(0, at)];
-    const connected = await firstConnected(candidates, timeoutMs, signal);
+    const endpoint = await this.connect(candidates, timeoutMs, signal);
     if (signal?.aborted === true) throw new BootStreamError('cancelled', 'the caller gave up');
-    const endpoint = connected ?? candidates.find((candidate) => !isConnecting(candidate));
     const [planned] = candidates;
     if (endpoint === undefined || planned === undefined) {
-      const addresses = candidates.map(({ address }) => address).join(', ');
       const reason = 'no connection established, no response in time';
-      throw new BootStreamError('unavailable', `${addresses}: ${reason}`);
+      throw new BootStreamError('unavailable', `${candidates.join(', ')}: ${reason}`);
     }
     // Another call may have changed the order in the meantime.
-    this.#endpoints[this.#endpoints.indexOf(endpoint)] = this.#endpoints[at] ?? planned;
-    this.#endpoints[at] = endpoint;
+    this.#endpoints[this.#endpoints.indexOf(endpoint.address)] = this.#endpoints[at] ?? planned;
+    this.#endpoints[at] = endpoint.address;
     return endpoint;
   }
 
@@ -86,10 +78,6 @@ export class MemberConnections {
   }
 
   prefer(endpoint: MemberConnection): void {
-    this.#preferred = this.#endpoints.indexOf(endpoint);
-  }
-
-  close(): void {
-    for (const { client } of this.#endpoints) client.close();
+    this.#preferred = this.#endpoints.indexOf(endpoint.address);
   }
 }

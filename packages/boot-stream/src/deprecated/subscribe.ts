@@ -1,9 +1,9 @@
 /** `BootClient.subscribe` of the first release. */
-import { timestampFromWire } from '@pact-journal/journal-proto';
+import { backoffMs, timestampFromWire } from '@pact-journal/journal-proto';
 import type { stream } from '@pact-journal/journal-proto';
 import { changesConfiguration } from '@pact-journal/journal-state';
 import type { ConfigEntry } from '@pact-journal/journal-state';
-import { backoffMs, delay, fromServiceError, isRetryable } from '../client/failures.ts';
+import { delay, fromServiceError, isRetryable } from '../client/failures.ts';
 import type { MemberConnections } from '../client/member-connections.ts';
 import { BootStreamError } from '../errors.ts';
 import type { UpdateKind } from '../wire/updates.ts';
@@ -57,7 +57,7 @@ export async function* followUpdates(
   const isAborted = (): boolean => signal?.aborted === true;
   for (let attempt = 0; !isAborted(); attempt += 1) {
     // It fails only if no member has answered, or if the signal is aborted.
-    const member = await members.connect(attempt, CONNECT_TIMEOUT_MS, signal).catch(() => undefined);
+    const member = await members.next(attempt, CONNECT_TIMEOUT_MS, signal).catch(() => undefined);
     if (member === undefined || isAborted()) continue;
     // This throws if the client is closed.
     const call = member.client.subscribeConfigUpdates(
@@ -85,7 +85,7 @@ export async function* followUpdates(
     failures += 1;
     const round = Math.ceil(failures / members.count);
     // If the signal is aborted, the loop ends.
-    await delay(backoffMs(round, 50, 5_000), signal).catch(() => undefined);
+    await delay(backoffMs(round, 40, 4_000), signal).catch(() => undefined);
   }
 }
 

@@ -1,5 +1,6 @@
 import { status } from '@grpc/grpc-js';
-import { backoffMs, pause } from '../backoff.ts';
+import { backoffMs } from '@pact-journal/journal-proto';
+import { pause } from '../pause.ts';
 import type { JournalClient } from '../client.ts';
 import { isJournalClientError } from '../errors.ts';
 import type { SpoolRecord } from './record.ts';

@@ -8,6 +8,7 @@ import type { Hello, SendResponse } from '../gen/raft/v1/raft.ts';
 import type { TransportLimits, TransportTimings } from '../options.ts';
 import { MessageQueue } from './queue.ts';
 import { findTlsProblem } from './tls-problem.ts';
+import { backoffMs } from './backoff.ts';
 
 /** What the lanes to a peer need from the transport. */
 export interface LaneHost {
@@ -201,18 +202,12 @@ export class Lane {
     this.droppedMessages += this.#queue.clear();
     this.#state = 'waiting';
     this.lastError = reason;
-    const delayMs = this.#backoffMs();
+    const { backoffMinMs, backoffMaxMs } = this.#host.timings;
+    const delayMs = backoffMs(this.#attempts, backoffMinMs, backoffMaxMs);
     this.#attempts += 1;
     this.#timer = setTimeout(() => this.connect(), delayMs);
     this.#timer.unref();
     this.#host.disconnected(this.name, reason, delayMs, refused);
-  }
-
-  /** Doubles the delay per failed attempt. The jitter of 25 % prevents that all nodes connect at the same time. */
-  #backoffMs(): number {
-    const { backoffMinMs, backoffMaxMs } = this.#host.timings;
-    const base = Math.min(backoffMaxMs, backoffMinMs * 2 ** Math.min(this.#attempts, 20));
-    return Math.round(base * (0.75 + Math.random() / 2));
   }
 
   /** Combines all messages of one turn of the event loop. */

@@ -8,6 +8,7 @@ import type { RaftGrpcErrorCode } from '../errors.ts';
 import { RaftTransportServiceDefinition } from '../gen/raft/v1/raft.ts';
 import type { Hello, ReadSnapshotResponse } from '../gen/raft/v1/raft.ts';
 import type { TransportTimings } from '../options.ts';
+import { backoffMs } from './backoff.ts';
 
 /** What the client needs from the transport. */
 export interface SnapshotClientHost {
@@ -110,7 +111,7 @@ async function readRange(
     } catch (error) {
       const retryable = error instanceof RaftGrpcError && error.code === 'unavailable';
       if (!retryable || attempt >= MAX_ATTEMPTS) throw error;
-      const delayMs = host.timings.backoffMinMs * 2 ** attempt * (0.75 + Math.random() / 2);
+      const delayMs = backoffMs(attempt, host.timings.backoffMinMs);
       await pause(delayMs, undefined, { signal }).catch(() => undefined); // the loop checks the signal
     }
   }
