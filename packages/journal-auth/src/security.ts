@@ -5,13 +5,14 @@ import { createSecureContext, type SecureContext } from 'node:tls';
 import { credentials, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
 import type { GrpcTransport, GrpcTransportOptions } from '@pact-journal/raft-grpc';
 import { addressOf, type Admit, type RpcServer, type TlsOptions } from '@pact-journal/rpc-server';
+import { systemCode } from '@pact-journal/rpc-server/internal/host';
 import { authenticates, type SecurityConfig, type SecurityLog } from './options.ts';
 import { RepeatLog } from './repeat-log.ts';
 import { certificateName, MEMBER_SERVER_NAME } from './tls/certificates.ts';
 import { Authenticator } from './authenticator.ts';
 import type { Caller } from './caller.ts';
 import { IssuerKeys } from './tokens/issuer-keys.ts';
-import { KeyFile, type ReplaceFile } from './tokens/key-file.ts';
+import { KeyFile } from './tokens/key-file.ts';
 import { Materials, type TlsIdentity, type TlsFiles } from './tls/materials.ts';
 import { peerHandshakeFailure } from './tls/peer-handshakes.ts';
 import { MEMBER_CHANNEL_OPTIONS, memberCredentials, peerContext, peerTransportTls } from './tls/peer-tls.ts';
@@ -22,7 +23,6 @@ import { TokenVerifier } from './tokens/tokens.ts';
 export interface SecurityOptions {
   readonly config: SecurityConfig;
   readonly log: SecurityLog;
-  readonly replaceFile: ReplaceFile;
 }
 
 /** Connection options for the client port of a member. */
@@ -68,10 +68,10 @@ export class Security {
   readonly #problems: RepeatLog;
   readonly #listeners: (() => void)[] = [];
 
-  private constructor({ config, log, replaceFile }: SecurityOptions, materials: Materials) {
+  private constructor({ config, log }: SecurityOptions, materials: Materials) {
     this.#config = config;
     this.#log = log;
-    this.#keyFile = new KeyFile(join(config.node.dataDir, KEY_FILE), replaceFile);
+    this.#keyFile = new KeyFile(join(config.node.dataDir, KEY_FILE));
     this.#materials = materials;
     this.#refusalLog = new RefusalLog(log);
     this.#problems = new RepeatLog(log);
@@ -118,7 +118,7 @@ export class Security {
       onHandshakeFailure: (error, socket) => {
         const reason = peerHandshakeFailure(error, socket);
         const [address, certificate] = [addressOf(socket), certificateName(socket)];
-        const code = codeOf(error);
+        const code = systemCode(error);
         this.refused({ reason, method: '(handshake on the Raft port)', address, certificate, code });
       },
     };
@@ -212,7 +212,7 @@ export class Security {
 
   /** Records a failed handshake on the client port. */
   readonly handshakeFailed = (error: Error, socket: Socket): void => {
-    const code = codeOf(error);
+    const code = systemCode(error);
     // Port scanners, and clients that do not trust this server, also end here.
     const reason = /VERSION|PROTOCOL/.test(code ?? '') ? 'tlsVersion' : 'tlsHandshake';
     this.#refusalLog.add({ reason, method: '(handshake)', address: addressOf(socket), code });
@@ -309,10 +309,6 @@ export class Security {
     this.#stopKeys = keys.keepFresh();
     return verifier;
   }
-}
-
-function codeOf(error: Error): string | undefined {
-  return 'code' in error ? String(error.code) : undefined;
 }
 
 function contextFor(identity: TlsIdentity | undefined): SecureContext | undefined {

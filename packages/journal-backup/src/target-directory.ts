@@ -2,7 +2,7 @@
 import { constants, type Stats } from 'node:fs';
 import { access, lstat, mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { syncDirectory } from './store/file-calls.ts';
+import { ignoreMissing, syncDirectory } from './store/file-calls.ts';
 import { BackupError, type BackupErrorCode } from './errors.ts';
 
 export interface TargetDirectory {
@@ -31,7 +31,7 @@ const MEANING: Readonly<Record<string, readonly [BackupErrorCode, string]>> = {
 
 /** Rejects with `notEmpty` if the directory is not empty, and with `unusable` if it cannot be read. */
 export async function requireEmpty(dataDir: string): Promise<void> {
-  const items = await inWords(dataDir, () => listIfThere(dataDir));
+  const items = await inWords(dataDir, () => readdir(dataDir).catch(ignoreMissing));
   if (items === undefined || items.length === 0) return;
   throw new BackupError(
     'notEmpty',
@@ -48,7 +48,7 @@ export async function requireTarget(path: string): Promise<TargetDirectory> {
   const staging = join(dirname(dataDir), `${basename(dataDir)}.restoring`);
   await inWords(dataDir, () => requireReplaceable(dataDir));
   await requireEmpty(dataDir);
-  const items = await inWords(staging, () => listIfThere(staging));
+  const items = await inWords(staging, () => readdir(staging).catch(ignoreMissing));
   if (items !== undefined && items.length > 0 && !items.includes(MARKER)) {
     throw new BackupError('notEmpty', `${staging} is in the way of the restore: move it to another place`);
   }
@@ -110,14 +110,4 @@ function unusable(dataDir: string, what: string): BackupError {
   return new BackupError('unusable', `cannot restore into ${dataDir}: ${what}`);
 }
 
-const listIfThere = (path: string): Promise<readonly string[] | undefined> => ifThere(() => readdir(path));
-const lstatIfThere = (path: string): Promise<Stats | undefined> => ifThere(() => lstat(path));
-
-async function ifThere<Result>(work: () => Promise<Result>): Promise<Result | undefined> {
-  try {
-    return await work();
-  } catch (error) {
-    if (error instanceof Error && 'code' in error && error.code === 'ENOENT') return undefined;
-    throw error;
-  }
-}
+const lstatIfThere = (path: string): Promise<Stats | undefined> => lstat(path).catch(ignoreMissing);

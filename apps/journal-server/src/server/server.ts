@@ -2,7 +2,7 @@
 import { timestampToMs } from '@pact-journal/journal-state';
 import type { RaftError } from '@pact-journal/raft-core';
 import { Security } from '@pact-journal/journal-auth/internal/auth';
-import { replaceFile } from '../durable-files.ts';
+import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import { formatAddress, type Address, type ServerConfig } from '../config/index.ts';
 import { logAlarms } from './alarms/alarm-log.ts';
 import { Alarms } from './alarms/alarms.ts';
@@ -114,7 +114,7 @@ export class RunningServer {
   async open(): Promise<void> {
     const { log } = this;
     const [config, version] = [this.#config, this.#version];
-    const security = await Security.open({ config, log, replaceFile });
+    const security = await Security.open({ config, log });
     this.#security = security;
     if (config.node.insecure) {
       const who = security.enforced ? 'everyone on the network can read the traffic' : EVERYBODY;
@@ -328,7 +328,7 @@ export class RunningServer {
     if (group === undefined || this.#fatal !== undefined) return;
     if (group.facts().role !== 'leader' || group.isSoleVoter()) return;
     await group.transferLeadership(undefined).catch((error: unknown) => {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = reasonOf(error);
       this.log.warn({ reason }, 'cannot transfer leadership before the stop');
     });
   }

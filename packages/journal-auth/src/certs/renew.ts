@@ -1,6 +1,7 @@
 /** `certs renew`: renews certificates with the authorities of `certs init`. */
-import { readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { replaceFile } from '@pact-journal/rpc-server/internal/host';
 import { Authority } from './authority.ts';
 
 export interface RenewalPlan {
@@ -37,8 +38,7 @@ export async function renewCerts({ folder, names, days }: RenewalPlan): Promise<
     const cert = await readFile(path, 'utf8');
     const issuer = await findIssuer(authorities, cert);
     if (issuer === undefined) throw new Error(`${path} is not issued by an authority in ${folder}`);
-    await writeFile(`${path}.new`, await issuer.renew(cert, notAfter.getTime()));
-    await rename(`${path}.new`, path);
+    await replaceFile(path, await issuer.renew(cert, notAfter.getTime()));
   }
   return { folder, renewed, notAfter };
 }

@@ -2,6 +2,7 @@
 import { createHash, createPrivateKey, type X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
+import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { SecurityConfig } from '../options.ts';
 import { isIssuedBy, namedMember, parseCertificates } from './certificates.ts';
 
@@ -201,8 +202,4 @@ function privateKeyOf(setting: string, path: string, pem: string): ReturnType<ty
   } catch (error) {
     throw new Error(`${setting}: ${path} contains no PEM private key without a passphrase`, { cause: error });
   }
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }

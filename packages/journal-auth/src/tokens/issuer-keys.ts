@@ -3,6 +3,7 @@
  * changes them.
  */
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose';
+import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import { AuthError } from '../errors.ts';
 import type { KeyFile } from './key-file.ts';
 import { isPublicKey, readKeys } from './provider-keys.ts';
@@ -121,7 +122,7 @@ export class IssuerKeys {
 
   #failed(error: unknown): void {
     const cause = error instanceof Error && error.cause instanceof Error ? `: ${error.cause.message}` : '';
-    this.#options.onFailure(`${error instanceof Error ? error.message : String(error)}${cause}`);
+    this.#options.onFailure(`${reasonOf(error)}${cause}`);
   }
 
   #mayAsk(intervalMs: number): boolean {

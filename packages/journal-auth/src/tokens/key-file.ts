@@ -1,8 +1,6 @@
 /** Stores the public keys of the OpenID provider, so that a restart does not need the provider. */
 import { readFile } from 'node:fs/promises';
-
-/** Creates or replaces a file. Resolves when it is durable. */
-export type ReplaceFile = (path: string, text: string) => Promise<void>;
+import { replaceFileDurably } from '@pact-journal/rpc-server/internal/host';
 
 /** Public keys as the provider publishes them. */
 export interface StoredKeys {
@@ -14,11 +12,9 @@ export interface StoredKeys {
 
 export class KeyFile {
   readonly #path: string;
-  readonly #replace: ReplaceFile;
 
-  constructor(path: string, replace: ReplaceFile) {
+  constructor(path: string) {
     this.#path = path;
-    this.#replace = replace;
   }
 
   /** Returns undefined if the file is missing or invalid. */
@@ -33,7 +29,7 @@ export class KeyFile {
 
   /** Resolves when the keys are durable. */
   async write(keys: StoredKeys): Promise<void> {
-    await this.#replace(this.#path, `${JSON.stringify(keys)}\n`);
+    await replaceFileDurably(this.#path, `${JSON.stringify(keys)}\n`);
   }
 }
 

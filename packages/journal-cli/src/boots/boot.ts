@@ -1,5 +1,4 @@
 /** Boots like a compute node, and writes the received configuration. */
-import { rename, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import {
   BootClient,
@@ -9,7 +8,7 @@ import {
   type NodeConfig,
 } from '@pact-journal/boot-stream';
 import { DELTA_KINDS, type VClusterPolicy } from '@pact-journal/journal-state';
-import { makeDirectory } from '@pact-journal/rpc-server/internal/host';
+import { makeDirectory, replaceFile } from '@pact-journal/rpc-server/internal/host';
 import { channelOf } from '../connection/channel.ts';
 import { bootEndpoints, type CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
@@ -73,19 +72,13 @@ export async function bootNode(context: CliContext, request: BootRequest): Promi
 /** Writes one file per kind, and `boot.json` last. If it exists, the other files are complete. */
 export async function writeBoot(folder: string, report: BootReport): Promise<void> {
   const { config, ...summary } = report;
+  const json = (content: unknown): string => `${JSON.stringify(content, null, 2)}\n`;
   try {
     await makeDirectory(folder);
-    for (const kind of DELTA_KINDS) await replaceFile(join(folder, `${kind}.json`), config[kind]);
-    await replaceFile(join(folder, 'boot.json'), summary);
+    for (const kind of DELTA_KINDS) await replaceFile(join(folder, `${kind}.json`), json(config[kind]));
+    await replaceFile(join(folder, 'boot.json'), json(summary));
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
     throw new CliError('failed', `cannot write the configuration to ${folder}: ${reason}`, { cause: error });
   }
-}
-
-/** Replaces the file atomically. */
-async function replaceFile(path: string, content: unknown): Promise<void> {
-  const temporary = `${path}.${String(process.pid)}.tmp`;
-  await writeFile(temporary, `${JSON.stringify(content, null, 2)}\n`);
-  await rename(temporary, path);
 }

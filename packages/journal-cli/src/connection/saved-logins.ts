@@ -1,6 +1,7 @@
 /** The file with the tokens of `pact-journal login`. Only its owner can read it. */
-import { mkdir, open, readFile, rename } from 'node:fs/promises';
+import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
+import { replaceFile } from '@pact-journal/rpc-server/internal/host';
 import type { Environment } from '../context.ts';
 import { settingsFolder } from './contexts.ts';
 
@@ -55,14 +56,7 @@ export class SavedLogins {
 
   async #write(logins: readonly Login[]): Promise<void> {
     await mkdir(dirname(this.path), { recursive: true, mode: 0o700 });
-    const temporary = `${this.path}.${String(process.pid)}`;
-    const file = await open(temporary, 'w', 0o600);
-    try {
-      await file.writeFile(`${JSON.stringify(logins, undefined, 2)}\n`);
-    } finally {
-      await file.close();
-    }
-    await rename(temporary, this.path);
+    await replaceFile(this.path, `${JSON.stringify(logins, undefined, 2)}\n`, 0o600);
   }
 }
 

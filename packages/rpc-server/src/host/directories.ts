@@ -1,6 +1,7 @@
 /** Creates directories, and names the paths of an installed member. */
 import { mkdir, stat } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
+import { reasonOf, systemCode } from './reason.ts';
 
 /** The data directory of an installed service. */
 export const DEFAULT_DATA_DIR = '/var/lib/pact/journal';
@@ -30,7 +31,7 @@ async function makeLevel(path: string): Promise<void> {
     await mkdir(path);
   } catch (error) {
     // Another process has created it in the meantime.
-    if (codeOf(error) === 'EEXIST' && (await isDirectory(path))) return;
+    if (systemCode(error) === 'EEXIST' && (await isDirectory(path))) return;
     throw failure(path, error);
   }
 }
@@ -40,7 +41,7 @@ async function exists(path: string): Promise<boolean> {
     await stat(path);
     return true;
   } catch (error) {
-    if (codeOf(error) === 'ENOENT') return false;
+    if (systemCode(error) === 'ENOENT') return false;
     throw failure(path, error);
   }
 }
@@ -50,10 +51,5 @@ async function isDirectory(path: string): Promise<boolean> {
 }
 
 function failure(path: string, error: unknown): Error {
-  const reason = error instanceof Error ? error.message : String(error);
-  return new Error(`cannot create the directory ${path} (${reason})`, { cause: error });
-}
-
-function codeOf(error: unknown): unknown {
-  return error instanceof Error && 'code' in error ? error.code : undefined;
+  return new Error(`cannot create the directory ${path} (${reasonOf(error)})`, { cause: error });
 }

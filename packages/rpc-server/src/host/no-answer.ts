@@ -1,5 +1,5 @@
 /** Explains why a member does not respond. */
-import { UNKNOWN_AUTHORITY } from './reason.ts';
+import { reasonOf, UNKNOWN_AUTHORITY } from './reason.ts';
 import { parseAddress } from './address.ts';
 
 /** Messages of OpenSSL, Node, grpc-js and the clients in this project. */
@@ -25,7 +25,7 @@ const EXPLANATIONS: readonly (readonly [RegExp, (address: string) => string])[] 
 
 /** Returns the reason and what to do. `address` is the address of the member to which the connection failed. */
 export function noAnswerReason(error: unknown, address: string): string {
-  const message = error instanceof Error ? error.message : String(error);
+  const message = reasonOf(error);
   return EXPLANATIONS.find(([pattern]) => pattern.test(message))?.[1](address) ?? message;
 }
 

@@ -15,3 +15,13 @@ export function innermostReason(error: unknown): string {
   if (!(reason instanceof Error)) return String(reason);
   return reason.message === '' && 'code' in reason ? String(reason.code) : reason.message;
 }
+
+/** Returns the message of an error, or any other thrown value as text. */
+export function reasonOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** Returns the code of a failed system call, such as ENOENT. */
+export function systemCode(error: unknown): string | undefined {
+  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
+}

@@ -7,5 +7,3 @@ export interface Finding {
   /** What was found, and after a colon what to do about it. */
   readonly message: string;
 }
-
-export const reasonOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));

@@ -12,15 +12,15 @@ import {
   readKeys,
 } from '@pact-journal/journal-auth/internal/auth';
 import { formatBytes, formatCount } from '@pact-journal/journal-cli/internal/commands';
+import { reasonOf, systemCode } from '@pact-journal/rpc-server/internal/host';
 import type { ServerConfig } from '../../config/index.ts';
 import { DiskWatch, endingCertificates } from '../../server/alarms/conditions.ts';
-import { systemCode } from '../../server/lifecycle/errors.ts';
 import { refuseForeignDirectory } from '../../server/lifecycle/foreign-directory.ts';
 import { checkListeners, listenersOf } from '../../server/lifecycle/listening.ts';
 import { refuseOtherMember } from '../../server/lifecycle/other-member.ts';
 import { portOwner } from '../../server/lifecycle/port-owner.ts';
 import { portLimits } from '../../server/rpc/port-limits.ts';
-import { reasonOf, type Finding } from './finding.ts';
+import type { Finding } from './finding.ts';
 
 /** `runs` is true if the member with this configuration already runs. */
 export async function checkPorts(config: ServerConfig, runs: boolean): Promise<readonly Finding[]> {

@@ -6,9 +6,10 @@ import {
   type ObjectStore,
   openStore,
 } from '@pact-journal/journal-backup/internal/backup';
+import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { ServerConfig } from '../../config/index.ts';
 import { push } from '../../loki/index.ts';
-import { reasonOf, type Finding } from './finding.ts';
+import type { Finding } from './finding.ts';
 import { checkProvider } from './machine.ts';
 
 const TIMEOUT_MS = 10_000;

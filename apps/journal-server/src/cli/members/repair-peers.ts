@@ -5,7 +5,6 @@ import { inspectWal, openDirectoryPeers, type RepairPeers } from '@pact-journal/
 import { pino } from 'pino';
 import { Security } from '@pact-journal/journal-auth/internal/auth';
 import { type CliContext, CliError } from '@pact-journal/journal-cli/internal/commands';
-import { replaceFile } from '../../durable-files.ts';
 import { formatAddress, loadConfig } from '../../config/index.ts';
 import { asUsageError } from '../server-errors.ts';
 
@@ -85,7 +84,7 @@ async function configured(context: CliContext, file: string | undefined): Promis
   if (file === undefined) return { members: [], tls: {}, close: () => undefined };
   const sources = { file, environment: context.env, flags: {} };
   const { config } = await loadConfig(sources).catch(asUsageError(context));
-  const security = await Security.open({ config, log: pino({ level: 'silent' }), replaceFile });
+  const security = await Security.open({ config, log: pino({ level: 'silent' }) });
   const { channelCredentials, channelOptions } = security.peerTransport();
   return {
     members: config.cluster.members.map(({ id, raft }) => ({

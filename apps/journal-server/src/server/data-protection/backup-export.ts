@@ -18,6 +18,7 @@ import {
   Repository,
   openStore,
 } from '@pact-journal/journal-backup/internal/backup';
+import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import { checkpointOf, type Checkpoints } from '../raft/checkpoints.ts';
@@ -367,10 +368,6 @@ export class BackupExport {
     if (message === undefined || this.#failure() !== undefined) alarms.clear(LAG_ALARM);
     else alarms.raise(LAG_ALARM, message);
   }
-}
-
-function reasonOf(error: unknown): string {
-  return error instanceof Error ? error.message : String(error);
 }
 
 /** Returns the log of the cluster, with the known states at its indexes. */

@@ -6,6 +6,7 @@ import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import type { StoredSnapshot } from '@pact-journal/raft-core';
 import { openWalStorage } from '@pact-journal/wal-storage';
+import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { ServerConfig } from '../../config/index.ts';
 import type { LeaderClient } from '../rpc/leader-client.ts';
 import { RpcError } from '@pact-journal/rpc-server';
@@ -44,10 +45,9 @@ export async function fetchLeaderState(options: RebuildOptions, signal: AbortSig
       const code: status = statusOf(error)?.code ?? status.UNAVAILABLE;
       if (signal.aborted || code !== status.UNAVAILABLE) throw error;
       if (performance.now() >= giveUpMs) {
-        const why = error instanceof Error ? error.message : String(error);
         throw new RpcError(
           status.UNAVAILABLE,
-          `cannot copy the leader's state: ${why}; this member is unchanged: try again`,
+          `cannot copy the leader's state: ${reasonOf(error)}; this member is unchanged: try again`,
         );
       }
     }

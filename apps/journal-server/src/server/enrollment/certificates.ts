@@ -11,6 +11,7 @@ import {
 import { RpcError } from '@pact-journal/rpc-server';
 import { nodeUri } from '@pact-journal/journal-auth/internal/auth';
 import { issueNodeCertificate, keyHashOf, requestedKey } from '@pact-journal/journal-auth/internal/certs';
+import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import { invalid } from '../services/context.ts';
 import type { FailedAttempts } from './failed-attempts.ts';
 import type { OwnAuthority } from './own-authority.ts';
@@ -137,7 +138,7 @@ function keyIn(csr: Uint8Array): Buffer {
   try {
     return requestedKey(Buffer.from(csr));
   } catch (error) {
-    throw invalid(`csr: ${error instanceof Error ? error.message : String(error)}`);
+    throw invalid(`csr: ${reasonOf(error)}`);
   }
 }
 

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NodeAuthority } from '@pact-journal/journal-state';
 import { openIssuer, type NodeIssuer } from '@pact-journal/journal-auth/internal/certs';
-import { replaceFile } from '../../durable-files.ts';
+import { replaceFileDurably } from '@pact-journal/rpc-server/internal/host';
 
 export interface OwnAuthorityOptions {
   readonly dataDir: string;
@@ -65,7 +65,7 @@ export class OwnAuthority {
     const { Authority } = await import('@pact-journal/journal-auth/internal/certs');
     const name = `${clusterId} member ${String(memberId)} compute node authority`;
     const { cert, key } = await Authority.create(name, VALID_DAYS);
-    await replaceFile(path, `${cert}${key}`);
+    await replaceFileDurably(path, `${cert}${key}`);
     return openIssuer({ cert, key });
   }
 }

@@ -24,8 +24,3 @@ export class ServerError extends Error {
 export function isServerError(error: unknown): error is ServerError {
   return error instanceof Error && error.name === 'ServerError' && 'code' in error;
 }
-
-/** Returns the `code` of a system error such as `EADDRINUSE`. */
-export function systemCode(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
-}

@@ -2,8 +2,9 @@
 import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { findRustJournal } from '@pact-journal/journal-backup/internal/rust-journal';
+import { systemCode } from '@pact-journal/rpc-server/internal/host';
 import type { Logger } from './log.ts';
-import { ServerError, systemCode } from './errors.ts';
+import { ServerError } from './errors.ts';
 
 /** Files by which other programs can be recognized. */
 const PROGRAMS: readonly (readonly [string, string])[] = [

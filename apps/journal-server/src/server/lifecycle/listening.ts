@@ -1,6 +1,7 @@
 import { createServer } from 'node:net';
+import { systemCode } from '@pact-journal/rpc-server/internal/host';
 import { formatAddress, type Address, type ServerConfig } from '../../config/index.ts';
-import { ServerError, systemCode } from './errors.ts';
+import { ServerError } from './errors.ts';
 import { portOwner } from './port-owner.ts';
 
 /** An address, and the flag that sets it. */

@@ -3,6 +3,7 @@ import { isJournalStateError } from '@pact-journal/journal-state';
 import { isRaftError } from '@pact-journal/raft-core';
 import { isWalStorageError, type WalStorageErrorCode } from '@pact-journal/wal-storage';
 import { MaterialsError } from '@pact-journal/journal-auth/internal/auth';
+import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import { ServerError, isServerError, type ServerErrorCode } from './errors.ts';
 
 const storageMeaning: Readonly<Record<WalStorageErrorCode, ServerErrorCode>> = {
@@ -41,9 +42,5 @@ export function startError(error: unknown): ServerError {
     if (isJournalStateError(cause)) return new ServerError('damaged', cause.message, { cause: error });
   }
   const damaged = isRaftError(error, 'damaged');
-  return new ServerError(
-    damaged ? 'damaged' : 'fatal',
-    error instanceof Error ? error.message : String(error),
-    { cause: error },
-  );
+  return new ServerError(damaged ? 'damaged' : 'fatal', reasonOf(error), { cause: error });
 }

@@ -6,8 +6,8 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RepeatLog } from '@pact-journal/journal-auth/internal/helpers';
+import { reasonOf, systemCode } from '@pact-journal/rpc-server/internal/host';
 import type { ServerConfig } from '../../config/index.ts';
-import { systemCode } from './errors.ts';
 import type { Logger } from './log.ts';
 
 const RETRY_MS = 1_000;
@@ -52,7 +52,7 @@ export async function retryStart<Result>(
           return await start();
         } catch (error) {
           if (!isTemporary(error)) throw error;
-          wait(error instanceof Error ? error.message : String(error));
+          wait(reasonOf(error));
         }
       } else wait(reason);
       await sleep(RETRY_MS, undefined, { signal });

@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { RpcServer, type RpcServerOptions } from '@pact-journal/rpc-server';
 import { localRoot, type Caller } from '@pact-journal/journal-auth/internal/auth';
-import { localSocketPath } from '@pact-journal/rpc-server/internal/host';
+import { localSocketPath, reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { Logger } from '../lifecycle/log.ts';
 
 export interface LocalSocketOptions extends Pick<RpcServerOptions<Caller>, 'methods' | 'statusOf'> {
@@ -33,7 +33,7 @@ export async function openLocalSocket(options: LocalSocketOptions): Promise<Pick
   try {
     await listen(server, path);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = reasonOf(error);
     log.warn({ path, reason }, 'cannot create the local socket yet, so root needs a token too');
     retries = listenLater(server, path, closing.signal).then((succeeded) => {
       if (succeeded) log.info({ path }, 'created the local socket');

@@ -1,0 +1,18 @@
+/** Replaces files atomically: readers see either the old content or the new one. */
+import { open, rename, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
+
+/** Creates or replaces a file. A crash of the machine can undo this. */
+export async function replaceFile(path: string, text: string, mode = 0o666): Promise<void> {
+  const temporary = `${path}.${String(process.pid)}.tmp`;
+  await writeFile(temporary, text, { mode });
+  await rename(temporary, path);
+}
+
+/** Creates or replaces a file in a data directory, which only its owner can read. Resolves when it is durable. */
+export async function replaceFileDurably(path: string, text: string): Promise<void> {
+  await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
+  await rename(`${path}.new`, path);
+  const directory = await open(dirname(path), 'r');
+  await directory.sync().finally(() => directory.close());
+}
