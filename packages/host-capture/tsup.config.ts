@@ -2,5 +2,9 @@ import { defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
 
 export default defineConfig(
-  libraryOptions({ index: 'src/index.ts', 'internal-secrets': 'src/internal/secrets.ts' }),
+  libraryOptions({
+    index: 'src/index.ts',
+    'internal-fstab': 'src/internal/fstab.ts',
+    'internal-secrets': 'src/internal/secrets.ts',
+  }),
 );

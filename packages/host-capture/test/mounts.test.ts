@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
-import { parseMountInfoLine, unescapeOctal } from '../src/host/mounts.ts';
+import { unescapeOctal } from '../src/fstab.ts';
+import { parseMountInfoLine } from '../src/host/mounts.ts';
 import { captureHost } from '../src/index.ts';
 import { put, root } from './system.ts';
 

@@ -6,6 +6,7 @@ import { hasSecret } from '../secrets/secrets.ts';
 import { isAbsentOrForbidden } from '../read.ts';
 import { added, sortedByKey, type CaptureSource } from '../types.ts';
 import { declaredMount, type Mount } from './bind-mounts.ts';
+import { unescapeOctal } from '../fstab.ts';
 
 /** Returns the mounts by mount point. If several are stacked on one mount point, only the topmost is visible. */
 export function captureMounts(source: CaptureSource): readonly DeltaItem[] {
@@ -86,21 +87,4 @@ export function parseMountInfoLine(line: string): Mount | undefined {
       read_only: readOnly,
     },
   };
-}
-
-/** The kernel writes space, tab, newline, backslash and # as `\` and three octal digits. */
-export function unescapeOctal(text: string): string {
-  if (!text.includes('\\')) return text;
-  const bytes: number[] = [];
-  const raw = Buffer.from(text, 'utf8');
-  for (let at = 0; at < raw.length; at += 1) {
-    const digits = raw[at] === 0x5c ? /^[0-3][0-7]{2}/u.exec(raw.toString('latin1', at + 1, at + 4)) : null;
-    if (digits === null) {
-      bytes.push(raw[at] ?? 0);
-    } else {
-      bytes.push(Number.parseInt(digits[0], 8));
-      at += 3;
-    }
-  }
-  return Buffer.from(bytes).toString('utf8');
 }

@@ -1,11 +1,11 @@
 /** Mounts of an image that does not run, from its configuration. */
 import { join } from 'node:path';
 import type { DeltaItem } from '@pact-journal/journal-state';
-import { unescapeOctal } from '../host/mounts.ts';
 import { listFolder, readText } from '../read.ts';
 import { hasSecret } from '../secrets/secrets.ts';
 import { added, sortedByKey, type CaptureSource } from '../types.ts';
 import { parseUnitFile } from './unit-file.ts';
+import { fstabFields } from '../fstab.ts';
 
 const UNITS = 'etc/systemd/system';
 
@@ -29,9 +29,7 @@ function mount(path: string, source: string, fs_type: string, options: string): 
 function fstabMounts(text: string): readonly DeltaItem[] {
   return text
     .split('\n')
-    .map((line) => line.trim())
-    .filter((line) => line !== '' && !line.startsWith('#'))
-    .map((line) => line.split(/\s+/u).map(unescapeOctal))
+    .map(fstabFields)
     .map(([device = '', path = '', type = '', options = '']) => mount(path, device, type, options))
     .filter(({ key }) => key.startsWith('/'));
 }

@@ -1,6 +1,6 @@
 /** The formats of configuration files. */
-import { isUtf8 } from 'node:buffer';
 import { basename, extname } from 'node:path';
+import { fstabFields } from '@pact-journal/host-capture/internal/fstab';
 import { SiteConfigError } from '../errors.ts';
 import { Fraction, refuse } from './fields/values.ts';
 import { parseJson, withUnixLines, type InputText } from './input.ts';
@@ -100,11 +100,7 @@ function sysctlOf({ text, where }: Line): readonly [string, string] {
 
 /** fstab(5). Swap has no mount point, so it is no mount. */
 function mountOf({ text, where }: Line): readonly (readonly [string, object])[] {
-  const [source, path, type, options = '', ...numbers] = text
-    .replace(/\s#.*/u, '')
-    .trimEnd()
-    .split(/\s+/u)
-    .map(unescape);
+  const [source, path, type, options = '', ...numbers] = fstabFields(text);
   if (source === undefined || path === undefined || type === undefined)
     throw new SiteConfigError('invalidInput', `${where}: expected device, mount point and type`);
   if (numbers.length > 2 || !numbers.every((number) => /^\d+$/u.test(number)))
@@ -118,15 +114,3 @@ function mountOf({ text, where }: Line): readonly (readonly [string, object])[] 
   const read_only = options.split(',').includes('ro');
   return path.startsWith('/') ? [[path, { source, type, options, read_only }]] : [];
 }
-
-/** Each escape is one byte, so a character can need several. */
-const unescape = (field: string): string =>
-  field.replace(/(?:\\[0-3][0-7]{2})+/gu, (escapes) => {
-    const bytes = Buffer.from(
-      escapes
-        .split('\\')
-        .slice(1)
-        .map((digits) => Number.parseInt(digits, 8)),
-    );
-    return bytes.toString(isUtf8(bytes) ? 'utf8' : 'latin1');
-  });
