@@ -336,6 +336,9 @@ importers:
       marked:
         specifier: 'catalog:'
         version: 18.4.2
+      openid-client:
+        specifier: 'catalog:'
+        version: 6.9.1
       playwright-core:
         specifier: 'catalog:'
         version: 1.66.1
@@ -398,7 +401,7 @@ importers:
         specifier: workspace:*
         version: link:../../packages/journal-cli
       '@pact-journal/journal-proto':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/journal-proto
       '@pact-journal/journal-state':
         specifier: workspace:^
@@ -436,6 +439,9 @@ importers:
       grpc-health-check:
         specifier: 'catalog:'
         version: 2.1.0
+      openid-client:
+        specifier: 'catalog:'
+        version: 6.9.1
       pino:
         specifier: 'catalog:'
         version: 10.4.0
@@ -502,7 +508,7 @@ importers:
   packages/boot-stream:
     dependencies:
       '@pact-journal/journal-proto':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-proto
       '@pact-journal/journal-state':
         specifier: workspace:^
@@ -645,7 +651,7 @@ importers:
   packages/journal-client:
     dependencies:
       '@pact-journal/journal-proto':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-proto
       '@pact-journal/journal-state':
         specifier: workspace:^

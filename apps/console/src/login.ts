@@ -2,6 +2,8 @@
  * Logs in with the OpenID provider: Authorization Code flow with PKCE. The token stays in this tab. It is never part of an
  * address.
  */
+import { calculatePKCECodeChallenge, randomPKCECodeVerifier, randomState } from 'openid-client';
+
 const TOKEN = 'token';
 const PENDING = 'login';
 
@@ -47,8 +49,7 @@ export async function startLogin(): Promise<void> {
   const facts = (await (await fetch('/api/login')).json()) as LoginFacts & { readonly error?: string };
   if (facts.authorization_endpoint === undefined)
     throw new Error(facts.error ?? 'this journal has no OpenID provider: use a token');
-  const [state, verifier] = [randomText(), randomText()];
-  const digest = await crypto.subtle.digest('SHA-256', new TextEncoder().encode(verifier));
+  const [state, verifier] = [randomState(), randomPKCECodeVerifier()];
   const pending: PendingLogin = { state, verifier, hash: location.hash };
   sessionStorage.setItem(PENDING, JSON.stringify(pending));
   const url = new URL(facts.authorization_endpoint);
@@ -56,7 +57,7 @@ export async function startLogin(): Promise<void> {
     ...facts.parameters,
     redirect_uri: redirectUri(),
     state,
-    code_challenge: base64url(new Uint8Array(digest)),
+    code_challenge: await calculatePKCECodeChallenge(verifier),
     code_challenge_method: 'S256',
   };
   for (const [name, value] of Object.entries(parameters)) url.searchParams.set(name, value);
@@ -94,12 +95,3 @@ function reasonIn(answer: URLSearchParams): string | undefined {
 }
 
 const redirectUri = (): string => `${location.origin}/`;
-
-const randomText = (): string => base64url(crypto.getRandomValues(new Uint8Array(32)));
-
-function base64url(bytes: Uint8Array): string {
-  return btoa(String.fromCharCode(...bytes))
-    .replaceAll('+', '-')
-    .replaceAll('/', '_')
-    .replaceAll('=', '');
-}

@@ -5,6 +5,8 @@
 import { status } from '@grpc/grpc-js';
 import { RpcError } from '@pact-journal/rpc-server';
 import { readDocument } from '@pact-journal/journal-auth/internal/auth';
+import * as openid from 'openid-client';
+import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { ServerConfig } from '../../config/index.ts';
 import { invalid } from '../services/context.ts';
 
@@ -22,7 +24,7 @@ const DOCUMENT_MS = 60_000;
 
 export class ProviderLogin {
   readonly #auth: Auth;
-  #document: Promise<Readonly<Record<string, unknown>>> | undefined;
+  #provider: Promise<openid.Configuration> | undefined;
 
   constructor(auth: Auth) {
     this.#auth = auth;
@@ -31,8 +33,10 @@ export class ProviderLogin {
   async facts(): Promise<LoginFacts> {
     const { audience, clientId, issuer, scopes } = this.#auth;
     if (issuer === '') return {};
+    const { authorization_endpoint } = (await this.#discover()).serverMetadata();
+    if (authorization_endpoint === undefined) throw invalid(`${issuer} has no authorization_endpoint`);
     return {
-      authorization_endpoint: await this.#endpoint('authorization_endpoint'),
+      authorization_endpoint,
       parameters: {
         client_id: clientId,
         response_type: 'code',
@@ -46,36 +50,43 @@ export class ProviderLogin {
 
   /** Returns a token for the code that the browser got. `sent` is a form. */
   async exchange(sent: string): Promise<{ readonly access_token: string }> {
-    const { clientId, issuerCa } = this.#auth;
-    const form = new URLSearchParams({ grant_type: 'authorization_code', client_id: clientId });
+    const form = new URLSearchParams();
     const given = new URLSearchParams(sent);
     for (const name of ['code', 'code_verifier', 'redirect_uri']) {
       const value = given.get(name);
       if (value === null) throw invalid(`${name}: is missing`);
       form.set(name, value);
     }
-    const tokens = await readDocument(await this.#endpoint('token_endpoint'), issuerCa, form).catch(failed);
-    const { access_token: token } = tokens;
-    if (typeof token !== 'string') throw invalid('the OpenID provider returned no access token');
-    return { access_token: token };
+    const provider = await this.#discover();
+    const tokens = await openid.genericGrantRequest(provider, 'authorization_code', form).catch(failed);
+    return { access_token: tokens.access_token };
   }
 
-  async #endpoint(name: 'authorization_endpoint' | 'token_endpoint'): Promise<string> {
-    const { issuer, issuerCa } = this.#auth;
-    if (this.#document === undefined) {
-      const address = `${issuer.replace(/\/$/u, '')}/.well-known/openid-configuration`;
-      this.#document = readDocument(address, issuerCa).catch(failed);
+  #discover(): Promise<openid.Configuration> {
+    if (this.#provider === undefined) {
+      this.#provider = discover(this.#auth).catch(failed);
       setTimeout(() => {
-        this.#document = undefined;
+        this.#provider = undefined;
       }, DOCUMENT_MS).unref();
     }
-    const address = (await this.#document)[name];
-    if (typeof address !== 'string') throw invalid(`${issuer} has no ${name}`);
-    return address;
+    return this.#provider;
   }
 }
 
+/** The requests use `auth.issuer_ca`, and have the same limits as the requests for the provider's keys. */
+async function discover({ clientId, issuer, issuerCa }: Auth): Promise<openid.Configuration> {
+  const url = new URL(`${issuer.replace(/\/$/u, '')}/.well-known/openid-configuration`);
+  return openid.discovery(url, clientId, undefined, openid.None(), {
+    execute: url.protocol === 'http:' ? [openid.allowInsecureRequests] : [],
+    [openid.customFetch]: async (address, { body }) =>
+      Response.json(
+        await readDocument(address, issuerCa, body instanceof URLSearchParams ? body : undefined),
+      ),
+  });
+}
+
 function failed(error: unknown): never {
-  const reason = error instanceof Error ? error.message : String(error);
-  throw new RpcError(status.UNAVAILABLE, `cannot log in: ${reason}`);
+  // The library wraps the error that has the details.
+  const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
+  throw new RpcError(status.UNAVAILABLE, `cannot log in: ${reasonOf(cause)}`);
 }
