@@ -246,11 +246,6 @@ export class Security {
     this.#log.info('using the new certificates for new connections');
   }
 
-  /** Reads the files now instead of at the next interval. */
-  reload(): Promise<void> {
-    return this.#materials.reload();
-  }
-
   /** Returns the certificates for the status and the alarms. */
   certificates(): readonly CertificateFacts[] {
     return certificateFacts(this.#config, this.#materials.files);

@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { framed } from '@pact-journal/rpc-server';
 import { percentile } from '../report.ts';
 
 export interface H2LoadRun {
@@ -28,21 +29,13 @@ export interface H2LoadOptions {
   readonly tlsCipher?: string | undefined;
 }
 
-/** Returns the message with the prefix of gRPC ("Length-Prefixed-Message" in the specification). */
-export function grpcFrame(message: Uint8Array): Buffer {
-  const frame = Buffer.alloc(5 + message.length);
-  frame.writeUInt32BE(message.length, 1);
-  frame.set(message, 5);
-  return frame;
-}
-
 /** Sends `requests` requests. Returns the throughput and the latency. */
 export async function h2load(options: H2LoadOptions): Promise<H2LoadRun> {
   const scratch = mkdtempSync(join(tmpdir(), 'pact-bench-h2load-'));
   const body = join(scratch, 'body');
   const log = join(scratch, 'log');
   const { message } = options;
-  if (message !== undefined) writeFileSync(body, grpcFrame(message));
+  if (message !== undefined) writeFileSync(body, framed(message));
   const grpc = [`--data=${body}`, '--header=content-type: application/grpc', '--header=te: trailers'];
   try {
     const { stdout } = await promisify(execFile)(

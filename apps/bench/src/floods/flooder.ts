@@ -15,8 +15,8 @@ import {
   resetFrame,
 } from '@pact-journal/rpc-server/testing';
 import { journal } from '@pact-journal/journal-proto';
+import { framed } from '@pact-journal/rpc-server';
 import { encodeAppend, benchEntry, JOURNAL_APPEND_PATH } from '../commit/entry.ts';
-import { grpcFrame } from '../commit/h2load.ts';
 import { BOOT_PATH, BOOT_REQUEST, NODE_ID } from '../secured/wire-client.ts';
 
 const { values } = parseArgs({
@@ -128,14 +128,14 @@ function readNothing(session: ClientHttp2Session): void {
 /** Always has the maximum number of open calls. */
 function floodCalls(session: ClientHttp2Session): void {
   const { path, requestSerialize } = journal.ConfigServiceDefinition.getNodeState;
-  const body = grpcFrame(requestSerialize({ nodeId: NODE_ID }));
+  const body = framed(requestSerialize({ nodeId: NODE_ID }));
   const ask = (): void => call(session, path, body, ask);
   for (let each = 0; each < 1_000; each += 1) ask();
 }
 
 /** Always has the maximum number of open commits. */
 function floodCommits(session: ClientHttp2Session): void {
-  const body = grpcFrame(encodeAppend(benchEntry()));
+  const body = framed(encodeAppend(benchEntry()));
   const ask = (): void => call(session, JOURNAL_APPEND_PATH, body, ask);
   for (let each = 0; each < 1_000; each += 1) ask();
 }

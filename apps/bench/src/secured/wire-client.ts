@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { connect, type ClientHttp2Session } from 'node:http2';
 import { journal, stream } from '@pact-journal/journal-proto';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
-import { grpcFrame } from '../commit/h2load.ts';
+import { framed } from '@pact-journal/rpc-server';
 import { benchEntry, encodeAppend, JOURNAL_APPEND_PATH } from '../commit/entry.ts';
 
 export const BOOT_PATH = stream.BootConfigServiceDefinition.streamBootConfig.path;
@@ -12,7 +12,7 @@ export const BOOT_VCLUSTER = 'floor';
 export const NODE_ID = 'node-00001';
 
 /** The boot request of a node in {@link BOOT_VCLUSTER}. */
-export const BOOT_REQUEST = grpcFrame(
+export const BOOT_REQUEST = framed(
   stream.BootConfigRequest.encode({
     nodeId: NODE_ID,
     vclusterId: BOOT_VCLUSTER,
@@ -20,7 +20,7 @@ export const BOOT_REQUEST = grpcFrame(
   }).finish(),
 );
 
-const COMMIT_REQUEST = grpcFrame(encodeAppend(benchEntry()));
+const COMMIT_REQUEST = framed(encodeAppend(benchEntry()));
 
 export class WireClient {
   readonly #session: ClientHttp2Session;
@@ -82,11 +82,11 @@ export class WireClient {
       randomBytes(characters).toString('base64').slice(0, characters);
     for (const key of ['one', 'two']) {
       const entry = aCommit(vcluster(BOOT_VCLUSTER), { kernel: { [`bench.${key}`]: randomText(100_000) } });
-      await this.call(JOURNAL_APPEND_PATH, grpcFrame(encodeAppend(entry)));
+      await this.call(JOURNAL_APPEND_PATH, framed(encodeAppend(entry)));
     }
     const { assignNode } = journal.NodeServiceDefinition;
     const assignment = { nodeId: NODE_ID, vclusterId: BOOT_VCLUSTER, author: undefined, message: undefined };
-    await this.call(assignNode.path, grpcFrame(assignNode.requestSerialize(assignment)));
+    await this.call(assignNode.path, framed(assignNode.requestSerialize(assignment)));
     await this.boot();
   }
 

@@ -9,7 +9,7 @@ import { connect } from 'node:http2';
 import type { ClientHttp2Session } from 'node:http2';
 import { join } from 'node:path';
 import { stream } from '@pact-journal/journal-proto';
-import { grpcFrame } from '../commit/h2load.ts';
+import { framed } from '@pact-journal/rpc-server';
 import { readOptions } from '../options.ts';
 import { median, print, round } from '../report.ts';
 import type { BenchReport } from '../report.ts';
@@ -40,7 +40,7 @@ async function follow(address: string, index: number, onUpdate: () => void): Pro
   });
   const message = requestSerialize({ nodeId: `node-${index}`, vclusterId: 'ml', fromSequence: 0 });
   request.on('data', onUpdate); // an update is far smaller than a frame
-  request.end(grpcFrame(message));
+  request.end(framed(message));
   await once(request, 'response');
   return session;
 }

@@ -37,7 +37,6 @@ export interface ExitReport {
 export interface DevChild {
   readonly node: DevNode;
   readonly pid: number;
-  readonly logFile: string;
   /** Resolves when the member is ready. Rejects with {@link ChildFailure}. */
   readonly ready: Promise<void>;
   readonly exited: Promise<ExitReport>;
@@ -86,7 +85,6 @@ export function startChild(node: DevNode, plan: DevPlan, flags: readonly string[
   return {
     node,
     pid: child.pid ?? 0,
-    logFile,
     ready,
     exited,
     running: () => child.exitCode === null && child.signalCode === null,

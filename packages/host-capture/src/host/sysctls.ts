@@ -2,7 +2,7 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DeltaItem } from '@pact-journal/journal-state';
-import { isAbsentOrForbidden, readText } from '../read.ts';
+import { ifReadable, isAbsentOrForbidden, readText } from '../read.ts';
 import { added, sortedByKey, type CaptureSource } from '../types.ts';
 import { COMES_AND_GOES, comesAndGoes } from './interfaces.ts';
 
@@ -62,7 +62,7 @@ function walk(
   parts: readonly string[],
   visit: (path: string, parts: readonly string[]) => void,
 ): void {
-  for (const entry of readFolder(folder)) {
+  for (const entry of ifReadable(() => readdirSync(folder, { withFileTypes: true })) ?? []) {
     const path = join(folder, entry.name);
     const below = [...parts, entry.name];
     if (entry.isDirectory()) {
@@ -71,19 +71,6 @@ function walk(
       visit(path, below);
     }
   }
-}
-
-function readFolder(folder: string): ReturnType<typeof readFolderEntries> {
-  try {
-    return readFolderEntries(folder);
-  } catch (error) {
-    if (isAbsentOrForbidden(error)) return [];
-    throw error;
-  }
-}
-
-function readFolderEntries(folder: string) {
-  return readdirSync(folder, { withFileTypes: true });
 }
 
 /** Write-only parameters such as `net.ipv4.route.flush` are triggers. Root could open them, so check the mode. */

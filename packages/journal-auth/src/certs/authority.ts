@@ -3,6 +3,7 @@
 import 'reflect-metadata';
 import { createPublicKey, webcrypto } from 'node:crypto';
 import * as x509 from '@peculiar/x509';
+import { serialNumber } from './node-certificate.ts';
 
 x509.cryptoProvider.set(webcrypto);
 
@@ -148,13 +149,6 @@ function pem(certificate: x509.X509Certificate): string {
 async function privatePem(key: webcrypto.CryptoKey): Promise<string> {
   const der = await webcrypto.subtle.exportKey('pkcs8', key);
   return `${x509.PemConverter.encode(der, 'PRIVATE KEY')}\n`;
-}
-
-/** Returns a random positive number with 127 bits, as RFC 5280 (4.1.2.2) requires. */
-function serialNumber(): string {
-  const bytes = webcrypto.getRandomValues(new Uint8Array(16));
-  bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;
-  return Buffer.from(bytes).toString('hex');
 }
 
 function nameOf(commonName: string): string {

@@ -2,7 +2,7 @@
  * Issues certificates to compute nodes. After a power cut, thousands of nodes need one at the same time. With
  * @peculiar/x509, each takes 12 ms of processor time, and here 0.5 ms. So this file writes the DER itself.
  */
-import { createHash, createPrivateKey, createPublicKey, sign, verify, X509Certificate } from 'node:crypto';
+import { createHash, createPrivateKey, createPublicKey, randomBytes, sign, verify, X509Certificate } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { der, readDer, TAG, type DerValue } from './der.ts';
 
@@ -158,4 +158,11 @@ function time(ms: number): Buffer {
 function pem(certificate: Buffer): string {
   const lines = certificate.toString('base64').match(/.{1,64}/gu) ?? [];
   return ['-----BEGIN CERTIFICATE-----', ...lines, '-----END CERTIFICATE-----', ''].join('\n');
+}
+
+/** Returns a random positive number with 127 bits, as RFC 5280 (4.1.2.2) requires. */
+export function serialNumber(): string {
+  const bytes = randomBytes(16);
+  bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;
+  return bytes.toString('hex');
 }

@@ -5,5 +5,6 @@ export {
   keyHashOf,
   openIssuer,
   requestedKey,
+  serialNumber,
   type NodeIssuer,
 } from '../certs/node-certificate.ts';

@@ -16,6 +16,7 @@ import { sameItem } from '@pact-journal/site-config/internal/files';
 import type { Settings, Wanted } from '@pact-journal/site-config/internal/import';
 import { declaredItems, noItems, type DeclaringScope, type Items } from '../input/declared.ts';
 import { checkReadable, knownVClusters } from '../input/unknown-vcluster.ts';
+import { listedNodes } from '../input/known-nodes.ts';
 
 /** Nodes that move from one virtual cluster to another. */
 export interface Move {
@@ -49,7 +50,7 @@ export const isEmpty = ({ moves, vclusters, nodes }: Plan): boolean =>
 export async function planOf(journal: JournalClient, wanted: Wanted): Promise<Plan> {
   const [known, present, declared] = await Promise.all([
     knownVClusters(journal),
-    presentAssignments(journal),
+    listedNodes(journal),
     declaredItems(journal),
   ]);
   const created = [...wanted.vclusters.keys()].filter((name) => !known.includes(name));
@@ -89,14 +90,6 @@ export function partsOf(nodes: readonly ComputeNodeId[]): readonly (readonly Com
   return Array.from({ length: count }, (_, at) =>
     nodes.slice(at * LISTED_NODES_MAX, (at + 1) * LISTED_NODES_MAX),
   );
-}
-
-async function presentAssignments(
-  journal: JournalClient,
-): Promise<ReadonlyMap<ComputeNodeId, VClusterId | null>> {
-  const nodes = new Map<ComputeNodeId, VClusterId | null>();
-  for await (const { node_id, vcluster_id } of journal.nodes()) nodes.set(node_id, vcluster_id);
-  return nodes;
 }
 
 function movesOf(

@@ -50,7 +50,7 @@ async function moveAll(
     if (nodes.length === 1 || !isFromSeveral(error)) throw error;
   }
   const moves: Move[] = [];
-  for (const group of await groupByVCluster(journal, nodes))
+  for (const group of groupByVCluster(nodes, await knownNodes(journal, nodes)))
     moves.push(await moveTogether(journal, group, vcluster, options));
   return moves;
 }
@@ -73,11 +73,10 @@ async function moveTogether(
 const isFromSeveral = (error: unknown): boolean =>
   error instanceof Error && 'validationCode' in error && error.validationCode === 'nodeChanged';
 
-async function groupByVCluster(
-  journal: JournalClient,
-  nodes: readonly ComputeNodeId[],
-): Promise<Iterable<readonly ComputeNodeId[]>> {
-  const known = await knownNodes(journal, nodes);
+export function groupByVCluster(
+  nodes: Iterable<ComputeNodeId>,
+  known: ReadonlyMap<ComputeNodeId, VClusterId | null>,
+): Iterable<readonly ComputeNodeId[]> {
   const groups = new Map<VClusterId | null, ComputeNodeId[]>();
   for (const node of nodes) {
     // An unknown node belongs to no virtual cluster.

@@ -27,13 +27,13 @@ export async function knownNodes(
   return known;
 }
 
-async function listedNodes(
+export async function listedNodes(
   journal: JournalClient,
-  names: ReadonlySet<ComputeNodeId>,
+  names?: ReadonlySet<ComputeNodeId>,
 ): Promise<ReadonlyMap<ComputeNodeId, VClusterId | null>> {
   const known = new Map<ComputeNodeId, VClusterId | null>();
   for await (const { node_id, vcluster_id } of journal.nodes())
-    if (names.has(node_id)) known.set(node_id, vcluster_id);
+    if (names?.has(node_id) ?? true) known.set(node_id, vcluster_id);
   return known;
 }
 

@@ -93,15 +93,14 @@ export class RestoreBuilder {
     if (this.#table === undefined) this.#damaged('a record came before any section');
     const text = this.#decode(bytes);
     try {
-      if (this.#table === 'entries') this.#restoreEntry(bytes, text);
-      else this.#restoreRecord(this.#table, bytes, text);
+      this.#restoreRecord(this.#table, bytes, text);
     } catch (cause) {
       if (isJournalStateError(cause) && cause.code.startsWith('snapshot')) throw cause;
       this.#damaged('has a record that does not belong here', cause);
     }
   }
 
-  #restoreRecord(table: Exclude<Table, 'entries'>, bytes: Uint8Array, text: string): void {
+  #restoreRecord(table: Table, bytes: Uint8Array, text: string): void {
     const json = this.#parse(text);
     switch (table) {
       case 'summary':
@@ -112,6 +111,9 @@ export class RestoreBuilder {
         break;
       case 'requests':
         this.#requests.push(parseRequestRecord(json, this.#requests.length));
+        break;
+      case 'entries':
+        this.#restoreEntry(bytes, text, json);
         break;
       case 'operations':
         this.#restoreOperation(bytes, text, json);
@@ -203,19 +205,9 @@ export class RestoreBuilder {
     this.#requests = [];
   }
 
-  #restoreEntry(bytes: Uint8Array, text: string): void {
-    const json = this.#parse(text);
-    this.#verifyEntry(bytes, text, json['sequence'], json['hash']);
-    // The hash of the entry proves that a journal wrote it. It is verified before the restored journal is used.
-    const entry = json as unknown as ConfigEntry;
-    const layers = this.#tables.scopes.layersFor(entry.scope);
-    const [only = SEVERAL_NODES] = layers.length === 1 ? layers : [];
-    this.#tables.entries.index(entry, only);
-    this.#tables.follow(entry, layers);
-  }
-
-  #verifyEntry(bytes: Uint8Array, text: string, sequence: unknown, hash: unknown): void {
-    const { entries } = this.#tables;
+  #restoreEntry(bytes: Uint8Array, text: string, json: JsonRecord): void {
+    const { entries, scopes } = this.#tables;
+    const { hash, sequence } = json;
     const position = entries.length;
     if (sequence !== position)
       this.#damaged(`has entry ${String(sequence)} where ${String(position)} belongs`);
@@ -224,6 +216,12 @@ export class RestoreBuilder {
         `entry ${String(position)} does not have the hash that follows from it and its predecessor`,
       );
     }
+    // The hash of the entry proves that a journal wrote it. It is verified before the restored journal is used.
+    const entry = json as unknown as ConfigEntry;
+    const layers = scopes.layersFor(entry.scope);
+    const [only = SEVERAL_NODES] = layers.length === 1 ? layers : [];
+    entries.index(entry, only);
+    this.#tables.follow(entry, layers);
   }
 
   #restoreOperation(bytes: Uint8Array, text: string, json: JsonRecord): void {

@@ -100,18 +100,6 @@ export class EntryLocations {
     return this.#base + this.#offsets.length - 1;
   }
 
-  get fileCount(): number {
-    return this.#files.length;
-  }
-
-  get compactedTerm(): number {
-    return this.#compactedTerm;
-  }
-
-  get lastTerm(): number {
-    return this.#terms.at(-1)?.term ?? this.#compactedTerm;
-  }
-
   /** Total size of the entries in all files. */
   get fileBytes(): number {
     return this.#fileBytes;

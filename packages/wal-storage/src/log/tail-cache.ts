@@ -23,10 +23,6 @@ export class TailCache {
     return this.#entries[this.#start]?.index ?? Infinity;
   }
 
-  get sizeBytes(): number {
-    return this.#sizeBytes;
-  }
-
   get(index: number): Entry | undefined {
     const position = this.#start + index - this.firstIndex;
     return position < this.#start ? undefined : this.#entries[position];

@@ -67,11 +67,6 @@ export class SpaceGuard {
     this.#options = options;
   }
 
-  /** The reason why the cluster refuses commits, or undefined. */
-  get refusal(): string | undefined {
-    return this.#refusal;
-  }
-
   /** Call it when this member becomes the leader. */
   begin(): void {
     this.end();

@@ -75,7 +75,7 @@ export class DataProtection {
   /** Copies the leader's state, and then restarts the server with it. */
   async rebuild(): Promise<FetchedState> {
     const { config, group, leaderClient, restart, log } = this.#options;
-    const fetched = await fetchLeaderState({ config, group, leaderClient }, this.#stopping.signal);
+    const fetched = await fetchLeaderState({ group, leaderClient }, this.#stopping.signal);
     log.warn({ index: fetched.stored.meta.index }, 'copying the state of the leader to this member');
     restart(() => installFetchedState(config, fetched));
     return fetched;

@@ -21,7 +21,6 @@ const PATIENCE_MS = 20_000;
 const RETRY_INTERVAL_MS = 250;
 
 export interface RebuildOptions {
-  readonly config: ServerConfig;
   readonly group: RaftGroup;
   readonly leaderClient: Pick<LeaderClient, 'ask'>;
 }

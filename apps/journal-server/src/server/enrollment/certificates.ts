@@ -1,5 +1,4 @@
 /** Issues certificates to the nodes of the registry. */
-import { randomBytes } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import type { enrollment } from '@pact-journal/journal-proto';
 import {
@@ -10,7 +9,12 @@ import {
 } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
 import { nodeUri } from '@pact-journal/journal-auth/internal/auth';
-import { issueNodeCertificate, keyHashOf, requestedKey } from '@pact-journal/journal-auth/internal/certs';
+import {
+  issueNodeCertificate,
+  keyHashOf,
+  requestedKey,
+  serialNumber,
+} from '@pact-journal/journal-auth/internal/certs';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import { invalid } from '../services/context.ts';
 import type { FailedAttempts } from './failed-attempts.ts';
@@ -98,7 +102,7 @@ export class NodeCertificates {
     const { authority, clusterId } = this.#options;
     const publicKey = keyIn(csr);
     const issuer = await authority.get();
-    const serial = newSerial();
+    const serial = serialNumber();
     // Certificates contain whole seconds.
     const notAfterMs = Math.floor((Date.now() + VALID_MS) / 1_000) * 1_000;
     const expires_at = new Date(notAfterMs).toISOString();
@@ -140,11 +144,4 @@ function keyIn(csr: Uint8Array): Buffer {
   } catch (error) {
     throw invalid(`csr: ${reasonOf(error)}`);
   }
-}
-
-/** Returns a random number with 127 bits in hexadecimal, without a leading zero. */
-function newSerial(): string {
-  const bytes = randomBytes(16);
-  bytes[0] = ((bytes[0] ?? 0) & 0x7f) | 0x40;
-  return bytes.toString('hex');
 }

@@ -173,21 +173,9 @@ export class LeaderClient {
   ): Promise<Response> {
     const metadata = new Metadata();
     metadata.set(FORWARDED_KEY, String(this.#options.nodeId));
-    return new Promise((resolve, reject) => {
-      this.#member(member.id, member.grpc).client.makeUnaryRequest(
-        method.path,
-        method.requestSerialize,
-        method.responseDeserialize,
-        request,
-        metadata,
-        { deadline: Date.now() + timeoutMs },
-        (error: ServiceError | null, response?: Response) => {
-          if (error !== null) reject(askedError(member, error));
-          else if (response !== undefined) resolve(response);
-          else reject(new RpcError(status.INTERNAL, `${member.grpc} sent an empty response`));
-        },
-      );
-    });
+    const onward = { client: this.#member(member.id, member.grpc).client, metadata };
+    const deadlineMs = performance.now() + timeoutMs;
+    return forward(onward, method, request, undefined, deadlineMs, (error) => askedError(member, error));
   }
 
   #member(id: number, address: string): Leader {
@@ -220,12 +208,12 @@ export class LeaderClient {
   }
 }
 
-/** Forwards a call, and cancels it when the received call is cancelled. `deadlineMs` is a time of performance.now. */
+/** Sends a call, and cancels it when the received call is cancelled. `deadlineMs` is a time of performance.now. */
 function forward<Request, Response>(
   { client, metadata }: Onward,
   method: MethodDefinition<Request, Response>,
   request: Request,
-  { call, signal }: ReceivedCall,
+  passed: ReceivedCall | undefined,
   deadlineMs: number,
   failed: (error: ServiceError) => RpcError,
 ): Promise<Response> {
@@ -246,8 +234,8 @@ function forward<Request, Response>(
     const cancel = (): void => {
       onward.cancel();
     };
-    call.onCancel(cancel);
-    signal?.addEventListener('abort', cancel, { once: true });
+    passed?.call.onCancel(cancel);
+    passed?.signal?.addEventListener('abort', cancel, { once: true });
   });
 }
 

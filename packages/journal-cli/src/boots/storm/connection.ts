@@ -6,6 +6,7 @@ import { connect, constants, type ClientHttp2Session } from 'node:http2';
 import type { SecureContextOptions } from 'node:tls';
 import { status } from '@grpc/grpc-js';
 import { stream } from '@pact-journal/journal-proto';
+import { framed } from '@pact-journal/rpc-server';
 import type { BodyCollector } from './verification.ts';
 
 const PATH = '/pact.stream.BootConfigService/StreamBootConfig';
@@ -111,8 +112,5 @@ function decodeMessage(message: unknown): string {
 
 function requestFrame(nodeId: string, vclusterId: string): Buffer {
   const message = stream.BootConfigRequest.encode({ nodeId, vclusterId }).finish();
-  const frame = Buffer.alloc(5 + message.length);
-  frame.writeUInt32BE(message.length, 1);
-  frame.set(message, 5);
-  return frame;
+  return framed(message);
 }

@@ -1,6 +1,6 @@
 /** `pact-journal node remove`: removes compute nodes that no longer exist. */
-import type { ComputeNodeId, VClusterId } from '@pact-journal/journal-state';
-import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
+import type { ComputeNodeId } from '@pact-journal/journal-state';
+import type { AssignReceipt } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
@@ -9,6 +9,7 @@ import { expandNodes, NODES_HELP, parseNodes } from '../../input/nodes.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { formatCount } from '../../output/tables.ts';
 import { printPending } from '../../policy/approvals.ts';
+import { groupByVCluster } from '../../input/assign-nodes.ts';
 
 interface RemoveFlags extends AuthorFlags {
   readonly message?: string;
@@ -30,7 +31,9 @@ export function registerRemove(node: Command, context: CliContext): void {
         remove: true,
         ...(message === undefined ? {} : { message }),
       };
-      for (const nodes of await groupByVCluster(journal, await expandNodes(context, journal, names))) {
+      const known = await requireNodes(journal, await expandNodes(context, journal, names));
+      // One entry can only remove nodes of one virtual cluster.
+      for (const nodes of groupByVCluster(known.keys(), known)) {
         const [only = ''] = nodes;
         const receipt = await (nodes.length === 1
           ? journal.assignNode(only, null, options)
@@ -39,20 +42,6 @@ export function registerRemove(node: Command, context: CliContext): void {
       }
     }),
   );
-}
-
-/** Fails if the journal does not know one of the nodes. One entry can only remove nodes of one virtual cluster. */
-async function groupByVCluster(
-  journal: JournalClient,
-  names: readonly ComputeNodeId[],
-): Promise<Iterable<readonly ComputeNodeId[]>> {
-  const groups = new Map<VClusterId | null, ComputeNodeId[]>();
-  for (const [name, vcluster] of await requireNodes(journal, names)) {
-    const group = groups.get(vcluster) ?? [];
-    group.push(name);
-    groups.set(vcluster, group);
-  }
-  return groups.values();
 }
 
 function print(context: CliContext, nodes: readonly ComputeNodeId[], receipt: AssignReceipt): void {

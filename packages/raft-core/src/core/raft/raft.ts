@@ -20,6 +20,7 @@ import type {
 } from '../types.ts';
 import { NO_NODE } from '../types.ts';
 import { ReadRounds } from './read-rounds.ts';
+import { toConfState } from '../tracker/index.ts';
 
 /** The state of one node. The other files in this folder contain the rules, one topic per file. */
 export class Raft {
@@ -176,13 +177,6 @@ export class Raft {
   }
 
   confState(): ConfState {
-    const { config } = this.tracker;
-    return {
-      voters: config.voters.incoming,
-      votersOutgoing: config.voters.outgoing,
-      learners: config.learners,
-      learnersNext: config.learnersNext,
-      autoLeave: config.autoLeave,
-    };
+    return toConfState(this.tracker.config);
   }
 }

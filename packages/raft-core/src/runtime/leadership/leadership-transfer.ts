@@ -15,10 +15,6 @@ interface Transfer {
 export class LeadershipTransfer {
   #transfers: Transfer[] = [];
 
-  get pending(): boolean {
-    return this.#transfers.length > 0;
-  }
-
   start(to: NodeId, deadline: number): Promise<void> {
     return new Promise((resolve, reject) => {
       this.#transfers.push({ to, deadline, resolve, reject });

@@ -52,10 +52,6 @@ export class ReadTracker {
     return this.#pending;
   }
 
-  get hasWaiting(): boolean {
-    return this.#waiting.length > 0;
-  }
-
   /** Queues a read. Rejects with `overloaded` at the limit. */
   submit(): Promise<LogIndex> {
     if (this.#pending >= this.#maxPending) {
