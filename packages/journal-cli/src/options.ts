@@ -111,3 +111,8 @@ export function parseSequence(what: string): (text: string) => EntrySeq {
   const count = parseCount(what, 0);
   return (text) => count(text) as EntrySeq;
 }
+
+/** Collects the values of a repeatable option. */
+export function collect(value: string, previous: readonly string[] | undefined): string[] {
+  return [...(previous ?? []), value];
+}

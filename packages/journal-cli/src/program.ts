@@ -12,6 +12,7 @@ import { endpointError } from './connection/endpoint-errors.ts';
 import { describeFailure, EXIT_CODES, needsServer } from './errors.ts';
 import { addExamples } from './examples.ts';
 import { COMMANDS, type ServerCommands } from './registry.ts';
+import { collect } from './options.ts';
 
 const { version } = createRequire(import.meta.url)('@pact-journal/journal-cli/package.json') as {
   readonly version: string;
@@ -149,10 +150,6 @@ Exit status:
 /** Returns true if no command was given. Commander has already printed the help on stderr. */
 function isMissingCommand(error: unknown): boolean {
   return error instanceof CommanderError && error.code === 'commander.help' && error.exitCode !== 0;
-}
-
-function collect(value: string, previous: readonly string[] | undefined): string[] {
-  return [...(previous ?? []), value];
 }
 
 function asksForHelp(args: readonly string[]): boolean {

@@ -45,29 +45,6 @@ export const decodeUtf8 = (bytes: Uint8Array): string => decoder.decode(bytes);
 export const encodeUtf8Into = (text: string, target: Uint8Array): number =>
   encoder.encodeInto(text, target).written;
 
-const SLAB_SIZE_BYTES = 64 * 1024;
-/** Longer texts get separate memory, so that a small part cannot keep a whole slab in memory. */
-const SLAB_TEXT_LENGTH_MAX = 4 * 1024;
-
-/** Encodes short texts into larger blocks of memory, one after another. */
-export class Slabs {
-  #slab = new Uint8Array(0);
-  #used = 0;
-
-  /** Returns the text in UTF-8. No other code writes to this memory. */
-  encode(text: string): Uint8Array {
-    if (text.length > SLAB_TEXT_LENGTH_MAX) return encodeUtf8(text);
-    // A code unit needs at most three bytes.
-    if (this.#used + 3 * text.length > this.#slab.length) {
-      this.#slab = new Uint8Array(SLAB_SIZE_BYTES);
-      this.#used = 0;
-    }
-    const start = this.#used;
-    this.#used += encodeUtf8Into(text, this.#slab.subarray(start));
-    return this.#slab.subarray(start, this.#used);
-  }
-}
-
 /**
  * Returns true if the text has more than `limit` bytes in UTF-8. Encodes the text only if its length does not give the
  * answer.

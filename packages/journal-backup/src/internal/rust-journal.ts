@@ -1,3 +1,3 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
-export { findRustJournal } from '../rust-journal/directory.ts';
+export { findRustJournal, listIfThere } from '../rust-journal/directory.ts';
 export { importRustJournal, type RustImport } from '../rust-journal/import.ts';

@@ -88,7 +88,7 @@ function positionOf(text: string | undefined): RustLogId | undefined {
   return index === undefined ? undefined : { term: Number(term), index: Number(index) };
 }
 
-async function listIfThere(path: string): Promise<readonly string[]> {
+export async function listIfThere(path: string): Promise<readonly string[]> {
   return (await ifThere(() => readdir(path))) ?? [];
 }
 

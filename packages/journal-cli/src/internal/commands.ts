@@ -5,6 +5,7 @@ export type { Login } from '../connection/saved-logins.ts';
 export type { CliContext } from '../context.ts';
 export { CliError, describeFailure, exitCodeError, type CliErrorCode } from '../errors.ts';
 export { parseCount, parseDuration } from '../input/parse.ts';
+export { collect } from '../options.ts';
 export { startByteProgress, type ByteProgress } from '../output/byte-progress.ts';
 export { Output } from '../output/output.ts';
 export {

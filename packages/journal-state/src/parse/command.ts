@@ -1,4 +1,4 @@
-import { canonicalJson, decodeUtf8, Slabs } from '../canonical.ts';
+import { canonicalJson, decodeUtf8, encodeUtf8 } from '../canonical.ts';
 import { addedInVersion3, isForSeveralNodes } from '../apply/node-list.ts';
 import {
   RULES_BEFORE_NODE_LISTS,
@@ -289,19 +289,13 @@ export function rulesFor(command: JournalCommand): number {
     : RULES_BEFORE_NODE_LISTS;
 }
 
-/**
- * Encodes a command for the replicated log: one line of canonical JSON in UTF-8. The bytes can share an ArrayBuffer
- * with other commands, so do not transfer them.
- */
+/** Encodes a command for the replicated log: one line of canonical JSON in UTF-8. */
 export function encodeCommand(envelope: CommandEnvelope): Uint8Array {
   const { caller, command, request_id, rules = rulesFor(command), time } = envelope;
   // The keys are already sorted. JSON.stringify omits undefined values.
   const written = { caller, command, request_id, rules: rules === 0 ? undefined : rules, time };
-  return slabs.encode(canonicalJson(written));
+  return encodeUtf8(canonicalJson(written));
 }
-
-/** Separate memory for each command would take longer than encoding it. */
-const slabs = new Slabs();
 
 /** Decodes the JSON of `encodeCommand` without checking it. @throws JournalStateError `malformed` if it is not JSON */
 export function readCommand(bytes: Uint8Array): unknown {

@@ -1,8 +1,6 @@
 /** Recognizes data directories of other programs, so that a server never writes into them. */
-import { readdir } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { findRustJournal } from '@pact-journal/journal-backup/internal/rust-journal';
-import { systemCode } from '@pact-journal/rpc-server/internal/host';
+import { findRustJournal, listIfThere } from '@pact-journal/journal-backup/internal/rust-journal';
 import type { Logger } from './log.ts';
 import { ServerError } from './errors.ts';
 
@@ -51,13 +49,4 @@ export async function refuseForeignDirectory(dataDir: string, log?: Logger): Pro
       { files: others.slice(0, 10) },
       `${path} also contains files of other programs: use a separate data directory`,
     );
-}
-
-async function listIfThere(path: string): Promise<readonly string[]> {
-  try {
-    return await readdir(path);
-  } catch (error) {
-    if (['ENOENT', 'ENOTDIR'].includes(systemCode(error) ?? '')) return [];
-    throw error;
-  }
 }

@@ -1,5 +1,6 @@
 /** This member's part in the cluster: storage, network and state machine of one RaftNode. */
-import { access, rename, stat } from 'node:fs/promises';
+import { existsSync } from 'node:fs';
+import { rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { CommandResult } from '@pact-journal/journal-state';
 import {
@@ -149,7 +150,7 @@ export class RaftGroup {
     const { dataDir, id } = config.node;
     await refuseForeignDirectory(dataDir, log);
     await refuseOtherMember(config);
-    const isNew = !(await exists(join(dataDir, 'raft')));
+    const isNew = !existsSync(join(dataDir, 'raft'));
     await makeDirectory(dataDir);
     let outOfRoom = (): void => undefined;
     const waitsForRoom = new Promise<void>((resolve) => {
@@ -399,13 +400,6 @@ function transportFor(
   });
   security.renewsPeer(transport);
   return transport;
-}
-
-async function exists(path: string): Promise<boolean> {
-  return access(path).then(
-    () => true,
-    () => false,
-  );
 }
 
 /** Resolves when a new cluster of one member exists, or when this member finds out that its cluster exists already. */

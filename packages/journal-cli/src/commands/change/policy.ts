@@ -14,7 +14,7 @@ import { CliError } from '../../errors.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { remarkVCluster } from '../../input/unknown-vcluster.ts';
 import { withJournal } from '../../connection/journal.ts';
-import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
+import { addAuthorOptions, authorOf, collect, type AuthorFlags } from '../../options.ts';
 import { printPending, registerApprovals, registerDecision } from '../../policy/approvals.ts';
 import { registerEvaluate } from '../../policy/evaluate.ts';
 import { printFields } from '../../output/tables.ts';
@@ -118,8 +118,4 @@ async function readPolicy(
   if (isTable(value))
     return { ...checked(typedPolicyFields({ ...value, ...changes }, input.name), vcluster, input.name) };
   throw new CliError('usage', `${input.name}: expected a JSON object with the fields of a policy`);
-}
-
-function collect(value: string, previous: readonly string[] | undefined): string[] {
-  return [...(previous ?? []), value];
 }

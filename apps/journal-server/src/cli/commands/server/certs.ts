@@ -2,7 +2,7 @@
 import { resolve } from 'node:path';
 import { Option, type Command } from 'commander';
 import { collectHosts } from '@pact-journal/site-config/internal/host-list';
-import { type CliContext, CliError, parseCount } from '@pact-journal/journal-cli/internal/commands';
+import { CliError, collect, parseCount, type CliContext } from '@pact-journal/journal-cli/internal/commands';
 
 interface InitFlags {
   readonly dir: string;
@@ -12,11 +12,6 @@ interface InitFlags {
   readonly node?: readonly string[];
   readonly days: number;
 }
-
-const collect = (value: string, previous: readonly string[] | undefined): string[] => [
-  ...(previous ?? []),
-  value,
-];
 
 export function register(program: Command, context: CliContext): void {
   const certs = program.command('certs').description('create and renew certificates for a first cluster');
