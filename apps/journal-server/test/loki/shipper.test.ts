@@ -288,7 +288,7 @@ describe('a failing Loki', () => {
     rig.lead();
     await expect.poll(() => loki.stored).toBe(5);
     expect(loki.sequences()).toEqual([500, 501, 502, 503, 504]);
-    expect(rig.skipped).toEqual({ too_old: 500 });
+    await expect.poll(() => rig.skipped).toEqual({ too_old: 500 });
     expect(loki.violations).toEqual([]);
   });
 
