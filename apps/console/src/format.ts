@@ -1,7 +1,12 @@
 /** Formats values for people. */
-import type { ConfigState, EntryScope } from './answers.ts';
+import { foldNames } from '../../../packages/journal-state/src/parse/fold-names.ts';
+import type { EntryScope } from './answers.ts';
 
 export const count = (value: number): string => value.toLocaleString('en');
+
+/** Formats `1 key` and `1,234 keys`. */
+export const counted = (value: number, plural: string): string =>
+  `${count(value)} ${value === 1 ? plural.replace(/ies$/u, 'y').replace(/s$/u, '') : plural}`;
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB'];
 
@@ -31,15 +36,12 @@ export function clock(time: string): string {
   return new Date(time).toLocaleString('sv').slice(0, 19);
 }
 
-/** A node is `ObserveOnly` until it reports, or gets its own configuration. */
-export const stateName = (state: ConfigState): string => (state === 'ObserveOnly' ? 'No report yet' : state);
-
 export function scopeName(scope: EntryScope): string {
   if (scope === 'Global') return 'global';
   if ('VCluster' in scope) return scope.VCluster;
   if ('Node' in scope) return scope.Node;
-  const [first = ''] = scope.Nodes;
-  return `${first} and ${count(scope.Nodes.length - 1)} more`;
+  const list = foldNames(scope.Nodes);
+  return list.length > 40 ? counted(scope.Nodes.length, 'nodes') : list;
 }
 
 export function scopeKind(scope: Exclude<EntryScope, 'Global'>): string {

@@ -10,7 +10,7 @@ import type {
   StateSummary,
 } from '../answers.ts';
 import { useApi } from '../api.ts';
-import { bytes, count, duration, stateName } from '../format.ts';
+import { bytes, count, counted, duration } from '../format.ts';
 import { Author, Badge, Loaded, ScopeLink, Table, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
@@ -188,7 +188,7 @@ function Member({
           <Badge>{promoting ? 'joining' : role}</Badge>
         )}
         {!reachable && <Badge level="bad">no answer</Badge>}
-        {alarms > 0 && <Badge level="bad">{alarms === 1 ? '1 alarm' : `${String(alarms)} alarms`}</Badge>}
+        {alarms > 0 && <Badge level="bad">{counted(alarms, 'alarms')}</Badge>}
       </h3>
       {reason !== undefined && <p>{reason}</p>}
       <dl>
@@ -225,7 +225,7 @@ function lagOf({ role, lag_entries: entries, lag_ms: ms }: MemberAnswer): JSX.El
   if (role === 'leader') return 'none';
   if (entries === undefined) return 'unknown';
   if (entries === 0) return 'none';
-  const text = `${count(entries)} entries${ms === undefined ? '' : `, ${duration(ms)}`}`;
+  const text = `${counted(entries, 'entries')}${ms === undefined ? '' : `, ${duration(ms)}`}`;
   return (ms ?? 0) > 10_000 ? <Badge level="warning">{text}</Badge> : text;
 }
 
@@ -243,8 +243,8 @@ function States({ summaries }: { readonly summaries: readonly StateSummary[] }):
       ) : (
         <Table
           label="States of the compute nodes"
-          columns={['Virtual cluster', 'Nodes', ...STATES.map(stateName)]}
-          numbers={['Nodes', ...STATES.map(stateName)]}
+          columns={['Virtual cluster', 'Nodes', ...STATES]}
+          numbers={['Nodes', ...STATES]}
         >
           {sorted.slice(0, SHOWN_MAX).map(({ vcluster_id: vcluster, nodes, states }) => (
             <tr key={vcluster}>

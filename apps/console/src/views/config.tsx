@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { ChangesAnswer, ConfigAnswer } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
-import { clock, count, scopeName } from '../format.ts';
+import { clock, count, counted, scopeName } from '../format.ts';
 import { attributes, Author, Badge, Filters, Loaded, Table, Time, type Field } from '../parts.tsx';
 import { linkTo, setFilters } from '../route.ts';
 
@@ -68,7 +68,7 @@ export function Config({ parameters }: { readonly parameters: URLSearchParams })
             </Table>
             {total === 0 && <p class="quiet">No key is set.</p>}
             <nav class="pages" aria-label="Pages of the configuration">
-              <span class="quiet">{count(total)} keys</span>
+              <span class="quiet">{counted(total, 'keys')}</span>
               {first > 0 && (
                 <a
                   href={linkTo('config', { ...scope, search, as_of: asOf, first: Math.max(0, first - PAGE) })}

@@ -3,7 +3,7 @@ import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
 import type { ConfigEntry, DiffAnswer, EntriesAnswer, EntryType } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
-import { count } from '../format.ts';
+import { count, counted } from '../format.ts';
 import { Author, Badge, Difference, Filters, Loaded, ScopeLink, Time, type Field } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
@@ -129,7 +129,7 @@ function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
         {ttl !== null && (
           <>
             <dt>Ends after</dt>
-            <dd>{count(ttl / 60)} minutes</dd>
+            <dd>{counted(ttl / 60, 'minutes')}</dd>
           </>
         )}
         <dt>Role</dt>

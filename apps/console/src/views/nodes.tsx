@@ -2,11 +2,13 @@
 import type { JSX } from 'preact';
 import type { ConfigState, NodeSummary, NodesAnswer } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
-import { count, stateName } from '../format.ts';
+import { count } from '../format.ts';
 import { Badge, Filters, Loaded, Table, Time, type Field } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
 const EVERY_MS = 5_000;
+const byName = (a: NodeSummary, b: NodeSummary): number =>
+  a.node_id.localeCompare(b.node_id, 'en', { numeric: true });
 const STATES: readonly ConfigState[] = ['Committed', 'Converging', 'Drifted', 'Emergency', 'ObserveOnly'];
 const FIELDS: readonly Field[] = [
   { name: 'search', label: 'Search', placeholder: 'part of the name' },
@@ -14,10 +16,10 @@ const FIELDS: readonly Field[] = [
   {
     name: 'state',
     label: 'State',
-    choices: [['', 'all'], ...STATES.map((state) => [state, stateName(state)] as const)],
+    choices: [['', 'all'], ...STATES.map((state) => [state, state] as const)],
   },
 ];
-const COLUMNS = ['Node', 'Virtual cluster', 'State', 'Own keys', 'Booted with entry', 'Differs'];
+const COLUMNS = ['Node', 'Virtual cluster', 'State', 'Deviations', 'Booted with entry', 'Differs'];
 
 const LEVELS: Readonly<Record<ConfigState, 'good' | 'neutral' | 'warning' | 'bad'>> = {
   Committed: 'good',
@@ -38,8 +40,8 @@ export function Nodes({ parameters }: { readonly parameters: URLSearchParams }):
       <Loaded reading={reading}>
         {({ nodes, more }) => (
           <>
-            <Table label="Compute nodes" columns={COLUMNS} numbers={['Own keys', 'Booted with entry']}>
-              {nodes.map((node) => (
+            <Table label="Compute nodes" columns={COLUMNS} numbers={['Deviations', 'Booted with entry']}>
+              {nodes.toSorted(byName).map((node) => (
                 <Row key={node.node_id} node={node} />
               ))}
             </Table>
@@ -64,7 +66,7 @@ function Row({ node }: { readonly node: NodeSummary }): JSX.Element {
       </th>
       <td>{vcluster === null ? '–' : <a href={linkTo('config', { vcluster })}>{vcluster}</a>}</td>
       <td>
-        <Badge level={LEVELS[state]}>{stateName(state)}</Badge>
+        <Badge level={LEVELS[state]}>{state}</Badge>
       </td>
       <td class="number">{deviations === 0 ? <span class="quiet">0</span> : count(deviations)}</td>
       <td class="number">

@@ -2,7 +2,7 @@
 import type { JSX } from 'preact';
 import type { VClusterAnswer, VClustersAnswer } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
-import { bytes, count, duration } from '../format.ts';
+import { bytes, count, counted, duration } from '../format.ts';
 import { Badge, Filters, Loaded, Table, type Field } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
@@ -101,7 +101,7 @@ function Policy({ policy }: Pick<VClusterAnswer, 'policy'>): JSX.Element {
         <dt>Emergency window</dt>
         <dd>{duration(policy.emergency_window_seconds * 1_000)}</dd>
         <dt>Audit retention</dt>
-        <dd>{count(policy.audit_retention_days)} days (not enforced: the journal keeps every record)</dd>
+        <dd>{counted(policy.audit_retention_days, 'days')} (not enforced: the journal keeps every record)</dd>
         {lists.map(
           ([name, values]) =>
             values.length > 0 && (
