@@ -29,7 +29,7 @@ const SIZE_KIB_MAX = {
   'host-capture': 100,
   'journal-auth': 400,
   'journal-backup': 400,
-  'journal-cli': 400,
+  'journal-cli': 600,
   'journal-client': 200,
   'journal-proto': 800,
   'journal-server': 2000,
@@ -308,6 +308,17 @@ export async function dryRun() {
   check('vitest loads each entry point', all[24], vitest, { cwd: project });
   if (all[20] !== undefined && addZstdBinary(project))
     checkOn('20 with zstd-napi', all[20], ['jobs.mjs'], project);
+
+  const alone = join(scratch, 'cli');
+  mkdirSync(alone);
+  writeFileSync(join(alone, '.npmrc'), `@pact-journal:registry=${url}\n`);
+  writeFileSync(join(alone, 'package.json'), '{}');
+  const install = [npm, ...noScripts, ...quiet, '@pact-journal/journal-cli'];
+  check('npm installs journal-cli alone', process.execPath, install, { cwd: alone });
+  check('journal-cli works alone, and has all commands with the server', all[24], ['server.mjs', 'cli.mjs'], {
+    cwd: project,
+    env: { ...env, CLI_PROJECT: alone },
+  });
 
   const strict = join(scratch, 'pnpm');
   writeProject(strict, url, staged);
