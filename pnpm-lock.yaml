@@ -641,6 +641,9 @@ importers:
       '@types/cli-progress':
         specifier: 'catalog:'
         version: 3.11.6
+      esbuild:
+        specifier: 'catalog:'
+        version: 0.28.2
       fast-check:
         specifier: 'catalog:'
         version: 4.10.2

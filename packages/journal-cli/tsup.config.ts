@@ -1,12 +1,15 @@
 import { defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
+import { buildBundle } from './bundle.ts';
 
 export default defineConfig({
   ...libraryOptions({
+    'internal-quick': 'src/quick.ts',
     index: 'src/index.ts',
     'internal-commands': 'src/internal/commands.ts',
     'internal-program': 'src/internal/program.ts',
   }),
   format: ['esm'],
   target: 'node22.15',
+  onSuccess: async () => void (await buildBundle('dist')),
 });

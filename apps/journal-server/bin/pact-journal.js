@@ -1,7 +1,8 @@
 #!/usr/bin/env node
 // Starts the command line: in a checkout from its sources, in an installed package from dist/.
-import { existsSync } from 'node:fs';
 
+// An import of node:fs would load its streams and promises too.
+const { existsSync } = process.getBuiltinModule?.('node:fs') ?? (await import('node:fs'));
 const [major, minor] = process.versions.node.split('.').map(Number);
 const checkout = new URL('../../../scripts/lib/', import.meta.url);
 

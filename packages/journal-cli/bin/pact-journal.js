@@ -3,9 +3,11 @@
 const [major, minor] = process.versions.node.split('.').map(Number);
 
 if (major > 22 || (major === 22 && minor >= 15)) {
-  const server = serverProgram();
-  if (server === undefined) await (await import('../dist/internal-program.js')).main({});
-  else await import(server);
+  if (!(await import('../dist/internal-quick.js')).startQuickly()) {
+    const server = serverProgram();
+    if (server === undefined) await (await import('../dist/internal-program.js')).main({});
+    else await import(server);
+  }
 } else {
   process.stderr.write(`pact-journal: needs Node 22.15 or newer, this is ${process.versions.node}\n`);
   process.exitCode = 2;

@@ -28,6 +28,8 @@ export interface GlobalOptions {
   readonly tls: TlsFlags | undefined;
   /** If true, stdout contains only JSON. */
   readonly json: boolean;
+  /** If true, a list is not wrapped in an object. */
+  readonly jsonLines?: boolean;
 }
 
 export interface CliContext {
@@ -58,6 +60,7 @@ export interface RawGlobalOptions {
   readonly cert?: string;
   readonly key?: string;
   readonly json?: boolean;
+  readonly jsonLines?: boolean;
 }
 
 export class Context implements CliContext {
@@ -104,6 +107,7 @@ export class Context implements CliContext {
       token: this.#token(options, saved),
       tls: this.#tlsFlags(options, saved),
       json: options.json === true,
+      jsonLines: options.jsonLines === true,
     };
   }
 
@@ -181,4 +185,13 @@ export function bootEndpoints({ endpoints }: Pick<GlobalOptions, 'endpoints'>): 
   const local = endpoints.find((endpoint) => endpoint.startsWith('unix:'));
   if (local === undefined) return endpoints;
   throw new CliError('usage', `${local} does not serve boots: pass --endpoint HOST:PORT`);
+}
+
+/** Prints `wrapped` for `--json`, and the `items` in it for `--json-lines`. */
+export function printJsonList(
+  { globals, out }: CliContext,
+  wrapped: object,
+  items: readonly unknown[],
+): void {
+  for (const item of globals.jsonLines === true ? items : [wrapped]) out.json(item);
 }

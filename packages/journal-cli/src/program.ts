@@ -11,27 +11,17 @@ import {
 import { endpointError } from './connection/endpoint-errors.ts';
 import { describeFailure, EXIT_CODES, needsServer } from './errors.ts';
 import { addExamples } from './examples.ts';
-import { COMMANDS, type ServerCommands } from './registry.ts';
-import { collect } from './options.ts';
+import { addAliases, declaredForm } from './forms.ts';
+import { asksForHelp, wantedCommand } from './quick.ts';
+import { COMMANDS, WITHOUT_CONTEXTS, type ServerCommands } from './registry.ts';
 
 const { version } = createRequire(import.meta.url)('@pact-journal/journal-cli/package.json') as {
   readonly version: string;
 };
 
-/** Global options with a value. `wantedCommand` skips the value too. */
-const VALUE_OPTIONS: ReadonlySet<string> = new Set([
-  '--context',
-  '--endpoint',
-  '--token',
-  '--token-file',
-  '--ca',
-  '--cert',
-  '--key',
-]);
-
 /**
  * Runs one command line and returns its exit status. `args` excludes node and the script. Never rejects: an error
- * becomes one line on stderr.
+ * becomes one line on stderr. A usage line follows if the arguments are wrong.
  */
 export async function run(
   args: readonly string[],
@@ -40,12 +30,17 @@ export async function run(
   server: ServerCommands = {},
 ): Promise<number> {
   const context: Context = new Context(streams, env, () => createProgram(context, 'all', server));
+  let command: Command | undefined;
+  let isParsed = false;
   try {
     const wanted = wantedCommand(args);
     const program = await createProgram(context, wanted, server);
     // Commander would print the general help for `help comit`. With this one argument, it suggests the right name.
     const isUnknown = wanted !== undefined && !COMMANDS.some(({ name }) => name === wanted);
-    await program.parseAsync(isUnknown && asksForHelp(args) ? [wanted] : [...args], { from: 'user' });
+    program.hook('preAction', () => void (isParsed = true));
+    const [found, declared] = declaredForm(program, isUnknown && asksForHelp(args) ? [wanted] : args);
+    command = found;
+    await program.parseAsync(declared, { from: 'user' });
     return EXIT_CODES.done;
   } catch (thrown) {
     const error = endpointError(thrown, context.globals.endpoints) ?? thrown;
@@ -58,6 +53,10 @@ export async function run(
         ? ` (context ${contextName})`
         : '';
     context.out.failure(`${failure.message}${origin}`);
+    const isMisused =
+      failure.exitCode === EXIT_CODES.usage && (!isParsed || failure.message.startsWith('missing '));
+    if (isMisused && command?.parent)
+      context.out.note(`usage: ${command.createHelp().commandUsage(command)}`);
     if ((env['PACT_DEBUG'] ?? '') !== '' && error instanceof Error)
       for (const line of (error.stack ?? '').split('\n')) context.out.note(`  ${line}`);
     return failure.exitCode;
@@ -83,7 +82,7 @@ export async function createProgram(
     .option(
       '--endpoint <host:port>',
       `address of a journal server, repeatable (PACT_ENDPOINT; default ${DEFAULT_ENDPOINT})`,
-      collect,
+      (value: string, previous: readonly string[] | undefined) => [...(previous ?? []), value],
     )
     .addOption(
       new Option('--token-file <file>', 'read the bearer token from this file (PACT_TOKEN_FILE)').conflicts(
@@ -101,6 +100,9 @@ export async function createProgram(
     .option('--cert <file>', 'client certificate of a compute node, PEM (PACT_CERT)')
     .option('--key <file>', 'private key of the certificate, PEM (PACT_KEY)')
     .option('--json', 'print only JSON on stdout')
+    .addOption(
+      new Option('--json-lines', 'like --json, but every list has one item per line').implies({ json: true }),
+    )
     .configureHelp({ showGlobalOptions: true })
     .configureOutput({
       writeOut: (text) => {
@@ -121,8 +123,10 @@ export async function createProgram(
     )
     .addHelpText('after', EXIT_CODE_HELP)
     .hook('preAction', (_program, command) => {
-      const entry = COMMANDS.find(({ name }) => name === wanted);
-      context.setGlobals(command.optsWithGlobals<RawGlobalOptions>(), entry?.usesContexts !== false);
+      context.setGlobals(
+        command.optsWithGlobals<RawGlobalOptions>(),
+        !WITHOUT_CONTEXTS.includes(wanted ?? ''),
+      );
     });
   for (const entry of COMMANDS) {
     const load = server[entry.name] ?? entry.load;
@@ -133,39 +137,25 @@ export async function createProgram(
     else program.command(entry.name);
     const command = program.commands.at(-1);
     command?.summary(entry.summary).helpGroup(entry.group).helpCommand(false);
-    if (loads && command !== undefined) addExamples(command);
+    if (!loads || command === undefined) continue;
+    addExamples(command);
+    addAliases(command);
   }
   return program;
 }
 
 const EXIT_CODE_HELP = `
 pact-journal COMMAND --help shows the options of a command, and examples.
+An argument can also be a flag: boot n1, or boot --node n1. A key is KIND KEY or KIND/KEY.
 
 Exit status:
   0 done                      3 not reachable or no leader: try again
   1 the operation failed      4 refused: login, permission, or a wrong name or value
   2 usage or configuration    5 damage found
+  6 apply or node import found changes with --plan or --dry-run
 `;
 
 /** Returns true if no command was given. Commander has already printed the help on stderr. */
 function isMissingCommand(error: unknown): boolean {
   return error instanceof CommanderError && error.code === 'commander.help' && error.exitCode !== 0;
-}
-
-function asksForHelp(args: readonly string[]): boolean {
-  return args.some((arg) => ['help', '--help', '-h'].includes(arg));
-}
-
-/**
- * Returns the name of the command: the first argument that is not a global option. After `help`, returns the next one.
- */
-function wantedCommand(args: readonly string[]): string | undefined {
-  const operands: string[] = [];
-  for (let at = 0; at < args.length; at += 1) {
-    const arg = args[at] ?? '';
-    if (arg === '--') break;
-    if (VALUE_OPTIONS.has(arg)) at += 1;
-    else if (!arg.startsWith('-')) operands.push(arg);
-  }
-  return operands[0] === 'help' ? operands[1] : operands[0];
 }

@@ -14,264 +14,76 @@ export interface CommandEntry {
   readonly name: string;
   readonly summary: string;
   readonly group: string;
-  /** False for commands that must work if the file with the contexts is damaged. The default is true. */
-  readonly usesContexts?: boolean;
   /** Undefined for a command that only the server's package has. */
-  readonly load?: () => Promise<CommandModule>;
+  readonly load: (() => Promise<CommandModule>) | undefined;
 }
 
 /** The commands that the server's package adds or replaces, by name. */
 export type ServerCommands = Readonly<Record<string, () => Promise<CommandModule>>>;
 
-const SERVER = 'Run a journal:';
-const ACCESS = 'Connect to a journal:';
-const CHANGE = 'Change configuration:';
-const READ = 'Read the journal:';
-const NODES = 'Compute nodes:';
-const CLUSTER = 'Maintain the cluster:';
+/** These commands must work if the file with the contexts is damaged. */
+export const WITHOUT_CONTEXTS: readonly string[] = ['serve', 'dev', 'config', 'certs', 'context'];
 
-export const COMMANDS: readonly CommandEntry[] = [
-  {
-    name: 'serve',
-    summary: 'run one journal server',
-    group: SERVER,
-    usesContexts: false,
-  },
-  {
-    name: 'dev',
-    summary: 'run a local cluster in the foreground',
-    group: SERVER,
-    usesContexts: false,
-  },
-  {
-    name: 'config',
-    summary: 'check a server configuration',
-    group: SERVER,
-    usesContexts: false,
-  },
-  {
-    name: 'certs',
-    summary: 'create certificates for a first secured cluster',
-    group: SERVER,
-    usesContexts: false,
-  },
+type Row = readonly [name: string, summary: string, load?: () => Promise<CommandModule>];
 
-  {
-    name: 'context',
-    summary: 'save journals under a name, and switch between them',
-    group: ACCESS,
-    usesContexts: false,
-    load: () => import('./commands/access/context.ts'),
-  },
-  {
-    name: 'login',
-    summary: 'log in with your browser',
-    group: ACCESS,
-    load: () => import('./commands/access/login.ts'),
-  },
-  {
-    name: 'logout',
-    summary: 'delete the token of your login',
-    group: ACCESS,
-    load: () => import('./commands/access/logout.ts'),
-  },
-  {
-    name: 'tunnel',
-    summary: 'let programs without TLS use a secured journal',
-    group: ACCESS,
-    load: () => import('./commands/access/tunnel.ts'),
-  },
+// prettier-ignore
+const GROUPS: Readonly<Record<string, readonly Row[]>> = {
+  'Run a journal:': [
+    ['serve', 'run one journal server'],
+    ['dev', 'run a local cluster in the foreground'],
+    ['config', 'check a server configuration'],
+    ['certs', 'create certificates for a first secured cluster'],
+  ],
+  'Connect to a journal:': [
+    ['context', 'save journals under a name, and switch between them', () => import('./commands/access/context.ts')],
+    ['login', 'log in with your browser', () => import('./commands/access/login.ts')],
+    ['logout', 'delete the token of your login', () => import('./commands/access/logout.ts')],
+    ['tunnel', 'let programs without TLS use a secured journal', () => import('./commands/access/tunnel.ts')],
+  ],
+  'Change configuration:': [
+    ['capture', 'print the configuration of this machine as a state delta', () => import('./commands/change/capture.ts')],
+    ['commit', 'commit a state delta', () => import('./commands/change/commit.ts')],
+    ['apply', 'commit what a site file declares', () => import('./commands/change/apply.ts')],
+    ['edit', 'change configuration in an editor', () => import('./commands/change/edit.ts')],
+    ['set', 'set one value', () => import('./commands/change/set.ts')],
+    ['unset', "end a scope's own value", () => import('./commands/change/unset.ts')],
+    ['promote', 'give the changes of a node to its virtual cluster', () => import('./commands/change/promote.ts')],
+    ['rollback', 'restore an earlier configuration', () => import('./commands/change/rollback.ts')],
+    ['policy', 'show and change policies, approve changes', () => import('./commands/change/policy.ts')],
+    ['emergency', 'start and end an emergency', () => import('./commands/change/emergency.ts')],
+  ],
+  'Read the journal:': [
+    ['log', 'list entries', () => import('./commands/read/log.ts')],
+    ['show', 'show one entry', () => import('./commands/read/show.ts')],
+    ['diff', 'compare two configurations', () => import('./commands/read/diff.ts')],
+    ['history', 'list every change of one key', () => import('./commands/read/history.ts')],
+    ['blame', 'show which entry set each key', () => import('./commands/read/blame.ts')],
+    ['export', 'print configuration for commit and apply', () => import('./commands/read/export.ts')],
+    ['file', 'print the content of a file', () => import('./commands/read/file.ts')],
+    ['watch', 'print updates as they are committed', () => import('./commands/read/watch.ts')],
+  ],
+  'Compute nodes:': [
+    ['boot', 'boot like a compute node and print its configuration', () => import('./commands/nodes/boot.ts')],
+    ['storm', 'boot many nodes at once and measure the time', () => import('./commands/nodes/storm.ts')],
+    ['node', 'show, assign and change compute nodes', () => import('./commands/nodes/node.ts')],
+    ['group', 'name lists of compute nodes', () => import('./commands/nodes/group.ts')],
+    ['overlay', 'show, rebuild and verify boot overlays', () => import('./commands/nodes/overlay.ts')],
+    ['op', 'write and read the audit log', () => import('./commands/nodes/op.ts')],
+  ],
+  'Maintain the cluster:': [
+    ['status', 'show the leader, members and alarms', () => import('./commands/cluster/status.ts')],
+    ['doctor', 'check this machine as a member of a cluster'],
+    ['member', 'add, promote and remove members, transfer leadership', () => import('./commands/cluster/member.ts')],
+    ['snapshot', 'take a snapshot now', () => import('./commands/cluster/snapshot.ts')],
+    ['backup', 'create, list, verify and prune backups'],
+    ['restore', 'restore a backup'],
+    ['import', 'take over the data of the Rust journal'],
+    ['verify', 'check a journal, a data directory or a backup', () => import('./commands/cluster/verify.ts')],
+    ['wal', 'inspect, check and repair a data directory'],
+    ['completion', 'print a completion script for bash, zsh or fish', () => import('./commands/cluster/completion.ts')],
+  ],
+};
 
-  {
-    name: 'capture',
-    summary: 'print the configuration of this machine as a state delta',
-    group: CHANGE,
-    load: () => import('./commands/change/capture.ts'),
-  },
-  {
-    name: 'commit',
-    summary: 'commit a state delta',
-    group: CHANGE,
-    load: () => import('./commands/change/commit.ts'),
-  },
-  {
-    name: 'apply',
-    summary: 'commit what a site file declares',
-    group: CHANGE,
-    load: () => import('./commands/change/apply.ts'),
-  },
-  {
-    name: 'edit',
-    summary: 'change configuration in an editor',
-    group: CHANGE,
-    load: () => import('./commands/change/edit.ts'),
-  },
-  {
-    name: 'set',
-    summary: 'set one value',
-    group: CHANGE,
-    load: () => import('./commands/change/set.ts'),
-  },
-  {
-    name: 'unset',
-    summary: "end a scope's own value",
-    group: CHANGE,
-    load: () => import('./commands/change/unset.ts'),
-  },
-  {
-    name: 'promote',
-    summary: 'give the changes of a node to its virtual cluster',
-    group: CHANGE,
-    load: () => import('./commands/change/promote.ts'),
-  },
-  {
-    name: 'rollback',
-    summary: 'restore an earlier configuration',
-    group: CHANGE,
-    load: () => import('./commands/change/rollback.ts'),
-  },
-  {
-    name: 'policy',
-    summary: 'show and change policies, approve changes',
-    group: CHANGE,
-    load: () => import('./commands/change/policy.ts'),
-  },
-  {
-    name: 'emergency',
-    summary: 'start and end an emergency',
-    group: CHANGE,
-    load: () => import('./commands/change/emergency.ts'),
-  },
-
-  { name: 'log', summary: 'list entries', group: READ, load: () => import('./commands/read/log.ts') },
-  { name: 'show', summary: 'show one entry', group: READ, load: () => import('./commands/read/show.ts') },
-  {
-    name: 'diff',
-    summary: 'compare two configurations',
-    group: READ,
-    load: () => import('./commands/read/diff.ts'),
-  },
-  {
-    name: 'history',
-    summary: 'list every change of one key',
-    group: READ,
-    load: () => import('./commands/read/history.ts'),
-  },
-  {
-    name: 'blame',
-    summary: 'show which entry set each key',
-    group: READ,
-    load: () => import('./commands/read/blame.ts'),
-  },
-  {
-    name: 'export',
-    summary: 'print configuration for commit and apply',
-    group: READ,
-    load: () => import('./commands/read/export.ts'),
-  },
-  {
-    name: 'file',
-    summary: 'print the content of a file',
-    group: READ,
-    load: () => import('./commands/read/file.ts'),
-  },
-  {
-    name: 'watch',
-    summary: 'print updates as they are committed',
-    group: READ,
-    load: () => import('./commands/read/watch.ts'),
-  },
-
-  {
-    name: 'boot',
-    summary: 'boot like a compute node and print its configuration',
-    group: NODES,
-    load: () => import('./commands/nodes/boot.ts'),
-  },
-  {
-    name: 'storm',
-    summary: 'boot many nodes at once and measure the time',
-    group: NODES,
-    load: () => import('./commands/nodes/storm.ts'),
-  },
-  {
-    name: 'node',
-    summary: 'show, assign and change compute nodes',
-    group: NODES,
-    load: () => import('./commands/nodes/node.ts'),
-  },
-  {
-    name: 'group',
-    summary: 'name lists of compute nodes',
-    group: NODES,
-    load: () => import('./commands/nodes/group.ts'),
-  },
-  {
-    name: 'overlay',
-    summary: 'show, rebuild and verify boot overlays',
-    group: NODES,
-    load: () => import('./commands/nodes/overlay.ts'),
-  },
-  {
-    name: 'op',
-    summary: 'write and read the audit log',
-    group: NODES,
-    load: () => import('./commands/nodes/op.ts'),
-  },
-
-  {
-    name: 'status',
-    summary: 'show the leader, members and alarms',
-    group: CLUSTER,
-    load: () => import('./commands/cluster/status.ts'),
-  },
-  {
-    name: 'doctor',
-    summary: 'check this machine as a member of a cluster',
-    group: CLUSTER,
-  },
-  {
-    name: 'member',
-    summary: 'add, promote and remove members, transfer leadership',
-    group: CLUSTER,
-    load: () => import('./commands/cluster/member.ts'),
-  },
-  {
-    name: 'snapshot',
-    summary: 'take a snapshot now',
-    group: CLUSTER,
-    load: () => import('./commands/cluster/snapshot.ts'),
-  },
-  {
-    name: 'backup',
-    summary: 'create, list, verify and prune backups',
-    group: CLUSTER,
-  },
-  {
-    name: 'restore',
-    summary: 'restore a backup',
-    group: CLUSTER,
-  },
-  {
-    name: 'import',
-    summary: 'take over the data of the Rust journal',
-    group: CLUSTER,
-  },
-  {
-    name: 'verify',
-    summary: 'check a journal, a data directory or a backup',
-    group: CLUSTER,
-    load: () => import('./commands/cluster/verify.ts'),
-  },
-  {
-    name: 'wal',
-    summary: 'inspect, check and repair a data directory',
-    group: CLUSTER,
-  },
-  {
-    name: 'completion',
-    summary: 'print a completion script for bash, zsh or fish',
-    group: CLUSTER,
-    load: () => import('./commands/cluster/completion.ts'),
-  },
-];
+export const COMMANDS: readonly CommandEntry[] = Object.entries(GROUPS).flatMap(([group, rows]) =>
+  rows.map(([name, summary, load]) => ({ name, summary, group, load })),
+);

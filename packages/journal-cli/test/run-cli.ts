@@ -96,9 +96,12 @@ export async function runHere(
   return { code, stdout: stdout.text, stderr: stderr.text };
 }
 
-/** Returns the error line without the name of the program. Throws if there are several lines. */
+/** Returns the error line without the name of the program. Throws if more than a usage line follows. */
 export function failureLine(result: CliResult): string {
-  const lines = result.stderr.trimEnd().split('\n');
+  const lines = result.stderr
+    .trimEnd()
+    .replace(/\nusage: pact-journal .*$/u, '')
+    .split('\n');
   if (lines.length !== 1) throw new Error(`expected one line on stderr, got:\n${result.stderr}`);
   return (lines[0] ?? '').replace(/^pact-journal: /u, '');
 }

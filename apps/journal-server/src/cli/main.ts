@@ -1,5 +1,5 @@
 /** Entry point of the command line. It runs from `dist/cli.js`, or from the source with type stripping. */
-import { main } from '@pact-journal/journal-cli/internal/program';
+import { startQuickly } from '@pact-journal/journal-cli/internal/quick';
 import { SERVER_COMMANDS } from './registry.ts';
 
-await main(SERVER_COMMANDS);
+if (!startQuickly()) await (await import('@pact-journal/journal-cli/internal/program')).main(SERVER_COMMANDS);

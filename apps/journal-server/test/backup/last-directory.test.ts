@@ -187,7 +187,7 @@ test('a restore from a directory supports the same options as a restore from a b
     join(home, 'tried'),
     '--dry-run',
   ]);
-  expect(tried.stdout).toContain('up to index 10; the 1 log entries after it are restored too');
+  expect(tried.stdout).toContain('up to index 10; the 1 log entry after it is restored too');
   expect(readdirSync(home)).not.toContain('tried');
 });
 

@@ -3,7 +3,7 @@ import { deltaSize, foldNames, formatScope, nodesIn, type StateDelta } from '@pa
 import type { Omissions } from '@pact-journal/site-config/internal/import';
 import type { CliContext } from '../context.ts';
 import { countDelta, formatCounts, printDelta } from '../output/render.ts';
-import { formatCount, shorten } from '../output/tables.ts';
+import { counted, formatCount, shorten } from '../output/tables.ts';
 import type { Change, Plan } from './plan.ts';
 
 /** Longer lists of nodes are cut. */
@@ -17,7 +17,7 @@ export function printPlan({ globals, out }: CliContext, plan: Plan, omitted: Omi
   }
   if (plan.created.length > 0) out.line(`new virtual clusters: ${plan.created.join(', ')}`);
   for (const { nodes, from, to } of plan.moves) {
-    const whom = `${formatCount(nodes.length)} nodes (${shorten(foldNames(nodes), NODES_WIDTH)})`;
+    const whom = `${counted(nodes.length, 'nodes')} (${shorten(foldNames(nodes), NODES_WIDTH)})`;
     out.line(`assign ${whom} to ${to}${from === null ? '' : `, now in ${from}`}`);
   }
   for (const { scope, delta } of plan.vclusters.filter((change) => deltaSize(change.delta) > 0)) {
@@ -42,7 +42,7 @@ function printNodes(out: CliContext['out'], changes: readonly Change[]): void {
     const [first] = group;
     if (first === undefined) continue;
     const others = group.slice(1).reduce((count, { scope }) => count + nodesIn(scope).length, 0);
-    const more = others === 0 ? '' : `, and other values of these keys on ${formatCount(others)} nodes`;
+    const more = others === 0 ? '' : `, and other values of these keys on ${counted(others, 'nodes')}`;
     const name = shorten(formatScope(first.scope), NODES_WIDTH);
     out.line(`${name}: ${formatCounts(countDelta(first.delta))}${more}`);
     printDelta(out, first.delta);

@@ -1,8 +1,9 @@
 /** Moves compute nodes to a virtual cluster: with one entry if all of them come from the same one. */
-import type { ComputeNodeId, VClusterId } from '@pact-journal/journal-state';
+import { foldNames, type ComputeNodeId, type VClusterId } from '@pact-journal/journal-state';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
 import type { CliContext } from '../context.ts';
 import { printPending } from '../policy/approvals.ts';
+import { printDryRun } from '../output/preview.ts';
 import { formatCount } from '../output/tables.ts';
 import { knownNodes } from './known-nodes.ts';
 
@@ -86,4 +87,19 @@ export function groupByVCluster(
     else group.push(node);
   }
   return groups.values();
+}
+
+/** Prints the nodes that `assignNodes` would move. */
+export async function previewMoves(
+  context: CliContext,
+  journal: JournalClient,
+  nodes: readonly ComputeNodeId[],
+  to: VClusterId | null,
+): Promise<void> {
+  const known = await knownNodes(journal, nodes);
+  const moves = [...groupByVCluster(nodes, known)]
+    .map((node_ids) => ({ node_ids, from: known.get(node_ids[0] ?? '') ?? null, to }))
+    .filter(({ from }) => from !== to);
+  const lines = moves.map(({ node_ids, from }) => `${foldNames(node_ids)}: ${from ?? '-'} -> ${to ?? '-'}`);
+  printDryRun(context, { moves }, lines);
 }

@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JournalClient, MemberSummary } from '@pact-journal/journal-client';
 import { CliError } from '../errors.ts';
+import { counted } from '../output/tables.ts';
 
 const POLL_MS = 200;
 /** The leader promotes a learner only if it is at most this far behind. */
@@ -67,5 +68,5 @@ function isCaughtUp(member: MemberSummary | undefined): boolean {
 function describe(member: MemberSummary | undefined): string {
   if (member === undefined) return 'it is no longer a member';
   if (member.active !== true) return 'it does not respond';
-  return `it is ${String(member.lag_entries ?? 0)} entries behind`;
+  return `it is ${counted(member.lag_entries ?? 0, 'entries')} behind`;
 }

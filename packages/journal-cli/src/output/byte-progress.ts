@@ -1,7 +1,7 @@
 /** Shows the progress of work that is measured in bytes, with rate and remaining time. */
 import type { CliContext } from '../context.ts';
 import { startProgress } from './progress.ts';
-import { formatBytes, formatCount } from './tables.ts';
+import { formatBytes, counted } from './tables.ts';
 
 export interface ByteProgress {
   update(doneBytes: number, entries?: number): void;
@@ -15,7 +15,7 @@ export function startByteProgress(context: CliContext, totalBytes: number, verb:
     const seconds = (performance.now() - startedMs) / 1_000;
     const rate = seconds === 0 ? 0 : doneBytes / seconds;
     const left = rate === 0 ? 'unknown' : formatSeconds((totalBytes - doneBytes) / rate);
-    const done = entries === 0 ? '' : `${formatCount(entries)} entries, `;
+    const done = entries === 0 ? '' : `${counted(entries, 'entries')}, `;
     return `${verb} ${formatBytes(doneBytes)} of ${formatBytes(totalBytes)}, ${done}${formatBytes(rate)}/s, ${left} left`;
   });
   return {

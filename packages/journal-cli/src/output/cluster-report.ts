@@ -34,6 +34,9 @@ export interface ClusterReport extends ClusterStatus {
   readonly members: readonly MemberReport[];
   /** Missing if the caller cannot list compute nodes. */
   readonly nodes?: NodesReport;
+  /** These lists contain only what the caller can read. */
+  readonly emergencies: Awaited<ReturnType<JournalClient['emergencies']>>;
+  readonly approvals: Awaited<ReturnType<JournalClient['approvals']>>;
 }
 
 /** The answer of a member, and the reason if it does not respond at its client address. */
@@ -53,7 +56,12 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
   const alarms: AlarmStatus[] = answers.flatMap(({ status }) => status?.alarms ?? []);
   // A removed member is not in the list, but its alarms matter too.
   if (!first.members.some(({ id }) => id === first.node_id)) alarms.push(...first.alarms);
-  const nodes = await reportNodes(journal);
+  const [nodes, emergencies, listed] = await Promise.all([
+    reportNodes(journal),
+    journal.emergencies(undefined, { deadlineMs: MEMBER_TIMEOUT_MS }).catch(() => []),
+    journal.approvals(undefined, { deadlineMs: MEMBER_TIMEOUT_MS }).catch(() => []),
+  ]);
+  const approvals = listed.filter(({ status }) => status === 'pending');
   // The first member can be an older one, which reports no level.
   const levels = answers.flatMap(({ status }) => status?.feature_level ?? []);
   const feature_level = levels.length === 0 ? null : Math.max(...levels);
@@ -61,7 +69,15 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
     .map(({ status }) => status)
     .find((status) => typeof status?.feature_level === 'number');
   const members = first.members.map((member, at) => describe(withLevel(member, known), answers[at] ?? {}));
-  return { ...first, feature_level, members, alarms, ...(nodes === undefined ? {} : { nodes }) };
+  return {
+    ...first,
+    feature_level,
+    members,
+    alarms,
+    emergencies,
+    approvals,
+    ...(nodes === undefined ? {} : { nodes }),
+  };
 }
 
 async function ask(context: CliContext, journal: JournalClient, member: MemberSummary): Promise<Answer> {

@@ -14,7 +14,7 @@ export interface NodesReport {
 }
 
 export const COUNTED_MAX = 1_000;
-const SHOWN_MAX = 10;
+export const SHOWN_MAX = 10;
 
 /** Returns the columns for reports, after the columns of the caller. */
 export const REPORT_COLUMNS = ['BOOTED', 'SINCE', 'DIFFERS'] as const;

@@ -4,7 +4,14 @@ import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import type { EntryPreview } from '@pact-journal/journal-client';
 import { countDelta, describeScope, formatCounts, printDelta } from './render.ts';
-import { formatCount } from './tables.ts';
+import { counted } from './tables.ts';
+
+/** Prints the changes of a dry run that are not a state delta, one per line. */
+export function printDryRun({ globals, out }: CliContext, json: object, changes: readonly string[]): void {
+  if (globals.json) return out.json({ dry_run: true, ...json });
+  for (const line of changes.length === 0 ? ['nothing would change'] : changes) out.line(line);
+  out.line('this was a dry run, so nothing was committed');
+}
 
 /** Prints the preview. Throws if the journal would refuse the entry. */
 export function printPreview(context: CliContext, preview: EntryPreview): void {
@@ -29,8 +36,8 @@ export function printPreview(context: CliContext, preview: EntryPreview): void {
   const changes = new Set(deltas.map((delta) => formatCounts(countDelta(delta)) || 'nothing'));
   const change = [...changes].join(' or ');
   context.out.line(
-    `would change ${change} on ${formatCount(preview.affected_nodes)} nodes, ` +
-      `${formatCount(preview.affected_vclusters)} overlays to rebuild; this was a dry run, so nothing was committed`,
+    `would change ${change} on ${counted(preview.affected_nodes, 'nodes')}, ` +
+      `${counted(preview.affected_vclusters, 'overlays')} to rebuild; this was a dry run, so nothing was committed`,
   );
   if (preview.wants_approval) context.out.line('a second person would have to approve it');
 }

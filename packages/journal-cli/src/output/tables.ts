@@ -113,7 +113,13 @@ export function formatBytes(bytes: number): string {
 
 /** Formats 1234567 as `1,234,567`. */
 export function formatCount(count: number): string {
-  return count.toLocaleString('en-US');
+  // toLocaleString would first load the data of ICU.
+  return String(count).replace(/\B(?=(?:\d{3})+$)/gu, ',');
+}
+
+/** Formats `1 key` and `1,234 keys`. */
+export function counted(count: number, plural: string): string {
+  return `${formatCount(count)} ${count === 1 ? plural.replace(/ies$/u, 'y').replace(/s$/u, '') : plural}`;
 }
 
 const SPANS = [

@@ -2,7 +2,7 @@
 import type { DecisionReceipt, JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import type { CliContext } from '../context.ts';
-import { describeFailure, EXIT_CODES } from '../errors.ts';
+import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../options.ts';
 import { formatTime } from '../output/render.ts';
@@ -22,8 +22,12 @@ export function registerApprovals(policy: Command, context: CliContext): void {
     .command('approvals')
     .description('List changes that wait for approval by a second person, as far as you can read them.')
     .argument('[name]', 'only changes of this compute node, or of this virtual cluster and its nodes')
-    .action((name: string | undefined) =>
+    .option('--vcluster <name>', 'only this virtual cluster and its nodes', (name) => `vcluster ${name}`)
+    .option('--node <name>', 'only this compute node', (name) => `node ${name}`)
+    .action((given: string | undefined, flags: { readonly vcluster?: string; readonly node?: string }) =>
       withJournal(context, async (journal) => {
+        const [name, other] = [given, flags.node, flags.vcluster].filter((each) => each !== undefined);
+        if (other !== undefined) throw new CliError('usage', 'too many names: pass one');
         const approvals = await (name === undefined ? journal.approvals() : approvalsOf(journal, name));
         if (context.globals.json) {
           for (const each of approvals) context.out.json(each);

@@ -2,7 +2,7 @@
 import type { JournalState } from '@pact-journal/journal-state';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
-import { formatCount, printFields } from '../output/tables.ts';
+import { counted, formatCount, printFields } from '../output/tables.ts';
 
 export interface Verified {
   readonly target: string;
@@ -106,7 +106,7 @@ function printChain(context: CliContext, verified: Verified, chain: Chain, expec
   printFields(context.out, [
     [kind, verified.target],
     ['cluster', clusterId ?? '-'],
-    ['entries', `${formatCount(chain.entries)}, and ${formatCount(chain.operations)} operations`],
+    ['entries', `${formatCount(chain.entries)}, and ${counted(chain.operations, 'operations')}`],
     ['head hash', chain.headHash],
     ['digest', chain.digest],
     ...details,

@@ -15,12 +15,12 @@ import {
   verifyBackup,
 } from '@pact-journal/journal-backup/internal/backup';
 import {
+  counted as plural,
   startByteProgress,
   type ByteProgress,
   type CliContext,
   CliError,
   formatBytes,
-  formatCount,
   formatMoment,
 } from '@pact-journal/journal-cli/internal/commands';
 import { refuseForeignDirectory } from '../../server/lifecycle/foreign-directory.ts';
@@ -88,9 +88,9 @@ async function backupOrigin(
         ? [
             [
               'from the snapshot',
-              `of ${formatMoment(snapshot.clock)}, ${formatCount(snapshot.entries)} entries`,
+              `of ${formatMoment(snapshot.clock)}, ${plural(snapshot.entries, 'entries')}`,
             ],
-            ['and log', `${formatCount(batches.length)} objects`],
+            ['and log', plural(batches.length, 'objects')],
             ['read', `${formatBytes(counted.readBytes)}, no problem found`],
             ['the backup ends at', describeReach(reach)],
           ]
@@ -132,7 +132,7 @@ function directoryOrigin(directory: string, remains: DirectoryRemains, target: T
 function describeCommitted({ index }: Restored, commitIndex: number): string {
   const after = index - commitIndex;
   if (after <= 0) return 'all of it';
-  return `up to index ${String(commitIndex)}; the ${formatCount(after)} log entries after it are restored too`;
+  return `up to index ${String(commitIndex)}; the ${plural(after, 'log entries')} after it ${after === 1 ? 'is' : 'are'} restored too`;
 }
 
 /** Warns about entries that are no longer readable. */

@@ -1,5 +1,6 @@
 import { type Repository, verifyBackup } from '@pact-journal/journal-backup/internal/backup';
 import {
+  counted,
   startByteProgress,
   type ByteProgress,
   type CliContext,
@@ -39,7 +40,7 @@ export async function verifyRepository(
         ],
         [
           'objects',
-          `${formatCount(found.objects)} (${formatCount(found.snapshots)} snapshots, ${formatCount(found.logObjects)} log objects), ${formatBytes(found.sizeBytes)}`,
+          `${formatCount(found.objects)} (${counted(found.snapshots, 'snapshots')}, ${counted(found.logObjects, 'log objects')}), ${formatBytes(found.sizeBytes)}`,
         ],
         ...(found.gaps === 0
           ? []

@@ -55,7 +55,9 @@ export function register(program: Command, context: CliContext): void {
       const counts = DELTA_KINDS.filter((kind) => delta[kind].length > 0).map(
         (kind) => `${String(delta[kind].length)} ${kind}`,
       );
-      context.out.note(`captured ${String(itemCount(delta))} items: ${counts.join(', ')}`);
+      context.out.note(
+        `captured ${String(itemCount(delta))} ${itemCount(delta) === 1 ? 'item' : 'items'}: ${counts.join(', ')}`,
+      );
       const skipped = capture.leftOut.map((part) => `${String(part.count)} ${part.kind} (${part.reason})`);
       const hostItems = `${String(itemCount(capture.hostDelta))} host's own`;
       if (flags.splitHost !== undefined) context.out.note(`wrote ${hostItems} to ${flags.splitHost}`);

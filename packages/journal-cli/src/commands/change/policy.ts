@@ -1,4 +1,5 @@
 /** `pact-journal policy`: shows and changes the policy of a virtual cluster, and approves changes. */
+import { isDeepStrictEqual } from 'node:util';
 import { parsePolicy, type VClusterPolicy } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import {
@@ -17,12 +18,14 @@ import { withJournal } from '../../connection/journal.ts';
 import { addAuthorOptions, authorOf, collect, type AuthorFlags } from '../../options.ts';
 import { printPending, registerApprovals, registerDecision } from '../../policy/approvals.ts';
 import { registerEvaluate } from '../../policy/evaluate.ts';
+import { printDryRun } from '../../output/preview.ts';
 import { printFields } from '../../output/tables.ts';
 
 interface SetFlags extends AuthorFlags, CreateFlags {
   readonly file?: string;
   readonly set?: readonly string[];
   readonly message?: string;
+  readonly dryRun?: boolean;
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -57,6 +60,7 @@ export function register(program: Command, context: CliContext): void {
     .argument('<vcluster>', 'the virtual cluster')
     .option('-f, --file <file>', 'policy as JSON; - reads standard input')
     .option('--set <field=value>', 'change one field, repeatable; the value is JSON or text', collect)
+    .option('--dry-run', 'show the changes; commit nothing')
     .option('-m, --message <text>', 'why');
   addAuthorOptions(addCreateOption(set));
   set.action(async (vcluster: string, flags: SetFlags) => {
@@ -72,6 +76,8 @@ export function register(program: Command, context: CliContext): void {
       await checkNewNames(journal, [{ VCluster: vcluster }], flags);
       const base = withoutGivenId(given ?? { ...(await journal.policy(vcluster)) }, vcluster);
       const wanted = checked({ ...base, ...changes }, vcluster, '--set');
+      if (flags.dryRun === true)
+        return printChanges(context, { ...(await journal.policy(vcluster)) }, wanted);
       const outcome = await journal.setPolicy(vcluster, wanted, authorOf(flags), flags.message ?? '');
       if (context.globals.json) context.out.json(outcome);
       else if ('pending_approval' in outcome) printPending(context, outcome.approval_id);
@@ -83,6 +89,19 @@ export function register(program: Command, context: CliContext): void {
   registerApprovals(policy, context);
   registerDecision(policy, context, { name: 'approve', decision: 'approved' });
   registerDecision(policy, context, { name: 'deny', decision: 'rejected' });
+}
+
+function printChanges(context: CliContext, current: Table, wanted: VClusterPolicy): void {
+  const changes = Object.entries(wanted)
+    .filter(
+      ([field, value]) =>
+        (field !== 'policy_id' || value !== '') && !isDeepStrictEqual(current[field], value),
+    )
+    .map(([field, value]: [string, unknown]) => ({ field, from: current[field], to: value }));
+  const lines = changes.map(
+    ({ field, from, to }) => `${field}: ${JSON.stringify(from)} -> ${JSON.stringify(to)}`,
+  );
+  printDryRun(context, { changes }, lines);
 }
 
 /** Removes the id that the journal assigned to this version of the policy. The next version gets a new one. */

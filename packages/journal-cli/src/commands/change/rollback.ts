@@ -15,6 +15,7 @@ import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
+import { splitKey } from '../../forms.ts';
 import { appendEach } from '../../input/each-node.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { checkedEntry } from '../../input/new-entry.ts';
@@ -100,11 +101,9 @@ function firstOf(keys: readonly string[]): string {
 }
 
 function collectKeys(text: string, previous: readonly NamedKey[] = []): readonly NamedKey[] {
-  const [name = '', ...rest] = text.split('/');
+  const [name, key] = splitKey(text);
   const kind = parseChoice('--only', DELTA_KINDS)(name);
-  // A mount or a file is a path, so `mounts/scratch` is the mount point /scratch.
-  const isPath = kind === 'mounts' || kind === 'files';
-  return [...previous, { kind, key: canonicalKey(kind, `${isPath ? '/' : ''}${rest.join('/')}`) }];
+  return [...previous, { kind, key: canonicalKey(kind, key) }];
 }
 
 /** Returns a delta that limits a rollback to these keys. */

@@ -5,10 +5,24 @@ import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { memberLag, memberState } from '../../output/members.ts';
-import { COUNTED_MAX, REPORT_COLUMNS, reportCells, type NodesReport } from '../../output/node-reports.ts';
+import {
+  COUNTED_MAX,
+  SHOWN_MAX,
+  REPORT_COLUMNS,
+  reportCells,
+  type NodesReport,
+} from '../../output/node-reports.ts';
 import type { Output } from '../../output/output.ts';
+import { describeScope, formatTime } from '../../output/render.ts';
 import { addWatchOption, printOrWatch, type WatchFlags } from '../../output/watching.ts';
-import { formatBytes, formatCount, formatSpan, printFields, printTable } from '../../output/tables.ts';
+import {
+  formatBytes,
+  formatCount,
+  formatSpan,
+  printFields,
+  printTable,
+  shorten,
+} from '../../output/tables.ts';
 
 const COLUMNS = ['ID', 'ROLE', 'STATE', 'LAG', 'VERSION', 'UP', 'DISK', 'FREE', 'GRPC'] as const;
 
@@ -16,7 +30,7 @@ export function register(program: Command, context: CliContext): void {
   const status = program
     .command('status')
     .description(
-      'Show the leader, all members, drifted nodes and all alarms. It asks every member, and shows why one does not answer. ' +
+      'Show the leader, all members, drifted nodes, emergencies, waiting approvals and all alarms. It asks every member, and shows why one does not answer. ' +
         'It exits with 3 if there is no leader.',
     );
   addWatchOption(status).action((flags: WatchFlags) =>
@@ -53,6 +67,22 @@ function print(out: Output, report: ClusterReport): void {
   for (const { id, no_answer_reason: reason } of report.members)
     if (reason !== null) out.line(`no answer from member ${String(id)}: ${reason}`);
   if (report.nodes !== undefined) printNodes(out, report.nodes);
+  const emergencies = report.emergencies.map(
+    ({ scope, started_at, reason }) =>
+      `emergency of ${describeScope(scope)} since ${formatTime(started_at)}: ${shorten(reason ?? '', 60)}`,
+  );
+  const approvals = report.approvals.map(
+    ({ approval_id, action, scope, requester }) =>
+      `approval ${approval_id} waits: ${action} of ${shorten(scope, 60)} by ${requester}`,
+  );
+  for (const [command, lines] of Object.entries({
+    'emergency list': emergencies,
+    'policy approvals': approvals,
+  })) {
+    for (const line of lines.slice(0, SHOWN_MAX)) out.line(line);
+    if (lines.length > SHOWN_MAX)
+      out.line(`and ${formatCount(lines.length - SHOWN_MAX)} more, see pact-journal ${command}`);
+  }
   for (const alarm of report.alarms) {
     out.line(
       `${out.colors.red('alarm')} ${alarm.code} on member ${String(alarm.node_id)} since ${alarm.since}: ${alarm.message}`,

@@ -8,7 +8,7 @@ import { CliError } from '../../errors.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { expandNodes, NODES_HELP, parseNodes } from '../../input/nodes.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
-import { formatCount, printTable } from '../../output/tables.ts';
+import { counted, formatCount, printTable } from '../../output/tables.ts';
 
 interface GroupFlags extends AuthorFlags {
   readonly message?: string;
@@ -33,7 +33,7 @@ export function register(program: Command, context: CliContext): void {
       await checkNewNames(journal, [scopeOfNodes(nodes)], flags);
       const receipt = await journal.setGroup(name, nodes, wordsOf(flags));
       if (context.globals.json) context.out.json(receipt);
-      else context.out.line(`@${name} has ${formatCount(nodes.length)} nodes`);
+      else context.out.line(`@${name} has ${counted(nodes.length, 'nodes')}`);
     }),
   );
 

@@ -11,7 +11,7 @@ import { isEmpty, planOf, type Plan } from '../../import/plan.ts';
 import { printPlan } from '../../import/print-plan.ts';
 import { confirm } from '../../input/confirm.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
-import { formatCount } from '../../output/tables.ts';
+import { counted, formatCount } from '../../output/tables.ts';
 
 interface ImportFlags extends AuthorFlags {
   readonly plan?: boolean;
@@ -79,5 +79,7 @@ function printApplied({ globals, out }: CliContext, applied: Applied): void {
   const { assigned, changed, pending } = applied;
   out.line(`assigned nodes: ${formatCount(assigned)}; scopes with new values: ${formatCount(changed)}`);
   if (pending > 0)
-    out.line(`${formatCount(pending)} changes wait for a second person: see "pact-journal policy approvals"`);
+    out.line(
+      `${counted(pending, 'changes')} ${pending === 1 ? 'waits' : 'wait'} for a second person: see "pact-journal policy approvals"`,
+    );
 }

@@ -17,12 +17,13 @@ import { appendEach, changeEach } from '../../input/each-node.ts';
 import { CliError } from '../../errors.ts';
 import { declaredKeys } from '../../input/declared.ts';
 import { checkNodes, requireNodes } from '../../input/known-nodes.ts';
-import { assignNodes } from '../../input/assign-nodes.ts';
+import { assignNodes, previewMoves } from '../../input/assign-nodes.ts';
 import { commitEntry } from '../../input/new-entry.ts';
 import { expandNodes, NODES_HELP, parseNodes, scopeOfNames } from '../../input/nodes.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { parseChoice, parseCount } from '../../input/parse.ts';
+import { printPreview } from '../../output/preview.ts';
 import { printDelta } from '../../output/render.ts';
 import { REPORT_COLUMNS, reportCells, reportFields } from '../../output/node-reports.ts';
 import { formatCount, printFields, printTable } from '../../output/tables.ts';
@@ -44,6 +45,7 @@ interface ListFlags extends WatchFlags {
 interface AssignFlags extends AuthorFlags {
   readonly create?: boolean;
   readonly none?: boolean;
+  readonly dryRun?: boolean;
   readonly message?: string;
 }
 
@@ -114,10 +116,12 @@ export function register(program: Command, context: CliContext): void {
       'Remove all values of compute nodes, for example for new machines. They then get them from their virtual cluster.',
     )
     .argument('<nodes>', NODES_HELP, parseNodes)
+    .option('--dry-run', 'show the changes; commit nothing')
     .option('-m, --message <text>', 'why');
   addAuthorOptions(reset).action((names: readonly string[], flags: AssignFlags) =>
     withJournal(context, async (journal) => {
       const entry = await resetEntry(context, journal, names, flags);
+      if (flags.dryRun === true) return printPreview(context, await journal.preview(entry));
       await appendEach(context, journal, [entry], ({ scopes }) => `reset ${scopes}`);
     }),
   );
@@ -129,6 +133,7 @@ export function register(program: Command, context: CliContext): void {
     .argument('[vcluster]', 'the virtual cluster')
     .addOption(new Option('--none', 'remove them from their virtual cluster'))
     .option('--create', 'create the virtual cluster if it does not exist, and accept new nodes')
+    .option('--dry-run', 'show the changes; commit nothing')
     .option('-m, --message <text>', 'why');
   addAuthorOptions(assign).action(
     (names: readonly string[], vcluster: string | undefined, flags: AssignFlags) => {
@@ -137,10 +142,11 @@ export function register(program: Command, context: CliContext): void {
       }
       return withJournal(context, async (journal) => {
         const author = authorOf(flags);
-        if (vcluster !== undefined && flags.create === true) await createVCluster(journal, vcluster, author);
-        else if (vcluster !== undefined) await checkVCluster(journal, vcluster);
+        if (vcluster !== undefined && flags.create !== true) await checkVCluster(journal, vcluster);
         const nodes = await expandNodes(context, journal, names);
         await checkNewNames(journal, [scopeOfNodes(nodes)], flags);
+        if (flags.dryRun === true) return previewMoves(context, journal, nodes, vcluster ?? null);
+        if (vcluster !== undefined && flags.create === true) await createVCluster(journal, vcluster, author);
         await assignNodes(context, journal, nodes, vcluster ?? null, {
           author,
           ...(flags.message === undefined ? {} : { message: flags.message }),
@@ -219,6 +225,8 @@ async function listNodes(
 
 function printNodes({ globals, out }: CliContext, rows: readonly NodeSummary[]): void {
   if (globals.json) return;
+  const collator = new Intl.Collator('en', { numeric: true });
+  const sorted = rows.toSorted((a, b) => collator.compare(a.node_id, b.node_id));
   const hasEnrollments = rows.some(({ enrollment_state }) => enrollment_state !== undefined);
   const hasReports = rows.some(({ booted_version, drift }) => (booted_version ?? drift) !== undefined);
   printTable(
@@ -228,7 +236,7 @@ function printNodes({ globals, out }: CliContext, rows: readonly NodeSummary[]):
       ...(hasEnrollments ? ['ENROLLMENT'] : []),
       ...(hasReports ? REPORT_COLUMNS : []),
     ],
-    rows.map((row) => [
+    sorted.map((row) => [
       ...[row.node_id, row.vcluster_id ?? '-', row.config_state, String(row.deviations)],
       ...(hasEnrollments ? [row.enrollment_state ?? '-'] : []),
       ...(hasReports ? reportCells(row) : []),

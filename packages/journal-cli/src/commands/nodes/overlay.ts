@@ -69,7 +69,7 @@ export function register(program: Command, context: CliContext): void {
         const verified = await withVCluster(context, vcluster, () => verifyOverlay(journal, vcluster));
         if (context.globals.json) return context.out.json(verified);
         context.out.line(
-          `the overlay of ${vcluster} at ${String(verified.version)} is correct: ${String(verified.keys)} keys, ${verified.checksum}`,
+          `the overlay of ${vcluster} at ${String(verified.version)} is correct: ${String(verified.keys)} ${verified.keys === 1 ? 'key' : 'keys'}, ${verified.checksum}`,
         );
       });
     });

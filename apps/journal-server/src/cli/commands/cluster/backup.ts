@@ -11,6 +11,8 @@ import {
   readTimeline,
 } from '@pact-journal/journal-backup/internal/backup';
 import {
+  counted,
+  printJsonList,
   type CliContext,
   withJournal,
   parseCount,
@@ -69,7 +71,7 @@ function exportNow(context: CliContext, call: 'createBackup' | 'startBackup'): P
     const report = await journal[call]({ deadlineMs: LONG_MS, attemptTimeoutMs: LONG_MS });
     if (context.globals.json) return context.out.json(report);
     context.out.line(
-      `restore point at log index ${String(report.index)} with ${formatCount(report.entries)} entries: ` +
+      `restore point at log index ${String(report.index)} with ${counted(report.entries, 'entries')}: ` +
         `${formatBytes(report.size_bytes)}, ${formatBytes(report.sent_bytes)} of them new, in ${report.url}`,
     );
   });
@@ -86,7 +88,7 @@ function registerStatus(backup: Command, context: CliContext): void {
         const lag =
           status.lag_seconds === null
             ? 'unknown'
-            : `${status.lag_seconds.toFixed(1)} s, ${formatCount(status.lag_entries ?? 0)} log entries`;
+            : `${status.lag_seconds.toFixed(1)} s, ${counted(status.lag_entries ?? 0, 'log entries')}`;
         printFields(context.out, [
           ['store', status.url === '' ? 'none (set backup.url)' : status.url],
           ['exported by', status.exporting ? `member ${String(status.node_id)}` : 'no member'],
@@ -107,12 +109,9 @@ function registerList(backup: Command, context: CliContext): void {
       withRepository(context, url, async (repository) => {
         const { clusterId, snapshots, reach } = await readAll(repository);
         if (context.globals.json) {
-          return context.out.json({
-            url: repository.url,
-            cluster_id: clusterId,
-            snapshots: snapshots.map(snapshotJson),
-            reach: reach === undefined ? null : reachJson(reach),
-          });
+          const list = { url: repository.url, cluster_id: clusterId, snapshots: snapshots.map(snapshotJson) };
+          const end = reach === undefined ? null : reachJson(reach);
+          return printJsonList(context, { ...list, reach: end }, list.snapshots);
         }
         printTable(
           context.out,
@@ -131,8 +130,8 @@ function registerList(backup: Command, context: CliContext): void {
           return context.out.line('the backup is empty: there is nothing to restore yet');
         context.out.line('');
         context.out.line(
-          `cluster ${clusterId}: you can restore any point from ${formatMoment(oldest.clock)} (${formatCount(oldest.entries)} entries) to ${formatMoment(reach.time)}` +
-            `${reach.entries === undefined ? '' : ` (${formatCount(reach.entries)} entries)`}, log index ${String(reach.index)}`,
+          `cluster ${clusterId}: you can restore any point from ${formatMoment(oldest.clock)} (${counted(oldest.entries, 'entries')}) to ${formatMoment(reach.time)}` +
+            `${reach.entries === undefined ? '' : ` (${counted(reach.entries, 'entries')})`}, log index ${String(reach.index)}`,
         );
       }),
     );
@@ -173,8 +172,8 @@ function registerPrune(backup: Command, context: CliContext): void {
             });
           }
           context.out.line(
-            `${dryRun ? 'would delete' : 'deleted'} ${formatCount(report.snapshots)} snapshots, ${formatCount(report.logObjects)} log objects ` +
-              `and ${formatCount(report.chunks)} chunks: ${formatBytes(report.freedBytes)}`,
+            `${dryRun ? 'would delete' : 'deleted'} ${counted(report.snapshots, 'snapshots')}, ${counted(report.logObjects, 'log objects')} ` +
+              `and ${counted(report.chunks, 'chunks')}: ${formatBytes(report.freedBytes)}`,
           );
         }),
     );

@@ -7,6 +7,7 @@ import {
   type RustImport,
 } from '@pact-journal/journal-backup/internal/rust-journal';
 import {
+  counted,
   type CliContext,
   CliError,
   formatCount,
@@ -128,11 +129,11 @@ function print({ globals, out }: CliContext, found: RustImport, outcome: Outcome
   printFields(out, [
     [
       imported ? 'imported' : 'would import',
-      `${formatCount(entries)} entries, state of ${formatMoment(state.clock)}`,
+      `${counted(entries, 'entries')}, state of ${formatMoment(state.clock)}`,
     ],
     ['new entries', `${formatCount(added)}, with its policies and pending approvals`],
     ['compute nodes', formatCount(state.nodeCount)],
-    ['audit log', `${formatCount(state.operationCount)} operations`],
+    ['audit log', counted(state.operationCount, 'operations')],
     ...(uncommitted === 0 ? [] : [['possibly not committed', describeUncommitted(uncommitted)] as const]),
     ['head hash', state.headHash],
     ['digest', digest],
@@ -141,4 +142,4 @@ function print({ globals, out }: CliContext, found: RustImport, outcome: Outcome
 }
 
 const describeUncommitted = (count: number): string =>
-  `${formatCount(count)} log entries at the end; without --uncommitted, they are left out`;
+  `${counted(count, 'log entries')} at the end; without --uncommitted, they are left out`;

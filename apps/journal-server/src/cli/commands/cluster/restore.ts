@@ -15,7 +15,7 @@ import {
   type CliContext,
   CliError,
   parseCount,
-  formatCount,
+  counted,
   formatMoment,
   printFields,
 } from '@pact-journal/journal-cli/internal/commands';
@@ -176,7 +176,7 @@ function printRehearsed(context: CliContext, report: Report): void {
   const { entries, clock, headHash, digest } = restored;
   printFields(context.out, [
     ['would restore', `${origin.description} into ${dataDir}`],
-    ['which is', `${formatCount(entries)} entries, state of ${formatMoment(clock)}`],
+    ['which is', `${counted(entries, 'entries')}, state of ${formatMoment(clock)}`],
     ['head hash', headHash],
     ['digest', digest],
     ['cluster', clusterId],
@@ -210,7 +210,7 @@ function printRestored(context: CliContext, report: Report): void {
     });
   }
   printFields(context.out, [
-    ['restored', `${origin.description}: ${formatCount(entries)} entries, state of ${formatMoment(clock)}`],
+    ['restored', `${origin.description}: ${counted(entries, 'entries')}, state of ${formatMoment(clock)}`],
     ['head hash', headHash],
     ['digest', digest],
     ['data directory', dataDir],

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import type { Command } from 'commander';
 import type { WalRepair } from '@pact-journal/wal-storage';
 import {
+  counted,
   type CliContext,
   CliError,
   formatBytes,
@@ -104,8 +105,8 @@ export function register(program: Command, context: CliContext): void {
           context.out.line(`${mark} ${finding.code}: ${finding.message}`);
         }
         context.out.line(
-          `${formatCount(found.entries)} entries (${String(found.firstIndex)} to ${String(found.lastIndex)}) in ` +
-            `${formatCount(found.files)} files of ${formatBytes(found.sizeBytes)}, ${formatCount(found.snapshots)} snapshots`,
+          `${counted(found.entries, 'entries')} (${String(found.firstIndex)} to ${String(found.lastIndex)}) in ` +
+            `${counted(found.files, 'files')} of ${formatBytes(found.sizeBytes)}, ${counted(found.snapshots, 'snapshots')}`,
         );
         if (damage.length > 0) context.out.line(COPY_HINT);
       }

@@ -1,0 +1,48 @@
+/** Builds the bundle that `src/quick.ts` starts. */
+import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { build } from 'esbuild';
+import { QUICK_COMMANDS } from './src/quick.ts';
+
+/** Writes `quick.cjs` and the licenses of the packages in it to `folder`. Returns the paths of its modules. */
+export async function buildBundle(folder: string, packageFolder = '.'): Promise<readonly string[]> {
+  const { metafile } = await build({
+    stdin: { contents: "import { main } from './src/main.ts'; main({});", resolveDir: packageFolder },
+    outfile: join(folder, 'quick.cjs'),
+    bundle: true,
+    platform: 'node',
+    target: 'node22.15',
+    conditions: ['@pact-journal/source'],
+    // grpc-js needs the first one only in servers. The second one renews a login.
+    external: ['@grpc/proto-loader', 'openid-client'],
+    supported: { 'dynamic-import': false },
+    define: { 'import.meta.url': '__filename', 'import.meta.dirname': 'undefined' },
+    banner: { js: '(function (require, __filename) {' },
+    footer: { js: '})' },
+    format: 'cjs',
+    minify: true,
+    metafile: true,
+    plugins: [
+      {
+        name: 'only-quick-commands',
+        setup: (bundler) =>
+          bundler.onResolve({ filter: /^\.\/commands\// }, ({ path }) =>
+            QUICK_COMMANDS.includes(basename(path, '.ts')) ? undefined : { external: true },
+          ),
+      },
+    ],
+  });
+  const modules = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs));
+  const packages = new Set(modules.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []));
+  const licenses = [...packages].sort().map((path) => {
+    const files = readdirSync(path).filter((name) => /^(?:licen[sc]e|notice)/i.test(name));
+    const { name, version, license } = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8')) as Record<
+      string,
+      string
+    >;
+    const texts = files.map((file) => readFileSync(join(path, file), 'utf8'));
+    return [`${name} ${version} (${license})`, ...texts].join('\n\n');
+  });
+  writeFileSync(join(folder, 'quick.licenses.txt'), licenses.join('\n\n-----\n\n'));
+  return modules;
+}
