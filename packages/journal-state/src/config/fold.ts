@@ -107,6 +107,12 @@ export function resolveKeyAt(
   return undefined;
 }
 
+/** The fields of an entry that affect the configuration. */
+export type FoldEntry = Pick<
+  ConfigEntry,
+  'sequence' | 'entry_type' | 'scope' | 'state_delta' | 'parent' | 'expires' | 'keeps_until_changed'
+>;
+
 /** A value that a scope had from a wider one, and that the wider scopes no longer give it. */
 interface LostValue {
   readonly of: ConfigKey;
@@ -153,7 +159,7 @@ export class ConfigFold {
   }
 
   /** Applies an entry that is already in the log to the layers of its scope: one, or one per node of a list. */
-  apply(entry: ConfigEntry, layers: readonly Layer[]): void {
+  apply(entry: FoldEntry, layers: readonly Layer[]): void {
     if (!changesConfiguration(entry.entry_type)) return;
     if (entry.entry_type !== 'Rollback') for (const layer of layers) this.#declare(entry, layer);
     else if (entry.expires !== undefined) this.#expire(entry, entry.expires, layers);
@@ -161,7 +167,7 @@ export class ConfigFold {
     for (const layer of layers) layer.version = entry.sequence;
   }
 
-  #declare(entry: ConfigEntry, layer: Layer): void {
+  #declare(entry: FoldEntry, layer: Layer): void {
     const delta = entry.state_delta;
     if (delta === null) return;
     const { sequence } = entry;
@@ -205,7 +211,7 @@ export class ConfigFold {
 
   // -- rollback -------------------------------------------------------------------------------------------------
 
-  #rollBack(entry: ConfigEntry, layers: readonly Layer[]): void {
+  #rollBack(entry: FoldEntry, layers: readonly Layer[]): void {
     const target = entry.parent;
     assert(target !== null, 'a rollback names what to go back to');
     const reader = new VersionReader(this.#entries);
@@ -232,7 +238,7 @@ export class ConfigFold {
   }
 
   /** If wider scopes have changed since the target, the rolled back scope keeps the old values. */
-  #keep(lost: readonly LostValue[], entry: ConfigEntry, layer: Layer): void {
+  #keep(lost: readonly LostValue[], entry: FoldEntry, layer: Layer): void {
     const isKept = entry.keeps_until_changed === true;
     for (const { of, wanted } of lost) {
       if (layer.cell(of)?.isUnset === false) continue;
@@ -288,7 +294,7 @@ export class ConfigFold {
 
   // -- the end of a ttl -----------------------------------------------------------------------------------------
 
-  #expire(entry: ConfigEntry, expired: number, layers: readonly Layer[]): void {
+  #expire(entry: FoldEntry, expired: number, layers: readonly Layer[]): void {
     this.#endedBy.set(expired, entry.sequence);
     const delta = this.#entries.get(expired).state_delta;
     if (delta === null) return;

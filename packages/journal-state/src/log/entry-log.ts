@@ -26,6 +26,8 @@ const TYPE_NUMBERS: ReadonlyMap<EntryType, number> = new Map(
   ENTRY_TYPES.map((type, number) => [type, number]),
 );
 
+type IndexedEntry = Pick<ConfigEntry, 'sequence' | 'entry_type'>;
+
 /** Fields of an entry that only the journal sets. */
 export type EntryExtras = Pick<
   ConfigEntry,
@@ -76,6 +78,8 @@ export class EntryLog {
     timestamp: Timestamp,
     scope: ScopePosition,
     extras?: EntryExtras,
+    /** @deprecated Ignored. */
+    _text?: unknown,
   ): ConfigEntry {
     const sequence = entrySeq(this.length);
     const unhashed = unhashedEntry({ ...entry, ...extras, sequence, timestamp });
@@ -90,7 +94,7 @@ export class EntryLog {
       );
     }
     const appended = withHash(unhashed, this.#chain.commit());
-    this.index(appended, scope);
+    this.restored(appended, entry.author.principal, scope);
     return appended;
   }
 
@@ -107,10 +111,10 @@ export class EntryLog {
   }
 
   /** Adds the newest entry to the indexes. Call this after `restore`. */
-  index(entry: ConfigEntry, scope: ScopePosition): void {
+  restored(entry: IndexedEntry, principal: string, scope: ScopePosition): void {
     assert(entry.sequence < ENTRIES_MAX, 'sequences fit in 32 bits');
     const type = TYPE_NUMBERS.get(entry.entry_type) ?? 0;
-    const author = this.#authorNumber(entry.author.principal);
+    const author = this.#authorNumber(principal);
     this.#types.push(type);
     this.#scopes.push(scope.number);
     this.#previous.push(scope.newest + 1);

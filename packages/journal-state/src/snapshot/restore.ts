@@ -220,7 +220,7 @@ export class RestoreBuilder {
     const entry = json as unknown as ConfigEntry;
     const layers = scopes.layersFor(entry.scope);
     const [only = SEVERAL_NODES] = layers.length === 1 ? layers : [];
-    entries.index(entry, only);
+    entries.restored(entry, entry.author.principal, only);
     this.#tables.follow(entry, layers);
   }
 

@@ -3,6 +3,7 @@ import { RULES_NEWEST, RULES_WITH_LEVELS } from '../apply/rules.ts';
 import { canonicalJson, encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
 import type { Sha256 } from '../canonical.ts';
 import { ConfigFold } from '../config/fold.ts';
+import type { FoldEntry } from '../config/fold.ts';
 import type { Layer } from '../config/layer.ts';
 import { ScopeTable } from '../config/scopes.ts';
 import { EntryLog } from '../log/entry-log.ts';
@@ -70,8 +71,8 @@ export class Tables {
     this.fold = new ConfigFold(this.entries, this.scopes, this.nodes);
   }
 
-  /** Applies a new entry of the log to all tables. `layers`: one, or one per node of a list. */
-  follow(entry: ConfigEntry, layers: readonly Layer[]): void {
+  /** Applies a new entry of the log to the configuration. `layers`: one, or one per node of a list. */
+  followConfig(entry: FoldEntry, layers: readonly Layer[]): void {
     if (layers.length > 1) this.entries.linkNodes(entry.sequence, layers);
     for (const layer of layers) {
       layer.sequences?.push(entry.sequence);
@@ -80,6 +81,11 @@ export class Tables {
     }
     this.fold.apply(entry, layers);
     for (const layer of layers) if (isCrowded(layer)) this.crowded.add(layer);
+  }
+
+  /** Applies a new entry of the log to all tables that follow from the entries. */
+  follow(entry: ConfigEntry, layers: readonly Layer[]): void {
+    this.followConfig(entry, layers);
     this.history.add(payerOf(entry.author), entry.timestamp, this.entries.segments.newestSizeBytes);
     if (entry.entry_type === 'DriftDetected') this.#shareCost(entry);
     if (entry.entry_type === 'EmergencyStart') this.emergencies.start(entry);
