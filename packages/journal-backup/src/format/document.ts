@@ -46,7 +46,7 @@ export function openObject(key: string, kind: string, bytes: Uint8Array): Sealed
   const end = bytes.indexOf(0x0a);
   if (end < 0) throw damagedObject(key, 'has no complete first line');
   const line = Buffer.from(bytes.buffer, bytes.byteOffset, end).toString('utf8');
-  const document = parseLine(key, line);
+  const document = parseLine(key, line, 'its first line', 'a JSON object');
   const { sha256, ...rest } = document;
   if (typeof sha256 !== 'string' || sha256Hex(canonicalJson(rest)) !== sha256)
     throw damagedObject(key, 'its first line has a wrong hash');
@@ -79,14 +79,15 @@ function isSameText(line: string, bytes: Uint8Array, end: number): boolean {
   return Buffer.from(line, 'utf8').equals(bytes.subarray(0, end));
 }
 
-function parseLine(key: string, line: string): JsonObject {
+/** `subject` begins the reason in an error, for example `its first line`. */
+export function parseLine(key: string, line: string, subject: string, expected: string): JsonObject {
   try {
     const json: unknown = JSON.parse(line);
     if (isJsonObject(json)) return json;
   } catch (error) {
-    throw damagedObject(key, 'its first line is not JSON', error);
+    throw damagedObject(key, `${subject} is not JSON`, error);
   }
-  throw damagedObject(key, 'its first line is not a JSON object');
+  throw damagedObject(key, `${subject} is not ${expected}`);
 }
 
 export function isJsonObject(value: unknown): value is JsonObject {

@@ -10,7 +10,7 @@
 import { toLogIndex, toTerm, type Entry, type LogEntryType } from '@pact-journal/raft-core';
 import { loadZstd } from '@pact-journal/zstd';
 import { damagedObject } from '../errors.ts';
-import { Fields, isJsonObject, openObject, sealObject } from './document.ts';
+import { Fields, openObject, parseLine, sealObject } from './document.ts';
 import { parseLogKey } from './keys.ts';
 
 /** The state of a member after an entry. */
@@ -159,7 +159,7 @@ function decodeEntries(key: string, body: Uint8Array, rawSizeBytes: number): rea
 function decodeEntry(key: string, line: string): Entry {
   const at = line.indexOf(COMMAND_FIELD);
   const head = at < 0 ? line : `${line.slice(0, at)}}`;
-  const json = parseJson(key, head);
+  const json = parseLine(key, head, 'has a line that', 'a log entry');
   const [index, term, type, data] = [json['index'], json['term'], json['type'], json['data']];
   if (typeof index !== 'number' || typeof term !== 'number' || !isEntryType(type))
     throw damagedObject(key, 'has a line that is not a log entry');
@@ -168,16 +168,6 @@ function decodeEntry(key: string, line: string): Entry {
       ? Buffer.from(typeof data === 'string' ? data : '', 'base64')
       : Buffer.from(line.slice(at + COMMAND_FIELD.length, -1));
   return { index: toLogIndex(index), term: toTerm(term), type, data: bytes };
-}
-
-function parseJson(key: string, text: string): Readonly<Record<string, unknown>> {
-  try {
-    const json: unknown = JSON.parse(text);
-    if (isJsonObject(json)) return json;
-  } catch (error) {
-    throw damagedObject(key, 'has a line that is not JSON', error);
-  }
-  throw damagedObject(key, 'has a line that is not a log entry');
 }
 
 function isEntryType(value: unknown): value is LogEntryType {

@@ -10,16 +10,9 @@ import {
   type JournalState,
 } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
-import {
-  enrollmentOf,
-  entryOf,
-  isObject,
-  operationOf,
-  placeholderOf,
-  timeOf,
-  type RustRecord,
-} from './entries.ts';
+import { enrollmentOf, entryOf, operationOf, placeholderOf, timeOf, type RustRecord } from './entries.ts';
 import { membersOf, readJson, type JsonMember } from './json-members.ts';
+import { isJsonObject } from '../format/document.ts';
 
 /** The tables of a snapshot that are objects or arrays, in the order in which they must be read. */
 const TABLES = [
@@ -83,7 +76,7 @@ export class RustJournalBuilder {
       if (table === 'entries' && Number(key) < this.nextSequence) continue;
       const value = readJson(json, member);
       if (value === undefined && table !== 'entries') this.lost.push(`${name}: ${table} ${key} is damaged`);
-      if (isDamaged && isObject(value)) this.#known.add(identityOf(value));
+      if (isDamaged && isJsonObject(value)) this.#known.add(identityOf(value));
       this.#addMember(table, key, value);
     }
   }
@@ -93,7 +86,7 @@ export class RustJournalBuilder {
       case 'entries':
         // A missing entry would give all later ones another sequence.
         while (Number(key) > this.nextSequence) this.addDamaged('it is missing in the snapshot');
-        if (isObject(value)) this.#addEntry(value);
+        if (isJsonObject(value)) this.#addEntry(value);
         else this.addDamaged('it is damaged in the snapshot');
         break;
       case 'node_assignments':
@@ -106,13 +99,13 @@ export class RustJournalBuilder {
         this.#policies.set(key, value);
         break;
       case 'pending_approvals':
-        if (isObject(value)) this.#approvals.set(key, value);
+        if (isJsonObject(value)) this.#approvals.set(key, value);
         break;
       case 'audit_log':
         this.#operations.push(value);
         break;
       case 'enrollments':
-        if (isObject(value)) this.#enrollments.set(key, value);
+        if (isJsonObject(value)) this.#enrollments.set(key, value);
         break;
       case 'hw_index':
         this.#hardware.add(key);
@@ -125,7 +118,7 @@ export class RustJournalBuilder {
   /** Applies a command of the log. */
   apply(command: RustRecord): void {
     const [[type = '', content] = []] = Object.entries(command);
-    if (!isObject(content)) return;
+    if (!isJsonObject(content)) return;
     const { approval_id, node_id, policy, state, timestamp, to_vcluster_id, vcluster_id } = content;
     const node = String(node_id);
     switch (type) {
@@ -186,7 +179,7 @@ export class RustJournalBuilder {
 
   /** The Rust journal gives no sequence to an entry that it refuses. */
   #accepts({ author, parent, ttl_seconds }: RustRecord): boolean {
-    const { principal, role } = isObject(author) ? author : {};
+    const { principal, role } = isJsonObject(author) ? author : {};
     const ttl = typeof ttl_seconds === 'number' ? ttl_seconds : 0;
     return (
       principal !== '' &&
@@ -200,15 +193,15 @@ export class RustJournalBuilder {
     const approval = this.#approvals.get(id);
     if (approval?.['status'] !== 'Pending') return;
     const [requester, decider] = [approval['requester'], approver].map(
-      (who) => isObject(who) && who['principal'],
+      (who) => isJsonObject(who) && who['principal'],
     );
     if (requester !== decider) this.#approvals.set(id, { ...approval, approver, status: decision });
   }
 
   #register(enrollment: unknown): void {
-    if (!isObject(enrollment)) return;
+    if (!isJsonObject(enrollment)) return;
     const { hardware_identity, node_id } = enrollment;
-    const { mac_address, bmc_serial } = isObject(hardware_identity) ? hardware_identity : {};
+    const { mac_address, bmc_serial } = isJsonObject(hardware_identity) ? hardware_identity : {};
     const [mac, bmc] = [mac_address, bmc_serial].map((text) =>
       (typeof text === 'string' ? text : '').toLowerCase(),
     );
@@ -294,14 +287,14 @@ export class RustJournalBuilder {
       this.#note(`approval ${id}`, () => this.#addApproval(id, approval));
     for (const operation of this.#operations)
       this.#note('operation of the audit log', () => {
-        this.#journal.operation(operationOf(isObject(operation) ? operation : {}));
+        this.#journal.operation(operationOf(isJsonObject(operation) ? operation : {}));
       });
     return this.#journal.finish();
   }
 
   /** The Rust journal stores policies without an entry. Ours are in the log. */
   #addPolicy(vcluster: string, json: unknown): void {
-    const given = parsePolicy(isObject(json) ? { ...json, vcluster_id: vcluster } : json);
+    const given = parsePolicy(isJsonObject(json) ? { ...json, vcluster_id: vcluster } : json);
     const policy = { ...given, policy_id: given.policy_id || `${vcluster}@${String(this.nextSequence)}` };
     const entry = placeholderOf({ scope: { VCluster: vcluster } }, 'The policy in the Rust journal');
     const { policy_id: policy_ref } = policy;

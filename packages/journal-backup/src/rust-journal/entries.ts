@@ -15,11 +15,9 @@ import {
   type NewConfigEntry,
   type Timestamp,
 } from '@pact-journal/journal-state';
+import { isJsonObject } from '../format/document.ts';
 
 export type RustRecord = Readonly<Record<string, unknown>>;
-
-export const isObject = (value: unknown): value is RustRecord =>
-  typeof value === 'object' && value !== null && !Array.isArray(value);
 
 /** Returns a time with milliseconds, or an empty text if it is not one. The Rust journal stores nanoseconds. */
 export function timeOf(text: unknown): Timestamp {
@@ -32,7 +30,7 @@ export function entryOf(json: RustRecord): NewConfigEntry {
   const { author, emergency_reason, entry_type, parent, policy_ref, scope, state_delta, ttl_seconds } = json;
   // In the Rust journal, 0 also means that there is no ttl. A rollback does not end.
   const ttl = ttl_seconds === 0 || entry_type === 'Rollback' ? null : ttl_seconds;
-  const delta = isObject(state_delta) ? deltaOf(state_delta) : null;
+  const delta = isJsonObject(state_delta) ? deltaOf(state_delta) : null;
   return parseNewEntry({
     ...{ author, emergency_reason, entry_type, parent, policy_ref, scope },
     state_delta: delta,
@@ -96,14 +94,14 @@ export function operationOf(json: RustRecord): NewAdminOperation {
 export function enrollmentOf(json: RustRecord): RustRecord {
   const { cert_expires_at, cert_serial, enrolled_at, enrolled_by, hardware_identity, last_seen, state } =
     json;
-  const { bmc_serial, extra, mac_address } = isObject(hardware_identity) ? hardware_identity : {};
+  const { bmc_serial, extra, mac_address } = isJsonObject(hardware_identity) ? hardware_identity : {};
   const hasCertificate = typeof cert_serial === 'string' && typeof cert_expires_at === 'string';
   return {
     certificates: hasCertificate ? [{ expires_at: cert_expires_at, key_hash: '', serial: cert_serial }] : [],
     hardware: { bmc_serial: bmc_serial ?? '', extra: extra ?? {}, mac_address },
     last_seen: last_seen ?? null,
     registered_at: enrolled_at,
-    registered_by: isObject(enrolled_by) ? enrolled_by['principal'] : '',
+    registered_by: isJsonObject(enrolled_by) ? enrolled_by['principal'] : '',
     // No node is connected to the new journal yet, and an active node could not enroll again.
     state: state === 'Active' ? 'Inactive' : state,
   };
@@ -121,7 +119,7 @@ function deltaOf(json: RustRecord): Delta {
 function itemsOf(kind: DeltaKind, json: unknown): readonly unknown[] {
   const items = new Map<unknown, unknown>();
   for (const item of Array.isArray(json) ? json : []) {
-    if (!isObject(item)) continue;
+    if (!isJsonObject(item)) continue;
     items.delete(item['key']);
     items.set(item['key'], kind === 'mounts' ? mountOf(item) : kind === 'files' ? fileOf(item) : item);
   }

@@ -3,8 +3,8 @@ import { readFile } from 'node:fs/promises';
 import type { JournalState } from '@pact-journal/journal-state';
 import { RustJournalBuilder } from './builder.ts';
 import { logFile, readLogFile, type RustDirectory, type SnapshotFile } from './directory.ts';
-import { isObject } from './entries.ts';
 import { membersOf } from './json-members.ts';
+import { isJsonObject } from '../format/document.ts';
 
 export interface RustImport {
   readonly state: JournalState;
@@ -121,8 +121,8 @@ class RustJournalReader {
     try {
       const { payload } = JSON.parse(text) as { readonly payload: unknown };
       // The others change the members, or are empty.
-      const command = isObject(payload) ? payload['Normal'] : undefined;
-      if (isObject(command)) this.#builder.apply(command);
+      const command = isJsonObject(payload) ? payload['Normal'] : undefined;
+      if (isJsonObject(command)) this.#builder.apply(command);
       return true;
     } catch (error) {
       if (!(error instanceof SyntaxError)) throw error;
