@@ -83,13 +83,18 @@ function installedOnce(name, dependencies) {
   const directory = join(root, 'node_modules', '.cache', 'release', name);
   const manifest = JSON.stringify({ private: true, dependencies });
   const file = join(directory, 'package.json');
-  if (existsSync(file) && readFileSync(file, 'utf8') === manifest) return directory;
+  // An interrupted installation has no stamp.
+  const stamp = join(directory, 'installed');
+  if (existsSync(stamp) && readFileSync(stamp, 'utf8') === manifest) return directory;
   rmSync(directory, { recursive: true, force: true });
   mkdirSync(directory, { recursive: true });
   const args = ['install', '--silent', '--ignore-scripts', '--no-save', '--no-package-lock'];
   writeFileSync(file, manifest);
   const { code, output } = capture('npm', args, { cwd: directory, env });
-  if (code === 0) return directory;
+  if (code === 0) {
+    writeFileSync(stamp, manifest);
+    return directory;
+  }
   rmSync(directory, { recursive: true, force: true });
   throw new Error(`npm could not install ${Object.keys(dependencies).join(', ')}:\n${output}`);
 }
