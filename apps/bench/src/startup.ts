@@ -28,7 +28,10 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
   try {
     for (let at = 0; at < rounds; at += 1)
       cases.forEach(([, command, env], which) => {
-        const times = execFileSync('bash', ['-c', TIMED, 'bash', ...command], { env, encoding: 'utf8' });
+        const times = execFileSync('bash', ['--norc', '-c', TIMED, 'bash', ...command], {
+          env,
+          encoding: 'utf8',
+        });
         const [wall = 0, user = 0, system = 0] = times.split(' ').map((text) => 1_000 * Number(text));
         samples[which]?.wall.push(wall);
         samples[which]?.CPU.push(user + system);
