@@ -28,8 +28,6 @@ export interface GlobalOptions {
   readonly tls: TlsFlags | undefined;
   /** If true, stdout contains only JSON. */
   readonly json: boolean;
-  /** If true, a list is not wrapped in an object. */
-  readonly jsonLines?: boolean;
 }
 
 export interface CliContext {
@@ -107,8 +105,8 @@ export class Context implements CliContext {
       token: this.#token(options, saved),
       tls: this.#tlsFlags(options, saved),
       json: options.json === true,
-      jsonLines: options.jsonLines === true,
     };
+    this.out.unwrapsLists = options.jsonLines === true;
   }
 
   /**
@@ -185,13 +183,4 @@ export function bootEndpoints({ endpoints }: Pick<GlobalOptions, 'endpoints'>): 
   const local = endpoints.find((endpoint) => endpoint.startsWith('unix:'));
   if (local === undefined) return endpoints;
   throw new CliError('usage', `${local} does not serve boots: pass --endpoint HOST:PORT`);
-}
-
-/** Prints `wrapped` for `--json`, and the `items` in it for `--json-lines`. */
-export function printJsonList(
-  { globals, out }: CliContext,
-  wrapped: object,
-  items: readonly unknown[],
-): void {
-  for (const item of globals.jsonLines === true ? items : [wrapped]) out.json(item);
 }

@@ -2,7 +2,7 @@
 export { registerVerify } from '../commands/cluster/verify.ts';
 export { withJournal } from '../connection/journal.ts';
 export type { Login } from '../connection/saved-logins.ts';
-export { printJsonList, type CliContext } from '../context.ts';
+export type { CliContext } from '../context.ts';
 export { CliError, describeFailure, exitCodeError, type CliErrorCode } from '../errors.ts';
 export { parseCount, parseDuration } from '../input/parse.ts';
 export { collect } from '../options.ts';

@@ -51,6 +51,7 @@ export class Output {
   /** Colors for stdout. They do nothing without a terminal or with NO_COLOR. */
   readonly colors: Colors;
   readonly errorColors: Colors;
+  unwrapsLists = false;
 
   constructor(stdout: TextStream, stderr: TextStream, env: Readonly<Record<string, string | undefined>>) {
     this.#stdout = stdout;
@@ -95,9 +96,10 @@ export class Output {
     this.#stdout.write(this.isTerminal ? visibleJson(Buffer.from(bytes).toString()) : bytes);
   }
 
-  /** Prints one JSON document as one line to stdout. */
-  json(value: unknown): void {
-    this.#stdout.write(`${visibleJson(JSON.stringify(value))}\n`);
+  /** Prints one JSON document as one line to stdout. With `--json-lines`, prints the `items` that it wraps instead. */
+  json(value: unknown, items: readonly unknown[] = [value]): void {
+    for (const each of this.unwrapsLists ? items : [value])
+      this.#stdout.write(`${visibleJson(JSON.stringify(each))}\n`);
   }
 
   /** Prints the program's own text to stderr, unchanged. */

@@ -1,7 +1,7 @@
 /** `pact-journal member`: shows and changes the members of the cluster. */
 import { Argument, Option, type Command } from 'commander';
 import type { JournalClient, MemberSummary } from '@pact-journal/journal-client';
-import { parseEndpoint, printJsonList, type CliContext } from '../../context.ts';
+import { parseEndpoint, type CliContext } from '../../context.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { untilCaughtUp, untilVoter } from '../../members/member-waits.ts';
 import { memberRow, MEMBER_COLUMNS } from '../../output/members.ts';
@@ -115,6 +115,6 @@ export function register(program: Command, context: CliContext): void {
 }
 
 function printMembers(context: CliContext, members: readonly MemberSummary[]): void {
-  if (context.globals.json) printJsonList(context, { members }, members);
+  if (context.globals.json) context.out.json({ members }, members);
   else printTable(context.out, MEMBER_COLUMNS, members.map(memberRow));
 }

@@ -12,7 +12,6 @@ import {
 } from '@pact-journal/journal-backup/internal/backup';
 import {
   counted,
-  printJsonList,
   type CliContext,
   withJournal,
   parseCount,
@@ -109,9 +108,15 @@ function registerList(backup: Command, context: CliContext): void {
       withRepository(context, url, async (repository) => {
         const { clusterId, snapshots, reach } = await readAll(repository);
         if (context.globals.json) {
-          const list = { url: repository.url, cluster_id: clusterId, snapshots: snapshots.map(snapshotJson) };
-          const end = reach === undefined ? null : reachJson(reach);
-          return printJsonList(context, { ...list, reach: end }, list.snapshots);
+          return context.out.json(
+            {
+              url: repository.url,
+              cluster_id: clusterId,
+              snapshots: snapshots.map(snapshotJson),
+              reach: reach === undefined ? null : reachJson(reach),
+            },
+            snapshots.map(snapshotJson),
+          );
         }
         printTable(
           context.out,

@@ -1,12 +1,7 @@
 /** `pact-journal doctor`: checks this machine as a member of a cluster. */
 import { existsSync } from 'node:fs';
 import type { Command } from 'commander';
-import {
-  printJsonList,
-  type CliContext,
-  CliError,
-  printTable,
-} from '@pact-journal/journal-cli/internal/commands';
+import { type CliContext, CliError, printTable } from '@pact-journal/journal-cli/internal/commands';
 import { addSettingFlags, CONFIG_FILE_VARIABLE, configSources, loadConfig } from '../../../config/index.ts';
 import type { Finding } from '../../doctor/finding.ts';
 import { asUsageError } from '../../server-errors.ts';
@@ -43,7 +38,7 @@ export function register(program: Command, context: CliContext): void {
       ...(await checkMembers(config)),
     ];
     const problems = findings.filter(({ status }) => status === 'problem').length;
-    if (context.globals.json) printJsonList(context, { ok: problems === 0, findings }, findings);
+    if (context.globals.json) context.out.json({ ok: problems === 0, findings }, findings);
     else print(context, findings);
     if (problems > 0) throw new CliError('failed', `problems found: ${String(problems)}`);
   });
