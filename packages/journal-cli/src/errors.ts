@@ -81,7 +81,7 @@ const TYPED_FAILURES: ReadonlyMap<string, CliErrorCode> = new Map([
   ['logWithoutSnapshot', 'damaged'],
 ]);
 
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
+export function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null;
 }
 

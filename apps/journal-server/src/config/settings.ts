@@ -22,8 +22,6 @@ import {
   text,
 } from './value-types.ts';
 
-export type { Setting } from './setting.ts';
-
 function loopback(port: number): Address {
   const parsed = parseAddress(`127.0.0.1:${String(port)}`);
   if (parsed === undefined) throw new Error(`assertion failed: ${String(port)} is a port`);

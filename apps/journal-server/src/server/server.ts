@@ -328,8 +328,7 @@ export class RunningServer {
     if (group === undefined || this.#fatal !== undefined) return;
     if (group.facts().role !== 'leader' || group.isSoleVoter()) return;
     await group.transferLeadership(undefined).catch((error: unknown) => {
-      const reason = reasonOf(error);
-      this.log.warn({ reason }, 'cannot transfer leadership before the stop');
+      this.log.warn({ reason: reasonOf(error) }, 'cannot transfer leadership before the stop');
     });
   }
 }

@@ -1,7 +1,7 @@
 /** Reads the names of users and groups from passwd(5) and group(5). */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { isAbsentOrForbidden } from '../read.ts';
+import { ifReadable } from '../read.ts';
 
 /** Converts numeric ids to `user:group`. Unknown ids stay numbers. */
 export class Accounts {
@@ -32,13 +32,8 @@ function normalName(names: ReadonlyMap<number, string>, name: string): string {
 /** In both files, the name is first and the id is third. The first line of an id counts, as in getpwuid(3). */
 function readNames(path: string): ReadonlyMap<number, string> {
   const names = new Map<number, string>();
-  let text: string;
-  try {
-    text = readFileSync(path, 'utf8');
-  } catch (error) {
-    if (isAbsentOrForbidden(error)) return names;
-    throw error;
-  }
+  const text = ifReadable(() => readFileSync(path, 'utf8'));
+  if (text === undefined) return names;
   for (const line of text.split('\n')) {
     const [name = '', , id = ''] = line.split(':');
     if (name !== '' && /^\d+$/u.test(id) && !names.has(Number(id))) names.set(Number(id), name);

@@ -3,18 +3,15 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DeltaItem, MountSpec } from '@pact-journal/journal-state';
 import { hasSecret } from '../secrets/secrets.ts';
-import { isAbsentOrForbidden } from '../read.ts';
+import { ifReadable } from '../read.ts';
 import { added, sortedByKey, type CaptureSource } from '../types.ts';
 import { declaredMount, type Mount } from './bind-mounts.ts';
 import { unescapeOctal } from '../fstab.ts';
 
 /** Returns the mounts by mount point. If several are stacked on one mount point, only the topmost is visible. */
 export function captureMounts(source: CaptureSource): readonly DeltaItem[] {
-  let text: string;
-  try {
-    text = readFileSync(join(source.root, 'proc/self/mountinfo'), 'utf8');
-  } catch (error) {
-    if (!isAbsentOrForbidden(error)) throw error;
+  const text = ifReadable(() => readFileSync(join(source.root, 'proc/self/mountinfo'), 'utf8'));
+  if (text === undefined) {
     source.leftOut.add('mounts', 'no readable /proc/self/mountinfo');
     return [];
   }

@@ -2,7 +2,7 @@
 import { lstatSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import type { DeltaItem } from '@pact-journal/journal-state';
-import { ifReadable, isAbsentOrForbidden, readText } from '../read.ts';
+import { ifReadable, readText } from '../read.ts';
 import { added, sortedByKey, type CaptureSource } from '../types.ts';
 import { COMES_AND_GOES, comesAndGoes } from './interfaces.ts';
 
@@ -75,10 +75,5 @@ function walk(
 
 /** Write-only parameters such as `net.ipv4.route.flush` are triggers. Root could open them, so check the mode. */
 function isReadable(path: string): boolean {
-  try {
-    return (lstatSync(path).mode & 0o444) !== 0;
-  } catch (error) {
-    if (isAbsentOrForbidden(error)) return false;
-    throw error;
-  }
+  return ifReadable(() => (lstatSync(path).mode & 0o444) !== 0) ?? false;
 }

@@ -8,7 +8,7 @@ import {
   type NodeConfig,
 } from '@pact-journal/boot-stream';
 import { DELTA_KINDS, type VClusterPolicy } from '@pact-journal/journal-state';
-import { makeDirectory, replaceFile } from '@pact-journal/rpc-server/internal/host';
+import { makeDirectory, reasonOf, replaceFile } from '@pact-journal/rpc-server/internal/host';
 import { channelOf } from '../connection/channel.ts';
 import { bootEndpoints, type CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
@@ -78,7 +78,7 @@ export async function writeBoot(folder: string, report: BootReport): Promise<voi
     for (const kind of DELTA_KINDS) await replaceFile(join(folder, `${kind}.json`), json(config[kind]));
     await replaceFile(join(folder, 'boot.json'), json(summary));
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = reasonOf(error);
     throw new CliError('failed', `cannot write the configuration to ${folder}: ${reason}`, { cause: error });
   }
 }

@@ -3,7 +3,7 @@ export { registerVerify } from '../commands/cluster/verify.ts';
 export { withJournal } from '../connection/journal.ts';
 export type { Login } from '../connection/saved-logins.ts';
 export type { CliContext } from '../context.ts';
-export { CliError, describeFailure, exitCodeError, type CliErrorCode } from '../errors.ts';
+export { CliError, describeFailure, exitCodeError, type CliErrorCode, isRecord } from '../errors.ts';
 export { parseCount, parseDuration } from '../input/parse.ts';
 export { collect } from '../options.ts';
 export { startByteProgress, type ByteProgress } from '../output/byte-progress.ts';

@@ -64,12 +64,7 @@ export class RaftCoreError extends Error {
 
 /** Returns true for a {@link RaftCoreError} of any copy of this package. If `code` is given, the code must match. */
 export function isRaftCoreError(value: unknown, code?: RaftCoreErrorCode): value is RaftCoreError {
-  return (
-    value instanceof Error &&
-    value.name === 'RaftCoreError' &&
-    'code' in value &&
-    (code === undefined || value.code === code)
-  );
+  return isNamed(value, 'RaftCoreError', code);
 }
 
 /**
@@ -93,12 +88,7 @@ export class StorageError extends Error {
 
 /** Returns true for a {@link StorageError} of any copy of this package. If `code` is given, the code must match. */
 export function isStorageError(value: unknown, code?: StorageErrorCode): value is StorageError {
-  return (
-    value instanceof Error &&
-    value.name === 'StorageError' &&
-    'code' in value &&
-    (code === undefined || value.code === code)
-  );
+  return isNamed(value, 'StorageError', code);
 }
 
 /**
@@ -120,4 +110,9 @@ export function isRaftAssertionError(value: unknown): value is RaftAssertionErro
 /** Throws a {@link RaftAssertionError}. */
 export function fail(message: string): never {
   throw new RaftAssertionError(message);
+}
+
+function isNamed(value: unknown, name: string, code: string | undefined): boolean {
+  const hasCode = value instanceof Error && value.name === name && 'code' in value;
+  return hasCode && (code === undefined || value.code === code);
 }

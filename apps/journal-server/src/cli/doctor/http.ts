@@ -2,6 +2,7 @@
 import { once } from 'node:events';
 import { get, type IncomingMessage } from 'node:http';
 import { json } from 'node:stream/consumers';
+import { isRecord } from '@pact-journal/journal-cli/internal/commands';
 import type { Address } from '../../config/index.ts';
 
 const TIMEOUT_MS = 2_000;
@@ -24,8 +25,4 @@ export async function ask({ host, port }: Address, path: string): Promise<Metric
   } catch {
     return undefined;
   }
-}
-
-function isRecord(value: unknown): value is Readonly<Record<string, unknown>> {
-  return typeof value === 'object' && value !== null;
 }

@@ -2,6 +2,7 @@
 import type { JournalView } from '@pact-journal/journal-state';
 import type { OverlayStats } from '@pact-journal/overlay-builder';
 import type { RaftStatus } from '@pact-journal/raft-core';
+import type { SubscriptionStats } from '@pact-journal/boot-stream';
 import type { LokiLag } from '../../loki/index.ts';
 import type { Alarm } from '../alarms/alarms.ts';
 import type { ClusterFacts, DiskFacts } from '../facts.ts';
@@ -27,11 +28,7 @@ export interface MetricSources {
   readonly version: string;
 }
 
-export interface BootCounts {
+export interface BootCounts extends SubscriptionStats {
   readonly bootsActive: number;
   readonly bootsRefused: number;
-  readonly subscribers: number;
-  readonly updatesSent: number;
-  /** Subscribers that read too slowly and had to reconnect. */
-  readonly cutOff: number;
 }

@@ -10,7 +10,6 @@ import { map, type Pause } from './pages.ts';
 export interface ListCall {
   readonly caller: Caller;
   readonly call: IncomingCall<Caller>;
-  readonly isFirstRelease: boolean;
   /** Returns the encoder for the values of the list. */
   readonly encoder: <Value extends object>(field: firstRelease.Field<Value>) => (value: Value) => Uint8Array;
 }
@@ -31,7 +30,7 @@ export function listMethod<Request, Name extends string, Response extends Record
   return rpc.encodedStream(method, (request, caller, call) => {
     const { isFirstRelease, isGuarded, beforeEnd } = forms.list(call, method.requestSerialize(request));
     const encoder: ListCall['encoder'] = (field) => (isFirstRelease ? field.encode : toJson);
-    const responses = handler(request, { caller, call, isFirstRelease, encoder });
+    const responses = handler(request, { caller, call, encoder });
     return { messages: map(responses, isGuarded ? guarded : method.responseSerialize), beforeEnd };
   });
 }

@@ -1,13 +1,9 @@
 import type { Entry, HardState, Message, Snapshot } from '../../core/types.ts';
-import type { Clock, LogStore } from '../interfaces.ts';
+import type { LogAppend, Clock, LogStore } from '../interfaces.ts';
 import { entriesSizeBytes } from '../peers/message-size.ts';
 
 /** A write that the core requests. */
-export interface AppendRequest {
-  readonly entries: readonly Entry[];
-  readonly hardState: HardState | undefined;
-  /** False if only the commit index changed. */
-  readonly mustSync: boolean;
+export interface AppendRequest extends LogAppend {
   /** Installed before `entries` are written. It replaces the log. */
   readonly snapshot: Snapshot | undefined;
   readonly responses: readonly Message[];

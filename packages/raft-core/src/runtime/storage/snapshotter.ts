@@ -1,4 +1,4 @@
-import type { ConfState, LogIndex, Term } from '../../core/types.ts';
+import type { SnapshotMetadata } from '../../core/types.ts';
 import type {
   Clock,
   Member,
@@ -13,10 +13,7 @@ import { isTemporary } from '../refusal.ts';
 const RETRY_MS = 10_000;
 
 /** Position and membership of a snapshot. */
-export interface SnapshotPoint {
-  readonly index: LogIndex;
-  readonly term: Term;
-  readonly confState: ConfState;
+export interface SnapshotPoint extends SnapshotMetadata {
   readonly members: readonly Member[];
   readonly groupId: string;
 }
