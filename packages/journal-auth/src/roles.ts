@@ -33,8 +33,9 @@ import {
   policy,
   stream,
 } from '@pact-journal/journal-proto';
-import { moveOf, nodesIn, parseEntryScope, scopesIn } from '@pact-journal/journal-state';
+import { moveOf, nodesIn, parseChange, parseEntryScope, scopesIn } from '@pact-journal/journal-state';
 import type {
+  Change,
   ConfigEntry,
   EntryScope,
   EntrySeq,
@@ -167,10 +168,11 @@ const entryAt = ({ sequence }: { readonly sequence: number }, view: JournalView)
  * compute node, its request, and the decision about it.
  */
 export function readingTargets(
-  entry: Pick<ConfigEntry, 'assignment' | 'decision' | 'scope'>,
+  entry: Pick<ConfigEntry, 'assignment' | 'change' | 'decision' | 'scope'>,
   view: JournalView,
 ): readonly CallTarget[] {
-  const { scope } = entry;
+  const { change, scope } = entry;
+  if (change !== undefined) return ofChange(change, view);
   const move = moveOf(entry, view);
   const moved = move === undefined ? [] : nodesIn(scope);
   if (move === undefined || moved.length === 0) return ofScope(scope);
@@ -216,6 +218,37 @@ const ofScope = (of: EntryScope): readonly CallTarget[] => {
   return 'VCluster' in of ? vcluster(of.VCluster) : nodesIn(of).flatMap(node);
 };
 
+/** Rights follow the effect. Only administrators can access a group without nodes. */
+function ofChange(change: Change, { changes }: Pick<JournalView, 'changes'>): readonly CallTarget[] {
+  const groups = [
+    ...change.groups.map(({ name }) => name),
+    ...change.values.flatMap(({ scope: of }) => (of !== 'Global' && 'Group' in of ? [of.Group] : [])),
+  ];
+  if (changes === undefined || groups.some((name) => changes.nodesOf(name).length === 0)) return EVERYTHING;
+  return changes.reach(change).flatMap(ofScope);
+}
+
+/** Undoing restores values from a time when the nodes could belong to others. */
+function committing(change: Change, view: JournalView): readonly CallTarget[] {
+  const { undoes, values } = change;
+  if (undoes === undefined) return ofChange(change, view);
+  const former = values.flatMap(({ scope: of }) =>
+    of !== 'Global' && 'Group' in of
+      ? EVERYTHING
+      : nodesIn(of).flatMap((id) => formerly(id, view, undoes - 1)),
+  );
+  return [...ofChange(change, view), ...former];
+}
+
+const changeIn = ({ change }: { readonly change: Uint8Array }): Change =>
+  parseChange(fromJson(change, 'change'));
+
+/** The nodes of a group decide who gets its values, so only administrators change them. */
+function actionOfChange({ groups, moves }: Change): Action {
+  if (groups.length > 0) return 'administer';
+  return moves.length > 0 ? 'assign' : 'write';
+}
+
 /** Returns the targets of an entry that a client sends as JSON. A rollback restores the configuration after its parent. */
 const ofEntry = (
   { entry_type, parent, scope }: Partial<NewConfigEntry>,
@@ -235,8 +268,8 @@ const proposal = ({ approvalId }: policy.DecideApprovalRequest, view: JournalVie
 
 /** Returns the targets that the approver must be allowed to change. */
 export function approvalTargets(
-  entry: Pick<ConfigEntry, 'assignment' | 'scope'>,
-  view: Pick<JournalView, 'policy'>,
+  entry: Pick<ConfigEntry, 'assignment' | 'change' | 'scope'>,
+  view: Pick<JournalView, 'changes' | 'policy'>,
 ): readonly CallTarget[] {
   return approvalScopes(entry, view).flatMap(ofScope);
 }
@@ -246,9 +279,10 @@ export function approvalTargets(
  * clusters that require approval, even if the nodes have moved since.
  */
 export function approvalScopes(
-  { assignment, scope }: Pick<ConfigEntry, 'assignment' | 'scope'>,
-  view: Pick<JournalView, 'policy'>,
+  { assignment, change, scope }: Pick<ConfigEntry, 'assignment' | 'change' | 'scope'>,
+  view: Pick<JournalView, 'changes' | 'policy'>,
 ): readonly Scope[] {
+  if (change !== undefined && view.changes !== undefined) return view.changes.reach(change);
   if (assignment === undefined) return scopesIn(scope);
   const asking = [assignment.from, assignment.to].filter(
     (id) => id !== null && view.policy(id).two_person_approval,
@@ -332,6 +366,7 @@ const configs = journal.ConfigServiceDefinition;
 const appends = journal.JournalAppendServiceDefinition;
 const nodes = journal.NodeServiceDefinition;
 const audit = journal.AuditServiceDefinition;
+const changing = journal.ChangeServiceDefinition;
 const files = journal.FileServiceDefinition;
 const cluster = journal.ClusterServiceDefinition;
 const backups = journal.BackupServiceDefinition;
@@ -397,6 +432,15 @@ export const ROLES: readonly Row[] = [
   OPERATION_ROW,
   row(audit.listOperations, 'audit'),
 
+  varying(
+    row(changing.commitChange, 'write', { on: (request, view) => committing(changeIn(request), view) }),
+    (request: journal.CommitChangeRequest) => actionOfChange(changeIn(request)),
+  ),
+  row(changing.previewChange, 'read', { on: (request, view) => ofChange(changeIn(request), view) }),
+  row(changing.getInverse, 'read', { on: entryAt }),
+  row(changing.listGroupValues, 'read'),
+
+  row(files.getContents, 'read'),
   row(files.storeContent, 'write'),
   row(files.findMissingContents, 'write'),
   row(files.getFile, 'read', { on: (request) => scope(request.scope), node: true }),

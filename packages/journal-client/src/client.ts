@@ -390,22 +390,22 @@ export class JournalClient extends PolicyCalls {
     name: string,
     nodeIds: readonly ComputeNodeId[],
     options: Omit<AssignOptions, 'remove'> = {},
-  ): Promise<CommandReceipt> {
+  ): Promise<AssignReceipt> {
     const { author, message } = moveToWire(null, options);
     const request = { name, nodeIds: [...nodeIds], author, message };
-    return await this.#calls.write(
-      `changing group ${name}`,
-      nodes.setGroup,
-      request,
-      options,
-      ({ receipt }) => receiptFromWire(receipt),
+    return await this.#calls.write(`changing group ${name}`, nodes.setGroup, request, options, (answer) =>
+      answer.pendingApproval === true ? assignReceiptFromWire(answer) : receiptFromWire(answer.receipt),
     );
   }
 
   /** Returns the groups of nodes, sorted by name. */
   groups(options: CallOptions = {}): AsyncGenerator<StoredGroup, void> {
     return this.#calls.list('listing groups', nodes.listGroups, {}, options, ({ groups }) =>
-      groups.map(({ name, nodeIds }) => ({ name, nodes: nodeIds })),
+      groups.map(({ name, nodeIds, order }) => ({
+        name,
+        nodes: nodeIds,
+        ...(order === undefined ? {} : { order }),
+      })),
     );
   }
 

@@ -1,6 +1,7 @@
 import { identityToWire, journal, scopeToWire } from '@pact-journal/journal-proto';
 import type { Identity, Scope } from '@pact-journal/journal-state';
 import type { Calls } from './calls.ts';
+import { ChangeCalls } from './changes.ts';
 import { ClusterCalls } from './cluster.ts';
 import type { CallOptions, StoreContentOptions } from './options.ts';
 import type { StoredFile } from './types.ts';
@@ -13,10 +14,13 @@ const HASHES_PER_CALL = 500;
 /** The calls about the contents of files. */
 export class FileCalls extends ClusterCalls {
   readonly #calls: Calls;
+  /** @internal */
+  readonly changes: ChangeCalls;
 
   protected constructor(calls: Calls) {
     super(calls);
     this.#calls = calls;
+    this.changes = new ChangeCalls(calls);
   }
 
   /**
@@ -47,6 +51,17 @@ export class FileCalls extends ClusterCalls {
       );
     }
     return missing;
+  }
+
+  /** Returns those of these contents that the journal has and the caller can read. @internal */
+  async *contents(
+    hashes: readonly string[],
+    wanted: Omit<journal.GetContentsRequest, 'hashes'>,
+  ): AsyncGenerator<journal.GetContentsResponse, void> {
+    for (let at = 0; at < hashes.length; at += HASHES_PER_CALL) {
+      const request = { ...wanted, hashes: hashes.slice(at, at + HASHES_PER_CALL) };
+      yield* this.#calls.list('reading contents', files.getContents, request, {}, (answer) => [answer]);
+    }
   }
 
   /** Returns a file that a scope declares or inherits. For a node, a template has the values of the node. */

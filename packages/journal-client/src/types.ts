@@ -291,6 +291,8 @@ export interface NodeState {
 
 /** A group of compute nodes. */
 export interface StoredGroup {
+  /** If groups declare the same key, the one with the higher order wins. Default: 0. */
+  readonly order?: number;
   readonly name: string;
   readonly nodes: readonly ComputeNodeId[];
 }

@@ -5,6 +5,7 @@ export * from './gen/pact/journal_append.ts';
 export * from './gen/pact/journal_audit.ts';
 export * from './gen/pact/journal_backup.ts';
 export * from './gen/pact/journal_cluster.ts';
+export * from './gen/pact/journal_changes.ts';
 export * from './gen/pact/journal_files.ts';
 export * from './gen/pact/journal_members.ts';
 export * from './gen/pact/journal_nodes.ts';

@@ -72,3 +72,15 @@ export type { Evaluation, EvaluationRequest } from './policy/evaluate.ts';
 export type { ActiveEmergency } from './tables/emergencies.ts';
 export type { Assignment } from './tables/nodes.ts';
 export type { DriftedNode } from './deprecated.ts';
+/** @internal */
+export { RULES_FOR_SITES } from './apply/rules.ts';
+/** @internal */
+export { addedInVersion5 } from './apply/site-features.ts';
+/** @internal */
+export { entryIn, formatChange, packParts, partsOf, type ChangePart } from './config/change-parts.ts';
+/** @internal */
+export { INHERIT, inheritedValue, inherits, isAttributes, mergeAttributes } from './config/interface.ts';
+/** @internal */
+export { parseChange } from './parse/change.ts';
+/** @internal */
+export type { ChangeQueries } from './query/changes.ts';

@@ -8,7 +8,7 @@ import { NO_CHANGES } from './apply/outcome.ts';
 import type { ApplyOutcome } from './apply/outcome.ts';
 import type { Sha256 } from './canonical.ts';
 import { EffectiveConfigs, toEnd } from './config/effective.ts';
-import { resolveKey } from './config/fold.ts';
+import { resolveKey } from './config/resolve.ts';
 import { NodeDeltas } from './config/node-delta.ts';
 import { driftedNodes, withAssignment, type DriftedNode } from './deprecated.ts';
 import { readCommand } from './parse/command.ts';
@@ -27,6 +27,7 @@ import {
 import type { ApprovalStatus, DeviatingNode, EmergencyStatus, StateSummary } from './query/operations.ts';
 import { crowdedQuotas } from './query/quotas.ts';
 import type { QuotaUse } from './query/quotas.ts';
+import { ChangeQueries } from './query/changes.ts';
 import { LevelQueries } from './query/level-queries.ts';
 import { NodeReports } from './query/node-reports.ts';
 import { nodeSummaries } from './query/node-summaries.ts';
@@ -163,6 +164,11 @@ export class JournalState implements JournalView {
   /** Returns the entry with what it unsets if it replaces all that its scope declares for its kinds. */
   replacingEntry(entry: NewConfigEntry): NewConfigEntry {
     return replacingEntry(this.#tables, withStoredSpellings(this.#tables, entry));
+  }
+
+  /** @internal */
+  get changes(): ChangeQueries {
+    return new ChangeQueries(this.#tables);
   }
 
   /** The feature level, and what follows from it. @internal */
@@ -320,7 +326,7 @@ export class JournalState implements JournalView {
 
   /** Returns what a scope declares itself, without inherited values. Without a `scope`, returns this for all scopes. */
   declarations(scope?: Scope): Iterable<Declaration> {
-    return declarations(this.#tables.scopes, scope);
+    return declarations(this.#tables, scope && [scope]);
   }
 
   /** Returns the content with this hash (`sha256:<hex>`), or undefined if it is not stored. Each call decodes it again. */

@@ -72,6 +72,8 @@ export const NODES_MAX = 500_000;
 export const VCLUSTERS_MAX = 10_000;
 /** Groups of nodes that exist at the same time. */
 export const GROUPS_MAX = 1_000;
+/** Groups that a change of several scopes has ever named. @internal */
+export const GROUP_SCOPES_MAX = 10_000;
 /** Authorities for certificates of nodes that are trusted at the same time. */
 export const NODE_AUTHORITIES_MAX = 64;
 /** UTF-8 bytes of an authority's certificate in PEM. */

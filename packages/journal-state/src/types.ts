@@ -4,10 +4,14 @@
  */
 
 import type { ComputeNodeId, Timestamp, VClusterId } from './basic-types.ts';
+import type { GroupScope, NodeGroup, NodesMove } from './change-types.ts';
 import type { HardwareIdentity, NodeAuthority, NodeCertificate, SeenNode } from './registry-types.ts';
+import type { ValidationCode } from './validation-codes.ts';
 
 export * from './basic-types.ts';
+export * from './change-types.ts';
 export * from './registry-types.ts';
+export * from './validation-codes.ts';
 
 declare const brand: unique symbol;
 
@@ -156,6 +160,8 @@ export interface ConfigEntry extends NewConfigEntry {
   readonly keeps_until_changed?: true;
   /** For a Commit that moves its nodes to another virtual cluster, and for its PendingApproval. */
   readonly assignment?: NodeMove;
+  /** For an entry of the command CommitChange, and for its PendingApproval. The scope is then `Global`, and there is no delta. */
+  readonly change?: Change;
   /** For a PolicyUpdate of the command SetPolicy, and for its PendingApproval: the new policy. */
   readonly policy?: VClusterPolicy;
   /** For a PendingApproval that requests a change: the entry that follows after the approval. */
@@ -166,11 +172,25 @@ export interface ConfigEntry extends NewConfigEntry {
   readonly decision?: Decision;
 }
 
-/** Nodes with a common name, for host lists. `null`: the group no longer exists. */
-export interface NodeGroup {
-  readonly name: string;
-  /** Sorted and without repeats. */
-  readonly nodes: readonly ComputeNodeId[] | null;
+/** New values of one scope, or of several nodes. Items are complete, so there is no `Modify`. */
+export interface ScopeChange {
+  /** For a list of nodes: items whose value differs between them, with one value per node. */
+  readonly node_values?: readonly {
+    readonly key: string;
+    readonly kind: DeltaKind;
+    readonly values: readonly string[];
+  }[];
+  readonly scope: EntryScope | GroupScope;
+  readonly state_delta: StateDelta;
+}
+
+/** Values, moves and groups that take effect together. A scope, a node or a group appears at most once in its list. */
+export interface Change {
+  readonly groups: readonly NodeGroup[];
+  readonly moves: readonly NodesMove[];
+  /** The entry that this change undoes. */
+  readonly undoes?: EntrySeq;
+  readonly values: readonly ScopeChange[];
 }
 
 /** The old and the new virtual cluster of the nodes. `null` means none. */
@@ -299,6 +319,14 @@ export type JournalCommand =
       /** Unset all other keys that the scope declares for the kinds in the delta. */
       readonly replace?: true;
     }
+  | {
+      /** Appends one entry with the whole change, or changes nothing. */
+      readonly type: 'CommitChange';
+      readonly change: Change;
+      readonly author: Identity;
+      readonly message?: string;
+      readonly policy_ref?: string;
+    }
   | { readonly type: 'UpdateNodeState'; readonly node_id: ComputeNodeId; readonly state: ConfigState }
   | {
       readonly type: 'SetPolicy';
@@ -422,46 +450,6 @@ export interface CommandEnvelope {
   readonly rules?: number;
   readonly command: JournalCommand;
 }
-
-/** The reasons why a command can be refused. */
-export const VALIDATION_CODES = [
-  'malformed',
-  'anonymousAuthor',
-  'parentNotBefore',
-  'parentUnknown',
-  'ttlOutOfRange',
-  'emergencyActive',
-  'noEmergency',
-  'emergencyNotAllowed',
-  'principalNotAllowed',
-  'overlayChecksum',
-  'overlayVersion',
-  'overlayTooLarge',
-  'tooLarge',
-  'vclusterMismatch',
-  'duplicateOperation',
-  'outOfOrder',
-  'approvalUnknown',
-  'approvalDecided',
-  'approvalExpired',
-  'approvalNotExpired',
-  'selfApproval',
-  'nodeChanged',
-  'policyForbids',
-  'requestIdReused',
-  'nothingToModify',
-  'previousChanged',
-  'quotaExceeded',
-  'historyQuotaExceeded',
-  'nodeAlreadyEnrolled',
-  'hardwareConflict',
-  'hardwareUnknown',
-  'nodeNotEnrolled',
-  'nodeActive',
-  'nodeRevoked',
-  'certificateReplaced',
-] as const;
-export type ValidationCode = (typeof VALIDATION_CODES)[number];
 
 export type CommandResult =
   | { readonly type: 'Ok' }

@@ -1,4 +1,5 @@
 /** Read access to the state of the journal, for overlays, boots and services. */
+import type { ChangeQueries } from './query/changes.ts';
 import type { Assignment } from './tables/nodes.ts';
 import type {
   AdminOperation,
@@ -117,6 +118,8 @@ export interface NodeDrift {
  * objects never change.
  */
 export interface JournalView {
+  /** Without it, only administrators can access changes of several scopes. @internal */
+  readonly changes?: ChangeQueries;
   /** The number of entries, which is also the next sequence. */
   readonly entryCount: number;
   /** The hash of the newest entry (`sha256:<hex>`), or the hash of nothing. */

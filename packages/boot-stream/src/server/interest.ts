@@ -1,4 +1,4 @@
-import { moveOf, namesNode } from '@pact-journal/journal-state';
+import { deltaSize, moveOf, namesNode, NO_VCLUSTER } from '@pact-journal/journal-state';
 import type { ConfigEntry, EntrySeq, JournalView, Scope } from '@pact-journal/journal-state';
 
 /** The updates that a subscriber gets. */
@@ -16,6 +16,7 @@ export interface Interest {
 export function concerns(interest: Interest, entry: ConfigEntry, view: JournalView): boolean {
   const { nodeId, vclusterId } = interest;
   const { scope } = entry;
+  if (entry.change !== undefined) return changeFor(interest, entry, view) !== undefined;
   if (scope === 'Global') return true;
   if (!('VCluster' in scope)) {
     if (nodeId !== '') return namesNode(scope, nodeId);
@@ -24,6 +25,27 @@ export function concerns(interest: Interest, entry: ConfigEntry, view: JournalVi
   }
   if (vclusterId !== '') return scope.VCluster === vclusterId;
   return nodeId === '' || scope.VCluster === view.assignment(nodeId);
+}
+
+/**
+ * Returns a change of several scopes as one entry with its whole effect on the subscriber, or undefined if it has none. The
+ * entry names the node only if the effect on it is not the one on its virtual cluster.
+ */
+export function changeFor(
+  interest: Interest,
+  entry: ConfigEntry,
+  view: JournalView,
+): ConfigEntry | undefined {
+  const { change: _all, ...plain } = entry;
+  if (isWatcherOfAll(interest)) return entry;
+  if (entry.proposal !== undefined || view.changes === undefined) return undefined;
+  const { nodeId, vclusterId } = interest;
+  const VCluster = vclusterId === '' ? (view.assignment(nodeId) ?? NO_VCLUSTER) : vclusterId;
+  const shared = view.changes.effect(entry.sequence, { VCluster });
+  const own = nodeId === '' ? shared : view.changes.effect(entry.sequence, { Node: nodeId }, VCluster);
+  const isShared = JSON.stringify(own) === JSON.stringify(shared);
+  if (isShared && deltaSize(own) === 0) return undefined;
+  return { ...plain, scope: isShared ? { VCluster } : { Node: nodeId }, state_delta: own };
 }
 
 /** Returns the old and the new virtual cluster if the entry is about a move of nodes. */
@@ -53,8 +75,13 @@ export function* entriesOf(
     return;
   }
   const with_moves = interest.nodeId === '';
-  const sources = scopesOf(interest, view).map((scope) => {
-    const entries = view.entries({ scope, from_sequence: from as EntrySeq, with_moves })[Symbol.iterator]();
+  const lists = scopesOf(interest, view).map((scope) =>
+    view.entries({ scope, from_sequence: from as EntrySeq, with_moves }),
+  );
+  let last = -1;
+  // A change of several scopes can be in several lists, or only in the list of a group.
+  const sources = [...lists, view.changes?.entries(from) ?? []].map((list) => {
+    const entries = list[Symbol.iterator]();
     return { entries, head: entries.next() };
   });
   for (;;) {
@@ -70,7 +97,10 @@ export function* entriesOf(
       }
     }
     if (first === undefined || first.head.done === true) return;
-    yield first.head.value;
+    const entry = first.head.value;
+    if (entry.sequence >= to) return;
+    if (entry.sequence > last && (entry.change === undefined || concerns(interest, entry, view))) yield entry;
+    last = entry.sequence;
     first.head = first.entries.next();
   }
 }

@@ -2,6 +2,7 @@ import {
   withMountTexts,
   changesConfiguration,
   ENTRY_SIZE_BYTES_MAX,
+  inherits,
   isNodeList,
   nodesIn,
 } from '@pact-journal/journal-state';
@@ -49,6 +50,7 @@ function payloadOf(entry: ConfigEntry, kind: UpdateKind, view: JournalView): unk
 function hasValues({ assignment, entry_type, state_delta }: ConfigEntry): boolean {
   if (!changesConfiguration(entry_type)) return true;
   if (assignment !== undefined || entry_type === 'Rollback' || state_delta === null) return false;
+  if (state_delta.network.some(({ value }) => inherits(value))) return false;
   return !Object.values(state_delta).some((items) => items.some(({ action }) => action === 'Unset'));
 }
 
@@ -59,6 +61,13 @@ function hasValues({ assignment, entry_type, state_delta }: ConfigEntry): boolea
 function effectOf({ scope, sequence }: ConfigEntry, view: JournalView): StateDelta | null {
   const delta = view.effectOf(sequence, nodesIn(scope)[0]);
   return Buffer.byteLength(JSON.stringify(delta)) > ENTRY_SIZE_BYTES_MAX ? null : delta;
+}
+
+/** Returns the update for an entry whose delta is its effect already. */
+export function effectFrame(entry: ConfigEntry): Buffer {
+  const delta = entry.state_delta && withMountTexts(entry.state_delta);
+  const fits = Buffer.byteLength(JSON.stringify(delta)) <= ENTRY_SIZE_BYTES_MAX;
+  return frameOf(entry, updateKind(entry), { ...entry, state_delta: fits ? delta : null });
 }
 
 /** Returns a ConfigUpdate with its gRPC prefix, in one piece. */
@@ -102,7 +111,9 @@ export class UpdateFrames {
 
   /** Returns the size of the message in bytes. For several nodes, this is the size for the first one. */
   sizeOf(entry: ConfigEntry, view: JournalView): number {
-    const { scope } = entry;
+    const { change, scope } = entry;
+    // Each subscriber has another message, or none.
+    if (change !== undefined) return 0;
     const one = isNodeList(scope) ? { ...entry, scope: { Node: scope.Nodes[0] ?? '' } } : entry;
     return this.#shared(one, view).length;
   }

@@ -1,11 +1,12 @@
 /** Appends a checked entry to the log, and returns what that changes. */
+import { assert } from '../errors.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import type { Layer } from '../config/layer.ts';
 import { SEVERAL_NODES } from '../log/entry-log.ts';
 import type { EntryExtras } from '../log/entry-log.ts';
 import { isNodeList, nodesIn, singleScope } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { ConfigEntry, ConfigState, EntrySeq, EntryType, NewConfigEntry } from '../types.ts';
+import type { Change, ConfigEntry, ConfigState, EntrySeq, EntryType, NewConfigEntry } from '../types.ts';
 import { proposalOf } from './approval.ts';
 import { NO_VCLUSTERS } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
@@ -32,7 +33,7 @@ export function ask(
   tables: Tables,
   entry: NewConfigEntry,
   type: EntryType,
-  carried: Pick<EntryExtras, 'assignment' | 'policy'> = {},
+  carried: Pick<EntryExtras, 'assignment' | 'change' | 'policy'> = {},
 ): Appended {
   checkPending(tables, entry.author);
   const extras = { ...carried, proposal: proposalOf(tables, type) };
@@ -41,6 +42,7 @@ export function ask(
 
 /** Appends an entry with fields that only the journal sets. If it moves nodes, they move now. */
 export function appendSpecial(tables: Tables, entry: NewConfigEntry, extras: EntryExtras): Appended {
+  if (extras.change !== undefined) return appendChange(tables, entry, extras, extras.change);
   const { appended, layers } = append(tables, entry, extras);
   const changes = changesOf(tables, appended, layers);
   const { assignment, proposal, scope, sequence } = appended;
@@ -51,6 +53,28 @@ export function appendSpecial(tables: Tables, entry: NewConfigEntry, extras: Ent
     if (assignment.removed === true) tables.nodes.remove(nodeId);
   }
   return { sequence, changes: { ...changes, assigned } };
+}
+
+function appendChange(tables: Tables, given: NewConfigEntry, extras: EntryExtras, change: Change): Appended {
+  const entry = tables.entries.append(given, tables.clock, SEVERAL_NODES, extras);
+  const { sequence } = entry;
+  const layers = tables.layersFor(entry);
+  if (entry.proposal !== undefined) {
+    tables.follow(entry, layers);
+    return { sequence, changes: { entry, staleOverlays: NO_VCLUSTERS } };
+  }
+  // A restored journal has all moves before it reads the entry, so they come first here too.
+  const assigned = change.moves.flatMap(({ nodes, to }) =>
+    nodes.filter((id) => tables.nodes.assign(id, to, sequence)),
+  );
+  tables.follow(entry, layers);
+  for (const { scope } of change.values)
+    for (const id of nodesIn(scope)) tables.nodes.setState(tables.nodes.ensure(id), 'Committed');
+  const vclusters = layers.flatMap(({ scope }) =>
+    scope !== 'Global' && 'VCluster' in scope ? [scope.VCluster] : [],
+  );
+  const staleOverlays = layers.includes(tables.scopes.global) ? 'all' : vclusters;
+  return { sequence, changes: { entry, staleOverlays, ...(assigned.length === 0 ? {} : { assigned }) } };
 }
 
 export function append(
@@ -83,6 +107,7 @@ function changesOfScope(tables: Tables, entry: ConfigEntry, layer: Layer): State
   const { entry_type } = entry;
   // The names in the entry may share memory with a longer text, so the names of the layer are kept instead.
   const { scope } = layer;
+  assert(scope === 'Global' || !('Group' in scope), 'only a change has the values of a group');
   if (scope === 'Global' || 'VCluster' in scope) {
     const stale = scope === 'Global' ? ('all' as const) : [scope.VCluster];
     const staleOverlays = changesConfiguration(entry_type) ? stale : NO_VCLUSTERS;

@@ -23,6 +23,7 @@ import type {
 import { proposedType } from './approval.ts';
 import type { Appended } from './append.ts';
 import { assignNodes, checkMoves, needsApproval } from './assignment.ts';
+import { checkCommitChange, commitChange } from './change.ts';
 import { checkContent, checkSecretFiles, storeContent } from './content.ts';
 import {
   appendEntry,
@@ -55,7 +56,8 @@ import { checkRepeat, findRequest, requestOf } from './requests.ts';
 import { replacingEntry } from './replace.ts';
 import { reportNodes } from './report.ts';
 import { addedInVersion3, isForSeveralNodes } from './node-list.ts';
-import { RULES_FOR_SEVERAL_NODES, RULES_NEWEST, RULES_WITH_LEVELS } from './rules.ts';
+import { RULES_FOR_SEVERAL_NODES, RULES_FOR_SITES, RULES_NEWEST, RULES_WITH_LEVELS } from './rules.ts';
+import { addedInVersion5 } from './site-features.ts';
 import { withStoredSpellings } from './spelling.ts';
 
 /** Reasons are stored with their request IDs, so they must be short. */
@@ -106,6 +108,8 @@ function commandOf(json: unknown, rules: number): JournalCommand {
   const other = addedInVersion3(command);
   if (rules < RULES_FOR_SEVERAL_NODES && other !== undefined)
     refuse('rules', `at least ${String(RULES_FOR_SEVERAL_NODES)} to ${other}`, rules);
+  const newer = rules < RULES_FOR_SITES ? addedInVersion5(command) : undefined;
+  if (newer !== undefined) refuse('rules', `at least ${String(RULES_FOR_SITES)} to ${newer}`, rules);
   return command;
 }
 
@@ -155,6 +159,8 @@ function applyCommand(tables: Tables, command: JournalCommand): ApplyOutcome {
       if (command.replace === true) return entryAppended(appendEntry(tables, replacingEntry(tables, entry)));
       return entryAppended(appendEntry(tables, entry));
     }
+    case 'CommitChange':
+      return entryAppended(commitChange(tables, command));
     case 'SetPolicy':
       return entryAppended(
         setPolicy(tables, command.vcluster_id, command.policy, command.author, command.message),
@@ -308,6 +314,9 @@ export function checkCommand(tables: Tables, json: unknown): CommandResult | und
         if (proposedType(tables, entry) !== undefined) checkPending(tables, entry.author);
         break;
       }
+      case 'CommitChange':
+        checkCommitChange(tables, command);
+        break;
       case 'SetPolicy':
         checkPolicyCommand(tables, command.vcluster_id, command.policy, command.author);
         if (tables.policies.twoPersons.has(command.vcluster_id)) checkPending(tables, command.author);

@@ -87,12 +87,13 @@ export function decisionEntry(tables: Tables, command: DecideApproval): DecidedE
  */
 function approvedEntry(tables: Tables, pending: PendingApproval, decision: Decision): DecidedEntry {
   const asked = tables.entries.get(pending.sequence);
-  const { assignment, policy } = asked;
+  const { assignment, change, policy } = asked;
   const again = tables.rules >= 1 && !isPerson(pending.requester) && pending.approved_by === undefined;
   return {
     entry: { ...asNewEntry(asked), entry_type: again ? 'PendingApproval' : pending.entry_type },
     extras: {
       ...(assignment === undefined ? {} : { assignment }),
+      ...(change === undefined ? {} : { change }),
       decision,
       ...(policy === undefined ? {} : { policy }),
       ...(again ? { proposal: proposalOf(tables, pending.entry_type) } : {}),

@@ -1,6 +1,7 @@
 /** Moves of nodes between virtual clusters (`AssignNode`). */
 import { mapKinds } from '../config/effective.ts';
 import { compareKeys } from '../config/keys.ts';
+import { isNarrow, layersOf } from '../config/layers-of.ts';
 import { JournalStateError } from '../errors.ts';
 import { parseStateDelta } from '../parse/delta.ts';
 import { refuse } from '../parse/fields.ts';
@@ -130,7 +131,7 @@ function moveWords({ from, to }: NodeMove): string {
  * Refuses a value with a TTL, because an older value would replace it later, and the second person has not seen that
  * one. @throws JournalStateError `nodeChanged`
  */
-function checkLasting(tables: Tables, nodeId: ComputeNodeId): void {
+export function checkLasting(tables: Tables, nodeId: ComputeNodeId): void {
   for (const { of, setBy } of tables.scopes.findNode(nodeId)?.allCells() ?? []) {
     const until = setBy < 0 ? undefined : tables.expiryOf(setBy);
     if (until === undefined) continue;
@@ -193,7 +194,10 @@ export function checkApprovedMove(
 ): void {
   const now = tables.nodes.assignment(nodeId);
   // A move is an entry of the node too.
-  if (now !== from || (tables.scopes.findNode(nodeId)?.version ?? -1) > asked) {
+  if (
+    now !== from ||
+    layersOf(tables, { Node: nodeId }).some((layer) => isNarrow(layer) && layer.version > asked)
+  ) {
     const what = `node ${nodeId} has been moved or changed since approval ${String(asked)} was asked for`;
     throw new JournalStateError('nodeChanged', `pending: ${what}; ask for it again`, { path: 'pending' });
   }

@@ -24,7 +24,10 @@ export function storeContent(tables: Tables, command: StoreContent): void {
  * Refuses the hash of a secret content from authors who do not know the content. Otherwise, they could declare the file on
  * another node, and read it there. @throws JournalStateError
  */
-export function checkSecretFiles(tables: Tables, { author, entry_type, state_delta }: NewConfigEntry): void {
+export function checkSecretFiles(
+  tables: Tables,
+  { author, entry_type, state_delta }: Pick<NewConfigEntry, 'author' | 'entry_type' | 'state_delta'>,
+): void {
   if (state_delta === null || !changesConfiguration(entry_type) || isAdministrator(author)) return;
   for (const { key, value } of state_delta.files) {
     const hash = value ?? '';

@@ -22,6 +22,7 @@ import type {
 import { append, appendSpecial, ask, changesOf } from './append.ts';
 import type { Appended } from './append.ts';
 import { checkApprovedMove } from './assignment.ts';
+import { checkChange } from './change.ts';
 import { checkSecretFiles } from './content.ts';
 import { decisionEntry, proposedType, twoPersonVCluster } from './approval.ts';
 import type { DecideApproval } from './approval.ts';
@@ -74,6 +75,10 @@ export function checkDecision(tables: Tables, command: DecideApproval): ReturnTy
   const decided = decisionEntry(tables, command);
   if (typeof decided === 'number') return decided;
   const { entry, extras } = decided;
+  if (extras.change !== undefined) {
+    checkChange(tables, entry.author, extras.change, command.pending);
+    return decided;
+  }
   checkEntry(tables, entry);
   const { assignment } = extras;
   if (assignment !== undefined)

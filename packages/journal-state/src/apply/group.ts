@@ -6,6 +6,7 @@ import type { Tables } from '../tables/tables.ts';
 import type { JournalCommand, NodeGroup } from '../types.ts';
 import { appendSpecial } from './append.ts';
 import type { Appended } from './append.ts';
+import { commitChange } from './change.ts';
 import { NO_CHANGES } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
 import { checkHistory } from './quota.ts';
@@ -23,13 +24,22 @@ export function setGroup(tables: Tables, command: SetGroup): Appended | { readon
   if (foldNames(present ?? []) === foldNames(nodes ?? [])) return { changes: NO_CHANGES };
   const group: NodeGroup = { name, nodes };
   const words = `group ${name}${nodes === null ? ' removed' : `: ${shortened(foldNames(nodes))}`}`;
+  const text = message === undefined ? words : `${words}: ${message}`;
+  // The nodes get other values, so this is a change of their configuration.
+  if (tables.scopes.groups.get(name)?.allCells().length)
+    return commitChange(tables, {
+      author,
+      change: { groups: [group], moves: [], values: [] },
+      message: text,
+      type: 'CommitChange',
+    });
   return appendSpecial(
     tables,
     {
       author,
       emergency_reason: null,
       entry_type: 'PolicyUpdate',
-      message: message === undefined ? words : `${words}: ${message}`,
+      message: text,
       parent: null,
       policy_ref: null,
       scope: 'Global',

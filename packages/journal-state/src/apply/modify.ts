@@ -1,6 +1,6 @@
 /** Completes Modify items: the fields that they do not contain keep their present value. */
 import { canonicalJson } from '../canonical.ts';
-import { resolveKey, sameDeclared } from '../config/fold.ts';
+import { resolveKey, sameDeclared } from '../config/resolve.ts';
 import { layersOf } from '../config/layers-of.ts';
 import { JournalStateError, assert } from '../errors.ts';
 import { changesConfiguration } from '../parse/entry.ts';

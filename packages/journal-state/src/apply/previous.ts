@@ -2,7 +2,7 @@
  * Checks the `previous` values of a change. If another value is in effect, the change is refused. If no value is
  * declared, `previous` is only a note about the machine. An item with `if_missing` is refused if any value is in effect.
  */
-import { resolveKey } from '../config/fold.ts';
+import { resolveKey } from '../config/resolve.ts';
 import { layersOf } from '../config/layers-of.ts';
 import { JournalStateError } from '../errors.ts';
 import { show } from '../parse/fields.ts';

@@ -1,7 +1,7 @@
 /** Quotas: limits for what one caller, one scope and all together can add to the state. */
 import type { ConfigKey } from '../config/cell.ts';
 import { layersOf } from '../config/layers-of.ts';
-import type { Layer } from '../config/layer.ts';
+import type { Layer, LayerScope } from '../config/layer.ts';
 import { JournalStateError } from '../errors.ts';
 import {
   NODES_MAX,
@@ -107,12 +107,14 @@ export function checkPending(tables: Tables, { principal }: Identity): void {
   );
 }
 
-function checkItems(tables: Tables, scope: Scope, delta: StateDelta): void {
+export function checkItems(tables: Tables, scope: LayerScope, delta: StateDelta): void {
   const own = tables.scopes.find(scope);
   const size = deltaSize(delta);
   const used = own?.allCells().length ?? 0;
-  // This fast check is almost always enough. A scope has at most three layers.
-  if (3 * tables.scopes.largest.itemCount + size <= SCOPE_ITEMS_MAX && used + size <= SCOPE_KEYS_MAX) return;
+  // This fast check is almost always enough. Without groups, a scope has at most three layers.
+  const layers = tables.scopes.groups.size === 0 ? 3 : layersOf(tables, scope).length + 1;
+  if (layers * tables.scopes.largest.itemCount + size <= SCOPE_ITEMS_MAX && used + size <= SCOPE_KEYS_MAX)
+    return;
   const keys = declaredKeys(layersOf(tables, scope));
   let [items, names] = [0, 0];
   for (const kind of DELTA_KINDS) {
@@ -128,7 +130,7 @@ function checkItems(tables: Tables, scope: Scope, delta: StateDelta): void {
     refuseItems(scope, used + names, 'keys, removed ones included', SCOPE_KEYS_MAX);
 }
 
-function refuseItems(scope: Scope, count: number, what: string, limit: number): never {
+function refuseItems(scope: LayerScope, count: number, what: string, limit: number): never {
   const would = `${formatScope(scope)} would have ${String(count)} ${what}, at most ${String(limit)} are allowed`;
   throw new JournalStateError('quotaExceeded', `entry.state_delta: ${would}`);
 }

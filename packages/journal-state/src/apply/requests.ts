@@ -65,6 +65,7 @@ export function authorOf(command: JournalCommand): Author | undefined {
       return command.entry.author;
     case 'RecordOperation':
       return command.operation.author;
+    case 'CommitChange':
     case 'SetPolicy':
     case 'StoreContent':
       return command.author;

@@ -12,8 +12,10 @@
  *   have the same result as under version 2.
  * - 4: a change of a key applies to the spelling that the journal has stored. A request ID of version 0 is recognized
  *   when its author repeats the command. A higher feature level discards the stored overlays.
+ * - 5: one entry can change several scopes. Groups have values, and a change of their nodes is such an entry. An interface
+ *   can inherit attributes.
  */
-export const RULES_NEWEST = 4;
+export const RULES_NEWEST = 5;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -23,6 +25,9 @@ export const RULES_BEFORE_NODE_LISTS = 2;
 
 /** From this version on, the feature level is a part of the digest and of snapshots. */
 export const RULES_WITH_LEVELS = 4;
+
+/** Before this version, a command that `addedInVersion5` describes is malformed. */
+export const RULES_FOR_SITES = 5;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {

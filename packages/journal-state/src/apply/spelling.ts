@@ -3,12 +3,12 @@
  * but different keys, so a change of one would otherwise leave the other one in effect.
  */
 import type { ConfigKey } from '../config/cell.ts';
-import { resolveKey } from '../config/fold.ts';
+import { resolveKey } from '../config/resolve.ts';
 import type { Layer } from '../config/layer.ts';
 import { layersOf } from '../config/layers-of.ts';
 import { canonicalKey } from '../parse/canonical-key.ts';
 import { changesConfiguration } from '../parse/entry.ts';
-import { sameScope, scopesIn } from '../parse/scope.ts';
+import { scopesIn } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { DeltaItem, DeltaKind, NewConfigEntry, StateDelta } from '../types.ts';
@@ -46,7 +46,7 @@ function respelled(
   const { keys } = tables.scopes;
   const places = scopesIn(entry.scope).map((scope): Place => {
     const all = layersOf(tables, scope);
-    return { all, wider: all.filter((layer) => !sameScope(layer.scope, scope)) };
+    return { all, wider: all.filter((layer) => layer !== tables.scopes.find(scope)) };
   });
   const counts = new Map<string, number>();
   for (const { key } of items) {

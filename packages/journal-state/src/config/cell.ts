@@ -1,7 +1,7 @@
 import { LIST_PART_SIZE, LargeList } from '../log/large.ts';
 import { entrySeq } from '../parse/fields.ts';
 import type { RecordDigest } from '../tables/table-digest.ts';
-import type { DeltaItem, DeltaKind, Scope } from '../types.ts';
+import type { DeltaItem, DeltaKind, GroupScope, Scope } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 
 /**
@@ -57,7 +57,7 @@ function hold(declared: Declared): Held {
  */
 export class KeyCell {
   readonly of: ConfigKey;
-  readonly scope: Scope;
+  readonly scope: Scope | GroupScope;
   seq = UNSET;
   /** The entry that contains the item. Below `UNSET` if the item is only kept. */
   source = UNSET;
@@ -65,7 +65,7 @@ export class KeyCell {
   /** Earlier versions in ascending order, as pairs of `seq` and `source`. Undefined if the key has not changed. */
   #older: number[] | LargeList<number> | undefined = undefined;
 
-  constructor(scope: Scope, of: ConfigKey) {
+  constructor(scope: Scope | GroupScope, of: ConfigKey) {
     this.scope = scope;
     this.of = of;
   }

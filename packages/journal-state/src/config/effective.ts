@@ -4,15 +4,14 @@
 import { DELTA_KINDS } from '../types.ts';
 import type { ComputeNodeId, DeltaKind, Scope, VClusterId } from '../types.ts';
 import type { EffectiveConfig, EffectiveItem } from '../view.ts';
-import type { NodeTable } from '../tables/nodes.ts';
-import { VersionReader } from './fold.ts';
+import { inherits } from './interface.ts';
+import { overriding, VersionReader } from './resolve.ts';
 import type { EntryLog } from '../log/entry-log.ts';
 import { compareKeys } from './keys.ts';
 import { scopeKey } from './layer.ts';
-import { layersIn, layersOf } from './layers-of.ts';
+import { layersIn, layersOf, type LayerTables } from './layers-of.ts';
 import type { Declared, KeyCell } from './cell.ts';
 import type { Layer } from './layer.ts';
-import type { ScopeTable } from './scopes.ts';
 
 const CACHED_SCOPES_MAX = 64;
 const KEYS_PER_STEP = 256;
@@ -34,31 +33,28 @@ const now: Reading = (cell) => cell.declared;
 
 export class EffectiveConfigs {
   readonly #entries: EntryLog;
-  readonly #scopes: ScopeTable;
-  readonly #nodes: NodeTable;
+  readonly #tables: LayerTables;
   /** The least recently used one comes first. */
   readonly #cache = new Map<string, CachedConfig>();
 
-  constructor(of: { readonly entries: EntryLog; readonly scopes: ScopeTable; readonly nodes: NodeTable }) {
+  constructor(of: { readonly entries: EntryLog } & LayerTables) {
     this.#entries = of.entries;
-    this.#scopes = of.scopes;
-    this.#nodes = of.nodes;
+    this.#tables = of;
   }
 
   /** Returns the layers of a scope, the widest first. */
   layers(scope: Scope): readonly Layer[] {
-    return layersOf({ scopes: this.#scopes, nodes: this.#nodes }, scope);
+    return layersOf(this.#tables, scope);
   }
 
   /** Returns the layers of a node as if it belonged to this virtual cluster. */
   layersOfNodeIn(nodeId: ComputeNodeId, vclusterId: VClusterId | null): readonly Layer[] {
-    return layersIn(this.#scopes, { Node: nodeId }, vclusterId);
+    return layersIn(this.#tables, { Node: nodeId }, vclusterId);
   }
 
   /** Returns the layers right after an entry. */
   layersAt(scope: Scope, sequence: number): readonly Layer[] {
-    const isNode = scope !== 'Global' && 'Node' in scope;
-    return layersIn(this.#scopes, scope, isNode ? this.#nodes.assignmentAt(scope.Node, sequence) : null);
+    return layersOf(this.#tables, scope, sequence);
   }
 
   /** Returns the present configuration of the scope. */
@@ -146,9 +142,15 @@ function* mergeSteps(
       heads[at] = head + 1;
       if (decided === undefined) decided = read(cell);
     }
+    if (kind === 'network' && inherits(decided?.value)) decided = resolveWith(layers, kind, key, read);
     if (decided !== undefined && decided !== null) merged.set(key, decided);
     if (merged.size % KEYS_PER_STEP === 0) yield;
   }
+}
+
+function resolveWith(layers: readonly Layer[], kind: DeltaKind, key: string, read: Reading): Declared {
+  const cells = layers.flatMap((layer) => layer.cells(kind).filter(({ of }) => of.key === key));
+  return cells.map(read).reduce(overriding, undefined);
 }
 
 function smallestKey(lists: readonly (readonly KeyCell[])[], heads: readonly number[]): string | undefined {

@@ -12,100 +12,24 @@ import { LargeMap } from '../log/large.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { restoredKeys } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
-import type { NodeTable } from '../tables/nodes.ts';
 import { DELTA_KINDS } from '../types.ts';
-import type { ConfigEntry, DeltaItem, DeltaKind, EntrySeq, Scope, StateDelta } from '../types.ts';
+import type { Change, ConfigEntry, DeltaItem, DeltaKind, EntrySeq, Scope, StateDelta } from '../types.ts';
 import type { ConfigKey } from './cell.ts';
 import { UNSET } from './cell.ts';
 import type { Declared, KeyCell, KeyVersion } from './cell.ts';
-import type { Layer } from './layer.ts';
+import { partsOf } from './change-parts.ts';
+import type { Layer, LayerScope } from './layer.ts';
+import { layersOf, type LayerTables } from './layers-of.ts';
+import {
+  declaredBy,
+  rememberKept,
+  resolveKey,
+  resolveKeyAt,
+  sameDeclared,
+  VersionReader,
+} from './resolve.ts';
 import type { ScopeTable } from './scopes.ts';
 
-/** Returns the declaration of an item in the entry `seq`. */
-export function declaredBy(item: DeltaItem, seq: EntrySeq): Declared {
-  if (item.action === 'Unset') return undefined;
-  if (item.action === 'Remove') return null;
-  return item.spec === undefined
-    ? { set_by: seq, value: item.value }
-    : { set_by: seq, spec: item.spec, value: item.value };
-}
-
-/**
- * Reads earlier values of keys from the entries. It keeps the entries that it has parsed, so create a new one for each
- * query.
- */
-export class VersionReader {
-  readonly #entries: EntryLog;
-  readonly #items = new LargeMap<number, ReadonlyMap<string, DeltaItem>>();
-
-  constructor(entries: EntryLog) {
-    this.#entries = entries;
-  }
-
-  /** Returns the declaration of a cell at one of its versions. */
-  read(cell: KeyCell, version: KeyVersion | undefined): Declared {
-    if (version === undefined || version.setBy === UNSET) return undefined;
-    if (version.seq === cell.seq) return cell.declared;
-    const item = this.#itemsOf(version.setBy).get(`${cell.of.kind}/${cell.of.key}`);
-    // If a rollback removes a key that a wider scope declares, there is no item for it.
-    return item === undefined ? null : declaredBy(item, entrySeq(version.setBy));
-  }
-
-  #itemsOf(sequence: number): ReadonlyMap<string, DeltaItem> {
-    const known = this.#items.get(sequence);
-    if (known !== undefined) return known;
-    const entry = this.#entries.get(sequence);
-    const items = indexItems(entry.entry_type === 'Rollback' ? null : entry.state_delta);
-    this.#items.set(sequence, items);
-    return items;
-  }
-}
-
-function indexItems(delta: StateDelta | null): ReadonlyMap<string, DeltaItem> {
-  const items = new Map<string, DeltaItem>();
-  if (delta === null) return items;
-  for (const kind of DELTA_KINDS) for (const item of delta[kind]) items.set(`${kind}/${item.key}`, item);
-  return items;
-}
-
-/** Returns true if both have the same value and attributes, even if different entries set them. */
-export function sameDeclared(a: Declared, b: Declared): boolean {
-  if (a === b) return true;
-  if (a === null || a === undefined || b === null || b === undefined) return (a ?? null) === (b ?? null);
-  return a.value === b.value && sameSpec(a.spec, b.spec);
-}
-
-function sameSpec(a: DeltaItem['spec'], b: DeltaItem['spec']): boolean {
-  if (a === b) return true;
-  return a !== undefined && b !== undefined && JSON.stringify(a) === JSON.stringify(b);
-}
-
-/**
- * Returns the present declaration of a key in the narrowest layer that has one. `null` and undefined both mean that the
- * key is absent.
- */
-export function resolveKey(layers: readonly Layer[], of: ConfigKey): Declared {
-  for (let at = layers.length - 1; at >= 0; at -= 1) {
-    const declared = layers[at]?.cell(of)?.declared;
-    if (declared !== undefined) return declared;
-  }
-  return undefined;
-}
-
-/** Returns the declaration right after `sequence`. */
-export function resolveKeyAt(
-  layers: readonly Layer[],
-  of: ConfigKey,
-  sequence: number,
-  reader: VersionReader,
-): Declared {
-  for (let at = layers.length - 1; at >= 0; at -= 1) {
-    const cell = layers[at]?.cell(of);
-    const declared = cell === undefined ? undefined : reader.read(cell, cell.versionAt(sequence));
-    if (declared !== undefined) return declared;
-  }
-  return undefined;
-}
 
 /** The fields of an entry that affect the configuration. */
 export type FoldEntry = Pick<
@@ -127,7 +51,7 @@ function lostBetween(
   target: number,
   reader: VersionReader,
 ): readonly LostValue[] {
-  const reassigned = then.at(-1) !== now.at(-1);
+  const reassigned = then.length !== now.length || then.some((layer, at) => layer !== now[at]);
   const lost: LostValue[] = [];
   for (const wider of new Set([...then, ...now])) {
     for (const { of, seq } of wider.allCells()) {
@@ -142,14 +66,14 @@ function lostBetween(
 export class ConfigFold {
   readonly #entries: EntryLog;
   readonly #scopes: ScopeTable;
-  readonly #nodes: NodeTable;
+  readonly #tables: LayerTables;
   /** Maps entries whose TTL has ended to the entry that ended it. */
   readonly #endedBy = new LargeMap<number, number>();
 
-  constructor(entries: EntryLog, scopes: ScopeTable, nodes: NodeTable) {
+  constructor(entries: EntryLog, tables: LayerTables) {
     this.#entries = entries;
-    this.#scopes = scopes;
-    this.#nodes = nodes;
+    this.#scopes = tables.scopes;
+    this.#tables = tables;
   }
 
   /** Returns the Rollback that ended the TTL of this entry. */
@@ -161,16 +85,33 @@ export class ConfigFold {
   /** Applies an entry that is already in the log to the layers of its scope: one, or one per node of a list. */
   apply(entry: FoldEntry, layers: readonly Layer[]): void {
     if (!changesConfiguration(entry.entry_type)) return;
-    if (entry.entry_type !== 'Rollback') for (const layer of layers) this.#declare(entry, layer);
+    if (entry.entry_type !== 'Rollback')
+      for (const layer of layers) this.#declare(entry.state_delta, entry.sequence, layer);
     else if (entry.expires !== undefined) this.#expire(entry, entry.expires, layers);
     else this.#rollBack(entry, layers);
     for (const layer of layers) layer.version = entry.sequence;
   }
 
-  #declare(entry: FoldEntry, layer: Layer): void {
-    const delta = entry.state_delta;
+  /** Applies the values of a change. One that undoes an entry restores the earlier versions, as a rollback does. */
+  applyChange(change: Change, sequence: EntrySeq): void {
+    const reader = new VersionReader(this.#entries);
+    for (const { scope, delta } of partsOf(change)) {
+      const layer = this.#scopes.layer(scope);
+      layer.version = sequence;
+      if (change.undoes === undefined) {
+        this.#declare(delta, sequence, layer);
+        continue;
+      }
+      const keys = DELTA_KINDS.flatMap((kind) =>
+        delta[kind].flatMap(({ key }) => this.#scopes.keys.find(kind, key) ?? []),
+      );
+      for (const cell of keys.flatMap((of) => layer.cell(of) ?? []))
+        this.#restore(layer, cell, change.undoes - 1, sequence, reader);
+    }
+  }
+
+  #declare(delta: StateDelta | null, sequence: EntrySeq, layer: Layer): void {
     if (delta === null) return;
-    const { sequence } = entry;
     // One line per kind is faster than a loop over the names, which matters for a million entries.
     this.#declareItems('mounts', delta.mounts, sequence, layer);
     this.#declareItems('files', delta.files, sequence, layer);
@@ -218,15 +159,18 @@ export class ConfigFold {
     const isRestored = this.#restoredBy(entry.state_delta);
     const lost = this.#lostValues(target, reader, isRestored);
     for (const layer of layers) {
-      for (const cell of layer.allCells()) {
-        if (cell.seq <= target || !isRestored(cell.of)) continue;
-        const version = cell.versionAt(target);
-        const { setBy, isKept = false } = version ?? { setBy: UNSET };
-        if (setBy !== cell.setBy || isKept !== cell.isKept)
-          this.#set(layer, cell.of, { seq: entry.sequence, setBy, isKept }, reader.read(cell, version));
-      }
+      for (const cell of layer.allCells())
+        if (cell.seq > target && isRestored(cell.of))
+          this.#restore(layer, cell, target, entry.sequence, reader);
       this.#keep(lost(layer.scope, entry.sequence), entry, layer);
     }
+  }
+
+  #restore(layer: Layer, cell: KeyCell, target: number, seq: number, reader: VersionReader): void {
+    const version = cell.versionAt(target);
+    const { setBy, isKept = false } = version ?? { setBy: UNSET };
+    if (setBy !== cell.setBy || isKept !== cell.isKept)
+      this.#set(layer, cell.of, { seq, setBy, isKept }, reader.read(cell, version));
   }
 
   /** Returns a function that tells if a rollback with this delta restores a key. */
@@ -244,6 +188,8 @@ export class ConfigFold {
       if (layer.cell(of)?.isUnset === false) continue;
       const setBy = wanted?.set_by ?? entry.sequence;
       this.#set(layer, of, { seq: entry.sequence, setBy, isKept }, wanted ?? null);
+      const cell = layer.cell(of);
+      if (cell !== undefined && (of.kind === 'network' || this.#entries.isChange(setBy))) rememberKept(cell);
     }
   }
 
@@ -255,12 +201,12 @@ export class ConfigFold {
     target: number,
     reader: VersionReader,
     isRestored: (of: ConfigKey) => boolean,
-  ): (scope: Scope, sequence: number) => readonly LostValue[] {
+  ): (scope: LayerScope, sequence: number) => readonly LostValue[] {
     const known = new Map<string, readonly LostValue[]>();
     return (scope, sequence) => {
       const then = this.#widerLayers(scope, target);
       const now = this.#widerLayers(scope, sequence);
-      const key = [...then, ...now].map(({ number }) => number).join(' ');
+      const key = [then, now].map((layers) => layers.map(({ number }) => number).join()).join(' ');
       let lost = known.get(key);
       if (lost === undefined) {
         lost = lostBetween(then, now, target, reader).filter(({ of }) => isRestored(of));
@@ -284,12 +230,9 @@ export class ConfigFold {
   }
 
   /** Returns the layers that are wider than this scope, as of right after `sequence`. The widest comes first. */
-  #widerLayers(scope: Scope, sequence: number): readonly Layer[] {
-    if (scope === 'Global') return [];
-    if ('VCluster' in scope) return [this.#scopes.global];
-    const vcluster = this.#nodes.assignmentAt(scope.Node, sequence);
-    const outer = vcluster === null ? undefined : this.#scopes.findVCluster(vcluster);
-    return outer === undefined ? [this.#scopes.global] : [this.#scopes.global, outer];
+  #widerLayers(scope: LayerScope, sequence: number): readonly Layer[] {
+    const own = this.#scopes.find(scope);
+    return layersOf(this.#tables, scope, sequence).filter((layer) => layer !== own);
   }
 
   // -- the end of a ttl -----------------------------------------------------------------------------------------

@@ -1,7 +1,7 @@
 import { GrowableUint32 } from '../log/growable.ts';
 import { extendDigest, recordDigest } from '../tables/table-digest.ts';
 import type { RecordDigest, TableDigest } from '../tables/table-digest.ts';
-import type { DeltaKind, Scope } from '../types.ts';
+import type { DeltaKind, GroupScope, Scope } from '../types.ts';
 import { KeyCell, UNSET } from './cell.ts';
 import type { ConfigKey, Declared, KeyVersion } from './cell.ts';
 import { compareKeys } from './keys.ts';
@@ -14,6 +14,8 @@ const SCANNED_CELLS_MAX = 16;
 
 const NO_CELLS: readonly KeyCell[] = Object.freeze([]);
 
+export type LayerScope = Scope | GroupScope;
+
 /** The highest number of items that any layer has ever had. */
 export interface LargestLayer {
   itemCount: number;
@@ -21,7 +23,7 @@ export interface LargestLayer {
 
 /** The declarations of one scope, by kind and key, with their history. */
 export class Layer {
-  readonly scope: Scope;
+  readonly scope: LayerScope;
   /** The number of the scope, in the order of first use. */
   readonly number: number;
   /** The sequence of the newest entry in this scope, or -1. The earlier entries are linked from it. */
@@ -29,7 +31,7 @@ export class Layer {
   /** The sequence of the newest report of drift, or -1. */
   newestDrift = UNSET;
   /**
-   * The sequences of all entries in ascending order. Only for global and virtual cluster scopes, because a node has few
+   * The sequences of all entries in ascending order. Not for nodes, because a node has few
    * entries, which are found by their links.
    */
   readonly sequences: GrowableUint32 | undefined;
@@ -54,10 +56,10 @@ export class Layer {
   readonly #tableDigest: TableDigest;
   readonly #largest: LargestLayer;
 
-  constructor(scope: Scope, number: number, tableDigest: TableDigest, largest: LargestLayer) {
+  constructor(scope: LayerScope, number: number, tableDigest: TableDigest, largest: LargestLayer) {
     this.scope = scope;
     this.number = number;
-    this.sequences = scope === 'Global' || 'VCluster' in scope ? new GrowableUint32() : undefined;
+    this.sequences = scope === 'Global' || !('Node' in scope) ? new GrowableUint32() : undefined;
     this.#digest = recordDigest(scopeKey(scope));
     this.#tableDigest = tableDigest;
     this.#largest = largest;
@@ -129,7 +131,8 @@ export class Layer {
 }
 
 /** Returns a text that identifies the scope. */
-export function scopeKey(scope: Scope): string {
+export function scopeKey(scope: LayerScope): string {
   if (scope === 'Global') return 'global';
+  if ('Group' in scope) return `group/${scope.Group}`;
   return 'VCluster' in scope ? `vcluster/${scope.VCluster}` : `node/${scope.Node}`;
 }

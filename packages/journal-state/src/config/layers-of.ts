@@ -1,25 +1,44 @@
+import type { GroupTable } from '../tables/groups.ts';
 import type { NodeTable } from '../tables/nodes.ts';
-import type { Scope } from '../types.ts';
-import type { Layer } from './layer.ts';
+import type { Layer, LayerScope } from './layer.ts';
 import type { ScopeTable } from './scopes.ts';
 
-/** Returns the layers of a scope, the widest first. A scope without entries has no layer. */
-export function layersOf(
-  { scopes, nodes }: { readonly scopes: ScopeTable; readonly nodes: NodeTable },
-  scope: Scope,
-): readonly Layer[] {
-  const assigned = scope !== 'Global' && 'Node' in scope ? nodes.assignment(scope.Node) : null;
-  return layersIn(scopes, scope, assigned);
+/** The tables that decide which layers a scope has. */
+export interface LayerTables {
+  readonly scopes: ScopeTable;
+  readonly nodes: NodeTable;
+  readonly groups: GroupTable;
+}
+
+/** Returns the layers of a scope right after an entry, or now. The widest comes first. A scope without entries has no layer. */
+export function layersOf(tables: LayerTables, scope: LayerScope, sequence?: number): readonly Layer[] {
+  if (scope === 'Global' || !('Node' in scope)) return layersIn(tables, scope, null);
+  const { nodes } = tables;
+  const assigned =
+    sequence === undefined ? nodes.assignment(scope.Node) : nodes.assignmentAt(scope.Node, sequence);
+  return layersIn(tables, scope, assigned, sequence);
 }
 
 /** Returns the layers for a node that is assigned to this virtual cluster. */
-export function layersIn(scopes: ScopeTable, scope: Scope, assigned: string | null): readonly Layer[] {
+export function layersIn(
+  { scopes, groups }: LayerTables,
+  scope: LayerScope,
+  assigned: string | null,
+  sequence?: number,
+): readonly Layer[] {
   const layers = [scopes.global];
+  const add = (layer: Layer | undefined): void => {
+    if (layer !== undefined) layers.push(layer);
+  };
   if (scope === 'Global') return layers;
-  const vcluster = 'VCluster' in scope ? scope.VCluster : assigned;
-  const outer = vcluster === null ? undefined : scopes.findVCluster(vcluster);
-  if (outer !== undefined) layers.push(outer);
-  const own = 'Node' in scope ? scopes.findNode(scope.Node) : undefined;
-  if (own !== undefined) layers.push(own);
+  if ('Node' in scope) {
+    if (assigned !== null) add(scopes.findVCluster(assigned));
+    if (scopes.groups.size > 0)
+      for (const name of groups.of(scope.Node, sequence)) add(scopes.groups.get(name));
+  }
+  add(scopes.find(scope));
   return layers;
 }
+
+/** Returns true for the layers that are not a part of an overlay: those of groups and nodes. */
+export const isNarrow = ({ scope }: Layer): boolean => scope !== 'Global' && !('VCluster' in scope);

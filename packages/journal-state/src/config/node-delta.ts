@@ -4,8 +4,10 @@ import type { ComputeNodeId, DeltaItem, DeltaKind, StateDelta, VClusterId } from
 import type { EffectiveItem, NodeDelta } from '../view.ts';
 import type { EffectiveConfigs } from './effective.ts';
 import { mapKinds, stampOf } from './effective.ts';
-import { resolveKey, sameDeclared } from './fold.ts';
-import type { KeyCell } from './cell.ts';
+import { resolveKey, sameDeclared } from './resolve.ts';
+import type { ConfigKey, KeyCell } from './cell.ts';
+import { compareKeys } from './keys.ts';
+import { isNarrow } from './layers-of.ts';
 import type { Layer } from './layer.ts';
 
 const CACHED_NODES_MAX = 4096;
@@ -16,7 +18,7 @@ interface CachedDelta {
 }
 
 /**
- * What a node declares in addition to its virtual cluster. It reads only the keys of the node, so the cost does not
+ * What a node and its groups declare in addition to its virtual cluster. It reads only their keys, so the cost does not
  * depend on other scopes.
  */
 export class NodeDeltas {
@@ -29,14 +31,13 @@ export class NodeDeltas {
 
   get(nodeId: ComputeNodeId): NodeDelta {
     const layers = this.#configs.layers({ Node: nodeId });
-    const own = ownLayer(layers);
-    if (own === undefined) return { node_id: nodeId, version: -1, delta: EMPTY_DELTA };
-    const stamp = `${String(own.version)} ${stampOf(layers)}`;
+    const narrow = layers.filter(isNarrow);
+    if (narrow.length === 0) return { node_id: nodeId, version: -1, delta: EMPTY_DELTA };
+    const version = Math.max(...narrow.map((layer) => layer.version));
+    const stamp = `${String(version)} ${stampOf(layers)}`;
     const cached = this.#cache.get(nodeId);
     if (cached?.stamp === stamp) return cached.delta;
-    const wider = layers.slice(0, -1);
-    const delta: StateDelta = mapKinds((kind) => itemsOf(own, wider, kind));
-    const result = { node_id: nodeId, version: own.version, delta };
+    const result = { node_id: nodeId, version, delta: deltaOfLast(layers, narrow.length) };
     if (this.#cache.size >= CACHED_NODES_MAX) this.#cache.clear();
     this.#cache.set(nodeId, { stamp, delta: result });
     return result;
@@ -45,17 +46,14 @@ export class NodeDeltas {
   /** Returns the values of the node that would differ from this virtual cluster, or from the global scope if it is null. */
   differencesIn(nodeId: ComputeNodeId, vclusterId: VClusterId | null): StateDelta {
     const layers = this.#configs.layersOfNodeIn(nodeId, vclusterId);
-    const own = ownLayer(layers);
-    if (own === undefined) return EMPTY_DELTA;
-    const wider = layers.slice(0, -1);
-    return mapKinds((kind) => {
-      const cells = own.cells(kind).filter((cell) => deviates(cell, wider));
-      return cells
-        .map(({ declared, of }) =>
-          changeItem(of.key, resolveKey(wider, of) ?? undefined, declared ?? undefined),
-        )
-        .filter((item) => item !== undefined);
-    });
+    const narrow = layers.filter(isNarrow);
+    const wider = layers.slice(0, layers.length - narrow.length);
+    return mapKinds((kind) =>
+      declaredKeys(narrow, kind).flatMap((of) => {
+        const [from, to] = [resolveKey(wider, of), resolveKey(layers, of)];
+        return sameDeclared(from, to) ? [] : (changeItem(of.key, from ?? undefined, to ?? undefined) ?? []);
+      }),
+    );
   }
 
   /** Returns the number of keys in which the node differs from its virtual cluster. */
@@ -65,7 +63,7 @@ export class NodeDeltas {
     if (own === undefined) return 0;
     const wider = layers.slice(0, -1);
     let count = 0;
-    for (const cell of own.allCells()) if (deviates(cell, wider)) count += 1;
+    for (const cell of own.allCells()) if (deviates(cell, own, wider)) count += 1;
     return count;
   }
 
@@ -76,7 +74,7 @@ export class NodeDeltas {
     if (own === undefined) return;
     const wider = layers.slice(0, -1);
     for (const kind of DELTA_KINDS) {
-      for (const cell of own.cells(kind)) if (deviates(cell, wider)) yield cell;
+      for (const cell of own.cells(kind)) if (deviates(cell, own, wider)) yield cell;
     }
   }
 }
@@ -86,25 +84,29 @@ function ownLayer(layers: readonly Layer[]): Layer | undefined {
   return last !== undefined && last.scope !== 'Global' && 'Node' in last.scope ? last : undefined;
 }
 
-function deviates(cell: KeyCell, wider: readonly Layer[]): boolean {
-  return !cell.isUnset && !sameDeclared(cell.declared, resolveKey(wider, cell.of));
+function deviates(cell: KeyCell, own: Layer, wider: readonly Layer[]): boolean {
+  return !cell.isUnset && !sameDeclared(resolveKey([...wider, own], cell.of), resolveKey(wider, cell.of));
 }
 
-const NO_ITEMS: readonly DeltaItem[] = Object.freeze([]);
+/** Returns the keys that at least one of the layers declares, sorted. */
+function declaredKeys(layers: readonly Layer[], kind: DeltaKind): readonly ConfigKey[] {
+  const keys: ConfigKey[] = [];
+  for (const layer of layers) for (const { isUnset, of } of layer.cells(kind)) if (!isUnset) keys.push(of);
+  return layers.length > 1 ? [...new Set(keys)].sort((a, b) => compareKeys(a.key, b.key)) : keys;
+}
 
-function itemsOf(own: Layer, wider: readonly Layer[], kind: DeltaKind): readonly DeltaItem[] {
-  const cells = own.cells(kind);
-  if (cells.length === 0) return NO_ITEMS;
-  const items: DeltaItem[] = [];
-  for (const cell of cells) {
-    if (cell.declared === undefined) continue;
-    const { key } = cell.of;
-    const item = changeItem(key, resolveKey(wider, cell.of) ?? undefined, cell.declared ?? undefined);
-    // A removed key is included even if the present virtual cluster does not declare it, because the node may boot into
-    // another one.
-    items.push(item ?? { action: 'Remove', key, previous: null, value: null });
-  }
-  return items;
+/** Returns what the last `count` layers add to the others. */
+export function deltaOfLast(layers: readonly Layer[], count: number): StateDelta {
+  const [wider, last] = [layers.slice(0, layers.length - count), layers.slice(layers.length - count)];
+  return mapKinds((kind) =>
+    declaredKeys(last, kind).map(
+      (of): DeltaItem =>
+        changeItem(of.key, resolveKey(wider, of) ?? undefined, resolveKey(layers, of) ?? undefined) ??
+          // A removed key is included even if the present virtual cluster does not declare it, because the node may boot into
+          // another one.
+          { action: 'Remove', key: of.key, previous: null, value: null },
+    ),
+  );
 }
 
 /** Returns the item that changes a key from one value to another, or undefined if both are absent. */

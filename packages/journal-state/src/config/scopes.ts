@@ -1,9 +1,9 @@
 import { isNodeList } from '../parse/scope.ts';
 import { TableDigest } from '../tables/table-digest.ts';
-import type { ComputeNodeId, EntryScope, Scope, VClusterId } from '../types.ts';
+import type { ComputeNodeId, EntryScope, VClusterId } from '../types.ts';
 import { KeyTable } from './keys.ts';
 import { Layer } from './layer.ts';
-import type { LargestLayer } from './layer.ts';
+import type { LargestLayer, LayerScope } from './layer.ts';
 
 /** All scopes that an entry has ever used, with their layers. */
 export class ScopeTable {
@@ -14,6 +14,8 @@ export class ScopeTable {
   readonly #layers: Layer[] = [];
   readonly #vclusters = new Map<VClusterId, Layer>();
   readonly #nodes = new Map<ComputeNodeId, Layer>();
+  /** The layers of the groups that an entry has changed, by name. */
+  readonly groups = new Map<string, Layer>();
   readonly global: Layer;
 
   constructor() {
@@ -26,7 +28,7 @@ export class ScopeTable {
   }
 
   /** Returns the layer of the scope. Creates it if it is new. */
-  layer(scope: Scope): Layer {
+  layer(scope: LayerScope): Layer {
     return this.find(scope) ?? this.#create(scope);
   }
 
@@ -35,8 +37,9 @@ export class ScopeTable {
     return isNodeList(scope) ? scope.Nodes.map((name) => this.layer({ Node: name })) : [this.layer(scope)];
   }
 
-  find(scope: Scope): Layer | undefined {
+  find(scope: LayerScope): Layer | undefined {
     if (scope === 'Global') return this.global;
+    if ('Group' in scope) return this.groups.get(scope.Group);
     return 'VCluster' in scope ? this.#vclusters.get(scope.VCluster) : this.#nodes.get(scope.Node);
   }
 
@@ -60,11 +63,12 @@ export class ScopeTable {
     return this.#nodes.keys();
   }
 
-  #create(scope: Scope): Layer {
+  #create(scope: LayerScope): Layer {
     const layer = new Layer(scope, this.#layers.length, this.digest, this.largest);
     this.#layers.push(layer);
     if (scope !== 'Global') {
       if ('VCluster' in scope) this.#vclusters.set(scope.VCluster, layer);
+      else if ('Group' in scope) this.groups.set(scope.Group, layer);
       else this.#nodes.set(scope.Node, layer);
     }
     return layer;

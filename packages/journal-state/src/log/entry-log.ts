@@ -8,7 +8,7 @@ import { entrySeq } from '../parse/fields.ts';
 import type { ConfigEntry, EntrySeq, EntryType, NewConfigEntry, Timestamp } from '../types.ts';
 import { ChainedLog } from './chained-log.ts';
 import type { VerifyLater } from './chained-log.ts';
-import { GrowableUint32 } from './growable.ts';
+import { GrowableUint32, lowerBound } from './growable.ts';
 import type { Indexed } from './growable.ts';
 import { LargeList, LargeMap } from './large.ts';
 import { NodeLinks } from './node-links.ts';
@@ -31,7 +31,7 @@ type IndexedEntry = Pick<ConfigEntry, 'sequence' | 'entry_type'>;
 /** Fields of an entry that only the journal sets. */
 export type EntryExtras = Pick<
   ConfigEntry,
-  'assignment' | 'group' | 'policy' | 'proposal' | 'decision' | 'keeps_until_changed'
+  'assignment' | 'change' | 'group' | 'policy' | 'proposal' | 'decision' | 'keeps_until_changed'
 >;
 
 /** The position of an entry that changes several nodes. `linkNodes` stores the position for each node. */
@@ -49,6 +49,8 @@ export class EntryLog {
   readonly #previous = new GrowableUint32();
   /** The same for each node of the entries that change several nodes. */
   readonly #nodeLinks = new NodeLinks();
+  /** The sequences of the entries with a `change`, in ascending order. */
+  readonly changes = new GrowableUint32();
   readonly #authors = new GrowableUint32();
   readonly #byType = ENTRY_TYPES.map(() => new GrowableUint32());
   readonly #byAuthor = new LargeList<GrowableUint32>();
@@ -153,6 +155,11 @@ export class EntryLog {
   /** Stores the newest entry of each node before this one, which changes all of them. */
   linkNodes(sequence: EntrySeq, nodes: readonly ScopePosition[]): void {
     this.#nodeLinks.add(sequence, nodes);
+  }
+
+  isChange(sequence: number): boolean {
+    const at = lowerBound(this.changes, sequence);
+    return at < this.changes.length && this.changes.at(at) === sequence;
   }
 
   /** True if an entry changes several nodes. */

@@ -3,9 +3,11 @@ import { addedInVersion3, isForSeveralNodes } from '../apply/node-list.ts';
 import {
   RULES_BEFORE_NODE_LISTS,
   RULES_FOR_SEVERAL_NODES,
+  RULES_FOR_SITES,
   RULES_NEWEST,
   RULES_WITH_LEVELS,
 } from '../apply/rules.ts';
+import { addedInVersion5 } from '../apply/site-features.ts';
 import { JournalStateError } from '../errors.ts';
 import {
   CURSOR_DETAIL_SIZE_BYTES_MAX,
@@ -17,7 +19,6 @@ import {
   VALUE_SIZE_BYTES_MAX,
 } from '../limits.ts';
 import type {
-  ComputeNodeId,
   AdminOperationType,
   BootOverlay,
   CommandEnvelope,
@@ -26,6 +27,7 @@ import type {
   JournalCommand,
   NewAdminOperation,
 } from '../types.ts';
+import { parseChange, parseGroupName, parseMembers } from './change.ts';
 import { parseAuthority, parseCertificate, parseHardware, parseSeenNodes } from './enrollment.ts';
 import { parseAuthor, parseIdentity, parseNewEntry } from './entry.ts';
 import {
@@ -116,18 +118,6 @@ const wordsOrNothing = (json: unknown, path: string): string | undefined =>
 const trueOrNothing = (json: unknown, path: string): true | undefined =>
   json === undefined || json === true ? json : refuse(path, 'true or left out', json);
 
-/** Host lists contain the names of groups. */
-function parseGroupName(json: unknown, path: string): string {
-  const name = id(json, path);
-  return /^[^\s,@[\]]+$/u.test(name)
-    ? name
-    : refuse(path, 'a name without spaces, commas, brackets and @', json);
-}
-
-/** Parses the nodes of a group, of which there is at least one. */
-const parseMembers = (json: unknown, path: string): readonly ComputeNodeId[] =>
-  Array.isArray(json) && json.length === 1 ? [id(json[0], `${path}[0]`)] : parseNodes(json, path);
-
 const setPolicy = objectOf<CommandOf<'SetPolicy'>>({
   author: parseIdentity,
   message: wordsOrNothing,
@@ -145,6 +135,13 @@ const COMMANDS: {
     entry: parseNewEntry,
     replace: trueOrNothing,
     type: () => 'AppendEntry',
+  }),
+  CommitChange: objectOf<CommandOf<'CommitChange'>>({
+    author: parseIdentity,
+    change: parseChange,
+    message: wordsOrNothing,
+    policy_ref: wordsOrNothing,
+    type: () => 'CommitChange',
   }),
   UpdateNodeState: objectOf<CommandOf<'UpdateNodeState'>>({
     node_id: id,
@@ -283,6 +280,7 @@ export function parseEnvelope(json: unknown): CommandEnvelope {
 
 /** Returns the version of the rules for a new command that contains none. */
 export function rulesFor(command: JournalCommand): number {
+  if (addedInVersion5(command) !== undefined) return RULES_FOR_SITES;
   if (command.type === 'RaiseFeatureLevel') return RULES_WITH_LEVELS;
   return isForSeveralNodes(command) || addedInVersion3(command) !== undefined
     ? RULES_FOR_SEVERAL_NODES

@@ -101,6 +101,7 @@ const NEW_ENTRY_FIELDS: FieldParsers<NewConfigEntry> = {
 /** The fields of an entry that the journal adds. */
 const ADDED_FIELDS: Readonly<Record<Exclude<keyof ConfigEntry, keyof NewConfigEntry>, true>> = {
   assignment: true,
+  change: true,
   decision: true,
   group: true,
   hash: true,

@@ -1,6 +1,6 @@
 import { assert } from '../errors.ts';
 import { LISTED_NODES_MAX } from '../limits.ts';
-import type { ComputeNodeId, EntryScope, NodeList, Scope } from '../types.ts';
+import type { ComputeNodeId, EntryScope, GroupScope, NodeList, Scope } from '../types.ts';
 import { id, isRecord, refuse, refuseSize } from './fields.ts';
 import { foldNames } from './fold-names.ts';
 
@@ -55,8 +55,8 @@ export function scopesIn(scope: EntryScope): readonly Scope[] {
 }
 
 /** Returns the nodes to which the entry applies by name. */
-export function nodesIn(scope: EntryScope): readonly ComputeNodeId[] {
-  if (scope === 'Global' || 'VCluster' in scope) return [];
+export function nodesIn(scope: EntryScope | GroupScope): readonly ComputeNodeId[] {
+  if (scope === 'Global' || 'VCluster' in scope || 'Group' in scope) return [];
   return 'Node' in scope ? [scope.Node] : scope.Nodes;
 }
 
@@ -81,8 +81,9 @@ export function namesNode(scope: EntryScope, nodeId: ComputeNodeId): boolean {
 }
 
 /** Returns a scope as text: `global`, `vcluster ml-training`, `node n17`, `nodes n[001-512]`. */
-export function formatScope(scope: EntryScope): string {
+export function formatScope(scope: EntryScope | GroupScope): string {
   if (scope === 'Global') return 'global';
+  if ('Group' in scope) return `group ${scope.Group}`;
   if ('Nodes' in scope) return `nodes ${foldNames(scope.Nodes)}`;
   return 'VCluster' in scope ? `vcluster ${scope.VCluster}` : `node ${scope.Node}`;
 }

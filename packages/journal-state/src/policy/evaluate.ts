@@ -184,7 +184,7 @@ function pendingFor(
 ): EntrySeq | undefined {
   for (const pending of tables.approvals.all()) {
     if (pending.entry_type !== type || pending.requester.principal !== author.principal) continue;
-    if (!sameScope(pending.scope, scope)) continue;
+    if (pending.change !== undefined || !sameScope(pending.scope, scope)) continue;
     if ((pending.assignment !== undefined) !== (action === 'node_assign')) continue;
     if (proposed_change === undefined) return pending.sequence;
     const asked = tables.entries.get(pending.sequence).state_delta;

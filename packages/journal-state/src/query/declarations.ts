@@ -1,26 +1,43 @@
 /** What scopes declare themselves, without the values that they inherit. */
-import type { Layer } from '../config/layer.ts';
+import type { Declared } from '../config/cell.ts';
+import type { Layer, LayerScope } from '../config/layer.ts';
 import type { ScopeTable } from '../config/scopes.ts';
+import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { DeltaItem, DeltaKind, Scope } from '../types.ts';
 
 /** One key of one scope. The action of the item is `Add` or `Remove`. */
 export interface Declaration {
   readonly scope: Scope;
+  /** Set if a group declares the key. The scope is then `Global`. */
+  readonly group?: string;
   readonly kind: DeltaKind;
   readonly item: DeltaItem;
   /** Set if a rollback keeps this value only until a wider scope changes the key. */
   readonly kept?: true;
+  /** The `policy_ref` of the entry that set the value, if `apply` has committed it. It begins with `site:`. */
+  readonly site?: string;
 }
 
 /**
- * Returns the declarations of one scope, or of all: the global scope, then the virtual clusters and the nodes by name.
+ * Returns the declarations of some scopes, or of all except groups: the global scope, then the virtual clusters and the nodes by name.
  * Within a scope, they are sorted by kind and key.
  */
-export function* declarations(scopes: ScopeTable, scope?: Scope): Generator<Declaration, void, undefined> {
-  for (const each of scope === undefined ? allScopes(scopes) : [scope]) {
+export function* declarations(
+  { entries, scopes }: Tables,
+  only?: Iterable<LayerScope>,
+): Generator<Declaration, void, undefined> {
+  const sites = new Map<number, string | undefined>();
+  const siteOf = (sequence: number): string | undefined => {
+    if (!sites.has(sequence)) {
+      const { policy_ref } = entries.get(sequence);
+      sites.set(sequence, policy_ref?.startsWith('site:') === true ? policy_ref : undefined);
+    }
+    return sites.get(sequence);
+  };
+  for (const each of only ?? allScopes(scopes)) {
     const layer = scopes.find(each);
-    if (layer !== undefined) yield* declarationsOf(layer);
+    if (layer !== undefined) yield* declarationsOf(layer, siteOf);
   }
 }
 
@@ -30,22 +47,35 @@ function* allScopes(scopes: ScopeTable): Generator<Scope, void, undefined> {
   for (const name of [...scopes.nodeIds()].sort()) yield { Node: name };
 }
 
-function* declarationsOf(layer: Layer): Generator<Declaration, void, undefined> {
+function* declarationsOf(
+  layer: Layer,
+  siteOf: (sequence: number) => string | undefined,
+): Generator<Declaration, void, undefined> {
   for (const kind of DELTA_KINDS) {
-    for (const { declared, of, isKept } of layer.cells(kind)) {
+    for (const { declared, of, isKept, setBy } of layer.cells(kind)) {
       if (declared === undefined) continue;
-      const { key } = of;
-      const item: DeltaItem =
-        declared === null
-          ? { action: 'Remove', key, previous: null, value: null }
-          : {
-              action: 'Add',
-              key,
-              previous: null,
-              ...(declared.spec === undefined ? {} : { spec: declared.spec }),
-              value: declared.value,
-            };
-      yield { scope: layer.scope, kind, item, ...(isKept ? { kept: true } : {}) };
+      const item = itemDeclaring(of.key, declared);
+      const site = isKept ? undefined : siteOf(setBy);
+      yield {
+        ...publicScope(layer.scope),
+        kind,
+        item,
+        ...(isKept ? { kept: true } : {}),
+        ...(site === undefined ? {} : { site }),
+      };
     }
   }
+}
+
+/** Returns the item after which a scope has this declaration. */
+export function itemDeclaring(key: string, declared: Declared): DeltaItem {
+  if (declared === undefined || declared === null)
+    return { action: declared === null ? 'Remove' : 'Unset', key, previous: null, value: null };
+  const { spec, value } = declared;
+  return { action: 'Add', key, previous: null, ...(spec === undefined ? {} : { spec }), value };
+}
+
+/** Programs that are older than the values of groups know only three types of scope. */
+export function publicScope(scope: LayerScope): { readonly scope: Scope; readonly group?: string } {
+  return scope !== 'Global' && 'Group' in scope ? { scope: 'Global', group: scope.Group } : { scope };
 }

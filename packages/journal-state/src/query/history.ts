@@ -2,7 +2,7 @@
 import { changeItem } from '../config/node-delta.ts';
 import { mapKinds, toEnd } from '../config/effective.ts';
 import type { EffectiveConfigs } from '../config/effective.ts';
-import { VersionReader, sameDeclared } from '../config/fold.ts';
+import { VersionReader, sameDeclared } from '../config/resolve.ts';
 import { LargeMap } from '../log/large.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { compareKeys } from '../config/keys.ts';
@@ -25,6 +25,7 @@ import type {
   Timestamp,
 } from '../types.ts';
 import type { EffectiveConfig } from '../view.ts';
+import { publicScope } from './declarations.ts';
 
 /** A change of a key in a scope. */
 export interface KeyChange {
@@ -33,6 +34,8 @@ export interface KeyChange {
   readonly author: Identity;
   /** A list of nodes if one entry changed the key in the same way for several nodes. */
   readonly scope: EntryScope;
+  /** Set if the key changed in a group. The scope is then `Global`. */
+  readonly group?: string;
   /**
    * `Add` and `Modify`: the scope declares the value. `Remove`: it declares the key as absent. `Unset`: it no longer
    * declares anything.
@@ -60,6 +63,8 @@ export interface BlameLine {
   readonly spec?: DeltaItem['spec'];
   /** The scope that determines the key. */
   readonly scope: Scope;
+  /** Set if a group determines the key. The scope is then `Global`. */
+  readonly group?: string;
   readonly set_by: EntrySeq;
   readonly author: Identity;
   readonly timestamp: Timestamp;
@@ -109,7 +114,7 @@ export function* keyChanges(
     .flat()
     .flatMap((of) => (scope === undefined ? of.cells : (layer?.cell(of) ?? [])));
   let reader = new VersionReader(tables.entries);
-  for (const [at, change] of newestChanges(cells, limit).entries()) {
+  for (const [at, change] of newestChanges(tables, cells, limit).entries()) {
     // The reader keeps all entries that it has read, so it is replaced regularly.
     if (at % CHANGES_PER_READER === 0) reader = new VersionReader(tables.entries);
     yield keyChange(tables, change, reader);
@@ -125,13 +130,14 @@ interface Change {
 }
 
 /** Returns the newest `limit` changes of these cells, sorted by sequence. */
-function newestChanges(cells: readonly KeyCell[], limit: number): readonly Change[] {
+function newestChanges({ entries }: Tables, cells: readonly KeyCell[], limit: number): readonly Change[] {
   if (limit <= 0) return [];
   // If `limit` entries have caused the present versions, an older version cannot be in the result.
   const newest =
     cells.length > limit ? Float64Array.from(new Set(cells.map(({ seq }) => seq))).sort() : undefined;
   const oldest = newest?.[newest.length - limit] ?? 0;
   const found: Change[] = [];
+  const reader = new VersionReader(entries);
   const ofNodes = new LargeMap<string, Change>();
   for (const cell of cells) {
     const [node] = nodesIn(cell.scope);
@@ -139,7 +145,9 @@ function newestChanges(cells: readonly KeyCell[], limit: number): readonly Chang
     for (const version of cell.versions()) {
       if (version.seq < oldest || left === 0) break;
       left -= 1;
-      const what = `${String(version.seq)} ${String(version.setBy)}`;
+      // One change can give each node another value.
+      const own = entries.isChange(version.setBy) ? JSON.stringify(reader.read(cell, version)) : '';
+      const what = `${String(version.seq)} ${String(version.setBy)} ${own}`;
       const same = node === undefined ? undefined : ofNodes.get(what);
       if (same !== undefined && node !== undefined) {
         same.nodes.push(node);
@@ -164,7 +172,7 @@ function keyChange(tables: Tables, { cell, version, nodes }: Change, reader: Ver
     sequence: entry.sequence,
     timestamp: entry.timestamp,
     author: entry.author,
-    scope: nodes.length > 1 ? scopeOfNodes(nodes) : cell.scope,
+    ...(nodes.length > 1 ? { scope: scopeOfNodes(nodes) } : publicScope(cell.scope)),
     action: declared === undefined ? 'Unset' : declared === null ? 'Remove' : held,
     value: declared?.value ?? null,
     ...(declared?.spec === undefined ? {} : { spec: declared.spec }),
@@ -197,7 +205,7 @@ export function* blame(
         key,
         value: item.value,
         ...(item.spec === undefined ? {} : { spec: item.spec }),
-        scope: cell.scope,
+        ...publicScope(cell.scope),
         set_by: item.set_by,
         author: entry.author,
         timestamp: entry.timestamp,
@@ -220,9 +228,10 @@ export function entryEffect(
   nodeId?: ComputeNodeId,
 ): StateDelta {
   checkSequence(tables, sequence);
-  const { entry_type, scope: all } = tables.entries.get(sequence);
+  const { change, entry_type, scope: all } = tables.entries.get(sequence);
   if (!changesConfiguration(entry_type)) return emptyDelta();
-  const scope = isNodeList(all) ? { Node: nodeId ?? all.Nodes[0] ?? '' } : all;
+  const named = change !== undefined && nodeId !== undefined ? { Node: nodeId } : all;
+  const scope = isNodeList(named) ? { Node: nodeId ?? named.Nodes[0] ?? '' } : named;
   const [before, after] = [sequence - 1, sequence].map((at) => toEnd(configs.stepsAt(scope, at)));
   return before === undefined || after === undefined ? emptyDelta() : diffConfigs(before, after);
 }

@@ -3,6 +3,7 @@
  * itself.
  */
 import type { ConfigKey } from '../config/cell.ts';
+import { isNarrow, layersOf } from '../config/layers-of.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { ComputeNodeId, Scope, StateDelta, VClusterId } from '../types.ts';
@@ -26,13 +27,31 @@ export function nodesReached(tables: Tables, scope: Scope, delta: StateDelta): n
     return count;
   };
   const own = ownKeys(tables, changed, scope);
+  const hasGroups = tables.scopes.groups.size > 0;
   let reached = 0;
   const nodes = scope === 'Global' ? tables.nodes.all() : tables.nodes.membersOf(scope.VCluster);
   for (const { node_id } of nodes) {
     const vcluster = tables.nodes.assignment(node_id);
-    if (shownIn(vcluster) > (own.get(node_id) ?? 0)) reached += 1;
+    const isGrouped = hasGroups && tables.groups.of(node_id).length > 0;
+    if (isGrouped ? isShown(tables, node_id, scope, changed) : shownIn(vcluster) > (own.get(node_id) ?? 0))
+      reached += 1;
   }
   return reached;
+}
+
+/** Returns true if no narrower layer of the node declares one of the keys. */
+function isShown(
+  tables: Tables,
+  Node: ComputeNodeId,
+  scope: Scope,
+  keys: ReadonlySet<ConfigKey | undefined>,
+): boolean {
+  const narrower = layersOf(tables, { Node }).filter((layer) =>
+    scope === 'Global' ? layer.scope !== 'Global' : isNarrow(layer),
+  );
+  for (const key of keys)
+    if (key === undefined || narrower.every((layer) => layer.cell(key)?.isUnset !== false)) return true;
+  return false;
 }
 
 /** Returns how many of the keys the virtual cluster declares itself. */

@@ -206,7 +206,7 @@ export class RestoreBuilder {
   }
 
   #restoreEntry(bytes: Uint8Array, text: string, json: JsonRecord): void {
-    const { entries, scopes } = this.#tables;
+    const { entries } = this.#tables;
     const { hash, sequence } = json;
     const position = entries.length;
     if (sequence !== position)
@@ -218,8 +218,8 @@ export class RestoreBuilder {
     }
     // The hash of the entry proves that a journal wrote it. It is verified before the restored journal is used.
     const entry = json as unknown as ConfigEntry;
-    const layers = scopes.layersFor(entry.scope);
-    const [only = SEVERAL_NODES] = layers.length === 1 ? layers : [];
+    const layers = this.#tables.layersFor(entry);
+    const [only = SEVERAL_NODES] = layers.length === 1 && entry.change === undefined ? layers : [];
     entries.restored(entry, entry.author.principal, only);
     this.#tables.follow(entry, layers);
   }

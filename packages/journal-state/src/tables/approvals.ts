@@ -1,6 +1,7 @@
 import { LargeMap } from '../log/large.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type {
+  Change,
   ConfigEntry,
   Decision,
   EntryScope,
@@ -25,6 +26,8 @@ export interface PendingApproval {
   readonly approved_by?: Identity;
   /** The requested move of the nodes, if it is one. */
   readonly assignment?: NodeMove;
+  /** The requested change, if it has several scopes. */
+  readonly change?: Change;
   readonly created_at: Timestamp;
   /** After this time, the change can no longer be approved. */
   readonly expires_at: Timestamp;
@@ -81,7 +84,7 @@ export class ApprovalTable {
   }
 
   ask(entry: ConfigEntry, { entry_type, expires_at }: Proposal): void {
-    const { assignment, author, decision, scope, sequence, timestamp } = entry;
+    const { assignment, author, change, decision, scope, sequence, timestamp } = entry;
     this.#pending.set(sequence, {
       sequence,
       entry_type,
@@ -89,6 +92,7 @@ export class ApprovalTable {
       requester: author,
       ...(decision === undefined ? {} : { approved_by: decision.by }),
       ...(assignment === undefined ? {} : { assignment }),
+      ...(change === undefined ? {} : { change }),
       created_at: timestamp,
       expires_at,
     });

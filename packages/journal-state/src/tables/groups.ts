@@ -1,44 +1,99 @@
+import { namesNode } from '../parse/scope.ts';
 import type { ComputeNodeId, NodeGroup } from '../types.ts';
 
-/** Groups of nodes. The table follows from the entries. */
+/** A group from one entry on. It has no nodes if it does not exist. */
+export interface GroupVersion {
+  readonly name: string;
+  readonly nodes: readonly ComputeNodeId[];
+  readonly order: number;
+  readonly sequence: number;
+}
+
+/** Groups of nodes, with their history. The table follows from the entries. */
 export class GroupTable {
-  readonly #groups = new Map<string, readonly ComputeNodeId[]>();
-  #hasChanged = false;
+  readonly #versions = new Map<string, GroupVersion[]>();
+  readonly #present = new Map<string, GroupVersion>();
+  /** The names of each node's groups. Built on demand, because every boot needs them. */
+  #ofNodes: Map<ComputeNodeId, string[]> | undefined;
 
   get size(): number {
-    return this.#groups.size;
+    return this.#present.size;
   }
 
   /** True if there has ever been a group. */
   get hasChanged(): boolean {
-    return this.#hasChanged;
+    return this.#versions.size > 0;
   }
 
   get(name: string): readonly ComputeNodeId[] | undefined {
-    return this.#groups.get(name);
+    return this.#present.get(name)?.nodes;
   }
 
-  /** Returns all groups, sorted by name. */
-  all(): readonly { readonly name: string; readonly nodes: readonly ComputeNodeId[] }[] {
-    return Array.from(this.#groups, ([name, nodes]) => ({ name, nodes })).sort((a, b) =>
-      a.name < b.name ? -1 : 1,
+  /** Returns a group right after an entry, or now. */
+  at(name: string, sequence = Infinity): GroupVersion {
+    return (
+      this.#versions.get(name)?.findLast((version) => version.sequence <= sequence) ?? {
+        name,
+        nodes: [],
+        order: 0,
+        sequence: -1,
+      }
     );
   }
 
-  set({ name, nodes }: NodeGroup): void {
-    this.#hasChanged = true;
-    if (nodes === null) this.#groups.delete(name);
-    else this.#groups.set(name, [...nodes]);
+  /** Returns all groups, sorted by name. */
+  all(): readonly (NodeGroup & { readonly nodes: readonly ComputeNodeId[] })[] {
+    return Array.from(this.#present.values(), ({ name, nodes, order }) =>
+      order === 0 ? { name, nodes } : { name, nodes, order },
+    ).sort((a, b) => (a.name < b.name ? -1 : 1));
+  }
+
+  /** Returns the groups of a node right after an entry, or now. The one whose values win comes last. */
+  of(nodeId: ComputeNodeId, sequence?: number): readonly string[] {
+    if (sequence === undefined) return (this.#ofNodes ??= this.#index()).get(nodeId) ?? [];
+    return Array.from(this.#versions.keys(), (name) => this.at(name, sequence))
+      .filter(({ nodes }) => namesNode({ Nodes: nodes }, nodeId))
+      .sort(byOrder)
+      .map(({ name }) => name);
+  }
+
+  #index(): Map<ComputeNodeId, string[]> {
+    const index = new Map<ComputeNodeId, string[]>();
+    for (const { name, nodes } of [...this.#present.values()].sort(byOrder))
+      for (const id of nodes) index.set(id, [...(index.get(id) ?? []), name]);
+    return index;
+  }
+
+  /** Returns the nodes whose layers would change: those that join or leave, or all of them if the order changes. */
+  changedBy(group: NodeGroup): readonly ComputeNodeId[] {
+    const present = this.at(group.name);
+    const [before, after] = [new Set(present.nodes), new Set(group.nodes)];
+    const isReordered = group.order !== undefined && group.order !== present.order;
+    return [...new Set([...before, ...after])].filter(
+      (id) => isReordered || before.has(id) !== after.has(id),
+    );
+  }
+
+  /** Without an order, the group keeps the one that it has. */
+  set({ name, nodes, order = this.at(name).order }: NodeGroup, sequence: number): void {
+    const version = { name, nodes: [...(nodes ?? [])], order, sequence };
+    const versions = this.#versions.get(name) ?? [];
+    versions.push(version);
+    this.#versions.set(name, versions);
+    if (nodes === null) this.#present.delete(name);
+    else this.#present.set(name, version);
+    this.#ofNodes = undefined;
   }
 
   /** Takes removed nodes out of their groups. Groups without nodes end. */
-  forget(removed: readonly ComputeNodeId[]): void {
-    if (this.#groups.size === 0) return;
+  forget(removed: readonly ComputeNodeId[], sequence: number): void {
+    if (this.#present.size === 0) return;
     const gone = new Set(removed);
-    for (const [name, nodes] of this.#groups) {
+    for (const { name, nodes } of [...this.#present.values()]) {
       const left = nodes.filter((id) => !gone.has(id));
-      if (left.length === 0) this.#groups.delete(name);
-      else if (left.length < nodes.length) this.#groups.set(name, left);
+      if (left.length < nodes.length) this.set({ name, nodes: left.length === 0 ? null : left }, sequence);
     }
   }
 }
+
+const byOrder = (a: GroupVersion, b: GroupVersion): number => a.order - b.order || (a.name < b.name ? -1 : 1);

@@ -2,6 +2,7 @@
 import { RULES_NEWEST, RULES_WITH_LEVELS } from '../apply/rules.ts';
 import { canonicalJson, encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
 import type { Sha256 } from '../canonical.ts';
+import { partsOf } from '../config/change-parts.ts';
 import { ConfigFold } from '../config/fold.ts';
 import type { FoldEntry } from '../config/fold.ts';
 import type { Layer } from '../config/layer.ts';
@@ -15,7 +16,15 @@ import { changesConfiguration } from '../parse/entry.ts';
 import { isNodeList, nodesIn, singleScope } from '../parse/scope.ts';
 import { msToTimestamp, timestampToMs } from '../timestamp.ts';
 import { NO_VCLUSTER } from '../types.ts';
-import type { ConfigEntry, ConfigState, ComputeNodeId, EntrySeq, Timestamp, VClusterId } from '../types.ts';
+import type {
+  Change,
+  ConfigEntry,
+  ConfigState,
+  ComputeNodeId,
+  EntrySeq,
+  Timestamp,
+  VClusterId,
+} from '../types.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { ApprovalTable } from './approvals.ts';
 import { AuthorityTable } from './authorities.ts';
@@ -68,7 +77,7 @@ export class Tables {
     this.sha256 = sha256;
     this.entries = new EntryLog(sha256, allocate);
     this.operations = new OperationLog(sha256);
-    this.fold = new ConfigFold(this.entries, this.scopes, this.nodes);
+    this.fold = new ConfigFold(this.entries, this);
   }
 
   /** Applies a new entry of the log to the configuration. `layers`: one, or one per node of a list. */
@@ -85,7 +94,8 @@ export class Tables {
 
   /** Applies a new entry of the log to all tables that follow from the entries. */
   follow(entry: ConfigEntry, layers: readonly Layer[]): void {
-    this.followConfig(entry, layers);
+    if (entry.change === undefined) this.followConfig(entry, layers);
+    else this.#followChange(entry, entry.change, layers);
     this.history.add(payerOf(entry.author), entry.timestamp, this.entries.segments.newestSizeBytes);
     if (entry.entry_type === 'DriftDetected') this.#shareCost(entry);
     if (entry.entry_type === 'EmergencyStart') this.emergencies.start(entry);
@@ -93,9 +103,9 @@ export class Tables {
     if (entry.expires !== undefined) this.expirations.remove(entry.expires);
     if (entry.policy !== undefined && entry.entry_type === 'PolicyUpdate')
       this.policies.set(entry.policy, entry.sequence);
-    if (entry.group !== undefined) this.groups.set(entry.group);
+    if (entry.group !== undefined) this.groups.set(entry.group, entry.sequence);
     if (entry.assignment?.removed === true && entry.proposal === undefined)
-      this.groups.forget(nodesIn(entry.scope));
+      this.groups.forget(nodesIn(entry.scope), entry.sequence);
     // A rejection contains only the sequence of the request.
     const move = entry.assignment ?? this.approvals.get(entry.decision?.pending ?? -1)?.assignment;
     if (move !== undefined) this.moves.add(move, entry.sequence);
@@ -104,6 +114,42 @@ export class Tables {
     if (entry.ttl_seconds !== null && runsOut(entry)) {
       this.expirations.add(entry.sequence, (timestampToMs(entry.timestamp) ?? 0) + entry.ttl_seconds * 1000);
     }
+  }
+
+  /** Returns the layers under which an entry is listed. Creates those that are new. Call it before `follow`. */
+  layersFor({ change, scope }: Pick<ConfigEntry, 'change' | 'scope'>): readonly Layer[] {
+    if (change === undefined) return this.scopes.layersFor(scope);
+    const scopes = [
+      ...Array.from(partsOf(change), (part) => part.scope),
+      ...change.groups.map(({ name }) => ({ Group: name })),
+      ...change.moves.flatMap(({ from, to }) =>
+        [from, to].flatMap((VCluster) => (VCluster === null ? [] : [{ VCluster }])),
+      ),
+      ...this.#rearrangedBy(change).map((Node) => ({ Node })),
+    ];
+    return [...new Set(scopes.map((each) => this.scopes.layer(each)))];
+  }
+
+  /** Returns the nodes that get other layers. */
+  #rearrangedBy({ groups, moves }: Change): readonly ComputeNodeId[] {
+    return [
+      ...moves.flatMap(({ nodes }) => nodes),
+      ...groups.flatMap((group) => this.groups.changedBy(group)),
+    ];
+  }
+
+  #followChange({ proposal, sequence }: ConfigEntry, change: Change, layers: readonly Layer[]): void {
+    this.entries.changes.push(sequence);
+    this.entries.linkNodes(sequence, layers);
+    for (const layer of layers) {
+      layer.sequences?.push(sequence);
+      layer.newest = sequence;
+    }
+    if (proposal !== undefined) return;
+    for (const Node of this.#rearrangedBy(change)) this.scopes.layer({ Node }).version = sequence;
+    for (const group of change.groups) this.groups.set(group, sequence);
+    this.fold.applyChange(change, sequence);
+    for (const layer of layers) if (isCrowded(layer)) this.crowded.add(layer);
   }
 
   /** Charges each node of a common report a part of the size of the entry. */

@@ -51,9 +51,12 @@ export class OverlayLimit {
    * does not fit.
    */
   check(command: JournalCommand): Promise<void> | undefined {
+    const checks = entriesOf(this.#journal(), command).flatMap((entry) => this.#checkEntry(entry) ?? []);
+    return checks.length === 0 ? undefined : Promise.all(checks).then(() => undefined);
+  }
+
+  #checkEntry(entry: NewConfigEntry): Promise<void> | undefined {
     const journal = this.#journal();
-    const entry = entryOf(journal, command);
-    if (entry === undefined) return undefined;
     const { scope } = entry;
     // Nodes have no overlays of their own.
     if (scope !== 'Global' && !('VCluster' in scope)) return undefined;
@@ -124,6 +127,22 @@ function roughSize(delta: StateDelta | null): number {
 /** Returns undefined if the journal refuses the change for another reason. */
 const effectOf = (journal: JournalState, entry: NewConfigEntry, scope: Scope): StateDelta | undefined =>
   journal.check({ type: 'AppendEntry', entry }) === undefined ? changeBy(journal, entry, scope) : undefined;
+
+/** Returns the commit of a command, or one commit per scope of a change. Nodes and groups are not a part of any overlay. */
+function entriesOf(journal: JournalState, command: JournalCommand): readonly NewConfigEntry[] {
+  if (command.type !== 'CommitChange') return [entryOf(journal, command) ?? []].flat();
+  const rest = {
+    author: command.author,
+    emergency_reason: null,
+    entry_type: 'Commit',
+    parent: null,
+    policy_ref: null,
+    ttl_seconds: null,
+  } as const;
+  return command.change.values.flatMap(({ scope, state_delta }) =>
+    scope === 'Global' || 'VCluster' in scope ? [{ ...rest, scope, state_delta }] : [],
+  );
+}
 
 /** Returns the entry that a command would append, if it changes configuration. */
 function entryOf(journal: JournalState, command: JournalCommand): NewConfigEntry | undefined {

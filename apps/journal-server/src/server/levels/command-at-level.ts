@@ -3,9 +3,11 @@ import { status } from '@grpc/grpc-js';
 import { VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
 import {
   addedInVersion3,
+  addedInVersion5,
   authorOf,
   DELTA_KINDS,
   isForSeveralNodes,
+  RULES_FOR_SITES,
   RULES_NEWEST,
   type CommandEnvelope,
   type DeltaItem,
@@ -31,6 +33,8 @@ export function commandAtLevel(
   members: () => readonly MemberLevel[],
 ): CommandEnvelope {
   if (level === RULES_NEWEST) return { ...envelope, rules: level };
+  requireLevel(RULES_FOR_SITES, level, addedInVersion5(envelope.command), members);
+  if (level > SECOND_LEVEL) return { ...envelope, rules: level };
   if (level > FIRST_LEVEL) return { ...withStoredSpellings(envelope, journal), rules: level };
   const { caller: _unknownThere, command, ...rest } = envelope;
   const lowered = { ...rest, command: atFirstLevel(byNode(command), journal), rules: level };
@@ -49,12 +53,22 @@ export function checkForFirstLeader(command: JournalCommand, members: () => read
 }
 
 function checkFirstLevel(command: JournalCommand, members: () => readonly MemberLevel[]): void {
-  const feature = featureOfSecondLevel(command);
-  if (feature === undefined) return;
-  const levels = `needs feature level ${String(SECOND_LEVEL)} to ${feature}, but has level ${String(FIRST_LEVEL)}`;
+  requireLevel(RULES_FOR_SITES, FIRST_LEVEL, addedInVersion5(command), members);
+  requireLevel(SECOND_LEVEL, FIRST_LEVEL, featureOfSecondLevel(command), members);
+}
+
+/** `feature`: what the command does that needs the level, or undefined. */
+function requireLevel(
+  needed: number,
+  level: number,
+  feature: string | undefined,
+  members: () => readonly MemberLevel[],
+): void {
+  if (feature === undefined || level >= needed) return;
+  const levels = `needs feature level ${String(needed)} to ${feature}, but has level ${String(level)}`;
   throw new RpcError(
     status.FAILED_PRECONDITION,
-    `the cluster ${levels}: ${stepsToLevel(SECOND_LEVEL, members())}`,
+    `the cluster ${levels}: ${stepsToLevel(needed, members())}`,
     { [VALIDATION_CODE_KEY]: 'featureLevelTooLow' },
   );
 }

@@ -25,6 +25,7 @@ import { limitPerAddress } from './port-limits.ts';
 import type { ServiceMethods } from './rpc.ts';
 import { AppendService, type AppendServiceOptions } from '../services/append-service.ts';
 import type { DataProtection } from '../data-protection/data-protection.ts';
+import { changeService } from '../services/change-service.ts';
 import { fileService } from '../services/file-service.ts';
 import { auditService } from '../services/audit-service.ts';
 import { backupService } from '../services/backup-service.ts';
@@ -113,6 +114,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     ...byPath(journal.JournalAppendServiceDefinition, appends),
     ...byPath(journal.NodeServiceDefinition, nodeService(context)),
     ...byPath(journal.AuditServiceDefinition, auditService(context)),
+    ...byPath(journal.ChangeServiceDefinition, changeService(context)),
     ...byPath(journal.FileServiceDefinition, fileService(context)),
     ...byPath(journal.ClusterServiceDefinition, clusterService(context, control)),
     ...byPath(journal.BackupServiceDefinition, backups),

@@ -71,6 +71,13 @@ function nodesOf(command: JournalCommand): readonly string[] {
       return command.node_ids;
     case 'SetGroup':
       return command.node_ids ?? [];
+    case 'CommitChange': {
+      const { groups, moves, values } = command.change;
+      return [
+        ...[...groups, ...moves].flatMap(({ nodes }) => nodes ?? []),
+        ...values.flatMap(({ scope }) => nodesIn(scope)),
+      ];
+    }
     case 'ReportNodes':
       return command.nodes.map(({ node_id }) => node_id);
     default:

@@ -28,6 +28,8 @@ const ENTRY_REQUESTS: ReadonlySet<string> = new Set(
 const LARGE_REQUESTS: ReadonlySet<string> = new Set(
   [
     journal.AuditServiceDefinition.recordOperation,
+    journal.ChangeServiceDefinition.commitChange,
+    journal.ChangeServiceDefinition.previewChange,
     journal.FileServiceDefinition.storeContent,
     enrollment.EnrollmentServiceDefinition.batchRegisterNodes,
     journal.JournalQueryServiceDefinition.previewEntry,

@@ -63,6 +63,17 @@ export function fileService({
       // Otherwise, anybody could find out if a short secret has a certain value.
       return { hashes: hashes.filter((hash) => state().contentAccess(hash) !== 'public') };
     }),
+    getContents: rpc.stream(methods.getContents, function* ({ hashes, withPublic, withSecrets }, caller) {
+      if (hashes.length > HASHES_MAX) throw invalid(`hashes: at most ${String(HASHES_MAX)} are allowed`);
+      const isAdministrator = access.canRead(caller, [{ kind: 'everything' }]);
+      for (const hash of hashes) {
+        const known = state().contentAccess(hash);
+        const secret = known === 'secret';
+        if (known === undefined || (secret && !isAdministrator)) continue;
+        const content = (secret ? withSecrets : withPublic) ? state().fileContent(hash) : undefined;
+        yield { hash, secret, content: content && Buffer.from(content) };
+      }
+    }),
     getFile: rpc.unary(methods.getFile, (request, { caller }) => {
       const path = requiredId(request.path, 'path');
       const scope = scopeFromWire(request.scope);

@@ -58,18 +58,21 @@ export function nodeService(context: ServiceContext): ServiceMethods<typeof meth
         node_ids: nodes.length === 0 ? null : nodes,
         ...wordsOf(request, author),
       } as const;
-      const { sequence, index, term } = await writer.submit(command, requestId);
-      return { receipt: { index, term }, sequence };
+      return assigned(await writer.submit(command, requestId));
     }),
     listGroups: rpc.stream(methods.listGroups, () => {
-      const groups = map(state().groups(), ({ name, nodes }) => ({ name, nodeIds: [...nodes] }));
+      const groups = map(state().groups(), ({ name, nodes, order }) => ({
+        name,
+        nodeIds: [...nodes],
+        order,
+      }));
       return map(pages(groups, NODES_PER_MESSAGE), (page) => ({ groups: page }));
     }),
     getNode: rpc.unary(methods.getNode, (request) => {
       const nodeId = requiredId(request.nodeId, 'node_id');
       const config_state = state().nodeState(nodeId);
       if (config_state === undefined) throw unknownNode(nodeId);
-      const delta = state().nodeDelta(nodeId);
+      const delta = state().changes.ownDelta(nodeId);
       const vcluster_id = state().assignment(nodeId) ?? null;
       const node = { node_id: nodeId, vcluster_id, config_state, deviations: deltaSize(delta.delta) };
       return nodeDetailToWire({ ...withEnrollment(node), ...state().reports.of(nodeId) }, delta);

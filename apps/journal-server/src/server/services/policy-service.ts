@@ -14,6 +14,7 @@ import {
   timestampToWire,
 } from '@pact-journal/journal-proto';
 import {
+  formatChange,
   formatScope,
   isEntrySeq,
   nodesIn,
@@ -137,7 +138,12 @@ function questionOf(request: policy.PolicyEvalRequest, author: Identity | undefi
  * Returns the filters that list an approval: its scope, its nodes, and the virtual clusters that it concerns, with and
  * without the type of the scope.
  */
-function namesOf({ assignment, scope }: ApprovalStatus, state: JournalState): readonly string[] {
+function namesOf(
+  { assignment, change, scope }: Pick<ApprovalStatus, 'assignment' | 'change' | 'scope'>,
+  state: JournalState,
+): readonly string[] {
+  if (change !== undefined)
+    return state.changes.reach(change).flatMap((each) => namesOf({ scope: each }, state));
   if (scope === 'Global') return [formatScope(scope)];
   if ('VCluster' in scope) return [formatScope(scope), scope.VCluster];
   const nodes = nodesIn(scope);
@@ -154,7 +160,7 @@ function approvalToWire(pending: ApprovalStatus): policy.PendingApprovalEntry {
   return {
     approvalId: String(pending.sequence),
     action: pending.action,
-    scope: formatScope(pending.scope),
+    scope: pending.change === undefined ? formatScope(pending.scope) : formatChange(pending.change),
     requester: pending.requester.principal,
     status: pending.expired ? 'expired' : 'pending',
     createdAt: timestampToWire(pending.created_at, 'created_at'),

@@ -33,7 +33,7 @@ import { bounds, noEntry } from './config-service.ts';
 import { notFound, requiredId, unknownNode, unknownVCluster, type ServiceContext } from './context.ts';
 import { map, PAUSE, pages, pausing, runWithPauses, take, type Pause } from './pages.ts';
 import { previewSteps } from './preview.ts';
-import { newest, readableBy, readableEntries, readableScopes } from './readable.ts';
+import { groupsReadableBy, newest, readableBy, readableEntries, readableScopes } from './readable.ts';
 import { listMethod } from './query-lists.ts';
 import { withBothForms, type ClientForms } from '../rpc/client-forms.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
@@ -118,7 +118,13 @@ export function queryService(context: ServiceContext, forms: ClientForms): Servi
         const isReadable = wanted === undefined ? readableBy(caller, context) : undefined;
         const filter = { scope: wanted, limit: isReadable === undefined ? limit : undefined };
         const all = state().keyChanges(deltaKind, requiredId(key, 'key'), filter);
-        const changes = isReadable === undefined ? all : newest(all, limit ?? Infinity, isReadable);
+        const isGroupReadable = groupsReadableBy(caller, context);
+        const changes =
+          isReadable === undefined
+            ? all
+            : newest(all, limit ?? Infinity, (change) =>
+                change.group === undefined ? isReadable(change) : isGroupReadable(change.group),
+              );
         const found = map(changes, (change) => entryOfChange(state(), deltaKind, key, change));
         return map(entryPages(found, encoder(firstRelease.entry)), (entries) => ({ entries }));
       },
@@ -259,7 +265,13 @@ function entryOfChange(
     previous: null,
     ...(change.spec === undefined ? {} : { spec: change.spec }),
   };
-  return { ...entry, scope: change.scope, state_delta: { ...emptyDelta(), [kind]: [item] } };
+  const { change: _otherScopes, ...plain } = entry;
+  const state_delta = { ...emptyDelta(), [kind]: [item] };
+  const inGroup =
+    change.group === undefined
+      ? {}
+      : { change: { groups: [], moves: [], values: [{ scope: { Group: change.group }, state_delta }] } };
+  return { ...plain, ...inGroup, scope: change.scope, state_delta };
 }
 
 /** Yields the items, or `otherwise` if there are none. An empty response then still contains its position. */

@@ -1,12 +1,13 @@
 /** Limits a listing without a scope to what its caller can read. */
-import type {
-  AdminOperation,
-  ConfigEntry,
-  EntryFilter,
-  EntrySeq,
-  JournalState,
-  OperationFilter,
-  Scope,
+import {
+  entryIn,
+  type AdminOperation,
+  type ConfigEntry,
+  type EntryFilter,
+  type EntrySeq,
+  type JournalState,
+  type OperationFilter,
+  type Scope,
 } from '@pact-journal/journal-state';
 import { TimeSlicer } from '@pact-journal/zstd';
 import { readingTargets, vclustersOf, type Caller } from '@pact-journal/journal-auth/internal/auth';
@@ -27,6 +28,27 @@ export function readableBy(
 ): Readable | undefined {
   if (access.canRead(caller, [{ kind: 'everything' }])) return undefined;
   return (item) => access.canRead(caller, readingTargets(item, journal()), action);
+}
+
+/** Returns a function that tells if the caller can read the values of a group: it has nodes, and the caller can read all of them. */
+export function groupsReadableBy(
+  caller: Caller,
+  { access, journal }: Pick<ServiceContext, 'access' | 'journal'>,
+): (group: string) => boolean {
+  if (access.canRead(caller, [{ kind: 'everything' }])) return () => true;
+  const known = new Map<string, boolean>();
+  return (group) => {
+    const nodes = journal().changes.nodesOf(group);
+    const isReadable =
+      known.get(group) ??
+      (nodes.length > 0 &&
+        access.canRead(
+          caller,
+          nodes.map((id) => ({ kind: 'node', id })),
+        ));
+    known.set(group, isReadable);
+    return isReadable;
+  };
 }
 
 /**
@@ -54,8 +76,9 @@ export function* readableEntries(
   const state = context.journal();
   const isReadable = readableBy(caller, context);
   // The caller can read the scope of the filter, or the call would have been refused.
-  if (isReadable === undefined || filter.scope !== undefined) {
-    yield* state.entries(filter);
+  const { scope } = filter;
+  if (isReadable === undefined || scope !== undefined) {
+    for (const entry of state.entries(filter)) yield scope === undefined ? entry : entryIn(entry, scope);
     return;
   }
   const scopes = readableScopes(caller, state);

@@ -9,7 +9,9 @@ import {
   type ChannelCredentials,
   Client,
   type ClientOptions,
+  type ClientReadableStream,
   type ClientUnaryCall,
+  type handleServerStreamingCall,
   type handleUnaryCall,
   makeGenericClientConstructor,
   type Metadata,
@@ -69,6 +71,28 @@ export interface GetFileResponse {
   content: Uint8Array;
   /** The hash in the journal. For a template, it is the hash of the template. */
   hash: string;
+}
+
+/** The contents to read. */
+export interface GetContentsRequest {
+  /** At most 500 hashes. */
+  hashes: string[];
+  /** Returns the bytes of public contents. Otherwise, the response only shows that a content exists. */
+  withPublic: boolean;
+  /** Returns the bytes of secret contents. */
+  withSecrets: boolean;
+}
+
+/** One content. */
+export interface GetContentsResponse {
+  /** Its hash. */
+  hash: string;
+  /** Its bytes, if the request asked for them. */
+  content?:
+    | Uint8Array
+    | undefined;
+  /** Only administrators, and nodes with such a file, can read it. */
+  secret: boolean;
 }
 
 function createBaseStoreContentRequest(): StoreContentRequest {
@@ -463,6 +487,164 @@ export const GetFileResponse: MessageFns<GetFileResponse> = {
   },
 };
 
+function createBaseGetContentsRequest(): GetContentsRequest {
+  return { hashes: [], withPublic: false, withSecrets: false };
+}
+
+export const GetContentsRequest: MessageFns<GetContentsRequest> = {
+  encode(message: GetContentsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.hashes ?? []) {
+      writer.uint32(10).string(v!);
+    }
+    if (message.withPublic !== false) {
+      writer.uint32(16).bool(message.withPublic);
+    }
+    if (message.withSecrets !== false) {
+      writer.uint32(24).bool(message.withSecrets);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetContentsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetContentsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hashes.push(reader.string());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.withPublic = reader.bool();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.withSecrets = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetContentsRequest>): GetContentsRequest {
+    return GetContentsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetContentsRequest>): GetContentsRequest {
+    const message = createBaseGetContentsRequest();
+    message.hashes = object.hashes?.map((e) => e) || [];
+    message.withPublic = object.withPublic ?? false;
+    message.withSecrets = object.withSecrets ?? false;
+    return message;
+  },
+};
+
+function createBaseGetContentsResponse(): GetContentsResponse {
+  return { hash: "", content: undefined, secret: false };
+}
+
+export const GetContentsResponse: MessageFns<GetContentsResponse> = {
+  encode(message: GetContentsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hash !== "") {
+      writer.uint32(10).string(message.hash);
+    }
+    if (message.content !== undefined) {
+      writer.uint32(18).bytes(message.content);
+    }
+    if (message.secret !== false) {
+      writer.uint32(24).bool(message.secret);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetContentsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetContentsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.content = reader.bytes();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.secret = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetContentsResponse>): GetContentsResponse {
+    return GetContentsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetContentsResponse>): GetContentsResponse {
+    const message = createBaseGetContentsResponse();
+    message.hash = object.hash ?? "";
+    message.content = object.content ?? undefined;
+    message.secret = object.secret ?? false;
+    return message;
+  },
+};
+
 /** The contents of files. An entry declares a file with the hash of its content. So store the content first. */
 export type FileServiceDefinition = typeof FileServiceDefinition;
 export const FileServiceDefinition = {
@@ -476,6 +658,19 @@ export const FileServiceDefinition = {
     responseSerialize: (value: StoreContentResponse): Buffer =>
       asBuffer(StoreContentResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): StoreContentResponse => StoreContentResponse.decode(value),
+  },
+  /**
+   * Returns contents by their hashes. It omits those that the journal lacks, and secret ones unless the caller is an
+   * administrator.
+   */
+  getContents: {
+    path: "/pact.journal.FileService/GetContents" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: GetContentsRequest): Buffer => asBuffer(GetContentsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetContentsRequest => GetContentsRequest.decode(value),
+    responseSerialize: (value: GetContentsResponse): Buffer => asBuffer(GetContentsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetContentsResponse => GetContentsResponse.decode(value),
   },
   /** Returns which contents this member does not have, so that a client sends only those. */
   findMissingContents: {
@@ -507,6 +702,11 @@ export const FileServiceDefinition = {
 export interface FileServiceServer extends UntypedServiceImplementation {
   /** Stores a content. If the journal has it already, nothing changes. Forwarded to the leader. */
   storeContent: handleUnaryCall<StoreContentRequest, StoreContentResponse>;
+  /**
+   * Returns contents by their hashes. It omits those that the journal lacks, and secret ones unless the caller is an
+   * administrator.
+   */
+  getContents: handleServerStreamingCall<GetContentsRequest, GetContentsResponse>;
   /** Returns which contents this member does not have, so that a client sends only those. */
   findMissingContents: handleUnaryCall<FindMissingContentsRequest, FindMissingContentsResponse>;
   /**
@@ -533,6 +733,16 @@ export interface FileServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: StoreContentResponse) => void,
   ): ClientUnaryCall;
+  /**
+   * Returns contents by their hashes. It omits those that the journal lacks, and secret ones unless the caller is an
+   * administrator.
+   */
+  getContents(request: GetContentsRequest, options?: Partial<CallOptions>): ClientReadableStream<GetContentsResponse>;
+  getContents(
+    request: GetContentsRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<GetContentsResponse>;
   /** Returns which contents this member does not have, so that a client sends only those. */
   findMissingContents(
     request: FindMissingContentsRequest,

@@ -255,7 +255,11 @@ export interface SetGroupResponse {
     | CommandReceipt
     | undefined;
   /** The entry with the change. Missing if nothing has changed. */
-  sequence?: number | undefined;
+  sequence?:
+    | number
+    | undefined;
+  /** The entry is a PendingApproval, because the group has values and a second person must approve who gets them. */
+  pendingApproval?: boolean | undefined;
 }
 
 /** Lists all groups. */
@@ -274,6 +278,8 @@ export interface NodeGroup {
   name: string;
   /** The names of the compute nodes, sorted. */
   nodeIds: string[];
+  /** If groups declare the same key, the one with the higher order wins. Missing means 0. */
+  order?: number | undefined;
 }
 
 function createBaseUpdateNodeStateRequest(): UpdateNodeStateRequest {
@@ -1705,7 +1711,7 @@ export const SetGroupRequest: MessageFns<SetGroupRequest> = {
 };
 
 function createBaseSetGroupResponse(): SetGroupResponse {
-  return { receipt: undefined, sequence: undefined };
+  return { receipt: undefined, sequence: undefined, pendingApproval: undefined };
 }
 
 export const SetGroupResponse: MessageFns<SetGroupResponse> = {
@@ -1715,6 +1721,9 @@ export const SetGroupResponse: MessageFns<SetGroupResponse> = {
     }
     if (message.sequence !== undefined) {
       writeUint64(writer.uint32(16), message.sequence);
+    }
+    if (message.pendingApproval !== undefined) {
+      writer.uint32(24).bool(message.pendingApproval);
     }
     return writer;
   },
@@ -1748,6 +1757,14 @@ export const SetGroupResponse: MessageFns<SetGroupResponse> = {
             message.sequence = readUint64(reader);
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.pendingApproval = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1769,6 +1786,7 @@ export const SetGroupResponse: MessageFns<SetGroupResponse> = {
       ? CommandReceipt.fromPartial(object.receipt)
       : undefined;
     message.sequence = object.sequence ?? undefined;
+    message.pendingApproval = object.pendingApproval ?? undefined;
     return message;
   },
 };
@@ -1872,7 +1890,7 @@ export const ListGroupsResponse: MessageFns<ListGroupsResponse> = {
 };
 
 function createBaseNodeGroup(): NodeGroup {
-  return { name: "", nodeIds: [] };
+  return { name: "", nodeIds: [], order: undefined };
 }
 
 export const NodeGroup: MessageFns<NodeGroup> = {
@@ -1882,6 +1900,9 @@ export const NodeGroup: MessageFns<NodeGroup> = {
     }
     for (const v of message.nodeIds ?? []) {
       writer.uint32(18).string(v!);
+    }
+    if (message.order !== undefined) {
+      writer.uint32(24).uint32(message.order);
     }
     return writer;
   },
@@ -1915,6 +1936,14 @@ export const NodeGroup: MessageFns<NodeGroup> = {
             message.nodeIds.push(reader.string());
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.order = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1934,6 +1963,7 @@ export const NodeGroup: MessageFns<NodeGroup> = {
     const message = createBaseNodeGroup();
     message.name = object.name ?? "";
     message.nodeIds = object.nodeIds?.map((e) => e) || [];
+    message.order = object.order ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,69 @@
+import { fromJson, identityToWire, journal, toJson } from '@pact-journal/journal-proto';
+import { entrySeq } from '@pact-journal/journal-state';
+import type { Change, Declaration, EntrySeq, Identity } from '@pact-journal/journal-state';
+import type { Calls } from './calls.ts';
+import { receiptFromWire } from './mapping.ts';
+import type { CallOptions, WriteOptions } from './options.ts';
+import type { EntryReceipt } from './types.ts';
+
+const changes = journal.ChangeServiceDefinition;
+
+export interface ChangeOptions extends WriteOptions {
+  readonly message?: string | undefined;
+  readonly policyRef?: string | undefined;
+}
+
+/** The calls about changes of several scopes. They need feature level 5. */
+export class ChangeCalls {
+  readonly #calls: Calls;
+
+  constructor(calls: Calls) {
+    this.#calls = calls;
+  }
+
+  /** Appends one entry with the whole change, or changes nothing. */
+  async commit(
+    change: Change,
+    author: Identity,
+    { message, policyRef, ...options }: ChangeOptions = {},
+  ): Promise<EntryReceipt> {
+    const request = { change: toJson(change), author: identityToWire(author), message, policyRef };
+    return await this.#calls.write(
+      'committing a change',
+      changes.commitChange,
+      request,
+      options,
+      (answer) => ({
+        ...receiptFromWire(answer.receipt),
+        sequence: entrySeq(answer.sequence),
+        ...(answer.pendingApproval ? { pending_approval: true as const } : {}),
+      }),
+    );
+  }
+
+  /** Returns why the journal would refuse a change, or an empty text, and whether it needs a second person. */
+  async preview(
+    change: Change,
+    author: Identity,
+    options: CallOptions = {},
+  ): Promise<journal.PreviewChangeResponse> {
+    const request = { change: toJson(change), author: identityToWire(author) };
+    const call = { ...options, doing: 'checking a change', repeat: 'read' } as const;
+    return await this.#calls.unary(changes.previewChange, request, call, (answer) => answer);
+  }
+
+  /** Returns the change that undoes an entry. */
+  async inverse(sequence: EntrySeq, options: CallOptions = {}): Promise<Change> {
+    const call = { ...options, doing: `undoing entry ${String(sequence)}`, repeat: 'read' } as const;
+    return await this.#calls.unary(changes.getInverse, { sequence }, call, ({ change }) =>
+      fromJson<Change>(change, 'change'),
+    );
+  }
+
+  /** Returns what the groups declare. */
+  groupValues(options: CallOptions = {}): AsyncGenerator<Declaration, void> {
+    return this.#calls.list('reading the values of groups', changes.listGroupValues, {}, options, (answer) =>
+      answer.declarations.map((declaration) => fromJson<Declaration>(declaration, 'declarations')),
+    );
+  }
+}

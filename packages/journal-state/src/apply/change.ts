@@ -1,0 +1,136 @@
+/** Changes of several scopes in one entry (`CommitChange`). Everything is checked before anything changes. */
+import { canonicalJson } from '../canonical.ts';
+import { partsOf } from '../config/change-parts.ts';
+import { JournalStateError } from '../errors.ts';
+import { GROUP_SCOPES_MAX, GROUPS_MAX, LISTED_ITEMS_MAX, VCLUSTERS_MAX } from '../limits.ts';
+import { deltaSize } from '../parse/delta.ts';
+import { entrySeq } from '../parse/fields.ts';
+import { nodesIn } from '../parse/scope.ts';
+import { inverseOf, wantsApproval } from '../query/changes.ts';
+import type { Tables } from '../tables/tables.ts';
+import type { Change, EntrySeq, Identity, JournalCommand, NewConfigEntry } from '../types.ts';
+import { appendSpecial, ask } from './append.ts';
+import type { Appended } from './append.ts';
+import { checkApprovedMove, checkAssignment, checkLasting } from './assignment.ts';
+import { checkSecretFiles } from './content.ts';
+import { checkHistory, checkItems, checkNames, checkPending } from './quota.ts';
+
+export type CommitChange = Extract<JournalCommand, { readonly type: 'CommitChange' }>;
+
+/** @throws JournalStateError with the code of the broken rule. Then nothing has changed */
+export function commitChange(tables: Tables, command: CommitChange): Appended {
+  const { author, change, message = summaryOf(change), policy_ref = null } = command;
+  const isWaiting = checkCommitChange(tables, command);
+  const { undoes } = change;
+  const entry: NewConfigEntry = {
+    author,
+    emergency_reason: null,
+    entry_type: undoes === undefined ? 'Commit' : 'Rollback',
+    message,
+    parent: undoes === undefined || undoes === 0 ? null : entrySeq(undoes - 1),
+    policy_ref,
+    scope: 'Global',
+    state_delta: null,
+    ttl_seconds: null,
+  };
+  return isWaiting
+    ? ask(tables, entry, entry.entry_type, { change })
+    : appendSpecial(tables, entry, { change });
+}
+
+/** Returns true if a second person must approve the change. @throws JournalStateError with the code of the broken rule */
+export function checkCommitChange(tables: Tables, { author, change }: CommitChange): boolean {
+  checkChange(tables, author, change);
+  // An entry that is undone had no other contents than the scope had before.
+  if (change.undoes === undefined)
+    for (const { delta } of partsOf(change))
+      checkSecretFiles(tables, { author, entry_type: 'Commit', state_delta: delta });
+  const isWaiting = wantsApproval(tables, change);
+  if (isWaiting) checkPending(tables, author);
+  return isWaiting;
+}
+
+/** Checks a change against the present state. `asked`: the request, if the change is being approved. */
+export function checkChange(tables: Tables, author: Identity, change: Change, asked?: EntrySeq): void {
+  checkHistory(tables, author);
+  checkSize(tables, change);
+  for (const { scope, delta } of partsOf(change)) checkItems(tables, scope, delta);
+  for (const move of change.moves)
+    for (const id of move.nodes) {
+      const now = tables.nodes.assignment(id);
+      if (now !== move.from)
+        throw new JournalStateError(
+          'nodeChanged',
+          `change.moves: node ${id} now belongs to ${now ?? 'no vcluster'}; plan the change again`,
+        );
+      if (asked === undefined) checkAssignment(tables, id, move.to);
+      else checkApprovedMove(tables, id, move, asked);
+      if (move.to !== null && tables.policies.twoPersons.has(move.to)) checkLasting(tables, id);
+    }
+  for (const { name } of asked === undefined ? [] : change.groups)
+    if ((tables.scopes.groups.get(name)?.version ?? -1) > (asked ?? 0))
+      throw new JournalStateError(
+        'nodeChanged',
+        `pending: the values of group ${name} have changed since; ask for it again`,
+      );
+  if (
+    change.undoes !== undefined &&
+    canonicalJson(inverseOf(tables, change.undoes)) !== canonicalJson(change)
+  )
+    throw new JournalStateError(
+      'previousChanged',
+      `change: no longer undoes entry ${String(change.undoes)}; plan it again`,
+    );
+}
+
+function checkSize(tables: Tables, { groups, moves, values }: Change): void {
+  const items = values.reduce(
+    (sum, { scope, state_delta }) =>
+      sum + Math.max(1, nodesIn(scope).length) * Math.max(1, deltaSize(state_delta)),
+    0,
+  );
+  checkAtMost(items, LISTED_ITEMS_MAX, 'items in one change');
+  const listed = [...moves, ...groups].flatMap(({ nodes }) => nodes ?? []);
+  checkAtMost(listed.length, LISTED_ITEMS_MAX, 'moved and grouped nodes in one change');
+  checkNames(tables, [...new Set([...listed, ...values.flatMap(({ scope }) => nodesIn(scope))])]);
+
+  const scopes = values.flatMap(({ scope }) => (scope === 'Global' ? [] : [scope]));
+  const vclusters = [
+    ...scopes.flatMap((scope) => ('VCluster' in scope ? [scope.VCluster] : [])),
+    ...moves.flatMap(({ to }) => to ?? []),
+  ];
+  if (!vclusters.every((id) => tables.knowsVCluster(id)))
+    checkAtMost(new Set([...tables.vclusterIds(), ...vclusters]).size, VCLUSTERS_MAX, 'virtual clusters');
+  const added = groups.filter(({ name, nodes }) => nodes !== null && tables.groups.get(name) === undefined);
+  checkAtMost(tables.groups.size + added.length, GROUPS_MAX, 'groups');
+  const named = [
+    ...scopes.flatMap((scope) => ('Group' in scope ? [scope.Group] : [])),
+    ...groups.map(({ name }) => name),
+  ];
+  checkAtMost(
+    new Set([...tables.scopes.groups.keys(), ...named]).size,
+    GROUP_SCOPES_MAX,
+    'names of groups, removed ones included',
+  );
+}
+
+function checkAtMost(count: number, limit: number, what: string): void {
+  if (count > limit)
+    throw new JournalStateError(
+      'quotaExceeded',
+      `change: there would be ${String(count)} ${what}, at most ${String(limit)} are allowed`,
+    );
+}
+
+/** Returns the message of the entry, for programs that show only messages. */
+function summaryOf({ groups, moves, undoes, values }: Change): string {
+  if (undoes !== undefined) return `undoes ${String(undoes)}`;
+  const counts = {
+    'scopes with new values': values.reduce((sum, { scope }) => sum + Math.max(1, nodesIn(scope).length), 0),
+    'moved nodes': moves.reduce((sum, { nodes }) => sum + nodes.length, 0),
+    'changed groups': groups.length,
+  };
+  return Object.entries(counts)
+    .flatMap(([what, count]) => (count === 0 ? [] : [`${what}: ${String(count)}`]))
+    .join(', ');
+}

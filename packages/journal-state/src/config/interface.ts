@@ -1,0 +1,36 @@
+/**
+ * The value of an interface is a list of attributes, such as `mtu=9000 ip=10.0.0.1/22`. With `inherit=yes` among them, the
+ * interface also has the attributes of the wider scopes that it does not name. An empty one, such as `gateway=`, hides theirs.
+ */
+
+export const INHERIT = 'inherit=yes';
+
+export function inherits(value: string | null | undefined): boolean {
+  return value?.includes(INHERIT) === true && value.split(/\s+/u).includes(INHERIT);
+}
+
+/** Returns false for other values, such as `up`. */
+export const isAttributes = (value: string): boolean =>
+  /^[\w.-]+=\S*(?:\s+[\w.-]+=\S*)*$/u.test(value.trim());
+
+/** Replaces the attributes that `change` names, and keeps the order. A repeated attribute is replaced as a whole. */
+export function mergeAttributes(present: string, change: string): readonly string[] {
+  return [...new Map([...byName(present), ...byName(change)]).values()].flat();
+}
+
+function byName(value: string): ReadonlyMap<string, readonly string[]> {
+  const attributes = new Map<string, string[]>();
+  for (const part of value.split(/\s+/u).filter((text) => text !== '')) {
+    const name = part.slice(0, part.indexOf('='));
+    attributes.set(name, [...(attributes.get(name) ?? []), part]);
+  }
+  return attributes;
+}
+
+/** Returns the value in effect for an interface that inherits. `wider`: the value in effect in the wider scopes. */
+export function inheritedValue(own: string, wider: string | null | undefined): string {
+  const base = typeof wider === 'string' && isAttributes(wider) ? wider : '';
+  return mergeAttributes(base, own)
+    .filter((part) => part !== INHERIT && !part.endsWith('='))
+    .join(' ');
+}

@@ -1,0 +1,124 @@
+/** Finds the declaration of a key in the layers of a scope, now or after an earlier entry. */
+import type { EntryLog } from '../log/entry-log.ts';
+import { LargeMap } from '../log/large.ts';
+import { EMPTY_DELTA } from '../parse/delta.ts';
+import { entrySeq } from '../parse/fields.ts';
+import { DELTA_KINDS } from '../types.ts';
+import type { ConfigEntry, DeltaItem, EntrySeq, StateDelta } from '../types.ts';
+import { UNSET } from './cell.ts';
+import type { ConfigKey, Declared, KeyCell, KeyVersion } from './cell.ts';
+import { deltaIn } from './change-parts.ts';
+import { inheritedValue, inherits } from './interface.ts';
+import type { Layer } from './layer.ts';
+
+/** Returns the declaration of an item in the entry `seq`. */
+export function declaredBy(item: DeltaItem, seq: EntrySeq): Declared {
+  if (item.action === 'Unset') return undefined;
+  if (item.action === 'Remove') return null;
+  return item.spec === undefined
+    ? { set_by: seq, value: item.value }
+    : { set_by: seq, spec: item.spec, value: item.value };
+}
+
+/**
+ * Reads earlier values of keys from the entries. It keeps the entries that it has parsed, so create a new one for each
+ * query.
+ */
+export class VersionReader {
+  readonly #entries: EntryLog;
+  readonly #read = new LargeMap<number, ConfigEntry>();
+
+  constructor(entries: EntryLog) {
+    this.#entries = entries;
+  }
+
+  /** Returns the declaration of a cell at one of its versions. */
+  read(cell: KeyCell, version: KeyVersion | undefined): Declared {
+    if (version === undefined || version.setBy === UNSET) return undefined;
+    if (version.seq === cell.seq) return cell.declared;
+    const kept = version.isKept === true ? keptValues.get(cell)?.get(version.setBy) : undefined;
+    if (kept !== undefined) return kept;
+    const item = indexItems(this.#deltaOf(version.setBy, cell)).get(`${cell.of.kind}/${cell.of.key}`);
+    // If a rollback removes a key that a wider scope declares, there is no item for it.
+    return item === undefined ? null : declaredBy(item, entrySeq(version.setBy));
+  }
+
+  #deltaOf(sequence: number, { scope }: KeyCell): StateDelta {
+    const entry = this.#read.get(sequence) ?? this.#entries.get(sequence);
+    this.#read.set(sequence, entry);
+    if (entry.entry_type === 'Rollback') return EMPTY_DELTA;
+    return (entry.change === undefined ? entry.state_delta : deltaIn(entry.change, scope)) ?? EMPTY_DELTA;
+  }
+}
+
+/** The values that cells keep for a wider scope, by the entry that set them. That entry alone does not show which scope it was. */
+const keptValues = new WeakMap<KeyCell, Map<number, Declared>>();
+
+export function rememberKept(cell: KeyCell): void {
+  keptValues.set(cell, (keptValues.get(cell) ?? new Map<number, Declared>()).set(cell.setBy, cell.declared));
+}
+
+const indexes = new WeakMap<StateDelta, ReadonlyMap<string, DeltaItem>>();
+
+function indexItems(delta: StateDelta): ReadonlyMap<string, DeltaItem> {
+  const known = indexes.get(delta);
+  if (known !== undefined) return known;
+  const items = new Map<string, DeltaItem>();
+  for (const kind of DELTA_KINDS) for (const item of delta[kind]) items.set(`${kind}/${item.key}`, item);
+  indexes.set(delta, items);
+  return items;
+}
+
+/** Returns true if both have the same value and attributes, even if different entries set them. */
+export function sameDeclared(a: Declared, b: Declared): boolean {
+  if (a === b) return true;
+  if (a === null || a === undefined || b === null || b === undefined) return (a ?? null) === (b ?? null);
+  return a.value === b.value && sameSpec(a.spec, b.spec);
+}
+
+function sameSpec(a: DeltaItem['spec'], b: DeltaItem['spec']): boolean {
+  if (a === b) return true;
+  return a !== undefined && b !== undefined && JSON.stringify(a) === JSON.stringify(b);
+}
+
+/**
+ * Returns the present declaration of a key in the narrowest layer that has one. `null` and undefined both mean that the
+ * key is absent.
+ */
+export function resolveKey(layers: readonly Layer[], of: ConfigKey): Declared {
+  for (let at = layers.length - 1; at >= 0; at -= 1) {
+    const declared = layers[at]?.cell(of)?.declared;
+    if (declared === undefined) continue;
+    return isPartial(of, declared) ? overriding(resolveKey(layers.slice(0, at), of), declared) : declared;
+  }
+  return undefined;
+}
+
+/** Returns the declaration right after `sequence`. */
+export function resolveKeyAt(
+  layers: readonly Layer[],
+  of: ConfigKey,
+  sequence: number,
+  reader: VersionReader,
+): Declared {
+  for (let at = layers.length - 1; at >= 0; at -= 1) {
+    const cell = layers[at]?.cell(of);
+    const declared = cell === undefined ? undefined : reader.read(cell, cell.versionAt(sequence));
+    if (declared === undefined) continue;
+    return isPartial(of, declared)
+      ? overriding(resolveKeyAt(layers.slice(0, at), of, sequence, reader), declared)
+      : declared;
+  }
+  return undefined;
+}
+
+const isPartial = ({ kind }: ConfigKey, declared: Declared): boolean =>
+  kind === 'network' && inherits(declared?.value);
+
+/** Returns the interface in effect if a scope declares `own`, and the wider scopes give it `wider`. */
+export function overriding(wider: Declared, own: Declared): Declared {
+  if (own === undefined) return wider;
+  return own !== null && inherits(own.value)
+    ? { ...own, value: inheritedValue(own.value ?? '', wider?.value) }
+    : own;
+}

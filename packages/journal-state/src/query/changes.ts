@@ -1,0 +1,208 @@
+/** Queries about changes of several scopes, and about the values of groups. */
+import { twoPersonVCluster } from '../apply/approval.ts';
+import { packParts, partsOf, type ChangePart } from '../config/change-parts.ts';
+import type { ConfigKey } from '../config/cell.ts';
+import { mapKinds } from '../config/effective.ts';
+import { compareKeys } from '../config/keys.ts';
+import type { Layer } from '../config/layer.ts';
+import { layersIn, layersOf } from '../config/layers-of.ts';
+import { changeItem, deltaOfLast } from '../config/node-delta.ts';
+import { resolveKeyAt, sameDeclared, VersionReader } from '../config/resolve.ts';
+import { JournalStateError } from '../errors.ts';
+import { lowerBound } from '../log/growable.ts';
+import { changesConfiguration } from '../parse/entry.ts';
+import { nodesIn, scopesIn } from '../parse/scope.ts';
+import type { Tables } from '../tables/tables.ts';
+import type {
+  Change,
+  ComputeNodeId,
+  ConfigEntry,
+  EntrySeq,
+  NodesMove,
+  Scope,
+  StateDelta,
+  VClusterId,
+} from '../types.ts';
+import type { NodeDelta } from '../view.ts';
+import { declarations, itemDeclaring, type Declaration } from './declarations.ts';
+
+/**
+ * Returns the scopes on which a change has an effect, for rights and approvals. A group counts as its nodes, before and after the
+ * change. If it has none, it counts as the global scope, because any node can join it.
+ */
+export function reachOf({ groups }: Pick<Tables, 'groups'>, change: Change): readonly Scope[] {
+  const nodes = (names: readonly ComputeNodeId[]): readonly Scope[] => names.map((Node) => ({ Node }));
+  const membersOf = (name: string): readonly Scope[] => {
+    const all = [
+      ...(groups.get(name) ?? []),
+      ...(change.groups.find((group) => group.name === name)?.nodes ?? []),
+    ];
+    return all.length === 0 ? ['Global'] : nodes(all);
+  };
+  return [
+    ...change.values.flatMap(({ scope }) =>
+      scope !== 'Global' && 'Group' in scope ? membersOf(scope.Group) : scopesIn(scope),
+    ),
+    ...change.groups.flatMap(({ name }) => membersOf(name)),
+    ...change.moves.flatMap((move) => [
+      ...nodes(move.nodes),
+      ...[move.from, move.to].flatMap((VCluster) => (VCluster === null ? [] : [{ VCluster }])),
+    ]),
+  ];
+}
+
+/** Returns true if the change has an effect in a virtual cluster that requires a second person. */
+export function wantsApproval(tables: Tables, change: Change): boolean {
+  return (
+    tables.policies.twoPersons.size > 0 &&
+    reachOf(tables, change).some((scope) => twoPersonVCluster(tables, scope) !== undefined)
+  );
+}
+
+/** Returns the change that restores all keys, nodes and groups that an entry has changed. @throws JournalStateError `parentUnknown` */
+export function inverseOf(tables: Tables, undoes: EntrySeq): Change {
+  const change = undoes < tables.entries.length ? changeOf(tables.entries.get(undoes)) : undefined;
+  if (change === undefined)
+    throw new JournalStateError(
+      'parentUnknown',
+      `change.undoes: entry ${String(undoes)} is not a commit of values, moves or groups`,
+    );
+  const before = undoes - 1;
+  const reader = new VersionReader(tables.entries);
+  const parts = Array.from(partsOf(change), ({ scope, delta }): ChangePart => {
+    const layer = tables.scopes.find(scope);
+    const restored = mapKinds((kind) =>
+      delta[kind].map(({ key }) => {
+        const of = tables.scopes.keys.find(kind, key);
+        const cell = of && layer?.cell(of);
+        return itemDeclaring(key, cell && reader.read(cell, cell.versionAt(before)));
+      }),
+    );
+    return { scope, delta: restored };
+  });
+  const groups = change.groups.map(({ name }) => {
+    const { nodes, order } = tables.groups.at(name, before);
+    return { name, nodes: nodes.length === 0 ? null : nodes, order };
+  });
+  return {
+    groups,
+    moves: change.moves.flatMap((move) => movesBack(tables, move)),
+    undoes,
+    values: packParts(parts),
+  };
+}
+
+/** Returns what an entry has changed, or undefined if it has no effect or its items do not show it. */
+function changeOf({
+  assignment,
+  change,
+  entry_type,
+  group,
+  scope,
+  state_delta,
+}: ConfigEntry): Change | undefined {
+  if (group !== undefined) return { groups: [group], moves: [], values: [] };
+  if (!changesConfiguration(entry_type)) return undefined;
+  if (change !== undefined || entry_type === 'Rollback') return change;
+  const moves =
+    assignment === undefined ? [] : [{ from: assignment.from, nodes: nodesIn(scope), to: assignment.to }];
+  return { groups: [], moves, values: state_delta === null ? [] : [{ scope, state_delta }] };
+}
+
+function movesBack(tables: Tables, { from: to, nodes }: NodesMove): readonly NodesMove[] {
+  const byPresent = new Map<VClusterId | null, ComputeNodeId[]>();
+  for (const id of nodes) {
+    const from = tables.nodes.assignment(id);
+    const alike = byPresent.get(from) ?? [];
+    alike.push(id);
+    if (from !== to) byPresent.set(from, alike);
+  }
+  return Array.from(byPresent, ([from, moved]) => ({ from, nodes: moved, to }));
+}
+
+export class ChangeQueries {
+  readonly #tables: Tables;
+
+  constructor(tables: Tables) {
+    this.#tables = tables;
+  }
+
+  /** See `reachOf`. */
+  reach(change: Change): readonly Scope[] {
+    return reachOf(this.#tables, change);
+  }
+
+  wantsApproval(change: Change): boolean {
+    return wantsApproval(this.#tables, change);
+  }
+
+  /** See `inverseOf`. */
+  inverse(sequence: EntrySeq): Change {
+    return inverseOf(this.#tables, sequence);
+  }
+
+  /** Returns the entries with a `change`, starting at a sequence. */
+  *entries(from: number): Generator<ConfigEntry, void, undefined> {
+    const { entries } = this.#tables;
+    for (let at = lowerBound(entries.changes, from); at < entries.changes.length; at += 1)
+      yield entries.get(entries.changes.at(at));
+  }
+
+  /** Returns the groups of a node. The one whose values win comes last. */
+  groupsOf(nodeId: ComputeNodeId): readonly string[] {
+    return this.#tables.groups.of(nodeId);
+  }
+
+  /** Returns the nodes of a group, or none. */
+  nodesOf(group: string): readonly ComputeNodeId[] {
+    return this.#tables.groups.get(group) ?? [];
+  }
+
+  /** Returns what the groups declare, sorted by their names. */
+  groupDeclarations(): Iterable<Declaration> {
+    return declarations(
+      this.#tables,
+      [...this.#tables.scopes.groups.keys()].sort().map((Group) => ({ Group })),
+    );
+  }
+
+  /** Like `nodeDelta`, but without the values of the node's groups. */
+  ownDelta(node_id: ComputeNodeId): NodeDelta {
+    const own = this.#tables.scopes.findNode(node_id);
+    return {
+      node_id,
+      version: own?.version ?? -1,
+      delta: deltaOfLast(layersOf(this.#tables, { Node: node_id }), own === undefined ? 0 : 1),
+    };
+  }
+
+  /** Returns how an entry changed the configuration of a scope. `vclusterId`: for a node without an assignment. */
+  effect(sequence: EntrySeq, scope: Scope, vclusterId: VClusterId | null = null): StateDelta {
+    const tables = this.#tables;
+    const [node = ''] = nodesIn(scope);
+    const layersAt = (at: number): readonly Layer[] =>
+      layersIn(tables, scope, tables.nodes.assignmentAt(node, at) ?? vclusterId, at);
+    const [before, after] = [layersAt(sequence - 1), layersAt(sequence)];
+    const keys = new Set<ConfigKey>();
+    for (const layer of new Set([...before, ...after])) {
+      const isInPlace = before.indexOf(layer) === after.indexOf(layer);
+      if (isInPlace && layer.version < sequence) continue;
+      for (const cell of layer.allCells())
+        if (!isInPlace || (cell.seq >= sequence && cell.versionAt(sequence)?.seq === sequence))
+          keys.add(cell.of);
+    }
+    const sorted = [...keys].sort((a, b) => compareKeys(a.key, b.key));
+    const reader = new VersionReader(tables.entries);
+    return mapKinds((kind) =>
+      sorted
+        .filter((of) => of.kind === kind)
+        .flatMap((of) => {
+          const [from, to] = [
+            resolveKeyAt(before, of, sequence - 1, reader),
+            resolveKeyAt(after, of, sequence, reader),
+          ];
+          return sameDeclared(from, to) ? [] : (changeItem(of.key, from ?? undefined, to ?? undefined) ?? []);
+        }),
+    );
+  }
+}
