@@ -25,7 +25,7 @@ const MAY_IMPORT = {
   'host-capture': ['boot-files', 'journal-state'],
   'journal-backup': ['journal-state', 'overlay-builder', 'raft-core', 'wal-storage', 'zstd'],
   'journal-auth': ['boot-stream', 'journal-proto', 'journal-state', 'raft-grpc', 'rpc-server'],
-  'site-config': ['host-capture', 'journal-state'],
+  'site-config': ['boot-files', 'host-capture', 'journal-state'],
   'journal-cli': [
     'boot-stream',
     'host-capture',

@@ -177,6 +177,9 @@ catalogs:
     tar:
       specifier: ^7.5.23
       version: 7.5.23
+    toml-eslint-parser:
+      specifier: 1.0.3
+      version: 1.0.3
     ts-proto:
       specifier: 2.18.0
       version: 2.18.0
@@ -763,6 +766,9 @@ importers:
 
   packages/site-config:
     dependencies:
+      '@pact-journal/boot-files':
+        specifier: workspace:*
+        version: link:../boot-files
       '@pact-journal/host-capture':
         specifier: workspace:*
         version: link:../host-capture
@@ -778,6 +784,9 @@ importers:
       smol-toml:
         specifier: 'catalog:'
         version: 1.9.1
+      toml-eslint-parser:
+        specifier: 'catalog:'
+        version: 1.0.3
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
@@ -3770,6 +3779,10 @@ packages:
   toidentifier@1.0.1:
     resolution: {integrity: sha512-o5sSPKEkg/DIQNmH43V0/uerLrpzVedkUh8tGNvaeXpfpuwjKenlSox/2O/BTlZUtEe+JG7s5YhEz608PlAHRA==}
     engines: {node: '>=0.6'}
+
+  toml-eslint-parser@1.0.3:
+    resolution: {integrity: sha512-A5F0cM6+mDleacLIEUkmfpkBbnHJFV1d2rprHU2MXNk7mlxHq2zGojA+SRvQD1RoMo9gqjZPWEaKG4v1BQ48lw==}
+    engines: {node: ^20.19.0 || ^22.13.0 || >=24}
 
   tree-kill@1.2.2:
     resolution: {integrity: sha512-L0Orpi8qGpRG//Nd+H90vFB+3iHnue1zSSGmNOOCh1GLJ7rUKVwV2HvijphGQS2UmhUZewS9VgvxYIdgr+fG1A==}
@@ -7120,6 +7133,10 @@ snapshots:
   toad-cache@3.7.4: {}
 
   toidentifier@1.0.1: {}
+
+  toml-eslint-parser@1.0.3:
+    dependencies:
+      eslint-visitor-keys: 5.0.1
 
   tree-kill@1.2.2: {}
 

@@ -60,6 +60,7 @@ catalog:
   publint: 0.3.25
   reflect-metadata: 0.2.2
   smol-toml: 1.9.1
+  toml-eslint-parser: 1.0.3
   yaml: 2.9.1
   tar: ^7.5.23
   ts-proto: 2.18.0

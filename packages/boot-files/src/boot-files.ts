@@ -1,14 +1,13 @@
-import { fileOfNode, NO_VCLUSTER } from '@pact-journal/journal-state';
+import { NO_VCLUSTER } from '@pact-journal/journal-state';
 import type { ComputeNodeId, EffectiveConfig, JournalState, JournalView } from '@pact-journal/journal-state';
 import { ArchivePart, joinParts } from './archive/part.ts';
 import type { ArchiveFormat } from './archive/part.ts';
 import { cloudInit } from './cloud-init.ts';
 import type { CloudInit } from './cloud-init.ts';
 import { BootFilesError } from './errors.ts';
-import type { FileRules } from './kinds/files.ts';
 import { hostnameFile } from './kinds/hostname.ts';
 import { parseInterface } from './kinds/network.ts';
-import { splitConfig } from './split.ts';
+import { rulesOfNode, splitConfig } from './split.ts';
 import type { SplitConfig } from './split.ts';
 import { VERSION_PATH } from './system-file.ts';
 import type { SystemFile } from './system-file.ts';
@@ -102,13 +101,7 @@ export class BootFiles {
 
   #archive(nodeId: ComputeNodeId, config: ConfigOfNode, onlyPublic: boolean): BootArchive {
     const journal = this.#options.view();
-    const rules: FileRules = {
-      read: (item) => fileOfNode(journal, nodeId, item),
-      isSecret: (hash) => journal.contentAccess(hash) === 'secret',
-      isFolder: config.isFolder,
-      isMasked: config.isMasked,
-      onlyPublic,
-    };
+    const rules = rulesOfNode(journal, nodeId, config, onlyPublic);
     const shared = this.#sharedPart(JSON.stringify([...config.key, onlyPublic]), () =>
       translate(config.shared(), rules, ''),
     );

@@ -1,6 +1,7 @@
 /** Divides the configuration of a node into what it shares with other nodes, and what it has alone. */
-import { DELTA_KINDS } from '@pact-journal/journal-state';
+import { DELTA_KINDS, fileOfNode } from '@pact-journal/journal-state';
 import type { DeltaItem, DeltaKind, EffectiveConfig, NodeDelta } from '@pact-journal/journal-state';
+import type { FileRules } from './kinds/files.ts';
 import { masksIn } from './kinds/services.ts';
 import { foldersOf } from './paths.ts';
 import type { Item, ItemsByKey } from './system-file.ts';
@@ -43,6 +44,21 @@ export function splitConfig(vcluster: EffectiveConfig, { delta }: NodeDelta): Sp
   const isFolder = (path: string): boolean => ownFolders.has(path) || foldersIn(vcluster.files).has(path);
   const nodeClass = [...ownKinds, ...ownFiles, '', ...maskedFiles].join('\0');
   return { shared, own, isFolder, isMasked: (path) => masked.has(path), nodeClass };
+}
+
+export function rulesOfNode(
+  journal: Parameters<typeof fileOfNode>[0],
+  nodeId: string,
+  { isFolder, isMasked }: SplitConfig,
+  onlyPublic: boolean,
+): FileRules {
+  return {
+    read: (item) => fileOfNode(journal, nodeId, item),
+    isSecret: (hash) => journal.contentAccess(hash) === 'secret',
+    isFolder,
+    isMasked,
+    onlyPublic,
+  };
 }
 
 /** A template has another content on each node. */

@@ -8,7 +8,7 @@ import { mountFiles } from './kinds/mounts.ts';
 import { networkFiles } from './kinds/network.ts';
 import { isStateOfService, serviceFiles } from './kinds/services.ts';
 import { textFile } from './system-file.ts';
-import type { ItemsByKey, SystemFile, Translation } from './system-file.ts';
+import type { ItemsByKey, OmittedItem, SystemFile, Translation } from './system-file.ts';
 
 /** Configuration of some or all kinds. */
 export type PartialConfig = { readonly [Kind in DeltaKind]?: ItemsByKey };
@@ -21,16 +21,7 @@ const NOTHING: ItemsByKey = new Map();
  * `suffix`: for the names of files that each part of an archive has, for example `/etc/pact/left-out`.
  */
 export function translate(config: PartialConfig, rules: FileRules, suffix: string): readonly SystemFile[] {
-  const declared = declaredFiles(config.files ?? NOTHING, rules);
-  const all: readonly Translation[] = [
-    kernelFiles(config.kernel ?? NOTHING),
-    mountFiles(config.mounts ?? NOTHING),
-    serviceFiles(config.services ?? NOTHING),
-    networkFiles(config.network ?? NOTHING),
-    withoutFiles('packages', config.packages, 'install it in the image, or with cloud-init'),
-    withoutFiles('gpu', config.gpu, 'describes hardware'),
-    declared,
-  ];
+  const { declared, all } = translateKinds(config, rules);
   const leftOut = all
     .flatMap((each) => each.leftOut)
     .map(({ kind, key, reason }) => `${kind} ${JSON.stringify(key)}: ${reason}`);
@@ -45,6 +36,28 @@ export function translate(config: PartialConfig, rules: FileRules, suffix: strin
   ];
   const paths = generated.map(({ path }) => path).filter((path) => !isStateOfService(path));
   return [...generated, ...listFile(`/etc/pact/generated${suffix}`, paths), ...declared.files];
+}
+
+/** Returns the items that `translate` lists in `/etc/pact/left-out`. */
+export function leftOutOf(config: PartialConfig, rules: FileRules): readonly OmittedItem[] {
+  return translateKinds(config, rules).all.flatMap(({ leftOut }) => leftOut);
+}
+
+function translateKinds(
+  config: PartialConfig,
+  rules: FileRules,
+): { readonly declared: ReturnType<typeof declaredFiles>; readonly all: readonly Translation[] } {
+  const declared = declaredFiles(config.files ?? NOTHING, rules);
+  const all: readonly Translation[] = [
+    kernelFiles(config.kernel ?? NOTHING),
+    mountFiles(config.mounts ?? NOTHING),
+    serviceFiles(config.services ?? NOTHING),
+    networkFiles(config.network ?? NOTHING),
+    withoutFiles('packages', config.packages, 'install it in the image, or with cloud-init'),
+    withoutFiles('gpu', config.gpu, 'describes hardware'),
+    declared,
+  ];
+  return { declared, all };
 }
 
 function listFile(path: string, lines: readonly string[]): readonly SystemFile[] {

@@ -25,6 +25,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'commit --global -f change.toml --dry-run',
   ],
   apply: ['apply site.toml --plan', 'apply site.toml -m "new GPU nodes"'],
+  check: ['check site', 'check site --strict'],
   edit: ['edit --vcluster ml-training'],
   set: [
     'set kernel vm.swappiness 10 --vcluster ml-training -m "less swapping"',
@@ -34,6 +35,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   promote: ['promote n0001 --dry-run', 'promote n0001 --commit -m "tested on n0001"'],
   rollback: [
     'rollback --to 41 --vcluster ml-training --dry-run',
+    'rollback --change 42',
     'rollback --to 41 --node n0001 --only kernel/vm.swappiness',
   ],
   'policy get': ['policy get ml-training'],
@@ -70,6 +72,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'node reset': ['node reset n0001 -m "new machine"'],
   'node assign': ['node assign n[001-512] ml-training', 'node assign n0001 --none'],
   'group set': ['group set rack7 n[193-224]'],
+  'group show': ['group show gpu'],
   'group list': ['group list'],
   'group remove': ['group remove rack7'],
   'overlay show': ['overlay show ml-training'],

@@ -44,6 +44,7 @@ const GROUPS: Readonly<Record<string, readonly Row[]>> = {
     ['capture', 'print the configuration of this machine as a state delta', () => import('./commands/change/capture.ts')],
     ['commit', 'commit a state delta', () => import('./commands/change/commit.ts')],
     ['apply', 'commit what a site file declares', () => import('./commands/change/apply.ts')],
+    ['check', 'check a site without a server', () => import('./commands/change/check.ts')],
     ['edit', 'change configuration in an editor', () => import('./commands/change/edit.ts')],
     ['set', 'set one value', () => import('./commands/change/set.ts')],
     ['unset', "end a scope's own value", () => import('./commands/change/unset.ts')],

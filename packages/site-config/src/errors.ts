@@ -1,8 +1,9 @@
 /**
  * - `invalidInput`: a file cannot be read, or its content is invalid
  * - `looksSecret`: the content of a file looks like a secret, but is not declared as one
+ * - `refused`: the values are well-formed, but do not fit the journal or each other
  */
-export type SiteConfigErrorCode = 'invalidInput' | 'looksSecret';
+export type SiteConfigErrorCode = 'invalidInput' | 'looksSecret' | 'refused';
 
 /** An error in the input. The message is one line that names the file, and the line or the field. */
 export class SiteConfigError extends Error {

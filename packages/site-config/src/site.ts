@@ -1,19 +1,23 @@
-/** Reads a site file, which has one table per scope. */
-import type { StateDelta } from '@pact-journal/journal-state';
+/** Reads a site: a file with one table per scope, or a folder with such a file. */
+import { createHash } from 'node:crypto';
+import { existsSync, realpathSync, statSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import type { GroupScope, StateDelta } from '@pact-journal/journal-state';
 import { SiteConfigError } from './errors.ts';
-import { deltaOfDocument } from './input/delta-input.ts';
+import { deltaOfDocument, type ReadOptions } from './input/delta-input.ts';
 import { doubtsAbout } from './input/fields/doubts.ts';
-import { isTable } from './input/fields/values.ts';
-import { formatOf, parseFormat, type Format } from './input/formats.ts';
-import { parseHostList } from './input/host-list.ts';
+import { formatOf, parseFormat } from './input/formats.ts';
 import { readInput, type InputContext } from './input/input.ts';
+import { withLines } from './input/lines.ts';
 import { NewFiles } from './input/new-files.ts';
-import { fromPactTables } from './input/pact-tables.ts';
+import { layoutOf, type SiteMembers } from './input/site-layout.ts';
+import { checkWellFormed } from './input/well-formed.ts';
 
 /** What one table of a site file declares. */
 export interface SiteTable {
-  /** `nodes`: the expanded host list. `@NAME` in it stands for the nodes of a virtual cluster. */
-  readonly scope: 'Global' | { readonly VCluster: string } | { readonly nodes: readonly string[] };
+  /** `nodes`: the expanded host list. `@NAME` in it stands for the nodes of a group or a virtual cluster. */
+  readonly scope:
+    'Global' | { readonly VCluster: string } | GroupScope | { readonly nodes: readonly string[] };
   readonly delta: StateDelta;
   /** The file and the table, for messages. */
   readonly where: string;
@@ -30,84 +34,72 @@ export interface SiteContent {
 
 export interface SiteFile {
   readonly tables: readonly SiteTable[];
+  /** The virtual clusters and groups that list their nodes. */
+  readonly members: readonly SiteMembers[];
   readonly contents: readonly SiteContent[];
   /** Values that are valid, but probably not what the author meant. */
   readonly warnings: readonly string[];
 }
 
+export interface Site extends Pick<SiteFile, 'tables' | 'members'> {
+  /** Marks the entries that `apply` commits, so that it can prune their values later. Standard input has none. */
+  readonly id: string | undefined;
+}
+
+/** The names of the site file in a folder. */
+export const SITE_FILES = ['site.toml', 'site.yaml', 'site.yml', 'site.json'] as const;
+
 /**
- * Reads and checks a site file, and the files that it names as `source`. The name gives the format: `.toml`, `.yaml`,
- * `.yml`, or else JSON. `-` is standard input. Rejects with a `SiteConfigError`.
+ * Reads and checks a site file or a folder with `site.toml`, and the files that it names as `source`. The name gives the format:
+ * `.toml`, `.yaml`, `.yml`, or else JSON. `-` is standard input. Rejects with a `SiteConfigError`.
  */
 export async function readSiteFile(path: string): Promise<SiteFile> {
   const warnings: string[] = [];
   const files = new NewFiles();
   const out = { warn: (text: string) => void warnings.push(text) };
-  const tables = await readTables({ stdin: process.stdin, out }, path, files);
+  // Programs have always received values that no node can use.
+  const { tables, members } = await readSite({ stdin: process.stdin, out }, path, files, { force: true });
   const all = await files.checked({ missingContents: async (hashes) => hashes });
   const contents = all.map(({ hash, path, content, secret = false }) => ({ hash, path, content, secret }));
-  warnings.push(...tables.flatMap(({ delta, where }) => doubtsAbout(delta, where)));
-  return { tables, contents, warnings };
+  return { tables, members, contents, warnings };
 }
 
-/** Returns the tables of a site file. `files` gets the contents of its files. */
-export async function readTables(
+/** Reads a site and prints its warnings. `files` gets the contents of its files. */
+export async function readSite(
   context: InputContext,
-  path: string,
+  given: string,
   files: NewFiles,
-  format?: Format,
-): Promise<readonly SiteTable[]> {
+  options: ReadOptions = {},
+): Promise<Site> {
+  const path = siteFileAt(given);
   const input = await readInput(context, path);
-  const site = parseFormat(input, format ?? formatOf(path), 'a site file');
-  return tablesOfSite(site, input.name, context).map(({ scope, document, where }) => ({
-    scope,
-    where,
-    delta: deltaOfDocument(files.takeFrom(document, path, where), where),
-  }));
-}
-
-interface ScopeTable {
-  readonly scope: SiteTable['scope'];
-  readonly document: unknown;
-  readonly where: string;
-}
-
-function tablesOfSite(site: unknown, name: string, { out }: InputContext): readonly ScopeTable[] {
-  return tablesIn(site, name).flatMap(([part, table]): readonly ScopeTable[] => {
-    const where = `${name}: ${part}`;
-    switch (part) {
-      case 'global':
-        return [{ scope: 'Global', document: table, where }];
-      case 'vclusters':
-        return vclustersIn(table, where);
-      case 'vcluster':
-        return vclustersIn(table, where).map((each) => ({
-          ...each,
-          document: fromPactTables(each.document, (text) => out.warn(`${each.where}: ${text}`)),
-        }));
-      case 'nodes':
-        return tablesIn(table, where).map(([list, document]) => ({
-          scope: { nodes: parseHostList(where, list) },
-          document,
-          where: `${where} ${list}`,
-        }));
-      default:
-        throw new SiteConfigError(
-          'invalidInput',
-          `${name}: unknown table "${part}": use global, vclusters or nodes`,
-        );
-    }
+  const format = options.format ?? formatOf(path);
+  const document = parseFormat(input, format, 'a site file');
+  return withLines(input, format, () => {
+    const { name, members, scopes } = layoutOf(document, input.name, context);
+    const tables = scopes.map(({ scope, document: table, where }) => {
+      const delta = deltaOfDocument(files.takeFrom(table, path, where), where);
+      if (options.force !== true) checkWellFormed(delta, where);
+      for (const doubt of doubtsAbout(delta, where)) context.out.warn(doubt);
+      return { scope, where, delta };
+    });
+    return { id: name === undefined ? idOfPath(path) : `site:${name}`, members, tables };
   });
 }
 
-const vclustersIn = (table: unknown, where: string): readonly ScopeTable[] =>
-  tablesIn(table, where).map(([vcluster, document]) => ({
-    scope: { VCluster: vcluster },
-    document,
-    where: `${where} ${vcluster}`,
-  }));
+function siteFileAt(path: string): string {
+  if (path === '-' || !existsSync(path) || !statSync(path).isDirectory()) return path;
+  const [found, other] = SITE_FILES.filter((name) => existsSync(join(path, name)));
+  if (found !== undefined && other === undefined) return join(path, found);
+  const problem =
+    found === undefined
+      ? 'has no site.toml: "pact-journal init" writes an example'
+      : `has both ${found} and ${String(other)}: remove one`;
+  throw new SiteConfigError('invalidInput', `${path}: ${problem}`);
+}
 
-function tablesIn(value: unknown, where: string): readonly (readonly [string, unknown])[] {
-  if (isTable(value)) return Object.entries(value);
-  throw new SiteConfigError('invalidInput', `${where}: expected a table`);
+/** Two files with the same name in different folders are different sites. A pipe has no lasting path. */
+function idOfPath(path: string): string | undefined {
+  if (path === '-' || !statSync(path).isFile()) return undefined;
+  return `site:${basename(path)}#${createHash('sha256').update(realpathSync(path)).digest('hex').slice(0, 8)}`;
 }

@@ -70,6 +70,12 @@ export function parseInterface(name: string, { value }: Item): Interface | strin
   };
 }
 
+/** Returns why a list of attributes is malformed, or undefined. */
+export function problemOfInterface(name: string, value: string): string | undefined {
+  const parsed = parseInterface(name, { value });
+  return typeof parsed === 'string' && parsed.startsWith('"') ? parsed : undefined;
+}
+
 function split(part: string): readonly [string, string] {
   const at = part.indexOf('=');
   return at < 0 ? [part, ''] : [part.slice(0, at), part.slice(at + 1)];

@@ -45,6 +45,17 @@ export function serviceFiles(items: ItemsByKey): Translation {
   return { files: presets.length === 0 ? files : [...files, textFile(PRESET_PATH, presets)], leftOut };
 }
 
+/** The other states that `systemctl` reports, and those that only an agent brings about. */
+const OTHER_STATES =
+  /^(?:enabled|disabled|masked|bad|invalid|not-found|running|stopped|active|inactive|failed)$/u;
+
+/** Returns why a value is not the state of a unit, or undefined. */
+export function problemOfService(value: string): string | undefined {
+  const state = stateOf(value);
+  if (DECIDED_BY_THE_UNIT.has(state) || OTHER_STATES.test(state)) return undefined;
+  return `expected "enabled", "disabled" or "masked", but found ${JSON.stringify(value)}; an enabled unit starts at boot`;
+}
+
 const unitOf = (key: string): string => (HAS_TYPE.test(key) ? key : `${key}.service`);
 const stateOf = (value: string | null): string => (value ?? '').replace(/-runtime$/u, '');
 

@@ -6,8 +6,8 @@ import {
   type EntrySeq,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import type { Command } from 'commander';
-import { NewFiles, type SecretFlags } from '@pact-journal/site-config/internal/files';
+import { Option, type Command } from 'commander';
+import { checkWellFormed, NewFiles, type SecretFlags } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';
@@ -26,7 +26,8 @@ import { checkUnset } from './declared.ts';
 import { appendEach } from './each-node.ts';
 import { checkedEntry } from './new-entry.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from './new-names.ts';
-import { withWholeInterfaces } from './network-attributes.ts';
+import { commitToGroup } from '../site/group-values.ts';
+import { rehearsedEntries } from '../site/rehearsed-entries.ts';
 import { storeContents } from './contents.ts';
 import { selectScope } from './nodes.ts';
 import { parseDuration } from './parse.ts';
@@ -34,6 +35,7 @@ import { readableSecrets } from './secret-modes.ts';
 
 export interface ChangeFlags extends NodesFlags, AuthorFlags, CreateFlags, SecretFlags {
   readonly message?: string;
+  readonly group?: string;
   readonly ttl?: number;
   readonly parent?: EntrySeq;
   readonly bootConfig?: boolean;
@@ -49,7 +51,17 @@ export function addChangeOptions(command: Command): Command {
     .option('--ttl <duration>', 'roll back automatically after this time, 15m to 10d', parseTtl)
     .option('--parent <sequence>', 'earlier entry that this one continues', parseSequence('--parent'))
     .option('--dry-run', 'show the changes and the number of affected nodes; commit nothing');
-  addNodesOptions(command, 'commit to');
+  addNodesOptions(command, 'commit to').addOption(
+    new Option('--group <name>', 'commit to a group: its present and future nodes get the values').conflicts([
+      'vcluster',
+      'node',
+      'global',
+      'all',
+      'ttl',
+      'parent',
+      'bootConfig',
+    ]),
+  );
   addCreateOption(command);
   return addAuthorOptions(command);
 }
@@ -61,15 +73,19 @@ export async function commitChange(
   readDelta: (files: NewFiles) => StateDelta | Promise<StateDelta>,
   files = new NewFiles(flags),
 ): Promise<void> {
-  requireScope(flags);
-  const delta = await readDelta(files);
+  if (flags.group === undefined) requireScope(flags);
+  const given = await readDelta(files);
+  if (flags.force !== true) checkWellFormed(given);
+  const delta = flags.force === true ? withoutPrevious(given) : given;
   await withJournal(context, async (journal) => {
+    if (flags.group !== undefined)
+      return commitToGroup(context, journal, { scope: { Group: flags.group }, delta }, files, flags);
     const entry = checkedEntry({
       entry_type: flags.bootConfig === true ? 'BootConfig' : 'Commit',
       scope: (await selectScope(context, journal, flags)) ?? 'Global',
       author: authorOf(flags),
       parent: flags.parent ?? null,
-      state_delta: flags.force === true ? withoutPrevious(delta) : delta,
+      state_delta: delta,
       policy_ref: null,
       ttl_seconds: flags.ttl ?? null,
       emergency_reason: null,
@@ -78,8 +94,8 @@ export async function commitChange(
     await checkNewNames(journal, [entry.scope], flags);
     await checkUnset(journal, entry.scope, delta);
     const options = flags.replace === true ? { replace: true } : {};
-    const entries = await withWholeInterfaces(journal, entry);
     const contents = await files.checked(journal);
+    const entries = await rehearsedEntries(context, journal, { ...entry, state_delta: delta }, files, flags);
     for (const { path, secret, isPublic } of contents)
       if (secret === true && isPublic)
         context.out.warn(`${path}: its content was public. All files with this content become secret`);

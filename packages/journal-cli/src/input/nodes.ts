@@ -58,16 +58,25 @@ export async function expandNodes(
   names: readonly string[],
 ): Promise<readonly ComputeNodeId[]> {
   const nodes = new Set<ComputeNodeId>();
-  for (const name of names) {
+  for (const name of await withoutFiles(context, names)) {
     const found = name.startsWith(GROUP)
       ? await nodesOfGroup(journal, name.slice(GROUP.length))
-      : name.startsWith(FILE)
-        ? await expandNodes(context, journal, await namesInFile(context, name.slice(FILE.length)))
-        : [nodeNamed(name)];
+      : [nodeNamed(name)];
     for (const node of found) nodes.add(node);
   }
   await checkPatterns(journal, [...nodes]);
   return [...nodes];
+}
+
+/** Replaces each `file:PATH` in a host list by the names in the file. */
+export async function withoutFiles(
+  context: CliContext,
+  names: readonly string[],
+): Promise<readonly string[]> {
+  const lists: (readonly string[])[] = [];
+  for (const name of names)
+    lists.push(name.startsWith(FILE) ? await namesInFile(context, name.slice(FILE.length)) : [name]);
+  return lists.flat();
 }
 
 /** Returns the nodes that `@NAME` selects: the nodes of the group, or else of the virtual cluster with this name. */

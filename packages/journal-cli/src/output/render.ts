@@ -8,7 +8,8 @@ import {
   type DeltaKind,
   type EntryScope,
   formatScope,
-  isNodeList,
+  formatChange,
+  type GroupScope,
   restoredKeys,
   type StateDelta,
 } from '@pact-journal/journal-state';
@@ -28,10 +29,10 @@ export interface DeltaCounts {
   readonly removed: number;
 }
 
-export function countDelta(delta: StateDelta): DeltaCounts {
+export function countDelta(...deltas: readonly StateDelta[]): DeltaCounts {
   const counts = { added: 0, modified: 0, removed: 0 };
   for (const kind of DELTA_KINDS) {
-    for (const { action } of delta[kind]) {
+    for (const { action } of deltas.flatMap((delta) => delta[kind])) {
       if (action === 'Add') counts.added += 1;
       else if (action === 'Modify') counts.modified += 1;
       else counts.removed += 1;
@@ -57,9 +58,9 @@ export function formatCounts(counts: DeltaCounts): string {
 const NODES_SHOWN_LENGTH_MAX = 40;
 
 /** Formats a scope in a line with other text: `nodes n[001-512]`, or `96 nodes` if their list is long. */
-export function describeScope(scope: EntryScope): string {
+export function describeScope(scope: EntryScope | GroupScope): string {
   const text = formatScope(scope);
-  return isNodeList(scope) && text.length > NODES_SHOWN_LENGTH_MAX
+  return scope !== 'Global' && 'Nodes' in scope && text.length > NODES_SHOWN_LENGTH_MAX
     ? `${formatCount(scope.Nodes.length)} nodes`
     : text;
 }
@@ -72,14 +73,16 @@ const MESSAGE_WIDTH_MIN = 25;
 export function printEntryLine(out: Output, entry: ConfigEntry): void {
   const { colors } = out;
   const delta = changeOf(entry);
-  const change = delta === null ? '' : formatCounts(countDelta(delta));
+  const deltas =
+    entry.change?.values.map(({ state_delta }) => state_delta) ?? (delta === null ? [] : [delta]);
+  const change = formatCounts(countDelta(...deltas));
   const author = authorName(entry.author);
   const words = entryWords(entry);
   const columns = [
     colors.yellow(String(entry.sequence).padStart(6)),
     formatTime(entry.timestamp),
     entry.entry_type.padEnd(14),
-    describeScope(entry.scope).padEnd(22),
+    (entry.change === undefined ? describeScope(entry.scope) : formatChange(entry.change)).padEnd(22),
   ];
   const room = out.isTerminal ? out.columns - ENTRY_WIDTH : 60;
   if (room >= MESSAGE_WIDTH_MIN) {
@@ -123,7 +126,7 @@ export function printEntry(out: Output, entry: EntryDetail, maxItems: number): v
     ['sequence', String(entry.sequence)],
     ['time', entry.timestamp],
     ['type', entry.entry_type],
-    ['scope', formatScope(entry.scope)],
+    ['scope', entry.change === undefined ? formatScope(entry.scope) : formatChange(entry.change)],
     ['author', `${author.principal} (${author.principal_type}, ${author.role})`],
     ...(author.reported_by === undefined
       ? []
@@ -132,7 +135,8 @@ export function printEntry(out: Output, entry: EntryDetail, maxItems: number): v
   const words = entryWords(entry);
   if (words !== '') fields.push(['message', words]);
   if (entry.parent !== null) fields.push(['parent', String(entry.parent)]);
-  if (entry.policy_ref !== null && entry.policy_ref !== words) fields.push(['policy', entry.policy_ref]);
+  if (entry.policy_ref !== null && entry.policy_ref !== words)
+    fields.push([entry.policy_ref.startsWith('site:') ? 'source' : 'policy', entry.policy_ref]);
   if (entry.ttl_seconds !== null) fields.push(['ttl', `${String(entry.ttl_seconds)} s`]);
   if (entry.expires !== undefined) fields.push(['expires', `entry ${String(entry.expires)}`]);
   if (entry.proposal !== undefined)

@@ -29,7 +29,10 @@ export function registerEvaluate(policy: Command, context: CliContext): void {
   addAuthorOptions(evaluate);
   evaluate.action(async (action: string, flags: EvaluateFlags) => {
     const scope = requiredScope(flags);
-    const delta = flags.file === undefined ? undefined : await readDelta(context, flags.file, new NewFiles());
+    const delta =
+      flags.file === undefined
+        ? undefined
+        : await readDelta(context, flags.file, new NewFiles(), { force: true });
     await withJournal(context, async (journal) => {
       const answer = await journal.evaluate({
         author: authorOf(flags),

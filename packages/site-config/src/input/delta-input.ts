@@ -13,10 +13,18 @@ import { deltaOf } from './configuration.ts';
 import { doubtsAbout } from './fields/doubts.ts';
 import { checkIsSysctl, formatOf, parseFormat, type Format } from './formats.ts';
 import { readInput, type InputContext } from './input.ts';
+import { withLines } from './lines.ts';
 import type { NewFiles } from './new-files.ts';
+import { checkWellFormed } from './well-formed.ts';
 
 /** Maximum size of everything else in an entry, in bytes: author, message, hash and names. */
 const ENTRY_OVERHEAD_BYTES = 70 * 1024;
+
+export interface ReadOptions {
+  readonly format?: Format | undefined;
+  /** Accepts values that no node can use. */
+  readonly force?: boolean | undefined;
+}
 
 /**
  * Reads and checks a state delta from a file or standard input. `files` gets the contents of its files. The format follows from the name, unless it is given. Errors
@@ -26,7 +34,7 @@ export async function readDelta(
   context: InputContext,
   path: string,
   files: NewFiles,
-  format?: Format,
+  { format, force }: ReadOptions = {},
 ): Promise<StateDelta> {
   const input = await readInput(context, path);
   if (format === undefined && formatOf(path) === 'sysctl') checkIsSysctl(input);
@@ -35,7 +43,11 @@ export async function readDelta(
     format ?? formatOf(path),
     'a state delta as printed by "pact-journal capture"',
   );
-  const delta = deltaOfDocument(files.takeFrom(document, path, input.name), input.name);
+  const delta = await withLines(input, format ?? formatOf(path), () => {
+    const read = deltaOfDocument(files.takeFrom(document, path, input.name), input.name);
+    if (force !== true) checkWellFormed(read, input.name);
+    return read;
+  });
   for (const doubt of doubtsAbout(delta, input.name)) context.out.warn(doubt);
   return delta;
 }

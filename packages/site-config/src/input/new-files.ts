@@ -6,7 +6,8 @@ import { canonicalKey, FILE_CONTENT_SIZE_BYTES_MAX, templateProblem } from '@pac
 import { isSecretFile, secretRefusal } from '@pact-journal/host-capture/internal/secrets';
 import { SiteConfigError } from '../errors.ts';
 import { FILE_FIELDS } from './fields/kinds.ts';
-import { isTable, parseFields, type Table } from './fields/values.ts';
+import { isTable, parseFields, refuse, type Table } from './fields/values.ts';
+import { filesOfVariables } from './variables.ts';
 
 interface FileOptions {
   /** Where the nodes will have the file. */
@@ -47,13 +48,28 @@ export class NewFiles {
    * `source` is relative to its folder. Errors begin with `name`.
    */
   takeFrom(document: unknown, input: string, name: string): unknown {
-    if (!isTable(document) || !isTable(document['files'])) return document;
+    if (!isTable(document)) return document;
+    const { files = {}, variables, ...others } = document;
+    if (variables === undefined && !isTable(document['files'])) return document;
+    if (!isTable(files))
+      return refuse(files, `${name}: files`, 'a table of paths, because there are variables too');
     const folder = input === '-' ? '.' : dirname(input);
-    const files = Object.entries(document['files']).map(([path, file]) => [
+    const declared = Object.entries(files).map(([path, file]) => ({
       path,
-      isTable(file) ? this.#withHash(file, path, folder, `${name}: files ${path}`) : file,
+      file,
+      where: `${name}: files ${path}`,
+    }));
+    const all = [...declared, ...filesOfVariables(variables ?? {}, `${name}: variables`, files)];
+    const hashed = all.map(({ path, file, where }) => [
+      path,
+      isTable(file) ? this.#withHash(file, path, folder, where) : file,
     ]);
-    return { ...document, files: Object.fromEntries(files) as Table };
+    return { ...others, files: Object.fromEntries(hashed) as Table };
+  }
+
+  /** The contents that were read, by their hashes. */
+  get contents(): ReadonlyMap<string, Pick<NewFile, 'content' | 'secret'>> {
+    return this.#files;
   }
 
   /** Reads a file and returns its hash. */

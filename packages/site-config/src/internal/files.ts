@@ -9,5 +9,6 @@ export { FORMATS, parseFormat, type Format } from '../input/formats.ts';
 export { parseJson, readInput } from '../input/input.ts';
 export { NewFiles, type MissingFile, type SecretFlags } from '../input/new-files.ts';
 export { toPactTables } from '../input/pact-tables.ts';
+export { checkWellFormed } from '../input/well-formed.ts';
 export { LINE_FORMATS, writeDocument, writeLines } from '../output/documents.ts';
-export { readTables } from '../site.ts';
+export { readSite, type Site } from '../site.ts';

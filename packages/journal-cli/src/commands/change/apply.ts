@@ -1,36 +1,24 @@
-/** `pact-journal apply`: makes the journal declare what a file says, for workflows with Git. */
-import {
-  deltaSize,
-  formatScope,
-  isNodeList,
-  scopeOfNodes,
-  type NewConfigEntry,
-} from '@pact-journal/journal-state';
-import type { EntryPreview, JournalClient } from '@pact-journal/journal-client';
+/** `pact-journal apply`: makes the journal declare what a site says, for workflows with Git. */
+import { nodesIn, scopeOfNodes, type EntryScope } from '@pact-journal/journal-state';
+import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
-import {
-  readTables,
-  doubtsAbout,
-  FORMATS,
-  type Format,
-  NewFiles,
-  type SecretFlags,
-} from '@pact-journal/site-config/internal/files';
+import { NewFiles, type Site } from '@pact-journal/site-config/internal/files';
+import { planSite, type Plan } from '@pact-journal/site-config/internal/plan';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { parseFormatName } from '../../input/parse.ts';
-import { commitEntry } from '../../input/new-entry.ts';
+import { storeContents } from '../../input/contents.ts';
+import { checkPatterns } from '../../input/known-nodes.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
-import { addSecretOption, storeContents } from '../../input/contents.ts';
-import { scopeOfNames } from '../../input/nodes.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
-import { countDelta, describeScope, formatCounts, printDelta } from '../../output/render.ts';
-import { printPending } from '../../policy/approvals.ts';
+import { printPlanOrJson } from '../../output/plan.ts';
+import { checkSteps, commitSteps, stepsOf } from '../../site/commit-plan.ts';
+import { rehearseOn, reportRehearsal } from '../../site/omissions.ts';
+import { hasSites, levelOf, readPresent } from '../../site/present.ts';
+import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 
-interface ApplyFlags extends AuthorFlags, CreateFlags, SecretFlags {
+interface ApplyFlags extends AuthorFlags, CreateFlags, SiteFlags {
   readonly file?: string;
-  readonly format?: Format;
   readonly message?: string;
   readonly plan?: boolean;
   readonly prune?: boolean;
@@ -40,54 +28,22 @@ export function register(program: Command, context: CliContext): void {
   const command = program
     .command('apply')
     .description(
-      'Commit what a site file declares and the journal does not. The file has the tables [global], [vclusters.NAME] and ' +
-        '[nodes."n[001-512]"], with one table per kind in each. Files of the Rust journal with [vcluster.NAME.sysctl] work too.',
+      'Commit what a site declares and the journal does not, as one change. A site file has the tables [global], [vclusters.NAME], ' +
+        '[groups.NAME] and [nodes."n[001-512]"], with one table per kind in each. Files of the Rust journal with [vcluster.NAME.sysctl] work too.',
     )
-    .argument('[file]', 'site file; - reads standard input')
+    .argument('[site]', 'site file, or a folder with site.toml; - reads standard input')
     .option('-f, --file <file>', 'the same')
-    .option('--format <format>', `${FORMATS.join(', ')} (default: by name)`, parseFormatName)
     .option('-m, --message <text>', 'reason for the change')
     .option('--plan', 'only show the changes; exit with 6 if there are any')
-    .option('--prune', 'also unset what a scope in the file declares and the file lacks, kind by kind');
-  addSecretOption(command);
-  addCreateOption(command);
+    .option(
+      '--prune',
+      'also remove what was deleted from the site, and other keys of the kinds that a scope has in it',
+    );
+  addCreateOption(addSiteOptions(command));
   addAuthorOptions(command).action(async (named: string | undefined, flags: ApplyFlags) => {
-    const file = onlyFile(named, flags.file);
-    await withJournal(context, async (journal) => {
-      const files = new NewFiles(flags);
-      const entries = await readSite(context, journal, { ...flags, file }, files);
-      await checkNewNames(
-        journal,
-        entries.map(({ scope }) => scope),
-        flags,
-      );
-      const changes = await plan(journal, entries, flags);
-      for (const change of changes) print(context, change);
-      // The journal can have the hash of a file, but not its content. It does not tell which secrets it has.
-      const missing = (await files.missing(journal)).filter(
-        ({ secret, isPublic }) => secret !== true || isPublic,
-      );
-      if (!context.globals.json) {
-        for (const { path, isPublic } of missing)
-          context.out.line(isPublic ? `the content of ${path} becomes secret` : `new content of ${path}`);
-        if (changes.length + missing.length === 0) context.out.line('nothing to change');
-      }
-      if (flags.plan === true) {
-        await files.checked(journal);
-        if (changes.length > 0)
-          throw new CliError('changes', `${String(changes.length)} scopes would change`);
-        if (missing.length > 0)
-          throw new CliError('changes', `${String(missing.length)} contents would be stored`);
-        return;
-      }
-      await storeContents(journal, await files.checked(journal), authorOf(flags));
-      for (const { entry } of changes) {
-        const receipt = await journal.append(entry, { replace: flags.prune === true });
-        if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
-        else if (!context.globals.json)
-          context.out.line(`committed ${String(receipt.sequence)} to ${describeScope(entry.scope)}`);
-      }
-    });
+    const files = new NewFiles(flags);
+    const site = await siteAt(context, onlyFile(named, flags.file), files, flags);
+    await withJournal(context, (journal) => apply(context, journal, site, files, flags));
   });
 }
 
@@ -97,64 +53,66 @@ function onlyFile(...given: readonly (string | undefined)[]): string {
   throw new CliError('usage', 'pass one site file: pact-journal apply site.toml');
 }
 
-/** Returns one entry per table in the file. */
-async function readSite(
+async function apply(
   context: CliContext,
   journal: JournalClient,
-  flags: ApplyFlags & { readonly file: string },
+  site: Site,
   files: NewFiles,
-): Promise<readonly NewConfigEntry[]> {
-  const tables = await readTables(context, flags.file, files, flags.format);
-  const entries: NewConfigEntry[] = [];
-  for (const { scope, delta, where } of tables) {
-    for (const doubt of doubtsAbout(delta, where)) context.out.warn(doubt);
-    const isList = typeof scope === 'object' && 'nodes' in scope;
-    entries.push(
-      commitEntry({
-        scope: isList ? await scopeOfNames(context, journal, scope.nodes) : scope,
-        delta,
-        author: authorOf(flags),
-        message: flags.message,
-      }),
-    );
+  flags: ApplyFlags,
+): Promise<void> {
+  const { globals, out } = context;
+  const [present, level] = await Promise.all([readPresent(journal), levelOf(journal)]);
+  const wanted = planSite(site, present, { prune: flags.prune === true, hasSites: hasSites(level) });
+  await checkNames(journal, wanted, flags);
+  const rehearsal = await rehearseOn(journal, present, wanted, files);
+  reportRehearsal(context, rehearsal, flags);
+  const author = authorOf(flags);
+  const steps = stepsOf(
+    journal,
+    rehearsal.plan,
+    { author, message: flags.message, policyRef: site.id },
+    level,
+  );
+  const isWaiting = await checkSteps(steps);
+  printPlanOrJson(context, { ...wanted, parts: rehearsal.shown });
+
+  const contents = await files.checked(journal);
+  // The journal can have the hash of a file, but not its content. It does not tell everyone which secrets it has.
+  const missing = contents.filter(({ secret, isPublic }) => secret !== true || isPublic);
+  if (!globals.json) {
+    for (const { path, isPublic } of missing)
+      out.line(isPublic ? `the content of ${path} becomes secret` : `new content of ${path}`);
+    if (steps.length + missing.length === 0) out.line('nothing to change');
+    if (isWaiting && flags.plan === true) out.line('a second person would have to approve it');
   }
-  return entries;
+  if (flags.plan === true) {
+    const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
+    if (scopes > 0) throw new CliError('changes', `${String(scopes)} scopes would change`);
+    if (missing.length > 0)
+      throw new CliError('changes', `${String(missing.length)} contents would be stored`);
+    return;
+  }
+  await storeContents(journal, contents, author);
+  await commitSteps(context, steps, false);
 }
 
-interface Change {
-  readonly entry: NewConfigEntry;
-  readonly preview: EntryPreview;
-}
-
-/** Returns the entries that would change something. */
-async function plan(
+/** A site that assigns nodes introduces their names. Other new names are probably misspelled. */
+async function checkNames(
   journal: JournalClient,
-  entries: readonly NewConfigEntry[],
-  { prune }: ApplyFlags,
-): Promise<readonly Change[]> {
-  const changes: Change[] = [];
-  for (const entry of entries) {
-    const preview = await journal.preview(entry, { replace: prune === true });
-    if (preview.refusal !== '')
-      throw new CliError(
-        'refused',
-        `${formatScope(entry.scope)}: the journal would refuse this: ${preview.refusal}`,
-      );
-    if (deltaSize(preview.delta) > 0 || preview.nodes.length > 0) changes.push({ entry, preview });
-  }
-  return changes;
-}
-
-function print({ globals, out }: CliContext, { entry, preview }: Change): void {
-  const changes = isNodeList(entry.scope)
-    ? preview.nodes.map(({ node_ids, delta }) => ({ scope: scopeOfNodes(node_ids), delta }))
-    : [{ scope: entry.scope, delta: preview.delta }];
-  for (const { scope, delta } of changes) {
-    if (globals.json) {
-      out.json({ scope, delta });
-      continue;
-    }
-    out.line(`${describeScope(scope)}: ${formatCounts(countDelta(delta))}`);
-    printDelta(out, delta);
-  }
+  { groups, moves, parts }: Plan,
+  flags: CreateFlags,
+): Promise<void> {
+  const assigned = new Set(moves.flatMap(({ nodes }) => nodes));
+  const named = [
+    ...groups.flatMap(({ nodes }) => nodes ?? []),
+    ...parts.flatMap(({ scope }) => nodesIn(scope)),
+  ];
+  await checkPatterns(journal, [...assigned, ...named]);
+  const nodes = named.filter((node) => !assigned.has(node));
+  const vclusters = parts.flatMap(({ scope }): readonly EntryScope[] =>
+    scope !== 'Global' && 'VCluster' in scope && !moves.some(({ to }) => to === scope.VCluster)
+      ? [scope]
+      : [],
+  );
+  await checkNewNames(journal, nodes.length === 0 ? vclusters : [...vclusters, scopeOfNodes(nodes)], flags);
 }

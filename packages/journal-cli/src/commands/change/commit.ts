@@ -19,11 +19,14 @@ export function register(program: Command, context: CliContext): void {
     .option('--format <format>', `${FORMATS.join(', ')} (default: by name)`, parseFormatName)
     .option('--boot-config', "declare configuration before a node's first boot")
     .option('--replace', 'also unset what the scope declares and the file lacks, for each kind in the file')
-    .option('--force', 'overwrite values that are not the "previous" ones of the file');
+    .option(
+      '--force',
+      'overwrite values that are not the "previous" ones of the file, and accept values that no node can use',
+    );
   addSecretOption(command);
   addChangeOptions(command);
   command.action(async (flags: CommitFlags) => {
-    await commitChange(context, flags, (files) => readDelta(context, flags.file, files, flags.format)).catch(
+    await commitChange(context, flags, (files) => readDelta(context, flags.file, files, flags)).catch(
       suggestForce,
     );
   });

@@ -44,7 +44,7 @@ export function register(program: Command, context: CliContext): void {
     try {
       runEditor(file);
       const files = new NewFiles(flags);
-      const delta = difference(before, await readDelta(context, file, files));
+      const delta = difference(before, await readDelta(context, file, files, { force: true }));
       if (deltaSize(delta) === 0) context.out.line('nothing changed');
       else await commitChange(context, flags, () => delta, files);
     } catch (error) {

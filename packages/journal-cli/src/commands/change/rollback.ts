@@ -12,7 +12,7 @@ import {
   canonicalKey,
 } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
-import type { Command } from 'commander';
+import { Option, type Command } from 'commander';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { splitKey } from '../../forms.ts';
@@ -33,12 +33,14 @@ import {
 import { parseChoice } from '../../input/parse.ts';
 import { checkVCluster } from '../../input/unknown-vcluster.ts';
 import { printPreview } from '../../output/preview.ts';
+import { undo } from '../../site/undo.ts';
 import { formatCount } from '../../output/tables.ts';
 
 const KEYS_SHOWN = 10;
 
 interface RollbackFlags extends NodesFlags, AuthorFlags {
-  readonly to: EntrySeq;
+  readonly to?: EntrySeq;
+  readonly change?: EntrySeq;
   readonly only?: readonly NamedKey[];
   readonly message?: string;
   readonly dryRun?: boolean;
@@ -50,19 +52,34 @@ export function register(program: Command, context: CliContext): void {
     .description(
       'Restore the configuration of a scope as it was after an entry. Later entries stay in the journal.',
     )
-    .requiredOption('--to <sequence>', 'restore the configuration after this entry', parseSequence('--to'))
+    .option('--to <sequence>', 'restore the configuration after this entry', parseSequence('--to'))
+    .addOption(
+      new Option(
+        '--change <sequence>',
+        'undo this commit or apply in all of its scopes, with its moves and groups',
+      )
+        .argParser(parseSequence('--change'))
+        .conflicts(['to', 'only', 'vcluster', 'node', 'global', 'all']),
+    )
     .option('--only <kind/key>', 'restore only this key; repeatable', collectKeys)
     .option('-m, --message <text>', 'why')
     .option('--dry-run', 'show the changes and the number of affected nodes; commit nothing');
   addNodesOptions(command, 'roll back (default: the scope of the entry)');
   addAuthorOptions(command);
   command.action(async (flags: RollbackFlags) => {
+    const { change, to } = flags;
+    if (change !== undefined) return withJournal(context, (journal) => undo(context, journal, change, flags));
+    if (to === undefined)
+      throw new CliError(
+        'usage',
+        "required option '--to <sequence>' not specified; --change undoes one entry",
+      );
     const entryFor = (scope: EntryScope): NewConfigEntry =>
       checkedEntry({
         entry_type: 'Rollback',
         scope,
         author: authorOf(flags),
-        parent: flags.to,
+        parent: to,
         state_delta: flags.only === undefined ? null : limitedTo(flags.only),
         policy_ref: null,
         ttl_seconds: null,
@@ -74,12 +91,12 @@ export function register(program: Command, context: CliContext): void {
     await withJournal(context, async (journal) => {
       if (flags.vcluster !== undefined) await checkVCluster(journal, flags.vcluster);
       await checkKeys(journal, flags.only ?? []);
-      const scope = (await selectScope(context, journal, flags)) ?? (await journal.entry(flags.to)).scope;
+      const scope = (await selectScope(context, journal, flags)) ?? (await scopeOfEntry(journal, to));
       await checkNodes(journal, nodesIn(scope));
       const entry = entryFor(scope);
       if (flags.dryRun === true) return printPreview(context, await journal.preview(entry));
       const only = flags.only?.map(({ kind, key }) => `${kind} ${key}`);
-      const after = `after entry ${String(flags.to)}`;
+      const after = `after entry ${String(to)}`;
       const [verb, whose] = isNodeList(scope) ? ['are', 'their'] : ['is', 'its'];
       let isRestored = false;
       await appendEach(context, journal, [entry], ({ sequences, scopes: whom }) => {
@@ -93,6 +110,15 @@ export function register(program: Command, context: CliContext): void {
       if (kept.length > 0) context.out.line(`kept until a wider scope changes them: ${firstOf(kept)}`);
     });
   });
+}
+
+async function scopeOfEntry(journal: JournalClient, sequence: EntrySeq): Promise<EntryScope> {
+  const { change, scope } = await journal.entry(sequence);
+  if (change === undefined) return scope;
+  throw new CliError(
+    'usage',
+    `entry ${String(sequence)} has several scopes: pass one of them, or undo a later entry with --change`,
+  );
 }
 
 function firstOf(keys: readonly string[]): string {

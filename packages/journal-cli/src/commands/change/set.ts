@@ -55,6 +55,7 @@ export function register(program: Command, context: CliContext): void {
     .option('--from <file>', 'file with the new content, at most 1 MiB (files only)')
     .option('--content <text>', 'the new content itself (files only)')
     .option('--template', 'the content has names such as {{node.name}} (files only)')
+    .option('--force', 'accept a value that no node can use')
     .option('--secret', 'only administrators and nodes with the file can read the new content');
   addSecretOption(command);
   addChangeOptions(command);

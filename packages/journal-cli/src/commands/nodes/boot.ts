@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 import { oneHost } from '@pact-journal/site-config/internal/host-list';
 import { markSpaces } from '@pact-journal/site-config/internal/text';
 import type { BootReport } from '../../boots/boot.ts';
+import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { parseCount } from '../../input/parse.ts';
 import { describeValue } from '../../output/render.ts';
@@ -50,6 +51,10 @@ export function register(program: Command, context: CliContext): void {
       if (flags.out === undefined)
         printConfig(context, report, flags.full === true ? Number.POSITIVE_INFINITY : SHOWN_KEYS);
       else context.out.line(`written to ${flags.out}`);
+      // Only an assigned node has an archive.
+      if (flags.vcluster !== undefined) return;
+      const { warnAboutNode } = await import('../../site/omissions.ts');
+      await withJournal(context, (journal) => warnAboutNode(context, journal, node, flags.full));
     });
 }
 

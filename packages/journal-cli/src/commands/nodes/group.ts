@@ -1,6 +1,7 @@
 /** `pact-journal group`: names lists of compute nodes for all administrators. */
 import type { ComputeNodeId } from '@pact-journal/journal-state';
-import { foldNames, scopeOfNodes } from '@pact-journal/journal-state';
+import { foldNames, scopeOfNodes, UINT32_MAX } from '@pact-journal/journal-state';
+import { deltaFrom } from '@pact-journal/site-config/internal/plan';
 import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
@@ -8,31 +9,52 @@ import { CliError } from '../../errors.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { expandNodes, NODES_HELP, parseNodes } from '../../input/nodes.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
-import { counted, formatCount, printTable } from '../../output/tables.ts';
+import { parseCount } from '../../input/parse.ts';
+import { printDelta } from '../../output/render.ts';
+import { counted, formatCount, printFields, printTable } from '../../output/tables.ts';
+import { printPending } from '../../policy/approvals.ts';
+import { all } from '../../site/present.ts';
 
 interface GroupFlags extends AuthorFlags {
   readonly message?: string;
 }
 
-type SetFlags = GroupFlags & CreateFlags;
+interface SetFlags extends GroupFlags, CreateFlags {
+  readonly order?: number;
+}
 
 export function register(program: Command, context: CliContext): void {
   const group = program
     .command('group')
-    .description('Name lists of compute nodes. In a host list, @NAME stands for the nodes of the group.');
+    .description(
+      'Name lists of compute nodes. In a host list, @NAME stands for the nodes of the group. "set --group NAME" gives values to its present and future nodes.',
+    );
 
   const set = group
     .command('set')
     .description('Store the nodes of a group. They replace its earlier nodes.')
     .argument('<name>', 'the group')
     .argument('<nodes>', NODES_HELP, parseNodes)
+    .option(
+      '--order <n>',
+      'if groups declare the same key, the higher order wins (default: unchanged, at first 0)',
+      parseCount('--order', 0, UINT32_MAX),
+    )
     .option('-m, --message <text>', 'why');
   addAuthorOptions(addCreateOption(set)).action((name: string, list: readonly string[], flags: SetFlags) =>
     withJournal(context, async (journal) => {
       const nodes = await expandNodes(context, journal, list);
       await checkNewNames(journal, [scopeOfNodes(nodes)], flags);
-      const receipt = await journal.setGroup(name, nodes, wordsOf(flags));
+      const { order, message } = flags;
+      const receipt = await (order === undefined
+        ? journal.setGroup(name, nodes, wordsOf(flags))
+        : journal.changes.commit(
+            { groups: [{ name, nodes: nodes.toSorted(), order }], moves: [], values: [] },
+            authorOf(flags),
+            { message },
+          ));
       if (context.globals.json) context.out.json(receipt);
+      else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
       else context.out.line(`@${name} has ${counted(nodes.length, 'nodes')}`);
     }),
   );
@@ -54,23 +76,52 @@ export function register(program: Command, context: CliContext): void {
       }),
     );
 
+  group
+    .command('show')
+    .description('Show the nodes, the order and the values of a group.')
+    .argument('<name>', 'the group')
+    .action((name: string) =>
+      withJournal(context, async (journal) => {
+        const found = (await all(journal.groups())).find((each) => each.name === name);
+        const values = (await all(journal.changes.groupValues())).filter((each) => each.group === name);
+        if (found === undefined && values.length === 0) throw unknownGroup(name);
+        const detail = {
+          name,
+          nodes: found?.nodes ?? [],
+          order: found?.order ?? 0,
+          values: deltaFrom(values),
+        };
+        if (context.globals.json) return context.out.json(detail);
+        printFields(context.out, [
+          ['group', name],
+          ['nodes', foldNames(detail.nodes) || '-'],
+          ['order', String(detail.order)],
+        ]);
+        context.out.line('');
+        printDelta(context.out, detail.values);
+      }),
+    );
+
   const remove = group
     .command('remove')
-    .description('Remove a group. Its nodes stay as they are.')
+    .description('Remove a group. Its nodes lose its values, and keep their own.')
     .argument('<name>', 'the group')
     .option('-m, --message <text>', 'why');
   addAuthorOptions(remove).action((name: string, flags: GroupFlags) =>
     withJournal(context, async (journal) => {
       const names: string[] = [];
       for await (const each of journal.groups()) names.push(each.name);
-      if (!names.includes(name))
-        throw new CliError('refused', `there is no group "${name}": "group list" shows all groups`);
+      if (!names.includes(name)) throw unknownGroup(name);
       const receipt = await journal.setGroup(name, [], wordsOf(flags));
       if (context.globals.json) context.out.json(receipt);
+      else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
       else context.out.line(`removed group ${name}`);
     }),
   );
 }
+
+const unknownGroup = (name: string): CliError =>
+  new CliError('refused', `there is no group "${name}": "group list" shows all groups`);
 
 const wordsOf = (
   flags: GroupFlags,

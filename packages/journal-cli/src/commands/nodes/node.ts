@@ -20,6 +20,8 @@ import { checkNodes, requireNodes } from '../../input/known-nodes.ts';
 import { assignNodes, previewMoves } from '../../input/assign-nodes.ts';
 import { commitEntry } from '../../input/new-entry.ts';
 import { expandNodes, NODES_HELP, parseNodes, scopeOfNames } from '../../input/nodes.ts';
+import { warnAboutNode } from '../../site/omissions.ts';
+import { groupsOfNode } from '../../site/present.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { parseChoice, parseCount } from '../../input/parse.ts';
@@ -81,9 +83,11 @@ export function register(program: Command, context: CliContext): void {
       withJournal(context, async (journal) => {
         const detail = await journal.node(name);
         if (context.globals.json) return context.out.json(detail);
+        const groups = await groupsOfNode(journal, name);
         printFields(context.out, [
           ['node', detail.node_id],
           ['vcluster', detail.vcluster_id ?? '-'],
+          ...(groups.length === 0 ? [] : [['groups', groups.join(', ')] as const]),
           ['state', detail.config_state],
           ...(detail.enrollment_state === undefined
             ? []
@@ -94,6 +98,7 @@ export function register(program: Command, context: CliContext): void {
         ]);
         context.out.line('');
         printDelta(context.out, detail.delta);
+        await warnAboutNode(context, journal, name);
       }),
     );
 

@@ -3,7 +3,6 @@ import {
   DELTA_KINDS,
   deltaSize,
   emptyDelta,
-  foldNames,
   formatScope,
   type Scope,
   type StateDelta,
@@ -18,6 +17,7 @@ import {
   writeDocument,
   writeLines,
 } from '@pact-journal/site-config/internal/files';
+import { exportSite } from '@pact-journal/site-config/internal/plan';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
@@ -25,9 +25,12 @@ import { declaredItems, effectiveItems } from '../../input/declared.ts';
 import { parseFormatName } from '../../input/parse.ts';
 import { addScopeOptions, scopeOf, type ScopeFlags } from '../../options.ts';
 import { formatCount, shorten } from '../../output/tables.ts';
+import { readPresent } from '../../site/present.ts';
+import { writeSiteFolder } from '../../site/write-folder.ts';
 
 interface ExportFlags extends ScopeFlags {
   readonly effective?: boolean;
+  readonly secrets?: boolean;
   readonly format?: Format;
 }
 
@@ -35,12 +38,27 @@ export function register(program: Command, context: CliContext): void {
   const command = program
     .command('export')
     .description(
-      'Print what a scope declares, for "commit -f". Without a scope, print what all scopes declare, for "apply -f".',
+      'Print what a scope declares, for "commit -f". Without a scope, print what all scopes declare, for "apply -f". ' +
+        'With a folder, write the whole site there: also the nodes of virtual clusters and groups, and the contents of files.',
     )
+    .argument('[folder]', 'a new or empty folder')
+    .option('--secrets', 'also write secret contents into the folder (default: only their hashes)')
     .option('--effective', 'include the values that the scope gets from wider scopes')
     .option('--format <format>', `${FORMATS.join(', ')} (default: toml)`, parseFormatName);
   addScopeOptions(command, 'the configuration of');
-  command.action(async (flags: ExportFlags) => {
+  command.action(async (folder: string | undefined, flags: ExportFlags) => {
+    if (folder !== undefined) {
+      if (scopeOf(flags) !== undefined || flags.effective === true || (flags.format ?? 'toml') !== 'toml')
+        throw new CliError(
+          'usage',
+          'a folder gets the whole site as TOML: pass no scope, no --effective and no --format',
+        );
+      return withJournal(context, (journal) =>
+        writeSiteFolder(context, journal, folder, flags.secrets === true),
+      );
+    }
+    if (flags.secrets === true)
+      throw new CliError('usage', '--secrets needs a folder: pact-journal export FOLDER --secrets');
     const format = context.globals.json ? 'json' : (flags.format ?? 'toml');
     const scope = scopeOf(flags);
     await withJournal(context, async (journal) => {
@@ -83,25 +101,13 @@ async function exportAll(
     const option = effective === true ? '--effective' : `--format ${format}`;
     throw new CliError('usage', `${option} needs a scope: pass --vcluster NAME, --node NAME or --global`);
   }
-  const vclusters: Record<string, unknown> = {};
-  const nodes = new Map<string, { readonly names: string[]; readonly document: unknown }>();
-  let global: unknown;
-  for (const { scope, items } of (await declaredItems(journal)).values()) {
-    const document = documentOf(items);
-    if (scope === 'Global') global = document;
-    else if ('VCluster' in scope) vclusters[scope.VCluster] = document;
-    else {
-      const text = JSON.stringify(document);
-      const alike = nodes.get(text) ?? { names: [], document };
-      alike.names.push(scope.Node);
-      nodes.set(text, alike);
-    }
-  }
-  const tables = [...nodes.values()].map(({ names, document }) => [foldNames(names), document]);
-  const site = {
-    ...(global === undefined ? {} : { global }),
-    ...(Object.keys(vclusters).length === 0 ? {} : { vclusters }),
-    ...(tables.length === 0 ? {} : { nodes: Object.fromEntries(tables) as unknown }),
-  };
-  out.raw(writeDocument(site, format));
+  // Without the nodes of each virtual cluster, because scripts that apply this text do not expect moves.
+  const { declarations, groups } = await readPresent(journal);
+  const withValues = groups.filter(({ name }) => declarations.some(({ group }) => group === name));
+  out.raw(
+    writeDocument(
+      exportSite({ declarations, groups: withValues, assignments: new Map() }, new Map()).document,
+      format,
+    ),
+  );
 }

@@ -1,0 +1,35 @@
+/** Finds the items that the archive of a node would lack, without building it. */
+import { emptyDelta, NO_VCLUSTER } from '@pact-journal/journal-state';
+import type { ComputeNodeId, Scope } from '@pact-journal/journal-state';
+import type { JournalWithFiles } from './boot-files.ts';
+import { rulesOfNode, splitConfig } from './split.ts';
+import type { OmittedItem } from './system-file.ts';
+import { leftOutOf } from './translate.ts';
+
+/** The journal must not change while this object is in use. */
+export class LeftOut {
+  readonly #journal: JournalWithFiles;
+  readonly #shared = new Map<string, readonly OmittedItem[]>();
+
+  constructor(journal: JournalWithFiles) {
+    this.#journal = journal;
+  }
+
+  ofNode(nodeId: ComputeNodeId): readonly OmittedItem[] {
+    const journal = this.#journal;
+    const VCluster = journal.assignment(nodeId) ?? NO_VCLUSTER;
+    const split = splitConfig(journal.effectiveConfig({ VCluster }), journal.nodeDelta(nodeId));
+    const rules = rulesOfNode(journal, nodeId, split, false);
+    const key = `${VCluster}\0${split.nodeClass}`;
+    const shared = this.#shared.get(key) ?? leftOutOf(split.shared(), rules);
+    this.#shared.set(key, shared);
+    return [...shared, ...leftOutOf(split.own, rules)];
+  }
+
+  /** For a scope that has no nodes yet. Ignores templates, because they need a node. */
+  ofScope(scope: Scope): readonly OmittedItem[] {
+    const nothing = { node_id: '', version: -1, delta: emptyDelta() };
+    const split = splitConfig(this.#journal.effectiveConfig(scope), nothing);
+    return leftOutOf(split.shared(), rulesOfNode(this.#journal, '', split, false));
+  }
+}

@@ -1,0 +1,47 @@
+/** `pact-journal check`: validates a site without a server. */
+import type { Command } from 'commander';
+import { NewFiles } from '@pact-journal/site-config/internal/files';
+import { NOTHING_PRESENT, planSite, rehearse } from '@pact-journal/site-config/internal/plan';
+import type { CliContext } from '../../context.ts';
+import { CliError } from '../../errors.ts';
+import { formatCount } from '../../output/tables.ts';
+import { reportRehearsal } from '../../site/omissions.ts';
+import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
+
+interface CheckFlags extends SiteFlags {
+  readonly strict?: boolean;
+}
+
+export function register(program: Command, context: CliContext): void {
+  const command = program
+    .command('check')
+    .description(
+      'Check a site without a server, for example in a pull request. It applies the site to an empty journal in memory, and names each item that a node would not get.',
+    )
+    .argument('<site>', 'site file, or a folder with site.toml; - reads standard input')
+    .option('--strict', 'fail if a node would not get a mount, a file, an interface, a service or a sysctl');
+  addSiteOptions(command).action(async (path: string, flags: CheckFlags) => {
+    const files = new NewFiles(flags);
+    const site = await siteAt(context, path, files, flags);
+    await files.checked({ missingContents: (hashes) => Promise.resolve(hashes) });
+    const plan = planSite(site, NOTHING_PRESENT, { prune: false, hasSites: true });
+    const rehearsal = rehearse(NOTHING_PRESENT, plan, files.contents);
+    reportRehearsal(context, rehearsal, { ...flags, plan: true });
+    const counts = {
+      nodes: plan.moves.reduce((sum, { nodes }) => sum + nodes.length, 0),
+      groups: plan.groups.length,
+      contents: files.contents.size,
+    };
+    if (context.globals.json) context.out.json({ ...counts, left_out: rehearsal.omissions });
+    // No archive ever has packages and GPUs.
+    const lacking = rehearsal.omissions.filter(({ kind }) => kind !== 'packages' && kind !== 'gpu');
+    if (flags.strict === true && lacking.length > 0)
+      throw new CliError('refused', `${path}: some items would not reach their nodes: see the warnings`);
+    if (!context.globals.json)
+      context.out.line(
+        `${path} is valid (${Object.entries(counts)
+          .map(([what, count]) => `${what}: ${formatCount(count)}`)
+          .join(', ')})`,
+      );
+  });
+}

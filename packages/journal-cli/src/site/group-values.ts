@@ -1,0 +1,81 @@
+/** Commits values to a group. */
+import { deltaSize, formatScope, type GroupScope, type StateDelta } from '@pact-journal/journal-state';
+import type { JournalClient } from '@pact-journal/journal-client';
+import type { NewFiles } from '@pact-journal/site-config/internal/files';
+import { byScope, deltaFrom, itemsIn, nameOfKey } from '@pact-journal/site-config/internal/plan';
+import type { CliContext } from '../context.ts';
+import { CliError } from '../errors.ts';
+import { storeContents } from '../input/contents.ts';
+import { withWholeInterfaces } from '../input/network-attributes.ts';
+import type { CreateFlags } from '../input/new-names.ts';
+import { similar } from '../input/suggestions.ts';
+import { authorOf, type AuthorFlags } from '../options.ts';
+import { printPlanOrJson } from '../output/plan.ts';
+import { formatCount } from '../output/tables.ts';
+import { checkSteps, commitSteps, stepsOf } from './commit-plan.ts';
+import { rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
+import { levelOf, readPresent } from './present.ts';
+
+interface GroupFlags extends AuthorFlags, CreateFlags, RehearsalFlags {
+  readonly message?: string;
+  readonly replace?: boolean;
+}
+
+export async function commitToGroup(
+  context: CliContext,
+  journal: JournalClient,
+  { scope, delta }: { readonly scope: GroupScope; readonly delta: StateDelta },
+  files: NewFiles,
+  flags: GroupFlags,
+): Promise<void> {
+  const present = await readPresent(journal);
+  const declared =
+    byScope(present.declarations).get(formatScope(scope))?.declared ?? new Map<string, never>();
+  const nodes = present.groups.find(({ name }) => name === scope.Group)?.nodes ?? [];
+  if (nodes.length + declared.size === 0 && flags.create !== true) {
+    const hint = await similar(scope.Group, () => present.groups.map(({ name }) => name));
+    throw new CliError(
+      'refused',
+      `there is no group ${JSON.stringify(scope.Group)}${hint || ':'} ${hint === '' ? 'create' : 'Create'} it with "group set", or pass --create`,
+    );
+  }
+  const items = itemsIn(delta).filter(
+    ({ kind, item }) =>
+      item.action !== 'Unset' || declared.get(nameOfKey(kind, item.key))?.item.key === item.key,
+  );
+  const named = new Set(items.map(({ kind, item }) => nameOfKey(kind, item.key)));
+  const replaced = [...declared].filter(
+    ([name, { kind }]) => flags.replace === true && delta[kind].length > 0 && !named.has(name),
+  );
+  const wanted = deltaFrom([
+    ...items,
+    ...replaced.map(([, { kind, item }]) => ({
+      kind,
+      item: { action: 'Unset', key: item.key, previous: null, value: null } as const,
+    })),
+  ]);
+  if (deltaSize(wanted) === 0)
+    throw new CliError('refused', `nothing to change: ${formatScope(scope)} has none of these keys`);
+
+  const contents = await files.checked(journal);
+  const rehearsal = await rehearseOn(
+    journal,
+    present,
+    { groups: [], moves: [], parts: withWholeInterfaces(present, scope, wanted, true) },
+    files,
+  );
+  reportRehearsal(context, rehearsal, flags);
+  const author = authorOf(flags);
+  const steps = stepsOf(journal, rehearsal.plan, { author, message: flags.message }, await levelOf(journal));
+  const isWaiting = await checkSteps(steps);
+  if (flags.dryRun === true) {
+    printPlanOrJson(context, { ...rehearsal.plan, parts: rehearsal.shown });
+    context.out.note(
+      `nodes in the group: ${formatCount(nodes.length)}; this was a dry run, so nothing was committed`,
+    );
+    if (isWaiting) context.out.note('a second person would have to approve it');
+    return;
+  }
+  await storeContents(journal, contents, author);
+  await commitSteps(context, steps, true);
+}

@@ -1,0 +1,98 @@
+/** Tells the administrator which items would not reach the nodes that boot without an agent. */
+import { foldNames, type ComputeNodeId } from '@pact-journal/journal-state';
+import type { JournalClient } from '@pact-journal/journal-client';
+import type { NewFiles } from '@pact-journal/site-config/internal/files';
+import {
+  Draft,
+  omissionsOf,
+  rehearse,
+  type Omission,
+  type Plan,
+  type Present,
+  type Rehearsal,
+} from '@pact-journal/site-config/internal/plan';
+import { markSpaces } from '@pact-journal/site-config/internal/text';
+import { isUnimplemented } from '../connection/endpoint-errors.ts';
+import type { CliContext } from '../context.ts';
+import { CliError } from '../errors.ts';
+import { formatCount, shorten } from '../output/tables.ts';
+import { readContents, readPresent } from './present.ts';
+
+const KEYS_SHOWN = 5;
+const NODES_WIDTH = 80;
+
+export interface RehearsalFlags {
+  readonly force?: boolean;
+  readonly plan?: boolean;
+  readonly dryRun?: boolean;
+}
+
+/** Tries a plan. An older server cannot tell which contents it has, so then nothing is reported about files. */
+export async function rehearseOn(
+  journal: JournalClient,
+  present: Present,
+  plan: Plan,
+  files?: NewFiles,
+): Promise<Rehearsal> {
+  const contents = await readContents(journal, present, plan, files).catch((error: unknown) => {
+    if (error instanceof Error && isUnimplemented(error)) return undefined;
+    throw error;
+  });
+  const rehearsal = rehearse(present, plan, contents ?? new Map());
+  return contents === undefined
+    ? { ...rehearsal, omissions: rehearsal.omissions.filter(({ kind }) => kind !== 'files') }
+    : rehearsal;
+}
+
+/** Prints the omissions. Throws for an objection, unless the flags force the change. */
+export function reportRehearsal(
+  context: CliContext,
+  { objections, omissions }: Rehearsal,
+  { force, plan, dryRun }: RehearsalFlags,
+): void {
+  const [first] = objections;
+  if (first !== undefined && force !== true) throw new CliError('refused', `${first}; --force accepts this`);
+  for (const objection of objections) context.out.warn(objection);
+  warnOfOmissions(context, omissions, plan === true || dryRun === true);
+}
+
+/** Prints one warning per reason and set of nodes. Without `isComplete`, it names only the first keys. */
+export function warnOfOmissions(
+  { out }: CliContext,
+  omissions: readonly Omission[],
+  isComplete: boolean,
+): void {
+  const alike = new Map<string, { readonly kind: string; readonly keys: string[]; readonly end: string }>();
+  const folded = new Map<string, string>();
+  for (const { kind, key, reason, nodes } of omissions) {
+    const list = nodes.join();
+    const names =
+      folded.get(list) ?? shorten(foldNames(nodes.toSorted()), isComplete ? Infinity : NODES_WIDTH);
+    folded.set(list, names);
+    const end = `not in the boot archive${nodes.length === 0 ? '' : ` of ${names}`}: ${reason}`;
+    const known = alike.get(`${kind} ${end}`) ?? { kind, keys: [], end };
+    known.keys.push(markSpaces(key));
+    alike.set(`${kind} ${end}`, known);
+  }
+  for (const { kind, keys, end } of alike.values()) {
+    const more = isComplete ? 0 : keys.length - KEYS_SHOWN;
+    const named =
+      more > 0 ? `${keys.slice(0, KEYS_SHOWN).join(', ')} and ${formatCount(more)} more` : keys.join(', ');
+    out.warn(`${kind} ${named}: ${end}`);
+  }
+}
+
+/** Warns of the items that a node does not get now. The caller can lack the right to read them: then it prints nothing. */
+export async function warnAboutNode(
+  context: CliContext,
+  journal: JournalClient,
+  node: ComputeNodeId,
+  isComplete = false,
+): Promise<void> {
+  const read = async (): Promise<Draft> => {
+    const present = await readPresent(journal, [node]);
+    return new Draft(present, await readContents(journal, present, { parts: [] }));
+  };
+  const draft = await read().catch(() => undefined);
+  if (draft !== undefined) warnOfOmissions(context, omissionsOf(draft, [node], []), isComplete);
+}

@@ -1,0 +1,119 @@
+/** Reads what a plan needs to know about the journal. */
+import {
+  RULES_FOR_SITES,
+  type ComputeNodeId,
+  type Declaration,
+  type DeltaItem,
+  type Scope,
+} from '@pact-journal/journal-state';
+import type { JournalClient } from '@pact-journal/journal-client';
+import type { NewFiles } from '@pact-journal/site-config/internal/files';
+import {
+  VARIABLES_FOLDER,
+  type KnownContent,
+  type Plan,
+  type Present,
+} from '@pact-journal/site-config/internal/plan';
+import { isUnimplemented } from '../connection/endpoint-errors.ts';
+import { isNotFound, knownNodes, QUESTIONS_MAX } from '../input/known-nodes.ts';
+
+export async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
+  const list: Item[] = [];
+  for await (const item of items) list.push(item);
+  return list;
+}
+
+/** An older server has no items of this kind. */
+const ifImplemented = <Item>(items: AsyncIterable<Item>): Promise<Item[]> =>
+  all(items).catch((error: unknown) => {
+    if (error instanceof Error && isUnimplemented(error)) return [];
+    throw error;
+  });
+
+/** Returns the feature level of the cluster. Servers that report none have at most level 3. */
+export async function levelOf(journal: JournalClient): Promise<number> {
+  return (await journal.status()).feature_level ?? 0;
+}
+
+export const hasSites = (level: number): boolean => level >= RULES_FOR_SITES;
+
+/** Returns the groups of a node. The one whose values win comes last. */
+export async function groupsOfNode(journal: JournalClient, node: ComputeNodeId): Promise<readonly string[]> {
+  const groups = (await ifImplemented(journal.groups())).filter(({ nodes }) => nodes.includes(node));
+  return groups.sort((a, b) => (a.order ?? 0) - (b.order ?? 0)).map(({ name }) => name);
+}
+
+/** Returns all that the caller can read. With a few `nodes`, returns only the scopes that they inherit from. */
+export async function readPresent(
+  journal: JournalClient,
+  nodes: readonly ComputeNodeId[] = [],
+): Promise<Present> {
+  const [scopes, groups, ofGroups] = await Promise.all([
+    nodes.length > 0 && nodes.length <= QUESTIONS_MAX ? readSome(journal, nodes) : readAll(journal),
+    ifImplemented(journal.groups()),
+    ifImplemented(journal.changes.groupValues()),
+  ]);
+  return { ...scopes, declarations: [...scopes.declarations, ...ofGroups], groups };
+}
+
+async function readAll(journal: JournalClient): Promise<Omit<Present, 'groups'>> {
+  const [declarations, nodes] = await Promise.all([all(journal.declarations()), all(journal.nodes())]);
+  return {
+    declarations,
+    assignments: new Map(nodes.map(({ node_id, vcluster_id }) => [node_id, vcluster_id])),
+  };
+}
+
+async function readSome(
+  journal: JournalClient,
+  nodes: readonly ComputeNodeId[],
+): Promise<Omit<Present, 'groups'>> {
+  const assignments = await knownNodes(journal, nodes);
+  const vclusters = [...new Set(assignments.values())].flatMap((VCluster) =>
+    VCluster === null ? [] : [{ VCluster }],
+  );
+  const scopes: readonly Scope[] = [
+    'Global',
+    ...vclusters,
+    ...Array.from(assignments.keys(), (Node) => ({ Node })),
+  ];
+  const lists = await Promise.all(
+    scopes.map((scope) =>
+      all(journal.declarations(scope)).catch((error: unknown): Declaration[] => {
+        if (isNotFound(error)) return [];
+        throw error;
+      }),
+    ),
+  );
+  return { declarations: lists.flat(), assignments };
+}
+
+/** Returns the contents that exist after a plan: those of `files`, and the stored ones. Only templates and variables have bytes. */
+export async function readContents(
+  journal: JournalClient,
+  present: Present,
+  { parts }: Pick<Plan, 'parts'>,
+  files?: NewFiles,
+): Promise<ReadonlyMap<string, KnownContent>> {
+  const contents = new Map<string, KnownContent>(files?.contents);
+  const items = [
+    ...present.declarations.flatMap(({ kind, item }) => (kind === 'files' ? [item] : [])),
+    ...parts.flatMap(({ delta }) => delta.files),
+  ];
+  const isTemplate = ({ spec }: DeltaItem): boolean => spec !== undefined && 'template' in spec;
+  // A change can make a stored content a template without naming its hash.
+  const templates = new Set(items.filter(isTemplate).map(({ key }) => key));
+  const isRead = ({ key }: DeltaItem): boolean =>
+    templates.has(key) || (templates.size > 0 && key.startsWith(VARIABLES_FOLDER));
+  for (const withPublic of [true, false]) {
+    const wanted = items.flatMap((item) =>
+      item.value === null || contents.has(item.value) || isRead(item) !== withPublic ? [] : [item.value],
+    );
+    for await (const { hash, ...known } of journal.contents([...new Set(wanted)], {
+      withPublic,
+      withSecrets: false,
+    }))
+      contents.set(hash, known);
+  }
+  return contents;
+}

@@ -1,0 +1,32 @@
+/** Undoes one entry in all of its scopes. */
+import { partsOf, type EntrySeq } from '@pact-journal/journal-state';
+import type { JournalClient } from '@pact-journal/journal-client';
+import type { CliContext } from '../context.ts';
+import { CliError } from '../errors.ts';
+import { authorOf, type AuthorFlags } from '../options.ts';
+import { printPlanOrJson } from '../output/plan.ts';
+import { changeStep, checkSteps, commitSteps } from './commit-plan.ts';
+
+interface UndoFlags extends AuthorFlags {
+  readonly message?: string;
+  readonly dryRun?: boolean;
+}
+
+export async function undo(
+  context: CliContext,
+  journal: JournalClient,
+  sequence: EntrySeq,
+  flags: UndoFlags,
+): Promise<void> {
+  const change = await journal.changes.inverse(sequence);
+  const plan = { ...change, parts: [...partsOf(change)] };
+  if (plan.parts.length + plan.moves.length + plan.groups.length === 0)
+    throw new CliError('refused', `nothing to undo: entry ${String(sequence)} has no effect that is left`);
+  const steps = [changeStep(journal, change, { author: authorOf(flags), message: flags.message })];
+  if (flags.dryRun !== true) return commitSteps(context, steps, true);
+  const isWaiting = await checkSteps(steps);
+  printPlanOrJson(context, plan);
+  context.out.note(
+    `this was a dry run, so nothing was committed${isWaiting ? '; a second person would have to approve it' : ''}`,
+  );
+}

@@ -1,0 +1,118 @@
+/** Divides a site file into its name, the lists of nodes, and the table of each scope. */
+import { UINT32_MAX, type GroupScope } from '@pact-journal/journal-state';
+import { SiteConfigError } from '../errors.ts';
+import { isList, isTable, matching, meantBy, text, type Table } from './fields/values.ts';
+import { parseHostList } from './host-list.ts';
+import type { InputContext } from './input.ts';
+import { fromPactTables } from './pact-tables.ts';
+
+/** The nodes of a virtual cluster or a group. */
+export interface SiteMembers {
+  readonly scope: { readonly VCluster: string } | GroupScope;
+  /** The expanded host list. It can contain `@NAME`. Undefined if a group has only an order. */
+  readonly nodes: readonly string[] | undefined;
+  /** For a group: its `order`, or else its position in the file, from 1. The higher one wins. */
+  readonly order?: number;
+  /** The file and the table, for messages. */
+  readonly where: string;
+}
+
+interface ScopeTable {
+  readonly scope: 'Global' | SiteMembers['scope'] | { readonly nodes: readonly string[] };
+  readonly document: unknown;
+  readonly where: string;
+}
+
+export interface SiteLayout {
+  readonly name: string | undefined;
+  readonly members: readonly SiteMembers[];
+  readonly scopes: readonly ScopeTable[];
+}
+
+const PARTS = ['name', 'global', 'vclusters', 'groups', 'nodes'];
+
+const siteName = matching((name) => /^[\w.-]{1,64}$/u.test(name), 'a name such as "hpc-east"');
+const groupName = matching(
+  (name) => /^[^\s,@[\]]+$/u.test(name),
+  'a name without spaces, commas, brackets and @',
+);
+const wholeNumber = matching(
+  (digits) => /^\d+$/u.test(digits) && Number(digits) <= UINT32_MAX,
+  'a whole number such as 10',
+);
+
+/** Errors begin with `file`. */
+export function layoutOf(site: unknown, file: string, { out }: InputContext): SiteLayout {
+  const members: SiteMembers[] = [];
+  const scopes: ScopeTable[] = [];
+  const { name, ...parts } = tableAt(site, file);
+  for (const [part, content] of Object.entries(parts)) {
+    const place = `${file}: ${part}`;
+    if (part === 'global') {
+      scopes.push({ scope: 'Global', document: content, where: place });
+      continue;
+    }
+    if (!PARTS.includes(part) && part !== 'vcluster') throw unknownPart(file, part);
+    for (const [at, [key, table]] of Object.entries(tableAt(content, place)).entries()) {
+      const where = `${place} ${key}`;
+      if (part === 'nodes')
+        scopes.push({ scope: { nodes: parseHostList(place, key) }, document: table, where });
+      else if (part === 'vcluster')
+        scopes.push({
+          scope: { VCluster: key },
+          document: fromPactTables(table, (warning) => out.warn(`${where}: ${warning}`)),
+          where,
+        });
+      else {
+        const { document, ...listed } =
+          part === 'groups' ? groupOf(key, table, where, at + 1) : vclusterOf(key, table, where);
+        scopes.push({ scope: listed.scope, document, where });
+        if (listed.nodes !== undefined || listed.order !== undefined) members.push(listed);
+      }
+    }
+  }
+  return { name: name === undefined ? undefined : siteName(name, `${file}: name`), members, scopes };
+}
+
+function vclusterOf(
+  VCluster: string,
+  table: unknown,
+  where: string,
+): SiteMembers & { readonly document: Table } {
+  const { nodes, ...document } = tableAt(table, where);
+  return { scope: { VCluster }, nodes: nodesOf(nodes, `${where}: nodes`), where, document };
+}
+
+function groupOf(
+  name: string,
+  table: unknown,
+  where: string,
+  position: number,
+): SiteMembers & { readonly document: Table } {
+  const { nodes, order = position, ...document } = tableAt(table, where);
+  const scope = { Group: groupName(name, where) };
+  return {
+    scope,
+    nodes: nodesOf(nodes, `${where}: nodes`),
+    order: Number(wholeNumber(order, `${where}: order`)),
+    where,
+    document,
+  };
+}
+
+function nodesOf(lists: unknown, where: string): readonly string[] | undefined {
+  if (lists === undefined) return undefined;
+  const joined = (isList(lists) ? lists : [lists]).map((list) => text('n[001-512]')(list, where)).join(',');
+  return joined === '' ? [] : parseHostList(where, joined);
+}
+
+function tableAt(value: unknown, where: string): Table {
+  if (isTable(value)) return value;
+  throw new SiteConfigError('invalidInput', `${where}: expected a table`);
+}
+
+function unknownPart(file: string, part: string): SiteConfigError {
+  const meant = meantBy(part, PARTS);
+  const advice = meant === undefined ? 'use global, vclusters, groups or nodes' : `did you mean ${meant}?`;
+  return new SiteConfigError('invalidInput', `${file}: unknown table "${part}": ${advice}`);
+}

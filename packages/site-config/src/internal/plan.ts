@@ -1,0 +1,22 @@
+/** Only for the packages of pact-journal. These names can change in any release. */
+export { VARIABLES_FOLDER } from '../input/variables.ts';
+export { exportSite } from '../output/site-folder.ts';
+export { changesOf } from '../plan/changes.ts';
+export { Draft, type KnownContent } from '../plan/draft.ts';
+export {
+  hasRange,
+  mergedInterface,
+  spreadRanges,
+  storedInterface,
+  writtenInterface,
+} from '../plan/interfaces.ts';
+export { deltaFrom, itemsIn, planSite } from '../plan/plan-site.ts';
+export {
+  byScope,
+  nameOfKey,
+  NOTHING_PRESENT,
+  type PartScope,
+  type Plan,
+  type Present,
+} from '../plan/present.ts';
+export { omissionsOf, rehearse, type Omission, type Rehearsal } from '../plan/rehearse.ts';

@@ -1,0 +1,144 @@
+/** Writes what a journal declares as a site: `site.toml`, and the contents of its files below `files/`. */
+import { isUtf8 } from 'node:buffer';
+import { foldNames, type ComputeNodeId, type StateDelta } from '@pact-journal/journal-state';
+import { documentOf } from '../input/configuration.ts';
+import { isTable, type Table } from '../input/fields/values.ts';
+import { VARIABLES_FOLDER } from '../input/variables.ts';
+import type { KnownContent } from '../plan/draft.ts';
+import { writtenInterface } from '../plan/interfaces.ts';
+import { deltaFrom } from '../plan/plan-site.ts';
+import { byScope, type PartScope, type Present } from '../plan/present.ts';
+
+export interface SiteExport {
+  readonly document: Table;
+  /** By their paths in the folder. */
+  readonly files: ReadonlyMap<string, { readonly content: Uint8Array; readonly secret: boolean }>;
+}
+
+/** A file whose bytes are not in `contents` keeps its hash. Nodes that declare the same share a table. */
+export function exportSite(
+  { assignments, declarations, groups }: Present,
+  contents: ReadonlyMap<string, KnownContent>,
+): SiteExport {
+  const sources = new Sources(contents);
+  const tables = { vclusters: new Map<string, Table>(), groups: new Map<string, Table>() };
+  const members = new Map<string, ComputeNodeId[]>();
+  for (const [node, vcluster] of assignments)
+    if (vcluster !== null) members.set(vcluster, pushed(members.get(vcluster), node));
+  for (const [name, nodes] of members) tables.vclusters.set(name, { nodes: foldNames(nodes.sort()) });
+  for (const { name, nodes, order = 0 } of groups)
+    tables.groups.set(name, { nodes: foldNames(nodes ?? []), order });
+
+  const alike = new Map<string, ComputeNodeId[]>();
+  let global: Table = {};
+  for (const { scope, declared } of byScope(declarations).values()) {
+    const table = sources.replaceIn(
+      documentOf(written(scope, deltaFrom(declared.values()))),
+      folderOf(scope),
+    );
+    if (scope === 'Global') global = table;
+    else if ('VCluster' in scope)
+      tables.vclusters.set(scope.VCluster, { ...tables.vclusters.get(scope.VCluster), ...table });
+    else if ('Group' in scope)
+      tables.groups.set(scope.Group, { ...tables.groups.get(scope.Group), ...table });
+    else alike.set(JSON.stringify(table), pushed(alike.get(JSON.stringify(table)), scope.Node));
+  }
+  const nodes = Object.fromEntries(
+    Array.from(alike, ([table, names]) => [foldNames(names), JSON.parse(table) as Table]),
+  );
+  const parts = {
+    global,
+    vclusters: Object.fromEntries(tables.vclusters),
+    groups: Object.fromEntries(tables.groups),
+    nodes,
+  };
+  return {
+    document: Object.fromEntries(Object.entries(parts).filter(([, part]) => Object.keys(part).length > 0)),
+    files: sources.files,
+  };
+}
+
+function pushed<Item>(list: Item[] = [], item: Item): Item[] {
+  list.push(item);
+  return list;
+}
+
+function written(scope: PartScope, delta: StateDelta): StateDelta {
+  if (scope === 'Global') return delta;
+  return {
+    ...delta,
+    network: delta.network.map((item) => ({ ...item, value: item.value && writtenInterface(item.value) })),
+  };
+}
+
+function folderOf(scope: PartScope): string {
+  if (scope === 'Global') return 'global';
+  return 'VCluster' in scope
+    ? `vclusters/${scope.VCluster}`
+    : 'Group' in scope
+      ? `groups/${scope.Group}`
+      : `nodes/${scope.Node}`;
+}
+
+/** Names that every file system accepts, and that cannot leave the folder. */
+const PLAIN_PATH = /^(?:\/(?!\.\.?(?:\/|$))[\w.@+=,:-]{1,200}){1,30}$/u;
+
+class Sources {
+  readonly files = new Map<string, { readonly content: Uint8Array; readonly secret: boolean }>();
+  readonly #contents: ReadonlyMap<string, KnownContent>;
+  readonly #paths = new Map<string, string>();
+  readonly #folders = new Set<string>();
+
+  constructor(contents: ReadonlyMap<string, KnownContent>) {
+    this.#contents = contents;
+  }
+
+  /** Replaces each hash by a source, and moves plain variables to their own table. */
+  replaceIn(table: Table, folder: string): Table {
+    const { files: declared, ...others } = table;
+    const [files, variables] = [new Map<string, unknown>(), new Map<string, string>()];
+    for (const [path, file] of Object.entries(isTable(declared) ? declared : {})) {
+      const { hash, ...fields } = isTable(file) ? file : { hash: file };
+      const { content, secret = false } = this.#contents.get(String(hash)) ?? {};
+      const name = path.startsWith(VARIABLES_FOLDER) ? path.slice(VARIABLES_FOLDER.length) : '';
+      const line =
+        content !== undefined && isUtf8(content)
+          ? /^([^\p{Cc}]*)\n$/u.exec(Buffer.from(content).toString())?.[1]
+          : undefined;
+      if (content === undefined) files.set(path, file);
+      else if (/^[\w-]+$/u.test(name) && line !== undefined && !secret && Object.keys(fields).length === 0)
+        variables.set(name, line);
+      else
+        files.set(path, {
+          source: this.#store(String(hash), `/files/${folder}${path}`, { content, secret }),
+          ...fields,
+          ...(secret ? { secret } : {}),
+        });
+    }
+    return {
+      ...(variables.size === 0 ? {} : { variables: Object.fromEntries(variables) }),
+      ...others,
+      ...(files.size === 0 ? {} : { files: Object.fromEntries(files) }),
+    };
+  }
+
+  #store(
+    hash: string,
+    wanted: string,
+    file: { readonly content: Uint8Array; readonly secret: boolean },
+  ): string {
+    const known = this.#paths.get(hash);
+    if (known !== undefined) return known;
+    const names = wanted.slice(1).split('/');
+    const folders = names.slice(1).map((_, at) => names.slice(0, at + 1).join('/'));
+    const isFree =
+      PLAIN_PATH.test(wanted) &&
+      !this.#folders.has(wanted.slice(1)) &&
+      ![...folders, wanted.slice(1)].some((each) => this.files.has(each));
+    const path = isFree ? wanted.slice(1) : `files/by-hash/${hash.replace('sha256:', '')}`;
+    if (isFree) for (const each of folders) this.#folders.add(each);
+    this.#paths.set(hash, path);
+    this.files.set(path, file);
+    return path;
+  }
+}

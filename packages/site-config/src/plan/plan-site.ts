@@ -1,0 +1,116 @@
+/** Compares a site with a journal. After the plan is committed, the plan of the same site is empty. */
+import { DELTA_KINDS, deltaSize, emptyDelta } from '@pact-journal/journal-state';
+import type {
+  ChangePart,
+  Declaration,
+  DeltaItem,
+  DeltaKind,
+  NodeGroup,
+  StateDelta,
+} from '@pact-journal/journal-state';
+import { sameItem } from '../input/configuration.ts';
+import type { Site } from '../site.ts';
+import { storedInterface } from './interfaces.ts';
+import { Inventory } from './inventory.ts';
+import { byScope, type DeclaringScope, type Plan, type Present } from './present.ts';
+import { wantedBy, type WantedScope } from './wanted.ts';
+
+export interface PlanOptions {
+  /**
+   * Also unsets the keys that the site lacks, if an earlier `apply` of this site has set them, or if the site has other keys of
+   * their kind in their scope.
+   */
+  readonly prune: boolean;
+  /** False below feature level 5. Interfaces then inherit nothing, and groups have no order. */
+  readonly hasSites: boolean;
+}
+
+export function planSite(site: Site, present: Present, options: PlanOptions): Plan {
+  const inventory = new Inventory(site.members, present, options.prune);
+  const wanted = wantedBy(site.tables, inventory);
+  const declaring = byScope(present.declarations);
+  const parts: ChangePart[] = [];
+  const dropped: NodeGroup[] = [];
+  for (const [name, { scope }] of new Map<string, WantedScope | DeclaringScope>([...wanted, ...declaring])) {
+    const items = wanted.get(name)?.items ?? NO_ITEMS;
+    const declared = declaring.get(name)?.declared ?? NO_DECLARATIONS;
+    const pruned = options.prune ? prunedKeys(items, declared, site.id) : [];
+    const delta = deltaFrom([
+      ...changedItems(items, declared, options.hasSites && scope !== 'Global'),
+      ...pruned,
+    ]);
+    if (deltaSize(delta) > 0) parts.push({ scope, delta });
+    const isGone = !wanted.has(name) && pruned.length === declared.size;
+    if (
+      isGone &&
+      scope !== 'Global' &&
+      'Group' in scope &&
+      present.groups.some((group) => group.name === scope.Group)
+    )
+      dropped.push({ name: scope.Group, nodes: null });
+  }
+  return { moves: inventory.moves(), groups: [...inventory.groups(options.hasSites), ...dropped], parts };
+}
+
+const NO_ITEMS: WantedScope['items'] = new Map();
+const NO_DECLARATIONS: DeclaringScope['declared'] = new Map();
+
+type KindItem = Pick<Declaration, 'kind' | 'item'>;
+
+function changedItems(
+  items: WantedScope['items'],
+  declared: DeclaringScope['declared'],
+  canInherit: boolean,
+): readonly KindItem[] {
+  return [...items].flatMap(([name, { kind, item }]) => {
+    const present = declared.get(name);
+    const value =
+      kind === 'network' && item.value !== null ? storedInterface(item.value, canInherit) : item.value;
+    // A file gets its normal path, because nodes get no others.
+    const key = kind === 'files' && item.action !== 'Unset' ? item.key : (present?.item.key ?? item.key);
+    const stored = { ...item, key, value };
+    return isDeclared(stored, present) ? [] : [{ kind, item: stored }];
+  });
+}
+
+/** A value that a rollback keeps would end with the next change of a wider scope, so it does not count. */
+function isDeclared(item: DeltaItem, present: Declaration | undefined): boolean {
+  if (item.action === 'Unset' || present === undefined)
+    return item.action === 'Unset' && present === undefined;
+  if (present.kept === true || present.item.key !== item.key) return false;
+  if (item.action !== 'Modify') return sameItem(item, present.item);
+  const given = Object.entries(item.spec ?? {}).filter(([, field]) => field !== '' && field !== false);
+  const spec = { ...present.item.spec, ...Object.fromEntries(given) } as NonNullable<DeltaItem['spec']>;
+  return (
+    item.cleared === undefined &&
+    sameItem({ ...item, action: 'Add', value: item.value ?? present.item.value, spec }, present.item)
+  );
+}
+
+function prunedKeys(
+  items: WantedScope['items'],
+  declared: DeclaringScope['declared'],
+  id: string | undefined,
+): readonly KindItem[] {
+  const kinds = new Set(Array.from(items.values(), ({ kind }) => kind));
+  return [...declared]
+    .filter(
+      ([name, { kind, site }]) =>
+        !items.has(name) && (kinds.has(kind) || (site !== undefined && site === id)),
+    )
+    .map(([, { kind, item }]) => ({
+      kind,
+      item: { action: 'Unset', key: item.key, previous: null, value: null },
+    }));
+}
+
+/** Returns a delta with these items. */
+export function deltaFrom(items: Iterable<KindItem>): StateDelta {
+  const delta: Partial<Record<DeltaKind, DeltaItem[]>> = {};
+  for (const { kind, item } of items) (delta[kind] ??= []).push(item);
+  return { ...emptyDelta(), ...delta };
+}
+
+/** Returns the items of a delta with their kinds. */
+export const itemsIn = (delta: StateDelta): readonly KindItem[] =>
+  DELTA_KINDS.flatMap((kind) => delta[kind].map((item) => ({ kind, item })));

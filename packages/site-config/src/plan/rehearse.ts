@@ -1,0 +1,229 @@
+/** Tries a plan on a draft of the journal, and translates the result to boot files as a member would. */
+import { LeftOut, parseInterface, type OmittedItem } from '@pact-journal/boot-files/internal/translation';
+import { foldNames, formatScope, NO_VCLUSTER } from '@pact-journal/journal-state';
+import type {
+  ChangePart,
+  ComputeNodeId,
+  Declaration,
+  DeltaItem,
+  DeltaKind,
+  EffectiveItem,
+} from '@pact-journal/journal-state';
+import { Draft, type KnownContent } from './draft.ts';
+import { deltaFrom, itemsIn } from './plan-site.ts';
+import { nameOfKey, type PartScope, type Plan, type Present } from './present.ts';
+
+/** An item that some nodes would not get. There are no nodes if its scope has none yet. */
+export interface Omission extends OmittedItem {
+  readonly nodes: readonly ComputeNodeId[];
+}
+
+export interface Rehearsal {
+  /** The plan with complete items. */
+  readonly plan: Plan;
+  /** The items of the plan with the values that they replace, for people. */
+  readonly shown: readonly ChangePart[];
+  /** What the nodes would lack because of the plan, or although the plan declares it. */
+  readonly omissions: readonly Omission[];
+  /** Results that are almost certainly mistakes. */
+  readonly objections: readonly string[];
+}
+
+/** Items of these kinds reach a node or not, whatever else it has. */
+const INDEPENDENT: readonly DeltaKind[] = ['kernel', 'packages', 'gpu', 'mounts'];
+
+export function rehearse(
+  present: Present,
+  given: Plan,
+  contents: ReadonlyMap<string, KnownContent>,
+): Rehearsal {
+  const changed = new Set(
+    given.parts.flatMap(({ delta }) => itemsIn(delta).map(({ kind, item }) => nameOfKey(kind, item.key))),
+  );
+  const matters = ({ kind, item }: Declaration): boolean =>
+    !INDEPENDENT.includes(kind) || changed.has(nameOfKey(kind, item.key));
+  const draft = new Draft({ ...present, declarations: present.declarations.filter(matters) }, contents);
+  const plan = { ...given, parts: given.parts.map((part) => draft.completed(part)) };
+
+  const known = reachedNodes(draft, plan).filter((node) => present.assignments.has(node));
+  const lacked = new Set(
+    omissionsOf(draft, known, []).flatMap((omission) =>
+      omission.nodes.map((node) => `${textOf(omission)} ${node}`),
+    ),
+  );
+  const before = plan.parts.map((part) => valuesOf(draft, part));
+  const delivered = deliveredFiles(draft, plan, known, contents);
+  const shared = sharedAddresses(draft, plan);
+  draft.commit(plan);
+
+  const omissions = omissionsOf(
+    draft,
+    reachedNodes(draft, plan),
+    plan.parts.map(({ scope }) => scope),
+  ).flatMap((omission) => {
+    const isDeclared = changed.has(nameOfKey(omission.kind, omission.key));
+    const nodes = omission.nodes.filter((node) => isDeclared || !lacked.has(`${textOf(omission)} ${node}`));
+    return nodes.length > 0 || (isDeclared && omission.nodes.length === 0) ? [{ ...omission, nodes }] : [];
+  });
+  const lost = delivered.filter(({ scope, path }) => {
+    const item = draft.effectiveItem(scope, 'files', path);
+    return item !== undefined && item.value !== null && !contents.has(item.value);
+  });
+  const objections = [
+    ...lost
+      .slice(0, 1)
+      .map(
+        ({ scope, path }) =>
+          `${formatScope(scope)} would lose ${path}, because only the hash of its new content is given: declare the content, for example with "set files ${path} --from FILE"`,
+      ),
+    ...[...sharedAddresses(draft, plan)].flatMap(([address, nodes]) =>
+      nodes.length > (shared.get(address)?.length ?? 0)
+        ? [`the nodes ${foldNames(nodes.toSorted())} would all have the address ${address}`]
+        : [],
+    ),
+  ];
+  return {
+    plan,
+    omissions,
+    objections,
+    shown: plan.parts.map((part, at) => shownPart(part, before[at] ?? [], valuesOf(draft, part))),
+  };
+}
+
+const textOf = ({ kind, key, reason }: OmittedItem): string => JSON.stringify([kind, key, reason]);
+
+function nodesOf(draft: Draft, scope: PartScope): Iterable<ComputeNodeId> {
+  if (scope === 'Global') return [...draft.vclusters()].flatMap((id) => [...draft.nodesOf(id)]);
+  if ('VCluster' in scope) return draft.nodesOf(scope.VCluster);
+  return 'Group' in scope ? draft.changes.nodesOf(scope.Group) : [scope.Node];
+}
+
+function reachedNodes(draft: Draft, { groups, moves, parts }: Plan): readonly ComputeNodeId[] {
+  const scopes = [...parts.map(({ scope }) => scope), ...groups.map(({ name }) => ({ Group: name }))];
+  return [
+    ...new Set([
+      ...scopes.flatMap((scope) => [...nodesOf(draft, scope)]),
+      ...[...moves, ...groups].flatMap(({ nodes }) => nodes ?? []),
+    ]),
+  ];
+}
+
+/** `scopes`: also translates those of them that have no nodes. */
+export function omissionsOf(
+  draft: Draft,
+  nodes: readonly ComputeNodeId[],
+  scopes: readonly PartScope[],
+): readonly Omission[] {
+  const leftOut = new LeftOut(draft);
+  const found = new Map<string, OmittedItem & { readonly nodes: ComputeNodeId[] }>();
+  // Most items are the same objects for all nodes of a virtual cluster.
+  const texts = new WeakMap<OmittedItem, string>();
+  const add = (item: OmittedItem, node?: ComputeNodeId): void => {
+    const text = texts.get(item) ?? textOf(item);
+    texts.set(item, text);
+    const known = found.get(text) ?? { ...item, nodes: [] };
+    found.set(text, known);
+    if (node !== undefined) known.nodes.push(node);
+  };
+  for (const node of nodes) for (const item of leftOut.ofNode(node)) add(item, node);
+  for (const scope of scopes)
+    if ((scope === 'Global' || 'VCluster' in scope) && [...nodesOf(draft, scope)].length === 0)
+      for (const item of leftOut.ofScope(scope)) add(item);
+  return [...found.values()];
+}
+
+/** Returns the files with a content that the plan declares again, and where they are in effect. */
+function deliveredFiles(
+  draft: Draft,
+  { parts }: Plan,
+  known: readonly ComputeNodeId[],
+  contents: ReadonlyMap<string, KnownContent>,
+): readonly { readonly scope: Exclude<PartScope, { Group: string }>; readonly path: string }[] {
+  return parts.flatMap(({ scope, delta }) => {
+    const paths = delta.files
+      .filter(({ action, value }) => action === 'Add' && value !== null && !contents.has(value))
+      .map(({ key }) => key);
+    const members =
+      scope !== 'Global' && 'Group' in scope
+        ? known.filter((node) => draft.changes.groupsOf(node).includes(scope.Group)).map((Node) => ({ Node }))
+        : [scope];
+    return paths.flatMap((path) =>
+      members
+        .filter((each) => contents.has(draft.effectiveItem(each, 'files', path)?.value ?? ''))
+        .map((each) => ({ scope: each, path })),
+    );
+  });
+}
+
+/** Returns the addresses that several nodes have. Only a plan that can change addresses needs them. */
+function sharedAddresses(
+  draft: Draft,
+  { groups, moves, parts }: Plan,
+): ReadonlyMap<string, readonly ComputeNodeId[]> {
+  const users = new Map<string, ComputeNodeId[]>();
+  if (groups.length + moves.length === 0 && parts.every(({ delta }) => delta.network.length === 0))
+    return users;
+  for (const { node_id } of draft.nodes())
+    for (const [name, item] of interfacesOf(draft, node_id)) {
+      const parsed = parseInterface(name, item);
+      for (const [address = ''] of typeof parsed === 'string'
+        ? []
+        : parsed.addresses.map((each) => each.split('/'))) {
+        const nodes = users.get(address) ?? [];
+        if (nodes.at(-1) !== node_id && !LOCAL_ADDRESS.test(address)) nodes.push(node_id);
+        users.set(address, nodes);
+      }
+    }
+  return new Map([...users].filter(([, nodes]) => nodes.length > 1));
+}
+
+/** Avoids the whole configuration of the node, which takes long to merge. */
+function interfacesOf(draft: Draft, node: ComputeNodeId): ReadonlyMap<string, Pick<DeltaItem, 'value'>> {
+  const { network } = draft.effectiveConfig({ VCluster: draft.assignment(node) ?? NO_VCLUSTER });
+  return new Map<string, Pick<DeltaItem, 'value'>>([
+    ...network,
+    ...draft.nodeDelta(node).delta.network.map((item) => [item.key, item] as const),
+  ]);
+}
+
+/** Loopback and link-local addresses can be the same on all nodes. */
+const LOCAL_ADDRESS = /^(?:127\.|169\.254\.|::1$|fe80:)/iu;
+
+type Value = Pick<EffectiveItem, 'value' | 'spec'> | undefined;
+
+/** Returns the value in effect for each item of a part. For a group, this is what the group declares. */
+function valuesOf(draft: Draft, { scope, delta }: ChangePart): readonly Value[] {
+  if (scope === 'Global' || !('Group' in scope))
+    return itemsIn(delta).map(({ kind, item }) => draft.effectiveItem(scope, kind, item.key));
+  const own = [...draft.changes.groupDeclarations()].filter(
+    ({ group, item }) => group === scope.Group && item.action === 'Add',
+  );
+  return itemsIn(delta).map(
+    ({ kind, item }) => own.find((each) => each.kind === kind && each.item.key === item.key)?.item,
+  );
+}
+
+function shownPart(
+  { scope, delta }: ChangePart,
+  before: readonly Value[],
+  after: readonly Value[],
+): ChangePart {
+  const items = itemsIn(delta).map(({ kind, item }, at) => ({
+    kind,
+    item: effectOf(item, before[at], after[at]),
+  }));
+  return { scope, delta: deltaFrom(items) };
+}
+
+/** Returns the item itself if the value in effect stays the same. */
+function effectOf(item: DeltaItem, from: Value, to: Value): DeltaItem {
+  if (from?.value === to?.value && JSON.stringify(from?.spec) === JSON.stringify(to?.spec)) return item;
+  return {
+    action: to === undefined ? 'Remove' : from === undefined ? 'Add' : 'Modify',
+    key: item.key,
+    previous: from?.value ?? null,
+    ...(from?.spec === undefined ? {} : { previous_spec: from.spec }),
+    ...(to?.spec === undefined ? {} : { spec: to.spec }),
+    value: to?.value ?? null,
+  };
+}
