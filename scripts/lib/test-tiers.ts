@@ -36,6 +36,7 @@ const SYSTEM_ELSEWHERE = [
   'packages/journal-cli/test/{forms,promote,queries,quick,storm,terminal}',
   'packages/raft/test/{readme,start-raft}',
   'packages/raft-core/test/sim/mutants',
+  'packages/site-config/test/random-sites',
   'packages/wal-storage/test/kill',
   'scripts/test/contributing',
 ].map(testFiles);

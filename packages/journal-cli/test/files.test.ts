@@ -129,7 +129,9 @@ test('a dry run stores nothing', async () => {
   const set = ['set', 'files', '/etc/dry', '--from', file, '--node', 'n1'];
   expect(await output(...set, '--dry-run')).toContain('/etc/dry');
   const hash = /sha256:\w{64}/u.exec(await output(...set, '--dry-run', '--json'))?.[0] ?? '';
-  await output('set', 'files', '/etc/dry', hash, '--node', 'n1');
+  expect((await run(['set', 'files', '/etc/dry', hash, '--node', 'n1'])).stderr).toContain(
+    'the journal does not have the content',
+  );
   expect(failureLine(await run(['file', 'get', '/etc/dry', '--node', 'n1']))).toContain(
     'only the hash of /etc/dry',
   );
@@ -138,7 +140,9 @@ test('a dry run stores nothing', async () => {
 test('apply stores the content of a file whose hash is already declared', async () => {
   const content = 'known by its hash';
   const hash = createHash('sha256').update(content).digest('hex');
-  await output('set', 'files', '/etc/known', `sha256:${hash}`, '--node', 'n1');
+  expect((await run(['set', 'files', '/etc/known', `sha256:${hash}`, '--node', 'n1'])).stderr).toContain(
+    'the journal does not have the content',
+  );
   const site = written('known.toml', `[nodes.n1.files."/etc/known"]\ncontent = "${content}"\n`);
   const plan = await run(['apply', '-f', site, '--plan']);
   expect(plan).toMatchObject({ code: 6, stdout: 'new content of /etc/known\n' });

@@ -169,6 +169,6 @@ test('1,000 sites: the next plan is empty, prune forgets the site before, an exp
       if (journal.entryCount === 2) commit(journal, journal.changes.inverse(1 as EntrySeq));
       expect(archivesOf(journal)).toEqual(before);
     }),
-    { numRuns: 500 },
+    { numRuns: 1_000 },
   );
-}, 180_000);
+}, 600_000);

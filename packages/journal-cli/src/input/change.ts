@@ -27,6 +27,7 @@ import { appendEach } from './each-node.ts';
 import { checkedEntry } from './new-entry.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from './new-names.ts';
 import { commitToGroup } from '../site/group-values.ts';
+import { checkRehearsal, reportRehearsal } from '../site/omissions.ts';
 import { rehearsedEntries } from '../site/rehearsed-entries.ts';
 import { storeContents } from './contents.ts';
 import { selectScope } from './nodes.ts';
@@ -95,7 +96,13 @@ export async function commitChange(
     await checkUnset(journal, entry.scope, delta);
     const options = flags.replace === true ? { replace: true } : {};
     const contents = await files.checked(journal);
-    const entries = await rehearsedEntries(context, journal, { ...entry, state_delta: delta }, files, flags);
+    const { entries, ...rehearsal } = await rehearsedEntries(
+      journal,
+      { ...entry, state_delta: delta },
+      files,
+      flags,
+    );
+    checkRehearsal(rehearsal, flags);
     for (const { path, secret, isPublic } of contents)
       if (secret === true && isPublic)
         context.out.warn(`${path}: its content was public. All files with this content become secret`);
@@ -106,7 +113,7 @@ export async function commitChange(
       );
     if (flags.dryRun === true) {
       for (const each of entries) printPreview(context, await journal.preview(each, options));
-      return;
+      return reportRehearsal(context, rehearsal, flags);
     }
     await storeContents(journal, contents, authorOf(flags));
     const change = formatCounts(countDelta(delta)) || 'no changes';
@@ -117,6 +124,7 @@ export async function commitChange(
       ({ sequences, scopes: names }) => `committed ${sequences} to ${names}: ${change}`,
       options,
     );
+    reportRehearsal(context, rehearsal, flags);
   });
 }
 

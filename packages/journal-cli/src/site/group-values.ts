@@ -13,7 +13,7 @@ import { authorOf, type AuthorFlags } from '../options.ts';
 import { printPlanOrJson } from '../output/plan.ts';
 import { formatCount } from '../output/tables.ts';
 import { checkSteps, commitSteps, stepsOf } from './commit-plan.ts';
-import { rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
+import { checkRehearsal, rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
 import { levelOf, readPresent } from './present.ts';
 
 interface GroupFlags extends AuthorFlags, CreateFlags, RehearsalFlags {
@@ -64,10 +64,11 @@ export async function commitToGroup(
     { groups: [], moves: [], parts: withWholeInterfaces(present, scope, wanted, true) },
     files,
   );
-  reportRehearsal(context, rehearsal, flags);
+  checkRehearsal(rehearsal, flags);
   const author = authorOf(flags);
   const steps = stepsOf(journal, rehearsal.plan, { author, message: flags.message }, await levelOf(journal));
   const isWaiting = await checkSteps(steps);
+  reportRehearsal(context, rehearsal, flags);
   if (flags.dryRun === true) {
     printPlanOrJson(context, { ...rehearsal.plan, parts: rehearsal.shown });
     context.out.note(

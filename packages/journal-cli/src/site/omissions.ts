@@ -44,17 +44,26 @@ export async function rehearseOn(
     : rehearsal;
 }
 
-/** Prints the omissions. Throws for an objection, unless the flags force the change. */
+/** Throws for an objection, unless the flags force the change. */
+export function checkRehearsal(
+  { objections: [first] }: Pick<Rehearsal, 'objections'>,
+  { force }: RehearsalFlags,
+): void {
+  if (first !== undefined && force !== true) throw new CliError('refused', `${first}; --force accepts this`);
+}
+
+/** Prints the objections and the omissions. No archive ever has packages and GPUs, so only a preview names them. */
 export function reportRehearsal(
   context: CliContext,
-  { objections, omissions }: Rehearsal,
-  { force, plan, dryRun }: RehearsalFlags,
+  { objections, omissions }: Pick<Rehearsal, 'objections' | 'omissions'>,
+  { plan, dryRun }: RehearsalFlags,
 ): void {
-  const [first] = objections;
-  if (first !== undefined && force !== true) throw new CliError('refused', `${first}; --force accepts this`);
+  const isPreview = plan === true || dryRun === true;
   for (const objection of objections) context.out.warn(objection);
-  warnOfOmissions(context, omissions, plan === true || dryRun === true);
+  warnOfOmissions(context, isPreview ? omissions : omissions.filter(isUnexpected), isPreview);
 }
+
+export const isUnexpected = ({ kind }: Omission): boolean => kind !== 'packages' && kind !== 'gpu';
 
 /** Prints one warning per reason and set of nodes. Without `isComplete`, it names only the first keys. */
 export function warnOfOmissions(
@@ -94,5 +103,10 @@ export async function warnAboutNode(
     return new Draft(present, await readContents(journal, present, { parts: [] }));
   };
   const draft = await read().catch(() => undefined);
-  if (draft !== undefined) warnOfOmissions(context, omissionsOf(draft, [node], []), isComplete);
+  if (draft !== undefined)
+    warnOfOmissions(
+      context,
+      omissionsOf(draft, [node], []).filter((omission) => isComplete || isUnexpected(omission)),
+      isComplete,
+    );
 }

@@ -9,28 +9,40 @@ import {
 import type { JournalClient } from '@pact-journal/journal-client';
 import { isSiteConfigError } from '@pact-journal/site-config';
 import type { NewFiles } from '@pact-journal/site-config/internal/files';
-import { deltaFrom, itemsIn, NOTHING_PRESENT, type Present } from '@pact-journal/site-config/internal/plan';
-import type { CliContext } from '../context.ts';
+import {
+  deltaFrom,
+  itemsIn,
+  NOTHING_PRESENT,
+  type Present,
+  type Rehearsal,
+} from '@pact-journal/site-config/internal/plan';
 import { withWholeInterfaces } from '../input/network-attributes.ts';
-import { rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
+import { rehearseOn, type RehearsalFlags } from './omissions.ts';
 import { hasSites, levelOf, readPresent } from './present.ts';
 
 type Entry = NewConfigEntry & { readonly state_delta: StateDelta };
 
-/** Reports what the nodes would not get. Returns one entry per set of nodes that get the same values. */
+export interface RehearsedEntries extends Pick<Rehearsal, 'objections' | 'omissions'> {
+  /** One entry per set of nodes that get the same values. */
+  readonly entries: readonly NewConfigEntry[];
+}
+
+const NOTHING_FOUND = { objections: [], omissions: [] } as const;
+
 export async function rehearsedEntries(
-  context: CliContext,
   journal: JournalClient,
   entry: Entry,
   files: NewFiles,
-  flags: RehearsalFlags,
-): Promise<readonly NewConfigEntry[]> {
+  { dryRun }: RehearsalFlags,
+): Promise<RehearsedEntries> {
   const { scope, state_delta: delta } = entry;
-  const hasInterfaces = delta.network.length > 0;
-  const isPlain = itemsIn(delta).every(
-    ({ kind, item }) => kind === 'kernel' && !/\p{Cc}/u.test((item.value ?? '').replaceAll('\t', '')),
+  const isPlain = itemsIn(delta).every(({ kind, item }) =>
+    kind === 'kernel'
+      ? !/\p{Cc}/u.test((item.value ?? '').replaceAll('\t', ''))
+      : dryRun !== true && (kind === 'packages' || kind === 'gpu'),
   );
-  if (isPlain) return [entry];
+  if (isPlain) return { entries: [entry], ...NOTHING_FOUND };
+  const hasInterfaces = delta.network.length > 0;
   const present = await presentFor(journal, entry);
   const parts = withWholeInterfaces(
     present ?? NOTHING_PRESENT,
@@ -38,26 +50,32 @@ export async function rehearsedEntries(
     delta,
     hasInterfaces && hasSites(await levelOf(journal)),
   );
-  if (present !== undefined) {
-    const plan = { groups: [], moves: [], parts: parts.map(unconditional) };
-    const rehearsal = await rehearseOn(journal, present, plan, files).catch((error: unknown) => {
-      // The journal itself will refuse the entry, with the better message.
-      if (isSiteConfigError(error) && error.code === 'refused') return undefined;
-      throw error;
-    });
-    if (rehearsal !== undefined) reportRehearsal(context, rehearsal, flags);
-  }
-  if (!hasInterfaces) return [entry];
+  const entries = hasInterfaces ? entriesOf(entry, parts) : [entry];
+  if (present === undefined) return { entries, ...NOTHING_FOUND };
+  const rehearsal = await rehearseOn(
+    journal,
+    present,
+    { groups: [], moves: [], parts: parts.map(unconditional) },
+    files,
+  ).catch((error: unknown) => {
+    // The journal itself will refuse the entry, with the better message.
+    if (isSiteConfigError(error) && error.code === 'refused') return NOTHING_FOUND;
+    throw error;
+  });
+  return { entries, ...rehearsal };
+}
+
+function entriesOf(entry: Entry, parts: readonly ChangePart[]): readonly NewConfigEntry[] {
   const alike = new Map<string, { readonly nodes: string[]; readonly delta: StateDelta }>();
-  for (const part of parts) {
-    const known = alike.get(JSON.stringify(part.delta.network)) ?? { nodes: [], delta: part.delta };
-    known.nodes.push(...nodesIn(part.scope));
-    alike.set(JSON.stringify(part.delta.network), known);
+  for (const { scope, delta } of parts) {
+    const known = alike.get(JSON.stringify(delta.network)) ?? { nodes: [], delta };
+    known.nodes.push(...nodesIn(scope));
+    alike.set(JSON.stringify(delta.network), known);
   }
-  return Array.from(alike.values(), ({ nodes, delta: state_delta }) => ({
+  return Array.from(alike.values(), ({ nodes, delta }) => ({
     ...entry,
-    scope: nodes.length === 0 ? scope : scopeOfNodes(nodes),
-    state_delta,
+    scope: nodes.length === 0 ? entry.scope : scopeOfNodes(nodes),
+    state_delta: delta,
   }));
 }
 

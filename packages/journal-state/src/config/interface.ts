@@ -30,7 +30,9 @@ function byName(value: string): ReadonlyMap<string, readonly string[]> {
 /** Returns the value in effect for an interface that inherits. `wider`: the value in effect in the wider scopes. */
 export function inheritedValue(own: string, wider: string | null | undefined): string {
   const base = typeof wider === 'string' && isAttributes(wider) ? wider : '';
-  return mergeAttributes(base, own)
+  const named = byName(own);
+  const others = [...byName(base)].flatMap(([name, parts]) => (named.has(name) ? [] : parts));
+  return [...others, ...[...named.values()].flat()]
     .filter((part) => part !== INHERIT && !part.endsWith('='))
     .join(' ');
 }

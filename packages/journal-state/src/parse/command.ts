@@ -136,13 +136,6 @@ const COMMANDS: {
     replace: trueOrNothing,
     type: () => 'AppendEntry',
   }),
-  CommitChange: objectOf<CommandOf<'CommitChange'>>({
-    author: parseIdentity,
-    change: parseChange,
-    message: wordsOrNothing,
-    policy_ref: wordsOrNothing,
-    type: () => 'CommitChange',
-  }),
   UpdateNodeState: objectOf<CommandOf<'UpdateNodeState'>>({
     node_id: id,
     state: (json, path) => oneOf(json, path, CONFIG_STATES),
@@ -227,6 +220,13 @@ const COMMANDS: {
       entrySeqOrNull(json, path) ?? refuse(path, 'the sequence of a PendingApproval', json),
     reason: wordsOrNothing,
     type: () => 'DecideApproval',
+  }),
+  CommitChange: objectOf<CommandOf<'CommitChange'>>({
+    author: parseIdentity,
+    change: parseChange,
+    message: wordsOrNothing,
+    policy_ref: wordsOrNothing,
+    type: () => 'CommitChange',
   }),
 };
 

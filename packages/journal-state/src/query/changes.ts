@@ -7,7 +7,7 @@ import { compareKeys } from '../config/keys.ts';
 import type { Layer } from '../config/layer.ts';
 import { layersIn, layersOf } from '../config/layers-of.ts';
 import { changeItem, deltaOfLast } from '../config/node-delta.ts';
-import { resolveKeyAt, sameDeclared, VersionReader } from '../config/resolve.ts';
+import { resolveKey, resolveKeyAt, sameDeclared, VersionReader } from '../config/resolve.ts';
 import { JournalStateError } from '../errors.ts';
 import { lowerBound } from '../log/growable.ts';
 import { changesConfiguration } from '../parse/entry.ts';
@@ -17,13 +17,14 @@ import type {
   Change,
   ComputeNodeId,
   ConfigEntry,
+  DeltaKind,
   EntrySeq,
   NodesMove,
   Scope,
   StateDelta,
   VClusterId,
 } from '../types.ts';
-import type { NodeDelta } from '../view.ts';
+import type { EffectiveItem, NodeDelta } from '../view.ts';
 import { declarations, itemDeclaring, type Declaration } from './declarations.ts';
 
 /**
@@ -163,6 +164,20 @@ export class ChangeQueries {
     return declarations(
       this.#tables,
       [...this.#tables.scopes.groups.keys()].sort().map((Group) => ({ Group })),
+    );
+  }
+
+  /** Returns the item that a scope would have if it declared nothing for the key. */
+  inherited(scope: Scope, kind: DeltaKind, key: string): EffectiveItem | undefined {
+    const { scopes } = this.#tables;
+    const [of, own] = [scopes.keys.find(kind, key), scopes.find(scope)];
+    return (
+      (of &&
+        resolveKey(
+          layersOf(this.#tables, scope).filter((layer) => layer !== own),
+          of,
+        )) ??
+      undefined
     );
   }
 

@@ -2,6 +2,7 @@
 import {
   changesConfiguration,
   ENTRY_SIZE_BYTES_MAX,
+  partsOf,
   templateProblem,
   type CommandEnvelope,
   type CommandResult,
@@ -57,10 +58,7 @@ export function precheck(
 
 /** Refuses a template that no node could use. */
 function wrongTemplate(journal: JournalState, command: JournalCommand): Refusal | undefined {
-  if (command.type !== 'AppendEntry' || !changesConfiguration(command.entry.entry_type)) return undefined;
-  if (command.entry.state_delta?.files.some(isTemplate) !== true) return undefined;
-  const templates = journal.wholeEntry(command.entry).state_delta?.files.filter(isTemplate) ?? [];
-  for (const { key, value } of templates) {
+  for (const { key, value } of templatesOf(journal, command)) {
     const content = journal.fileContent(value ?? '');
     const problem =
       content === undefined ? 'store the content of a template before the entry' : templateProblem(content);
@@ -68,6 +66,16 @@ function wrongTemplate(journal: JournalState, command: JournalCommand): Refusal 
     if (problem !== undefined) return { type: 'ValidationError', code: 'malformed', reason };
   }
   return undefined;
+}
+
+function templatesOf(journal: JournalState, command: JournalCommand): Iterable<DeltaItem> {
+  if (command.type === 'CommitChange' && command.change.undoes === undefined) {
+    const all = [...partsOf(command.change)].flatMap(({ delta }) => delta.files.filter(isTemplate));
+    return new Map(all.map((item) => [item.value, item])).values();
+  }
+  if (command.type !== 'AppendEntry' || !changesConfiguration(command.entry.entry_type)) return [];
+  if (command.entry.state_delta?.files.some(isTemplate) !== true) return [];
+  return journal.wholeEntry(command.entry).state_delta?.files.filter(isTemplate) ?? [];
 }
 
 const isTemplate = ({ action, spec }: DeltaItem): boolean =>

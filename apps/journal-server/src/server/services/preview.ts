@@ -6,6 +6,8 @@ import {
   deltaSize,
   diffConfigs,
   emptyDelta,
+  inheritedValue,
+  inherits,
   isNodeList,
   restoredKeys,
   type ComputeNodeId,
@@ -142,13 +144,14 @@ export function withDelta(
   scope: Scope,
 ): EffectiveConfig {
   const set_by = state.entryCount as EntrySeq;
-  const wider = widerScope(state, scope);
   const merged = (kind: DeltaKind): ReadonlyMap<string, EffectiveItem> => {
     const items = new Map(config[kind]);
     for (const { action, key, value, spec } of delta[kind]) {
+      const isPartial = kind === 'network' && inherits(value);
       const inherited =
-        action === 'Unset' && wider !== undefined ? state.effectiveConfig(wider)[kind].get(key) : undefined;
-      if (inherited !== undefined) items.set(key, inherited);
+        action === 'Unset' || isPartial ? state.changes.inherited(scope, kind, key) : undefined;
+      if (isPartial) items.set(key, { value: inheritedValue(value ?? '', inherited?.value), set_by });
+      else if (inherited !== undefined) items.set(key, inherited);
       else if (action === 'Remove' || action === 'Unset') items.delete(key);
       else items.set(key, { value, set_by, ...(spec === undefined ? {} : { spec }) });
     }
@@ -163,13 +166,6 @@ export function withDelta(
     packages: merged('packages'),
     gpu: merged('gpu'),
   };
-}
-
-/** Returns the scope that decides if this one declares nothing; undefined for the global scope. */
-function widerScope(state: JournalState, scope: Scope): Scope | undefined {
-  if (scope === 'Global') return undefined;
-  const vcluster = 'Node' in scope ? state.assignment(scope.Node) : undefined;
-  return vcluster === undefined ? 'Global' : { VCluster: vcluster };
 }
 
 function affectedVClusters(state: JournalState, scope: Scope): number {

@@ -13,7 +13,7 @@ import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/ne
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { printPlanOrJson } from '../../output/plan.ts';
 import { checkSteps, commitSteps, stepsOf } from '../../site/commit-plan.ts';
-import { rehearseOn, reportRehearsal } from '../../site/omissions.ts';
+import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omissions.ts';
 import { hasSites, levelOf, readPresent } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 
@@ -65,7 +65,7 @@ async function apply(
   const wanted = planSite(site, present, { prune: flags.prune === true, hasSites: hasSites(level) });
   await checkNames(journal, wanted, flags);
   const rehearsal = await rehearseOn(journal, present, wanted, files);
-  reportRehearsal(context, rehearsal, flags);
+  checkRehearsal(rehearsal, flags);
   const author = authorOf(flags);
   const steps = stepsOf(
     journal,
@@ -73,10 +73,11 @@ async function apply(
     { author, message: flags.message, policyRef: site.id },
     level,
   );
+  const contents = await files.checked(journal);
   const isWaiting = await checkSteps(steps);
   printPlanOrJson(context, { ...wanted, parts: rehearsal.shown });
+  reportRehearsal(context, rehearsal, flags);
 
-  const contents = await files.checked(journal);
   // The journal can have the hash of a file, but not its content. It does not tell everyone which secrets it has.
   const missing = contents.filter(({ secret, isPublic }) => secret !== true || isPublic);
   if (!globals.json) {

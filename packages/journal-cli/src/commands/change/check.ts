@@ -5,7 +5,7 @@ import { NOTHING_PRESENT, planSite, rehearse } from '@pact-journal/site-config/i
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { formatCount } from '../../output/tables.ts';
-import { reportRehearsal } from '../../site/omissions.ts';
+import { checkRehearsal, isUnexpected, reportRehearsal } from '../../site/omissions.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 
 interface CheckFlags extends SiteFlags {
@@ -26,6 +26,7 @@ export function register(program: Command, context: CliContext): void {
     await files.checked({ missingContents: (hashes) => Promise.resolve(hashes) });
     const plan = planSite(site, NOTHING_PRESENT, { prune: false, hasSites: true });
     const rehearsal = rehearse(NOTHING_PRESENT, plan, files.contents);
+    checkRehearsal(rehearsal, flags);
     reportRehearsal(context, rehearsal, { ...flags, plan: true });
     const counts = {
       nodes: plan.moves.reduce((sum, { nodes }) => sum + nodes.length, 0),
@@ -33,9 +34,7 @@ export function register(program: Command, context: CliContext): void {
       contents: files.contents.size,
     };
     if (context.globals.json) context.out.json({ ...counts, left_out: rehearsal.omissions });
-    // No archive ever has packages and GPUs.
-    const lacking = rehearsal.omissions.filter(({ kind }) => kind !== 'packages' && kind !== 'gpu');
-    if (flags.strict === true && lacking.length > 0)
+    if (flags.strict === true && rehearsal.omissions.some(isUnexpected))
       throw new CliError('refused', `${path}: some items would not reach their nodes: see the warnings`);
     if (!context.globals.json)
       context.out.line(
