@@ -7,7 +7,7 @@ import type { OmittedItem } from './system-file.ts';
 import { leftOutOf } from './translate.ts';
 
 /** The journal must not change while this object is in use. */
-export class LeftOut {
+export class ArchiveCheck {
   readonly #journal: JournalWithFiles;
   readonly #shared = new Map<string, readonly OmittedItem[]>();
 

@@ -5,7 +5,8 @@ import { authorize, canRead, mayApprove, rowOf, type Grant, type ReadingAction }
 import { UNAUTHENTICATED, callerName, type Caller } from './caller.ts';
 import { AuthError, isAuthError, revokedNode, type AuthReason } from './errors.ts';
 import type { Refusal } from './refusal-log.ts';
-import { BOOT_ROW, SUBSCRIBE_ROW, type CallTarget, type Row } from './roles.ts';
+import { BOOT_ROW, SUBSCRIBE_ROW, type Row } from './roles.ts';
+import type { CallTarget } from './targets.ts';
 
 export interface AccessOptions {
   /** If false, everyone can do everything, and the authors in requests are trusted. */

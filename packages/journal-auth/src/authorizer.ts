@@ -4,7 +4,8 @@ import type { JournalView } from '@pact-journal/journal-state';
 import type { Identity } from '@pact-journal/journal-state';
 import { authorOf, type Caller, type ComputeNode, type User } from './caller.ts';
 import { AuthError } from './errors.ts';
-import { approvalTargets, BOOT_ROW, ROLES, type Action, type Row, type CallTarget } from './roles.ts';
+import { BOOT_ROW, ROLES, type Action, type Row } from './roles.ts';
+import { approvalTargets, type CallTarget } from './targets.ts';
 
 /** An allowed call. */
 export interface Grant {

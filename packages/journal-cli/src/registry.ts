@@ -22,7 +22,7 @@ export interface CommandEntry {
 export type ServerCommands = Readonly<Record<string, () => Promise<CommandModule>>>;
 
 /** These commands must work if the file with the contexts is damaged. */
-export const WITHOUT_CONTEXTS: readonly string[] = ['serve', 'dev', 'config', 'certs', 'context'];
+export const WITHOUT_CONTEXTS: readonly string[] = ['check', 'serve', 'dev', 'config', 'certs', 'context'];
 
 type Row = readonly [name: string, summary: string, load?: () => Promise<CommandModule>];
 

@@ -53,7 +53,7 @@ export class FileCalls extends ClusterCalls {
     return missing;
   }
 
-  /** Returns those of these contents that the journal has and the caller can read. @internal */
+  /** Returns the contents that the journal has and the caller can read. @internal */
   async *contents(
     hashes: readonly string[],
     wanted: Omit<journal.GetContentsRequest, 'hashes'>,

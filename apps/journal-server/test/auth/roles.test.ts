@@ -24,6 +24,7 @@ const SERVICES: readonly ServiceDefinition[] = [
   journal.NodeServiceDefinition,
   journal.AuditServiceDefinition,
   journal.FileServiceDefinition,
+  journal.ChangeServiceDefinition,
   journal.ClusterServiceDefinition,
   journal.OverlayServiceDefinition,
   journal.BackupServiceDefinition,
@@ -42,6 +43,14 @@ const PLACES: readonly Place[] = ['ml', 'hpc', 'node-1', 'node-2', 'node-9', 'gl
 const inMl: readonly Place[] = ['ml', 'node-1'];
 const own: readonly Place[] = ['node-1'];
 const ownAndAround: readonly Place[] = ['ml', 'node-1', 'global'];
+
+/** A change that the journal refuses, because it undoes an entry that does not exist. `nowhere` is a group without nodes. */
+function changeOf(place: Place): journal.CommitChangeRequest {
+  const named = place.startsWith('node') ? { Node: place } : { VCluster: place };
+  const scope = place === 'global' ? 'Global' : place === 'nowhere' ? { Group: 'empty' } : named;
+  const change = { undoes: 1_000_000, values: [{ scope, state_delta: {} }] };
+  return journal.CommitChangeRequest.create({ change: Buffer.from(JSON.stringify(change)) });
+}
 
 /** The scopes in which each role may make a call. */
 interface Expected {
@@ -160,6 +169,11 @@ const CALLS: Readonly<Record<string, readonly [request: (place: Place) => unknow
   'AuditService/ListOperations': [() => ({}), { ...LIST_ALL, ai: [] }],
   'FileService/StoreContent': [() => journal.StoreContentRequest.create(), { ...ADMIN, ops: PLACES }],
   'FileService/FindMissingContents': [() => ({ hashes: [] }), { ...ADMIN, ops: PLACES }],
+  'FileService/GetContents': [() => journal.GetContentsRequest.create(), LIST_ALL],
+  'ChangeService/CommitChange': [(place) => changeOf(place), WRITE_USERS],
+  'ChangeService/PreviewChange': [(place) => changeOf(place), READ_USERS],
+  'ChangeService/GetInverse': [() => ({ sequence: 1_000_000 }), LIST_ALL],
+  'ChangeService/ListGroupValues': [() => ({}), LIST_ALL],
   'FileService/GetFile': [(place) => ({ scope: scope(place), path: '/f' }), READ],
   'ClusterService/GetStatus': [() => ({}), OBSERVE],
   'ClusterService/GetBootLoad': [() => ({}), OBSERVE],

@@ -68,6 +68,10 @@ test('the level waits for the last member, and then the release is refused with 
       release.level === 0 ? refused : { code: 0 },
     );
   }
+  const inGroup = ['set', 'kernel', 'a', '2', '--group', 'gpu', '--create'];
+  expect((await mixed.run(present, inGroup, first)).stderr).toContain(
+    `needs feature level 5 to commit a change of several scopes, or of a group, but has level ${String(release.level)}: upgrade member ${String(last)}`,
+  );
   expect(await mixed.done(present, ['status'])).toContain(
     `feature level  ${String(release.level)}; waits for member ${String(last)}\n`,
   );
@@ -76,6 +80,9 @@ test('the level waits for the last member, and then the release is refused with 
   await mixed.restart(last, present);
   await expect.poll(async () => (await mixed.status()).feature_level, PATIENCE).toBe(present.level);
   await mixed.done(present, several);
+  await mixed.done(present, inGroup);
+  // The command line of the release can still list and verify such an entry.
+  if (release.level > 0) for (const command of ['log', 'verify']) await mixed.done(release, [command]);
   await mixed.expectEqualDigests();
   await mixed.cluster.node(last).kill('SIGTERM');
   const refused = mixed.launch(last, release);

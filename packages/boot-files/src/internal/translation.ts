@@ -1,5 +1,5 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
 export { parseInterface } from '../kinds/network.ts';
-export { LeftOut } from '../left-out.ts';
+export { ArchiveCheck } from '../left-out.ts';
 export { problemOfItem } from '../malformed.ts';
 export type { OmittedItem } from '../system-file.ts';

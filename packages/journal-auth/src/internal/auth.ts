@@ -6,7 +6,8 @@ export { AUTH_REASON_KEY, isAuthError, revokedNode, type AuthReason } from '../e
 export { ON_BEHALF_KEY } from '../authenticator.ts';
 export { isLocalRoot, localRoot } from '../local-root.ts';
 export { entryAuthor, reportedAuthor } from '../reported-author.ts';
-export { approvalScopes, ENTRY_ROW, OPERATION_ROW, readingTargets, ROLES } from '../roles.ts';
+export { ENTRY_ROW, OPERATION_ROW, ROLES } from '../roles.ts';
+export { approvalScopes, readingTargets } from '../targets.ts';
 export {
   certificateFacts,
   Security,

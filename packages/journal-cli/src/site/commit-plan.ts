@@ -14,7 +14,7 @@ import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { commitEntry } from '../input/new-entry.ts';
 import { describeScope } from '../output/render.ts';
-import { formatCount } from '../output/tables.ts';
+import { counted } from '../output/tables.ts';
 import { printPending } from '../policy/approvals.ts';
 import { hasSites } from './present.ts';
 
@@ -128,7 +128,7 @@ export async function commitSteps(
 ): Promise<void> {
   const { globals, out } = context;
   if (steps.length > 1)
-    out.note(`this change needs ${formatCount(steps.length)} entries, which take effect one after the other`);
+    out.note(`this change needs ${counted(steps.length, 'entries')}, which take effect one after the other`);
   for (const { commit, where } of steps) {
     const receipt = await commit();
     if (globals.json && printsReceipts) out.json(receipt);

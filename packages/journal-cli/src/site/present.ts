@@ -88,7 +88,7 @@ async function readSome(
   return { declarations: lists.flat(), assignments };
 }
 
-/** Returns the contents that exist after a plan: those of `files`, and the stored ones. Only templates and variables have bytes. */
+/** Returns the contents that exist after a plan: the new ones in `files`, and the stored ones. Only templates and variables have bytes. */
 export async function readContents(
   journal: JournalClient,
   present: Present,

@@ -40,5 +40,5 @@ export function layersIn(
   return layers;
 }
 
-/** Returns true for the layers that are not a part of an overlay: those of groups and nodes. */
+/** Returns true for the layers that are not a part of an overlay. These belong to groups and nodes. */
 export const isNarrow = ({ scope }: Layer): boolean => scope !== 'Global' && !('VCluster' in scope);

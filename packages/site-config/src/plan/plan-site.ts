@@ -12,7 +12,7 @@ import { sameItem } from '../input/configuration.ts';
 import type { Site } from '../site.ts';
 import { storedInterface } from './interfaces.ts';
 import { Inventory } from './inventory.ts';
-import { byScope, type DeclaringScope, type Plan, type Present } from './present.ts';
+import { byScope, type ScopeDeclarations, type Plan, type Present } from './present.ts';
 import { wantedBy, type WantedScope } from './wanted.ts';
 
 export interface PlanOptions {
@@ -31,7 +31,10 @@ export function planSite(site: Site, present: Present, options: PlanOptions): Pl
   const declaring = byScope(present.declarations);
   const parts: ChangePart[] = [];
   const dropped: NodeGroup[] = [];
-  for (const [name, { scope }] of new Map<string, WantedScope | DeclaringScope>([...wanted, ...declaring])) {
+  for (const [name, { scope }] of new Map<string, WantedScope | ScopeDeclarations>([
+    ...wanted,
+    ...declaring,
+  ])) {
     const items = wanted.get(name)?.items ?? NO_ITEMS;
     const declared = declaring.get(name)?.declared ?? NO_DECLARATIONS;
     const pruned = options.prune ? prunedKeys(items, declared, site.id) : [];
@@ -53,13 +56,13 @@ export function planSite(site: Site, present: Present, options: PlanOptions): Pl
 }
 
 const NO_ITEMS: WantedScope['items'] = new Map();
-const NO_DECLARATIONS: DeclaringScope['declared'] = new Map();
+const NO_DECLARATIONS: ScopeDeclarations['declared'] = new Map();
 
 type KindItem = Pick<Declaration, 'kind' | 'item'>;
 
 function changedItems(
   items: WantedScope['items'],
-  declared: DeclaringScope['declared'],
+  declared: ScopeDeclarations['declared'],
   canInherit: boolean,
 ): readonly KindItem[] {
   return [...items].flatMap(([name, { kind, item }]) => {
@@ -89,7 +92,7 @@ function isDeclared(item: DeltaItem, present: Declaration | undefined): boolean 
 
 function prunedKeys(
   items: WantedScope['items'],
-  declared: DeclaringScope['declared'],
+  declared: ScopeDeclarations['declared'],
   id: string | undefined,
 ): readonly KindItem[] {
   const kinds = new Set(Array.from(items.values(), ({ kind }) => kind));

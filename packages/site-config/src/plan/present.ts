@@ -32,15 +32,15 @@ export const scopeOfDeclaration = ({ group, scope }: Declaration): PartScope =>
 /** Returns the same text for all spellings of a key. */
 export const nameOfKey = (kind: DeltaKind, key: string): string => `${kind} ${canonicalKey(kind, key)}`;
 
-export interface DeclaringScope {
+export interface ScopeDeclarations {
   readonly scope: PartScope;
   /** By `nameOfKey`. */
   readonly declared: Map<string, Declaration>;
 }
 
 /** Returns the declarations of each scope, by the text of the scope. */
-export function byScope(declarations: Iterable<Declaration>): ReadonlyMap<string, DeclaringScope> {
-  const scopes = new Map<string, DeclaringScope>();
+export function byScope(declarations: Iterable<Declaration>): ReadonlyMap<string, ScopeDeclarations> {
+  const scopes = new Map<string, ScopeDeclarations>();
   for (const declaration of declarations) {
     const scope = scopeOfDeclaration(declaration);
     const known = scopes.get(formatScope(scope)) ?? { scope, declared: new Map() };

@@ -1,5 +1,9 @@
 /** Tries a plan on a draft of the journal, and translates the result to boot files as a member would. */
-import { LeftOut, parseInterface, type OmittedItem } from '@pact-journal/boot-files/internal/translation';
+import {
+  ArchiveCheck,
+  parseInterface,
+  type OmittedItem,
+} from '@pact-journal/boot-files/internal/translation';
 import { foldNames, formatScope, NO_VCLUSTER } from '@pact-journal/journal-state';
 import type {
   ChangePart,
@@ -108,13 +112,13 @@ function reachedNodes(draft: Draft, { groups, moves, parts }: Plan): readonly Co
   ];
 }
 
-/** `scopes`: also translates those of them that have no nodes. */
+/** `scopes`: also translates each of them that has no nodes. */
 export function omissionsOf(
   draft: Draft,
   nodes: readonly ComputeNodeId[],
   scopes: readonly PartScope[],
 ): readonly Omission[] {
-  const leftOut = new LeftOut(draft);
+  const leftOut = new ArchiveCheck(draft);
   const found = new Map<string, OmittedItem & { readonly nodes: ComputeNodeId[] }>();
   // Most items are the same objects for all nodes of a virtual cluster.
   const texts = new WeakMap<OmittedItem, string>();

@@ -88,6 +88,7 @@ describe('server reflection', () => {
       'pact.enrollment.EnrollmentService',
       'pact.journal.AuditService',
       'pact.journal.BackupService',
+      'pact.journal.ChangeService',
       'pact.journal.ClusterService',
       'pact.journal.ConfigService',
       'pact.journal.FileService',

@@ -12,6 +12,7 @@ import { checkPatterns } from '../../input/known-nodes.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { printPlanOrJson } from '../../output/plan.ts';
+import { counted } from '../../output/tables.ts';
 import { checkSteps, commitSteps, stepsOf } from '../../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omissions.ts';
 import { hasSites, levelOf, readPresent } from '../../site/present.ts';
@@ -88,9 +89,9 @@ async function apply(
   }
   if (flags.plan === true) {
     const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
-    if (scopes > 0) throw new CliError('changes', `${String(scopes)} scopes would change`);
+    if (scopes > 0) throw new CliError('changes', `${counted(scopes, 'scopes')} would change`);
     if (missing.length > 0)
-      throw new CliError('changes', `${String(missing.length)} contents would be stored`);
+      throw new CliError('changes', `${counted(missing.length, 'contents')} would be stored`);
     return;
   }
   await storeContents(journal, contents, author);

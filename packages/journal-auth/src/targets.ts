@@ -1,0 +1,239 @@
+/** Finds the scopes that a request concerns. The table of roles decides who can access them. */
+import { fromJson, type config, type policy, type stream } from '@pact-journal/journal-proto';
+import { moveOf, nodesIn, parseChange, parseEntryScope, scopesIn } from '@pact-journal/journal-state';
+import type {
+  Change,
+  ConfigEntry,
+  EntryScope,
+  EntrySeq,
+  JournalView,
+  NewConfigEntry,
+  Scope,
+} from '@pact-journal/journal-state';
+
+/** The target of a call. `everything` means all scopes, or a scope that the request does not name. */
+export type CallTarget =
+  | { readonly kind: 'global' | 'everything' }
+  | { readonly kind: 'vcluster'; readonly id: string }
+  | {
+      readonly kind: 'node';
+      readonly id: string;
+      /** A role for one of them covers the target. The default is the present virtual cluster of the node. */
+      readonly vclusters?: readonly string[];
+    }
+  /** The configuration of a compute node from the time when it belonged to this virtual cluster. */
+  | { readonly kind: 'formerNode'; readonly id: string; readonly vclusterId: string };
+
+const EVERYTHING: readonly CallTarget[] = [{ kind: 'everything' }];
+export const GLOBAL: readonly CallTarget[] = [{ kind: 'global' }];
+
+/** A missing scope means all scopes. */
+export const scope = (wire: config.Scope | undefined): readonly CallTarget[] => {
+  switch (wire?.scope?.$case) {
+    case 'global':
+      return GLOBAL;
+    case 'vclusterId':
+      return vcluster(wire.scope.value);
+    case 'nodeId':
+      return node(wire.scope.value);
+    case 'nodes':
+      return several(wire.scope.value.nodeIds);
+    case undefined:
+      return EVERYTHING;
+  }
+};
+export const vcluster = (id: string | undefined): readonly CallTarget[] =>
+  id === undefined || id === '' ? EVERYTHING : [{ kind: 'vcluster', id }];
+export const node = (id: string): readonly CallTarget[] => (id === '' ? EVERYTHING : [{ kind: 'node', id }]);
+/** Without a name, the request is malformed. Only administrators get that answer. */
+export const several = (ids: readonly string[]): readonly CallTarget[] =>
+  ids.length === 0 ? EVERYTHING : ids.flatMap(node);
+/** The scope of a listing. Without one, the service lists only what the caller can read. */
+export const listed = (wire: config.Scope | undefined): readonly CallTarget[] =>
+  wire?.scope === undefined ? [] : scope(wire);
+
+/** Everyone gets the same answer about a compute node that the journal does not know. */
+export const knownNode = (
+  { nodeId }: { readonly nodeId: string },
+  view: JournalView,
+): readonly CallTarget[] => (nodeId !== '' && view.nodeState(nodeId) === undefined ? [] : node(nodeId));
+
+/** A missing entry contains no secret. */
+export const entryAt = (
+  { sequence }: { readonly sequence: number },
+  view: JournalView,
+): readonly CallTarget[] => {
+  const entry = view.entry(sequence as EntrySeq);
+  return entry === undefined ? [] : readingTargets(entry, view);
+};
+
+/**
+ * Returns the targets of reading an entry or a pending approval. The people of both virtual clusters can read the move of a
+ * compute node, its request, and the decision about it.
+ */
+export function readingTargets(
+  entry: Pick<ConfigEntry, 'assignment' | 'change' | 'decision' | 'scope'>,
+  view: JournalView,
+): readonly CallTarget[] {
+  const { change, scope } = entry;
+  if (change !== undefined) return ofChange(change, view);
+  const move = moveOf(entry, view);
+  const moved = move === undefined ? [] : nodesIn(scope);
+  if (move === undefined || moved.length === 0) return ofScope(scope);
+  return moved.map((id) => {
+    const vclusters = [move.from, move.to, view.assignment(id)].filter((name) => typeof name === 'string');
+    return { kind: 'node', id, vclusters };
+  });
+}
+/**
+ * Returns the virtual clusters to which a compute node belonged after the entries `from` to `to`. Its configuration from that
+ * time contains theirs, so the present virtual cluster alone does not allow to read it.
+ */
+function formerly(id: string, view: JournalView, from: number, to = from): readonly CallTarget[] {
+  const all = view.assignments(id);
+  const first = Math.max(
+    0,
+    all.findLastIndex(({ at }) => at <= from),
+  );
+  return all
+    .slice(first)
+    .flatMap(({ at, vcluster_id: vclusterId }): readonly CallTarget[] =>
+      at > to || vclusterId === null ? [] : [{ kind: 'formerNode', id, vclusterId }],
+    );
+}
+
+/** Returns the targets for the configuration of a scope, now or after an earlier entry. */
+export const configAt = (
+  wire: config.Scope | undefined,
+  asOf: number | undefined,
+  view: JournalView,
+): readonly CallTarget[] => {
+  if (asOf === undefined) return scope(wire);
+  return [...scope(wire), ...nodesOf(wire).flatMap((id) => formerly(id, view, asOf))];
+};
+
+const nodesOf = (wire: config.Scope | undefined): readonly string[] => {
+  if (wire?.scope?.$case === 'nodeId') return [wire.scope.value];
+  return wire?.scope?.$case === 'nodes' ? wire.scope.value.nodeIds : [];
+};
+
+const ofScope = (of: EntryScope): readonly CallTarget[] => {
+  if (of === 'Global') return GLOBAL;
+  return 'VCluster' in of ? vcluster(of.VCluster) : nodesIn(of).flatMap(node);
+};
+
+/** Rights follow the effect. Only administrators can access a group without nodes. */
+export function ofChange(change: Change, { changes }: Pick<JournalView, 'changes'>): readonly CallTarget[] {
+  const groups = [
+    ...change.groups.map(({ name }) => name),
+    ...change.values.flatMap(({ scope: of }) => (of !== 'Global' && 'Group' in of ? [of.Group] : [])),
+  ];
+  if (changes === undefined || groups.some((name) => changes.nodesOf(name).length === 0)) return EVERYTHING;
+  return changes.reach(change).flatMap(ofScope);
+}
+
+/** Undoing restores values from a time when the nodes could belong to others. */
+export function committing(change: Change, view: JournalView): readonly CallTarget[] {
+  const { undoes, values } = change;
+  if (undoes === undefined) return ofChange(change, view);
+  const former = values.flatMap(({ scope: of }) =>
+    of !== 'Global' && 'Group' in of
+      ? EVERYTHING
+      : nodesIn(of).flatMap((id) => formerly(id, view, undoes - 1)),
+  );
+  return [...ofChange(change, view), ...former];
+}
+
+export const changeIn = ({ change }: { readonly change: Uint8Array }): Change =>
+  parseChange(fromJson(change, 'change'));
+
+/** Returns the targets of an entry that a client sends as JSON. A rollback restores the configuration after its parent. */
+export const ofEntry = (
+  { entry_type, parent, scope }: Partial<NewConfigEntry>,
+  view: JournalView,
+): readonly CallTarget[] => {
+  if (scope === undefined) return EVERYTHING;
+  const of = parseEntryScope(scope, 'entry.scope');
+  if (entry_type !== 'Rollback' || typeof parent !== 'number') return ofScope(of);
+  return [...ofScope(of), ...nodesIn(of).flatMap((id) => formerly(id, view, parent))];
+};
+
+/** Returns the scope of a pending change. A missing one contains no secret. */
+export const proposal = (
+  { approvalId }: policy.DecideApprovalRequest,
+  view: JournalView,
+): readonly CallTarget[] => {
+  const entry = /^\d{1,15}$/.test(approvalId) ? view.entry(Number(approvalId) as EntrySeq) : undefined;
+  return entry === undefined ? [] : approvalTargets(entry, view);
+};
+
+/** Returns the targets that the approver must be allowed to change. */
+export function approvalTargets(
+  entry: Pick<ConfigEntry, 'assignment' | 'change' | 'scope'>,
+  view: Pick<JournalView, 'changes' | 'policy'>,
+): readonly CallTarget[] {
+  return approvalScopes(entry, view).flatMap(ofScope);
+}
+
+/**
+ * Returns the scopes in which the approver needs a role. If the change moves compute nodes, these are the virtual
+ * clusters that require approval, even if the nodes have moved since.
+ */
+export function approvalScopes(
+  { assignment, change, scope }: Pick<ConfigEntry, 'assignment' | 'change' | 'scope'>,
+  view: Pick<JournalView, 'changes' | 'policy'>,
+): readonly Scope[] {
+  if (change !== undefined && view.changes !== undefined) return view.changes.reach(change);
+  if (assignment === undefined) return scopesIn(scope);
+  const asking = [assignment.from, assignment.to].filter(
+    (id) => id !== null && view.policy(id).two_person_approval,
+  );
+  return asking.length === 0 ? scopesIn(scope) : asking.map((id) => ({ VCluster: id ?? '' }));
+}
+
+/** Parses a scope from a listing. A name without a type can be a compute node or a virtual cluster. */
+export const filtered = (filter: string | undefined): readonly CallTarget[] => {
+  const [, kind, id = ''] = /^(vcluster|node) (.+)$/.exec(filter ?? '') ?? [];
+  if (filter === 'global') return GLOBAL;
+  // The service then lists only what the caller can read.
+  if (kind === undefined) return [];
+  return kind === 'node' ? node(id) : vcluster(id);
+};
+
+/**
+ * Returns the compute node, and the virtual cluster of the request if the journal has another one. A node that the journal does not
+ * know gets only what the virtual cluster declares.
+ */
+export const booting = (
+  { nodeId, vclusterId }: { readonly nodeId: string; readonly vclusterId: string },
+  view: JournalView,
+): readonly CallTarget[] => {
+  const isUnknown = nodeId === '' || (vclusterId !== '' && view.nodeState(nodeId) === undefined);
+  if (isUnknown) return vcluster(vclusterId);
+  const claimed = vclusterId !== '' && vclusterId !== view.assignment(nodeId);
+  return claimed ? [...node(nodeId), ...vcluster(vclusterId)] : node(nodeId);
+};
+
+/** The update for an entry contains the configuration before it. A negative sequence means an open subscription. */
+export function subscribing(request: stream.SubscribeRequest, view: JournalView): readonly CallTarget[] {
+  const { fromSequence, nodeId } = request;
+  if (nodeId === '' || fromSequence < 0) return booting(request, view);
+  return [...booting(request, view), ...formerly(nodeId, view, fromSequence - 1, Infinity)];
+}
+
+/** Moving a compute node changes both virtual clusters. */
+export const assigning = (
+  nodeIds: readonly string[],
+  { vclusterId }: { readonly vclusterId?: string | undefined },
+): readonly CallTarget[] =>
+  vclusterId === undefined ? several(nodeIds) : [...several(nodeIds), ...vcluster(vclusterId)];
+
+/** The old and the new virtual cluster of a node. Nothing else matters, so a node without one can be added to any. */
+export const moving = (
+  { nodeId }: { readonly nodeId: string },
+  view: JournalView,
+  to: string | undefined,
+): readonly CallTarget[] => {
+  const from = view.assignment(nodeId);
+  return [...(from === undefined ? [] : vcluster(from)), ...(to === undefined ? [] : vcluster(to))];
+};

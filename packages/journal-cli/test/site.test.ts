@@ -1,0 +1,215 @@
+/** Applies sites to a real journal, and looks at what the nodes get. */
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { JournalClient } from '@pact-journal/journal-client';
+import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { startJournal, type RunningJournal } from './journal-process.ts';
+import { failureLine, runHere, type CliResult } from './run-cli.ts';
+
+let journal: RunningJournal;
+const folder = mkdtempSync(join(tmpdir(), 'pact-site-'));
+
+const run = (line: string, ...more: readonly string[]): Promise<CliResult> =>
+  runHere([...line.split(' '), ...more], { env: journal.env });
+
+async function done(line: string, ...more: readonly string[]): Promise<string> {
+  const result = await run(line, ...more);
+  expect(result, line).toMatchObject({ code: 0, stderr: '' });
+  return result.stdout;
+}
+
+function file(name: string, text: string): string {
+  writeFileSync(join(folder, name), text);
+  return join(folder, name);
+}
+
+async function booted(node: string, kind: string): Promise<Record<string, string>> {
+  const { config } = JSON.parse(await done(`boot ${node} --json`)) as {
+    config: Record<string, Record<string, { value: string }>>;
+  };
+  return Object.fromEntries(Object.entries(config[kind] ?? {}).map(([key, { value }]) => [key, value]));
+}
+
+const entryCount = async (): Promise<number> =>
+  (JSON.parse(await done('status --json')) as { entries: number }).entries;
+
+beforeAll(async () => {
+  journal = await startJournal();
+  await done('node assign n[1-30] compute --create');
+}, 60_000);
+afterAll(async () => {
+  await journal.stop();
+  rmSync(folder, { recursive: true });
+});
+
+describe('apply', () => {
+  test('gives a node the keys of all tables that name it, and then has nothing to change', async () => {
+    const site = file(
+      'overlap.toml',
+      '[nodes.n2.kernel]\nvm.a = 1\n[nodes."n[1-2]".kernel]\nvm.a = 10\nvm.b = 1\n[nodes."n[2-3]".kernel]\nvm.b = 2\n',
+    );
+    const before = await entryCount();
+    await done('apply --prune', site);
+    expect(await entryCount()).toBe(before + 1);
+    expect([await booted('n1', 'kernel'), await booted('n2', 'kernel')]).toEqual([
+      { 'vm.a': '10', 'vm.b': '1' },
+      { 'vm.a': '1', 'vm.b': '2' },
+    ]);
+    expect(await done('apply --prune --plan', site)).toBe('nothing to change\n');
+    await done(`rollback --change ${String(before)}`);
+    expect(await booted('n2', 'kernel')).toEqual({});
+  });
+
+  test('prunes what was deleted from this site, and leaves what others have set', async () => {
+    await done(
+      'apply',
+      file('pruned.toml', '[nodes."n[4-5]".files."/etc/sudoers.d/vendor"]\ncontent = "vendor"\n'),
+    );
+    await done('apply', file('other.toml', '[nodes.n5.services]\nsshd = "enabled"\n'));
+    await done('set kernel vm.manual 1 --node n4');
+    await done('apply --prune', file('pruned.toml', '[nodes.n4]\n'));
+    expect([await booted('n4', 'files'), await booted('n5', 'files')]).toEqual([{}, {}]);
+    expect([await booted('n4', 'kernel'), await booted('n5', 'services')]).toEqual([
+      { 'vm.manual': '1' },
+      { 'sshd.service': 'enabled' },
+    ]);
+  });
+
+  test('a subscriber gets one update with the whole effect on its node, also after a long absence', async () => {
+    const from = await entryCount();
+    await done(
+      'apply',
+      file(
+        'watched.toml',
+        'vclusters.watched = { nodes = "w[1-2]", kernel."vm.a" = 1 }\ngroups.some = { nodes = "w1", kernel."vm.b" = 2 }\nnodes.w2.kernel."vm.c" = 3\n',
+      ),
+    );
+    await done('set kernel vm.b 4 --group some');
+    await done('set kernel vm.d 5 --node w1');
+    const client = new JournalClient({ endpoints: [...journal.endpoints] });
+    const firstThree = async (): Promise<unknown> => {
+      const updates: unknown[] = [];
+      for await (const change of client.watch({ node: 'w1' }, { from }))
+        if (
+          updates.push(
+            JSON.stringify(change)
+              .match(/vm\.\w/gu)
+              ?.join(),
+          ) === 3
+        )
+          break;
+      return updates;
+    };
+    expect(await firstThree()).toEqual(['vm.a,vm.b', 'vm.b', 'vm.d']);
+    await Promise.all(
+      Array.from({ length: 300 }, (_, at) =>
+        client.commit({ node: 'n30' }, { kernel: { 'vm.noise': String(at) } }),
+      ),
+    );
+    expect(await firstThree()).toEqual(['vm.a,vm.b', 'vm.b', 'vm.d']);
+    client.close();
+  });
+});
+
+test('values follow the nodes of a group, in the order of the groups', async () => {
+  await done('group set gpu n10 --order 2');
+  await done('group set rack n[10-11] --order 1');
+  await done('set kernel vm.pages 4096 --group gpu');
+  await done('set kernel vm.pages 7 --group rack');
+  await done('group set gpu n11');
+  expect([await booted('n10', 'kernel'), await booted('n11', 'kernel')]).toEqual([
+    { 'vm.pages': '7' },
+    { 'vm.pages': '4096' },
+  ]);
+  expect(await done('node show n11')).toMatch(/groups +rack, gpu/u);
+  await done('unset kernel vm.pages --group gpu');
+  expect(await booted('n11', 'kernel')).toEqual({ 'vm.pages': '7' });
+  expect(failureLine(await run('set kernel vm.pages 1 --group gpus'))).toContain('there is no group "gpus"');
+});
+
+test('nodes with their own addresses follow the other attributes of their virtual cluster', async () => {
+  await done('node assign a[1-12] net --create');
+  await run('set network eth0 --vcluster net', 'mtu=9000 gateway=10.0.3.254');
+  await done('apply', file('addresses.toml', '[nodes."a[1-10]".network]\neth0 = "ip=10.0.0.[1-10]/22"\n'));
+  await done('set network eth0 ip=10.0.0.[11-12]/22 --node a[11-12]');
+  await done('set network eth0 gateway=10.0.3.1 --vcluster net');
+  for (const number of [2, 10, 12])
+    expect(await booted(`a${String(number)}`, 'network')).toEqual({
+      eth0: `mtu=9000 gateway=10.0.3.1 ip=10.0.0.${String(number)}/22`,
+    });
+  expect(failureLine(await run('set network eth0 ip=10.0.0.2/22 --node a3'))).toContain(
+    'a[2-3] would all have the address 10.0.0.2',
+  );
+  expect(failureLine(await run('set network eth0 ip=10.0.0.[1-3]/22 --node a[1-2]'))).toContain(
+    'has 3 addresses',
+  );
+});
+
+describe('a value that a node would not get', () => {
+  test.each([
+    'set services slurmd started',
+    'set services slurmd Enabled --dry-run',
+    'set network eth1 ip=10.0.0.4',
+  ])('is refused if it is malformed: %s', async (line) => {
+    const before = await entryCount();
+    expect((await run(`${line} --node n20`)).code).toBe(2);
+    expect(await entryCount()).toBe(before);
+  });
+
+  test('is named with the reason and the nodes, before and after the commit', async () => {
+    await done('apply', file('variable.toml', 'nodes.n21.variables.controller = "head"\n'));
+    const warning = /^warning: files \/etc\/t: not in the boot archive of n22: .*variables\.controller/u;
+    const line = 'set files /etc/t --template --content {{variables.controller}} --node n[21-22]';
+    for (const each of [`${line} --dry-run`, line, 'boot n22', 'node show n22'])
+      expect((await run(each)).stderr, each).toMatch(warning);
+    await done('boot n21');
+  });
+
+  test('is refused if a hash would hide the content that the node gets now', async () => {
+    await done('set files /etc/issue --content hello --vcluster compute');
+    const captured = file(
+      'captured.json',
+      JSON.stringify({ files: [{ action: 'Add', key: '/etc/issue', value: `sha256:${'0'.repeat(64)}` }] }),
+    );
+    expect(failureLine(await run('commit --node n23 -f', captured))).toContain(
+      'node n23 would lose /etc/issue',
+    );
+    expect((await run('commit --node n23 --force -f', captured)).code).toBe(0);
+  });
+});
+
+describe('check', () => {
+  const check = (name: string, text: string, ...flags: readonly string[]): Promise<CliResult> =>
+    runHere(['check', file(name, text), ...flags], { env: { PACT_ENDPOINT: '127.0.0.1:1' } });
+
+  test.each([
+    [
+      'a.toml',
+      '[nodes.n1.files."/etc/a"]\ncontent = "a"\n[nodes.n2.files."/etc/a"]\ncontent = "a"\n\nmode = "0684"\n',
+      'nodes n2: files /etc/a: mode: expected an octal mode such as "0644", but found "0684" (line 6)',
+    ],
+    [
+      'a.yaml',
+      'groups:\n  gpu:\n    services:\n      sshd: enabled\n      slurmd: started\n',
+      'but found "started"; an enabled unit starts at boot (line 5)',
+    ],
+    ['a.json', '{"vclusters": {\n"a": {"nodes": "n[2-1]"}}}', '(line 2)'],
+    ['b.toml', 'vclusters.a.nodes = "n1"\nvclusters.b.nodes = "n1"\n', 'n1 is in the virtual cluster a too'],
+    ['c.toml', 'groups.a.nodes = "@b"\ngroups.b.nodes = "@a"\n', 'refers to itself'],
+  ])('refuses %s without a server, and says where', async (name, text, message) => {
+    const result = await check(name, text);
+    expect(result.code).toBe(2);
+    expect(failureLine(result)).toContain(message);
+  });
+
+  test('warns of items that a node would not get, and fails for them with --strict', async () => {
+    const text =
+      'vclusters.a = { nodes = "n[1-3]", files."/etc/r" = { content = "{{variables.rack}}", template = true } }\nnodes.n2.variables.rack = 7\n';
+    expect(await check('lacking.toml', text)).toMatchObject({
+      code: 0,
+      stderr: expect.stringContaining('of n[1,3]') as string,
+    });
+    expect((await check('lacking.toml', text, '--strict')).code).toBe(4);
+  });
+});
