@@ -33,7 +33,7 @@ import {
   policy,
   stream,
 } from '@pact-journal/journal-proto';
-import type { Change, JournalView } from '@pact-journal/journal-state';
+import type { Change, JournalView, NewConfigEntry } from '@pact-journal/journal-state';
 import {
   GLOBAL,
   assigning,

@@ -144,8 +144,14 @@ export function committing(change: Change, view: JournalView): readonly CallTarg
   return [...ofChange(change, view), ...former];
 }
 
-export const changeIn = ({ change }: { readonly change: Uint8Array }): Change =>
-  parseChange(fromJson(change, 'change'));
+/** The action and the targets both need the change, and a large one takes long to parse. */
+const parsedChanges = new WeakMap<Uint8Array, Change>();
+
+export function changeIn({ change }: { readonly change: Uint8Array }): Change {
+  const parsed = parsedChanges.get(change) ?? parseChange(fromJson(change, 'change'));
+  parsedChanges.set(change, parsed);
+  return parsed;
+}
 
 /** Returns the targets of an entry that a client sends as JSON. A rollback restores the configuration after its parent. */
 export const ofEntry = (

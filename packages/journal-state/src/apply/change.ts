@@ -2,7 +2,13 @@
 import { canonicalJson } from '../canonical.ts';
 import { partsOf } from '../config/change-parts.ts';
 import { JournalStateError } from '../errors.ts';
-import { GROUP_SCOPES_MAX, GROUPS_MAX, LISTED_ITEMS_MAX, VCLUSTERS_MAX } from '../limits.ts';
+import {
+  GROUP_SCOPES_MAX,
+  GROUPS_MAX,
+  LISTED_ITEMS_MAX,
+  LISTED_NODES_MAX,
+  VCLUSTERS_MAX,
+} from '../limits.ts';
 import { deltaSize } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
@@ -92,7 +98,10 @@ function checkSize(tables: Tables, { groups, moves, values }: Change): void {
   checkAtMost(items, LISTED_ITEMS_MAX, 'items in one change');
   const listed = [...moves, ...groups].flatMap(({ nodes }) => nodes ?? []);
   checkAtMost(listed.length, LISTED_ITEMS_MAX, 'moved and grouped nodes in one change');
-  checkNames(tables, [...new Set([...listed, ...values.flatMap(({ scope }) => nodesIn(scope))])]);
+  const names = [...new Set([...listed, ...values.flatMap(({ scope }) => nodesIn(scope))])];
+  // A member does nothing else while it applies the change. More nodes could cause an election.
+  checkAtMost(names.length, LISTED_NODES_MAX, 'nodes in one change');
+  checkNames(tables, names);
 
   const scopes = values.flatMap(({ scope }) => (scope === 'Global' ? [] : [scope]));
   const vclusters = [

@@ -3,6 +3,7 @@ import {
   deltaSize,
   ENTRY_SIZE_BYTES_MAX,
   LISTED_ITEMS_MAX,
+  LISTED_NODES_MAX,
   nodesIn,
   packParts,
 } from '@pact-journal/journal-state';
@@ -11,9 +12,6 @@ import type { Plan } from './present.ts';
 
 /** Leaves room for the author, the message and the other fields of an entry. */
 const CHANGE_SIZE_BYTES_MAX = ENTRY_SIZE_BYTES_MAX - 80 * 1024;
-
-/** A member does nothing else while it applies a change. With more nodes, that could cause an election. */
-const CHANGE_NODES_MAX = 40_000;
 
 /** Returns one change, or several if the plan is too large for one entry. The moves come first. */
 export function changesOf({ groups, moves, parts }: Plan): readonly Change[] {
@@ -37,7 +35,7 @@ export function changesOf({ groups, moves, parts }: Plan): readonly Change[] {
       batch === undefined ||
       batch.bytes + bytes > CHANGE_SIZE_BYTES_MAX ||
       batch.items + items > LISTED_ITEMS_MAX ||
-      count > CHANGE_NODES_MAX
+      count > LISTED_NODES_MAX
     )
       batches.push((batch = { pieces: [], nodes: new Set(), bytes: 0, items: 0 }));
     batch.pieces.push(piece);

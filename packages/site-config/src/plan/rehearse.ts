@@ -1,10 +1,6 @@
 /** Tries a plan on a draft of the journal, and translates the result to boot files as a member would. */
-import {
-  ArchiveCheck,
-  parseInterface,
-  type OmittedItem,
-} from '@pact-journal/boot-files/internal/translation';
-import { foldNames, formatScope, NO_VCLUSTER } from '@pact-journal/journal-state';
+import { ArchiveCheck, parseInterface, type OmittedItem } from '@pact-journal/boot-files/internal/translation';
+import { foldNames, formatScope, NO_VCLUSTER, nodesIn } from '@pact-journal/journal-state';
 import type {
   ChangePart,
   ComputeNodeId,
@@ -167,7 +163,10 @@ function sharedAddresses(
   const users = new Map<string, ComputeNodeId[]>();
   if (groups.length + moves.length === 0 && parts.every(({ delta }) => delta.network.length === 0))
     return users;
-  for (const { node_id } of draft.nodes())
+  for (const node_id of new Set([
+    ...nodesOf(draft, 'Global'),
+    ...parts.flatMap(({ scope }) => nodesIn(scope)),
+  ]))
     for (const [name, item] of interfacesOf(draft, node_id)) {
       const parsed = parseInterface(name, item);
       for (const [address = ''] of typeof parsed === 'string'
