@@ -1,17 +1,15 @@
-import { applyEnvelope, checkCommand, validationError } from './apply/apply.ts';
+import { applyEncoded, applyEnvelope, checkCommand } from './apply/apply.ts';
 import { proposedType } from './apply/approval.ts';
 import { findRequest, requestOf } from './apply/requests.ts';
 import { replacingEntry } from './apply/replace.ts';
 import { withStoredSpellings } from './apply/spelling.ts';
 import { wholeEntry } from './apply/modify.ts';
-import { NO_CHANGES } from './apply/outcome.ts';
 import type { ApplyOutcome } from './apply/outcome.ts';
 import type { Sha256 } from './canonical.ts';
 import { EffectiveConfigs, toEnd } from './config/effective.ts';
 import { resolveKey } from './config/resolve.ts';
 import { NodeDeltas } from './config/node-delta.ts';
 import { driftedNodes, withAssignment, type DriftedNode } from './deprecated.ts';
-import { readCommand } from './parse/command.ts';
 import { declarations } from './query/declarations.ts';
 import type { Declaration } from './query/declarations.ts';
 import { findEntries, findOperations } from './query/entries.ts';
@@ -129,13 +127,7 @@ export class JournalState implements JournalView {
   /** Applies the bytes of `encodeCommand`. Bytes that are not JSON are refused as `malformed`. */
   applyBytes(bytes: Uint8Array): ApplyOutcome {
     this.#digest = undefined;
-    let read: unknown;
-    try {
-      read = readCommand(bytes);
-    } catch (error) {
-      return { result: validationError(error), changes: NO_CHANGES, repeated: false };
-    }
-    return withAssignment(applyEnvelope(this.#tables, read, 0));
+    return withAssignment(applyEncoded(this.#tables, bytes));
   }
 
   /**

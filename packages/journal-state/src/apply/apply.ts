@@ -3,7 +3,7 @@ import { formatHash } from '../canonical.ts';
 import { JournalStateError } from '../errors.ts';
 import { CURSORS_MAX, OVERLAY_SIZE_BYTES_MAX } from '../limits.ts';
 import { sameOperation } from '../log/operation-log.ts';
-import { parseCommand, parseRules, rulesFor } from '../parse/command.ts';
+import { parseCommand, parseRules, readCommand, rulesFor } from '../parse/command.ts';
 import { isRecord, refuse, timestamp } from '../parse/fields.ts';
 import { payerOf } from '../tables/history-usage.ts';
 import { keptResult } from '../tables/requests.ts';
@@ -98,6 +98,17 @@ export function applyEnvelope(tables: Tables, json: unknown, rules: number | und
     tables.rules = RULES_NEWEST;
   }
   return hasNoOverlays ? { ...outcome, changes: { ...outcome.changes, staleOverlays: 'all' } } : outcome;
+}
+
+/** Applies the bytes of `encodeCommand`. Without a version of the rules in them, they are from version 0. */
+export function applyEncoded(tables: Tables, bytes: Uint8Array): ApplyOutcome {
+  let json: unknown;
+  try {
+    json = readCommand(bytes);
+  } catch (error) {
+    return { result: validationError(error), changes: NO_CHANGES, repeated: false };
+  }
+  return applyEnvelope(tables, json, 0);
 }
 
 /** Older members refuse a command that changes several nodes. So its version must be newer. */

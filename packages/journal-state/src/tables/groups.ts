@@ -75,7 +75,7 @@ export class GroupTable {
   }
 
   /** Without an order, the group keeps the one that it has. */
-  set({ name, nodes, order = this.at(name).order }: NodeGroup, sequence: number): void {
+  set({ name, nodes, order = this.at(name).order }: NodeGroup, sequence = 0): void {
     const version = { name, nodes: [...(nodes ?? [])], order, sequence };
     const versions = this.#versions.get(name) ?? [];
     versions.push(version);
@@ -86,7 +86,7 @@ export class GroupTable {
   }
 
   /** Takes removed nodes out of their groups. Groups without nodes end. */
-  forget(removed: readonly ComputeNodeId[], sequence: number): void {
+  forget(removed: readonly ComputeNodeId[], sequence = 0): void {
     if (this.#present.size === 0) return;
     const gone = new Set(removed);
     for (const { name, nodes } of [...this.#present.values()]) {
