@@ -1,6 +1,6 @@
 /** Files with contents: from the folder of an administrator to a node. */
 import { createHash } from 'node:crypto';
-import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -90,6 +90,18 @@ test('a secret needs to be marked', async () => {
   expect(failureLine(await run(commit))).toContain('--allow-secret');
   await output(...commit, '--allow-secret');
   expect(await output('file', 'get', '/etc/db.conf', '--node', 'n1')).toContain('hunter2');
+});
+
+test('an administrator can say that a file is no secret, and the export says it too', async () => {
+  const set = ['set', 'files', '/etc/demo', '--content', 'user = demo\npassword = demo', '--node', 'n2'];
+  expect(failureLine(await run(set))).toContain('because of line 2');
+  await output(...set, '--no-secret');
+  const toml = written('guest.toml', '[files."/etc/guest"]\ncontent = "password = guest"\nsecret = false\n');
+  await output('commit', '--node', 'n2', '-f', toml, '--allow-secret');
+  await output('export', join(folder, 'public'));
+  const site = readFileSync(join(folder, 'public', 'site.toml'), 'utf8');
+  expect(site).toMatch(/\/etc\/demo"\nsecret = false\n/u);
+  expect(site).toMatch(/\/etc\/guest"\nsecret = false\n/u);
 });
 
 test.each(['set', 'commit', 'apply'])(

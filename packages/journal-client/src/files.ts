@@ -32,9 +32,15 @@ export class FileCalls extends ClusterCalls {
     author: Identity,
     options: StoreContentOptions = {},
   ): Promise<string> {
-    const { path = '', secret = false, ...others } = options;
+    const { path = '', secret = false, notSecret = false, ...others } = options;
     const doing = `storing the content of ${path || 'a file'}`;
-    const request = { content: Buffer.from(content), author: identityToWire(author), path, secret };
+    const request = {
+      content: Buffer.from(content),
+      author: identityToWire(author),
+      path,
+      secret,
+      notSecret,
+    };
     // A second attempt changes nothing, so it can be repeated like a read.
     const call = { ...others, doing, repeat: 'read' } as const;
     return await this.#calls.unary(files.storeContent, request, call, ({ hash }) => hash);

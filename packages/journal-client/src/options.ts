@@ -122,6 +122,8 @@ export interface StoreContentOptions extends CallOptions {
    * is refused.
    */
   readonly secret?: boolean;
+  /** Stores a content as public although it looks like a secret. `secret` overrides it. */
+  readonly notSecret?: boolean;
 }
 
 export interface ResolvedClientOptions extends Required<Omit<JournalClientOptions, 'token'>> {

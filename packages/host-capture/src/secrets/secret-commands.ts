@@ -43,12 +43,12 @@ const CHECKS = PASSWORD_OPTIONS.map(({ command, option, before = '' }) => ({
 const PIPED =
   /\becho[ \t]+(?:-\w+[ \t]+)?["']?(?![$"'\s])[^|\n]{1,200}\|[ \t]*(?:sudo[ \t]+-\w*S|(?:\/\S{1,100}\/)?chpasswd|passwd[ \t]+--stdin|kinit)\b/gu;
 
-/** Returns true if a command in the text gets a password as an argument, or from `echo`. */
-export function hasPasswordArgument(text: string): boolean {
+/** Returns the offset of a command that gets a password as an argument, or from `echo`. */
+export function findPasswordArgument(text: string): number | undefined {
   for (const { index, groups: { command = '', options = '' } = {} } of text.matchAll(INVOCATION)) {
     const found = CHECKS.some((check) => check.command.test(command) && check.options.test(options));
-    if (found && !isCommentAt(text, index)) return true;
+    if (found && !isCommentAt(text, index)) return index;
   }
-  for (const { index } of text.matchAll(PIPED)) if (!isCommentAt(text, index)) return true;
-  return false;
+  for (const { index } of text.matchAll(PIPED)) if (!isCommentAt(text, index)) return index;
+  return undefined;
 }

@@ -8,24 +8,27 @@ const VARIABLES = '/etc/pact/variables/';
 const STEP_BYTES = 32 * 1024;
 
 /**
- * Returns true if the name or the content of a file shows that it is secret. Searches in steps, so that other work can
- * run between them. `path`: absolute, or empty if it is unknown.
+ * Returns what shows that a file is secret, such as `line 3` or `its name`, and undefined for other files. Searches in steps,
+ * so that other work can run between them. `path`: absolute, or empty if it is unknown.
  */
-export function* secretSteps(path: string, content: Uint8Array): Generator<void, boolean, undefined> {
-  if (path !== '' && (isSecretName(path) || isKeyFile(path, content))) return true;
+export function* secretSteps(
+  path: string,
+  content: Uint8Array,
+): Generator<void, string | undefined, undefined> {
+  const isNamed = path !== '' && (isSecretName(path) || isKeyFile(path, content));
   const scanner = new SecretScanner();
   // Templates insert a variable where its name no longer shows that it is secret.
   if (path.startsWith(VARIABLES)) scanner.update(Buffer.from(`${path.slice(VARIABLES.length)} = `));
   for (let at = 0; at < content.length; at += STEP_BYTES) {
     scanner.update(content.subarray(at, at + STEP_BYTES));
-    if (scanner.found) return true;
+    if (scanner.found) return `line ${String(scanner.line)}`;
     yield;
   }
-  return false;
+  return isNamed ? 'its name' : undefined;
 }
 
 /** Like `secretSteps`, but runs all steps at once. */
-export function isSecretFile(path: string, content: Uint8Array): boolean {
+export function signOfSecret(path: string, content: Uint8Array): string | undefined {
   const steps = secretSteps(path, content);
   for (;;) {
     const step = steps.next();
@@ -33,7 +36,8 @@ export function isSecretFile(path: string, content: Uint8Array): boolean {
   }
 }
 
-/** Returns the reason to refuse a content that looks like a secret. */
-export const secretRefusal = (path: string): string =>
-  `${path || 'the file'} looks like a secret, such as a private key or a password: ` +
-  '--allow-secret stores it, and only administrators and its nodes can read it';
+/** Returns the reason to refuse a content that looks like a secret. `sign` comes from `secretSteps`. */
+export const secretRefusal = (path: string, sign: string): string =>
+  `${path || 'the file'} looks like a secret, such as a private key or a password, because of ${sign}: ` +
+  '--allow-secret stores it, and only administrators and its nodes can read it; ' +
+  'if it is no secret, use "set --no-secret" or secret = false';

@@ -17,7 +17,11 @@ const SECRET_NAMES: readonly RegExp[] = [
 /**
  * The list of accounts and the settings of the program passwd. Every machine has them, and they contain no passwords.
  */
-const HARMLESS_PASSWD = /^\/etc\/(?:passwd|(?:pam\.d|cron\.\w+|apparmor\.d|default)\/.*)$/u;
+const HARMLESS_PASSWD =
+  /^\/etc\/(?:passwd|(?:security\/)?passwdqc\.conf|(?:pam\.d|sudoers\.d|authselect|cron\.\w+|apparmor\.d|default)\/.*)$/u;
+
+/** Each file in these folders has rules, whatever its name is. */
+const RULES_FOLDER = /^\/etc\/(?:pam\.d|sudoers\.d|authselect)\//u;
 
 /** Suffixes of copies. */
 const COPY_SUFFIX =
@@ -49,7 +53,7 @@ export function isKeyFile(path: string, content: Uint8Array): boolean {
   if (text === undefined) return !OPENPGP_PUBLIC.has(content[0]);
   const [line = '', ...others] = text.split('\n').filter((each) => !/^\s*(?:#.*)?$/u.test(each));
   if (line === '' || others.length > 0 || PUBLIC_KEY.test(line)) return false;
-  return !(SETTINGS_NAME.test(name) && /\S[\s=:]+\S/u.test(line));
+  return !((SETTINGS_NAME.test(name) || RULES_FOLDER.test(path)) && /\S[\s=:]+\S/u.test(line));
 }
 
 /** Returns undefined for binary data. */

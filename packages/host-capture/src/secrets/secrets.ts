@@ -3,7 +3,7 @@
  * completely. Its hash would allow readers of the journal to guess a short secret, and entries are never deleted.
  */
 import { isComment, lineAround } from '../lines.ts';
-import { hasPasswordArgument } from './secret-commands.ts';
+import { findPasswordArgument } from './secret-commands.ts';
 
 /** Patterns of secrets. They match text with one byte per character. */
 const SECRET_CONTENT: readonly RegExp[] = [
@@ -108,39 +108,77 @@ const OVERLAP_BYTES = 4096;
 /** Searches a file in chunks, with little memory. */
 export class SecretScanner {
   #tail = '';
-  #found = false;
+  /** The number of the line in which the tail begins. */
+  #tailLine = 1;
+  #line: number | undefined;
   /** UTF-16 has a zero byte in each character of English text. */
   #isUtf16: boolean | undefined;
 
   get found(): boolean {
-    return this.#found;
+    return this.#line !== undefined;
+  }
+
+  /** The number of a line with a secret. */
+  get line(): number | undefined {
+    return this.#line;
   }
 
   update(chunk: Uint8Array): void {
-    if (this.#found) return;
+    if (this.found) return;
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength).toString('latin1');
     this.#isUtf16 ??= /^(?:\xff\xfe|\xfe\xff)/u.test(bytes);
     const text = this.#tail + (this.#isUtf16 ? bytes.replaceAll('\0', '') : bytes);
-    this.#found = hasSecret(text);
+    const offset = findSecret(text);
+    if (offset !== undefined) this.#line = this.#tailLine + lineEnds(text.slice(0, offset + 1));
     this.#tail = text.slice(-OVERLAP_BYTES);
+    this.#tailLine += lineEnds(text.slice(0, -OVERLAP_BYTES));
   }
 }
 
+const lineEnds = (text: string): number => text.split('\n').length - 1;
+
 /** Returns true if the text contains a private key, a password hash, a token or a password. */
-export function hasSecret(text: string): boolean {
-  if (SECRET_CONTENT.some((pattern) => pattern.test(text))) return true;
-  if (SECRET_DIRECTIVE.test(text) || hasPasswordArgument(text)) return true;
+export const hasSecret = (text: string): boolean => findSecret(text) !== undefined;
+
+function findSecret(text: string): number | undefined {
+  for (const pattern of [...SECRET_CONTENT, SECRET_DIRECTIVE]) {
+    const offset = text.search(pattern);
+    if (offset >= 0) return offset;
+  }
+  return findPasswordArgument(text) ?? findAssignment(text);
+}
+
+function findAssignment(text: string): number | undefined {
   for (const match of text.matchAll(SECRET_ASSIGNMENT)) {
     const { name = '', sign, value = '' } = match.groups ?? {};
     if (ORDINARY_WORD.test(name) || !isSecretValue(value, name, sign)) continue;
     const line = lineAround(text, match.index, match[0].length);
-    if (isComment(line)) continue;
+    if (isComment(line) || isSystemKeyword(line, name, sign?.trim())) continue;
     // Skip the end of a type or a path, such as application/x-token.
     if (sign === undefined && text[match.index - 1] === '/') continue;
     if (sign === undefined && !isDirective(line, match[0]) && !isFlag(line, name)) continue;
-    return true;
+    return match.index;
   }
-  return false;
+  return undefined;
+}
+
+/** A rule of pam.d(5) with its module. */
+const PAM_RULE = /^[ \t]*-?(?:auth|account|password|session)[ \t].*\.so(?:\s|$)/i;
+
+/** A database of nsswitch.conf(5) with a well-known source among its sources. */
+const NSS_DATABASE =
+  /^[ \t]*passwd[ \t]*:(?:[^#]*[ \t\]])?(?:files|sss|ldap|nis|compat|systemd|winbind|slurm|cache|altfiles|extrausers)(?:\s|$)/;
+
+/** A rule of sudoers(5), a continued line of it, or its settings. */
+const SUDO_RULE =
+  /=.*\b(?:NO)?PASSWD[ \t]*:|\bNOPASSWD[ \t]*:|\([^)]*\)[ \t]*PASSWD[ \t]*:|^[ \t]*(?:Defaults|Cmnd_Alias)\b/;
+
+/** Returns true if the name is a keyword or a program in a file of PAM, NSS or sudo, which assigns nothing. */
+function isSystemKeyword(line: string, name: string, sign: string | undefined): boolean {
+  // pam_passwdqc counts the words of a passphrase.
+  if (sign?.includes('=') === true) return /^passphrase=\d$/.test(line);
+  if (PAM_RULE.test(line) || (name === 'passwd' && NSS_DATABASE.test(line))) return true;
+  return /^(?:(?:NO)?PASSWD|passwd|rootpw)$/.test(name) && SUDO_RULE.test(line);
 }
 
 function isSecretValue(quoted: string, name: string, sign: string | undefined): boolean {

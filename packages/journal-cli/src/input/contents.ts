@@ -15,6 +15,6 @@ export async function storeContents(
   contents: readonly MissingFile[],
   author: Identity,
 ): Promise<void> {
-  for (const { content, path, secret = false } of contents)
-    await journal.storeContent(content, author, { path, secret });
+  for (const { content, path, secret = false, notSecret = false } of contents)
+    await journal.storeContent(content, author, { path, secret, notSecret });
 }

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { canonicalKey, FILE_CONTENT_SIZE_BYTES_MAX, templateProblem } from '@pact-journal/journal-state';
-import { isSecretFile, secretRefusal } from '@pact-journal/host-capture/internal/secrets';
+import { secretRefusal, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { SiteConfigError } from '../errors.ts';
 import { FILE_FIELDS } from './fields/kinds.ts';
 import { isTable, parseFields, refuse, type Table } from './fields/values.ts';
@@ -18,6 +18,8 @@ interface FileOptions {
 
 interface NewFile extends FileOptions {
   readonly content: Uint8Array;
+  /** The author has written `secret = false`. */
+  readonly notSecret?: boolean;
 }
 
 export interface MissingFile extends NewFile {
@@ -97,9 +99,10 @@ export class NewFiles {
   /** Returns the contents to store. Throws if one of them looks like a secret. */
   async checked(journal: ContentHolder): Promise<readonly MissingFile[]> {
     const missing = await this.missing(journal);
-    for (const { content, secret, ...file } of missing)
-      if (secret !== true && looksSecret(file, content))
-        throw new SiteConfigError('looksSecret', secretRefusal(file.path));
+    for (const { content, secret, notSecret, ...file } of missing) {
+      const sign = secret === true || notSecret === true ? undefined : looksSecret(file, content);
+      if (sign !== undefined) throw new SiteConfigError('looksSecret', secretRefusal(file.path, sign));
+    }
     return missing;
   }
 
@@ -114,7 +117,11 @@ export class NewFiles {
     const { content: _content, source: _source, secret: _secret, ...rest } = file;
     return {
       ...rest,
-      hash: this.#add(bytes, { path: canonicalKey('files', path), template, secret }, where),
+      hash: this.#add(
+        bytes,
+        { path: canonicalKey('files', path), template, secret: file['secret'] === null ? undefined : secret },
+        where,
+      ),
     };
   }
 
@@ -123,21 +130,22 @@ export class NewFiles {
     const problem = options.template === true ? templateProblem(content) : undefined;
     if (problem !== undefined) throw new SiteConfigError('invalidInput', `${where}: ${problem}`);
     const hash = `sha256:${createHash('sha256').update(content).digest('hex')}`;
+    const notSecret = options.secret === false || this.#files.get(hash)?.notSecret === true;
     const isSecret =
       options.secret === true ||
       this.#files.get(hash)?.secret === true ||
-      (this.#allowSecret && looksSecret(options, content));
+      (this.#allowSecret && !notSecret && looksSecret(options, content) !== undefined);
     const secret = isSecret && content.length > 0;
-    this.#files.set(hash, { ...options, content, secret });
+    this.#files.set(hash, { ...options, content, secret, notSecret });
     return hash;
   }
 }
 
 /** A template with `password = {{variables.x}}` shows the variable to everybody who can read the file. */
-function looksSecret({ path, template }: FileOptions, content: Uint8Array): boolean {
-  if (template !== true) return isSecretFile(path, content);
+function looksSecret({ path, template }: FileOptions, content: Uint8Array): string | undefined {
+  if (template !== true) return signOfSecret(path, content);
   const text = Buffer.from(content).toString('latin1');
-  return isSecretFile(path, Buffer.from(text.replaceAll(/\{\{\s*variables\.[^}]*\}\}/gu, 'value'), 'latin1'));
+  return signOfSecret(path, Buffer.from(text.replaceAll(/\{\{\s*variables\.[^}]*\}\}/gu, 'value'), 'latin1'));
 }
 
 function readSource(path: string, where: string): Uint8Array {

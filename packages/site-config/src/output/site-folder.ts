@@ -1,6 +1,7 @@
 /** Writes what a journal declares as a site: `site.toml`, and the contents of its files below `files/`. */
 import { isUtf8 } from 'node:buffer';
 import { foldNames, type ComputeNodeId, type StateDelta } from '@pact-journal/journal-state';
+import { signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { documentOf } from '../input/configuration.ts';
 import { isTable, type Table } from '../input/fields/values.ts';
 import { VARIABLES_FOLDER } from '../input/variables.ts';
@@ -105,14 +106,15 @@ class Sources {
         content !== undefined && isUtf8(content)
           ? /^([^\p{Cc}]*)\n$/u.exec(Buffer.from(content).toString())?.[1]
           : undefined;
+      const isDoubted = secret || (content !== undefined && signOfSecret(path, content) !== undefined);
       if (content === undefined) files.set(path, file);
-      else if (/^[\w-]+$/u.test(name) && line !== undefined && !secret && Object.keys(fields).length === 0)
+      else if (/^[\w-]+$/u.test(name) && line !== undefined && !isDoubted && Object.keys(fields).length === 0)
         variables.set(name, line);
       else
         files.set(path, {
           source: this.#store(String(hash), `/files/${folder}${path}`, { content, secret }),
           ...fields,
-          ...(secret ? { secret } : {}),
+          ...(isDoubted ? { secret } : {}),
         });
     }
     return {

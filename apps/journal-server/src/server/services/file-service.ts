@@ -46,8 +46,9 @@ export function fileService({
         throw invalid(
           `content: has ${String(content.length)} bytes, but a file can have only ${String(FILE_CONTENT_SIZE_BYTES_MAX)}`,
         );
-      if (!secret && (await runWithPauses(secretSteps(path, content))))
-        throw invalid(`content: ${secretRefusal(path)}`);
+      const sign =
+        secret || request.notSecret === true ? undefined : await runWithPauses(secretSteps(path, content));
+      if (sign !== undefined) throw invalid(`content: ${secretRefusal(path, sign)}`);
       const command = {
         type: 'StoreContent',
         author: author ?? identityFromWire(request.author),

@@ -56,7 +56,8 @@ export function register(program: Command, context: CliContext): void {
     .option('--content <text>', 'the new content itself (files only)')
     .option('--template', 'the content has names such as {{node.name}} (files only)')
     .option('--force', 'accept a value that no node can use')
-    .option('--secret', 'only administrators and nodes with the file can read the new content');
+    .option('--secret', 'only administrators and nodes with the file can read the new content')
+    .option('--no-secret', 'the new content is public, although it looks like a secret');
   addSecretOption(command);
   addChangeOptions(command);
   command.action(async (kind: DeltaKind, key: string, text: string | undefined, flags: SetFlags) => {

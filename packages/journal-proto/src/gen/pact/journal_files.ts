@@ -35,6 +35,8 @@ export interface StoreContentRequest {
   secret: boolean;
   /** The path that the file will have, if it is known. Some names show that a file is secret. */
   path: string;
+  /** The author states that the content is no secret, so the server does not refuse it for its looks. */
+  notSecret?: boolean | undefined;
 }
 
 /** The result of StoreContent. */
@@ -96,7 +98,7 @@ export interface GetContentsResponse {
 }
 
 function createBaseStoreContentRequest(): StoreContentRequest {
-  return { content: new Uint8Array(0), author: undefined, secret: false, path: "" };
+  return { content: new Uint8Array(0), author: undefined, secret: false, path: "", notSecret: undefined };
 }
 
 export const StoreContentRequest: MessageFns<StoreContentRequest> = {
@@ -112,6 +114,9 @@ export const StoreContentRequest: MessageFns<StoreContentRequest> = {
     }
     if (message.path !== "") {
       writer.uint32(34).string(message.path);
+    }
+    if (message.notSecret !== undefined) {
+      writer.uint32(40).bool(message.notSecret);
     }
     return writer;
   },
@@ -161,6 +166,14 @@ export const StoreContentRequest: MessageFns<StoreContentRequest> = {
             message.path = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.notSecret = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -184,6 +197,7 @@ export const StoreContentRequest: MessageFns<StoreContentRequest> = {
       : undefined;
     message.secret = object.secret ?? false;
     message.path = object.path ?? "";
+    message.notSecret = object.notSecret ?? undefined;
     return message;
   },
 };
