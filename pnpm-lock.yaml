@@ -78,6 +78,9 @@ catalogs:
     commander:
       specifier: 15.1.0
       version: 15.1.0
+    csv-parse:
+      specifier: 7.0.3
+      version: 7.0.3
     dependency-cruiser:
       specifier: 18.7.2
       version: 18.7.2
@@ -775,6 +778,9 @@ importers:
       '@pact-journal/journal-state':
         specifier: workspace:^
         version: link:../journal-state
+      csv-parse:
+        specifier: 'catalog:'
+        version: 7.0.3
       fastest-levenshtein:
         specifier: 'catalog:'
         version: 1.0.16
@@ -2373,6 +2379,9 @@ packages:
   cross-spawn@7.0.6:
     resolution: {integrity: sha512-uV2QOWP2nWzsy2aMp8aRibhi9dlzF5Hgh5SHaB9OiTGEyDTiJJyx0uy51QXdyWbtAHNua4XJzUKca3OzKUd3vA==}
     engines: {node: '>= 8'}
+
+  csv-parse@7.0.3:
+    resolution: {integrity: sha512-YFd3QM/yo17vH91L1IOZuvl09zM0zEEtdfTcOCKWcMdM++MNaQSyp09slXyFCLaPXvHstQFx/xC8myiFHSMUvw==}
 
   dateformat@4.6.3:
     resolution: {integrity: sha512-2P0p0pFGzHS5EMnhdxQi7aJN+iMheud0UhG4dlE1DLAlvL8JHjJJTX/CSm4JXwV0Ka5nGk3zC5mcb5bUQUxxMA==}
@@ -5670,6 +5679,8 @@ snapshots:
       path-key: 3.1.1
       shebang-command: 2.0.0
       which: 2.0.2
+
+  csv-parse@7.0.3: {}
 
   dateformat@4.6.3: {}
 

@@ -34,6 +34,7 @@ catalog:
   eslint-config-prettier: 10.1.8
   fast-check: 4.10.2
   fast-json-stable-stringify: ^2.1.0
+  csv-parse: 7.0.3
   fastest-levenshtein: ^1.0.16
   jsonc-parser: 3.3.1
   fauxqs: 2.4.1

@@ -5,6 +5,7 @@ import type { TestContext } from 'vitest';
 
 /** The Debian package of each program. */
 const PACKAGES = {
+  'ansible-inventory': 'ansible-core',
   chromium: 'chromium',
   'cloud-init': 'cloud-init',
   cpio: 'cpio',
@@ -12,6 +13,7 @@ const PACKAGES = {
   'dpkg-query': 'dpkg',
   faketime: 'faketime',
   findmnt: 'util-linux',
+  nodeset: 'clustershell',
   openssl: 'openssl',
   prlimit: 'util-linux',
   prometheus: 'prometheus',

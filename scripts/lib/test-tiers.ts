@@ -28,6 +28,7 @@ const SYSTEM_ELSEWHERE = [
   'packages/boot-files/test/{archive,cloud-init,owners}',
   'packages/host-capture/test/{booted,host,services,tree}',
   'packages/journal-auth/test/node-certificate',
+  'packages/site-config/test/{ansible-inventory,nodeset}',
   'packages/zstd/test/implementations',
   'scripts/test/prose',
   // These start many processes or clusters.

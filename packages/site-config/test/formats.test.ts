@@ -26,6 +26,12 @@ test.each<[Format, string]>([
   expect(valuesOf(packages)).toEqual({ slurm: '23.10' });
 });
 
+test('a kernel parameter can be a pattern, as in sysctl.d', () => {
+  expect(valuesOf(read('sysctl', 'net.ipv4.conf.*.rp_filter = 2').kernel)).toEqual({
+    'net.ipv4.conf.*.rp_filter': '2',
+  });
+});
+
 test('mounts and files have attributes', () => {
   const { files, mounts } = read(
     'toml',
@@ -67,8 +73,8 @@ describe('a mistake is refused with its place', () => {
     ['sysctl', 'vm.a = 1\nvm.b\n', 'site, line 2: expected key = value'],
     [
       'sysctl',
-      'net.ipv4.conf.*.rp_filter = 1',
-      'site, line 1: name each parameter instead of "net.ipv4.conf.*.rp_filter"',
+      'net.ipv4.conf.*.rp_filter = 1\n-net.ipv4.conf.all.rp_filter',
+      'site, line 2: "-net.ipv4.conf.all.rp_filter" excludes a parameter from a pattern',
     ],
     ['fstab', 'UUID=1 /\n', 'site, line 1: expected device, mount point and type'],
     [

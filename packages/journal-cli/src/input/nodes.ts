@@ -6,7 +6,12 @@ import {
   type EntryScope,
 } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { nodeNamed, parseHostList } from '@pact-journal/site-config/internal/host-list';
+import {
+  groupsIn,
+  NodeBudget,
+  nodesNamed,
+  parseHostList,
+} from '@pact-journal/site-config/internal/host-list';
 import { readInput } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
@@ -21,7 +26,6 @@ export const NODES_HELP = 'the nodes: n1,n[001-512], @NAME or file:PATH';
 /** Parses an argument with nodes. `expandNodes` returns their names. */
 export const parseNodes = (text: string): readonly string[] => parseHostList('nodes', text);
 
-const GROUP = '@';
 const FILE = 'file:';
 
 /**
@@ -58,11 +62,11 @@ export async function expandNodes(
   names: readonly string[],
 ): Promise<readonly ComputeNodeId[]> {
   const nodes = new Set<ComputeNodeId>();
+  const groups = new Map<string, readonly ComputeNodeId[]>();
   for (const name of await withoutFiles(context, names)) {
-    const found = name.startsWith(GROUP)
-      ? await nodesOfGroup(journal, name.slice(GROUP.length))
-      : [nodeNamed(name)];
-    for (const node of found) nodes.add(node);
+    for (const group of groupsIn(name))
+      if (!groups.has(group)) groups.set(group, await nodesOfGroup(journal, group));
+    for (const node of nodesNamed('nodes', name, (group) => groups.get(group) ?? [])) nodes.add(node);
   }
   await checkPatterns(journal, [...nodes]);
   return [...nodes];
@@ -74,8 +78,9 @@ export async function withoutFiles(
   names: readonly string[],
 ): Promise<readonly string[]> {
   const lists: (readonly string[])[] = [];
+  const budget = new NodeBudget();
   for (const name of names)
-    lists.push(name.startsWith(FILE) ? await namesInFile(context, name.slice(FILE.length)) : [name]);
+    lists.push(name.startsWith(FILE) ? await namesInFile(context, name.slice(FILE.length), budget) : [name]);
   return lists.flat();
 }
 
@@ -96,13 +101,17 @@ async function nodesIn(journal: JournalClient, vcluster?: string): Promise<reado
 }
 
 /** Reads one host list per line. `#` begins a comment. */
-async function namesInFile(context: CliContext, path: string): Promise<readonly string[]> {
+async function namesInFile(
+  context: CliContext,
+  path: string,
+  budget: NodeBudget,
+): Promise<readonly string[]> {
   const { name, text } = await readInput(context, path);
-  const names = text.split('\n').flatMap((line, at) => {
+  const names = text.split(/\r\n?|\n/u).flatMap((line, at) => {
     const list = line.replace(/#.*/u, '').trim();
     const where = `${name}, line ${String(at + 1)}`;
     if (list.includes(FILE)) throw new CliError('usage', `${where}: a list of nodes cannot contain ${FILE}`);
-    return list === '' ? [] : parseHostList(where, list);
+    return list === '' ? [] : parseHostList(where, list, budget);
   });
   if (names.length === 0) throw new CliError('usage', `${name}: contains no nodes`);
   return names;

@@ -1,5 +1,6 @@
 /** Reads Ansible inventories. */
 import { SiteConfigError } from '../errors.ts';
+import { NodeBudget } from '../input/name-ranges.ts';
 import { expandHosts } from './ansible-hosts.ts';
 import {
   isTable,
@@ -33,6 +34,7 @@ interface Host {
 export class AnsibleInventory {
   readonly #groups = new Map<string, Group>();
   readonly #hosts = new Map<string, Host>();
+  readonly #budget = new NodeBudget();
   readonly #omitted: Omissions;
 
   constructor(omitted: Omissions) {
@@ -55,7 +57,7 @@ export class AnsibleInventory {
   addHosts(group: string, pattern: string, variables: Table): void {
     this.group(group);
     const read = this.#read(variables);
-    for (const name of expandHosts(pattern)) {
+    for (const name of expandHosts(pattern, this.#budget)) {
       if (name === 'localhost') {
         this.#omitted.add('localhost, which is no compute node');
         continue;

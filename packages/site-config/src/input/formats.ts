@@ -86,13 +86,16 @@ function linesOf({ name, text }: InputText, comments: string): readonly Line[] {
 /** sysctl.d(5): `key = value`. A minus before the key ignores errors. */
 function sysctlOf({ text, where }: Line): readonly [string, string] {
   const [, key = '', value] = /^-?\s*([^=\s]+)\s*=\s*(.*)$/u.exec(text) ?? [];
+  if (/^-[^=\s]+$/u.test(text))
+    throw new SiteConfigError(
+      'invalidInput',
+      `${where}: "${text}" excludes a parameter from a pattern, which a journal cannot store: give it a value, or remove the line`,
+    );
   if (value === undefined)
     throw new SiteConfigError(
       'invalidInput',
       `${where}: expected key = value, such as vm.swappiness = 10. ${AS_FILE}`,
     );
-  if (key.includes('*'))
-    throw new SiteConfigError('invalidInput', `${where}: name each parameter instead of "${key}"`);
   // `export` writes any stored key, always with a space before the equals sign.
   if (!/[./]/u.test(key) && !text.startsWith(`${key} =`)) refuseSysctl(key, where);
   return [key, value];

@@ -1,6 +1,7 @@
 /** Reads files and standard input, up to a maximum size. */
 import { isUtf8 } from 'node:buffer';
-import { readFile, stat } from 'node:fs/promises';
+import { createReadStream } from 'node:fs';
+import { stat } from 'node:fs/promises';
 import { visit } from 'jsonc-parser';
 import { SiteConfigError } from '../errors.ts';
 
@@ -20,16 +21,17 @@ export interface InputContext {
 
 /** Reads a file, or standard input for `-`. Errors name the file. */
 export async function readInput(context: InputContext, path: string): Promise<InputText> {
-  if (path === '-') return { name: 'standard input', text: await readStandardInput(context) };
+  if (path === '-') return { name: 'standard input', text: await readText('standard input', context.stdin) };
   try {
     const info = await stat(path);
     if (info.isDirectory())
       throw new SiteConfigError(
         'invalidInput',
-        `${path}: is a directory: pass a JSON file, or - for standard input`,
+        `${path}: is a directory: pass a file, or - for standard input`,
       );
     if (info.size > MAX_INPUT_BYTES) throw tooLarge(path);
-    return { name: path, text: decoded(path, await readFile(path)) };
+    // A device and a pipe have no size.
+    return { name: path, text: await readText(path, createReadStream(path, { highWaterMark: 1024 * 1024 })) };
   } catch (error) {
     throw isSystemError(error)
       ? new SiteConfigError('invalidInput', `${path}: ${describeSystemError(error)}`, { cause: error })
@@ -37,21 +39,24 @@ export async function readInput(context: InputContext, path: string): Promise<In
   }
 }
 
-async function readStandardInput(context: InputContext): Promise<string> {
+async function readText(name: string, stream: AsyncIterable<string | Buffer>): Promise<string> {
   const chunks: Buffer[] = [];
   let sizeBytes = 0;
-  for await (const chunk of context.stdin) {
+  for await (const chunk of stream) {
     const bytes = typeof chunk === 'string' ? Buffer.from(chunk) : chunk;
     sizeBytes += bytes.length;
-    if (sizeBytes > MAX_INPUT_BYTES) throw tooLarge('standard input');
+    if (sizeBytes > MAX_INPUT_BYTES) throw tooLarge(name);
     chunks.push(bytes);
   }
-  return decoded('standard input', Buffer.concat(chunks));
+  return decoded(name, Buffer.concat(chunks));
 }
 
 /** Decodes UTF-8 and drops a byte order mark. Throws a usage error if a byte would be replaced. */
 function decoded(name: string, bytes: Buffer): string {
   const text = bytes.toString('utf8');
+  // Without a byte order mark, English text in UTF-16 is valid UTF-8.
+  if (/^(?:\xff\xfe|\xfe\xff|(?:[^\0]\0){2}|(?:\0[^\0]){2})/u.test(bytes.toString('latin1', 0, 4)))
+    throw new SiteConfigError('invalidInput', `${name}: is UTF-16, not UTF-8: save the file as UTF-8`);
   if (isUtf8(bytes)) return text.replace(/^\uFEFF/u, '');
   const again = Buffer.from(text);
   const at = bytes.findIndex((byte, position) => byte !== again[position]);
@@ -86,7 +91,8 @@ function isSystemError(error: unknown): error is SystemError {
 }
 
 function describeSystemError(error: SystemError): string {
-  if (error.code === 'ENOENT') return 'no such file: pass a JSON file, or - for standard input';
+  if (error.code === 'ENOENT')
+    return 'no such file: pass the path of a text or JSON file, or - for standard input';
   if (error.code === 'EACCES' || error.code === 'EPERM') return 'permission denied';
   return error.message;
 }

@@ -4,6 +4,7 @@ import { SiteConfigError } from '../errors.ts';
 import { isList, isTable, matching, meantBy, text, type Table } from './fields/values.ts';
 import { parseHostList } from './host-list.ts';
 import type { InputContext } from './input.ts';
+import { NodeBudget } from './name-ranges.ts';
 import { fromPactTables } from './pact-tables.ts';
 
 /** The nodes of a virtual cluster or a group. */
@@ -45,6 +46,7 @@ const wholeNumber = matching(
 export function layoutOf(site: unknown, file: string, { out }: InputContext): SiteLayout {
   const members: SiteMembers[] = [];
   const scopes: ScopeTable[] = [];
+  const budget = new NodeBudget();
   const { name, ...parts } = tableAt(site, file);
   for (const [part, content] of Object.entries(parts)) {
     const place = `${file}: ${part}`;
@@ -56,7 +58,7 @@ export function layoutOf(site: unknown, file: string, { out }: InputContext): Si
     for (const [at, [key, table]] of Object.entries(tableAt(content, place)).entries()) {
       const where = `${place} ${key}`;
       if (part === 'nodes')
-        scopes.push({ scope: { nodes: parseHostList(place, key) }, document: table, where });
+        scopes.push({ scope: { nodes: parseHostList(place, key, budget) }, document: table, where });
       else if (part === 'vcluster')
         scopes.push({
           scope: { VCluster: key },
@@ -65,7 +67,9 @@ export function layoutOf(site: unknown, file: string, { out }: InputContext): Si
         });
       else {
         const { document, ...listed } =
-          part === 'groups' ? groupOf(key, table, where, at + 1) : vclusterOf(key, table, where);
+          part === 'groups'
+            ? groupOf(key, table, where, at + 1, budget)
+            : vclusterOf(key, table, where, budget);
         scopes.push({ scope: listed.scope, document, where });
         if (listed.nodes !== undefined || listed.order !== undefined) members.push(listed);
       }
@@ -78,9 +82,10 @@ function vclusterOf(
   VCluster: string,
   table: unknown,
   where: string,
+  budget: NodeBudget,
 ): SiteMembers & { readonly document: Table } {
   const { nodes, ...document } = tableAt(table, where);
-  return { scope: { VCluster }, nodes: nodesOf(nodes, `${where}: nodes`), where, document };
+  return { scope: { VCluster }, nodes: nodesOf(nodes, `${where}: nodes`, budget), where, document };
 }
 
 function groupOf(
@@ -88,22 +93,23 @@ function groupOf(
   table: unknown,
   where: string,
   position: number,
+  budget: NodeBudget,
 ): SiteMembers & { readonly document: Table } {
   const { nodes, order = position, ...document } = tableAt(table, where);
   const scope = { Group: groupName(name, where) };
   return {
     scope,
-    nodes: nodesOf(nodes, `${where}: nodes`),
+    nodes: nodesOf(nodes, `${where}: nodes`, budget),
     order: Number(wholeNumber(order, `${where}: order`)),
     where,
     document,
   };
 }
 
-function nodesOf(lists: unknown, where: string): readonly string[] | undefined {
+function nodesOf(lists: unknown, where: string, budget: NodeBudget): readonly string[] | undefined {
   if (lists === undefined) return undefined;
   const joined = (isList(lists) ? lists : [lists]).map((list) => text('n[001-512]')(list, where)).join(',');
-  return joined === '' ? [] : parseHostList(where, joined);
+  return joined === '' ? [] : parseHostList(where, joined, budget);
 }
 
 function tableAt(value: unknown, where: string): Table {

@@ -1,6 +1,9 @@
 /** Reads YAML with merge keys and null. Other values keep their spelling: YAML would read 010 as 10 and 23.10 as 23.1. */
 import {
+  isAlias,
   isCollection,
+  isNode,
+  isPair,
   isScalar,
   LineCounter,
   parseDocument,
@@ -13,8 +16,11 @@ import { SiteConfigError } from '../errors.ts';
 import { Unquoted } from './fields/values.ts';
 import type { InputText } from './input.ts';
 
-/** Each node of a large site can use the same anchor. The limit stops aliases that multiply each other. */
-const ALIASES_MAX = 200_000;
+/** What aliases can add to a document, in characters. Each node of a large site can use the same anchor. */
+const ALIASED_SIZE_MAX = 64 * 1024 * 1024;
+
+/** What a value counts for besides its text. */
+const VALUE_SIZE = 8;
 
 const KNOWN_TAG = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|merge))$/u;
 
@@ -42,10 +48,6 @@ export function parseYaml({ name, text }: InputText, purpose: 'configuration' | 
       refuse(node.range?.[0], 'write a text with braces in quotes, such as "{{node.name}}"');
   };
   visit(document, {
-    Alias: (_place, node, parents) => {
-      if (parents.some((parent) => isCollection(parent) && parent.anchor === node.source))
-        refuse(node.range?.[0], `*${node.source} is inside its own anchor: move it out of &${node.source}`);
-    },
     Seq: (place, node) => check(node, place === 'key'),
     Map: (place, node) => {
       check(node, place === 'key');
@@ -62,18 +64,48 @@ export function parseYaml({ name, text }: InputText, purpose: 'configuration' | 
       else node.value = source;
     },
   });
+  replaceAliases(document.contents, refuse);
   try {
-    return document.toJS({ maxAliasCount: ALIASES_MAX });
+    return document.toJS();
   } catch (error) {
     const reason = error instanceof Error ? error.message : String(error);
-    throw new SiteConfigError(
-      'invalidInput',
-      `${name}: ${reason}; "<<: *base" needs an earlier table with "&base"`,
-      {
-        cause: error,
-      },
-    );
+    throw new SiteConfigError('invalidInput', `${name}: ${reason}; "<<: *base" needs a table with "&base"`, {
+      cause: error,
+    });
   }
+}
+
+/** Replaces each alias by the node of its anchor. The library would search all earlier aliases for each of them. */
+function replaceAliases(root: unknown, refuse: (offset: number | undefined, reason: string) => never): void {
+  const anchors = new Map<string, { readonly node: Node; size?: number }>();
+  let [size, aliasedSize] = [0, 0];
+  const replaced = (node: unknown): unknown => {
+    if (isPair(node)) Object.assign(node, { key: replaced(node.key), value: replaced(node.value) });
+    if (!isNode(node)) return node;
+    if (isAlias(node)) {
+      const { source, range } = node;
+      const anchor = anchors.get(source);
+      if (anchor === undefined)
+        return refuse(range?.[0], `*${source} needs an earlier table or value with &${source}`);
+      if (anchor.size === undefined)
+        return refuse(range?.[0], `*${source} is inside its own anchor: move it out of &${source}`);
+      size += anchor.size;
+      aliasedSize += anchor.size;
+      if (aliasedSize > ALIASED_SIZE_MAX)
+        refuse(
+          range?.[0],
+          `the aliases up to here expand to more than ${String(ALIASED_SIZE_MAX)} characters`,
+        );
+      return anchor.node;
+    }
+    const [before, anchor]: [number, { readonly node: Node; size?: number }] = [size, { node }];
+    if (node.anchor !== undefined) anchors.set(node.anchor, anchor);
+    size += VALUE_SIZE + (isScalar(node) ? (node.source?.length ?? 0) : 0);
+    if (isCollection(node)) node.items = node.items.map(replaced);
+    anchor.size = size - before;
+    return node;
+  };
+  replaced(root);
 }
 
 function repeatedKey({ items }: YAMLMap): Scalar | undefined {

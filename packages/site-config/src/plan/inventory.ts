@@ -2,7 +2,7 @@
 import { foldNames, LISTED_NODES_MAX } from '@pact-journal/journal-state';
 import type { ComputeNodeId, NodeGroup, NodesMove, VClusterId } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../errors.ts';
-import { nodeNamed } from '../input/host-list.ts';
+import { nodesNamed } from '../input/host-list.ts';
 import type { SiteMembers } from '../input/site-layout.ts';
 import type { Present } from './present.ts';
 
@@ -25,11 +25,7 @@ export class Inventory {
   /** Replaces `@NAME` by the nodes that the group or the virtual cluster will have. Returns each node once, sorted. */
   nodesOf(names: readonly string[], where: string): readonly ComputeNodeId[] {
     return [
-      ...new Set(
-        names.flatMap((name) =>
-          name.startsWith('@') ? this.#selected(name.slice(1), where) : [nodeNamed(name)],
-        ),
-      ),
+      ...new Set(names.flatMap((name) => nodesNamed(where, name, (group) => this.#selected(group, where)))),
     ].sort();
   }
 

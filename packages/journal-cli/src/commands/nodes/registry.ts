@@ -1,8 +1,8 @@
 /** `pact-journal node register` and `node decommission`: decide which compute nodes get certificates. */
-import type { HardwareIdentity } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import { oneHost } from '@pact-journal/site-config/internal/host-list';
 import { readInput } from '@pact-journal/site-config/internal/files';
+import { readHardwareList, type ListedNode } from '@pact-journal/site-config/internal/import';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
@@ -16,11 +16,6 @@ interface RegisterFlags {
   readonly file?: string;
 }
 
-/** A node and its hardware. */
-interface NewNode extends HardwareIdentity {
-  readonly node_id: string;
-}
-
 export function registerRegistry(node: Command, context: CliContext): void {
   node
     .command('register')
@@ -28,7 +23,10 @@ export function registerRegistry(node: Command, context: CliContext): void {
     .argument('[node]', 'the node', oneHost('node'))
     .option('--mac <address>', 'MAC address of its first network interface')
     .option('--bmc-serial <serial>', 'serial number of its board; without it, every board matches')
-    .option('-f, --file <file>', 'several nodes: lines with NODE MAC [SERIAL]; - reads standard input')
+    .option(
+      '-f, --file <file>',
+      'several nodes: lines with NODE MAC [SERIAL], or CSV; - reads standard input',
+    )
     .action(async (name: string | undefined, flags: RegisterFlags) => {
       const nodes = await nodesOf(context, name, flags);
       await withJournal(context, async (journal) => {
@@ -72,28 +70,12 @@ async function nodesOf(
   context: CliContext,
   name: string | undefined,
   { bmcSerial = '', file, mac }: RegisterFlags,
-): Promise<readonly NewNode[]> {
+): Promise<readonly ListedNode[]> {
   if (file !== undefined && name === undefined && mac === undefined)
-    return parseLines((await readInput(context, file)).text);
+    return readHardwareList(await readInput(context, file), context);
   if (file !== undefined || name === undefined || mac === undefined)
     throw new CliError('usage', 'missing hardware: pass a node with --mac, or only --file');
   return [{ node_id: name, mac_address: mac, bmc_serial: bmcSerial }];
-}
-
-/** Parses lines such as `n1 aa:bb:cc:dd:ee:01 SERIAL`. A line can be empty, or a comment after `#`. */
-function parseLines(text: string): readonly NewNode[] {
-  return text.split('\n').flatMap((line, at) => {
-    const [node_id, mac_address, bmc_serial = '', ...more] = line
-      .replace(/#.*$/u, '')
-      .trim()
-      .split(/[\s,;]+/u);
-    if (node_id === undefined || node_id === '') return [];
-    if (mac_address !== undefined && more.length === 0) return [{ node_id, mac_address, bmc_serial }];
-    throw new CliError(
-      'usage',
-      `line ${String(at + 1)}: must be NODE MAC [SERIAL], not ${JSON.stringify(line)}`,
-    );
-  });
 }
 
 function print({ globals, out }: CliContext, nodes: readonly string[], done: string): void {
