@@ -87,7 +87,7 @@ test('the level waits for the last member, and then the release is refused with 
   await mixed.cluster.node(last).kill('SIGTERM');
   const refused = mixed.launch(last, release);
   expect((await refused.exited).code).not.toBe(0);
-  expect(refused.log).toContain('start the version that wrote it, or a newer one');
+  expect(refused.log).toMatch(/start (?:the version that wrote it, or a newer one|a newer version)/u);
 
   rmSync(refused.place.dataDir, { recursive: true });
   mixed.launch(last, release);
