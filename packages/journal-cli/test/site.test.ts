@@ -133,7 +133,12 @@ test('nodes with their own addresses follow the other attributes of their virtua
   await run('set network eth0 --vcluster net', 'mtu=9000 gateway=10.0.3.254');
   await done('apply', file('addresses.toml', '[nodes."a[1-10]".network]\neth0 = "ip=10.0.0.[1-10]/22"\n'));
   await done('set network eth0 ip=10.0.0.[11-12]/22 --node a[11-12]');
+  const from = await entryCount();
   await done('set network eth0 gateway=10.0.3.1 --vcluster net');
+  const client = new JournalClient({ endpoints: [...journal.endpoints] });
+  const update = await client.watch({ node: 'a2' }, { from }).next();
+  client.close();
+  expect(JSON.stringify(update.value)).toContain('"mtu=9000 gateway=10.0.3.1 ip=10.0.0.2/22"');
   for (const number of [2, 10, 12])
     expect(await booted(`a${String(number)}`, 'network')).toEqual({
       eth0: `mtu=9000 gateway=10.0.3.1 ip=10.0.0.${String(number)}/22`,

@@ -6,6 +6,7 @@ import { pathWith, useApi } from '../api.ts';
 import { count, counted } from '../format.ts';
 import { Author, Badge, Difference, Filters, Loaded, ScopeLink, Time, type Field } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { ChangeDetails, formatChange } from './change.tsx';
 
 const EVERY_MS = 2_000;
 const TYPES: readonly EntryType[] = [
@@ -89,7 +90,7 @@ function Entry({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
         {isOpen && <EntryDetails entry={entry} />}
       </details>
       <p class="about">
-        <ScopeLink scope={scope} />
+        {entry.change === undefined ? <ScopeLink scope={scope} /> : formatChange(entry.change)}
       </p>
       <p class="about">
         <span class="hidden">by </span>
@@ -114,11 +115,12 @@ function summaryOf({ state_delta: delta, assignment }: ConfigEntry): string {
 const CHANGING: ReadonlySet<EntryType> = new Set(['Commit', 'Rollback', 'AutoConverge', 'BootConfig']);
 
 function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
-  const { entry_type: type, scope, sequence, state_delta: delta, parent, ttl_seconds: ttl, hash } = entry;
+  const { change, entry_type: type, scope, sequence, state_delta: delta, parent, ttl_seconds: ttl, hash } = entry;
   const isCompared = CHANGING.has(type) && sequence > 0 && !(typeof scope === 'object' && 'Nodes' in scope);
   return (
     <div class="details">
-      {isCompared ? <Compared entry={entry} /> : delta !== null && <Difference delta={delta} />}
+      {change !== undefined && <ChangeDetails change={change} />}
+      {isCompared && change === undefined ? <Compared entry={entry} /> : delta !== null && <Difference delta={delta} />}
       <dl class="facts">
         {parent !== null && (
           <>

@@ -1,4 +1,4 @@
-import { deltaSize, moveOf, namesNode, NO_VCLUSTER } from '@pact-journal/journal-state';
+import { changesConfiguration, deltaSize, moveOf, namesNode, NO_VCLUSTER, nodesIn } from '@pact-journal/journal-state';
 import type { ConfigEntry, EntrySeq, JournalView, Scope } from '@pact-journal/journal-state';
 
 /** The updates that a subscriber gets. */
@@ -28,7 +28,7 @@ export function concerns(interest: Interest, entry: ConfigEntry, view: JournalVi
 }
 
 /**
- * Returns a change of several scopes as one entry with its whole effect on the subscriber, or undefined if it has none. The
+ * Returns an entry with its whole effect on the subscriber, or undefined if it has none. The
  * entry names the node only if the effect on it is not the one on its virtual cluster.
  */
 export function changeFor(
@@ -37,7 +37,7 @@ export function changeFor(
   view: JournalView,
 ): ConfigEntry | undefined {
   const { change: _all, ...plain } = entry;
-  if (isWatcherOfAll(interest)) return entry;
+  if (isWatcherOfAll(interest)) return entry.change && entry;
   if (entry.proposal !== undefined || view.changes === undefined) return undefined;
   const { nodeId, vclusterId } = interest;
   const VCluster = vclusterId === '' ? (view.assignment(nodeId) ?? NO_VCLUSTER) : vclusterId;
@@ -46,6 +46,15 @@ export function changeFor(
   const isShared = JSON.stringify(own) === JSON.stringify(shared);
   if (isShared && deltaSize(own) === 0) return undefined;
   return { ...plain, scope: isShared ? { VCluster } : { Node: nodeId }, state_delta: own };
+}
+
+/** Returns true if the delta of an entry can differ from its effect on the subscriber, so that `changeFor` must compute it. */
+export function needsEffect({ nodeId, vclusterId }: Interest, entry: ConfigEntry, view: JournalView): boolean {
+  const { change, entry_type, scope, state_delta } = entry;
+  if (change !== undefined) return true;
+  const hasInterfaces = entry_type === 'Rollback' || (changesConfiguration(entry_type) && (state_delta?.network.length ?? 0) > 0);
+  if (!hasInterfaces || nodesIn(scope).length > 0) return false;
+  return view.changes?.inheritsAttributes(nodeId === '' ? { VCluster: vclusterId } : { Node: nodeId }) === true;
 }
 
 /** Returns the old and the new virtual cluster if the entry is about a move of nodes. */

@@ -8,7 +8,7 @@ import type { BootLimits } from '../limits.ts';
 import { checkSource } from '../source.ts';
 import type { BootSource } from '../source.ts';
 import { effectFrame, UpdateFrames } from '../wire/updates.ts';
-import { changeFor, entriesOf, vclustersOfMove } from './interest.ts';
+import { changeFor, entriesOf, needsEffect, vclustersOfMove } from './interest.ts';
 import type { Interest } from './interest.ts';
 import type { BootResponse } from './response.ts';
 import { statusOf } from './status.ts';
@@ -253,9 +253,10 @@ export class Subscriptions {
     let count = 0;
     for (const entry of entriesOf(subscriber.interest, subscriber.cursor, view)) {
       if (count++ === ENTRIES_A_TURN) return this.#wake(subscriber);
-      const change = entry.change && changeFor(subscriber.interest, entry, view);
+      const { interest } = subscriber;
+      const change = needsEffect(interest, entry, view) ? changeFor(interest, entry, view) : undefined;
       const frame =
-        change === undefined ? this.#frames.of(entry, view, subscriber.interest.nodeId) : effectFrame(change);
+        change === undefined ? this.#frames.of(entry, view, interest.nodeId) : effectFrame(change);
       const hasRoom = subscriber.call.write([frame]);
       subscriber.cursor = entry.sequence + 1;
       if (subscriber.liveFrom <= entry.sequence) subscriber.lagBytes -= this.#frames.sizeOf(entry, view);

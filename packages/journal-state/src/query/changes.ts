@@ -3,6 +3,7 @@ import { twoPersonVCluster } from '../apply/approval.ts';
 import { packParts, partsOf, type ChangePart } from '../config/change-parts.ts';
 import type { ConfigKey } from '../config/cell.ts';
 import { mapKinds } from '../config/effective.ts';
+import { inherits } from '../config/interface.ts';
 import { compareKeys } from '../config/keys.ts';
 import type { Layer } from '../config/layer.ts';
 import { layersIn, layersOf } from '../config/layers-of.ts';
@@ -179,6 +180,11 @@ export class ChangeQueries {
         )) ??
       undefined
     );
+  }
+
+  /** Returns true if a layer of the scope has an interface that inherits attributes. */
+  inheritsAttributes(scope: Scope): boolean {
+    return layersOf(this.#tables, scope).some((layer) => layer.cells('network').some(({ declared }) => inherits(declared?.value)));
   }
 
   /** Like `nodeDelta`, but without the values of the node's groups. */
