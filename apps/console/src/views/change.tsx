@@ -11,7 +11,11 @@ export { formatChange } from '../../../../packages/journal-state/src/config/chan
 
 const PARTS_SHOWN = 50;
 
-export function ChangeDetails({ change }: { readonly change: NonNullable<ConfigEntry['change']> }): JSX.Element {
+export function ChangeDetails({
+  change,
+}: {
+  readonly change: NonNullable<ConfigEntry['change']>;
+}): JSX.Element {
   const parts = [...partsOf(change)];
   return (
     <>
@@ -21,7 +25,9 @@ export function ChangeDetails({ change }: { readonly change: NonNullable<ConfigE
         </p>
       ))}
       {change.groups.map(({ name, nodes }) => (
-        <p key={name}>{nodes === null ? `Removes group ${name}.` : `Group ${name} has ${foldNames(nodes)}.`}</p>
+        <p key={name}>
+          {nodes === null ? `Removes group ${name}.` : `Group ${name} has ${foldNames(nodes)}.`}
+        </p>
       ))}
       {parts.slice(0, PARTS_SHOWN).map(({ scope, delta }) => (
         <section key={formatScope(scope)}>
@@ -31,7 +37,11 @@ export function ChangeDetails({ change }: { readonly change: NonNullable<ConfigE
           <Difference delta={delta} />
         </section>
       ))}
-      {parts.length > PARTS_SHOWN && <p class="quiet">The command show prints the other {counted(parts.length - PARTS_SHOWN, 'scopes')}.</p>}
+      {parts.length > PARTS_SHOWN && (
+        <p class="quiet">
+          The command show prints the other {counted(parts.length - PARTS_SHOWN, 'scopes')}.
+        </p>
+      )}
     </>
   );
 }

@@ -115,12 +115,25 @@ function summaryOf({ state_delta: delta, assignment }: ConfigEntry): string {
 const CHANGING: ReadonlySet<EntryType> = new Set(['Commit', 'Rollback', 'AutoConverge', 'BootConfig']);
 
 function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
-  const { change, entry_type: type, scope, sequence, state_delta: delta, parent, ttl_seconds: ttl, hash } = entry;
+  const {
+    change,
+    entry_type: type,
+    scope,
+    sequence,
+    state_delta: delta,
+    parent,
+    ttl_seconds: ttl,
+    hash,
+  } = entry;
   const isCompared = CHANGING.has(type) && sequence > 0 && !(typeof scope === 'object' && 'Nodes' in scope);
   return (
     <div class="details">
       {change !== undefined && <ChangeDetails change={change} />}
-      {isCompared && change === undefined ? <Compared entry={entry} /> : delta !== null && <Difference delta={delta} />}
+      {isCompared && change === undefined ? (
+        <Compared entry={entry} />
+      ) : (
+        delta !== null && <Difference delta={delta} />
+      )}
       <dl class="facts">
         {parent !== null && (
           <>

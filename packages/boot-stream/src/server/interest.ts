@@ -1,4 +1,11 @@
-import { changesConfiguration, deltaSize, moveOf, namesNode, NO_VCLUSTER, nodesIn } from '@pact-journal/journal-state';
+import {
+  changesConfiguration,
+  deltaSize,
+  moveOf,
+  namesNode,
+  NO_VCLUSTER,
+  nodesIn,
+} from '@pact-journal/journal-state';
 import type { ConfigEntry, EntrySeq, JournalView, Scope } from '@pact-journal/journal-state';
 
 /** The updates that a subscriber gets. */
@@ -49,12 +56,19 @@ export function changeFor(
 }
 
 /** Returns true if the delta of an entry can differ from its effect on the subscriber, so that `changeFor` must compute it. */
-export function needsEffect({ nodeId, vclusterId }: Interest, entry: ConfigEntry, view: JournalView): boolean {
+export function needsEffect(
+  { nodeId, vclusterId }: Interest,
+  entry: ConfigEntry,
+  view: JournalView,
+): boolean {
   const { change, entry_type, scope, state_delta } = entry;
   if (change !== undefined) return true;
-  const hasInterfaces = entry_type === 'Rollback' || (changesConfiguration(entry_type) && (state_delta?.network.length ?? 0) > 0);
+  const hasInterfaces =
+    entry_type === 'Rollback' || (changesConfiguration(entry_type) && (state_delta?.network.length ?? 0) > 0);
   if (!hasInterfaces || nodesIn(scope).length > 0) return false;
-  return view.changes?.inheritsAttributes(nodeId === '' ? { VCluster: vclusterId } : { Node: nodeId }) === true;
+  return (
+    view.changes?.inheritsAttributes(nodeId === '' ? { VCluster: vclusterId } : { Node: nodeId }) === true
+  );
 }
 
 /** Returns the old and the new virtual cluster if the entry is about a move of nodes. */

@@ -184,7 +184,9 @@ export class ChangeQueries {
 
   /** Returns true if a layer of the scope has an interface that inherits attributes. */
   inheritsAttributes(scope: Scope): boolean {
-    return layersOf(this.#tables, scope).some((layer) => layer.cells('network').some(({ declared }) => inherits(declared?.value)));
+    return layersOf(this.#tables, scope).some((layer) =>
+      layer.cells('network').some(({ declared }) => inherits(declared?.value)),
+    );
   }
 
   /** Like `nodeDelta`, but without the values of the node's groups. */

@@ -32,7 +32,7 @@ export function wantedBy(
       })),
     );
     for (const [at, scope] of scopes.entries()) {
-      const known = wanted.get(formatScope(scope)) ?? { scope, items: new Map() };
+      const known: WantedScope = wanted.get(formatScope(scope)) ?? { scope, items: new Map() };
       wanted.set(formatScope(scope), known);
       for (const { kind, name, itemAt } of items) {
         const item = itemAt(at);
