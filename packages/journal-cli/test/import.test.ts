@@ -3,7 +3,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
-import { readSource, wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
+import { NewFiles } from '@pact-journal/site-config/internal/files';
+import { readSource, siteOf, wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
+import { itemsIn, NOTHING_PRESENT } from '@pact-journal/site-config/internal/plan';
 import { startJournal, type RunningJournal } from './journal-process.ts';
 import { failureLine, runHere, type CliResult } from './run-cli.ts';
 
@@ -94,26 +96,30 @@ all:
 interface Seen {
   readonly assignments: Record<string, string>;
   readonly vclusters: Record<string, Record<string, string | null>>;
+  readonly groups: Record<string, Record<string, string | null>>;
   readonly nodes: Record<string, Record<string, string | null>>;
-  readonly omitted: Record<string, number>;
+  readonly omitted: Record<string, readonly string[]>;
 }
 
 /** Returns what a file declares, as plain objects. */
 function read(text: string, from?: readonly string[]): Seen {
   const omitted = new Omissions();
   const wanted = wantedBy(readSource({ name: 'file', text }, omitted), from, omitted);
-  const plain = (scopes: typeof wanted.vclusters): Seen['nodes'] =>
-    Object.fromEntries(
-      [...scopes].map(([name, settings]) => [
-        name,
-        Object.fromEntries([...settings].map(([key, { item }]) => [key, item.value])),
-      ]),
+  const options = { name: 'file', files: new NewFiles(), omitted, withGroups: true, force: false };
+  const seen = { vclusters: {} as Seen['nodes'], groups: {} as Seen['nodes'], nodes: {} as Seen['nodes'] };
+  for (const { scope, delta } of siteOf(wanted, NOTHING_PRESENT, options).tables) {
+    const values = Object.fromEntries(
+      itemsIn(delta).map(({ kind, item }) => [`${kind} ${item.key}`, item.value]),
     );
+    if (scope === 'Global') continue;
+    if ('VCluster' in scope) seen.vclusters[scope.VCluster] = values;
+    else if ('Group' in scope) seen.groups[scope.Group] = values;
+    else if (Object.keys(values).length > 0) seen.nodes[scope.nodes.join().slice(1)] = values;
+  }
   return {
+    ...seen,
     assignments: Object.fromEntries(wanted.assignments),
-    vclusters: plain(wanted.vclusters),
-    nodes: plain(wanted.nodes),
-    omitted: Object.fromEntries(omitted.counts),
+    omitted: Object.fromEntries(omitted.lists),
   };
 }
 
@@ -128,7 +134,8 @@ describe('nodes.conf of Warewulf', () => {
     });
     expect(nodes).toEqual({
       g1: {
-        'network eno1': 'mtu=9000 address=02:00:00:00:00:0a ip=10.0.1.1/22',
+        'network eno1': 'mtu=9000 address=02:00:00:00:00:0a ip=10.0.1.1/22 primary=yes',
+        'files /etc/pact/variables/rack': expect.stringMatching(/^sha256:/u) as string,
         'network ib0': 'type=infiniband ip=10.2.0.1/16',
       },
       g2: { 'network eno1': 'mtu=9000', 'mounts /local': '/dev/nvme0n1p1' },
@@ -136,24 +143,32 @@ describe('nodes.conf of Warewulf', () => {
     });
   });
 
-  test('what is not imported is counted, and no secret is', () => {
+  test('what is not imported is listed by name', () => {
     const { omitted } = read(NODES_CONF);
     expect(omitted).toEqual({
-      'settings that only Warewulf uses, such as images, overlays and tags': 4,
-      'passwords and other secrets': 2,
-      'IPMI settings': 2,
-      'kernel arguments other than sysctl.*': 1,
-      'kernel parameters and mounts that are incomplete or removed': 1,
-      'nodes without a group and without settings': 1,
-      'profiles that no node uses': 1,
+      'settings that only Warewulf uses': ['comment', 'system overlay', 'image name'],
+      'passwords and other secrets': ['ipmi.username', 'ipmi.password'],
+      'IPMI settings': ['ipmi.template', 'ipmi.ipaddr'],
+      'kernel arguments other than sysctl.*': ['quiet'],
+      'kernel parameters and mounts that are incomplete or removed': ['mounts /dev/nvme0n1p2'],
+      'the renaming of interfaces by their MAC address, so the image must give them these names': ['eno1'],
+      'nodes without a group and without settings': ['spare'],
+      'profiles that no node uses': ['storage'],
     });
+  });
+
+  test('the other profiles are groups, with the values that the virtual cluster lacks', () => {
+    const { vclusters, groups, nodes } = read(NODES_CONF, ['default']);
+    expect(vclusters).toEqual({ default: { 'kernel vm.swappiness': '1', 'mounts /home': 'nas:/home' } });
+    expect(groups).toEqual({ ib: { 'kernel net.ipv4.tcp_low_latency': '1' }, gpu: {}, login: {} });
+    expect(nodes['g1']).not.toHaveProperty(['kernel net.ipv4.tcp_low_latency']);
   });
 
   test('--vcluster-from chooses other profiles', () => {
     const { assignments, nodes, omitted } = read(NODES_CONF, ['ib', 'login']);
     expect(assignments).toEqual({ g1: 'ib', g2: 'ib', login1: 'login' });
     expect(nodes['g1']).not.toHaveProperty('kernel vm.swappiness');
-    expect(omitted).toMatchObject({ 'nodes outside of the groups in --vcluster-from': 1 });
+    expect(omitted).toMatchObject({ 'nodes outside of the groups in --vcluster-from': ['spare'] });
   });
 });
 
@@ -171,11 +186,11 @@ describe('an Ansible inventory', () => {
     });
     expect(seen.nodes).toEqual({});
     expect(seen.omitted).toEqual({
-      'connection settings of Ansible': 2,
-      'passwords and other secrets': 1,
-      'variables that contain neither kernel parameters nor mounts': 1,
-      'kernel parameters and mounts that are incomplete or removed': 1,
-      'nodes outside of the groups in --vcluster-from': 1,
+      'connection settings of Ansible': ['ansible_connection', 'ansible_host'],
+      'passwords and other secrets': ['ansible_become_password'],
+      'variables that contain neither kernel parameters nor mounts': ['domain'],
+      'kernel parameters and mounts that are incomplete or removed': ['nfs_mounts /old'],
+      'nodes outside of the groups in --vcluster-from': ['bastion'],
     });
   });
 
@@ -188,7 +203,10 @@ describe('an Ansible inventory', () => {
       g02: { 'kernel vm.swappiness': '10', 'kernel kernel.panic': '5' },
       g03: { 'kernel vm.swappiness': '60' },
     });
-    expect(seen.omitted).toEqual({ 'passwords and other secrets': 2, 'values with a template': 1 });
+    expect(seen.omitted).toEqual({
+      'passwords and other secrets': ['slurm_key', 'mounts /share'],
+      'values with a template': ['mounts /tmp/x'],
+    });
     expect(JSON.stringify(seen)).not.toContain('hunter2');
   });
 
@@ -201,6 +219,11 @@ describe('an Ansible inventory', () => {
     ['a:\n  host: {}\n', 'file: a: unknown field "host": a group has hosts, vars and children'],
     ['a: {}\nb: {}\na: {}\n', 'file, line 3: the key "a" is repeated'],
     ['\n', 'file: is empty'],
+    ['name;mac\nn1;02:00:00:00:00:01\n', /^file, line 1: expected a host .* xCAT stanzas$/u],
+    ['plugin: constructed\n', 'import the output of "ansible-inventory --list"'],
+    ['[a]\nn[5:1]\n', 'is not a range'],
+    ['[a]\nr[0001:9999]n[0001:9999]\n', 'names more than 100000 nodes'],
+    ['[a]\na[1:60000]\nb[1:60000]\n', 'more than 100000 nodes'],
   ])('%j is refused', (text, message) => {
     expect(() => read(text)).toThrow(message);
   });
@@ -232,11 +255,12 @@ describe('an import', () => {
     expect(failureLine(await load('--yes'))).toBe(
       'new virtual clusters need --create: gpu, login; --vcluster-from chooses others',
     );
-    expect(failureLine(await load('--create'))).toBe('no terminal to ask: pass --yes, or --plan');
+    expect((await load('--create')).stderr).toContain('no terminal to ask: pass --yes, or --plan');
     expect((await run(['node', 'list', '--json'])).stdout).toBe('');
 
     const done = await load('--create', '--yes', '--author', 'ann');
-    expect(done).toMatchObject({ code: 0, stderr: '' });
+    expect(done.code).toBe(0);
+    expect(done.stderr).toContain('network eno1: not in the boot archive of g2,login1');
     expect(done.stdout).toContain('assigned nodes: 3; scopes with new values: 5\n');
     const boot = await run(['boot', 'g1']);
     for (const value of ['vm.swappiness = 1', '/home = nas:/home nfs defaults,ro', 'ib0 = type=infiniband'])
@@ -245,6 +269,45 @@ describe('an import', () => {
     const again = await load('--yes');
     expect(again.code).toBe(0);
     expect(again.stdout).toMatch(/\nnothing to change\n$/u);
+  });
+
+  test('is one entry, tags are variables, and values follow the groups', async () => {
+    const text = `
+nodeprofiles:
+  base: {tags: {rack: none}}
+  big: {kernel: {args: [sysctl.vm.nr_hugepages=64]}, tags: {rack: r7}}
+nodes:
+  t1: {profiles: [base, big]}
+  t2: {profiles: [base]}
+`;
+    const options = ['--vcluster-from', 'base', '--create', '--yes', '--author', 'bo', '--json'];
+    const { stdout } = await run(['node', 'import', '-', ...options], text);
+    expect(
+      stdout
+        .trim()
+        .split('\n')
+        .map((line) => JSON.parse(line) as unknown),
+    ).toMatchObject([
+      {
+        created: ['base'],
+        vclusters: [{ scope: { VCluster: 'base' } }],
+        groups: [{ name: 'big', nodes: ['t1'] }],
+      },
+      { assigned: 2, changed: 2, pending: 0 },
+    ]);
+    expect((await run(['log', '--author', 'bo', '--json'])).stdout.trim().split('\n')).toHaveLength(1);
+    const rackOf = async (node: string): Promise<string> =>
+      (await run(['file', 'get', '/etc/pact/variables/rack', '--node', node])).stdout;
+    expect([await rackOf('t1'), await rackOf('t2')]).toEqual(['r7\n', 'none\n']);
+    await run(['group', 'set', 'big', 't2']);
+    expect((await run(['boot', 't2'])).stdout).toContain('vm.nr_hugepages = 64');
+    expect((await run(['boot', 't1'])).stdout).not.toContain('vm.nr_hugepages');
+  });
+
+  test('refuses an address that two nodes have', async () => {
+    const device = '{network devices: {a: {device: eth0, ipaddr: 10.7.0.1, netmask: 255.255.0.0}}}';
+    const result = await run(['node', 'import', '-', '--plan'], `nodes:\n  d1: ${device}\n  d2: ${device}\n`);
+    expect(failureLine(result)).toContain('d[1-2] would all have the address 10.7.0.1');
   });
 
   test('a terminal is asked', async () => {

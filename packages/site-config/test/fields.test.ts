@@ -209,7 +209,7 @@ test.each([
 describe('an import', () => {
   const imported = (text: string): readonly object[] =>
     readSource({ name: 'hosts', text }, new Omissions())
-      .nodes.flatMap(({ own, shared }) => [...shared.values(), ...own.values()].flat())
+      .nodes.flatMap(({ settings }) => [...settings.values()])
       .map(({ item }) => item);
   const group = (variables: string): string => `a: {hosts: n1, vars: {${variables}}}`;
   const device = (fields: string): string => `nodes: {n1: {network devices: {eth0: {${fields}}}}}`;
@@ -221,7 +221,7 @@ describe('an import', () => {
       group('mounts: [{path: /a, src: a, opts: "hard, ro"}]'),
       { spec: { options: 'hard,ro', read_only: true } },
     ],
-    [device('hwaddr: 02-00-00-00-00-0A'), { value: 'address=02:00:00:00:00:0a' }],
+    [device('hwaddr: 02-00-00-00-00-0A'), { value: 'macaddress=02:00:00:00:00:0a' }],
     ['[a]\nn1 sysctl="{\\"vm.a\\":\u00a0True, \\"vm.b\\": None}"', { key: 'vm.a', value: '1' }],
     [device('ipaddr: 10.0.0.1, netmask: 22, gateway: ~'), { value: 'ip=10.0.0.1/22' }],
   ])('reads %j', (text, item) => {
@@ -231,9 +231,9 @@ describe('an import', () => {
   test.each([
     [device('netmask: 255.0.255.0'), 'n1: network devices: eth0: netmask'],
     [device('hwaddr: zz'), 'n1: network devices: eth0: hwaddr'],
-    [group('mounts: [{path: /a, src: a, opts: rw, read_only: yes}]'), 'mounts [0]: options'],
+    [group('mounts: [{path: /a, src: a, opts: rw, read_only: yes}]'), 'mounts /a: options'],
     [device('mtu: 9k'), 'n1: network devices: eth0: mtu'],
-    [group('sysctl: [{name: vm.a, value: 1, state: absnet}]'), 'sysctl [0]: state'],
+    [group('sysctl: [{name: vm.a, value: 1, state: absnet}]'), 'sysctl vm.a: state'],
     ['a: {hosts: [n1]}', 'a: hosts'],
   ])('refuses %j', (text, field) => {
     expect(() => imported(text)).toThrow(`hosts: ${field}: expected`);

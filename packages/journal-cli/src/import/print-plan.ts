@@ -1,53 +1,48 @@
-/** Prints what an import would change. */
-import { deltaSize, foldNames, formatScope, nodesIn, type StateDelta } from '@pact-journal/journal-state';
+/** Prints what an import would change, and what it leaves out. */
+import { deltaSize, emptyDelta, foldNames, formatScope, nodesIn } from '@pact-journal/journal-state';
 import type { Omissions } from '@pact-journal/site-config/internal/import';
 import type { CliContext } from '../context.ts';
-import { countDelta, formatCounts, printDelta } from '../output/render.ts';
-import { counted, formatCount, shorten } from '../output/tables.ts';
-import type { Change, Plan } from './plan.ts';
+import { combined, printPlan } from '../output/plan.ts';
+import { formatCount, shorten } from '../output/tables.ts';
+import type { ImportPlan } from './plan.ts';
 
 /** Longer lists of nodes are cut. */
 const NODES_WIDTH = 60;
 
-export function printPlan({ globals, out }: CliContext, plan: Plan, omitted: Omissions): void {
+/** `omitted`: what the reader of the file has left out. */
+export function printImport({ globals, out }: CliContext, plan: ImportPlan, omitted: Omissions): void {
+  const lists = [...omitted.lists, ...plan.omitted.lists];
+  const { created, rehearsal } = plan;
+  const { groups, moves, parts } = rehearsal.plan;
   if (globals.json) {
-    const left_out = Object.fromEntries(omitted.counts) as unknown;
-    out.json({ ...plan, left_out });
-    return;
+    const changes = combined(parts);
+    const ofKind = (kind: string): typeof changes =>
+      changes.filter(({ scope }) => scope !== 'Global' && kind in scope);
+    const valued = new Set(ofKind('VCluster').map(({ scope }) => formatScope(scope)));
+    const bare = created.map((VCluster) => ({ scope: { VCluster }, delta: emptyDelta() }));
+    return out.json({
+      created,
+      moves,
+      vclusters: [...ofKind('VCluster'), ...bare.filter(({ scope }) => !valued.has(formatScope(scope)))],
+      groups,
+      group_values: ofKind('Group'),
+      nodes: changes.filter(({ scope }) => nodesIn(scope).length > 0),
+      left_out: Object.fromEntries(lists.map(([reason, names]) => [reason, names.length])) as unknown,
+      left_out_names: Object.fromEntries(lists) as unknown,
+    });
   }
-  if (plan.created.length > 0) out.line(`new virtual clusters: ${plan.created.join(', ')}`);
-  for (const { nodes, from, to } of plan.moves) {
-    const whom = `${counted(nodes.length, 'nodes')} (${shorten(foldNames(nodes), NODES_WIDTH)})`;
-    out.line(`assign ${whom} to ${to}${from === null ? '' : `, now in ${from}`}`);
+  if (created.length > 0) out.line(`new virtual clusters: ${created.join(', ')}`);
+  for (const { nodes, from, to } of moves) {
+    const whom = `${formatCount(nodes.length)} nodes (${shorten(foldNames(nodes), NODES_WIDTH)})`;
+    out.line(`assign ${whom} to ${String(to)}${from === null ? '' : `, now in ${from}`}`);
   }
-  for (const { scope, delta } of plan.vclusters.filter((change) => deltaSize(change.delta) > 0)) {
-    out.line(`${formatScope(scope)}: ${formatCounts(countDelta(delta))}`);
-    printDelta(out, delta);
-  }
-  printNodes(out, plan.nodes);
-  if (omitted.counts.length > 0) out.line('not imported:');
-  for (const [reason, count] of omitted.counts) out.line(`  ${formatCount(count).padStart(7)}  ${reason}`);
+  printPlan(out, { moves: [], groups, parts: rehearsal.shown.filter(({ delta }) => deltaSize(delta) > 0) });
+  if (lists.length > 0) out.line('not imported:');
+  for (const [reason, names] of lists)
+    out.line(
+      `  ${formatCount(names.length).padStart(7)}  ${reason}: ${names.length > NAMES_UNFOLDED ? foldNames(names) : names.join(', ')}`,
+    );
 }
 
-/** Prints the values of one node as an example for all nodes with as many values. */
-function printNodes(out: CliContext['out'], changes: readonly Change[]): void {
-  const alike = new Map<string, Change[]>();
-  for (const change of changes) {
-    const shape = shapeOf(change.delta);
-    const group = alike.get(shape) ?? [];
-    group.push(change);
-    alike.set(shape, group);
-  }
-  for (const group of alike.values()) {
-    const [first] = group;
-    if (first === undefined) continue;
-    const others = group.slice(1).reduce((count, { scope }) => count + nodesIn(scope).length, 0);
-    const more = others === 0 ? '' : `, and other values of these keys on ${counted(others, 'nodes')}`;
-    const name = shorten(formatScope(first.scope), NODES_WIDTH);
-    out.line(`${name}: ${formatCounts(countDelta(first.delta))}${more}`);
-    printDelta(out, first.delta);
-  }
-}
-
-const shapeOf = (delta: StateDelta): string =>
-  JSON.stringify(Object.values(delta).map((items) => items.map(({ key }) => key)));
+/** A longer list usually has the names of nodes. */
+const NAMES_UNFOLDED = 50;

@@ -20,7 +20,7 @@ const NODES_WIDTH = 60;
 /** Of nodes that differ only in their values, this many are shown. */
 const ALIKE_SHOWN = 20;
 
-interface ScopeDelta {
+export interface ScopeDelta {
   readonly scope: EntryScope | ChangePart['scope'];
   readonly delta: StateDelta;
 }
@@ -71,7 +71,7 @@ export function printPlan(out: Output, { groups, moves, parts }: Plan, maxItems?
 }
 
 /** Nodes with the same delta share a list. */
-function combined(parts: readonly ChangePart[]): readonly ScopeDelta[] {
+export function combined(parts: readonly ChangePart[]): readonly ScopeDelta[] {
   const alike = new Map<string, ChangePart & { readonly nodes: string[] }>();
   for (const part of parts) {
     const nodes = nodesIn(part.scope);

@@ -2,14 +2,15 @@
 import { parse } from 'yaml';
 import { SiteConfigError } from '../errors.ts';
 import type { InputText } from '../input/input.ts';
-import { AnsibleInventory } from './ansible.ts';
-import type { Omissions, Source } from './source.ts';
+import type { AnsibleInventory } from './ansible.ts';
+
+export const FORMATS_READ =
+  'An import reads nodes.conf of Warewulf 4, Ansible inventories, the JSON of "ansible-inventory --list", and xCAT stanzas';
 
 /** Splits a line at spaces. Quotes and brackets keep text together, and `#` starts a comment. */
 const WORDS = /(?:"(?:\\.|[^"\\])*"|'[^']*'|\[[^\]]*\]|[^\s"'#[])+|#.*|\S/gu;
 
-export function readAnsibleIni({ name, text }: InputText, omitted: Omissions): Source {
-  const inventory = new AnsibleInventory(omitted);
+export function readAnsibleIni({ name, text }: InputText, inventory: AnsibleInventory): void {
   let group = 'ungrouped';
   let part = 'hosts';
   for (const [at, content] of text.split('\n').entries()) {
@@ -32,12 +33,18 @@ export function readAnsibleIni({ name, text }: InputText, omitted: Omissions): S
       const [word = '', ...others] = (line.match(WORDS) ?? []).filter((each) => !each.startsWith('#'));
       if (part === 'children') inventory.addChild(group, word);
       else {
-        const variables = others.map((each) => assignment(each, where));
+        if (/[,;{]|:$/u.test(word) || /^[^"'[]*=/u.test(word) || /^[[\]]$/u.test(word))
+          throw new SiteConfigError(
+            'invalidInput',
+            `${where}: expected a host or a [group]. ${FORMATS_READ}`,
+          );
+        const variables = others.map((each) =>
+          assignment(/^["']/u.test(each) ? unquoted(each) : each, where),
+        );
         inventory.addHosts(group, unquoted(word), Object.fromEntries(variables));
       }
     }
   }
-  return inventory.toSource();
 }
 
 function assignment(text: string, where: string): readonly [string, unknown] {

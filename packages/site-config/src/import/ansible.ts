@@ -1,17 +1,18 @@
-/** Reads Ansible inventories. */
+/** Merges the groups, hosts and variables of Ansible inventories. */
 import { SiteConfigError } from '../errors.ts';
+import { matching } from '../input/fields/values.ts';
 import { NodeBudget } from '../input/name-ranges.ts';
 import { expandHosts } from './ansible-hosts.ts';
 import {
-  isTable,
-  tableOf,
+  settingsOf,
   type Omissions,
   type ImportedItem,
+  type Settings,
   type Source,
+  type SourceNode,
   type Table,
-  type Variables,
 } from './source.ts';
-import { isSecret, SECRETS, settingsIn } from './variables.ts';
+import { isSecret, namesSettings, SECRETS, settingsIn } from './variables.ts';
 
 const CONNECTION = 'connection settings of Ansible';
 const OTHERS = 'variables that contain neither kernel parameters nor mounts';
@@ -19,18 +20,31 @@ const OTHERS = 'variables that contain neither kernel parameters nor mounts';
 /** Groups that Ansible adds itself. They are no virtual clusters. */
 const IMPLICIT: ReadonlySet<string> = new Set(['all', 'ungrouped']);
 
+/** Settings by the variable that contains them. A variable replaces all settings of a wider one with its name. */
+type Variables = Map<string, readonly ImportedItem[]>;
+
 interface Group {
-  readonly name: string;
   readonly parents: Set<string>;
-  readonly variables: Map<string, readonly ImportedItem[]>;
+  /** Decides between groups of the same depth. */
+  priority: number;
+  readonly variables: Variables;
+  /** From `group_vars`. They win over the variables that the inventory itself gives to any group. */
+  readonly fromFiles: Variables;
 }
 
 interface Host {
   readonly groups: Set<string>;
-  readonly variables: Map<string, readonly ImportedItem[]>;
+  readonly variables: Variables;
+  /** Ansible has merged the variables of its groups into its own. */
+  isMerged: boolean;
 }
 
-/** Collects groups and hosts, which a file can mention several times. */
+const priorityOf = matching((digits) => /^-?\d+$/u.test(digits), 'a whole number such as 10');
+
+const flat = (...layers: readonly Variables[]): Settings =>
+  settingsOf([...new Map(layers.flatMap((layer) => [...layer])).values()].flat());
+
+/** Collects groups and hosts, which the files can mention several times. */
 export class AnsibleInventory {
   readonly #groups = new Map<string, Group>();
   readonly #hosts = new Map<string, Host>();
@@ -41,10 +55,22 @@ export class AnsibleInventory {
     this.#omitted = omitted;
   }
 
+  hasGroup(name: string): boolean {
+    return this.#groups.has(name) || IMPLICIT.has(name);
+  }
+
+  hasHost(name: string): boolean {
+    return this.#hosts.has(name);
+  }
+
   group(name: string): Group {
-    let group = this.#groups.get(name);
-    if (group === undefined)
-      this.#groups.set(name, (group = { name, parents: new Set(), variables: new Map() }));
+    const group = this.#groups.get(name) ?? {
+      parents: new Set(),
+      priority: 1,
+      variables: new Map(),
+      fromFiles: new Map(),
+    };
+    this.#groups.set(name, group);
     return group;
   }
 
@@ -59,53 +85,77 @@ export class AnsibleInventory {
     const read = this.#read(variables);
     for (const name of expandHosts(pattern, this.#budget)) {
       if (name === 'localhost') {
-        this.#omitted.add('localhost, which is no compute node');
+        this.#omitted.add('hosts that are no compute nodes', name);
         continue;
       }
-      const host = this.#hosts.get(name) ?? { groups: new Set(), variables: new Map() };
+      const host = this.#hosts.get(name) ?? { groups: new Set(), variables: new Map(), isMerged: false };
       host.groups.add(group);
       this.#hosts.set(name, host);
       for (const [variable, items] of read) host.variables.set(variable, items);
     }
   }
 
-  addGroupVariables(group: string, variables: Table): void {
-    for (const [variable, items] of this.#read(variables)) this.group(group).variables.set(variable, items);
+  /** Adds all variables of a host, as Ansible has merged them. */
+  addMergedHost(name: string, variables: Table): void {
+    this.addHosts('all', name, variables);
+    const host = this.#hosts.get(name);
+    if (host !== undefined) host.isMerged = true;
   }
 
-  /** Returns the variables with kernel parameters or mounts, and counts the others. */
+  addGroupVariables(name: string, { ansible_group_priority: priority, ...variables }: Table): void {
+    const group = this.group(name);
+    if (priority !== undefined)
+      group.priority = Number(priorityOf(priority, `${name}: ansible_group_priority`));
+    for (const [variable, items] of this.#read(variables)) group.variables.set(variable, items);
+  }
+
+  /** Adds a file of `group_vars`. Ansible ignores a priority in it. */
+  addGroupFile(name: string, variables: Table): void {
+    for (const [variable, items] of this.#read(variables)) this.group(name).fromFiles.set(variable, items);
+  }
+
+  /** Returns the variables with kernel parameters or mounts, and lists the others. */
   #read(variables: Table): Variables {
-    const read = new Map<string, readonly ImportedItem[]>();
+    const read: Variables = new Map();
     for (const [name, value] of Object.entries(variables)) {
       const isOwn = name.startsWith('ansible_');
       const items = isOwn ? undefined : settingsIn(name, value, this.#omitted);
-      if (items !== undefined) read.set(name, items);
-      else this.#omitted.add(isSecret(name, value) ? SECRETS : isOwn ? CONNECTION : OTHERS);
+      if (items === undefined)
+        this.#omitted.add(isSecret(name, value) ? SECRETS : isOwn ? CONNECTION : OTHERS, name);
+      // Also an empty variable replaces a wider one.
+      if (namesSettings(name)) read.set(name, items ?? []);
     }
     return read;
   }
 
   toSource(): Source {
-    const depths = this.#depths();
-    const order = (a: string, b: string): number =>
-      (depths.get(a) ?? 0) - (depths.get(b) ?? 0) || (a < b ? -1 : 1);
-    const merged = new Map<string, Pick<Source['nodes'][number], 'groups' | 'candidates' | 'shared'>>();
-    const nodes = [...this.#hosts].map(([name, { groups, variables }]) => {
-      const key = JSON.stringify([...groups].sort());
-      let shared = merged.get(key);
-      if (shared === undefined) {
-        const all = [...this.#withParents(groups)].sort(order);
-        const parents = new Set(all.flatMap((group) => [...this.group(group).parents]));
-        shared = {
-          groups: all,
-          candidates: all.filter((group) => !IMPLICIT.has(group) && !parents.has(group)),
-          shared: new Map(all.flatMap((group) => [...this.group(group).variables])) satisfies Variables,
-        };
-        merged.set(key, shared);
+    const order = this.#order();
+    const merged = new Map<
+      string,
+      Omit<SourceNode, 'name' | 'settings'> & { readonly layers: readonly Variables[] }
+    >();
+    const nodes = Array.from(this.#hosts, ([name, host]): SourceNode => {
+      const key = JSON.stringify([...host.groups].sort());
+      let known = merged.get(key);
+      if (known === undefined) {
+        const groups = [...this.#withParents(host.groups)].sort(order);
+        const all = groups.map((group) => this.group(group));
+        const parents = new Set(all.flatMap((group) => [...group.parents]));
+        const layers = [...all.map(({ variables }) => variables), ...all.map(({ fromFiles }) => fromFiles)];
+        const candidates = groups.filter((group) => !IMPLICIT.has(group) && !parents.has(group));
+        merged.set(key, (known = { groups, candidates, layers, shared: flat(...layers) }));
       }
-      return { name, ...shared, own: variables };
+      const { groups, candidates, layers, shared } = known;
+      const settings = host.variables.size === 0 ? shared : flat(...layers, host.variables);
+      return { name, groups, candidates, shared: host.isMerged ? settings : shared, settings };
     });
-    return { system: 'Ansible', nodes };
+    const names = [...this.#groups.keys()].filter((name) => !IMPLICIT.has(name)).sort(order);
+    return {
+      nodes,
+      groups: new Map(
+        names.map((name) => [name, flat(this.group(name).variables, this.group(name).fromFiles)]),
+      ),
+    };
   }
 
   #withParents(names: Iterable<string>): ReadonlySet<string> {
@@ -114,10 +164,10 @@ export class AnsibleInventory {
     return all;
   }
 
-  /** Returns the distance of each group from `all`. Variables of deeper groups win. */
-  #depths(): ReadonlyMap<string, number> {
+  /** Sorts groups by their distance from `all`, then by priority, then by name. The later one wins. */
+  #order(): (a: string, b: string) => number {
     const depths = new Map<string, number>();
-    const depthOf = (name: string, below: readonly string[]): number => {
+    const depthOf = (name: string, below: readonly string[] = []): number => {
       if (name === 'all') return 0;
       if (below.includes(name))
         throw new SiteConfigError(
@@ -131,36 +181,8 @@ export class AnsibleInventory {
       depths.set(name, depth);
       return depth;
     };
-    for (const name of this.#groups.keys()) depthOf(name, []);
-    return depths;
+    for (const name of this.#groups.keys()) depthOf(name);
+    return (a, b) =>
+      depthOf(a) - depthOf(b) || this.group(a).priority - this.group(b).priority || (a < b ? -1 : 1);
   }
-}
-
-/** Ansible reads `hosts: n1` as a table with one name. */
-const namesIn = (value: unknown, where: string): Table =>
-  typeof value === 'string' && value !== '' ? { [value]: null } : tableOf(value, where);
-
-/** Reads an inventory in YAML: groups with `hosts`, `vars` and `children`. */
-export function readAnsibleYaml(document: Table, omitted: Omissions): Source {
-  const inventory = new AnsibleInventory(omitted);
-  const readGroup = (name: string, value: unknown): void => {
-    if (value !== '' && value !== null && !isTable(value))
-      throw new SiteConfigError('invalidInput', `${name}: expected a group with hosts, vars or children`);
-    const { hosts, vars, children, ...unknown } = tableOf(value, name);
-    const [field] = Object.keys(unknown);
-    if (field !== undefined)
-      throw new SiteConfigError(
-        'invalidInput',
-        `${name}: unknown field "${field}": a group has hosts, vars and children`,
-      );
-    inventory.addGroupVariables(name, tableOf(vars, `${name}: vars`));
-    for (const [pattern, variables] of Object.entries(namesIn(hosts, `${name}: hosts`)))
-      inventory.addHosts(name, pattern, tableOf(variables, `${name}: hosts: ${pattern}`));
-    for (const [child, group] of Object.entries(namesIn(children, `${name}: children`))) {
-      inventory.addChild(name, child);
-      readGroup(child, group);
-    }
-  };
-  for (const [name, group] of Object.entries(document)) readGroup(name, group);
-  return inventory.toSource();
 }

@@ -2,20 +2,26 @@
 import type { ComputeNodeId, VClusterId } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../errors.ts';
 import { sameItem } from '../input/configuration.ts';
-import type { Omissions, ImportedItem, Source, SourceNode, Variables } from './source.ts';
+import type { Omissions, Settings, Source, SourceNode } from './source.ts';
 
-/** Settings by kind and key. */
-export type Settings = ReadonlyMap<string, ImportedItem>;
+export interface WantedGroup {
+  readonly nodes: readonly ComputeNodeId[];
+  readonly settings: Settings;
+}
 
 /** What a file declares, by scope. */
 export interface Wanted {
   readonly assignments: ReadonlyMap<ComputeNodeId, VClusterId>;
   readonly vclusters: ReadonlyMap<VClusterId, Settings>;
+  /** The other groups or profiles. The one whose values win comes last. */
+  readonly groups: ReadonlyMap<string, WantedGroup>;
+  /** All that each node must boot with. */
   readonly nodes: ReadonlyMap<ComputeNodeId, Settings>;
 }
 
 /**
  * Returns what each scope must declare. A virtual cluster gets the settings that all its nodes have from their groups.
+ * The other groups keep their remaining settings.
  * `from`: the groups that become virtual clusters.
  */
 export function wantedBy(source: Source, from: readonly string[] | undefined, omitted: Omissions): Wanted {
@@ -23,19 +29,30 @@ export function wantedBy(source: Source, from: readonly string[] | undefined, om
   const assignments = new Map<ComputeNodeId, VClusterId>();
   const vclusters = new Map<VClusterId, Settings>();
   const nodes = new Map<ComputeNodeId, Settings>();
-  const settingsOf = flattening();
+  const inGroups = new Map(Array.from(source.groups.keys(), (name) => [name, new Array<SourceNode>()]));
   for (const [vcluster, group] of members) {
-    const settings = group.map((node) => ({ node, all: settingsOf(node) }));
-    const common = vcluster === undefined ? new Map<string, ImportedItem>() : commonSettings(settings);
-    if (vcluster !== undefined) vclusters.set(vcluster, common);
-    for (const { node, all } of settings) {
+    if (vcluster !== undefined) vclusters.set(vcluster, commonSettings(group));
+    for (const node of group) {
       if (vcluster !== undefined) assignments.set(node.name, vcluster);
-      const own = new Map([...all].filter(([key]) => !common.has(key)));
-      if (own.size > 0) nodes.set(node.name, own);
-      else if (vcluster === undefined) omitted.add('nodes without a group and without settings');
+      if (vcluster !== undefined || node.settings.size > 0) nodes.set(node.name, node.settings);
+      else omitted.add('nodes without a group and without settings', node.name);
+      for (const name of node.groups) inGroups.get(name)?.push(node);
     }
   }
-  return { assignments, vclusters, nodes };
+  const inherited = ({ name }: SourceNode): Settings | undefined =>
+    vclusters.get(assignments.get(name) ?? '');
+  const groups = new Map<string, WantedGroup>();
+  for (const [name, group] of inGroups) {
+    // A group with this name would change what `@NAME` selects.
+    if (vclusters.has(name)) continue;
+    if (group.length === 0) omitted.add('groups without imported nodes', name);
+    else
+      groups.set(name, {
+        nodes: group.map((node) => node.name),
+        settings: fittingSettings(source.groups.get(name), group, inherited),
+      });
+  }
+  return { assignments, vclusters, groups, nodes };
 }
 
 /** Returns the nodes by virtual cluster. Throws a usage error if a node can belong to several. */
@@ -51,7 +68,7 @@ function membersOf(
     const vcluster =
       from === undefined ? node.candidates[0] : from.find((name) => node.groups.includes(name));
     if (from !== undefined && vcluster === undefined)
-      omitted.add('nodes outside of the groups in --vcluster-from');
+      omitted.add('nodes outside of the groups in --vcluster-from', node.name);
     else if (from === undefined && node.candidates.length > 1) unclear.push(node);
     else {
       const group = members.get(vcluster);
@@ -80,24 +97,29 @@ function checkGroups(nodes: readonly SourceNode[], from: readonly string[]): voi
   );
 }
 
-/** Returns a function for the settings of a node. Nodes without own variables share the result. */
-function flattening(): (node: SourceNode) => Settings {
-  const known = new Map<Variables, Settings>();
-  return ({ shared, own }) => {
-    if (own.size > 0) return flat(new Map([...shared, ...own]));
-    const settings = known.get(shared) ?? flat(shared);
-    known.set(shared, settings);
-    return settings;
-  };
-}
-
-const flat = (variables: Variables): Settings =>
-  new Map([...variables.values()].flat().map((setting) => [`${setting.kind} ${setting.item.key}`, setting]));
-
 /** Returns the settings of the first node's groups that all nodes have. */
-function commonSettings(nodes: readonly { readonly node: SourceNode; readonly all: Settings }[]): Settings {
-  const common = new Map(flat(nodes[0]?.node.shared ?? new Map()));
-  for (const all of new Set(nodes.map((each) => each.all)))
+function commonSettings(nodes: readonly SourceNode[]): Settings {
+  const common = new Map(nodes[0]?.shared);
+  for (const all of new Set(nodes.map(({ settings }) => settings)))
     for (const [key, { item }] of common) if (!sameItem(item, all.get(key)?.item)) common.delete(key);
   return common;
+}
+
+/** Returns the settings of a group that one of its nodes needs. No node must get an extra key, or lose an inherited value. */
+function fittingSettings(
+  declared: Settings | undefined,
+  nodes: readonly SourceNode[],
+  inherited: (node: SourceNode) => Settings | undefined,
+): Settings {
+  return new Map(
+    [...(declared ?? [])].filter(
+      ([key, { item }]) =>
+        nodes.some(
+          (node) => inherited(node)?.has(key) !== true && sameItem(item, node.settings.get(key)?.item),
+        ) &&
+        nodes.every(
+          (node) => node.settings.has(key) && sameItem(item, inherited(node)?.get(key)?.item ?? item),
+        ),
+    ),
+  );
 }

@@ -1,19 +1,22 @@
 /** What an imported file declares, independent of its format. */
 import type { DeltaItem, DeltaKind } from '@pact-journal/journal-state';
 import { isTable, refuse, type Table } from '../input/fields/values.ts';
+import { nameOfKey } from '../plan/present.ts';
 
 export { isList, isTable, type Table } from '../input/fields/values.ts';
 
+/** The value of an item of the kind `files` is its content, not the hash. */
 export interface ImportedItem {
   readonly kind: DeltaKind;
   readonly item: DeltaItem;
 }
 
-/**
- * Settings by the variable that contains them. If a group and a node have the same variable, the node's variable
- * replaces all settings of the group's one.
- */
-export type Variables = ReadonlyMap<string, readonly ImportedItem[]>;
+/** By `nameOfKey`. */
+export type Settings = ReadonlyMap<string, ImportedItem>;
+
+/** Of two items with the same key, the later one wins. */
+export const settingsOf = (items: readonly ImportedItem[]): Settings =>
+  new Map(items.map((each) => [nameOfKey(each.kind, each.item.key), each]));
 
 export interface SourceNode {
   readonly name: string;
@@ -21,28 +24,32 @@ export interface SourceNode {
   readonly groups: readonly string[];
   /** The groups that can be its virtual cluster. */
   readonly candidates: readonly string[];
-  /** The variables of its groups. Nodes with the same groups share this object. */
-  readonly shared: Variables;
-  readonly own: Variables;
+  /** What it gets from its groups. */
+  readonly shared: Settings;
+  /** What it must boot with. */
+  readonly settings: Settings;
 }
 
 export interface Source {
-  /** `Warewulf` or `Ansible`. */
-  readonly system: string;
   readonly nodes: readonly SourceNode[];
+  /** What each group or profile declares itself. The one whose values win comes last. */
+  readonly groups: ReadonlyMap<string, Settings>;
 }
 
-/** Counts what is not imported, by reason. */
+/** The names of what is not imported, by reason. Values can be secret, so it has none. */
 export class Omissions {
-  readonly #counts = new Map<string, number>();
+  readonly #names = new Map<string, Set<string>>();
 
-  add(reason: string, count = 1): void {
-    if (count > 0) this.#counts.set(reason, (this.#counts.get(reason) ?? 0) + count);
+  add(reason: string, ...names: readonly string[]): void {
+    for (const name of names)
+      this.#names.set(reason, (this.#names.get(reason) ?? new Set<string>()).add(name));
   }
 
-  /** Returns the counts, the largest first. */
-  get counts(): readonly (readonly [reason: string, count: number])[] {
-    return [...this.#counts].sort(([, a], [, b]) => b - a);
+  /** Returns each name once, and the longest list first. */
+  get lists(): readonly (readonly [reason: string, names: readonly string[]])[] {
+    return Array.from(this.#names, ([reason, names]) => [reason, [...names]] as const).sort(
+      ([, a], [, b]) => b.length - a.length,
+    );
   }
 }
 

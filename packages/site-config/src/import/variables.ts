@@ -1,12 +1,15 @@
 /** Finds kernel parameters and mounts in variables. Each site has its own names, so the shape of a value counts too. */
 import { canonicalKey } from '@pact-journal/journal-state';
 import type { DeltaKind, MountSpec } from '@pact-journal/journal-state';
-import { hasSecret } from '@pact-journal/host-capture/internal/secrets';
+import { hasSecret, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { MOUNT_FIELDS as DECLARED_FIELDS } from '../input/fields/kinds.ts';
 import { boolean, matching, refuse } from '../input/fields/values.ts';
+import { VARIABLES_FOLDER } from '../input/variables.ts';
 import { isEmpty, isList, isTable, type Omissions, type ImportedItem, type Table } from './source.ts';
 
 export const SECRETS = 'passwords and other secrets';
+const KERNEL_ARGUMENTS = 'kernel arguments other than sysctl.*';
+const FIELDS = 'other fields of kernel parameters and mounts';
 const TEMPLATES = 'values with a template';
 const INCOMPLETE = 'kernel parameters and mounts that are incomplete or removed';
 
@@ -24,6 +27,9 @@ const MOUNT_FIELDS = {
   options: ['opts', 'mntops', 'mount_options', 'options'],
 } as const;
 
+const SYSCTL_NAME = ['name', 'key', 'sysctl'];
+const SYSCTL_FIELDS = [...SYSCTL_NAME, 'value', 'state'];
+
 const READ_ONLY = ['read_only', 'readonly'];
 /** Fields that decide about an item without being part of its value. */
 const FLAGS = ['state', ...READ_ONLY];
@@ -35,6 +41,9 @@ const state = matching(
   'a state such as present or absent',
 );
 
+/** Returns true if the name of a variable shows that it can contain kernel parameters or mounts. */
+export const namesSettings = (name: string): boolean => /sysctl|mount|fstab/iu.test(name);
+
 /** Returns the settings in a variable, or undefined if it contains neither kernel parameters nor mounts. */
 export function settingsIn(
   name: string,
@@ -42,21 +51,60 @@ export function settingsIn(
   omitted: Omissions,
 ): readonly ImportedItem[] | undefined {
   const isSysctl = /sysctl/iu.test(name);
-  if (!isSysctl && !/mount|fstab/iu.test(name)) return undefined;
-  const entries = entriesIn(value);
-  if (entries === undefined) return undefined;
-  return entries.flatMap(([key, entry], at) => {
-    if (isTable(entry) && FLAGS.some((field) => textOf(entry[field])?.includes('{{') === true)) {
-      omitted.add(TEMPLATES);
+  if (!namesSettings(name)) return undefined;
+  if (textOf(value)?.includes('{{') === true) {
+    omitted.add(TEMPLATES, name);
+    return [];
+  }
+  const used: readonly string[] = isSysctl
+    ? SYSCTL_FIELDS
+    : [...Object.values(MOUNT_FIELDS).flat(), ...FLAGS];
+  return entriesIn(value)?.flatMap(([key, entry], at) => {
+    const fields = isTable(entry) ? entry : {};
+    const where = `${name} ${key ?? textIn(fields, isSysctl ? SYSCTL_NAME : MOUNT_FIELDS.path) ?? `[${String(at)}]`}`;
+    if (FLAGS.some((field) => textOf(fields[field])?.includes('{{') === true)) {
+      omitted.add(TEMPLATES, where);
       return [];
     }
-    const where = `${name} ${key ?? `[${String(at)}]`}`;
     const setting = isSysctl ? sysctlOf(key, entry, where) : mountOf(key, entry, where);
     const reason = setting === undefined ? INCOMPLETE : objectionTo(setting);
-    if (setting !== undefined && reason === undefined) return [setting];
-    omitted.add(reason ?? INCOMPLETE);
+    if (setting === undefined || reason !== undefined) {
+      omitted.add(reason ?? INCOMPLETE, where);
+      return [];
+    }
+    for (const [field, given] of Object.entries(fields))
+      if (!used.includes(field) && !isEmpty(given)) omitted.add(FIELDS, `${name}.${field}`);
+    return [setting];
+  });
+}
+
+/** The kernel sets `sysctl.vm.swappiness=10` like the file /etc/sysctl.conf. */
+export function kernelSettings(args: readonly string[], omitted: Omissions): readonly ImportedItem[] {
+  return args.flatMap((argument) => {
+    const [, key, value] = /^sysctl[./]([^=]+)=(.*)$/su.exec(argument) ?? [];
+    if (key !== undefined) return settingsIn('sysctl', { [key]: value?.replaceAll('"', '') }, omitted) ?? [];
+    omitted.add(KERNEL_ARGUMENTS, argument.replace(/=.*/su, ''));
     return [];
   });
+}
+
+/** Splits a kernel command line. Quotes keep a value together. */
+export const argumentsIn = (line: string): readonly string[] => line.match(/(?:"[^"]*"|\S)+/gu) ?? [];
+
+/** Returns a variable for templates, or nothing if it cannot be one. `where` names it in the list of omissions. */
+export function variableOf(
+  name: string,
+  value: string,
+  where: string,
+  omitted: Omissions,
+): readonly ImportedItem[] {
+  const path = `${VARIABLES_FOLDER}${name}`;
+  if (isSecret(name, value) || signOfSecret(path, Buffer.from(`${value}\n`)) !== undefined)
+    omitted.add(SECRETS, where);
+  else if (!/^[\w-]+$/u.test(name))
+    omitted.add('tags with other characters than letters, digits, _ and -', where);
+  else return [settingOf('files', path, value)];
+  return [];
 }
 
 /** Returns the entries of a table, or of a list of tables, which have no keys. */
@@ -67,7 +115,7 @@ function entriesIn(value: unknown): readonly (readonly [string | undefined, unkn
 }
 
 function sysctlOf(key: string | undefined, entry: unknown, where: string): ImportedItem | undefined {
-  const name = key ?? (isTable(entry) ? textIn(entry, ['name', 'key', 'sysctl']) : undefined);
+  const name = key ?? (isTable(entry) ? textIn(entry, SYSCTL_NAME) : undefined);
   const value = isTable(entry) ? textIn(entry, ['value']) : textOf(entry);
   if (name === undefined || value === undefined || isRemoved(entry, where)) return undefined;
   // Ansible writes booleans as 1 and 0. Some parameters take the words `on` and `off`.

@@ -1,21 +1,22 @@
-/** `pact-journal node import`: takes over the nodes of Warewulf and Ansible. */
+/** `pact-journal node import`: takes over the nodes of Warewulf, Ansible and xCAT. */
 import { basename } from 'node:path';
 import type { Command } from 'commander';
-import { readSource, wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
-import { readInput } from '@pact-journal/site-config/internal/files';
+import { readSourceAt, wantedBy, Omissions } from '@pact-journal/site-config/internal/import';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { applyPlan, type Applied } from '../../import/apply-plan.ts';
-import { isEmpty, planOf, type Plan } from '../../import/plan.ts';
-import { printPlan } from '../../import/print-plan.ts';
+import { planImport, type ImportPlan } from '../../import/plan.ts';
+import { printImport } from '../../import/print-plan.ts';
 import { confirm } from '../../input/confirm.ts';
+import { storeContents } from '../../input/contents.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { counted, formatCount } from '../../output/tables.ts';
+import { reportRehearsal } from '../../site/omissions.ts';
 
 interface ImportFlags extends AuthorFlags {
   readonly plan?: boolean;
   readonly create?: boolean;
+  readonly force?: boolean;
   readonly yes?: boolean;
   readonly vclusterFrom?: readonly string[];
   readonly message?: string;
@@ -25,10 +26,10 @@ export function registerImport(node: Command, context: CliContext): void {
   const command = node
     .command('import')
     .description(
-      'Take over nodes, their virtual clusters, kernel parameters, mounts and network devices from nodes.conf of ' +
-        'Warewulf 4 or an Ansible inventory. Each node then boots with the values of the file. Secrets are never imported.',
+      'Take over nodes, their virtual clusters, groups, kernel parameters, mounts and network devices from nodes.conf of ' +
+        'Warewulf 4, an Ansible inventory or xCAT stanzas. Each node then boots with the values of the file. Secrets are never imported.',
     )
-    .argument('<file>', 'nodes.conf or inventory; - reads standard input')
+    .argument('<file>', 'nodes.conf, stanzas, or an inventory as a file or a folder; - reads standard input')
     .option('--plan', 'only show the changes; exit with 6 if there are any')
     .option('--create', 'create virtual clusters that do not exist')
     .option('--yes', 'import without asking')
@@ -38,23 +39,26 @@ export function registerImport(node: Command, context: CliContext): void {
         'skipped (default: the last profile or the innermost group of a node)',
       parseNames,
     )
+    .option('--force', 'accept values that no node can use, and addresses that several nodes have')
     .option('-m, --message <text>', 'reason for the change');
   addAuthorOptions(command).action(async (file: string, flags: ImportFlags) => {
-    const input = await readInput(context, file);
+    const name = file === '-' ? 'standard input' : file;
     const omitted = new Omissions();
-    const wanted = wantedBy(readSource(input, omitted), flags.vclusterFrom, omitted);
+    const wanted = wantedBy(await readSourceAt(context, file, omitted), flags.vclusterFrom, omitted);
+    const reason = { author: authorOf(flags), message: flags.message ?? `imported from ${basename(name)}` };
     await withJournal(context, async (journal) => {
-      const plan = await planOf(journal, wanted);
-      printPlan(context, plan, omitted);
-      if (isEmpty(plan)) {
+      const plan = await planImport(journal, wanted, { name, reason, flags });
+      printImport(context, plan, omitted);
+      if (flags.plan !== true) checkCreated(plan, flags);
+      reportRehearsal(context, plan.rehearsal, flags);
+      if (plan.steps.length === 0) {
         if (!context.globals.json) context.out.line('nothing to change');
         return;
       }
       if (flags.plan === true) throw new CliError('changes', 'the import would change the journal');
-      checkCreated(plan, flags);
       if (flags.yes !== true) await confirm(context, 'Import this?');
-      const message = flags.message ?? `imported from ${basename(input.name)}`;
-      printApplied(context, await applyPlan(journal, plan, { author: authorOf(flags), message }));
+      await storeContents(journal, plan.contents, reason.author);
+      await commit(context, plan);
     });
   });
 }
@@ -65,7 +69,7 @@ const parseNames = (text: string): readonly string[] =>
     .map((name) => name.trim())
     .filter((name) => name !== '');
 
-function checkCreated({ created }: Plan, { create }: ImportFlags): void {
+function checkCreated({ created }: ImportPlan, { create }: ImportFlags): void {
   if (created.length === 0 || create === true) return;
   const names = created.join(', ');
   throw new CliError(
@@ -74,9 +78,14 @@ function checkCreated({ created }: Plan, { create }: ImportFlags): void {
   );
 }
 
-function printApplied({ globals, out }: CliContext, applied: Applied): void {
-  if (globals.json) return out.json(applied);
-  const { assigned, changed, pending } = applied;
+async function commit({ globals, out }: CliContext, { rehearsal, steps }: ImportPlan): Promise<void> {
+  if (steps.length > 1)
+    out.note(`this import needs ${formatCount(steps.length)} entries, which take effect one after the other`);
+  let pending = 0;
+  for (const step of steps) if ((await step.commit()).pending_approval === true) pending += 1;
+  const assigned = rehearsal.plan.moves.reduce((count, { nodes }) => count + nodes.length, 0);
+  const changed = rehearsal.plan.parts.length;
+  if (globals.json) return out.json({ assigned, changed, pending });
   out.line(`assigned nodes: ${formatCount(assigned)}; scopes with new values: ${formatCount(changed)}`);
   if (pending > 0)
     out.line(
