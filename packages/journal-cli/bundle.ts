@@ -1,8 +1,28 @@
 /** Builds the bundle that `src/quick.ts` starts. */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
-import { build } from 'esbuild';
+import { build, type Plugin } from 'esbuild';
 import { QUICK_COMMANDS } from './src/quick.ts';
+
+/**
+ * Loads these modules of Node at their first use, because most commands never use them. `isIPv6` compiles a large regular
+ * expression, which an address without a colon does not need.
+ */
+const lazyBuiltins: Plugin = {
+  name: 'lazy-builtins',
+  setup: (bundler) => {
+    bundler.onResolve(
+      { filter: /^(?:node:)?(?:child_process|crypto|dns|fs|fs\/promises|net|os)$/ },
+      ({ path }) => ({ path: path.replace('node:', ''), namespace: 'lazy' }),
+    );
+    bundler.onLoad({ filter: /./, namespace: 'lazy' }, ({ path }) => ({
+      contents: `const load = () => process.getBuiltinModule('node:${path}');
+        const isIPv6 = (text) => text.includes(':') && load().isIPv6(text);
+        for (const name of ${JSON.stringify(Object.keys(process.getBuiltinModule(path) ?? {}))})
+          Object.defineProperty(exports, name, { enumerable: true, get: () => (name === 'isIPv6' ? isIPv6 : load()[name]) });`,
+    }));
+  },
+};
 
 /** Writes `quick.cjs` and the licenses of the packages in it to `folder`. Returns the paths of its modules. */
 export async function buildBundle(folder: string, packageFolder = '.'): Promise<readonly string[]> {
@@ -23,6 +43,7 @@ export async function buildBundle(folder: string, packageFolder = '.'): Promise<
     minify: true,
     metafile: true,
     plugins: [
+      lazyBuiltins,
       {
         name: 'only-quick-commands',
         setup: (bundler) =>

@@ -64,7 +64,7 @@ export interface RawGlobalOptions {
 export class Context implements CliContext {
   readonly out: Output;
   readonly env: Environment;
-  readonly stdin: NodeJS.ReadableStream;
+  readonly #streams: CliStreams;
   readonly wholeProgram: () => Promise<Command>;
   #globals: GlobalOptions = {
     endpoints: [DEFAULT_ENDPOINT],
@@ -78,8 +78,13 @@ export class Context implements CliContext {
   constructor(streams: CliStreams, env: Environment, wholeProgram: () => Promise<Command>) {
     this.wholeProgram = wholeProgram;
     this.out = new Output(streams.stdout, streams.stderr, env);
-    this.stdin = streams.stdin;
+    this.#streams = streams;
     this.env = env;
+  }
+
+  /** Node opens standard input at the first access, which takes time. */
+  get stdin(): NodeJS.ReadableStream {
+    return this.#streams.stdin;
   }
 
   get globals(): GlobalOptions {

@@ -13,7 +13,7 @@ export interface TextStream {
  * Replaces ESC in the program's own colors until a line is printed. It is random, so text from the journal cannot
  * contain it. Any real ESC in a line comes from such text.
  */
-const COLOR_MARK = randomUUID();
+let colorMark: string | undefined;
 
 /** Longer runs of spaces come from the journal, because the columns of the program are narrower. */
 const OWN_SPACES_MAX = 30;
@@ -32,10 +32,11 @@ export interface Colors {
 
 /** The numbers are SGR parameters: one turns a style on, the other turns it off. */
 function createColors(enabled: boolean): Colors {
+  const mark = enabled ? (colorMark ??= randomUUID()) : '';
   const style =
     (on: number, off: number): Style =>
     (text) =>
-      enabled ? `${COLOR_MARK}[${String(on)}m${text}${COLOR_MARK}[${String(off)}m` : text;
+      enabled ? `${mark}[${String(on)}m${text}${mark}[${String(off)}m` : text;
   return {
     bold: style(1, 22),
     dim: style(2, 22),
@@ -78,7 +79,8 @@ export class Output {
 
   /** Replaces control characters and long runs of spaces with visible text, except the program's own colors. */
   printable(text: string): string {
-    return markSpaces(visibleText(text), OWN_SPACES_MAX).replaceAll(COLOR_MARK, ESCAPE);
+    const visible = markSpaces(visibleText(text), OWN_SPACES_MAX);
+    return colorMark === undefined ? visible : visible.replaceAll(colorMark, ESCAPE);
   }
 
   /** Prints one line of data to stdout. The text can come from the journal. */

@@ -33,7 +33,8 @@ export class Appender implements SessionHost {
   readonly #options: ResolvedClientOptions;
   /** Returns the address of the leader, or undefined if no server knows it. */
   readonly #locateLeader: () => Promise<string | undefined>;
-  readonly #clientId = randomUUID();
+  /** Created at the first append, so that a client that only reads does not load node:crypto. */
+  #clientId: string | undefined;
   readonly #pending = new Set<PendingAppend>();
   /** Appends that wait to be sent, oldest first. */
   #outbox: PendingAppend[] = [];
@@ -72,7 +73,8 @@ export class Appender implements SessionHost {
   ): Promise<Receipt> {
     const correlationId = this.#nextId;
     this.#nextId += 1;
-    const requestId = options.requestId ?? `${this.#clientId}-${correlationId.toString(36)}`;
+    const requestId =
+      options.requestId ?? `${(this.#clientId ??= randomUUID())}-${correlationId.toString(36)}`;
     if (requestId.length < 1 || requestId.length > REQUEST_ID_LENGTH_MAX) {
       const rule = `a request id must have 1 to ${REQUEST_ID_LENGTH_MAX} characters`;
       throw new JournalClientError('malformed', `${doing}: ${rule}`);
