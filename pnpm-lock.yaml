@@ -117,6 +117,9 @@ catalogs:
     liferaft:
       specifier: 1.0.0
       version: 1.0.0
+    liquidjs:
+      specifier: 10.31.0
+      version: 10.31.0
     marked:
       specifier: 18.4.2
       version: 18.4.2
@@ -507,6 +510,12 @@ importers:
       '@pact-journal/zstd':
         specifier: workspace:^
         version: link:../zstd
+      fastest-levenshtein:
+        specifier: 'catalog:'
+        version: 1.0.16
+      liquidjs:
+        specifier: 'catalog:'
+        version: 10.31.0
       tar:
         specifier: 'catalog:'
         version: 7.5.23
@@ -3066,6 +3075,11 @@ packages:
 
   lines-and-columns@1.2.4:
     resolution: {integrity: sha512-7ylylesZQ/PV29jhEDl3Ufjo6ZX7gCqJr5F7PKrqc93v7fzSymt1BpwEU8nAUXs8qzzvqhbjhK5QZg6Mt/HkBg==}
+
+  liquidjs@10.31.0:
+    resolution: {integrity: sha512-6yfvjC3XjxwKDeT/nrHXNlz2bO62RM+bHtbadf4f3o1nGkCQbBfWKh8rg1WIPfc59Te4BJOpY337GvmfaizeHA==}
+    engines: {node: '>=16'}
+    hasBin: true
 
   load-tsconfig@0.2.5:
     resolution: {integrity: sha512-IXO6OCs9yg8tMKzfPZ1YmheJbZCiEsnBdcB03l0OcfK9prKnJb96siuHCr5Fl37/yo9DnKU+TLpxzTUspw9shg==}
@@ -6383,6 +6397,10 @@ snapshots:
   lilconfig@3.1.5: {}
 
   lines-and-columns@1.2.4: {}
+
+  liquidjs@10.31.0:
+    dependencies:
+      commander: 10.0.1
 
   load-tsconfig@0.2.5: {}
 

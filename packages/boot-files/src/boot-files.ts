@@ -1,9 +1,10 @@
 import { NO_VCLUSTER } from '@pact-journal/journal-state';
 import type { ComputeNodeId, EffectiveConfig, JournalState, JournalView } from '@pact-journal/journal-state';
-import { ArchivePart, joinParts } from './archive/part.ts';
+import { ArchivePart, digestOfParts, joinParts } from './archive/part.ts';
 import type { ArchiveFormat } from './archive/part.ts';
 import { cloudInit } from './cloud-init.ts';
 import type { CloudInit } from './cloud-init.ts';
+import { cachedSha256 } from './delivered.ts';
 import { BootFilesError } from './errors.ts';
 import { hostnameFile } from './kinds/hostname.ts';
 import { parseInterface } from './kinds/network.ts';
@@ -11,6 +12,7 @@ import { rulesOfNode, splitConfig } from './split.ts';
 import type { SplitConfig } from './split.ts';
 import { VERSION_PATH } from './system-file.ts';
 import type { SystemFile } from './system-file.ts';
+import { isSharedOutput } from './templates/templates.ts';
 import { translate } from './translate.ts';
 
 export type JournalWithFiles = JournalView &
@@ -94,7 +96,10 @@ export class BootFiles {
       throw new BootFilesError('notAssigned', message);
     }
     const vcluster = journal.effectiveConfig({ VCluster: vclusterId });
-    const split = splitConfig(vcluster, journal.nodeDelta(nodeId));
+    const split = splitConfig(vcluster, journal.nodeDelta(nodeId), {
+      shared: () => journal.changes?.inventory.removedFiles({ VCluster: vclusterId }) ?? [],
+      own: () => journal.changes?.inventory.removedFiles({ Node: nodeId }) ?? [],
+    });
     const version = journal.vclusterVersion(vclusterId) ?? -1;
     return { ...split, vcluster, key: [vclusterId, version, journal.contentRevision, split.nodeClass] };
   }
@@ -109,11 +114,24 @@ export class BootFiles {
     const versionFile =
       version === undefined ? [] : [{ path: VERSION_PATH, content: Buffer.from(`${String(version)}\n`) }];
     const identity = [...versionFile, ...hostnameFile(nodeId, journal)];
-    const own = new ArchivePart([...identity, ...translate(config.own, rules, '-node')], { isLast: true });
+    const files = [...identity, ...translate(config.own, rules, '-node')];
+    const rendered = files.filter(isLargeAndShared);
+    const own = new ArchivePart(
+      files.filter((file) => !isLargeAndShared(file)),
+      { isLast: true },
+    );
+    const common = [shared, ...rendered.map((file) => this.#renderedPart(file))];
+    const digest = rendered.length === 0 ? shared.digest : digestOfParts(common);
     return {
-      tag: `${shared.digest.slice(0, TAG_PART)}${own.digest.slice(0, TAG_PART)}`,
-      read: (format) => joinParts([shared, own], format),
+      tag: `${digest.slice(0, TAG_PART)}${own.digest.slice(0, TAG_PART)}`,
+      read: (format) => joinParts([...common, own], format),
     };
+  }
+
+  /** The key is the content, so the part outlives changes that do not affect the template. */
+  #renderedPart(file: SystemFile & { readonly content: Uint8Array }): ArchivePart {
+    const { path, content, mode, uid, gid } = file;
+    return this.#sharedPart(JSON.stringify([cachedSha256(content), path, mode, uid, gid]), () => [file]);
   }
 
   stats(): BootFilesStats {
@@ -147,6 +165,16 @@ export class BootFiles {
     for (const part of this.#shared.values()) sizeBytes += part.sizeBytes;
     return sizeBytes;
   }
+}
+
+/** Smaller outputs of templates are cheaper to encode for each node. */
+const SHARED_OUTPUT_BYTES_MIN = 16 * 1024;
+
+function isLargeAndShared(file: SystemFile): file is SystemFile & { readonly content: Uint8Array } {
+  const { content } = file;
+  return (
+    content instanceof Uint8Array && content.length >= SHARED_OUTPUT_BYTES_MIN && isSharedOutput(content)
+  );
 }
 
 const CACHE_BYTES_MAX = 128 * 1024 * 1024;

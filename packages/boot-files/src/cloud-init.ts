@@ -1,3 +1,4 @@
+import { DELETE_ABSENT } from './kinds/actions.ts';
 import { HOSTNAME_PATH } from './kinds/hostname.ts';
 import type { Interface } from './kinds/network.ts';
 import { parseInterface } from './kinds/network.ts';
@@ -80,7 +81,7 @@ export function cloudInit({ nodeId, archive, packages, network }: CloudInitInput
   const user = {
     // The archive contains it. cloud-init would replace a declared name, and cut a long one at its first dot.
     preserve_hostname: true,
-    bootcmd: [script([DELETE_FORMER, ...unpack, ...apply])],
+    bootcmd: [script([DELETE_FORMER, ...unpack, DELETE_ABSENT, ...apply])],
     ...(packages.size === 0
       ? {}
       : {

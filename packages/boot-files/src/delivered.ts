@@ -15,9 +15,9 @@ const RECORDS = [PATH, `${PATH}-node`];
  */
 export function deliveredRecord(files: readonly SystemFile[], suffix: string): readonly SystemFile[] {
   const lines = files.flatMap(({ path, content, declared }) =>
-    declared === undefined || 'link' in content
+    declared === undefined || !(content instanceof Uint8Array)
       ? []
-      : [JSON.stringify({ path, sha256: sha256(content), ...declared })],
+      : [JSON.stringify({ path, sha256: cachedSha256(content), ...declared })],
   );
   return lines.length === 0 ? [] : [textFile(`${PATH}${suffix}`, lines, 0o600)];
 }
@@ -72,6 +72,15 @@ function parseLine(line: string): readonly [path: string, Delivered] | undefined
     if (error instanceof SyntaxError || isJournalStateError(error)) return undefined;
     throw error;
   }
+}
+
+/** Many nodes share the large outputs of templates. */
+const hashes = new WeakMap<Uint8Array, string>();
+
+export function cachedSha256(content: Uint8Array): string {
+  const hash = hashes.get(content) ?? sha256(content);
+  hashes.set(content, hash);
+  return hash;
 }
 
 function sha256(content: Uint8Array | string): string {

@@ -2,9 +2,15 @@
 import { emptyDelta, NO_VCLUSTER } from '@pact-journal/journal-state';
 import type { ComputeNodeId, Scope } from '@pact-journal/journal-state';
 import type { JournalWithFiles } from './boot-files.ts';
+import type { FileRules } from './kinds/files.ts';
 import { rulesOfNode, splitConfig } from './split.ts';
 import type { OmittedItem } from './system-file.ts';
+import { templatesOf } from './templates/templates.ts';
 import { leftOutOf } from './translate.ts';
+
+/** After this many steps, a template counts as correct for the remaining nodes. */
+const CHECKED_STEPS_MAX = 2_000_000;
+const UNCHECKED = { content: new Uint8Array() };
 
 /** The journal must not change while this object is in use. */
 export class ArchiveCheck {
@@ -23,7 +29,10 @@ export class ArchiveCheck {
     const key = `${VCluster}\0${split.nodeClass}`;
     const shared = this.#shared.get(key) ?? leftOutOf(split.shared(), rules);
     this.#shared.set(key, shared);
-    return [...shared, ...leftOutOf(split.own, rules)];
+    // A template that reads all nodes and the name of its own node would take quadratic time.
+    const read: FileRules['read'] = (path, item) =>
+      templatesOf(journal).stepsOf(item) > CHECKED_STEPS_MAX ? UNCHECKED : rules.read(path, item);
+    return [...shared, ...leftOutOf(split.own, { ...rules, read })];
   }
 
   /** For a scope that has no nodes yet. Ignores templates, because they need a node. */

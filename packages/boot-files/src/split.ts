@@ -1,10 +1,12 @@
 /** Divides the configuration of a node into what it shares with other nodes, and what it has alone. */
-import { DELTA_KINDS, fileOfNode } from '@pact-journal/journal-state';
+import { DELTA_KINDS } from '@pact-journal/journal-state';
 import type { DeltaItem, DeltaKind, EffectiveConfig, NodeDelta } from '@pact-journal/journal-state';
-import type { FileRules } from './kinds/files.ts';
+import { REMOVED, type FileRules } from './kinds/files.ts';
 import { masksIn } from './kinds/services.ts';
 import { foldersOf } from './paths.ts';
-import type { Item, ItemsByKey } from './system-file.ts';
+import { fileSpecOf, type Item, type ItemsByKey } from './system-file.ts';
+import { templatesOf } from './templates/templates.ts';
+import type { TemplateJournal } from './templates/values.ts';
 import type { PartialConfig } from './translate.ts';
 
 export interface SplitConfig {
@@ -19,41 +21,57 @@ export interface SplitConfig {
   readonly nodeClass: string;
 }
 
+/** Returns the paths in the `remove` lists of the virtual cluster and of the node. */
+export type RemovedFiles = Readonly<Record<'shared' | 'own', () => readonly string[]>>;
+
 /**
  * Each kind except files becomes a few files that contain all of its items. So if a node has own values of a kind, it
  * shares no items of this kind. Declared files are separate, so it shares all but its own and the templates.
  */
-export function splitConfig(vcluster: EffectiveConfig, { delta }: NodeDelta): SplitConfig {
+export function splitConfig(
+  vcluster: EffectiveConfig,
+  { delta }: NodeDelta,
+  removed: RemovedFiles = { shared: () => [], own: () => [] },
+): SplitConfig {
   const own: Partial<Record<DeltaKind, ItemsByKey>> = {};
   const ownFiles = new Set(delta.files.map(({ key }) => key));
   const ownKinds = DELTA_KINDS.filter((kind) => kind !== 'files' && delta[kind].length > 0);
   for (const kind of ownKinds) own[kind] = changedItems(vcluster[kind], delta[kind]);
-  const files = changedItems(templatesIn(vcluster.files), delta.files);
+  const ownRemoved = delta.files.some(({ action }) => action === 'Remove') ? removed.own() : [];
+  const files = withRemoved(changedItems(templatesIn(vcluster.files), delta.files), ownRemoved);
   if (files.size > 0) own.files = files;
   const isShared = ([path, item]: readonly [string, Item]): boolean =>
     !ownFiles.has(path) && !isTemplate(item);
   const shared = (): PartialConfig => {
     const kinds = DELTA_KINDS.filter((kind) => kind !== 'files' && !ownKinds.includes(kind));
     const items = Object.fromEntries(kinds.map((kind) => [kind, vcluster[kind]]));
-    return { ...items, files: new Map([...vcluster.files].filter(isShared)) };
+    return { ...items, files: new Map([...withRemoved(vcluster.files, removed.shared())].filter(isShared)) };
   };
   const masked = own.services === undefined ? masksOf(vcluster.services) : masksIn(own.services);
   const maskedFiles =
     own.services === undefined ? [] : [...masked].filter((path) => vcluster.files.has(path));
-  const ownFolders = foldersOf(ownFiles);
+  const ownFolders = foldersOf(
+    existing(delta.files.filter(({ action }) => action !== 'Remove').map((item) => [item.key, item])),
+  );
   const isFolder = (path: string): boolean => ownFolders.has(path) || foldersIn(vcluster.files).has(path);
-  const nodeClass = [...ownKinds, ...ownFiles, '', ...maskedFiles].join('\0');
+  const nodeClass = [...ownKinds, ...ownFiles, '', ...maskedFiles, '', ...ownFolders].join('\0');
   return { shared, own, isFolder, isMasked: (path) => masked.has(path), nodeClass };
 }
 
+const withRemoved = (files: ItemsByKey, paths: readonly string[]): ItemsByKey =>
+  paths.length === 0 ? files : new Map([...files, ...paths.map((path) => [path, REMOVED] as const)]);
+
+const existing = (files: Iterable<readonly [string, Item]>): readonly string[] =>
+  [...files].flatMap(([path, item]) => (fileSpecOf(item).type === 'absent' ? [] : [path]));
+
 export function rulesOfNode(
-  journal: Parameters<typeof fileOfNode>[0],
+  journal: TemplateJournal,
   nodeId: string,
   { isFolder, isMasked }: SplitConfig,
   onlyPublic: boolean,
 ): FileRules {
   return {
-    read: (item) => fileOfNode(journal, nodeId, item),
+    read: (path, item) => templatesOf(journal).file(nodeId, path, item),
     isSecret: (hash) => journal.contentAccess(hash) === 'secret',
     isFolder,
     isMasked,
@@ -91,7 +109,7 @@ function masksOf(services: ItemsByKey): ReadonlySet<string> {
 const folders = new WeakMap<ItemsByKey, ReadonlySet<string>>();
 
 function foldersIn(files: ItemsByKey): ReadonlySet<string> {
-  const found = folders.get(files) ?? foldersOf(files.keys());
+  const found = folders.get(files) ?? foldersOf(existing(files));
   folders.set(files, found);
   return found;
 }

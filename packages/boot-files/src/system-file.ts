@@ -1,10 +1,10 @@
-import type { DeltaKind, EffectiveItem } from '@pact-journal/journal-state';
+import type { DeltaKind, EffectiveItem, FileSpec } from '@pact-journal/journal-state';
 
-/** A file or a symbolic link in the root file system of a compute node. */
+/** A file, a directory or a symbolic link in the root file system of a compute node. */
 export interface SystemFile {
   /** Absolute, without `.`, `..` and empty parts. */
   readonly path: string;
-  readonly content: Uint8Array | { readonly link: string };
+  readonly content: Uint8Array | { readonly link: string } | { readonly directory: true };
   /** Permission bits. Default: 0o644. */
   readonly mode?: number;
   /** Default: 0, which is root. */
@@ -23,6 +23,9 @@ export function declaredItem(kind: DeltaKind, key: string, { value, spec }: Item
 
 /** The present value of a key. */
 export type Item = Pick<EffectiveItem, 'value' | 'spec'>;
+
+export const fileSpecOf = ({ spec }: Item): FileSpec =>
+  spec !== undefined && !('fs_type' in spec) ? spec : {};
 
 /** The present items of one kind, by key. */
 export type ItemsByKey = ReadonlyMap<string, Item>;

@@ -1,5 +1,6 @@
 import type { DeltaKind } from '@pact-journal/journal-state';
 import { deliveredRecord } from './delivered.ts';
+import { actionFiles } from './kinds/actions.ts';
 import { declaredFiles } from './kinds/files.ts';
 import type { FileRules } from './kinds/files.ts';
 import { OWNERS_SERVICE } from './kinds/owners.ts';
@@ -30,6 +31,12 @@ export function translate(config: PartialConfig, rules: FileRules, suffix: strin
     ...(declared.owners.length === 0
       ? []
       : [...OWNERS_SERVICE, textFile(`/etc/pact/owners${suffix}`, declared.owners)]),
+    ...actionFiles(
+      declared.actions.filter(
+        ({ verb, path }) => verb !== 'absent' || !translated.some((file) => file.path === path),
+      ),
+      suffix,
+    ),
     ...listFile(`/etc/pact/left-out${suffix}`, leftOut),
     ...deliveredRecord([...translated, ...declared.files], suffix),
     ...translated,

@@ -17,7 +17,11 @@ const contentOf = ({ files }: Translation): Readonly<Record<string, string>> =>
   Object.fromEntries(
     files.map(({ path, content }) => [
       path,
-      'link' in content ? `-> ${content.link}` : belowMark(Buffer.from(content).toString()),
+      'link' in content
+        ? `-> ${content.link}`
+        : 'directory' in content
+          ? 'directory'
+          : belowMark(Buffer.from(content).toString()),
     ]),
   );
 

@@ -14,7 +14,7 @@ it('the service for owners finds files whose names end with a space', () => {
   const owner = `${String(process.getuid?.())}:${String(process.getgid?.())}`;
   writeFileSync(join(root, 'pact/owners'), `0640 ${owner} ${file}\n`);
   const [unit] = OWNERS_SERVICE;
-  const text = unit === undefined || 'link' in unit.content ? '' : Buffer.from(unit.content).toString();
+  const text = unit?.content instanceof Uint8Array ? Buffer.from(unit.content).toString() : '';
   const [, command = ''] = /^ExecStart=\/bin\/sh -c '(.*)'$/mu.exec(text) ?? [];
   // systemd reads these pairs as one character.
   const script = command.replaceAll('$$', () => '$').replaceAll('%%', '%');

@@ -29,6 +29,7 @@ function written(name: string, content: string | Uint8Array): string {
 beforeAll(async () => {
   folder = mkdtempSync(join(tmpdir(), 'pact-files-'));
   mkdirSync(join(folder, 'files'));
+  mkdirSync(join(folder, 'empty'));
   journal = await startJournal();
   await output('set', 'kernel', 'vm.swappiness', '1', '--vcluster', 'gpu');
   await output('node', 'assign', 'n[1-2]', 'gpu');
@@ -165,7 +166,7 @@ test('apply stores the content of a file whose hash is already declared', async 
 
 test.each([
   ['source = "none"', /none does not exist/u],
-  ['source = "files"', /is not a file/u],
+  ['source = "empty"', /is empty/u],
   ['source = "large"', /has 1048577 bytes, but a file can have only 1048576/u],
   ['content = "a"\nhash = "sha256:0"', /pass only one of content, source and hash/u],
   ['content = 5', /content: write the text in quotes/u],

@@ -83,4 +83,12 @@ export { INHERIT, inheritedValue, inherits, isAttributes, mergeAttributes } from
 /** @internal */
 export { parseChange } from './parse/change.ts';
 /** @internal */
+export type { InventoryQueries } from './query/inventory.ts';
+/** @internal */
+export { addressIn, TemplateError } from './config/template.ts';
+/** @internal */
+export { VARIABLES_FOLDER } from './query/files.ts';
+/** @internal */
+export { hasSiteFields } from './parse/file-spec.ts';
+/** @internal */
 export type { ChangeQueries } from './query/changes.ts';

@@ -92,6 +92,16 @@ export interface FileSpec {
   readonly owner?: string;
   /** The content is a template: each node gets its own values for names such as `{{node.name}}`. */
   readonly template?: true;
+  /** `liquid`: the template has tags and filters, not only names. `json`: the content is a variable with a list or a table. */
+  readonly syntax?: 'json' | 'liquid';
+  /** Missing for a regular file. The other types have no content, so their `value` is null. */
+  readonly type?: 'absent' | 'directory' | 'link';
+  /** The path to which a `link` leads. */
+  readonly target?: string;
+  /** The units to reload after the file has changed on a running node. In a `Modify`, an empty list removes them. */
+  readonly reload?: readonly string[];
+  /** Like `reload`, for the units to restart. */
+  readonly restart?: readonly string[];
 }
 
 /**

@@ -43,17 +43,29 @@ const table = fc.record(
       ['/home', '/scratch'],
       fc.record({ source: fc.constantFrom('nas:/a', 'nas:/b'), type: fc.constant('nfs') }),
     ),
-    variables: some(['rack'], fc.constantFrom('7', 'a "b"')),
+    variables: some(
+      ['rack'],
+      fc.constantFrom<unknown>('7', 'a "b"', ['a', 1, { b: true }], { z: { y: '1' }, a: [] }),
+    ),
     files: some(
       ['/etc/motd', '/etc/a b'],
-      fc.constantFrom(
+      fc.constantFrom<object>(
         { content: 'one\n' },
         { content: 'two', mode: '0755' },
         { content: 'key', secret: true },
         { content: '{{node.name}} {{variables.rack}}', template: true },
+        {
+          content: '{{ nodes | hostlist }} {{ variables.rack | default: 0 | json }}',
+          template: true,
+          reload: 'sshd',
+        },
+        { content: '{% if a %}', template: true, syntax: 'plain' },
+        { link: '../run/motd', restart: ['a', 'b.socket'] },
+        { directory: true, mode: '0750', owner: 'slurm:slurm' },
+        { absent: true },
       ),
     ),
-    remove: fc.constant({ kernel: ['fs.file-max'] }),
+    remove: fc.constant({ kernel: ['fs.file-max'], files: ['/etc/old'] }),
   },
   { requiredKeys: [] },
 );

@@ -11,7 +11,7 @@ const FOLDER_MODE = 0o755;
 /**
  * Encodes files as a part of a cpio archive in the format `newc`, which the kernel reads (initramfs buffer format, in the
  * documentation of the kernel). The kernel does not create missing folders. But an entry for an existing folder changes
- * its owner and mode, and replaces a symbolic link. So the archive contains only folders for which this is harmless.
+ * its owner and mode, and replaces a symbolic link. So the archive contains only declared folders, and those for which this is harmless.
  */
 export function cpioEntries(files: readonly SystemFile[]): Buffer {
   const folders = [...foldersOf(files.map(({ path }) => path))].filter((path) => SYSTEM_FOLDERS.test(path));
@@ -20,7 +20,9 @@ export function cpioEntries(files: readonly SystemFile[]): Buffer {
     ...files.map(({ path, content, mode = 0o644, uid, gid }) =>
       'link' in content
         ? entry({ path, type: TYPES.link, mode, body: Buffer.from(content.link) })
-        : entry({ path, type: TYPES.file, mode, uid, gid, body: content }),
+        : 'directory' in content
+          ? entry({ path, type: TYPES.directory, mode, uid, gid })
+          : entry({ path, type: TYPES.file, mode, uid, gid, body: content }),
     ),
   ]);
 }

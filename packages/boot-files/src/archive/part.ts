@@ -12,6 +12,8 @@ export type ArchiveFormat = (typeof ARCHIVE_FORMATS)[number];
 /** Compresses more than this in steps, so that it does not block the event loop. */
 const AT_ONCE_BYTES_MAX = 256 * 1024;
 
+const CHECKSUMS_MAX = 1_000;
+
 const deflate = promisify(deflateRaw);
 
 /**
@@ -26,7 +28,7 @@ export class ArchivePart {
   #cpio: Buffer | undefined;
   #digest: string | undefined;
   #zstd: Promise<Uint8Array> | undefined;
-  readonly #checksums = new Map<'tar' | 'cpio', number>();
+  readonly #checksums = new Map<string, number>();
   readonly #deflated = new Map<'tar' | 'cpio', Promise<Uint8Array>>();
 
   constructor(files: readonly SystemFile[], { isLast }: { readonly isLast: boolean }) {
@@ -64,10 +66,12 @@ export class ArchivePart {
     return deflated;
   }
 
-  /** The CRC-32 of the archive if this is its first part. */
-  checksum(container: 'tar' | 'cpio'): number {
-    const checksum = this.#checksums.get(container) ?? crc32(this[container]);
-    this.#checksums.set(container, checksum);
+  /** The CRC-32 of the archive up to the end of this part. `before`: the one up to its start. */
+  checksum(container: 'tar' | 'cpio', before: number): number {
+    const key = `${container} ${String(before)}`;
+    const checksum = this.#checksums.get(key) ?? crc32(this[container], before);
+    if (this.#checksums.size >= CHECKSUMS_MAX) this.#checksums.clear();
+    this.#checksums.set(key, checksum);
     return checksum;
   }
 
@@ -75,6 +79,12 @@ export class ArchivePart {
   get sizeBytes(): number {
     return (this.#tar?.length ?? 0) + (this.#cpio?.length ?? 0);
   }
+}
+
+export function digestOfParts(parts: readonly ArchivePart[]): string {
+  return createHash('sha256')
+    .update(parts.map(({ digest }) => digest).join())
+    .digest('base64url');
 }
 
 async function compressZstd(content: Buffer): Promise<Uint8Array> {
@@ -109,9 +119,7 @@ async function gzip(
   container: 'tar' | 'cpio',
 ): Promise<readonly Uint8Array[]> {
   const trailer = Buffer.alloc(8);
-  const [first, ...others] = parts;
-  const checksum = first?.checksum(container) ?? 0;
-  trailer.writeUInt32LE(others.reduce((before, part) => crc32(part[container], before), checksum));
+  trailer.writeUInt32LE(parts.reduce((before, part) => part.checksum(container, before), 0));
   trailer.writeUInt32LE(parts.reduce((size, part) => size + part[container].length, 0) % 2 ** 32, 4);
   return [GZIP_HEADER, ...(await Promise.all(parts.map((part) => part.deflated(container)))), trailer];
 }

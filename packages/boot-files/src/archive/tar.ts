@@ -13,7 +13,9 @@ export const TAR_END = Buffer.alloc(2 * BLOCK_BYTES);
 export function tarEntries(files: readonly SystemFile[]): Buffer {
   const pieces = files.flatMap((file) => {
     const { content } = file;
-    return 'link' in content ? [headerOf(file)] : [headerOf(file), content, padding(content.byteLength)];
+    return content instanceof Uint8Array
+      ? [headerOf(file), content, padding(content.byteLength)]
+      : [headerOf(file)];
   });
   return Buffer.concat(pieces);
 }
@@ -26,12 +28,17 @@ const RECENT_HEADERS_MAX = 1_000;
 function headerOf({ path, content, mode = 0o644, uid = 0, gid = 0 }: SystemFile): Buffer {
   const link = 'link' in content ? content.link : undefined;
   const data = {
-    path: path.slice(1),
+    path: 'directory' in content ? `${path.slice(1)}/` : path.slice(1),
     mode,
     uid,
     gid,
-    size: 'link' in content ? 0 : content.byteLength,
-    type: link === undefined ? ('File' as const) : ('SymbolicLink' as const),
+    size: content instanceof Uint8Array ? content.byteLength : 0,
+    type:
+      'directory' in content
+        ? ('Directory' as const)
+        : link === undefined
+          ? ('File' as const)
+          : ('SymbolicLink' as const),
     ...(link === undefined ? {} : { linkpath: link }),
   };
   const key = JSON.stringify(data);

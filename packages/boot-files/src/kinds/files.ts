@@ -1,11 +1,13 @@
-import type { FileResult, FileSpec } from '@pact-journal/journal-state';
+import type { FileResult } from '@pact-journal/journal-state';
 import { GENERATED, problemOfPath } from '../paths.ts';
-import { declaredItem } from '../system-file.ts';
+import { declaredItem, fileSpecOf, linkTo } from '../system-file.ts';
 import type { Item, ItemsByKey, OmittedItem, SystemFile, Translation } from '../system-file.ts';
+import type { FileAction } from './actions.ts';
+import { HOSTNAME_PATH } from './hostname.ts';
 
 /** How to get the contents of declared files. */
 export interface FileRules {
-  readonly read: (item: Item) => FileResult;
+  readonly read: (path: string, item: Item) => FileResult;
   /** Returns true if only some people can read the content with this hash. */
   readonly isSecret: (hash: string) => boolean;
   /** Returns true if the node has declared files below this path. */
@@ -20,6 +22,10 @@ const READABLE_BY_ALL = 0o004;
 
 const MODE = 0o644;
 const SECRET_MODE = 0o600;
+const DIRECTORY_MODE = 0o755;
+
+/** Stands for a key in a `remove` list. If the node needs the path for something else, that is no omission. */
+export const REMOVED: Item = { value: null, spec: { type: 'absent' } };
 
 const SETUID_AND_SETGID = 0o6000;
 
@@ -31,49 +37,75 @@ const SETUID_AND_SETGID = 0o6000;
 export function declaredFiles(
   items: ItemsByKey,
   rules: FileRules,
-): Translation & { readonly owners: readonly string[] } {
+): Translation & { readonly owners: readonly string[]; readonly actions: readonly FileAction[] } {
   const files: SystemFile[] = [];
   const leftOut: OmittedItem[] = [];
   const owners: string[] = [];
+  const actions: FileAction[] = [];
   for (const [path, item] of items) {
     const made = fileOf(path, item, rules);
     if (typeof made === 'string') {
-      leftOut.push({ kind: 'files', key: path, reason: made });
+      if (item !== REMOVED) leftOut.push({ kind: 'files', key: path, reason: made });
       continue;
     }
-    files.push(made.file);
+    if (made.file !== undefined) files.push(made.file);
+    actions.push(...actionsOf(path, item));
     if (made.owner !== undefined) owners.push(made.owner);
   }
-  return { files, leftOut, owners };
+  // The kernel unpacks a file only if its folder exists.
+  const folders = files.filter(isDirectory).sort((a, b) => (a.path < b.path ? -1 : 1));
+  return { files: [...folders, ...files.filter((file) => !isDirectory(file))], leftOut, owners, actions };
+}
+
+const isDirectory = ({ content }: SystemFile): boolean => 'directory' in content;
+
+function actionsOf(path: string, item: Item): readonly FileAction[] {
+  const { type, reload = [], restart = [] } = fileSpecOf(item);
+  return [
+    ...(type === undefined || type === 'link' ? [] : [{ verb: type, path }]),
+    ...reload.map((unit) => ({ verb: 'reload', unit, path }) as const),
+    ...restart.map((unit) => ({ verb: 'restart', unit, path }) as const),
+  ];
 }
 
 function fileOf(
   path: string,
   item: Item,
   { read, isSecret, isFolder, isMasked, onlyPublic }: FileRules,
-): { readonly file: SystemFile; readonly owner: string | undefined } | string {
-  const { value, spec } = item;
+): { readonly file?: SystemFile; readonly owner?: string } | string {
+  const { value } = item;
+  const spec = fileSpecOf(item);
   const problem = problemOfPath(path);
   if (problem !== undefined) return problem;
   if (GENERATED.test(path)) return 'the journal itself creates this file';
-  if (isFolder(path)) return 'other declared files are below this path';
+  if (spec.type !== 'directory' && isFolder(path)) return 'other declared files are below this path';
   if (isMasked(path)) return 'the unit is masked';
-  const defaultMode = isSecret(value ?? '') ? SECRET_MODE : MODE;
-  const { mode = defaultMode, owner = 'root:root' }: FileSpec =
-    spec !== undefined && !('fs_type' in spec) ? spec : {};
+  if (spec.type === 'absent') return path === HOSTNAME_PATH ? 'every node needs this file' : {};
+  if (spec.type === 'link') return { file: linkTo(spec.target ?? '', path) };
+  const { owner = 'root:root' } = spec;
+  if (spec.type === 'directory')
+    return owned({ path, content: { directory: true } }, spec.mode ?? DIRECTORY_MODE, owner);
+  const { mode = isSecret(value ?? '') ? SECRET_MODE : MODE } = spec;
   if (onlyPublic && ((mode & READABLE_BY_ALL) === 0 || isSecret(value ?? '')))
     return 'not everyone may read it: fetch the configuration with the certificate of the node';
-  const result = read(item);
+  const result = read(path, item);
   if ('problem' in result) return result.problem;
-  const { content } = result;
   const declared = isSecret(value ?? '') ? {} : { declared: declaredItem('files', path, item) };
+  return owned({ path, content: result.content, ...declared }, mode, owner);
+}
+
+function owned(
+  file: SystemFile,
+  mode: number,
+  owner: string,
+): { readonly file: SystemFile; readonly owner?: string } {
   const [user = '', group = ''] = owner.split(':');
   const [uid, gid] = [numberOf(user), numberOf(group)];
   const isNamed = uid === undefined || gid === undefined;
-  if (!isNamed) return { file: { path, content, mode, uid, gid, ...declared }, owner: undefined };
+  if (!isNamed) return { file: { ...file, mode, uid, gid } };
   return {
-    file: { path, content, mode: mode & ~SETUID_AND_SETGID, uid: 0, gid: 0, ...declared },
-    owner: ownerLine(path, mode, user, group),
+    file: { ...file, mode: mode & ~SETUID_AND_SETGID, uid: 0, gid: 0 },
+    owner: ownerLine(file.path, mode, user, group),
   };
 }
 

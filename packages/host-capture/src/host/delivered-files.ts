@@ -36,7 +36,7 @@ export async function deliveredFile(
 
     const found = { mode: info.mode & 0o7777, owner: accounts.owner(info.uid, info.gid) };
     if (isAsDeclared(found, declared, accounts, root !== '/')) return item;
-    return added(path, item.value, template === true ? { ...found, template } : found);
+    return added(path, item.value, { ...declared, ...found });
   } catch (error) {
     if (isAbsentOrForbidden(error)) return undefined;
     throw error;

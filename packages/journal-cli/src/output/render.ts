@@ -206,8 +206,12 @@ export function describeValue(kind: DeltaKind, value: string | null, spec: Delta
     return [text, ...attributes.filter((attribute) => attribute !== '')].join(' ');
   }
   const mode = spec.mode === undefined ? '' : ` 0${spec.mode.toString(8)}`;
-  const template = spec.template === true ? ' template' : '';
-  return `${text}${mode}${spec.owner === undefined ? '' : ` ${spec.owner}`}${template}`;
+  const content = spec.type === 'link' ? `-> ${oneLine(spec.target ?? '')}` : (spec.type ?? text);
+  const units = (['reload', 'restart'] as const).map((verb) =>
+    spec[verb]?.length ? `${verb}=${spec[verb].join(',')}` : undefined,
+  );
+  const details = [spec.owner, spec.syntax, spec.template && 'template', ...units];
+  return [content + mode, ...details.filter((detail) => detail !== undefined)].join(' ');
 }
 
 function oneLine(text: string): string {

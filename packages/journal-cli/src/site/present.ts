@@ -43,7 +43,7 @@ export async function groupsOfNode(journal: JournalClient, node: ComputeNodeId):
   return groups.sort((a, b) => (a.order ?? 0) - (b.order ?? 0)).map(({ name }) => name);
 }
 
-/** Returns all that the caller can read. With a few `nodes`, returns only the scopes that they inherit from. */
+/** Returns all that the caller can read. With a few `nodes`, returns only the scopes that they inherit from, unless a template needs more. */
 export async function readPresent(
   journal: JournalClient,
   nodes: readonly ComputeNodeId[] = [],
@@ -53,8 +53,14 @@ export async function readPresent(
     ifImplemented(journal.groups()),
     ifImplemented(journal.changes.groupValues()),
   ]);
-  return { ...scopes, declarations: [...scopes.declarations, ...ofGroups], groups };
+  const declarations = [...scopes.declarations, ...ofGroups];
+  const isPartial = nodes.length > 0 && nodes.length <= QUESTIONS_MAX;
+  if (isPartial && declarations.some(({ item }) => seesOtherNodes(item))) return readPresent(journal);
+  return { ...scopes, declarations, groups };
 }
+
+export const seesOtherNodes = ({ spec }: DeltaItem): boolean =>
+  spec !== undefined && 'syntax' in spec && spec.syntax === 'liquid';
 
 async function readAll(journal: JournalClient): Promise<Omit<Present, 'groups'>> {
   const [declarations, nodes] = await Promise.all([all(journal.declarations()), all(journal.nodes())]);

@@ -18,7 +18,7 @@ import {
 } from '@pact-journal/site-config/internal/plan';
 import { withWholeInterfaces } from '../input/network-attributes.ts';
 import { rehearseOn, type RehearsalFlags } from './omissions.ts';
-import { hasSites, levelOf, readPresent } from './present.ts';
+import { hasSites, levelOf, readPresent, seesOtherNodes } from './present.ts';
 
 type Entry = NewConfigEntry & { readonly state_delta: StateDelta };
 
@@ -82,10 +82,13 @@ function entriesOf(entry: Entry, parts: readonly ChangePart[]): readonly NewConf
 /** Returns undefined if the server is too old, or the author can commit but not read. A Modify of an interface needs the answer. */
 async function presentFor(
   journal: JournalClient,
-  { scope, state_delta: { network } }: Entry,
+  { scope, state_delta: { files, network } }: Entry,
 ): Promise<Present | undefined> {
   // Another node can have the same address.
-  const reading = readPresent(journal, network.length === 0 ? nodesIn(scope) : []);
+  const reading = readPresent(
+    journal,
+    network.length === 0 && !files.some(seesOtherNodes) ? nodesIn(scope) : [],
+  );
   return network.some(({ action, value }) => action === 'Modify' && value?.includes('=') === true)
     ? reading
     : reading.catch(() => undefined);

@@ -1,6 +1,6 @@
 /** The contents of the response fields that have two forms. */
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
-import { canonicalJson, DELTA_KINDS, mountText } from '@pact-journal/journal-state';
+import { canonicalJson, hasSiteFields, DELTA_KINDS, mountText } from '@pact-journal/journal-state';
 import type { ConfigEntry, DeltaItem, EmergencyStatus, StateDelta } from '@pact-journal/journal-state';
 import * as config from '../gen/pact/config.ts';
 import * as admin from '../gen/pact/journal_admin.ts';
@@ -72,8 +72,8 @@ export const hashedEntry: Field<ConfigEntry> = {
 
 /** Returns true if a delta has attributes that the first release ignores when it decodes the message. */
 function hasNewAttributes(delta: StateDelta | null): boolean {
-  const isNewFile = ({ spec, previous_spec }: DeltaItem): boolean =>
-    previous_spec !== undefined || (spec !== undefined && 'template' in spec);
+  const isNewFile = (file: DeltaItem): boolean =>
+    file.previous_spec !== undefined || 'template' in (file.spec ?? {}) || hasSiteFields(file);
   return delta !== null && (delta.files.some(isNewFile) || delta.mounts.some((mount) => 'cleared' in mount));
 }
 

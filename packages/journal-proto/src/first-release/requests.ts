@@ -1,5 +1,11 @@
 /** Converts the entry of a request between JSON and the NewEntry of the first release. */
-import { appendChecked, changesConfiguration, DELTA_KINDS, parseNewEntry } from '@pact-journal/journal-state';
+import {
+  appendChecked,
+  changesConfiguration,
+  hasSiteFields,
+  DELTA_KINDS,
+  parseNewEntry,
+} from '@pact-journal/journal-state';
 import type { Author, DeltaItem, DeltaKind, NewConfigEntry } from '@pact-journal/journal-state';
 import { NewEntry } from '../gen/pact/journal_admin.ts';
 import type { AppendItem } from '../gen/pact/journal_append.ts';
@@ -58,6 +64,8 @@ function lackingFor({ entry_type, scope, state_delta }: NewConfigEntry): string 
     action === 'Modify' && (value === null || kind === 'mounts' || kind === 'files');
   if (isChange && DELTA_KINDS.some((kind) => state_delta?.[kind].some((item) => isPartial(kind, item))))
     return 'keep the other fields of a mount or a file in a Modify (an Add of the whole item works)';
+  if (items.some(hasSiteFields))
+    return 'store links, directories, absent files, or the syntax and units of a file';
   return items.some(isTemplate) ? 'store templates' : undefined;
 }
 

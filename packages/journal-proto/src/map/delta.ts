@@ -97,6 +97,8 @@ const files: Mapping<config.FileDelta> = {
       previousOwner: before?.owner,
       template: spec?.template === true,
       previousTemplate: before?.template === true,
+      details: detailsToWire(spec),
+      previousDetails: detailsToWire(before),
     };
   },
   fromWire: (wire, at) => {
@@ -107,12 +109,48 @@ const files: Mapping<config.FileDelta> = {
       action: deltaActionFromWire(wire.action, `${at}.action`),
       key: nonEmpty(wire.path, `${at}.path`),
       previous: wire.previous ?? null,
-      ...present('previous_spec', before),
-      ...present('spec', spec),
+      ...present('previous_spec', withDetails(before, wire.previousDetails, `${at}.previous_details`)),
+      ...present('spec', withDetails(spec, wire.details, `${at}.details`)),
       value: wire.contentHash ?? null,
     };
   },
 };
+
+function detailsToWire({ reload, restart, syntax, target, type }: FileSpec = {}):
+  config.FileDetails | undefined {
+  if ((reload ?? restart ?? syntax ?? target ?? type) === undefined) return undefined;
+  const list = (units: FileSpec['reload']): config.UnitList | undefined => units && { units: [...units] };
+  return { reload: list(reload), restart: list(restart), syntax, target, type };
+}
+
+/** Keeps the fields in the order of their names, as the journal does. */
+function withDetails(
+  spec: FileSpec | undefined,
+  details: config.FileDetails | undefined,
+  at: string,
+): FileSpec | undefined {
+  if (details === undefined) return spec;
+  const { template, ...permissions } = spec ?? {};
+  return {
+    ...permissions,
+    ...present('reload', details.reload?.units),
+    ...present('restart', details.restart?.units),
+    ...present('syntax', wordOf(details.syntax, ['json', 'liquid'] as const, `${at}.syntax`)),
+    ...present('target', details.target),
+    ...present('template', template),
+    ...present('type', wordOf(details.type, ['absent', 'directory', 'link'] as const, `${at}.type`)),
+  };
+}
+
+function wordOf<Word extends string>(
+  given: string | undefined,
+  words: readonly Word[],
+  at: string,
+): Word | undefined {
+  const word = words.find((each) => each === given);
+  if (word !== given) throw new WireError('malformed', at, `must be one of ${words.join(', ')}`);
+  return word;
+}
 
 function fileSpecFromWire(
   mode: number | undefined,

@@ -57,6 +57,7 @@ import { replacingEntry } from './replace.ts';
 import { reportNodes } from './report.ts';
 import { addedInVersion3, isForSeveralNodes } from './node-list.ts';
 import { RULES_FOR_SEVERAL_NODES, RULES_FOR_SITES, RULES_NEWEST, RULES_WITH_LEVELS } from './rules.ts';
+import { refuseSiteFields } from '../parse/file-spec.ts';
 import { addedInVersion5 } from './site-features.ts';
 import { withStoredSpellings } from './spelling.ts';
 
@@ -113,6 +114,7 @@ export function applyEncoded(tables: Tables, bytes: Uint8Array): ApplyOutcome {
 
 /** Older members refuse a command that changes several nodes. So its version must be newer. */
 function commandOf(json: unknown, rules: number): JournalCommand {
+  if (rules < RULES_FOR_SITES) refuseSiteFields(json);
   const command = parseCommand(json);
   if (rules < RULES_FOR_SEVERAL_NODES && isForSeveralNodes(command))
     refuse('rules', `at least ${String(RULES_FOR_SEVERAL_NODES)} for a change of several nodes`, rules);

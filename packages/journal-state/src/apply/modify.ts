@@ -5,6 +5,7 @@ import { layersOf } from '../config/layers-of.ts';
 import { JournalStateError, assert } from '../errors.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { show } from '../parse/fields.ts';
+import { normalSpec } from '../parse/file-spec.ts';
 import { formatScope, scopesIn } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
@@ -73,6 +74,7 @@ function isWhole(kind: DeltaKind, { action, value }: DeltaItem): boolean {
 
 /** A Modify of a key without a value declares the key, if it contains all required fields. */
 function checkNew(kind: DeltaKind, { key, value, spec }: DeltaItem, scope: Scope, at: number): void {
+  if (kind === 'files' && fileOf(spec).type !== undefined) return;
   const hasValue = value !== null && (value !== '' || kind !== 'mounts');
   if (hasValue && (kind !== 'mounts' || mountOf(spec)?.fs_type)) return;
   const path = `entry.state_delta.${kind}[${String(at)}].${hasValue ? 'spec.fs_type' : 'value'}`;
@@ -97,7 +99,7 @@ export function wholeItem(kind: DeltaKind, item: DeltaItem, present: EffectiveIt
     previous,
     ...(previous_spec === undefined ? {} : { previous_spec }),
     ...(spec === undefined ? {} : { spec }),
-    value,
+    value: fileOf(spec).type === undefined ? value : null,
   };
 }
 
@@ -122,16 +124,20 @@ function wholeMount(
 const fileOf = (spec: DeltaItem['spec']): FileSpec => (spec !== undefined && !('source' in spec) ? spec : {});
 
 function wholeFile({ spec, value }: DeltaItem, present: EffectiveItem | undefined): FileSpec | undefined {
-  const before = fileOf(present?.spec);
-  const whole = { ...before, ...fileOf(spec) };
-  const { mode, owner } = whole;
+  const [before, named] = [fileOf(present?.spec), fileOf(spec)];
+  const type =
+    named.type ??
+    (value === null && named.template === undefined && named.syntax === undefined ? before.type : undefined);
+  const { reload, restart } = { ...before, ...named };
+  // The mode of a file does not fit a directory.
+  const { mode, owner, target } = type === before.type ? { ...before, ...named } : named;
+  if (type === 'directory') return normalSpec({ mode, owner, reload, restart, type });
+  if (type !== undefined) return normalSpec({ reload, restart, target, type });
   // Another content is a template only if the change says so.
   const keepsContent = value === null || value === present?.value;
-  const template = keepsContent ? whole.template : fileOf(spec).template;
-  const attributes: FileSpec = {
-    ...(mode === undefined ? {} : { mode }),
-    ...(owner === undefined ? {} : { owner }),
-    ...(template === undefined ? {} : { template }),
-  };
-  return Object.keys(attributes).length === 0 ? undefined : attributes;
+  const isNamed = named.template !== undefined || named.syntax !== undefined;
+  const { syntax, template } = keepsContent && !isNamed ? before : named;
+  // A client that sends only `template` for the same content may not know of its syntax.
+  const kept = keepsContent && template === before.template ? before.syntax : undefined;
+  return normalSpec({ mode, owner, reload, restart, syntax: syntax ?? kept, template });
 }

@@ -13,7 +13,7 @@
  * - 4: a change of a key applies to the spelling that the journal has stored. A request ID of version 0 is recognized
  *   when its author repeats the command. A higher feature level discards the stored overlays.
  * - 5: one entry can change several scopes. Groups have values, and a change of their nodes is such an entry. An interface
- *   can inherit attributes.
+ *   can inherit attributes. A file can be a link, a directory or absent, and can have a syntax and units to reload.
  */
 export const RULES_NEWEST = 5;
 

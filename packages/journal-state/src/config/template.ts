@@ -87,16 +87,19 @@ export function templateProblem(template: Uint8Array): string | undefined {
   return 'problem' in result ? result.problem : undefined;
 }
 
-/** An IP address. The value can have a prefix length after it. */
-const ADDRESS = /(?:^|\s)ip6?=([0-9a-f.:]{2,45})(?:\/\d{1,3})?(?:\s|$)/iu;
+/** An IP address. The value can have a prefix length and more addresses after it. */
+const ADDRESS = /(?:^|\s)ip6?=([0-9a-f.:]{2,45})(?:\/\d{1,3})?(?:[\s,]|$)/iu;
+const PRIMARY = /(?:^|\s)primary=yes(?:\s|$)/u;
 
 /**
- * Returns the IP address in `ip=` or `ip6=` of the first interface that has one, or undefined. `network`: the interfaces
- * of the node, sorted by name.
+ * Returns the IP address in `ip=` or `ip6=` of the interface with `primary=yes`. Without such an interface, returns the first
+ * address of any interface. `network`: the interfaces of the node, sorted by name.
  */
 export function addressIn(network: ReadonlyMap<string, EffectiveItem>): string | undefined {
-  for (const { value } of network.values()) {
-    const address = ADDRESS.exec(value ?? '')?.[1];
+  const values = Array.from(network.values(), ({ value }) => value ?? '');
+  const primary = values.filter((value) => PRIMARY.test(value));
+  for (const value of primary.length > 0 ? primary : values) {
+    const address = ADDRESS.exec(value)?.[1];
     if (address !== undefined) return address;
   }
   return undefined;

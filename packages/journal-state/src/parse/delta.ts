@@ -1,24 +1,10 @@
 import { utf8Exceeds } from '../canonical.ts';
-import {
-  DELTA_ITEMS_MAX,
-  FILE_MODE_MAX,
-  KEY_SIZE_BYTES_MAX,
-  TEXT_SIZE_BYTES_MAX,
-  UINT32_MAX,
-  VALUE_SIZE_BYTES_MAX,
-} from '../limits.ts';
+import { DELTA_ITEMS_MAX, KEY_SIZE_BYTES_MAX, UINT32_MAX, VALUE_SIZE_BYTES_MAX } from '../limits.ts';
 import { DELTA_KINDS, MOUNT_ATTRIBUTES } from '../types.ts';
-import type {
-  DeltaAction,
-  DeltaItem,
-  DeltaKind,
-  FileSpec,
-  MountAttribute,
-  MountSpec,
-  StateDelta,
-} from '../types.ts';
+import type { DeltaAction, DeltaItem, DeltaKind, MountAttribute, MountSpec, StateDelta } from '../types.ts';
 import { boolean, isRecord, oneOf, refuse, refuseField, refuseSize } from './fields.ts';
 import type { JsonRecord } from './fields.ts';
+import { checkFileSpec, parseFileSpec } from './file-spec.ts';
 import { objectOf, textOf } from './object.ts';
 import type { Parser } from './object.ts';
 
@@ -35,12 +21,6 @@ const mountSpec = objectOf<MountSpec>({
   options: or(textOf(VALUE_SIZE_BYTES_MAX), ''),
   read_only: or(boolean, false),
   source: or(textOf(VALUE_SIZE_BYTES_MAX), ''),
-});
-
-const fileSpec = objectOf<FileSpec>({
-  mode: or(parseMode, undefined),
-  owner: or(textOf(TEXT_SIZE_BYTES_MAX), undefined),
-  template: (json, path) => or(boolean, false)(json, path) || undefined,
 });
 
 const NO_ITEMS: readonly DeltaItem[] = Object.freeze([]);
@@ -85,7 +65,7 @@ export function deltaSize(delta: StateDelta): number {
  * - Missing arrays are empty. Missing `value` and `previous` are null.
  * - The `value` of a mount is its source. `spec` exists only if there is more to say (type, options, read-only). The
  *   same applies to `previous` and `previous_spec`.
- * - The `spec` of a file contains the known ones of `mode` and `owner`, and `template` if it is true. It is omitted if it is empty.
+ * - The `spec` of a file contains the known attributes, and `template` only if it is true. It is omitted if it is empty.
  * - The key of a GPU is its index as a decimal number.
  * - `if_missing` is true or left out.
  *
@@ -256,7 +236,8 @@ function fileItem(json: JsonRecord, item: PlainItem, where: string): DeltaItem {
   if (!isAbsent(json['cleared']))
     refuse(`${where}.cleared`, 'left out (only mounts have it)', json['cleared']);
   const previous = parseFileSpec(json['previous_spec'], `${where}.previous_spec`);
-  const spec = parseFileSpec(json['spec'], `${where}.spec`);
+  const spec = parseFileSpec(json['spec'], `${where}.spec`, item.action === 'Modify');
+  if (spec !== undefined) checkFileSpec(spec, item.value, where);
   return {
     action: item.action,
     ...(item.if_missing === true ? { if_missing: true } : {}),
@@ -266,15 +247,4 @@ function fileItem(json: JsonRecord, item: PlainItem, where: string): DeltaItem {
     ...(spec === undefined ? {} : { spec }),
     value: item.value,
   };
-}
-
-function parseFileSpec(json: unknown, where: string): FileSpec | undefined {
-  const spec = or(fileSpec, undefined)(json, where);
-  return spec === undefined || Object.keys(spec).length === 0 ? undefined : spec;
-}
-
-function parseMode(value: unknown, where: string): number {
-  if (typeof value === 'number' && Number.isInteger(value) && value >= 0 && value <= FILE_MODE_MAX)
-    return value;
-  return refuse(where, 'permission bits, 0 to 4095 (0o7777)', value);
 }

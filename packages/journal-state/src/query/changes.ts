@@ -27,6 +27,7 @@ import type {
 } from '../types.ts';
 import type { EffectiveItem, NodeDelta } from '../view.ts';
 import { declarations, itemDeclaring, type Declaration } from './declarations.ts';
+import { InventoryQueries } from './inventory.ts';
 
 /**
  * Returns the scopes on which a change has an effect, for rights and approvals. A group counts as its nodes, before and after the
@@ -127,6 +128,10 @@ export class ChangeQueries {
 
   constructor(tables: Tables) {
     this.#tables = tables;
+  }
+
+  get inventory(): InventoryQueries {
+    return new InventoryQueries(this.#tables);
   }
 
   /** See `reachOf`. */

@@ -6,7 +6,7 @@ import type { ComputeNodeId } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 
 /** Each file in this folder is a variable. Its content is the value, without the newline at the end. */
-const VARIABLES = '/etc/pact/variables/';
+export const VARIABLES_FOLDER = '/etc/pact/variables/';
 
 type Journal = Pick<
   JournalState,
@@ -15,7 +15,7 @@ type Journal = Pick<
 
 /**
  * Returns a file as a node gets it. A template contains the values of this node. `item`: the item of `files` in the
- * configuration of the node.
+ * configuration of the node. For a template with the syntax `liquid`, it returns a problem: use `@pact-journal/boot-files`.
  */
 export function fileOfNode(
   journal: Journal,
@@ -25,6 +25,7 @@ export function fileOfNode(
   const content = value === null ? undefined : journal.fileContent(value);
   if (content === undefined) return { problem: 'the journal does not have the content of this file' };
   if (spec === undefined || !('template' in spec)) return { content };
+  if (spec.syntax === 'liquid') return { problem: 'only @pact-journal/boot-files renders Liquid templates' };
   return renderTemplate(content, {
     'node.name': nodeId,
     // Most templates do not contain the address, and the configuration of a node takes long to merge.
@@ -33,7 +34,7 @@ export function fileOfNode(
     },
     'vcluster.name': journal.assignment(nodeId),
     variable: (name) => {
-      const variable = journal.effectiveItem({ Node: nodeId }, 'files', `${VARIABLES}${name}`);
+      const variable = journal.effectiveItem({ Node: nodeId }, 'files', `${VARIABLES_FOLDER}${name}`);
       return variable === undefined ? undefined : variableValue(journal, name, variable, value ?? '');
     },
   });

@@ -15,6 +15,8 @@ export class GroupTable {
   readonly #present = new Map<string, GroupVersion>();
   /** The names of each node's groups. Built on demand, because every boot needs them. */
   #ofNodes: Map<ComputeNodeId, string[]> | undefined;
+  /** Increases with each change. */
+  revision = 0;
 
   get size(): number {
     return this.#present.size;
@@ -83,6 +85,7 @@ export class GroupTable {
     if (nodes === null) this.#present.delete(name);
     else this.#present.set(name, version);
     this.#ofNodes = undefined;
+    this.revision += 1;
   }
 
   /** Takes removed nodes out of their groups. Groups without nodes end. */

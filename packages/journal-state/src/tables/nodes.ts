@@ -54,6 +54,8 @@ export class NodeTable {
   readonly #hardware = new HardwareIndex();
   #reports = 0;
   #enrollments = 0;
+  /** Increases when a node is assigned, removed or added to the registry. Reports do not change it. */
+  rosterRevision = 0;
 
   get size(): number {
     return this.#records.length;
@@ -147,6 +149,7 @@ export class NodeTable {
   /** Sets the state of the node with this number. Returns false if it had this state already. */
   setState(number: number, state: StoredState): boolean {
     if (this.#states[number] === state) return false;
+    if (state === REMOVED || this.#states[number] === REMOVED) this.rosterRevision += 1;
     const node = this.#records.at(number);
     const { assignments, booted, enrollment, node_id } = node;
     const base = nodeDigest(number, node_id);
@@ -211,6 +214,7 @@ export class NodeTable {
       this.#hardware.remove(node);
       this.#enrollments -= 1;
     }
+    if (node.enrollment === undefined) this.rosterRevision += 1;
     const changed = { ...node, enrollment };
     this.#records.set(number, changed);
     this.#countEnrollment(changed, base);
@@ -240,6 +244,7 @@ export class NodeTable {
     const node = this.#records.at(number);
     const before = assignedTo(node);
     if (before === vclusterId) return false;
+    this.rosterRevision += 1;
     const assignment = { at, vcluster_id: vclusterId };
     const base = nodeDigest(number, nodeId);
     this.digest.add(assignmentDigest(base, node.assignments.length, assignment));

@@ -12,17 +12,11 @@
 import { DELTA_KINDS, type DeltaItem, type DeltaKind, type StateDelta } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../errors.ts';
 import { typedItems } from './fields/delta-item.ts';
+import { tableOfFile } from './fields/file.ts';
 import { KINDS } from './fields/kinds.ts';
-import { formatMode } from './fields/mode.ts';
 import { isList, isTable, refuse, required, type Table } from './fields/values.ts';
 
 type Item = Readonly<Record<string, unknown>>;
-
-/** Attributes of a mount or a file, and their names in a state delta. */
-const ATTRIBUTES: Readonly<Partial<Record<DeltaKind, Readonly<Record<string, string>>>>> = {
-  mounts: { source: 'value', type: 'fs_type', options: 'options', read_only: 'read_only' },
-  files: { hash: 'value', mode: 'mode', owner: 'owner', template: 'template' },
-};
 
 /** Returns the state delta as JSON. Kinds that are lists already are the items of a delta. Errors begin with `name`. */
 export function deltaOf(document: unknown, name: string): unknown {
@@ -93,7 +87,7 @@ export function documentOf(delta: StateDelta): Table {
   const kinds = DELTA_KINDS.map((kind) => {
     const items = delta[kind].filter(({ action }) => action !== 'Remove');
     const isTabular = kind === 'files' || items.every(({ value }) => value !== null);
-    const table = Object.fromEntries(items.map((item) => [item.key, valueOf(kind, item)]));
+    const table = Object.fromEntries(items.map((item) => [item.key, valueOf(item)]));
     return [kind, isTabular ? table : items.map(withoutNulls), items.length] as const;
   });
   const removed = DELTA_KINDS.map((kind) => {
@@ -112,17 +106,11 @@ function withoutEmpty(parts: readonly (readonly [kind: string, content: unknown,
 const withoutNulls = (item: DeltaItem): Item =>
   Object.fromEntries(Object.entries(item).filter(([, value]) => value !== null));
 
-function valueOf(kind: DeltaKind, { value, spec }: DeltaItem): unknown {
+function valueOf({ value, spec }: DeltaItem): unknown {
   if (spec === undefined) return value ?? {};
-  const given: Readonly<Record<string, unknown>> = { ...spec, value };
-  const attributes = Object.entries(ATTRIBUTES[kind] ?? {}).flatMap(([name, field]) => {
-    const text =
-      name === 'mode' && typeof given[field] === 'number' ? formatMode(given[field]) : given[field];
-    return text === undefined || text === null || text === '' || text === false
-      ? []
-      : [[name, text] as const];
-  });
-  return Object.fromEntries(attributes);
+  if (!('fs_type' in spec)) return tableOfFile(value, spec);
+  const fields = { source: value, type: spec.fs_type, options: spec.options, read_only: spec.read_only };
+  return Object.fromEntries(Object.entries(fields).filter(([, field]) => Boolean(field)));
 }
 
 /** Returns true if two items declare the same. */

@@ -2,17 +2,21 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { canonicalKey, FILE_CONTENT_SIZE_BYTES_MAX, templateProblem } from '@pact-journal/journal-state';
+import { problemOfContent, syntaxOf } from '@pact-journal/boot-files/internal/translation';
+import { canonicalKey, FILE_CONTENT_SIZE_BYTES_MAX } from '@pact-journal/journal-state';
 import { secretRefusal, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { SiteConfigError } from '../errors.ts';
-import { FILE_FIELDS } from './fields/kinds.ts';
+import { FILE_FIELDS } from './fields/file.ts';
 import { isTable, parseFields, refuse, type Table } from './fields/values.ts';
+import { filesInFolder, isFolder } from './source-folder.ts';
 import { filesOfVariables } from './variables.ts';
 
 interface FileOptions {
   /** Where the nodes will have the file. */
   readonly path: string;
   readonly template?: boolean | undefined;
+  /** Default: a template has the syntax that its content needs. */
+  readonly syntax?: string | undefined;
   readonly secret?: boolean | undefined;
 }
 
@@ -56,11 +60,7 @@ export class NewFiles {
     if (!isTable(files))
       return refuse(files, `${name}: files`, 'a table of paths, because there are variables too');
     const folder = input === '-' ? '.' : dirname(input);
-    const declared = Object.entries(files).map(([path, file]) => ({
-      path,
-      file,
-      where: `${name}: files ${path}`,
-    }));
+    const declared = expanded(files, folder, `${name}: files`);
     const all = [...declared, ...filesOfVariables(variables ?? {}, `${name}: variables`, files)];
     const hashed = all.map(({ path, file, where }) => [
       path,
@@ -72,6 +72,12 @@ export class NewFiles {
   /** The contents that were read, by their hashes. */
   get contents(): ReadonlyMap<string, Pick<NewFile, 'content' | 'secret'>> {
     return this.#files;
+  }
+
+  /** Returns the syntax that a content needs if it is a template. */
+  syntaxOf(hash: string): 'liquid' | undefined {
+    const content = this.#files.get(hash)?.content;
+    return content && syntaxOf(content);
   }
 
   /** Reads a file and returns its hash. */
@@ -108,7 +114,7 @@ export class NewFiles {
 
   #withHash(file: Table, path: string, folder: string, where: string): Table {
     if (!('content' in file || 'source' in file)) return file;
-    const { content, source, hash, secret, template } = parseFields(FILE_FIELDS, file, where);
+    const { content, source, hash, secret, syntax, template } = parseFields(FILE_FIELDS, file, where);
     const given = [content, source, hash].filter((value) => value !== undefined);
     if (given.length > 1)
       throw new SiteConfigError('invalidInput', `${where}: pass only one of content, source and hash`);
@@ -117,9 +123,17 @@ export class NewFiles {
     const { content: _content, source: _source, secret: _secret, ...rest } = file;
     return {
       ...rest,
+      ...(template === true && syntax === undefined && syntaxOf(bytes) !== undefined
+        ? { syntax: 'liquid' }
+        : {}),
       hash: this.#add(
         bytes,
-        { path: canonicalKey('files', path), template, secret: file['secret'] === null ? undefined : secret },
+        {
+          path: canonicalKey('files', path),
+          template,
+          syntax,
+          secret: file['secret'] === null ? undefined : secret,
+        },
         where,
       ),
     };
@@ -127,7 +141,7 @@ export class NewFiles {
 
   #add(content: Uint8Array, options: FileOptions, where: string): string {
     if (content.length > FILE_CONTENT_SIZE_BYTES_MAX) throw tooLarge(where, content.length);
-    const problem = options.template === true ? templateProblem(content) : undefined;
+    const problem = problemIn(content, options);
     if (problem !== undefined) throw new SiteConfigError('invalidInput', `${where}: ${problem}`);
     const hash = `sha256:${createHash('sha256').update(content).digest('hex')}`;
     const notSecret = options.secret === false || this.#files.get(hash)?.notSecret === true;
@@ -139,6 +153,48 @@ export class NewFiles {
     this.#files.set(hash, { ...options, content, secret, notSecret });
     return hash;
   }
+}
+
+/** Returns the files of a table, with the contents of each folder. A file in the table overrides the one in a folder. */
+function expanded(
+  files: Table,
+  folder: string,
+  place: string,
+): readonly { readonly path: string; readonly file: unknown; readonly where: string }[] {
+  const named = new Set<string>();
+  const inFolders = new Map<string, Table>();
+  const declared = Object.entries(files).flatMap(([path, file]): (readonly [string, unknown])[] => {
+    const source =
+      isTable(file) && typeof file['source'] === 'string' && file['source'] !== ''
+        ? resolve(folder, file['source'])
+        : undefined;
+    if (isTable(file) && source !== undefined && isFolder(source)) {
+      for (const [inner, table] of filesInFolder(source, path, file, `${place} ${path}`)) {
+        if (inFolders.has(inner) && table['directory'] !== true)
+          throw new SiteConfigError(
+            'invalidInput',
+            `${place} ${path}: another folder contains ${inner} too: remove one`,
+          );
+        inFolders.set(inner, table);
+      }
+      return [];
+    }
+    named.add(canonicalKey('files', path));
+    const isDirectory =
+      isTable(file) && path.endsWith('/') && Object.keys(file).every((name) => OF_DIRECTORY.includes(name));
+    return [[path, isDirectory ? { ...file, directory: true } : file]];
+  });
+  const others = [...inFolders].filter(([path]) => !named.has(canonicalKey('files', path)));
+  return [...declared, ...others].map(([path, file]) => ({ path, file, where: `${place} ${path}` }));
+}
+
+/** With only these fields, a path that ends in `/` is a directory. */
+const OF_DIRECTORY = ['mode', 'owner', 'reload', 'restart'];
+
+function problemIn(content: Uint8Array, { template, syntax }: FileOptions): string | undefined {
+  if (template !== true) return syntax === 'json' ? problemOfContent(content, { syntax }) : undefined;
+  const isLiquid = (syntax ?? syntaxOf(content)) === 'liquid';
+  return problemOfContent(content, isLiquid ? { template, syntax: 'liquid' } : { template });
 }
 
 /** A template with `password = {{variables.x}}` shows the variable to everybody who can read the file. */

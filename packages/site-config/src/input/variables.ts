@@ -1,8 +1,17 @@
 /** The table `variables`. The journal stores each variable as a file, so it has a history, an owner scope and can be secret. */
+import { VARIABLES_FOLDER } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../errors.ts';
-import { isBoolean, isTable, refuse, spellingOf, text, type Table } from './fields/values.ts';
-
-export const VARIABLES_FOLDER = '/etc/pact/variables/';
+import {
+  isBoolean,
+  isList,
+  isTable,
+  refuse,
+  required,
+  spellingOf,
+  text,
+  truthOf,
+  type Table,
+} from './fields/values.ts';
 
 interface VariableFile {
   readonly path: string;
@@ -10,7 +19,7 @@ interface VariableFile {
   readonly where: string;
 }
 
-/** A variable is a text, or a table with the fields of a file. `files`: the table of the files in the same scope. */
+/** A variable is a text, a list, a table of values, or a table with the fields of a file. `files`: the table of the files in the same scope. */
 export function filesOfVariables(variables: unknown, place: string, files: Table): readonly VariableFile[] {
   if (!isTable(variables)) return refuse(variables, place, 'a table of names and values');
   return Object.entries(variables).map(([name, value]) => {
@@ -19,11 +28,47 @@ export function filesOfVariables(variables: unknown, place: string, files: Table
       return refuse(name, where, 'a name of letters, digits, _ and -, such as "rack"');
     if (Object.hasOwn(files, path))
       throw new SiteConfigError('invalidInput', `${where}: the file ${path} declares it too: remove one`);
-    if (isTable(value)) return { path, where, file: value };
+    if (isFile(value)) return { path, where, file: value };
+    if (isTable(value) || isList(value))
+      return { path, where, file: { content: jsonOf(value, where), syntax: 'json' } };
     return {
       path,
       where,
       file: { content: `${(isBoolean(value) ? spellingOf(value) : undefined) ?? text('7')(value, where)}\n` },
     };
   });
+}
+
+/** A misspelled field next to one of these must be an error, because the value can be a secret. */
+const isFile = (value: unknown): value is Table =>
+  isTable(value) && ['content', 'source', 'hash', 'secret'].some((name) => name in value);
+
+const jsonOf = (value: unknown, where: string): string => `${JSON.stringify(dataOf(value, where))}\n`;
+
+/** Sorts the keys of tables, so that every format gives the same content. */
+function dataOf(value: unknown, where: string): unknown {
+  if (isList(value)) return value.map((each, at) => dataOf(each, `${where}[${String(at)}]`));
+  if (isTable(value))
+    return Object.fromEntries(
+      Object.keys(value)
+        .sort()
+        .map((name) => [name, dataOf(value[name], `${where}.${name}`)]),
+    );
+  if (isBoolean(value)) return truthOf(value);
+  const spelling = required('7')(value, where);
+  const isNumber = typeof value !== 'string' && /^(?:0|-?[1-9]\d{0,14})$/u.test(spelling);
+  return isNumber ? Number(spelling) : spelling;
+}
+
+/** Returns the list or table that `filesOfVariables` stores as exactly this text, or undefined. */
+export function dataIn(content: string): unknown {
+  try {
+    const data: unknown = JSON.parse(content);
+    return (isList(data) || (isTable(data) && !isFile(data))) && jsonOf(data, '') === content
+      ? data
+      : undefined;
+  } catch (error) {
+    if (error instanceof SyntaxError || error instanceof SiteConfigError) return undefined;
+    throw error;
+  }
 }

@@ -2,7 +2,9 @@
 export { documentOf, sameItem } from '../input/configuration.ts';
 export { checkedDelta, deltaOfDocument, readDelta } from '../input/delta-input.ts';
 export { doubtsAbout } from '../input/fields/doubts.ts';
-export { FILE_FIELDS, KINDS, MOUNT_FIELDS } from '../input/fields/kinds.ts';
+export { FILE_FIELDS, fileOf } from '../input/fields/file.ts';
+export { isFolder } from '../input/source-folder.ts';
+export { KINDS, MOUNT_FIELDS } from '../input/fields/kinds.ts';
 export { parseAssignment, typedPolicyFields } from '../input/fields/policy.ts';
 export { isTable, type Table } from '../input/fields/values.ts';
 export { FORMATS, parseFormat, type Format } from '../input/formats.ts';

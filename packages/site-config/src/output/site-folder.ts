@@ -1,10 +1,16 @@
 /** Writes what a journal declares as a site: `site.toml`, and the contents of its files below `files/`. */
 import { isUtf8 } from 'node:buffer';
-import { foldNames, type ComputeNodeId, type StateDelta } from '@pact-journal/journal-state';
+import { syntaxOf } from '@pact-journal/boot-files/internal/translation';
+import {
+  foldNames,
+  VARIABLES_FOLDER,
+  type ComputeNodeId,
+  type StateDelta,
+} from '@pact-journal/journal-state';
 import { signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { documentOf } from '../input/configuration.ts';
 import { isTable, type Table } from '../input/fields/values.ts';
-import { VARIABLES_FOLDER } from '../input/variables.ts';
+import { dataIn } from '../input/variables.ts';
 import type { KnownContent } from '../plan/draft.ts';
 import { writtenInterface } from '../plan/interfaces.ts';
 import { deltaFrom } from '../plan/plan-site.ts';
@@ -84,6 +90,13 @@ function folderOf(scope: PartScope): string {
 /** Names that every file system accepts, and that cannot leave the folder. */
 const PLAIN_PATH = /^(?:\/(?!\.\.?(?:\/|$))[\w.@+=,:-]{1,200}){1,30}$/u;
 
+/** Returns the value for the table `variables`, or undefined if only a file can declare the same. */
+function variableIn(content: Uint8Array, { syntax, ...others }: Table): unknown {
+  if (!isUtf8(content) || Object.keys(others).length > 0) return undefined;
+  const text = Buffer.from(content).toString();
+  return syntax === 'json' ? dataIn(text) : /^([^\p{Cc}]*)\n$/u.exec(text)?.[1];
+}
+
 class Sources {
   readonly files = new Map<string, { readonly content: Uint8Array; readonly secret: boolean }>();
   readonly #contents: ReadonlyMap<string, KnownContent>;
@@ -97,23 +110,25 @@ class Sources {
   /** Replaces each hash by a source, and moves plain variables to their own table. */
   replaceIn(table: Table, folder: string): Table {
     const { files: declared, ...others } = table;
-    const [files, variables] = [new Map<string, unknown>(), new Map<string, string>()];
+    const [files, variables] = [new Map<string, unknown>(), new Map<string, unknown>()];
     for (const [path, file] of Object.entries(isTable(declared) ? declared : {})) {
       const { hash, ...fields } = isTable(file) ? file : { hash: file };
       const { content, secret = false } = this.#contents.get(String(hash)) ?? {};
       const name = path.startsWith(VARIABLES_FOLDER) ? path.slice(VARIABLES_FOLDER.length) : '';
-      const line =
-        content !== undefined && isUtf8(content)
-          ? /^([^\p{Cc}]*)\n$/u.exec(Buffer.from(content).toString())?.[1]
-          : undefined;
       const isDoubted = secret || (content !== undefined && signOfSecret(path, content) !== undefined);
+      const variable =
+        content !== undefined && !isDoubted && /^[\w-]+$/u.test(name)
+          ? variableIn(content, fields)
+          : undefined;
       if (content === undefined) files.set(path, file);
-      else if (/^[\w-]+$/u.test(name) && line !== undefined && !isDoubted && Object.keys(fields).length === 0)
-        variables.set(name, line);
+      else if (variable !== undefined) variables.set(name, variable);
       else
         files.set(path, {
           source: this.#store(String(hash), `/files/${folder}${path}`, { content, secret }),
           ...fields,
+          ...(fields['template'] === true && syntaxOf(content) !== undefined
+            ? { syntax: fields['syntax'] ?? 'plain' }
+            : {}),
           ...(isDoubted ? { secret } : {}),
         });
     }

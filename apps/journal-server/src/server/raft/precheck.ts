@@ -1,9 +1,9 @@
 /** Refuses commands that are certain to fail, before they get into the log. */
+import { fileSpecOf, problemOfContent } from '@pact-journal/boot-files/internal/translation';
 import {
   changesConfiguration,
   ENTRY_SIZE_BYTES_MAX,
   partsOf,
-  templateProblem,
   type CommandEnvelope,
   type CommandResult,
   type DeltaItem,
@@ -58,10 +58,13 @@ export function precheck(
 
 /** Refuses a template that no node could use. */
 function wrongTemplate(journal: JournalState, command: JournalCommand): Refusal | undefined {
-  for (const { key, value } of templatesOf(journal, command)) {
+  for (const item of templatesOf(journal, command)) {
+    const { key, value } = item;
     const content = journal.fileContent(value ?? '');
     const problem =
-      content === undefined ? 'store the content of a template before the entry' : templateProblem(content);
+      content === undefined
+        ? 'store the content of a template before the entry'
+        : problemOfContent(content, fileSpecOf(item));
     const reason = `entry.state_delta.files: ${key}: ${String(problem)}`;
     if (problem !== undefined) return { type: 'ValidationError', code: 'malformed', reason };
   }
@@ -71,7 +74,9 @@ function wrongTemplate(journal: JournalState, command: JournalCommand): Refusal 
 function templatesOf(journal: JournalState, command: JournalCommand): Iterable<DeltaItem> {
   if (command.type === 'CommitChange' && command.change.undoes === undefined) {
     const all = [...partsOf(command.change)].flatMap(({ delta }) => delta.files.filter(isTemplate));
-    return new Map(all.map((item) => [item.value, item])).values();
+    return new Map(
+      all.map((item) => [`${String(item.value)} ${String(fileSpecOf(item).syntax)}`, item]),
+    ).values();
   }
   if (command.type !== 'AppendEntry' || !changesConfiguration(command.entry.entry_type)) return [];
   if (command.entry.state_delta?.files.some(isTemplate) !== true) return [];

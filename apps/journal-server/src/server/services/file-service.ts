@@ -1,7 +1,8 @@
 /** FileService: the contents of files. */
 import { status } from '@grpc/grpc-js';
 import { identityFromWire, journal, scopeFromWire } from '@pact-journal/journal-proto';
-import { FILE_CONTENT_SIZE_BYTES_MAX, fileOfNode, type Scope } from '@pact-journal/journal-state';
+import { templatesOf } from '@pact-journal/boot-files/internal/translation';
+import { FILE_CONTENT_SIZE_BYTES_MAX, type Scope } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
 import { secretRefusal, secretSteps } from '@pact-journal/host-capture/internal/secrets';
@@ -86,7 +87,7 @@ export function fileService({
         throw notFound(`the journal has only the hash of ${path}, not its content`);
       checkSecret(hash, path, caller);
       const file = isNode(scope)
-        ? fileOfNode(state(), scope.Node, item)
+        ? templatesOf(state()).file(scope.Node, path, item)
         : { content: state().fileContent(hash) };
       if ('problem' in file) throw notPossible(`${path}: ${file.problem}`);
       return { content: Buffer.from(file.content ?? []), hash };

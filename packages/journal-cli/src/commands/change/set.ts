@@ -2,7 +2,16 @@
 import { canonicalKey } from '@pact-journal/journal-state';
 import type { DeltaKind } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
-import { checkedDelta, FILE_FIELDS, KINDS, MOUNT_FIELDS } from '@pact-journal/site-config/internal/files';
+import {
+  checkedDelta,
+  deltaOfDocument,
+  FILE_FIELDS,
+  fileOf,
+  isFolder,
+  KINDS,
+  MOUNT_FIELDS,
+  type Table,
+} from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
@@ -18,10 +27,27 @@ interface SetFlags extends ChangeFlags {
   readonly content?: string;
   readonly template?: boolean;
   readonly secret?: boolean;
+  readonly syntax?: string;
+  readonly link?: string;
+  readonly directory?: boolean;
+  readonly absent?: boolean;
+  readonly reload?: readonly string[];
+  readonly restart?: readonly string[];
 }
 
 const OPTIONS_OF_KINDS = {
-  files: ['mode', 'owner', 'template', 'secret'],
+  files: [
+    'mode',
+    'owner',
+    'template',
+    'secret',
+    'syntax',
+    'link',
+    'directory',
+    'absent',
+    'reload',
+    'restart',
+  ],
   mounts: ['type', 'options'],
 } as const;
 
@@ -36,6 +62,9 @@ function checkOptions(kind: DeltaKind, flags: SetFlags, { out }: CliContext): vo
   if (flags.secret === true && (flags.from ?? flags.content) === undefined)
     throw new CliError('usage', '--secret: only a content can be secret: add --from FILE or --content TEXT');
 }
+
+const definedIn = (fields: Table): Table =>
+  Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 
 export function register(program: Command, context: CliContext): void {
   const command = program
@@ -52,21 +81,43 @@ export function register(program: Command, context: CliContext): void {
       FILE_FIELDS.mode(text, '--mode'),
     )
     .option('--owner <user:group>', 'owner (files only)', (text) => FILE_FIELDS.owner(text, '--owner'))
-    .option('--from <file>', 'file with the new content, at most 1 MiB (files only)')
+    .option(
+      '--from <file>',
+      'file with the new content, at most 1 MiB, or a folder of such files (files only)',
+    )
     .option('--content <text>', 'the new content itself (files only)')
-    .option('--template', 'the content has names such as {{node.name}} (files only)')
+    .option('--template', 'the content has names such as {{node.name}}, or Liquid tags (files only)')
+    .option('--syntax <name>', 'liquid or plain for a template, json for a variable (files only)', (text) =>
+      FILE_FIELDS.syntax(text, '--syntax'),
+    )
+    .option('--link <target>', 'the path is a symbolic link (files only)', (text) =>
+      FILE_FIELDS.link(text, '--link'),
+    )
+    .option('--directory', 'the path is a directory (files only)')
+    .option('--absent', 'the path must not exist (files only)')
+    .option('--reload <units>', 'units to reload after a change, separated by commas (files only)', (text) =>
+      FILE_FIELDS.reload(text, '--reload'),
+    )
+    .option(
+      '--restart <units>',
+      'units to restart after a change, separated by commas (files only)',
+      (text) => FILE_FIELDS.restart(text, '--restart'),
+    )
     .option('--force', 'accept a value that no node can use')
     .option('--secret', 'only administrators and nodes with the file can read the new content')
     .option('--no-secret', 'the new content is public, although it looks like a secret');
   addSecretOption(command);
   addChangeOptions(command);
   command.action(async (kind: DeltaKind, key: string, text: string | undefined, flags: SetFlags) => {
-    const { from, content, mode, owner, template, secret } = flags;
+    const { from, content, mode, owner, template, secret, syntax, link, directory, absent, reload, restart } =
+      flags;
     if (kind !== 'files' && (from ?? content) !== undefined)
       throw new CliError('usage', `${kind} ${key}: only files have contents: pass a value`);
     checkOptions(kind, flags, context);
     const spec =
-      kind === 'files' ? { mode, owner, template } : { fs_type: flags.type, options: flags.options };
+      kind === 'files'
+        ? { mode, owner, template, syntax, link, directory, absent, reload, restart }
+        : { fs_type: flags.type, options: flags.options };
     const hasSpec = Object.values(spec).some((attribute) => attribute !== undefined);
     const values = [text, from, content].filter((each) => each !== undefined).length;
     if (values > 1 || (values === 0 && !hasSpec)) {
@@ -75,16 +126,27 @@ export function register(program: Command, context: CliContext): void {
     }
     await commitChange(context, flags, (files) => {
       const name = canonicalKey(kind, key);
+      const where = `${kind} ${key}`;
+      const fields = definedIn({ ...spec, mode: mode?.toString(8).padStart(4, '0') });
+      if (from !== undefined && isFolder(from)) {
+        const document = { files: { [name]: { ...fields, ...definedIn({ secret }), source: from } } };
+        return deltaOfDocument(files.takeFrom(document, '-', '--from'), '--from');
+      }
       const given = text === undefined ? undefined : KINDS[kind].value(text, `${kind} ${key}`);
-      const options = { path: name, template, secret };
+      const options = { path: name, template, syntax, secret };
       const value =
         content === undefined
           ? from === undefined
             ? given
             : files.read(from, options)
           : files.take(content, options);
-      const item = { action: 'Modify', key: name, value, ...(hasSpec ? { spec } : {}) };
-      return checkedDelta({ [kind]: [item] }, `${kind} ${key}`);
+      const needed = template === true ? files.syntaxOf(value ?? '') : undefined;
+      const attributes =
+        kind === 'files'
+          ? fileOf({ ...definedIn({ hash: value, syntax: needed }), ...fields }, where).spec
+          : spec;
+      const item = { action: 'Modify', key: name, value, ...(hasSpec ? { spec: attributes } : {}) };
+      return checkedDelta({ [kind]: [item] }, where);
     });
   });
 }

@@ -221,6 +221,40 @@ export interface FileDelta {
   template: boolean;
   /** The content before the change was a template. An addition of this project. */
   previousTemplate: boolean;
+  /** More attributes. They need feature level 5. An addition of this project. */
+  details:
+    | FileDetails
+    | undefined;
+  /** The same before the change. An addition of this project. */
+  previousDetails: FileDetails | undefined;
+}
+
+/** What a file is besides a content with permissions. An addition of this project. */
+export interface FileDetails {
+  /** `absent`, `directory` or `link`. Missing for a regular file, which is the only type with a content. */
+  type?:
+    | string
+    | undefined;
+  /** The path to which a link leads. */
+  target?:
+    | string
+    | undefined;
+  /** `liquid` for a template with tags and filters, or `json` for a variable with a list or a table. */
+  syntax?:
+    | string
+    | undefined;
+  /** The units to reload after the file has changed on a running node. */
+  reload:
+    | UnitList
+    | undefined;
+  /** The units to restart after the file has changed on a running node. */
+  restart: UnitList | undefined;
+}
+
+/** Units of systemd. In a Modify, an empty list removes the units, and a missing one keeps them. */
+export interface UnitList {
+  /** For example `slurmd.service`. */
+  units: string[];
 }
 
 /** A change of one network interface. */
@@ -1071,6 +1105,8 @@ function createBaseFileDelta(): FileDelta {
     previousOwner: undefined,
     template: false,
     previousTemplate: false,
+    details: undefined,
+    previousDetails: undefined,
   };
 }
 
@@ -1105,6 +1141,12 @@ export const FileDelta: MessageFns<FileDelta> = {
     }
     if (message.previousTemplate !== false) {
       writer.uint32(832).bool(message.previousTemplate);
+    }
+    if (message.details !== undefined) {
+      FileDetails.encode(message.details, writer.uint32(842).fork()).join();
+    }
+    if (message.previousDetails !== undefined) {
+      FileDetails.encode(message.previousDetails, writer.uint32(850).fork()).join();
     }
     return writer;
   },
@@ -1202,6 +1244,22 @@ export const FileDelta: MessageFns<FileDelta> = {
             message.previousTemplate = reader.bool();
             continue;
           }
+          case 105: {
+            if (tag !== 842) {
+              break;
+            }
+
+            message.details = FileDetails.decode(reader, reader.uint32());
+            continue;
+          }
+          case 106: {
+            if (tag !== 850) {
+              break;
+            }
+
+            message.previousDetails = FileDetails.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1229,6 +1287,174 @@ export const FileDelta: MessageFns<FileDelta> = {
     message.previousOwner = object.previousOwner ?? undefined;
     message.template = object.template ?? false;
     message.previousTemplate = object.previousTemplate ?? false;
+    message.details = (object.details !== undefined && object.details !== null)
+      ? FileDetails.fromPartial(object.details)
+      : undefined;
+    message.previousDetails = (object.previousDetails !== undefined && object.previousDetails !== null)
+      ? FileDetails.fromPartial(object.previousDetails)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseFileDetails(): FileDetails {
+  return { type: undefined, target: undefined, syntax: undefined, reload: undefined, restart: undefined };
+}
+
+export const FileDetails: MessageFns<FileDetails> = {
+  encode(message: FileDetails, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.type !== undefined) {
+      writer.uint32(10).string(message.type);
+    }
+    if (message.target !== undefined) {
+      writer.uint32(18).string(message.target);
+    }
+    if (message.syntax !== undefined) {
+      writer.uint32(26).string(message.syntax);
+    }
+    if (message.reload !== undefined) {
+      UnitList.encode(message.reload, writer.uint32(34).fork()).join();
+    }
+    if (message.restart !== undefined) {
+      UnitList.encode(message.restart, writer.uint32(42).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FileDetails {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFileDetails();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.type = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.target = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.syntax = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.reload = UnitList.decode(reader, reader.uint32());
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.restart = UnitList.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FileDetails>): FileDetails {
+    return FileDetails.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FileDetails>): FileDetails {
+    const message = createBaseFileDetails();
+    message.type = object.type ?? undefined;
+    message.target = object.target ?? undefined;
+    message.syntax = object.syntax ?? undefined;
+    message.reload = (object.reload !== undefined && object.reload !== null)
+      ? UnitList.fromPartial(object.reload)
+      : undefined;
+    message.restart = (object.restart !== undefined && object.restart !== null)
+      ? UnitList.fromPartial(object.restart)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseUnitList(): UnitList {
+  return { units: [] };
+}
+
+export const UnitList: MessageFns<UnitList> = {
+  encode(message: UnitList, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.units ?? []) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UnitList {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUnitList();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.units.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UnitList>): UnitList {
+    return UnitList.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UnitList>): UnitList {
+    const message = createBaseUnitList();
+    message.units = object.units?.map((e) => e) || [];
     return message;
   },
 };

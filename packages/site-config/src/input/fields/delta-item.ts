@@ -1,6 +1,7 @@
 /** Gives the fields of a delta item the same types as in a table. `parseStateDelta` then checks the item's structure. */
 import type { DeltaKind } from '@pact-journal/journal-state';
-import { HASHED_FILE_FIELDS, KINDS, MOUNT_FIELDS } from './kinds.ts';
+import { HASHED_FILE_FIELDS } from './file.ts';
+import { KINDS, MOUNT_FIELDS } from './kinds.ts';
 import { deltaMode, recordedMode } from './mode.ts';
 import {
   boolean,

@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { canonicalKey, type DeltaKind } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../../errors.ts';
-import { mode } from './mode.ts';
+import { FILE_FIELDS, fileOf } from './file.ts';
 import {
   boolean,
   commaList,
@@ -16,31 +16,9 @@ import {
   required,
   text,
   truthOf,
-  Unquoted,
   type ValueParser,
   type Table,
 } from './values.ts';
-
-const quoted =
-  (what: string, example: string): ValueParser<string> =>
-  (value, where) => {
-    if (typeof value === 'string') return value;
-    if (value instanceof Unquoted) return value.text;
-    throw new SiteConfigError('invalidInput', `${where}: write the ${what} in quotes, such as "${example}"`);
-  };
-
-export const FILE_FIELDS = {
-  content: quoted('text', 'Welcome'),
-  source: quoted('path', 'files/motd'),
-  secret: flag,
-  hash: text('sha256:9f86...'),
-  mode,
-  owner: matching((owner) => /^[^:\n]*(?::[^:\n]*)?$/u.test(owner), 'a user and a group such as "root:adm"'),
-  template: flag,
-};
-
-/** The fields of a file with a hash. `export` writes every owner that the journal has stored. */
-export const HASHED_FILE_FIELDS = { ...FILE_FIELDS, owner: text('root:adm') };
 
 /** `mount` would read the `ro` of "hard, ro" as an unknown option. */
 const mountOptions: ValueParser<string> = (value, where) =>
@@ -172,17 +150,6 @@ export const KINDS: Readonly<Record<DeltaKind, Kind>> = {
     table: (table, where) => ({ value: gpuModel(table, where) }),
   },
 };
-
-/** `NewFiles` has already replaced `content` or `source`, and their `secret`, by `hash`. */
-function fileOf(table: Table, where: string): Declared {
-  const { hash, secret, ...spec } = parseFields(HASHED_FILE_FIELDS, table, where);
-  if (secret === true)
-    throw new SiteConfigError(
-      'invalidInput',
-      `${where}: secret: only a content can be secret: add content = "TEXT" or source = "FILE"`,
-    );
-  return { value: hash, spec };
-}
 
 function mountOf(table: Table, where: string): Declared {
   const { source, type, ...spec } = parseFields(MOUNT_FIELDS, table, where);

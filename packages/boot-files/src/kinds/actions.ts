@@ -1,0 +1,40 @@
+/** What an archive cannot express: files that must not exist, and units that follow a file. */
+import { linkTo, textFile, type SystemFile } from '../system-file.ts';
+import { UNIT_FOLDER } from './services.ts';
+
+/** Each part of an archive has such a list. Its lines are `VERB UNIT PATH`, with `-` if the verb has no unit. */
+export const ACTIONS_PATH = '/etc/pact/actions';
+
+export interface FileAction {
+  readonly verb: 'absent' | 'directory' | 'reload' | 'restart';
+  readonly unit?: string;
+  readonly path: string;
+}
+
+/** `read` removes spaces at the end of a line, so each path gets a dot until then. */
+export const DELETE_ABSENT = `sed -n "s/^absent - //p" ${ACTIONS_PATH}* 2>/dev/null | sed "s/$/./" | while read -r path; do rm -f "\${path%.}" || true; done`;
+
+const NAME = 'pact-absent.service';
+
+/** Runs before the programs that read their folders early in the boot. */
+const ABSENT_SERVICE: readonly SystemFile[] = [
+  textFile(`${UNIT_FOLDER}/${NAME}`, [
+    '[Unit]',
+    'DefaultDependencies=no',
+    'After=systemd-remount-fs.service',
+    'Before=sysinit.target systemd-sysctl.service systemd-sysusers.service systemd-tmpfiles-setup.service',
+    '[Service]',
+    'Type=oneshot',
+    `ExecStart=/bin/sh -c '${DELETE_ABSENT.replaceAll('$', '$$$$').replaceAll('%', '%%')}'`,
+  ]),
+  linkTo(`../${NAME}`, `${UNIT_FOLDER}/sysinit.target.wants/${NAME}`),
+];
+
+export function actionFiles(actions: readonly FileAction[], suffix: string): readonly SystemFile[] {
+  if (actions.length === 0) return [];
+  const list = textFile(
+    `${ACTIONS_PATH}${suffix}`,
+    actions.map(({ verb, unit = '-', path }) => `${verb} ${unit} ${path}`),
+  );
+  return actions.some(({ verb }) => verb === 'absent') ? [...ABSENT_SERVICE, list] : [list];
+}

@@ -1,0 +1,204 @@
+/** LiquidJS without a clock, randomness and files, and with limits that count work instead of time. */
+import { foldNames, TemplateError } from '@pact-journal/journal-state';
+import { CaptureTag, Context, defaultOperators, filters, Liquid, toValue, toValueSync } from 'liquidjs';
+import type { Emitter, Template } from 'liquidjs';
+
+export const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
+
+/** A step is a tag, an output, a piece of text, an operator or a filter. */
+const STEPS_MAX = 1_000_000;
+/** More steps for each node that the template sees. */
+export const STEPS_PER_NODE = 60;
+const STEPS_PER_ELEMENT = 1 / 4;
+const STEPS_PER_CHARACTER = 1 / 64;
+
+/** Characters and elements that filters and ranges create. */
+const ALLOCATIONS_MAX = 4 * OUTPUT_BYTES_MAX;
+
+const TAGS = new Set(
+  '# assign break capture case comment continue decrement for if increment raw unless'.split(' '),
+);
+
+/** Their results depend on the clock, the locale or chance. `raw` would skip the check of an output. */
+const UNSAFE_FILTER = /^(?:date.*|sample|raw)$/u;
+/** These filters are conditions, so an element can lack the field that they test. */
+const TESTING_FILTER = /^(?:where|reject|has|find|find_index|group_by)(?:_exp)?$/u;
+/** Their cost does not depend on the size of the input. */
+const CHEAP_FILTER = /^(?:default|first|last|size)$/u;
+
+const OWN_NAMES: ReadonlySet<unknown> = new Set(['node', 'vcluster', 'variables', 'groups']);
+
+const isList = (value: unknown): value is readonly unknown[] => Array.isArray(value);
+const isMissing = (value: unknown): boolean => value === undefined || value === null;
+const nameOf = (value: unknown): unknown =>
+  typeof value === 'object' && value !== null && 'name' in value ? value.name : value;
+
+/** One run of a template. */
+export class Rendering extends Context {
+  steps = 0;
+  stepsMax = STEPS_MAX;
+  /** The name of the element in which the last lookup has failed. */
+  lacking: unknown;
+
+  constructor(values: object) {
+    super(values, liquid.options, { sync: true }, { liquid });
+    // LiquidJS calls this before each step, to look at the clock.
+    this.renderLimit.check = () => {
+      this.charge(1);
+    };
+  }
+
+  charge(steps: number): void {
+    this.steps += steps;
+    if (this.steps > this.stepsMax)
+      throw new TemplateError(
+        `the template needs more than ${String(this.stepsMax)} steps: replace loops in loops by groups or group_by`,
+      );
+  }
+
+  /** Filters create a context for each element. */
+  override spawn(scope?: object): Context {
+    this.charge(1);
+    return super.spawn(scope);
+  }
+
+  override _get(paths: Parameters<Context['_get']>[0]): ReturnType<Context['_get']> {
+    this.lacking = undefined;
+    try {
+      return super._get(paths);
+    } catch (error) {
+      const [root = ''] = paths;
+      this.lacking = OWN_NAMES.has(root) ? undefined : nameOf(this.#peek(root));
+      throw error;
+    }
+  }
+
+  #peek(name: Parameters<Context['_get']>[0][number]): unknown {
+    try {
+      return super._get([name]);
+    } catch {
+      return undefined;
+    }
+  }
+
+  /** Throws the errors of LiquidJS. */
+  run(templates: Template[]): Uint8Array {
+    const output = new Output();
+    toValueSync(liquid.renderer.renderTemplates(templates, this, output));
+    const content = Buffer.from(output.buffer);
+    if (content.length > OUTPUT_BYTES_MAX) throw tooLarge();
+    return content;
+  }
+}
+
+const tooLarge = (): TemplateError =>
+  new TemplateError(`with its values, the template is larger than ${String(OUTPUT_BYTES_MAX)} bytes`);
+
+class Output implements Emitter {
+  buffer = '';
+
+  write(text: unknown): void {
+    this.buffer += String(text);
+    if (this.buffer.length > OUTPUT_BYTES_MAX) throw tooLarge();
+  }
+}
+
+function charge(context: Context, steps: number): void {
+  if (context instanceof Rendering) context.charge(steps);
+}
+
+const weights = new WeakMap<object, number>();
+
+/** Returns the steps that it takes to read a value. A list can contain another list many times. */
+function weightOf(value: unknown): number {
+  if (typeof value === 'string') return value.length * STEPS_PER_CHARACTER;
+  if (!isList(value)) return 0;
+  const weight =
+    weights.get(value) ?? value.reduce<number>((sum, each) => sum + STEPS_PER_ELEMENT + weightOf(each), 0);
+  weights.set(value, weight);
+  return weight;
+}
+
+interface FilterCall {
+  readonly context: Context;
+}
+
+/** LiquidJS would print nothing for a missing value, and `[object Object]` for a table. */
+function printable(given: unknown): string {
+  const value: unknown = toValue(given);
+  if (typeof value === 'string') return value;
+  if (typeof value === 'boolean' || (typeof value === 'number' && Number.isFinite(value)))
+    return String(value);
+  if (isMissing(value)) throw new TemplateError('a value is missing: use default, compact or a condition');
+  if (typeof value === 'number') throw new TemplateError('the result is not a number');
+  throw new TemplateError('a list or a table is not text: use join, hostlist, json or a loop');
+}
+
+type Filter = (this: FilterCall, ...values: unknown[]) => unknown;
+
+function limited(name: string, filter: Filter): Filter {
+  const [isCheap, isTesting] = [CHEAP_FILTER.test(name), TESTING_FILTER.test(name)];
+  return function* (...values): Generator<unknown, unknown, unknown> {
+    const { context } = this;
+    const [input] = values;
+    if (name !== 'default' && isMissing(input))
+      throw new TemplateError(`the filter ${name} gets no value: use default or a condition`);
+    charge(context, isCheap ? 1 : 1 + weightOf(values));
+    if (name === 'join' && isList(input)) input.forEach(printable);
+    const { strictVariables } = context;
+    context.strictVariables &&= !isTesting;
+    try {
+      return yield filter.apply(this, values);
+    } finally {
+      context.strictVariables = strictVariables;
+    }
+  };
+}
+
+/** Folds nodes or names, as Slurm reads them. */
+function hostlist(nodes: unknown): string {
+  return foldNames([...new Set((isList(nodes) ? nodes : [nodes]).map((node) => printable(nameOf(node))))]);
+}
+
+/** The text of a capture does not pass the limit of the output. */
+class LimitedCapture extends CaptureTag {
+  override *render(context: Context): Generator<unknown, void, string> {
+    const output = new Output();
+    yield this.liquid.renderer.renderTemplates(this.templates, context, output);
+    context.memoryLimit.use(output.buffer.length);
+    Object.assign(context.bottom(), { [this.variable]: output.buffer });
+  }
+}
+
+type Operator = (...operands: unknown[]) => boolean;
+
+/** The last argument of an operator is the context. */
+const operators = Object.entries(defaultOperators).map(([name, operator]): [string, Operator] => [
+  name,
+  (...operands) => {
+    const [left, right] = operands;
+    const compared = name === 'contains' ? weightOf(left) : Math.min(weightOf(left), weightOf(right));
+    charge(operands.at(-1) as Context, 1 + compared);
+    return (operator as Operator)(...operands);
+  },
+]);
+
+export const liquid = new Liquid({
+  strictVariables: true,
+  strictFilters: true,
+  lenientIf: true,
+  ownPropertyOnly: true,
+  memoryLimit: ALLOCATIONS_MAX,
+  operators: Object.fromEntries(operators),
+  outputEscape: printable,
+  // Replaces the file system.
+  templates: {},
+  locale: 'en-US',
+});
+
+for (const name of Object.keys(liquid.tags)) if (!TAGS.has(name)) Reflect.deleteProperty(liquid.tags, name);
+liquid.registerTag('capture', LimitedCapture);
+for (const [name, filter] of Object.entries({ ...filters, hostlist })) {
+  if (UNSAFE_FILTER.test(name) || typeof filter !== 'function') Reflect.deleteProperty(liquid.filters, name);
+  else liquid.registerFilter(name, limited(name, filter));
+}

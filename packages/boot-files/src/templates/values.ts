@@ -1,0 +1,209 @@
+/** The nodes and variables that templates see, for one version of the journal. */
+import { addressIn, TemplateError, VARIABLES_FOLDER } from '@pact-journal/journal-state';
+import type {
+  ComputeNodeId,
+  EffectiveItem,
+  InventoryQueries,
+  JournalState,
+  VClusterId,
+} from '@pact-journal/journal-state';
+import { fileSpecOf, type Item } from '../system-file.ts';
+import { parseData } from './syntax.ts';
+
+export type TemplateJournal = Pick<
+  JournalState,
+  'assignment' | 'effectiveConfig' | 'effectiveItem' | 'fileContent' | 'contentAccess'
+> &
+  Partial<Pick<JournalState, 'changes'>>;
+
+type Table = Readonly<Record<string, unknown>>;
+
+/** What other nodes can see of a node. Most templates need few fields, so they are computed on demand. */
+export interface VisibleNode {
+  readonly name: ComputeNodeId;
+  readonly vcluster: VClusterId | undefined;
+  readonly address: string | undefined;
+  readonly interfaces: Table;
+  readonly groups: readonly string[];
+  readonly variables: Table;
+}
+
+/** The nodes that a template sees, in natural order. */
+export class Roster {
+  readonly nodes: readonly VisibleNode[];
+  #groups: Table | undefined;
+
+  constructor(nodes: readonly VisibleNode[]) {
+    this.nodes = nodes;
+  }
+
+  /** The same nodes by group. */
+  get groups(): Table {
+    if (this.#groups !== undefined) return this.#groups;
+    const members = new Map<string, VisibleNode[]>();
+    for (const node of this.nodes)
+      for (const name of node.groups) {
+        const list = members.get(name) ?? [];
+        list.push(node);
+        members.set(name, list);
+      }
+    return (this.#groups = Object.fromEntries(
+      naturally([...members.keys()]).map((name) => [name, members.get(name)]),
+    ));
+  }
+}
+
+const READABLE_BY_ALL = 0o004;
+
+export class Values {
+  readonly #journal: TemplateJournal;
+  readonly #inventory: InventoryQueries;
+  readonly #rosters = new Map<VClusterId | undefined, Roster>();
+  /** By syntax and hash. */
+  readonly #variables = new Map<string, unknown>();
+
+  constructor(journal: TemplateJournal, inventory: InventoryQueries) {
+    this.#journal = journal;
+    this.#inventory = inventory;
+  }
+
+  /** Returns the nodes of a virtual cluster, or all nodes. */
+  roster(vclusterId: VClusterId | undefined): Roster {
+    const roster =
+      this.#rosters.get(vclusterId) ??
+      new Roster(naturally(this.#inventory.nodes(vclusterId)).map((name) => this.node(name)));
+    this.#rosters.set(vclusterId, roster);
+    return roster;
+  }
+
+  node(name: ComputeNodeId): VisibleNode {
+    return new LazyNode(name, this.#journal.assignment(name), this);
+  }
+
+  network(name: ComputeNodeId): ReadonlyMap<string, EffectiveItem> {
+    return this.#inventory.items(name, 'network');
+  }
+
+  groups(name: ComputeNodeId): readonly string[] {
+    return this.#journal.changes?.groupsOf(name) ?? [];
+  }
+
+  variableNames(name: ComputeNodeId): readonly string[] {
+    const paths = [...this.#inventory.items(name, 'files', VARIABLES_FOLDER).keys()];
+    return paths.map((path) => path.slice(VARIABLES_FOLDER.length));
+  }
+
+  /** Returns the variables whose files every user of the node can read. */
+  publicVariables(name: ComputeNodeId): Table {
+    const items = [...this.#inventory.items(name, 'files', VARIABLES_FOLDER)].filter(([, item]) => {
+      const { mode = READABLE_BY_ALL, template } = fileSpecOf(item);
+      const isPublic = this.#journal.contentAccess(item.value ?? '') === 'public';
+      return isPublic && (mode & READABLE_BY_ALL) !== 0 && template === undefined;
+    });
+    return Object.fromEntries(
+      items.map(([path, item]) => [path.slice(VARIABLES_FOLDER.length), this.#valueOf(item)]),
+    );
+  }
+
+  /** Returns a variable for a template of the node itself. Throws a `TemplateError` if the template must not contain it. */
+  variable(name: string, item: Item | undefined, isSecretTemplate: boolean): unknown {
+    if (item === undefined) return undefined;
+    if (fileSpecOf(item).template === true)
+      throw new TemplateError(`the variable ${name} is a template itself: write its value`);
+    if (this.#journal.contentAccess(item.value ?? '') === 'secret' && !isSecretTemplate)
+      throw new TemplateError(`the variable ${name} is secret: mark this template as secret too`);
+    return this.#valueOf(item);
+  }
+
+  #valueOf(item: Item): unknown {
+    const { syntax = '' } = fileSpecOf(item);
+    const key = `${syntax} ${String(item.value)}`;
+    if (!this.#variables.has(key)) {
+      const content = this.#journal.fileContent(item.value ?? '');
+      const read =
+        syntax === 'json'
+          ? parseData
+          : (bytes: Uint8Array) => typed(Buffer.from(bytes).toString().replace(/\n$/u, ''));
+      this.#variables.set(key, content && read(content));
+    }
+    return this.#variables.get(key);
+  }
+}
+
+/** Returns a boolean or a whole number if it prints as the same text. In Liquid, the text "false" would be true. */
+function typed(text: string): unknown {
+  if (text === 'true' || text === 'false') return text === 'true';
+  return /^(?:0|-?[1-9]\d{0,14})$/u.test(text) ? Number(text) : text;
+}
+
+/** LiquidJS reads only own properties, so each node gets the getters of `LazyNode.#FIELDS`. */
+class LazyNode implements VisibleNode {
+  declare readonly address: string | undefined;
+  declare readonly interfaces: Table;
+  declare readonly groups: readonly string[];
+  declare readonly variables: Table;
+  readonly name: ComputeNodeId;
+  readonly vcluster: VClusterId | undefined;
+  readonly #values: Values;
+  #address: string | undefined;
+  #interfaces: Table | undefined;
+  #variables: Table | undefined;
+
+  static readonly #FIELDS: PropertyDescriptorMap & ThisType<LazyNode> = {
+    address: getter((node) => (node.#address ??= addressIn(node.#values.network(node.name)))),
+    interfaces: getter((node) => (node.#interfaces ??= interfacesIn(node.#values.network(node.name)))),
+    groups: getter((node) => node.#values.groups(node.name)),
+    variables: getter((node) => (node.#variables ??= node.#values.publicVariables(node.name))),
+  };
+
+  constructor(name: ComputeNodeId, vcluster: VClusterId | undefined, values: Values) {
+    this.name = name;
+    this.vcluster = vcluster;
+    this.#values = values;
+    Object.defineProperties(this, LazyNode.#FIELDS);
+  }
+}
+
+function getter(read: (node: LazyNode) => unknown): PropertyDescriptor {
+  return {
+    enumerable: true,
+    get(this: LazyNode) {
+      return read(this);
+    },
+  };
+}
+
+function interfacesIn(network: ReadonlyMap<string, EffectiveItem>): Table {
+  return Object.fromEntries(Array.from(network, ([name, { value }]) => [name, fieldsOf(name, value ?? '')]));
+}
+
+/** `ip` and `ip6` are the first addresses without their prefix lengths. Other repeated attributes are joined by commas. */
+function fieldsOf(name: string, value: string): Table {
+  const given = new Map<string, string>();
+  for (const [, field = '', text = ''] of value.matchAll(/([^\s=]+)=(\S+)/gu))
+    given.set(field, given.has(field) ? `${String(given.get(field))},${text}` : text);
+  const fields = new Map<string, unknown>(Array.from(given, ([field, text]) => [field, typed(text)]));
+  const addresses: string[] = [];
+  for (const family of ['', '6']) {
+    const fixed =
+      given
+        .get(`ip${family}`)
+        ?.split(',')
+        .filter((each) => /[.:]/u.test(each)) ?? [];
+    const [ip, prefix] = fixed[0]?.split('/') ?? [];
+    fields.set(`ip${family}`, ip).set(`prefix${family}`, prefix && Number(prefix));
+    addresses.push(...fixed);
+  }
+  return { ...Object.fromEntries(fields), name, addresses };
+}
+
+/** Sorts `n2` before `n10`, in every locale. */
+function naturally(names: readonly string[]): readonly string[] {
+  return names
+    .map((name) => ({
+      name,
+      key: `${name.replaceAll(/\d+/gu, (digits) => digits.padStart(20, '0'))} ${name}`,
+    }))
+    .sort((a, b) => (a.key < b.key ? -1 : 1))
+    .map(({ name }) => name);
+}

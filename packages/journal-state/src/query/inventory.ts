@@ -1,0 +1,91 @@
+/** What templates and boot files need to know about all nodes, without merging the whole configuration of each one. */
+import type { ConfigKey } from '../config/cell.ts';
+import { compareKeys } from '../config/keys.ts';
+import type { Layer } from '../config/layer.ts';
+import { isNarrow, layersOf } from '../config/layers-of.ts';
+import { resolveKey } from '../config/resolve.ts';
+import { assignedTo } from '../tables/nodes.ts';
+import type { Tables } from '../tables/tables.ts';
+import type { ComputeNodeId, DeltaKind, Scope, VClusterId } from '../types.ts';
+import type { EffectiveItem } from '../view.ts';
+
+export class InventoryQueries {
+  readonly #tables: Tables;
+  /** The keys of the wide layers, by kind and prefix. */
+  readonly #keys = new Map<Layer, Map<string, readonly ConfigKey[]>>();
+
+  /** Create a new one when `revision` has changed. */
+  constructor(tables: Tables) {
+    this.#tables = tables;
+  }
+
+  /** Changes with each value, content, group and assignment, but not with reports. Members have different ones. */
+  get revision(): string {
+    const { contents, groups, nodes, scopes } = this.#tables;
+    return [scopes.digest, contents.segments.length, groups.revision, nodes.rosterRevision].join(' ');
+  }
+
+  /** Returns the nodes of a virtual cluster, or all nodes that are assigned, registered or have own values. */
+  nodes(vclusterId?: VClusterId): readonly ComputeNodeId[] {
+    const { nodes, scopes } = this.#tables;
+    const records = vclusterId === undefined ? nodes.all() : nodes.membersOf(vclusterId);
+    return [...records]
+      .filter(
+        (node) =>
+          assignedTo(node) !== null ||
+          node.enrollment !== undefined ||
+          (scopes.findNode(node.node_id)?.itemCount ?? 0) > 0,
+      )
+      .map(({ node_id }) => node_id);
+  }
+
+  /** Returns the items in effect on a node whose keys begin with `prefix`, sorted by key. */
+  items(nodeId: ComputeNodeId, kind: DeltaKind, prefix = ''): ReadonlyMap<string, EffectiveItem> {
+    const layers = layersOf(this.#tables, { Node: nodeId });
+    const keys = layers.flatMap((layer) => this.#keysOf(layer, kind, prefix));
+    const items = new Map<string, EffectiveItem>();
+    for (const of of keys.sort((a, b) => compareKeys(a.key, b.key))) {
+      const item = items.has(of.key) ? undefined : resolveKey(layers, of);
+      if (item !== undefined && item !== null) items.set(of.key, item);
+    }
+    return items;
+  }
+
+  #keysOf(layer: Layer, kind: DeltaKind, prefix: string): readonly ConfigKey[] {
+    const find = (): readonly ConfigKey[] =>
+      layer
+        .allCells()
+        .map(({ of }) => of)
+        .filter((of) => of.kind === kind && of.key.startsWith(prefix));
+    if (layer.scope !== 'Global' && 'Node' in layer.scope) return find();
+    const known = this.#keys.get(layer) ?? new Map<string, readonly ConfigKey[]>();
+    const keys = known.get(kind + prefix) ?? find();
+    this.#keys.set(layer, known.set(kind + prefix, keys));
+    return keys;
+  }
+
+  /** Returns true if the file of a node comes from the global scope. */
+  isGlobalFile(nodeId: ComputeNodeId, path: string): boolean {
+    const of = this.#tables.scopes.keys.find('files', path);
+    const layers = layersOf(this.#tables, { Node: nodeId });
+    return (
+      of !== undefined && layers.findLast((layer) => layer.cell(of)?.isUnset === false)?.scope === 'Global'
+    );
+  }
+
+  /**
+   * Returns the files that a `Remove` forbids in a scope. For a node, only those of the node and its groups. If a rollback
+   * only hides the file of a wider scope, the image keeps its own file.
+   */
+  removedFiles(scope: Scope): readonly string[] {
+    const layers = layersOf(this.#tables, scope);
+    const isNode = scope !== 'Global' && 'Node' in scope;
+    const removed = (isNode ? layers.filter(isNarrow) : layers)
+      .flatMap((layer) => layer.allCells())
+      .filter((cell) => cell.of.kind === 'files' && !cell.isUnset && !cell.hasItem && !cell.isKept)
+      .filter(
+        (cell) => layers.findLast((layer) => layer.cell(cell.of)?.isUnset === false)?.cell(cell.of) === cell,
+      );
+    return removed.map(({ of }) => of.key).sort(compareKeys);
+  }
+}
