@@ -1,10 +1,9 @@
 /** Finds kernel parameters and mounts in variables. Each site has its own names, so the shape of a value counts too. */
-import { canonicalKey } from '@pact-journal/journal-state';
+import { VARIABLES_FOLDER, canonicalKey } from '@pact-journal/journal-state';
 import type { DeltaKind, MountSpec } from '@pact-journal/journal-state';
 import { hasSecret, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { MOUNT_FIELDS as DECLARED_FIELDS } from '../input/fields/kinds.ts';
 import { boolean, matching, refuse } from '../input/fields/values.ts';
-import { VARIABLES_FOLDER } from '../input/variables.ts';
 import { isEmpty, isList, isTable, type Omissions, type ImportedItem, type Table } from './source.ts';
 
 export const SECRETS = 'passwords and other secrets';
