@@ -551,7 +551,7 @@ importers:
   packages/host-capture:
     dependencies:
       '@pact-journal/boot-files':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../boot-files
       '@pact-journal/journal-state':
         specifier: workspace:^

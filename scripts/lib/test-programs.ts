@@ -13,6 +13,7 @@ const PACKAGES = {
   'dpkg-query': 'dpkg',
   faketime: 'faketime',
   findmnt: 'util-linux',
+  nmcli: 'network-manager',
   nodeset: 'clustershell',
   openssl: 'openssl',
   prlimit: 'util-linux',

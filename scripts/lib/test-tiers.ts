@@ -26,6 +26,7 @@ const QUICK_IN_SERVER = [
 const SYSTEM_ELSEWHERE = [
   // These need other programs: tar, sh, git or a compiler.
   'packages/boot-files/test/{archive,cloud-init,owners}',
+  'packages/boot-files/test/{fstab-generator,network-programs}',
   'packages/host-capture/test/{booted,host,services,tree}',
   'packages/journal-auth/test/node-certificate',
   'packages/site-config/test/{ansible-inventory,nodeset}',

@@ -241,7 +241,10 @@ check_mount() {
 same_network() {
   same_file "$1" "$2" || return 1
   { [ -z "$root" ] && command -v ip >/dev/null; } || return 0
+  ! grep -q '^ActivationPolicy=' "$1" || return 0
   interface=$(sed -n 's/^Name=//p' "$1")
+  mac=$(sed -n 's/^PermanentMACAddress=//p' "$1")
+  [ -z "$mac" ] || interface=$(ip -o link | sed -n "/ $mac /s/^[0-9]*: \([^:@]*\).*/\1/p" | head -n 1)
   present=$(ip -o address show dev "$interface" 2>/dev/null) || return 1
   for address in $(sed -n 's/^Address=\([0-9./]*\)$/\1/p' "$1"); do
     case $present in *" $address "*) ;; *) return 1 ;; esac
@@ -289,9 +292,9 @@ check_file() {
       name=${path##*/05-pact-}
       check network "${name%.network}" same_network - "$1" "$root$path"
       ;;
-    /etc/NetworkManager/system-connections/pact-*)
-      name=${path##*/pact-}
-      check network "${name%.nmconnection}" same_file - "$1" "$root$path"
+    /etc/NetworkManager/system-connections/pact-* | /etc/systemd/network/??-pact-*)
+      name=${path#*pact-}
+      check network "${name%.*}" same_file - "$1" "$root$path"
       ;;
     "$units"/*)
       if [ -L "$1" ]; then

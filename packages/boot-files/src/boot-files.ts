@@ -7,7 +7,7 @@ import type { CloudInit } from './cloud-init.ts';
 import { cachedSha256 } from './delivered.ts';
 import { BootFilesError } from './errors.ts';
 import { hostnameFile } from './kinds/hostname.ts';
-import { parseInterface } from './kinds/network.ts';
+import { parseInterface } from './network/interface.ts';
 import { rulesOfNode, splitConfig } from './split.ts';
 import type { SplitConfig } from './split.ts';
 import { VERSION_PATH } from './system-file.ts';

@@ -1,8 +1,8 @@
 import { DELETE_ABSENT } from './kinds/actions.ts';
 import { HOSTNAME_PATH } from './kinds/hostname.ts';
-import type { Interface } from './kinds/network.ts';
-import { parseInterface } from './kinds/network.ts';
 import { PRESET_PATH } from './kinds/services.ts';
+import { networkOf } from './network/links.ts';
+import { networkConfig } from './network/netplan.ts';
 import type { ItemsByKey } from './system-file.ts';
 
 /** The files of the data source NoCloud. All of them are JSON, which is valid YAML. */
@@ -60,6 +60,7 @@ const APPLY_NETWORK = [
   'if systemctl --quiet is-active NetworkManager; then',
   '  nmcli connection reload',
   '  for file in /etc/NetworkManager/system-connections/pact-*; do',
+  '    ! grep -q "^autoconnect=false" "$file" || continue',
   '    name=${file##*/}; nmcli --wait 10 connection up "${name%.nmconnection}"',
   '  done',
   'fi',
@@ -74,9 +75,7 @@ const AFTER_PACKAGES = [
 /** Writes the files for cloud-init: see its documentation of NoCloud, and of network configuration version 2. */
 export function cloudInit({ nodeId, archive, packages, network }: CloudInitInput): CloudInit {
   const unpack = ["base64 -d <<'END' | tar -x -z -C /", ...lines(archive.toString('base64')), 'END'];
-  const interfaces = [...network]
-    .map(([name, item]) => parseInterface(name, item))
-    .filter((each) => typeof each !== 'string');
+  const interfaces = networkOf(network).links;
   const apply = [...(interfaces.length === 0 ? [] : APPLY_NETWORK), ...APPLY];
   const user = {
     // The archive contains it. cloud-init would replace a declared name, and cut a long one at its first dot.
@@ -104,21 +103,4 @@ const LINE_LENGTH = 4_000;
 
 function lines(text: string): readonly string[] {
   return text.match(new RegExp(`.{1,${String(LINE_LENGTH)}}`, 'gu')) ?? [];
-}
-
-function networkConfig(interfaces: readonly Interface[]): unknown {
-  const ethernets = interfaces.map(({ name, dhcp4, dhcp6, addresses, gateways, dns, mtu }) => [
-    name,
-    {
-      ...(dhcp4 ? { dhcp4 } : {}),
-      ...(dhcp6 ? { dhcp6 } : {}),
-      ...(addresses.length === 0 ? {} : { addresses }),
-      ...(gateways.length === 0
-        ? {}
-        : { routes: gateways.map((via) => ({ to: via.includes(':') ? '::/0' : '0.0.0.0/0', via })) }),
-      ...(dns.length === 0 ? {} : { nameservers: { addresses: dns } }),
-      ...(mtu === undefined ? {} : { mtu }),
-    },
-  ]);
-  return { version: 2, ethernets: Object.fromEntries(ethernets) as unknown };
 }

@@ -2,36 +2,9 @@ import { describe, expect, it } from 'vitest';
 import { declaredFiles } from '../src/kinds/files.ts';
 import { kernelFiles } from '../src/kinds/kernel.ts';
 import { mountFiles } from '../src/kinds/mounts.ts';
-import { networkFiles } from '../src/kinds/network.ts';
 import { serviceFiles } from '../src/kinds/services.ts';
-import { GENERATED_MARK } from '../src/system-file.ts';
-import type { Item, Translation } from '../src/system-file.ts';
-
-const items = (entries: Readonly<Record<string, string | Item>>): ReadonlyMap<string, Item> =>
-  new Map(
-    Object.entries(entries).map(([key, item]) => [key, typeof item === 'string' ? { value: item } : item]),
-  );
-
-/** Returns the text below the first line, or `-> target` for a link, by path. */
-const contentOf = ({ files }: Translation): Readonly<Record<string, string>> =>
-  Object.fromEntries(
-    files.map(({ path, content }) => [
-      path,
-      'link' in content
-        ? `-> ${content.link}`
-        : 'directory' in content
-          ? 'directory'
-          : belowMark(Buffer.from(content).toString()),
-    ]),
-  );
-
-const belowMark = (text: string): string => {
-  expect(text).toContain(`${GENERATED_MARK}\n`);
-  return text.slice(GENERATED_MARK.length + 1);
-};
-
-const reasons = ({ leftOut }: Translation): Readonly<Record<string, string>> =>
-  Object.fromEntries(leftOut.map(({ key, reason }) => [key, reason]));
+import type { Item } from '../src/system-file.ts';
+import { contentOf, items, reasons } from './translation.ts';
 
 describe('mounts', () => {
   const mount = (value: string, fs_type: string, options = '', read_only = false): Item => ({
@@ -124,53 +97,6 @@ describe('services', () => {
     const made = serviceFiles(items({ slurmd: '24.05', '../../../etc/passwd': 'masked' }));
     expect(made.files).toEqual([]);
     expect(Object.keys(reasons(made))).toEqual(['slurmd', '../../../etc/passwd']);
-  });
-});
-
-const NETWORKD = '/etc/systemd/network/05-pact-eth0.network';
-
-describe('network interfaces', () => {
-  it('are configured for systemd-networkd and NetworkManager', () => {
-    const value =
-      'mtu=2044 type=infiniband ip=10.1.0.5/22 gateway=10.1.3.254 ip6=fd00::5/64 dns=10.1.0.1,fd00::1';
-    const made = networkFiles(items({ ib0: value }));
-    expect(contentOf(made)).toEqual({
-      '/etc/systemd/network/05-pact-ib0.network':
-        '[Match]\nName=ib0\n[Link]\nMTUBytes=2044\n[Network]\nAddress=10.1.0.5/22\nAddress=fd00::5/64\nGateway=10.1.3.254\nDNS=10.1.0.1\nDNS=fd00::1\n',
-      '/etc/NetworkManager/system-connections/pact-ib0.nmconnection':
-        '[connection]\nid=pact-ib0\ntype=infiniband\ninterface-name=ib0\nautoconnect-priority=100\n' +
-        '[infiniband]\ntransport-mode=datagram\nmtu=2044\n' +
-        '[ipv4]\nmethod=manual\naddress1=10.1.0.5/22\ngateway=10.1.3.254\ndns=10.1.0.1;\n[ipv6]\nmethod=manual\naddress1=fd00::5/64\ndns=fd00::1;\n',
-    });
-    expect(made.files.map(({ mode }) => mode)).toEqual([undefined, 0o600]);
-  });
-
-  it('cannot be created, and have no routes', () => {
-    const made = networkFiles(
-      items({ bond0: 'type=bond ip=dhcp route=10.9.0.0/16 operstate=up address=02:00' }),
-    );
-    expect(made.files).toHaveLength(2);
-    expect(reasons(made)).toEqual({ bond0: 'only the image can set type, route' });
-    const vlan = networkFiles(items({ 'eth0.100': 'ip=10.9.0.1/16' }));
-    expect(reasons(vlan)).toEqual({ 'eth0.100': 'only the image can create it: it gets its addresses' });
-  });
-
-  it('ask for addresses of the declared family only', () => {
-    const dhcpOf = (value: string): string | undefined =>
-      /DHCP=\w+/u.exec(contentOf(networkFiles(items({ eth0: value })))[NETWORKD] ?? '')?.[0];
-    expect(dhcpOf('ip=dhcp')).toBe('DHCP=ipv4');
-    expect(dhcpOf('ip=10.0.0.1/24 ip6=dhcp')).toBe('DHCP=ipv6');
-    expect(dhcpOf('ip=dhcp ip6=dhcp')).toBe('DHCP=yes');
-  });
-
-  it('without an address keep the configuration of the image', () => {
-    const made = networkFiles(items({ eth0: 'mtu=1500 operstate=up', 'e*': 'ip=dhcp', eth1: 'ip=10.0.0.1' }));
-    expect(made.files).toEqual([]);
-    expect(reasons(made)).toEqual({
-      eth0: 'no ip: the image configures the interface',
-      'e*': 'not the name of an interface',
-      eth1: '"10.0.0.1" is not an address such as 10.0.0.1/24',
-    });
   });
 });
 

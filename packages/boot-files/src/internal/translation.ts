@@ -1,7 +1,9 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
-export { parseInterface } from '../kinds/network.ts';
 export { ArchiveCheck } from '../left-out.ts';
 export { problemOfItem } from '../malformed.ts';
+export { ATTRIBUTES, PARAMETERS, problemOfInterface, ROUTE_FIELDS } from '../network/attributes.ts';
+export type { AttributeName, AttributeType } from '../network/attributes.ts';
+export { parseInterface } from '../network/interface.ts';
 export { isSystemFolder } from '../paths.ts';
 export { problemOfContent, syntaxOf } from '../templates/syntax.ts';
 export { templatesOf } from '../templates/templates.ts';

@@ -1,6 +1,7 @@
 /** Network interfaces from /sys/class/net (sysfs-class-net in the kernel's ABI documentation). */
 import { statSync } from 'node:fs';
 import { join } from 'node:path';
+import { problemOfInterface } from '@pact-journal/boot-files/internal/translation';
 import type { DeltaItem } from '@pact-journal/journal-state';
 import { listFolder, readText } from '../read.ts';
 import { added, sortedByKey, type CaptureSource } from '../types.ts';
@@ -43,9 +44,10 @@ function declaredInterface(
   present: readonly string[],
 ): DeltaItem | undefined {
   const item = delivered.find('network', name);
+  if (problemOfInterface(item?.value ?? '') !== undefined) return undefined;
   const isPresent = (attribute: string): boolean => {
     if (attribute.startsWith('mtu=')) return present.includes(attribute);
-    const [, address] = /^ip6?=(?!dhcp$)([^/]+)/u.exec(attribute) ?? [];
+    const [, address] = /^ip6?=(?!dhcp$|none$)([^/]+)/u.exec(attribute) ?? [];
     return address === undefined || identity.mentions(address).own;
   };
   return item?.value?.split(/\s+/u).every(isPresent) === true ? item : undefined;

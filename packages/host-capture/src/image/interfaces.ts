@@ -1,5 +1,7 @@
 /** Network interfaces of an image that does not run, from the configuration of systemd-networkd. */
 import { join } from 'node:path';
+import { GENERATED_MARK } from '@pact-journal/boot-files';
+import { problemOfInterface } from '@pact-journal/boot-files/internal/translation';
 import type { DeltaItem } from '@pact-journal/journal-state';
 import { listFolder, readText } from '../read.ts';
 import { added, sortedByKey, type CaptureSource } from '../types.ts';
@@ -15,32 +17,53 @@ export function imageInterfaces({ root, leftOut, delivered }: CaptureSource): re
     const text = readText(join(root, FOLDER, name)) ?? '';
     const declared = delivered.itemIn(`/${FOLDER}/${name}`, text);
     if (declared !== undefined) {
-      items.push(declared);
+      items.push(added(declared.key, wellFormed(declared.value?.split(/\s+/u) ?? [], leftOut)));
       continue;
     }
+    // The bond, bridge or VLAN that needs this interface declares it.
+    if (text.startsWith(GENERATED_MARK) && !/^(?:Address|DHCP)=/mu.test(text)) continue;
     const unit = parseUnitFile(text);
     const matched = unit.last('Match', 'Name');
-    if (/^[\w.-]+$/u.test(matched)) items.push(added(matched, attributesOf(unit)));
+    if (/^[\w.-]+$/u.test(matched)) items.push(added(matched, wellFormed(attributesOf(unit), leftOut)));
     else leftOut.add('network', 'configuration for several interfaces');
   }
   return sortedByKey(items);
 }
 
-/** Returns `mtu=9000 ip=10.0.0.1/22 gateway=10.0.3.254`, as the value of a network item. */
-function attributesOf(unit: UnitFile): string {
-  const first = (key: string, isIpv6: boolean): string =>
-    unit.all('Network', key).find((address) => address.includes(':') === isIpv6) ?? '';
+/** Joins the attributes that a commit accepts. */
+function wellFormed(attributes: readonly string[], leftOut: CaptureSource['leftOut']): string {
+  const kept: string[] = [];
+  for (const attribute of attributes)
+    if (problemOfInterface([...kept, attribute].join(' ')) === undefined) kept.push(attribute);
+    else leftOut.add('network', 'settings that no attribute can hold');
+  return kept.join(' ');
+}
+
+/** Returns `mtu=9000`, `ip=10.0.0.1/22` and so on. */
+function attributesOf(unit: UnitFile): readonly string[] {
+  const all = (key: string, isIpv6: boolean): readonly string[] =>
+    unit.all('Network', key).filter((address) => address.includes(':') === isIpv6);
   const dhcp = unit.last('Network', 'DHCP');
+  const addresses = (isIpv6: boolean, asks: RegExp): readonly string[] =>
+    all('Address', isIpv6).length === 0 && asks.test(dhcp) ? ['dhcp'] : all('Address', isIpv6);
+  const words = (key: string): readonly string[] =>
+    unit.all('Network', key).flatMap((line) => line.split(/\s+/u));
   const attributes = {
-    mtu: unit.last('Link', 'MTUBytes'),
-    ip: first('Address', false) || (/^(?:yes|true|ipv4)$/u.test(dhcp) ? 'dhcp' : ''),
-    ip6: first('Address', true) || (dhcp === 'ipv6' ? 'dhcp' : ''),
-    gateway: first('Gateway', false),
-    gateway6: first('Gateway', true),
-    dns: unit.all('Network', 'DNS').join(','),
+    mtu: [
+      unit.last('Link', 'MTUBytes').replace(/^(\d+)K$/u, (_, size: string) => String(Number(size) * 1024)),
+    ],
+    ip: addresses(false, /^(?:yes|true|ipv4)$/u),
+    ip6: addresses(true, /^ipv6$/u),
+    gateway: all('Gateway', false).slice(0, 1),
+    gateway6: all('Gateway', true).slice(0, 1),
+    dns: [words('DNS').join()],
+    search: [
+      words('Domains')
+        .filter((domain) => !domain.startsWith('~'))
+        .join(),
+    ],
   };
-  return Object.entries(attributes)
-    .filter(([, value]) => value !== '')
-    .map(([name, value]) => `${name}=${value}`)
-    .join(' ');
+  return Object.entries(attributes).flatMap(([name, values]) =>
+    values.filter((value) => value !== '').map((value) => `${name}=${value}`),
+  );
 }

@@ -1,15 +1,14 @@
 /** The fields of each kind with their types, and the item that a table of these fields declares. */
-import { isIP } from 'node:net';
 import { canonicalKey, type DeltaKind } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../../errors.ts';
 import { FILE_FIELDS, fileOf } from './file.ts';
+import { INTERFACE_FIELDS, interfaceOf } from './interface.ts';
 import {
   boolean,
   commaList,
   flag,
   Fraction,
   isTable,
-  matching,
   meantBy,
   misspells,
   parseFields,
@@ -32,35 +31,6 @@ export const MOUNT_FIELDS = {
   type: text('nfs4'),
   options: mountOptions,
   read_only: flag,
-};
-
-const isAddress = (address: string): boolean => isIP(address) !== 0;
-
-function isAddressOfInterface(given: string): boolean {
-  const [, address = '', length] = /^(.*)\/(\d{1,3})$/u.exec(given) ?? [];
-  return given === 'dhcp' || (isAddress(address) && Number(length) <= (isIP(address) === 4 ? 32 : 128));
-}
-
-function word(example: string): ValueParser<string> {
-  const parse = matching((given) => /^[\w-]+$/u.test(given), `a word such as "${example}"`);
-  return (value, where) => parse(value, where).toLowerCase();
-}
-
-export const INTERFACE_FIELDS = {
-  ip: matching(isAddressOfInterface, 'an address such as "10.0.0.1/24", or "dhcp"'),
-  ip6: matching(isAddressOfInterface, 'an address such as "fd00::1/64", or "dhcp"'),
-  gateway: matching(isAddress, 'an address such as "10.0.0.254"'),
-  gateway6: matching(isAddress, 'an address such as "fd00::fe"'),
-  dns: commaList(
-    matching((list) => list.split(',').every(isAddress), 'addresses such as "10.0.0.2,10.0.0.3"'),
-  ),
-  mtu: matching((mtu) => /^[1-9]\d{1,5}$/u.test(mtu), 'a number of bytes such as 9000'),
-  type: word('infiniband'),
-  address: matching(
-    (mac) => /^[\da-f]{2}(?::[\da-f]{2})+$/iu.test(mac),
-    'a MAC address such as "02:00:00:00:00:01"',
-  ),
-  operstate: word('up'),
 };
 
 const serviceState: ValueParser<string> = (value, where) => {
@@ -117,13 +87,13 @@ export const KINDS: Readonly<Record<DeltaKind, Kind>> = {
   mounts: { value: MOUNT_FIELDS.source, table: mountOf },
   network: {
     value: required('ip=10.0.0.1/24 mtu=9000'),
-    table: interfaceOf,
+    table: (table, where) => ({ value: interfaceOf(table, where, QUOTE_THE_KEY) }),
     // A VLAN, an InfiniBand partition, or any other name with a whole interface as its value.
     continuesKey: (name, value) =>
       /^(?:\d+|[\da-f]{4})$/u.test(name) ||
       (!Object.hasOwn(INTERFACE_FIELDS, name) &&
         typeof value === 'string' &&
-        /^(?:\w+=|up$|down$)/u.test(value)),
+        /^(?:[\w-]+=|up$|down$)/u.test(value)),
   },
   services: {
     value: serviceState,
@@ -154,11 +124,6 @@ export const KINDS: Readonly<Record<DeltaKind, Kind>> = {
 function mountOf(table: Table, where: string): Declared {
   const { source, type, ...spec } = parseFields(MOUNT_FIELDS, table, where);
   return { value: source, spec: { ...spec, fs_type: type } };
-}
-
-function interfaceOf(table: Table, where: string): Declared {
-  const fields = Object.entries(parseFields(INTERFACE_FIELDS, table, where, QUOTE_THE_KEY));
-  return { value: fields.map(([name, value]) => `${name}=${value}`).join(' ') };
 }
 
 /** A unit has one state, so its fields must agree. An enabled unit starts at boot. */
