@@ -69,6 +69,8 @@ describe('a mistake is refused with its place', () => {
     ['toml', '[kernel]\nvm.a = 1.50\n', 'site: kernel vm.a: write the value in quotes'],
     ['toml', '[kernel]\nvm.a = 1\nvm.a = 2\n', 'site, line 3: '],
     ['yaml', 'kernel:\n  vm.a: 1\n  vm.a: 2\n', 'site, line 3: the key "vm.a" is repeated: merge both'],
+    ['yaml', 'kernel:\n  vm.a:\u00a01\n', 'site, line 2: has a no-break space'],
+    ['toml', '[kernel]\nvm.a =\u00a01\n', 'site, line 2: has a no-break space'],
     ['yaml', 'kernal:\n  vm.a: 1\n', 'site: kernal: '],
     ['sysctl', 'vm.a = 1\nvm.b\n', 'site, line 2: expected key = value'],
     [

@@ -91,6 +91,19 @@ describe('node import', () => {
     );
   });
 
+  it('shows a viewer the plan, and gives an operator the values of a group without the group', async () => {
+    const file = await inventory('ml', 'n1\n[big]\nn1\n[big:vars]\nsysctl={"vm.big": 1}\n[ml]\nn2');
+    await people.done('admin', 'node', 'assign', 'n2', 'ml', '--create');
+    const load = ['node', 'import', file, '--vcluster-from', 'ml'];
+    expect(await people.as('vera', ...load, '--plan')).toMatchObject({
+      code: 6,
+      stderr: expect.stringContaining('would change') as string,
+    });
+    expect(await people.refused('vera', ...load, '--yes')).toContain('not allowed');
+    expect(await people.done('olga', ...load, '--yes')).toContain('their nodes get the values: big');
+    expect(await people.done('olga', 'boot', 'n1')).toContain('vm.big = 1');
+  });
+
   it('refuses another virtual cluster instead of calling it new', async () => {
     expect(await people.refused('olga', 'node', 'import', await inventory('hpc', 'x1'), '--plan')).toContain(
       'not allowed to read virtual cluster "hpc"',

@@ -1,7 +1,7 @@
 /** Plans an import like a site. */
 import type { VClusterId } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { NewFiles, type MissingFile } from '@pact-journal/site-config/internal/files';
+import { NewFiles } from '@pact-journal/site-config/internal/files';
 import { Omissions, siteOf, type Wanted } from '@pact-journal/site-config/internal/import';
 import { planSite, type Rehearsal } from '@pact-journal/site-config/internal/plan';
 import { checkReadable, knownVClusters } from '../input/unknown-vcluster.ts';
@@ -9,13 +9,15 @@ import { checkSteps, stepsOf, type Reason, type Step } from '../site/commit-plan
 import { checkRehearsal, rehearseOn, type RehearsalFlags } from '../site/omissions.ts';
 import { hasSites, levelOf, readPresent } from '../site/present.ts';
 
+const PERMISSION_DENIED = 7;
+
 export interface ImportPlan {
   /** Virtual clusters that do not exist yet. */
   readonly created: readonly VClusterId[];
   readonly rehearsal: Rehearsal;
   readonly steps: readonly Step[];
-  /** The values of the variables that the journal lacks. */
-  readonly contents: readonly MissingFile[];
+  /** The values of the variables. */
+  readonly files: NewFiles;
   /** What this journal cannot take. */
   readonly omitted: Omissions;
 }
@@ -40,21 +42,23 @@ export async function planImport(
     const rehearsal = await rehearseOn(journal, present, plan, files);
     checkRehearsal(rehearsal, flags);
     const steps = stepsOf(journal, rehearsal.plan, reason, level);
-    return { created, rehearsal, steps, omitted, contents: await files.checked(journal) };
+    return { created, rehearsal, steps, omitted, files };
   };
   const plan = await attempt(hasSites(level));
-  try {
-    await checkSteps(plan.steps);
-    return plan;
-  } catch (error) {
-    if (!isDenied(error)) throw error;
-    // The administrator of a virtual cluster can import its nodes without the right to change groups.
-    const plain = await attempt(false);
-    // Reading is enough for a plan.
-    if (flags.plan !== true) await checkSteps(plain.steps);
-    return plain;
-  }
+  if (await isAllowed(plan)) return plan;
+  // The administrator of a virtual cluster can import its nodes without the right to create groups.
+  const plain = await attempt(false);
+  await checkSteps(plain.steps);
+  return plain;
 }
 
-const isDenied = (error: unknown): boolean =>
-  error instanceof Error && 'code' in error && error.code === 'permissionDenied';
+/** Returns false if the caller lacks a right. Throws for every other refusal. */
+async function isAllowed({ steps }: ImportPlan): Promise<boolean> {
+  try {
+    await checkSteps(steps);
+    return true;
+  } catch (error) {
+    if (error instanceof Error && 'grpcCode' in error && error.grpcCode === PERMISSION_DENIED) return false;
+    throw error;
+  }
+}

@@ -41,6 +41,7 @@ export function readHardwareList(
   const titles = header === undefined ? [] : titlesOf(header);
   const others = titles.filter((cell, at) => cell !== '' && !columns.includes(at));
   if (others.length > 0) out.warn(`${input.name}: these columns are not used: ${others.join(', ')}`);
+  if (rows.at(-1) === header) out.warn(`${input.name}: contains no nodes`);
   const width = titles.length || 3;
   const lines = new Map<string, number>();
   return rows

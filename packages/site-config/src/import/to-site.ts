@@ -36,6 +36,9 @@ interface PlacedGroup extends WantedGroup {
   readonly others: readonly ComputeNodeId[];
 }
 
+const NO_GROUP = 'groups that this journal or this role cannot have; their nodes get the values';
+const SHADOWING = 'groups with the name of a virtual cluster; their nodes get the values';
+
 const NOTHING: Settings = new Map();
 
 /**
@@ -131,7 +134,7 @@ function placedGroups(
     if (withGroups && isFree && group.nodes.length + others.length <= LISTED_NODES_MAX) {
       groups.set(name, { ...group, others });
       if (stored === undefined) count += 1;
-    } else omitted.add('groups that this journal or this role cannot have; their nodes get the values', name);
+    } else omitted.add(vclusters.has(name) ? SHADOWING : NO_GROUP, name);
   }
   return groups;
 }

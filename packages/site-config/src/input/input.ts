@@ -74,6 +74,12 @@ export const withUnixLines = ({ name, text }: InputText): InputText => ({
   text: text.replace(/\r\n?/gu, '\n'),
 });
 
+/** Text from a web page often has this character. It looks like a space, but no format treats it as one. */
+export const NO_BREAK_SPACE = {
+  character: '\u00a0',
+  advice: 'has a no-break space (U+00A0): replace it by a normal space',
+} as const;
+
 function tooLarge(name: string): SiteConfigError {
   return new SiteConfigError(
     'invalidInput',

@@ -3,7 +3,7 @@ import { parse, TomlError } from 'smol-toml';
 import { tomlReason } from './toml-reason.ts';
 import { SiteConfigError } from '../errors.ts';
 import { Fraction, isList, isTable } from './fields/values.ts';
-import type { InputText } from './input.ts';
+import { NO_BREAK_SPACE, type InputText } from './input.ts';
 
 /** Matches the modes whose spelling matters. It also matches strings and comments, to skip their contents. */
 const TOKENS = new RegExp(
@@ -44,12 +44,11 @@ export function parseToml({ name, text }: InputText): unknown {
     const line = source.split('\n')[error.line - 1] ?? '';
     const key = /([\w.-]+)["']?\s*=\s*[\w.+-]*$/u.exec(line.slice(0, error.column).slice(-200))?.[1];
     const hint = key === undefined ? '' : `; write ${key} = "VALUE"`;
-    throw new SiteConfigError(
-      'invalidInput',
-      `${name}, line ${String(error.line)}: ${tomlReason(error)}${hint}`,
-      {
-        cause: error,
-      },
-    );
+    const reason = line.includes(NO_BREAK_SPACE.character)
+      ? NO_BREAK_SPACE.advice
+      : `${tomlReason(error)}${hint}`;
+    throw new SiteConfigError('invalidInput', `${name}, line ${String(error.line)}: ${reason}`, {
+      cause: error,
+    });
   }
 }

@@ -14,7 +14,7 @@ import {
 } from 'yaml';
 import { SiteConfigError } from '../errors.ts';
 import { Unquoted } from './fields/values.ts';
-import type { InputText } from './input.ts';
+import { NO_BREAK_SPACE, type InputText } from './input.ts';
 
 /** What aliases can add to a document, in characters. Each node of a large site can use the same anchor. */
 const ALIASED_SIZE_MAX = 64 * 1024 * 1024;
@@ -38,6 +38,12 @@ export function parseYaml({ name, text }: InputText, purpose: 'configuration' | 
       `${name}, line ${String(lineCounter.linePos(offset ?? 0).line)}: ${reason}`,
     );
   };
+  visit(document, {
+    Scalar: (_place, { type, source = '', range }) => {
+      if (type === 'PLAIN' && /(?:^-?|:)\u00a0/u.test(source))
+        refuse(text.indexOf(NO_BREAK_SPACE.character, range?.[0]), NO_BREAK_SPACE.advice);
+    },
+  });
   const [problem] = document.errors;
   if (problem !== undefined) refuse(problem.pos[0], problem.message.split(' at line')[0] ?? '');
   const check = (node: Node, isKey: boolean): void => {

@@ -57,7 +57,7 @@ export function registerImport(node: Command, context: CliContext): void {
       }
       if (flags.plan === true) throw new CliError('changes', 'the import would change the journal');
       if (flags.yes !== true) await confirm(context, 'Import this?');
-      await storeContents(journal, plan.contents, reason.author);
+      await storeContents(journal, await plan.files.checked(journal), reason.author);
       await commit(context, plan);
     });
   });
