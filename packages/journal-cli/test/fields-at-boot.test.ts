@@ -133,3 +133,45 @@ test('an option of another kind causes a warning, and the value is committed', a
   });
   expect((await bootFiles('n1'))['a']).toBe('0644 a\n');
 });
+
+test('a node of Warewulf boots with its mounts, its bond and its primary address', async () => {
+  const conf = `
+nodeprofiles:
+  base: {resources: {fstab: [{spec: "nas:/home", file: /home}]}, tags: {rack: r7}}
+  fast: {resources: {fstab: [{spec: "mds@o2ib:/work", file: /work, vfstype: lustre}]}}
+nodes:
+  w1:
+    profiles: [base, fast]
+    primary network: cluster
+    network devices:
+      campus: {hwaddr: "02:00:00:00:00:01", ipcidr: 192.0.2.1/24, tags: {DNS1: 192.0.2.53, route1: "10.8.0.0/16,192.0.2.9"}}
+      cluster: {type: bond, device: trunk, ipaddr: 10.6.0.1, netmask: 255.255.252.0, tags: {mode: 802.3ad}}
+      left: {device: eno1, tags: {master: trunk}}
+      spare: {device: eno3, onboot: false}
+      fabric: {device: hsn0, type: InfiniBand, ipcidr: 10.7.0.1/16}
+`;
+  await output('node', 'import', written('nodes.conf', conf), '--create', '--yes');
+  await output(
+    'set',
+    'files',
+    '/etc/place',
+    '--template',
+    '--content',
+    '{{node.address}} {{variables.rack}}',
+    '--node',
+    'w1',
+  );
+  const files = await bootFiles('w1');
+  const profile = (name: string): string =>
+    Object.entries(files).find(([file]) => file.endsWith(`${name}.nmconnection`))?.[1] ?? '';
+  expect(files['place']).toBe('0644 10.6.0.1 r7\n');
+  expect(files['home.mount']).toContain('What=nas:/home');
+  expect(files['work.mount']).toContain('Type=lustre');
+  for (const line of ['mac-address=02:00:00:00:00:01', 'dns=192.0.2.53', 'route1=10.8.0.0/16,192.0.2.9'])
+    expect(profile('campus')).toContain(line);
+  expect(profile('campus')).not.toContain('interface-name');
+  expect(profile('trunk')).toContain('mode=802.3ad');
+  expect(profile('eno1')).toContain('master=trunk');
+  expect(profile('eno3')).toContain('autoconnect=false');
+  expect(profile('hsn0')).toContain('type=infiniband');
+});

@@ -70,12 +70,15 @@ nodes:
       { eth0: 'ip=10.0.0.1/22 dns=10.0.0.8,10.0.0.9 search=a.org,b.org route=10.8.0.0/16,10.0.3.254' },
     ],
     [
-      `a: {type: Bond, device: bond0, ${IP}, tags: {mode: 802.3ad}}, b: {device: eno1, tags: {master: bond0}}, c: {device: eno2, mtu: 9000, tags: {master: bond0}}`,
-      { bond0: 'type=bond ip=10.0.0.1/22 interfaces=eno1,eno2 mode=802.3ad', eno2: 'mtu=9000' },
+      `a: {type: Bond, device: bond0, ${IP}, tags: {mode: 802.3ad, miimon: 50}}, b: {device: eno1, tags: {master: bond0}}, c: {device: eno2, mtu: 9000, tags: {master: bond0}}`,
+      {
+        bond0: 'type=bond ip=10.0.0.1/22 interfaces=eno1,eno2 mode=802.3ad mii-monitor-interval=50',
+        eno2: 'mtu=9000',
+      },
     ],
     [
-      `a: {type: vlan, device: eth0.902, ${IP}, tags: {vlan_id: 902, parent_device: eth0}}`,
-      { 'eth0.902': 'type=vlan ip=10.0.0.1/22 link=eth0 id=902' },
+      `a: {type: vlan, device: eth0.902, ${IP}, tags: {vlan_id: 902, parent_device: eth0}}, b: {device: eth0}`,
+      { eth0: 'ip=none', 'eth0.902': 'type=vlan ip=10.0.0.1/22 link=eth0 id=902' },
     ],
     [`a: {device: eth0, onboot: false, ${IP}}`, { eth0: 'ip=10.0.0.1/22 activation-mode=off' }],
     [`a: {device: hsn0, type: InfiniBand, ip6addr: "fd00::1"}`, { hsn0: 'type=infiniband ip6=fd00::1/64' }],

@@ -99,7 +99,7 @@ describe('node import', () => {
       code: 6,
       stderr: expect.stringContaining('would change') as string,
     });
-    expect(await people.refused('vera', ...load, '--yes')).toContain('not allowed');
+    expect((await people.as('vera', ...load, '--yes')).stderr).toContain('not allowed');
     expect(await people.done('olga', ...load, '--yes')).toContain('their nodes get the values: big');
     expect(await people.done('olga', 'boot', 'n1')).toContain('vm.big = 1');
   });

@@ -1,5 +1,7 @@
 /** Writes the interfaces of other systems as attributes. */
 import { isIP, isIPv4 } from 'node:net';
+import { ATTRIBUTES } from '@pact-journal/boot-files/internal/translation';
+import { textOf } from '../input/fields/interface.ts';
 import { matching, refuse, text, type ValueParser } from '../input/fields/values.ts';
 import type { ImportedItem, Omissions } from './source.ts';
 import { settingOf } from './variables.ts';
@@ -23,7 +25,18 @@ export function interfaceSettings(
         interfaces.set(name, [...parts, `${attribute}=${value}`]);
       else omitted.add('second values for the same interface', `${name}.${attribute}`);
     }
-  return Array.from(interfaces, ([name, parts]) => settingOf('network', name, parts.join(' ')));
+  const all = [...interfaces.values()].flat();
+  const ports = new Set(all.flatMap((part) => /^interfaces=(.*)/u.exec(part)?.[1]?.split(',') ?? []));
+  return definitions.flatMap(([name], at) => {
+    if (definitions.findIndex(([other]) => other === name) < at) return [];
+    const parts = interfaces.get(name) ?? [];
+    // Otherwise the image decides, and the parent of a VLAN could stay down.
+    const isDecided = all.includes(`link=${name}`) || parts.includes('activation-mode=off');
+    const isBare =
+      isDecided && !ports.has(name) && !parts.some((part) => /^(?:ip6?|interfaces)=/u.test(part));
+    const value = [...parts, ...(isBare ? ['ip=none'] : [])].join(' ');
+    return value === '' ? [] : [settingOf('network', name, value)];
+  });
 }
 
 /** A space would begin another attribute. */
@@ -31,7 +44,7 @@ export const word = matching((given) => /^[^\s=]+$/u.test(given), 'one word');
 
 export const address = matching((given) => isIP(given) !== 0, 'an address such as 10.0.0.254');
 
-export const mtu = matching((given) => /^[1-9]\d{1,5}$/u.test(given), 'a number of bytes such as 9000');
+export const mtu = textOf(ATTRIBUTES.mtu);
 
 const separatedMac = matching(
   (mac) => /^[\da-f]{2}(?::[\da-f]{2})+$/iu.test(mac),

@@ -20,6 +20,13 @@ const UNMATCHED = 'a way to find these network devices, which have neither devic
 
 const VIRTUAL = new Set<string | undefined>(['bond', 'bridge', 'vlan']);
 
+const BOND_TAGS = [
+  ['miimon', 'mii-monitor-interval'],
+  ['updelay', 'up-delay'],
+  ['downdelay', 'down-delay'],
+  ['xmit_hash_policy', 'transmit-hash-policy'],
+] as const;
+
 /** Warewulf 4.6 stores an IPv6 address without its length. */
 const USUAL_LENGTH_6 = '64';
 
@@ -162,6 +169,10 @@ function linkOf(device: Device, ports: readonly string[]): readonly Attribute[] 
     ['type', type],
     ['interfaces', ports.join()],
     ['mode', type === 'bond' ? (device.read('tags.mode', word) ?? 'balance-rr') : undefined],
+    ...(type === 'bond' ? BOND_TAGS : []).map(([tag, name]): Attribute => [
+      name,
+      device.read(`tags.${tag}`, word),
+    ]),
     ['link', type === 'vlan' ? device.read('tags.parent_device', word) : undefined],
     ['id', type === 'vlan' ? device.read('tags.vlan_id', word) : undefined],
     ['activation-mode', device.read('onboot', switched) === false ? 'off' : undefined],

@@ -29,7 +29,7 @@ const isEmpty = (value: unknown): boolean => value === '' || (isList(value) && v
 const listOf = (value: unknown): readonly unknown[] => (isList(value) ? value : [value]);
 
 /** A range such as `10.0.1.[1-64]/22` is checked by its first address here, and in full when the nodes are known. */
-const textOf = ({ isValid, expected }: AttributeType): ValueParser<string> =>
+export const textOf = ({ isValid, expected }: AttributeType): ValueParser<string> =>
   matching((text) => /^\S+$/u.test(text) && isValid(text.replaceAll(/\[(\w+)[^\]]*\]/gu, '$1')), expected);
 
 const LISTS = new Set<AttributeName>(['dns', 'search', 'interfaces']);
