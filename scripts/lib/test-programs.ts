@@ -22,6 +22,7 @@ const PACKAGES = {
   python3: 'python3',
   systemctl: 'systemd',
   'systemd-analyze': 'systemd',
+  unshare: 'util-linux',
   zstd: 'zstd',
 } as const;
 

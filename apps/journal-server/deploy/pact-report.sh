@@ -280,7 +280,7 @@ check_former() {
 check_file() {
   path=${1#"$new"}
   case $path in
-    /etc/pact/version | /etc/pact/left-out* | "$units"/*.wants/*) ;;
+    /etc/pact/version | /etc/pact/left-out* | "$units"/*.wants/* | "$units"/*.requires/*) ;;
     /etc/sysctl.d/90-pact.conf)
       [ -z "$apply" ] || put_file "$1" "$root$path"
       check_sysctls "$1"

@@ -50,7 +50,7 @@ const APPLY = [
   ...STOP_DISABLED,
   'sysctl --quiet --system || true',
   '[ ! -e /etc/systemd/system/pact-owners.service ] || systemctl start pact-owners.service || true',
-  'systemctl --no-block start local-fs.target remote-fs.target multi-user.target',
+  'systemctl --no-block start swap.target local-fs.target remote-fs.target multi-user.target',
 ];
 
 /** The network is up already, because the configuration came through it. Some versions never ask for `network-config`. */

@@ -12,7 +12,7 @@ const FOLDERS = new RegExp(
     'usr/(?:bin|sbin|lib|lib64|share|local)',
     'var/(?:lib|log|cache|spool|tmp)',
     String.raw`etc/(?:pact|sysctl\.d|NetworkManager(?:/system-connections)?)`,
-    String.raw`etc/systemd(?:/(?:network|system-preset|system(?:/[^/]+\.wants)?))?`,
+    String.raw`etc/systemd(?:/(?:network|system-preset|system(?:/[^/]+\.(?:wants|requires))?))?`,
   ].join('|')})$`,
   'u',
 );

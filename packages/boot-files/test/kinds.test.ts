@@ -3,6 +3,7 @@ import { declaredFiles } from '../src/kinds/files.ts';
 import { kernelFiles } from '../src/kinds/kernel.ts';
 import { mountFiles } from '../src/kinds/mounts.ts';
 import { serviceFiles } from '../src/kinds/services.ts';
+import { problemOfItem } from '../src/malformed.ts';
 import type { Item } from '../src/system-file.ts';
 import { contentOf, items, reasons } from './translation.ts';
 
@@ -21,46 +22,50 @@ describe('mounts', () => {
     );
     expect(contentOf(made)).toEqual({
       '/etc/systemd/system/scratch.mount':
-        '[Mount]\nWhat=10.0.0.1@o2ib:/s\nWhere=/scratch\nType=lustre\nOptions=ro,flock,_netdev\n',
-      '/etc/systemd/system/remote-fs.target.wants/scratch.mount': '-> ../scratch.mount',
+        '[Unit]\nBefore=remote-fs.target\n[Mount]\nWhat=10.0.0.1@o2ib:/s\nWhere=/scratch\nType=lustre\nOptions=ro,flock,_netdev\n',
+      '/etc/systemd/system/remote-fs.target.requires/scratch.mount': '-> ../scratch.mount',
       '/etc/systemd/system/data-my\\x2ddisk\\x201.mount':
-        '[Mount]\nWhat=/dev/sdb1\nWhere=/data/my-disk 1\nType=ext4\nOptions=x=100%%\n',
-      '/etc/systemd/system/local-fs.target.wants/data-my\\x2ddisk\\x201.mount':
+        '[Unit]\nAfter=blockdev@dev-sdb1.target\nBefore=local-fs.target\n[Mount]\nWhat=/dev/sdb1\nWhere=/data/my-disk 1\nType=ext4\nOptions=x=100%%\n',
+      '/etc/systemd/system/local-fs.target.requires/data-my\\x2ddisk\\x201.mount':
         '-> ../data-my\\x2ddisk\\x201.mount',
     });
   });
 
-  it('can wait until a program uses them', () => {
-    const options = 'noauto,x-systemd.automount,x-systemd.idle-timeout=1min';
-    const made = mountFiles(
-      items({ '/a': mount('nas:/a', 'nfs', options), '/b': mount('/dev/sdb', 'xfs', 'noauto') }),
-    );
-    expect(contentOf(made)).toEqual({
-      '/etc/systemd/system/a.mount': `[Mount]\nWhat=nas:/a\nWhere=/a\nType=nfs\nOptions=${options},_netdev\n`,
-      '/etc/systemd/system/a.automount': '[Automount]\nWhere=/a\nTimeoutIdleSec=1min\n',
-      '/etc/systemd/system/remote-fs.target.wants/a.automount': '-> ../a.automount',
-      '/etc/systemd/system/b.mount': '[Mount]\nWhat=/dev/sdb\nWhere=/b\nType=xfs\nOptions=noauto\n',
+  it('that systemd makes first are mounted again with their options', () => {
+    expect(contentOf(mountFiles(items({ '/dev/shm': mount('tmpfs', 'tmpfs', 'size=90%,nosuid') })))).toEqual({
+      '/etc/systemd/system/pact-remount-dev-shm.service': expect.stringContaining(
+        '\nExecStart=/bin/mount -o remount,size=90%%,nosuid /dev/shm\n',
+      ) as unknown,
+      '/etc/systemd/system/local-fs.target.wants/pact-remount-dev-shm.service':
+        '-> ../pact-remount-dev-shm.service',
     });
-  });
-
-  it('can wait for other units, with the options of fstab', () => {
-    const options = 'x-systemd.requires=lnet.service,x-systemd.after=/dev/sdb,x-systemd.mount-timeout=30';
-    const made = contentOf(mountFiles(items({ '/s': mount('a@tcp:/s', 'lustre', `noauto,${options}`) })));
-    expect(made['/etc/systemd/system/s.mount']).toBe(
-      '[Unit]\nRequires=lnet.service\nAfter=lnet.service\nAfter=dev-sdb.device\n' +
-        `[Mount]\nWhat=a@tcp:/s\nWhere=/s\nType=lustre\nOptions=noauto,${options},_netdev\nTimeoutSec=30\n`,
-    );
   });
 
   it('of the system itself are left out', () => {
     const made = mountFiles(
       items({
         '/': mount('/dev/sda1', 'ext4'),
-        '/dev/shm': mount('tmpfs', 'tmpfs'),
-        '/devel': mount('a:/d', 'nfs'),
+        '/sys/fs/cgroup/cpu': mount('cgroup', 'cgroup'),
+        '/run/user/1000': mount('tmpfs', 'tmpfs', 'rw,nosuid,relatime,mode=700'),
+        '/net': mount('/etc/auto.net', 'autofs'),
+        '/devel': mount('a:/d', 'nfs', 'rw,relatime'),
       }),
     );
-    expect(Object.keys(reasons(made))).toEqual(['/', '/dev/shm']);
+    expect(Object.keys(reasons(made))).toEqual(['/', '/sys/fs/cgroup/cpu', '/run/user/1000', '/net']);
+  });
+
+  it('need a mount point, unless they are swap', () => {
+    const problem = (key: string, item: Item): string | undefined =>
+      problemOfItem('mounts', {
+        action: 'Add',
+        key,
+        previous: null,
+        value: item.value,
+        ...(item.spec && { spec: item.spec }),
+      });
+    expect(problem('home', mount('nas:/home', 'nfs'))).toContain('a mount point such as /home');
+    expect(problem('swap', mount('sdb', 'swap'))).toContain('source: expected a device');
+    expect(problem('swap', mount('LABEL=swap', 'swap'))).toBeUndefined();
   });
 
   it('cannot add settings to a unit', () => {
@@ -166,7 +171,9 @@ describe('files', () => {
 });
 
 it('a sysctl cannot add lines', () => {
-  const made = kernelFiles(items({ 'kernel.core_pattern': 'core\nkernel.sysrq = 1', 'vm.x': '1\t2' }));
+  const made = kernelFiles(
+    items({ 'kernel.core_pattern': 'core\nkernel.sysrq = 1', 'vm.x': '1\t2', 'vm.a\nvm.b': '1' }),
+  );
   expect(contentOf(made)).toEqual({ '/etc/sysctl.d/90-pact.conf': '-vm.x = 1\t2\n' });
-  expect(Object.keys(reasons(made))).toEqual(['kernel.core_pattern']);
+  expect(Object.keys(reasons(made))).toEqual(['kernel.core_pattern', 'vm.a\nvm.b']);
 });

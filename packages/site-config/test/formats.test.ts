@@ -3,6 +3,7 @@ import type { StateDelta } from '@pact-journal/journal-state';
 import { describe, expect, test } from 'vitest';
 import { deltaOfDocument } from '../src/input/delta-input.ts';
 import { formatOf, parseFormat, type Format } from '../src/input/formats.ts';
+import { writeLines } from '../src/output/documents.ts';
 
 function read(format: Format, text: string): StateDelta {
   return deltaOfDocument(parseFormat({ name: 'site', text }, format, 'a state delta'), 'site');
@@ -60,8 +61,16 @@ test('sysctl.d and fstab are read as they are on a host', () => {
   const fstab = 'UUID=1 / ext4 defaults 0 1\nUUID=2 none swap sw 0 0\nnas:/my\\040home /home nfs4 hard\n';
   expect(read('fstab', fstab).mounts.map(({ key, value }) => [key, value])).toEqual([
     ['/', 'UUID=1'],
+    ['UUID=2', 'UUID=2'],
     ['/home', 'nas:/my home'],
   ]);
+});
+
+test('an exported fstab keeps swap, and the check of a file system', () => {
+  const text = 'LABEL=a none swap sw\n/swapfile none swap pri=5\nLABEL=b /local xfs defaults 0 2\n';
+  expect(writeLines(read('fstab', text), 'fstab')).toEqual({ text, omitted: [] });
+  const labeled = read('toml', '[mounts.fast]\nsource = "/dev/sdb"\ntype = "swap"\n');
+  expect(writeLines(labeled, 'fstab').text).toBe('/dev/sdb none swap\n');
 });
 
 describe('a mistake is refused with its place', () => {

@@ -1,102 +1,71 @@
-import { NAME_BYTES_MAX } from '../paths.ts';
-import { declaredItem, isOneLine, linkTo, textFile } from '../system-file.ts';
-import type { Item, ItemsByKey, OmittedItem, SystemFile, Translation } from '../system-file.ts';
-import { UNIT_FOLDER } from './services.ts';
+import type { DeltaItem } from '@pact-journal/journal-state';
+import { FstabLine } from '../mounts/mount.ts';
+import { isDevice } from '../mounts/names.ts';
+import { mountUnits, remountUnits, swapUnits, type Units } from '../mounts/units.ts';
+import { problemOfPath } from '../paths.ts';
+import { declaredItem, isOneLine } from '../system-file.ts';
+import type { ItemsByKey, OmittedItem, SystemFile, Translation } from '../system-file.ts';
 
-/** The boot itself mounts these, and everything below. */
-const MOUNTED_BY_THE_SYSTEM = /^\/(?:$|(?:proc|sys|dev|run)(?:\/|$))/u;
+/** systemd mounts these before it reads any unit. Only their options can change. */
+const MOUNTED_FIRST =
+  /^\/(?:proc|dev(?:\/shm|\/pts)?|run(?:\/lock)?|sys(?:\/kernel\/security|\/firmware\/efi\/efivars|\/fs\/(?:smackfs|pstore|bpf))?)$/u;
 
-/** File systems that need the network. systemd knows most of them, and `_netdev` marks the others. */
-const ON_THE_NETWORK =
-  /^(?:nfs4?|cifs|smb3|lustre|beegfs|gpfs|ceph|glusterfs|gfs2?|ocfs2|orangefs|pvfs2|afs|9p|(?:fuse\.)?sshfs|fuse\.(?:ceph|glusterfs))$/u;
+/** systemd refuses units for these. The root file system stays as the image mounts it. */
+const NOT_MOUNTABLE =
+  /^\/(?:|dev\/console|proc\/kmsg|proc\/sys(?:\/kernel\/random\/boot_id)?|sys\/fs\/selinux|(?:sys\/fs\/cgroup|run\/host)(?:\/.*)?)$/u;
+
+/** A capture lists what the running system has mounted here, such as /run/user/1000. A boot must not depend on these. */
+const isCapturedFromSystem = ({ where, options }: FstabLine): boolean =>
+  /^\/(?:proc|sys|dev|run)(?:\/|$)/u.test(where) && /^r[ow],(?:.*,)?relatime(?:,|$)/u.test(options.join());
 
 /**
- * Translates mounts to systemd mount units. An `/etc/fstab` would replace the one of the image, and with it the entry of
+ * Translates mounts and swap to systemd units. An `/etc/fstab` would replace the one of the image, and with it the entry of
  * the root file system. Units are added to it, and win if both have the same mount point.
  */
 export function mountFiles(items: ItemsByKey): Translation {
-  const files: SystemFile[] = [];
+  // Two mounts of one device share its files.
+  const files = new Map<string, SystemFile>();
   const leftOut: OmittedItem[] = [];
   for (const [key, item] of items) {
-    const made = mountUnit(key, item);
-    if (typeof made === 'string') leftOut.push({ kind: 'mounts', key, reason: made });
-    else files.push(...made);
+    const mount = new FstabLine(key, item);
+    const units = unitsOf(mount);
+    const isValid = typeof units !== 'string' && units.every(({ path }) => problemOfPath(path) === undefined);
+    if (!isValid) {
+      const reason = typeof units === 'string' ? units : 'the path is too long for the name of a unit';
+      leftOut.push({ kind: 'mounts', key, reason });
+      continue;
+    }
+    const [unit, ...others] = units;
+    for (const file of [{ ...unit, declared: declaredItem('mounts', key, item) }, ...others])
+      files.set(file.path, file);
+    if (mount.has('x-systemd.makefs') && !(isDevice(mount.what) && mount.type !== ''))
+      leftOut.push({ kind: 'mounts', key, reason: 'x-systemd.makefs needs a device and a type' });
   }
-  return { files, leftOut };
+  return { files: [...files.values()], leftOut };
 }
 
-function mountUnit(path: string, item: Item): readonly SystemFile[] | string {
-  const { value, spec } = item;
-  if (!path.startsWith('/')) return 'not the path of a directory';
-  if (MOUNTED_BY_THE_SYSTEM.test(path)) return 'the system mounts it by itself';
-  const mount =
-    spec !== undefined && 'fs_type' in spec ? spec : { fs_type: '', options: '', read_only: false };
-  const given = mount.options === '' ? [] : mount.options.split(',');
-  const isRemote = given.includes('_netdev') || ON_THE_NETWORK.test(mount.fs_type);
-  const options = [
-    ...(mount.read_only && !given.includes('ro') ? ['ro'] : []),
-    ...given,
-    ...(isRemote && !given.includes('_netdev') ? ['_netdev'] : []),
-  ].join(',');
-  const settings = { What: value ?? '', Where: path, Type: mount.fs_type, Options: options };
-  const set = Object.entries(settings).filter(([, text]) => text !== '');
-  if (value === null || value === '') return 'no source';
-  if (!set.every(([, text]) => isOneLine(text))) return 'a value has several lines';
-  const name = `${escapePath(path)}.mount`;
-  // The name of an automount unit is longer.
-  if (Buffer.byteLength(`${escapePath(path)}.automount`) > NAME_BYTES_MAX)
-    return 'the path is too long for the name of a unit';
-  const lines = set.map(([setting, text]) => `${setting}=${text.replaceAll('%', '%%')}`);
-  const order = given.flatMap(dependencies);
-  const text = textFile(`${UNIT_FOLDER}/${name}`, [
-    ...(order.length === 0 ? [] : ['[Unit]', ...order]),
-    '[Mount]',
-    ...lines,
-    ...valuesOf(given, MOUNT_TIMEOUT).map((time) => `TimeoutSec=${time}`),
-  ]);
-  const unit = { ...text, declared: declaredItem('mounts', path, item) };
-  const wants = `${UNIT_FOLDER}/${isRemote ? 'remote-fs.target' : 'local-fs.target'}.wants`;
-  if (given.includes('x-systemd.automount')) return [unit, ...automountFiles(path, given, wants)];
-  return given.includes('noauto') ? [unit] : [unit, linkTo(`../${name}`, `${wants}/${name}`)];
+function unitsOf(mount: FstabLine): Units | string {
+  const { what, where, type, options } = mount;
+  if (what === '') return 'no source';
+  if (![what, where, type, ...options].every(isOneLine)) return 'a value has several lines';
+  if (type === 'swap')
+    return what.startsWith('/') ? swapUnits(mount) : 'swap needs a device or a file as its source';
+  if (!where.startsWith('/')) return 'not the path of a directory';
+  if (NOT_MOUNTABLE.test(where)) return 'the system mounts it by itself';
+  if (isCapturedFromSystem(mount))
+    return 'it looks captured from the system, which mounts it by itself: remove relatime to deliver it';
+  if (type === 'autofs') return 'the automounter mounts it: use the option x-systemd.automount instead';
+  return MOUNTED_FIRST.test(where) ? remountUnits(mount) : mountUnits(mount);
 }
 
-/** Mounts a directory when a program uses it first, as systemd does for an fstab with `x-systemd.automount`. */
-function automountFiles(path: string, options: readonly string[], wants: string): readonly SystemFile[] {
-  const name = `${escapePath(path)}.automount`;
-  const timeouts = valuesOf(options, IDLE_TIMEOUT).map((time) => `TimeoutIdleSec=${time}`);
-  const lines = ['[Automount]', `Where=${path.replaceAll('%', '%%')}`, ...timeouts];
-  return [textFile(`${UNIT_FOLDER}/${name}`, lines), linkTo(`../${name}`, `${wants}/${name}`)];
-}
-
-const IDLE_TIMEOUT = 'x-systemd.idle-timeout=';
-const MOUNT_TIMEOUT = 'x-systemd.mount-timeout=';
-
-const valuesOf = (options: readonly string[], name: string): readonly string[] =>
-  options.filter((option) => option.startsWith(name)).map((option) => option.slice(name.length));
-
-/** What systemd reads from these options in fstab: see systemd.mount(5). In units, it ignores them. */
-const DEPENDENCIES: Readonly<Record<string, readonly string[]>> = {
-  'x-systemd.requires': ['Requires', 'After'],
-  'x-systemd.wants': ['Wants', 'After'],
-  'x-systemd.after': ['After'],
-  'x-systemd.before': ['Before'],
-  'x-systemd.requires-mounts-for': ['RequiresMountsFor'],
-};
-
-function dependencies(option: string): readonly string[] {
-  const [name = '', other = ''] = option.split('=', 2);
-  const isPath = other.startsWith('/') && name !== 'x-systemd.requires-mounts-for';
-  const unit = isPath ? `${escapePath(other)}.${other.startsWith('/dev/') ? 'device' : 'mount'}` : other;
-  return (DEPENDENCIES[name] ?? []).map((setting) => `${setting}=${unit.replaceAll('%', '%%')}`);
-}
-
-/** Returns the name of the unit for a path, as `systemd-escape --path` does. */
-function escapePath(path: string): string {
-  const bytes = Buffer.from(path.split('/').filter(Boolean).join('/'));
-  return Array.from(bytes, (byte, at) => {
-    const character = String.fromCharCode(byte);
-    if (character === '/') return '-';
-    const isPlain = /[\w:.]/u.test(character) && !(at === 0 && character === '.');
-    return isPlain ? character : `\\x${byte.toString(16).padStart(2, '0')}`;
-  }).join('');
+/** Returns why a mount is malformed, or undefined. A change without a type can belong to swap, whose key is no path. */
+export function problemOfMount({ action, key, value, spec }: DeltaItem): string | undefined {
+  const { what, type } = new FstabLine(key, spec === undefined ? { value } : { value, spec });
+  if (type === 'swap')
+    return what === '' || what.startsWith('/')
+      ? undefined
+      : `source: expected a device or a file such as "LABEL=swap", but found ${JSON.stringify(what)}`;
+  return key.startsWith('/') || (action === 'Modify' && type === '')
+    ? undefined
+    : 'expected a mount point such as /home, or the type swap';
 }

@@ -43,7 +43,7 @@ export async function captureServices(source: CaptureSource): Promise<readonly D
     item.value === 'enabled' && started.get(item.key) === false ? added(item.key, 'disabled') : item,
   );
   const isMount = (unit: string): boolean =>
-    unit.endsWith('.mount') &&
+    /\.(?:mount|automount|swap)$|^(?:pact-remount-|systemd-(?:makefs|mkswap|growfs)@)/u.test(unit) &&
     isGenerated(ifReadable(() => readFileSync(join(source.root, 'etc/systemd/system', unit))) ?? Buffer.of());
   const [mounts, others] = [
     listed.filter(({ key }) => isMount(key)),

@@ -37,14 +37,14 @@ function fstabMounts(text: string): readonly DeltaItem[] {
 /** systemd.mount(5). */
 function unitMounts({ root, delivered }: CaptureSource): readonly DeltaItem[] {
   return listFolder(join(root, UNITS))
-    .filter((name) => name.endsWith('.mount'))
-    .map((name) => {
+    .filter((name) => /\.(?:mount|swap)$|^pact-remount-/u.test(name))
+    .flatMap((name) => {
       const text = readText(join(root, UNITS, name)) ?? '';
       const declared = delivered.itemIn(`/${UNITS}/${name}`, text);
-      if (declared !== undefined) return declared;
+      if (declared !== undefined) return [declared];
       const unit = parseUnitFile(text);
       const value = (key: string): string => unit.last('Mount', key).replaceAll('%%', '%');
-      return mount(value('Where'), value('What'), value('Type'), value('Options'));
-    })
-    .filter(({ key }) => key.startsWith('/'));
+      const where = value('Where');
+      return where.startsWith('/') ? [mount(where, value('What'), value('Type'), value('Options'))] : [];
+    });
 }

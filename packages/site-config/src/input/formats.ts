@@ -1,5 +1,6 @@
 /** The formats of configuration files. */
 import { basename, extname } from 'node:path';
+import { CHECK_OPTION } from '@pact-journal/boot-files/internal/translation';
 import { fstabFields } from '@pact-journal/host-capture/internal/fstab';
 import { SiteConfigError } from '../errors.ts';
 import { Fraction, refuse } from './fields/values.ts';
@@ -37,7 +38,7 @@ export function parseFormat(given: InputText, format: Format, expected: string):
     case 'sysctl':
       return { kernel: Object.fromEntries(linesOf(input, '#;').map(sysctlOf)) };
     case 'fstab':
-      return { mounts: Object.fromEntries(linesOf(input, '#').flatMap(mountOf)) };
+      return { mounts: Object.fromEntries(linesOf(input, '#').map(mountOf)) };
   }
 }
 
@@ -101,8 +102,8 @@ function sysctlOf({ text, where }: Line): readonly [string, string] {
   return [key, value];
 }
 
-/** fstab(5). Swap has no mount point, so it is no mount. */
-function mountOf({ text, where }: Line): readonly (readonly [string, object])[] {
+/** fstab(5). Swap has no mount point, so its source is its key. */
+function mountOf({ text, where }: Line): readonly [string, object] {
   const [source, path, type, options = '', ...numbers] = fstabFields(text);
   if (source === undefined || path === undefined || type === undefined)
     throw new SiteConfigError('invalidInput', `${where}: expected device, mount point and type`);
@@ -112,8 +113,11 @@ function mountOf({ text, where }: Line): readonly (readonly [string, object])[] 
       `${where}: options`,
       'a list without spaces and then two numbers, such as "ro,hard 0 0"',
     );
-  if (!path.startsWith('/') && type !== 'swap' && path !== 'none')
+  if (!path.startsWith('/') && type !== 'swap')
     refuse(path, `${where}: mount point`, 'an absolute path such as /home');
   const read_only = options.split(',').includes('ro');
-  return path.startsWith('/') ? [[path, { source, type, options, read_only }]] : [];
+  // The image checks its root file system.
+  const isChecked = Number(numbers[1] ?? 0) > 0 && path !== '/' && type !== 'swap';
+  const all = isChecked ? `${options},${CHECK_OPTION}` : options;
+  return [type === 'swap' ? source : path, { source, type, options: all, read_only }];
 }

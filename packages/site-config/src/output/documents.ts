@@ -1,4 +1,5 @@
 /** Writes configuration in the formats that `input/formats.ts` reads. */
+import { CHECK_OPTION } from '@pact-journal/boot-files/internal/translation';
 import type { DeltaItem, DeltaKind, StateDelta } from '@pact-journal/journal-state';
 import { stringify } from 'smol-toml';
 import { Document, visit } from 'yaml';
@@ -52,10 +53,10 @@ export function writeLines(delta: StateDelta, format: keyof typeof LINE_FORMATS)
   const lines: string[] = [];
   const omitted: string[] = [];
   for (const declared of delta[kind]) {
-    const item = format === 'fstab' ? withReadOnlyOption(declared) : declared;
+    const item = format === 'fstab' ? withSwapKey(withReadOnlyOption(declared)) : declared;
     const line = format === 'sysctl' ? `${item.key} = ${item.value ?? ''}` : fstabLine(item);
     if (isReadBack(item, line, format)) lines.push(line);
-    else omitted.push(item.key);
+    else omitted.push(declared.key);
   }
   return { text: lines.map((line) => `${line}\n`).join(''), omitted };
 }
@@ -80,10 +81,18 @@ function withReadOnlyOption(item: DeltaItem): DeltaItem {
   return { ...item, spec: { ...item.spec, options: all, read_only: true } };
 }
 
+/** In fstab(5), swap has no other name than its source. */
+const withSwapKey = (item: DeltaItem): DeltaItem =>
+  item.spec !== undefined && 'source' in item.spec && item.spec.fs_type === 'swap'
+    ? { ...item, key: item.spec.source }
+    : item;
+
 /** Omits empty options, because `defaults` would be another value. fstab(5) allows this. */
 function fstabLine({ key, value, spec }: DeltaItem): string {
   const { fs_type = '', options = '' } = spec !== undefined && 'source' in spec ? spec : {};
-  return [value ?? '', key, fs_type, options]
+  const isChecked = options.endsWith(`,${CHECK_OPTION}`) && key !== '/' && fs_type !== 'swap';
+  const rest = isChecked ? [options.slice(0, options.lastIndexOf(',')), '0', '2'] : [options];
+  return [value ?? '', fs_type === 'swap' ? 'none' : key, fs_type, ...rest]
     .filter((field, at) => field !== '' || at < 3)
     .map((field) => field.replace(/[\s\\#]/gu, escapeOctal))
     .join(' ');
