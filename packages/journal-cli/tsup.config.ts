@@ -1,3 +1,4 @@
+import { cp } from 'node:fs/promises';
 import { defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
 import { buildBundle } from './bundle.ts';
@@ -11,5 +12,8 @@ export default defineConfig({
   }),
   format: ['esm'],
   target: 'node22.15',
-  onSuccess: async () => void (await buildBundle('dist')),
+  onSuccess: async () => {
+    await buildBundle('dist');
+    await cp('../../apps/examples/slurm-site', 'dist/slurm-site', { recursive: true });
+  },
 });

@@ -25,6 +25,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'commit --global -f change.toml --dry-run',
   ],
   apply: ['apply site.toml --plan', 'apply site.toml -m "new GPU nodes"'],
+  init: ['init', 'init my-cluster'],
   check: ['check site', 'check site --strict'],
   edit: ['edit --vcluster ml-training'],
   set: [

@@ -22,7 +22,15 @@ export interface CommandEntry {
 export type ServerCommands = Readonly<Record<string, () => Promise<CommandModule>>>;
 
 /** These commands must work if the file with the contexts is damaged. */
-export const WITHOUT_CONTEXTS: readonly string[] = ['check', 'serve', 'dev', 'config', 'certs', 'context'];
+export const WITHOUT_CONTEXTS: readonly string[] = [
+  'init',
+  'check',
+  'serve',
+  'dev',
+  'config',
+  'certs',
+  'context',
+];
 
 type Row = readonly [name: string, summary: string, load?: () => Promise<CommandModule>];
 
@@ -44,6 +52,7 @@ const GROUPS: Readonly<Record<string, readonly Row[]>> = {
     ['capture', 'print the configuration of this machine as a state delta', () => import('./commands/change/capture.ts')],
     ['commit', 'commit a state delta', () => import('./commands/change/commit.ts')],
     ['apply', 'commit what a site file declares', () => import('./commands/change/apply.ts')],
+    ['init', 'write an example of a site', () => import('./commands/change/init.ts')],
     ['check', 'check a site without a server', () => import('./commands/change/check.ts')],
     ['edit', 'change configuration in an editor', () => import('./commands/change/edit.ts')],
     ['set', 'set one value', () => import('./commands/change/set.ts')],

@@ -1,9 +1,9 @@
 /** Applies sites to a real journal, and looks at what the nodes get. */
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { JournalClient } from '@pact-journal/journal-client';
-import { afterAll, beforeAll, describe, expect, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
 import { startJournal, type RunningJournal } from './journal-process.ts';
 import { failureLine, runHere, type CliResult } from './run-cli.ts';
 
@@ -183,6 +183,39 @@ describe('a value that a node would not get', () => {
     expect((await run('commit --node n23 --force -f', captured)).code).toBe(0);
   });
 });
+
+test('the example that init writes reaches its nodes, and its files follow a new node', async () => {
+  const [site, other] = [join(folder, 'example'), join(folder, 'another')];
+  for (const each of [site, other]) await done('init', each);
+  const keyOf = (root: string): Buffer => readFileSync(join(root, 'secrets/munge.key'));
+  expect(keyOf(site)).not.toEqual(keyOf(other));
+  expect(failureLine(await run('init', site))).toContain('is not empty');
+  await done('check --strict', site);
+
+  const own = await startJournal();
+  onTestFinished(() => own.stop());
+  const there = async (...args: readonly string[]): Promise<string> => {
+    const result = await runHere(args, { env: own.env });
+    expect(result, args.join(' ')).toMatchObject({ code: 0, stderr: '' });
+    return result.stdout;
+  };
+  const fileOf = (node: string, path: string): Promise<string> => there('file', 'get', path, '--node', node);
+  await there('apply', site);
+  expect(await fileOf('gpu002', '/etc/slurm/slurm.conf')).toContain('NodeName=cpu[001-008] CPUs=64');
+  const path = join(site, 'site.toml');
+  writeFileSync(path, readFileSync(path, 'utf8').replaceAll('-008]', '-009]').replaceAll('[1-8]', '[1-9]'));
+  await there('apply', site);
+  expect(await fileOf('ctl1', '/etc/slurm/slurm.conf')).toContain('PartitionName=cpu Nodes=cpu[001-009] ');
+  expect(await fileOf('ctl1', '/etc/slurm/topology.conf')).toContain(
+    'SwitchName=leaf2 Nodes=cpu[005-009],gpu002\n',
+  );
+  expect(await fileOf('login1', '/etc/hosts')).toContain(
+    '10.0.1.9 cpu009.cluster.example.org cpu009\n10.1.1.9 cpu009-ib\n',
+  );
+
+  await runHere(['export', join(folder, 'exported'), '--secrets'], { env: own.env });
+  expect(await there('apply', join(folder, 'exported'), '--plan')).toBe('nothing to change\n');
+}, 60_000);
 
 describe('check', () => {
   const check = (name: string, text: string, ...flags: readonly string[]): Promise<CliResult> =>

@@ -60,6 +60,8 @@ export function reportRehearsal(
 ): void {
   const isPreview = plan === true || dryRun === true;
   for (const objection of objections) context.out.warn(objection);
+  // Programs that pass --json can treat any text on stderr as a failure.
+  if (context.globals.json && !isPreview) return;
   warnOfOmissions(context, isPreview ? omissions : omissions.filter(isUnexpected), isPreview);
 }
 

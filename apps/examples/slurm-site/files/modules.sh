@@ -1,0 +1,3 @@
+# shellcheck shell=sh
+# Adds the software on the NFS server to the module command.
+export MODULEPATH="/opt/apps/modulefiles${MODULEPATH:+:$MODULEPATH}"
