@@ -95,7 +95,7 @@ function generateUnits(lines: readonly string[]): string {
   const [folder, fstab] = [temporaryFolder(), join(temporaryFolder(), 'fstab')];
   writeFileSync(fstab, lines.map((line) => `${line}\n`).join(''));
   const script =
-    'mount -t tmpfs none /sys && exec /lib/systemd/system-generators/systemd-fstab-generator "$0" "$0" "$0"';
+    'mount -t tmpfs none /sys && mount -t tmpfs none /run && exec /lib/systemd/system-generators/systemd-fstab-generator "$0" "$0" "$0"';
   execFileSync('unshare', ['--map-root-user', '--mount', '--pid', '--fork', 'sh', '-c', script, folder], {
     env: {
       PATH: `${process.env['PATH'] ?? ''}:/usr/sbin:/sbin`,

@@ -84,6 +84,12 @@ it('a partition has the key in its name, and the type of its parent', () => {
   expect(files['hsn0.8001.nmconnection']).toContain('p-key=32769 parent=hsn0');
 });
 
+it('udev sets the mode of InfiniBand hardware', () => {
+  expect(filesOf({ ib0: 'ip=dhcp mtu=65520' })['90-pact-ib0.rules']).toContain(
+    'KERNEL=="ib0", ATTR{mode}="connected"',
+  );
+});
+
 it('the image keeps a parent that has no ip, and a bond that has no ports', () => {
   expect(
     Object.keys(filesOf({ 'eth0.7': 'ip=dhcp', bond0: 'ip=dhcp' })).filter(

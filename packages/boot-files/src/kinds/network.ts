@@ -1,6 +1,6 @@
 import { networkOf } from '../network/links.ts';
 import { profileFiles } from '../network/network-manager.ts';
-import { netdevFiles, networkFile } from '../network/networkd.ts';
+import { netdevFiles, networkFile, udevFiles } from '../network/networkd.ts';
 import { declaredItem } from '../system-file.ts';
 import type { ItemsByKey, Translation } from '../system-file.ts';
 
@@ -10,7 +10,12 @@ export function networkFiles(items: ItemsByKey): Translation {
   const files = links.flatMap((link) => {
     const item = items.get(link.name);
     const declared = item === undefined ? {} : { declared: declaredItem('network', link.name, item) };
-    return [{ ...networkFile(link), ...declared }, ...netdevFiles(link), ...profileFiles(link)];
+    return [
+      { ...networkFile(link), ...declared },
+      ...netdevFiles(link),
+      ...udevFiles(link),
+      ...profileFiles(link),
+    ];
   });
   return { files, leftOut };
 }

@@ -35,8 +35,20 @@ export function networkFile(link: Link): SystemFile {
     ...link.routes.flatMap(({ to, via, metric }) =>
       section('Route', { Destination: to, Gateway: via, Metric: metric }),
     ),
-    ...section('IPoIB', { Mode: link.infinibandMode }),
+    ...section('IPoIB', { Mode: link.parent === undefined ? link.infinibandMode : undefined }),
   ]);
+}
+
+/** systemd 252 documents the section IPoIB of a network file, but ignores it. So udev sets the mode too. */
+export function udevFiles({ name, macAddress, parent, infinibandMode }: Link): readonly SystemFile[] {
+  if (infinibandMode === undefined || parent !== undefined) return [];
+  // NAME is only set if udev renames the interface.
+  const matches =
+    macAddress === undefined ? [`KERNEL=="${name}"`, `NAME=="${name}"`] : [`ATTR{address}=="${macAddress}"`];
+  const rules = matches.map(
+    (match) => `ACTION=="add", SUBSYSTEM=="net", ${match}, ATTR{mode}="${infinibandMode}"`,
+  );
+  return [textFile(`/etc/udev/rules.d/90-pact-${name}.rules`, rules)];
 }
 
 /** Returns no file for hardware, and for an interface that the image creates. */
