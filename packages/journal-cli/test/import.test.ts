@@ -138,7 +138,11 @@ describe('nodes.conf of Warewulf', () => {
         'files /etc/pact/variables/rack': expect.stringMatching(/^sha256:/u) as string,
         'network ib0': 'type=infiniband ip=10.2.0.1/16',
       },
-      g2: { 'network eno1': 'mtu=9000', 'mounts /local': '/dev/nvme0n1p1' },
+      g2: {
+        'network eno1': 'mtu=9000',
+        'mounts /local': '/dev/nvme0n1p1',
+        'mounts /dev/nvme0n1p2': '/dev/nvme0n1p2',
+      },
       login1: { 'network eno1': 'mtu=9000' },
     });
   });
@@ -150,7 +154,6 @@ describe('nodes.conf of Warewulf', () => {
       'passwords and other secrets': ['ipmi.username', 'ipmi.password'],
       'IPMI settings': ['ipmi.template', 'ipmi.ipaddr'],
       'kernel arguments other than sysctl.*': ['quiet'],
-      'kernel parameters and mounts that are incomplete or removed': ['mounts /dev/nvme0n1p2'],
       'the renaming of interfaces by their MAC address, so the image must give them these names': ['eno1'],
       'nodes without a group and without settings': ['spare'],
       'profiles that no node uses': ['storage'],

@@ -124,9 +124,11 @@ function sysctlOf(key: string | undefined, entry: unknown, where: string): Impor
 
 function mountOf(key: string | undefined, entry: unknown, where: string): ImportedItem | undefined {
   if (!isTable(entry)) return undefined;
-  const path = textIn(entry, MOUNT_FIELDS.path) ?? key;
   const source = textIn(entry, MOUNT_FIELDS.source);
-  if (path?.startsWith('/') !== true || source === undefined || isRemoved(entry, where)) return undefined;
+  const isSwap = textIn(entry, MOUNT_FIELDS.type) === 'swap';
+  const path = isSwap ? source : (textIn(entry, MOUNT_FIELDS.path) ?? key);
+  if (path === undefined || source === undefined || isRemoved(entry, where)) return undefined;
+  if (!isSwap && !path.startsWith('/')) return undefined;
   const options = DECLARED_FIELDS.options(textIn(entry, MOUNT_FIELDS.options) ?? '', where);
   const isReadOnly = READ_ONLY.some(
     (field) => !isEmpty(entry[field]) && boolean(entry[field], `${where}: ${field}`),
