@@ -10,7 +10,8 @@ Compares this node with its configuration in pact-journal, prints what differs, 
 
   URL            address of a member, such as https://journal.example.org:9443. If it does not respond, the next one is used
   --apply        first correct what is safe on a running node: files, sysctls, and which units are enabled.
-                 This also starts and stops these units. Mounts and the network stay as they are
+                 This also starts and stops these units, and reloads or restarts those that a changed file names.
+                 Mounts and the network stay as they are
   --no-report    only print what differs
   --node NAME    the name of this node in the journal. Default: the name in its certificate
   --cacert FILE  the certificate authority of the members. Default: /etc/pact/server-ca.pem
@@ -62,6 +63,7 @@ trap 'exit 3' HUP INT TERM
 new=$work/root units=/etc/systemd/system changed='' started='' stopped=''
 mkdir "$new"
 : >"$work/found"
+: >"$work/corrected"
 
 # Sends a request to the first member that responds. Arguments: the file for the response, the path, options of curl
 request() {
@@ -105,7 +107,7 @@ same_file() {
 put_file() {
   same_file "$1" "$2" && return 0
   [ ! -d "$2" ] || [ -L "$2" ] || return 1
-  (umask 022 && mkdir -p "${2%/*}") && cp -dp "$1" "$2.pact-new" && mv -f "$2.pact-new" "$2"
+  (umask 022 && mkdir -p "${2%/*}") && cp -dp "$1" "$2.pact-new" && mv -fT "$2.pact-new" "$2"
 }
 
 put_unit_file() { put_file "$@" && changed=yes; }
@@ -117,6 +119,7 @@ check() {
   "$is_same" "$@" && return
   if [ -n "$apply" ] && [ "$correct" != - ] && "$correct" "$@" && "$is_same" "$@"; then
     printf 'corrected: %s %s\n' "$kind" "$name"
+    [ "$kind" != files ] || printf '%s\n' "$name" >>"$work/corrected"
   else
     printf '%s %s\n' "$kind" "$name" >>"$work/found"
   fi
@@ -269,7 +272,9 @@ check_former() {
   while IFS= read -r former; do
     { is_gone "$new$former" && is_generated "$root$former"; } || continue
     case $former in
-      /etc/pact/*) ;;
+      # The next boot would delete the files in an old list
+      /etc/pact/actions*) [ -z "$apply" ] || rm -f "$root$former" ;;
+      /etc/pact/* | "$units"/pact-absent.service | "$units"/*/pact-absent.service) ;;
       /etc/systemd/network/* | /etc/NetworkManager/*) check files "$former" is_gone - "$root$former" ;;
       *) check files "$former" is_gone delete_file "$root$former" ;;
     esac
@@ -277,9 +282,61 @@ check_former() {
   done <"$work/former"
 }
 
+# Arguments: a line and a file
+has_line() {
+  while IFS= read -r each; do [ "$each" != "$1" ] || return 0; done <"$2"
+  return 1
+}
+
+same_directory() { [ -d "$2" ] && [ ! -L "$2" ] && [ "$(attributes "$1")" = "$(attributes "$2")" ]; }
+
+# With five digits, chmod also clears the setgid bit of a directory
+put_directory() {
+  [ ! -L "$2" ] && (umask 022 && mkdir -p "$2" 2>/dev/null) || return 1
+  ! is_root || chown "$(stat -c %u:%g "$1")" "$2"
+  chmod "$(printf %05d "$(stat -c %a "$1")")" "$2"
+}
+
+put_absent() { { [ ! -d "$1" ] || [ -L "$1" ]; } && delete_file "$1"; }
+
+# Each line is VERB UNIT PATH. The path can end in a space
+check_actions() {
+  sed -n '/^[a-z]/p' "$new"/etc/pact/actions* 2>/dev/null >"$work/actions"
+  while IFS= read -r action; do
+    path=${action#* * }
+    case $action in
+      absent*) check files "$path" is_gone put_absent "$root$path" ;;
+      directory*) check files "$path" same_directory put_directory "$new$path" "$root$path" ;;
+    esac
+  done <"$work/actions"
+}
+
+# Each unit gets one job, and a unit that is not running stays off
+notify_units() {
+  while IFS= read -r action; do
+    case $action in
+      reload* | restart*) ! has_line "${action#* * }" "$work/corrected" || printf '%s\n' "${action%% /*}" ;;
+    esac
+  done <"$work/actions" | sort -u >"$work/jobs"
+  while read -r verb unit; do
+    case $verb in
+      restart) job=try-restart ;;
+      *) job=try-reload-or-restart; ! has_line "restart $unit" "$work/jobs" || continue ;;
+    esac
+    systemctl "$job" --no-block "$unit" </dev/null || printf 'services %s\n' "$unit" >>"$work/found"
+  done <"$work/jobs"
+}
+
 check_file() {
   path=${1#"$new"}
+  if [ -L "$1" ] && has_line "link - $path" "$work/actions"; then
+    check files "$path" same_file put_unit_file "$1" "$root$path"
+    return
+  fi
   case $path in
+    /etc/pact/actions* | "$units"/pact-absent.service | "$units"/*/pact-absent.service)
+      [ -z "$apply" ] || put_file "$1" "$root$path"
+      ;;
     /etc/pact/version | /etc/pact/left-out* | "$units"/*.wants/* | "$units"/*.requires/*) ;;
     /etc/sysctl.d/90-pact.conf)
       [ -z "$apply" ] || put_file "$1" "$root$path"
@@ -335,12 +392,14 @@ fi
 tar -x -p -f "$work/tar" -C "$new" || fail 3 'cannot unpack the configuration'
 ! is_root || set_owners
 check_former
+check_actions
 check_folder "$new"
 if [ -n "$changed" ] && is_running; then
   systemctl daemon-reload
   for unit in $stopped; do is_needed "$unit" || systemctl stop --no-block "$unit"; done
   for unit in $started; do systemctl start --no-block "$unit"; done
 fi
+! is_running || notify_units
 
 sort -u "$work/found" >"$work/differences"
 {

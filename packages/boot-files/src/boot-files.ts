@@ -4,8 +4,10 @@ import { ArchivePart, digestOfParts, joinParts } from './archive/part.ts';
 import type { ArchiveFormat } from './archive/part.ts';
 import { cloudInit } from './cloud-init.ts';
 import type { CloudInit } from './cloud-init.ts';
+import { COMMAND_LINE_PATH, commandLineOf } from './command-line.ts';
 import { cachedSha256 } from './delivered.ts';
 import { BootFilesError } from './errors.ts';
+import { declaredFiles } from './kinds/files.ts';
 import { hostnameFile } from './kinds/hostname.ts';
 import { parseInterface } from './network/interface.ts';
 import { rulesOfNode, splitConfig } from './split.ts';
@@ -72,6 +74,18 @@ export class BootFiles {
     const archive = Buffer.concat(await this.#archive(nodeId, config, onlyPublic).read('tar.gz'));
     const { packages, network } = { ...config.vcluster, ...config.own };
     return cloudInit({ nodeId, archive, packages, network });
+  }
+
+  /** Returns the kernel command line in `/etc/pact/cmdline`, or an empty text. Throws `notAssigned` or `leftOut`. */
+  commandLine(nodeId: ComputeNodeId, { onlyPublic = false }: ArchiveOptions = {}): string {
+    const journal = this.#options.view();
+    const rules = rulesOfNode(journal, nodeId, this.#configOf(nodeId), onlyPublic);
+    const item = journal.effectiveItem({ Node: nodeId }, 'files', COMMAND_LINE_PATH);
+    const { files, leftOut } = declaredFiles(new Map(item && [[COMMAND_LINE_PATH, item]]), rules);
+    const content = files[0]?.content ?? new Uint8Array();
+    return commandLineOf(
+      leftOut[0]?.reason ?? (content instanceof Uint8Array ? content : 'not a regular file'),
+    );
   }
 
   /** Returns the IP addresses that the node itself declares. */

@@ -1,5 +1,8 @@
-/** - `notAssigned`: the node belongs to no virtual cluster, so it has no configuration to boot with. */
-export type BootFilesErrorCode = 'notAssigned';
+/**
+ * - `notAssigned`: the node belongs to no virtual cluster, so it has no configuration to boot with.
+ * - `leftOut`: the node cannot get its declared kernel command line.
+ */
+export type BootFilesErrorCode = 'notAssigned' | 'leftOut';
 
 export class BootFilesError extends Error {
   override readonly name = 'BootFilesError';

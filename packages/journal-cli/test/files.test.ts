@@ -1,6 +1,6 @@
 /** Files with contents: from the folder of an administrator to a node. */
 import { createHash } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -99,7 +99,7 @@ test('an administrator can say that a file is no secret, and the export says it 
   await output(...set, '--no-secret');
   const toml = written('guest.toml', '[files."/etc/guest"]\ncontent = "password = guest"\nsecret = false\n');
   await output('commit', '--node', 'n2', '-f', toml, '--allow-secret');
-  await output('export', join(folder, 'public'));
+  expect(await run(['export', join(folder, 'public')])).toMatchObject({ code: 0 });
   const site = readFileSync(join(folder, 'public', 'site.toml'), 'utf8');
   expect(site).toMatch(/\/etc\/demo"\nsecret = false\n/u);
   expect(site).toMatch(/\/etc\/guest"\nsecret = false\n/u);
@@ -192,4 +192,56 @@ test('the journal refuses a template without a content', async () => {
   );
   const result = await run(['commit', '--vcluster', 'gpu', '-f', delta]);
   expect(failureLine(result)).toContain('/etc/t: store the content of a template before the entry');
+});
+
+test('a template follows new nodes, and a preview names a missing value', async () => {
+  const hosts = '{% for n in nodes %}{{ n.name }} {% endfor %}';
+  await output('set', 'files', '/etc/nodes', '--template', '--content', hosts, '--vcluster', 'gpu');
+  await output('node', 'assign', 'n10', 'gpu', '--create');
+  expect(await output('file', 'get', '/etc/nodes', '--node', 'n1')).toBe('n1 n2 n10 \n');
+  const addresses = ['set', 'files', '/etc/ips', '--template', '--content', '{{ nodes.last.address }}'];
+  const { stderr } = await run([...addresses, '--node', 'n1', '--dry-run']);
+  expect(stderr).toContain('has no value for {{nodes.last.address}}');
+});
+
+test('set declares links, directories, absent files, units, and a folder with its modes', async () => {
+  mkdirSync(join(folder, 'tree/bin'), { recursive: true, mode: 0o755 });
+  mkdirSync(join(folder, 'tree/spool'), { mode: 0o700 });
+  chmodSync(written('tree/bin/prolog', 'true\n'), 0o775);
+  symlinkSync('bin/prolog', join(folder, 'tree/epilog'));
+  const set = (path: string, ...options: readonly string[]): Promise<string> =>
+    output('set', 'files', path, ...options, '--node', 'n10');
+  await set('/opt/s', '--from', join(folder, 'tree'), '--reload', 'slurmd');
+  await set('/opt/link', '--link', '../srv', '--restart', 'a,b.socket');
+  await set('/opt/link', '--restart', '');
+  await set('/opt/folder', '--directory', '--mode', '750');
+  await set('/opt/old', '--absent');
+  await output(
+    'commit',
+    '--node',
+    'n10',
+    '-f',
+    written('slash.toml', '[files."/opt/slash/"]\nowner = "slurm:slurm"\n'),
+  );
+  const { files } = JSON.parse(await output('export', '--node', 'n10', '--format', 'json')) as {
+    readonly files: unknown;
+  };
+  const reload = ['slurmd.service'];
+  expect(files).toEqual({
+    '/opt/folder': { directory: true, mode: '0750' },
+    '/opt/link': { link: '../srv' },
+    '/opt/old': { absent: true },
+    '/opt/s/bin/prolog': {
+      hash: `sha256:${createHash('sha256').update('true\n').digest('hex')}`,
+      mode: '0755',
+      reload,
+    },
+    '/opt/s/epilog': { link: 'bin/prolog', reload },
+    '/opt/s/spool': { directory: true, mode: '0700' },
+    '/opt/slash': { directory: true, owner: 'slurm:slurm' },
+  });
+  expect((await run(['boot', 'n10'])).stdout).toContain('-> ../srv');
+  expect(
+    failureLine(await run(['set', 'files', '/opt/x', '--link', 'a', '--absent', '--node', 'n10'])),
+  ).toContain('link and absent exclude each other');
 });

@@ -1,4 +1,5 @@
 import type { FileResult } from '@pact-journal/journal-state';
+import { COMMAND_LINE_PATH, problemOfCommandLine } from '../command-line.ts';
 import { GENERATED, problemOfPath } from '../paths.ts';
 import { declaredItem, fileSpecOf, linkTo } from '../system-file.ts';
 import type { Item, ItemsByKey, OmittedItem, SystemFile, Translation } from '../system-file.ts';
@@ -62,7 +63,7 @@ const isDirectory = ({ content }: SystemFile): boolean => 'directory' in content
 function actionsOf(path: string, item: Item): readonly FileAction[] {
   const { type, reload = [], restart = [] } = fileSpecOf(item);
   return [
-    ...(type === undefined || type === 'link' ? [] : [{ verb: type, path }]),
+    ...(type === undefined ? [] : [{ verb: type, path }]),
     ...reload.map((unit) => ({ verb: 'reload', unit, path }) as const),
     ...restart.map((unit) => ({ verb: 'restart', unit, path }) as const),
   ];
@@ -90,6 +91,8 @@ function fileOf(
     return 'not everyone may read it: fetch the configuration with the certificate of the node';
   const result = read(path, item);
   if ('problem' in result) return result.problem;
+  const unusable = path === COMMAND_LINE_PATH ? problemOfCommandLine(result.content) : undefined;
+  if (unusable !== undefined) return unusable;
   const declared = isSecret(value ?? '') ? {} : { declared: declaredItem('files', path, item) };
   return owned({ path, content: result.content, ...declared }, mode, owner);
 }

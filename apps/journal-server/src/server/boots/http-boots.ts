@@ -38,9 +38,12 @@ export interface HttpBoot {
 /** The files of cloud-init's data source NoCloud. */
 const CLOUD_INIT_FILES = ['meta-data', 'user-data', 'vendor-data', 'network-config'] as const;
 
+/** The kernel command line, as text and as a script that sets `${cmdline}` in iPXE. */
+const COMMAND_LINE_FILES = ['cmdline', 'cmdline.ipxe'] as const;
+
 interface Target {
   readonly nodeId: string;
-  readonly file: ArchiveFormat | (typeof CLOUD_INIT_FILES)[number];
+  readonly file: ArchiveFormat | (typeof CLOUD_INIT_FILES | typeof COMMAND_LINE_FILES)[number];
 }
 
 const CONTENT_TYPES: Readonly<Record<ArchiveFormat, string>> = {
@@ -94,6 +97,14 @@ export class HttpBoots {
   }
 
   async #send(exchange: HttpExchange, { nodeId, file }: Target, options: ArchiveOptions): Promise<void> {
+    if (file === 'cmdline' || file === 'cmdline.ipxe') {
+      const line = this.#options.files.commandLine(nodeId, options);
+      return sendText(
+        exchange,
+        'text/plain',
+        file === 'cmdline' ? `${line}\n` : `#!ipxe\nset cmdline ${line}\n`,
+      );
+    }
     if (!isFormat(file)) return this.#sendCloudInit(exchange, { nodeId, file }, options);
     const archive = this.#options.files.archive(nodeId, options);
     const tag = `"${archive.tag}.${file}"`;
@@ -128,10 +139,15 @@ export class HttpBoots {
     const text = texts.get(file);
     if (text === undefined)
       throw new RpcError(status.NOT_FOUND, `node ${JSON.stringify(nodeId)} has no interface with an ip`);
-    const body = Buffer.from(text);
-    const headers = { 'content-type': 'text/yaml; charset=utf-8', 'content-length': String(body.length) };
-    exchange.respond(200, headers, [body]);
+    sendText(exchange, 'text/yaml', text);
   }
+}
+
+function sendText(exchange: HttpExchange, type: string, text: string): void {
+  const body = Buffer.from(text);
+  exchange.respond(200, { 'content-type': `${type}; charset=utf-8`, 'content-length': String(body.length) }, [
+    body,
+  ]);
 }
 
 function isFormat(file: Target['file']): file is ArchiveFormat {
@@ -142,7 +158,7 @@ function isFormat(file: Target['file']): file is ArchiveFormat {
 function parsePath(path: string, ownNode: string | undefined): Target {
   const endings = [
     ...ARCHIVE_FORMATS.map((file) => ({ file, ending: `.${file}` })),
-    ...CLOUD_INIT_FILES.map((file) => ({ file, ending: `/${file}` })),
+    ...[...CLOUD_INIT_FILES, ...COMMAND_LINE_FILES].map((file) => ({ file, ending: `/${file}` })),
   ];
   for (const { file, ending } of endings) {
     const nodeId = nodeIn(path, ending, ownNode);

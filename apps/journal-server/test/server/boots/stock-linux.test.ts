@@ -16,6 +16,7 @@ import { promisify } from 'node:util';
 import { aCommit, node, vcluster } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { append, call, storeSecret, stubs, type Stubs } from '../../support/calls.ts';
+import { runHere } from '../../cli/run-cli.ts';
 import { needs } from '../../support/programs.ts';
 import { SecuredCluster } from '../../support/secured-cluster.ts';
 import { freePorts } from '../../support/test-cluster.ts';
@@ -143,6 +144,25 @@ it('iPXE: the kernel gets the files as an additional initramfs', async () => {
   expect(readFileSync(join(ROOT, SYSCTLS), 'utf8')).toContain('\n-vm.swappiness = 10\n');
   expect(existsSync(join(ROOT, 'etc/systemd/network/05-pact-eth0.network'))).toBe(true);
   expect(readdirSync(join(ROOT, 'etc')), 'this port has no TLS').not.toContain('munge.key');
+});
+
+it('iPXE: a script sets the declared kernel command line', async () => {
+  const [, url = ''] = /^chain --autofree \$\{journal\}(.*)$/mu.exec(recipe('## With iPXE', 'ipxe')) ?? [];
+  const script = (): Promise<string> =>
+    run('curl', ['--silent', `http://${plain}/boot${url.replace('${hostname}', NODE)}`]);
+  expect(await script()).toBe('#!ipxe\nset cmdline \n');
+  const set = [
+    'set',
+    'files',
+    '/etc/pact/cmdline',
+    '--template',
+    '--content',
+    '# serial\nconsole=ttyS0\nid={{ node.name | upcase }}',
+  ];
+  expect(await runHere(['--endpoint', cluster.localSocket(1), ...set, '--node', NODE])).toMatchObject({
+    code: 0,
+  });
+  expect(await script()).toBe(`#!ipxe\nset cmdline console=ttyS0 id=${NODE.toUpperCase()}\n`);
 });
 
 it('cloud-init: it reads the seed, accepts it, and its command unpacks the files', async () => {
