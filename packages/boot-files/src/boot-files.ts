@@ -14,6 +14,7 @@ import { rulesOfNode, splitConfig } from './split.ts';
 import type { SplitConfig } from './split.ts';
 import { VERSION_PATH } from './system-file.ts';
 import type { SystemFile } from './system-file.ts';
+import { Preparer } from './templates/preparer.ts';
 import { isSharedOutput } from './templates/templates.ts';
 import { translate } from './translate.ts';
 
@@ -57,10 +58,20 @@ export class BootFiles {
   readonly #options: BootFilesOptions;
   /** By virtual cluster, version and class. The least recently used one comes first. */
   readonly #shared = new Map<string, ArchivePart>();
+  readonly #preparer: Preparer;
   #builds = 0;
 
   constructor(options: BootFilesOptions) {
     this.#options = options;
+    this.#preparer = new Preparer(options.view);
+  }
+
+  /**
+   * Renders the node's templates that list other nodes, in small steps. Call this before `archive` or `cloudInit`, which
+   * would otherwise block the event loop for them. Rejects with `notAssigned`.
+   */
+  prepare(nodeId: ComputeNodeId): Promise<void> {
+    return this.#preparer.prepare(nodeId, () => this.#configOf(nodeId).own.files ?? []);
   }
 
   /** Returns the present configuration of a node. Throws `notAssigned` if the node has no virtual cluster and is not registered. */

@@ -169,3 +169,16 @@ it('names a template that a node would not get', () => {
     [{ kind: 'files', key: '/f', reason: 'line 1: the node has no value for {{variables.rack}}' }],
   ]);
 });
+
+it('lets other work run while it prepares a long template, and starts again after a commit', async () => {
+  site.declare('Global', '/f', '{% for a in (1..100000) %}{% endfor %}{{ nodes | hostlist }}', LIQUID);
+  const files = new BootFiles({ view: () => site.journal });
+  const prepared = Promise.all(['n1', 'n2'].map((name) => files.prepare(name)));
+  site.assign('n3', 'a');
+  await prepared;
+  const item = site.journal.effectiveItem('Global', 'files', '/f') ?? { value: null };
+  const steps = templatesOf(site.journal).stepsOf(item);
+  expect(Math.floor(steps / 100_000), 'renderings').toBe(1);
+  expect(site.text('x1')).toBe('n[1-3,10],x1');
+  expect(templatesOf(site.journal).stepsOf(item)).toBe(steps);
+});

@@ -6,6 +6,7 @@ export { ATTRIBUTES, PARAMETERS, problemOfInterface, ROUTE_FIELDS } from '../net
 export type { AttributeName, AttributeType } from '../network/attributes.ts';
 export { parseInterface } from '../network/interface.ts';
 export { isSystemFolder } from '../paths.ts';
+export { Preparer } from '../templates/preparer.ts';
 export { problemOfContent, syntaxOf } from '../templates/syntax.ts';
 export { templatesOf } from '../templates/templates.ts';
 export { fileSpecOf, type OmittedItem } from '../system-file.ts';

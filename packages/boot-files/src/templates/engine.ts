@@ -1,7 +1,8 @@
 /** LiquidJS without a clock, randomness and files, and with limits that count work instead of time. */
 import { foldNames, TemplateError } from '@pact-journal/journal-state';
-import { CaptureTag, Context, defaultOperators, filters, Liquid, toValue, toValueSync } from 'liquidjs';
+import { CaptureTag, Context, defaultOperators, filters, Liquid, toValue } from 'liquidjs';
 import type { Emitter, Template } from 'liquidjs';
+import { liquidSteps, type Steps } from './steps.ts';
 
 export const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -82,9 +83,9 @@ export class Rendering extends Context {
   }
 
   /** Throws the errors of LiquidJS. */
-  run(templates: Template[]): Uint8Array {
+  *run(templates: Template[]): Steps<Uint8Array> {
     const output = new Output();
-    toValueSync(liquid.renderer.renderTemplates(templates, this, output));
+    yield* liquidSteps(liquid.renderer.renderTemplates(templates, this, output) as Generator);
     const content = Buffer.from(output.buffer);
     if (content.length > OUTPUT_BYTES_MAX) throw tooLarge();
     return content;

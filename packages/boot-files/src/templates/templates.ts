@@ -4,6 +4,7 @@ import type { ComputeNodeId, FileResult, InventoryQueries } from '@pact-journal/
 import type { Template } from 'liquidjs';
 import { fileSpecOf, type Item } from '../system-file.ts';
 import { Rendering, STEPS_PER_NODE } from './engine.ts';
+import { atOnce, type Steps } from './steps.ts';
 import { parseLiquid, problemOf } from './syntax.ts';
 import { Roster, Values, type TemplateJournal } from './values.ts';
 
@@ -20,6 +21,22 @@ interface Branch {
   result?: FileResult;
 }
 
+interface Source {
+  readonly parsed: Template[] | string;
+  /** False if the template probably reads no other nodes. This only decides whether it is rendered in steps. */
+  readonly listsNodes: boolean;
+}
+
+/** A Liquid template for one node. */
+interface Job extends Source, Rights {
+  readonly nodeId: ComputeNodeId;
+  readonly hash: string;
+  /** Identifies the tree of results. */
+  readonly key: string;
+  readonly values: Values;
+}
+
+const PREPARED_MAX = 8;
 const CACHE_BYTES_MAX = 128 * 1024 * 1024;
 /** About the memory of a branch. */
 const BRANCH_BYTES = 400;
@@ -46,7 +63,9 @@ export function templatesOf(journal: TemplateJournal): Templates {
 export class Templates {
   readonly #journal: TemplateJournal;
   readonly #site: { readonly inventory: InventoryQueries; readonly values: Values } | undefined;
-  readonly #parsed = new Map<string, Template[] | string>();
+  readonly #sources = new Map<string, Source>();
+  /** The last results of `preparation`, because the trees lack those that are for one node. */
+  readonly #prepared = new Map<string, FileResult>();
   readonly #trees = new Map<string, Branch>();
   readonly #steps = new Map<string, number>();
   #sizeBytes = 0;
@@ -63,30 +82,64 @@ export class Templates {
 
   /** Returns a file as a node gets it. `item`: the item for this path in the node's configuration. */
   file(nodeId: ComputeNodeId, path: string, item: Item): FileResult {
-    const journal = this.#journal;
-    const hash = item.value ?? '';
-    if (
-      fileSpecOf(item).syntax !== 'liquid' ||
-      this.#site === undefined ||
-      journal.contentAccess(hash) === undefined
-    )
-      return fileOfNode(journal, nodeId, item);
-    const parsed = this.#parsed.get(hash) ?? parseLiquid(journal.fileContent(hash) ?? Buffer.alloc(0));
-    this.#parsed.set(hash, parsed);
-    if (typeof parsed === 'string') return { problem: parsed };
+    const job = this.#jobOf(nodeId, path, item);
+    if (job === undefined) return fileOfNode(this.#journal, nodeId, item);
+    return this.#known(job) ?? atOnce(this.#render(job));
+  }
 
-    const isGlobal = this.#site.inventory.isGlobalFile(nodeId, path);
-    const key = `${String(isGlobal)} ${hash}`;
+  /** Returns the work after which `file` returns at once, or undefined if there is little to do. */
+  preparation(nodeId: ComputeNodeId, path: string, item: Item): Steps<unknown> | undefined {
+    const job = this.#jobOf(nodeId, path, item);
+    return job?.listsNodes === true && this.#known(job) === undefined ? this.#prepare(job) : undefined;
+  }
+
+  #jobOf(nodeId: ComputeNodeId, path: string, item: Item): Job | undefined {
+    const hash = item.value ?? '';
+    const access = this.#journal.contentAccess(hash);
+    if (fileSpecOf(item).syntax !== 'liquid' || this.#site === undefined || access === undefined)
+      return undefined;
+    let source = this.#sources.get(hash);
+    if (source === undefined) {
+      const content = this.#journal.fileContent(hash) ?? Buffer.alloc(0);
+      source = {
+        parsed: parseLiquid(content),
+        listsNodes: /(?<![.\w])(?:nodes|groups)\b/u.test(Buffer.from(content).toString()),
+      };
+      this.#sources.set(hash, source);
+    }
+    const { inventory, values } = this.#site;
+    const isGlobal = inventory.isGlobalFile(nodeId, path);
+    return {
+      ...source,
+      nodeId,
+      hash,
+      values,
+      isGlobal,
+      isSecret: access === 'secret',
+      key: `${String(isGlobal)} ${hash}`,
+    };
+  }
+
+  #known({ key, nodeId }: Job): FileResult | undefined {
     let branch = this.#trees.get(key);
     while (branch?.question !== undefined) branch = branch.answers.get(branch.question(nodeId));
-    if (branch?.result !== undefined) return branch.result;
+    return branch?.result ?? this.#prepared.get(`${key} ${nodeId}`);
+  }
 
-    const run = new Run(journal, this.#site.values, nodeId, {
-      isGlobal,
-      isSecret: journal.contentAccess(hash) === 'secret',
-    });
-    const result = run.render(parsed);
-    this.#steps.set(hash, this.stepsOf(item) + run.rendering.steps);
+  *#prepare(job: Job): Steps<void> {
+    const vcluster = this.#journal.assignment(job.nodeId);
+    if (job.isGlobal || vcluster !== undefined) yield* job.values.roster(job.isGlobal ? undefined : vcluster);
+    this.#prepared.set(`${job.key} ${job.nodeId}`, yield* this.#render(job));
+    const [oldest = ''] = this.#prepared.keys();
+    if (this.#prepared.size > PREPARED_MAX) this.#prepared.delete(oldest);
+  }
+
+  *#render(job: Job): Steps<FileResult> {
+    const { hash, key, nodeId, parsed, values } = job;
+    if (typeof parsed === 'string') return { problem: parsed };
+    const run = new Run(this.#journal, values, nodeId, job);
+    const result = yield* run.render(parsed);
+    this.#steps.set(hash, (this.#steps.get(hash) ?? 0) + run.rendering.steps);
     if (!run.isPersonal) this.#remember(key, nodeId, [...run.questions.values()], result);
     return result;
   }
@@ -158,9 +211,9 @@ class Run {
     );
   }
 
-  render(parsed: Template[]): FileResult {
+  *render(parsed: Template[]): Steps<FileResult> {
     try {
-      return { content: this.rendering.run(parsed) };
+      return { content: yield* this.rendering.run(parsed) };
     } catch (error) {
       const { lacking } = this.rendering;
       return { problem: problemOf(error, typeof lacking === 'string' ? lacking : undefined) };
@@ -188,7 +241,7 @@ class Run {
     const isAlone = !this.#rights.isGlobal && vcluster === undefined;
     this.#roster = isAlone
       ? this.#personal(new Roster([this.#values.node(this.#nodeId)]))
-      : this.#values.roster(vcluster);
+      : atOnce(this.#values.roster(vcluster));
     this.rendering.stepsMax += STEPS_PER_NODE * this.#roster.nodes.length;
     return this.#roster;
   }

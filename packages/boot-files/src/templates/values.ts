@@ -8,6 +8,7 @@ import type {
   VClusterId,
 } from '@pact-journal/journal-state';
 import { fileSpecOf, type Item } from '../system-file.ts';
+import type { Steps } from './steps.ts';
 import { parseData } from './syntax.ts';
 
 export type TemplateJournal = Pick<
@@ -54,6 +55,7 @@ export class Roster {
 }
 
 const READABLE_BY_ALL = 0o004;
+const NODES_PER_PAUSE = 1_000;
 
 export class Values {
   readonly #journal: TemplateJournal;
@@ -68,10 +70,14 @@ export class Values {
   }
 
   /** Returns the nodes of a virtual cluster, or all nodes. */
-  roster(vclusterId: VClusterId | undefined): Roster {
-    const roster =
-      this.#rosters.get(vclusterId) ??
-      new Roster(naturally(this.#inventory.nodes(vclusterId)).map((name) => this.node(name)));
+  *roster(vclusterId: VClusterId | undefined): Steps<Roster> {
+    const known = this.#rosters.get(vclusterId);
+    if (known !== undefined) return known;
+    const names = this.#inventory.nodes(vclusterId);
+    yield;
+    const nodes: VisibleNode[] = [];
+    for (const name of naturally(names)) if (nodes.push(this.node(name)) % NODES_PER_PAUSE === 0) yield;
+    const roster = new Roster(nodes);
     this.#rosters.set(vclusterId, roster);
     return roster;
   }

@@ -97,6 +97,7 @@ export class HttpBoots {
   }
 
   async #send(exchange: HttpExchange, { nodeId, file }: Target, options: ArchiveOptions): Promise<void> {
+    await this.#options.files.prepare(nodeId);
     if (file === 'cmdline' || file === 'cmdline.ipxe') {
       const line = this.#options.files.commandLine(nodeId, options);
       return sendText(

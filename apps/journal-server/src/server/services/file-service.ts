@@ -1,8 +1,8 @@
 /** FileService: the contents of files. */
 import { status } from '@grpc/grpc-js';
 import { identityFromWire, journal, scopeFromWire } from '@pact-journal/journal-proto';
-import { templatesOf } from '@pact-journal/boot-files/internal/translation';
-import { FILE_CONTENT_SIZE_BYTES_MAX, type Scope } from '@pact-journal/journal-state';
+import { Preparer, templatesOf } from '@pact-journal/boot-files/internal/translation';
+import { FILE_CONTENT_SIZE_BYTES_MAX, type EffectiveItem, type Scope } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
 import { secretRefusal, secretSteps } from '@pact-journal/host-capture/internal/secrets';
@@ -35,6 +35,7 @@ export function fileService({
       );
   };
 
+  const preparer = new Preparer(state);
   return {
     storeContent: rpc.write(methods.storeContent, async (request, { author }) => {
       const { content, path } = request;
@@ -76,11 +77,16 @@ export function fileService({
         yield { hash, secret, content: content && Buffer.from(content) };
       }
     }),
-    getFile: rpc.unary(methods.getFile, (request, { caller }) => {
+    getFile: rpc.unary(methods.getFile, async (request, { caller }) => {
       const path = requiredId(request.path, 'path');
       const scope = scopeFromWire(request.scope);
       checkKnown(state(), scope);
-      const item = state().effectiveItem(scope, 'files', path);
+      const present = (): EffectiveItem | undefined => state().effectiveItem(scope, 'files', path);
+      if (isNode(scope))
+        await preparer.prepare(scope.Node, () =>
+          [present()].flatMap((each) => (each === undefined ? [] : [[path, each] as const])),
+        );
+      const item = present();
       if (item === undefined) throw notFound(`there is no file ${path} in this scope`);
       const hash = item.value ?? '';
       if (state().contentAccess(hash) === undefined)
