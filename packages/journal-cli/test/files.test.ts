@@ -240,7 +240,7 @@ test('set declares links, directories, absent files, units, and a folder with it
     '/opt/s/spool': { directory: true, mode: '0700' },
     '/opt/slash': { directory: true, owner: 'slurm:slurm' },
   });
-  expect((await run(['boot', 'n10'])).stdout).toContain('-> ../srv');
+  expect((await run(['boot', 'n10', '--full'])).stdout).toContain('-> ../srv');
   expect(
     failureLine(await run(['set', 'files', '/opt/x', '--link', 'a', '--absent', '--node', 'n10'])),
   ).toContain('link and absent exclude each other');
