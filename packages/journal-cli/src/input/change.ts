@@ -8,6 +8,7 @@ import {
 } from '@pact-journal/journal-state';
 import { Option, type Command } from 'commander';
 import { checkWellFormed, NewFiles, type SecretFlags } from '@pact-journal/site-config/internal/files';
+import { hasRange } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';
@@ -26,8 +27,10 @@ import { checkUnset } from './declared.ts';
 import { appendEach } from './each-node.ts';
 import { checkedEntry } from './new-entry.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from './new-names.ts';
+import { commitSteps, stepsOf } from '../site/commit-plan.ts';
 import { commitToGroup } from '../site/group-values.ts';
 import { checkRehearsal, reportRehearsal } from '../site/omissions.ts';
+import { levelOf } from '../site/present.ts';
 import { rehearsedEntries } from '../site/rehearsed-entries.ts';
 import { storeContents } from './contents.ts';
 import { selectScope } from './nodes.ts';
@@ -116,6 +119,14 @@ export async function commitChange(
       return reportRehearsal(context, rehearsal, flags);
     }
     await storeContents(journal, contents, authorOf(flags));
+    const { plan } = rehearsal;
+    const isPlain = (flags.ttl ?? flags.parent ?? flags.bootConfig ?? flags.replace) === undefined;
+    // Each node has another address, so an ordinary entry cannot hold the change.
+    if (plan !== undefined && isPlain && delta.network.some(hasRange)) {
+      const reason = { author: entry.author, message: flags.message };
+      await commitSteps(context, stepsOf(journal, plan, reason, await levelOf(journal)), true);
+      return reportRehearsal(context, rehearsal, flags);
+    }
     const change = formatCounts(countDelta(delta)) || 'no changes';
     await appendEach(
       context,

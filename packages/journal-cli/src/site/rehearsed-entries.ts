@@ -25,6 +25,8 @@ type Entry = NewConfigEntry & { readonly state_delta: StateDelta };
 export interface RehearsedEntries extends Pick<Rehearsal, 'objections' | 'omissions'> {
   /** One entry per set of nodes that get the same values. */
   readonly entries: readonly NewConfigEntry[];
+  /** The same with complete items, if the rehearsal was possible. */
+  readonly plan?: Rehearsal['plan'];
 }
 
 const NOTHING_FOUND = { objections: [], omissions: [] } as const;
