@@ -1,8 +1,8 @@
 /** Read access to the state of the journal, for overlays, boots and services. */
-import type { ChangeQueries } from './query/changes.ts';
 import type { Assignment } from './tables/nodes.ts';
 import type {
   AdminOperation,
+  Change,
   ComputeNodeId,
   ConfigEntry,
   ConfigState,
@@ -113,13 +113,22 @@ export interface NodeDrift {
   readonly first: readonly string[];
 }
 
+/** What rights and subscriptions need to know about changes of several scopes. See `ChangeQueries`. @internal */
+export interface ChangeView {
+  reach(change: Change): readonly Scope[];
+  nodesOf(group: string): readonly ComputeNodeId[];
+  entries(from: number): Iterable<ConfigEntry>;
+  effect(sequence: EntrySeq, scope: Scope, vclusterId?: VClusterId | null): StateDelta;
+  inheritsAttributes(scope: Scope): boolean;
+}
+
 /**
  * Read access to the state of this member, after the last applied command. No method reads the whole journal. Returned
  * objects never change.
  */
 export interface JournalView {
   /** Without it, only administrators can access changes of several scopes. @internal */
-  readonly changes?: ChangeQueries;
+  readonly changes?: ChangeView;
   /** The number of entries, which is also the next sequence. */
   readonly entryCount: number;
   /** The hash of the newest entry (`sha256:<hex>`), or the hash of nothing. */
