@@ -24,7 +24,10 @@ const messages: Readonly<Record<string, string>> = {
     'path=1 string; action=2 pact.config.DeltaAction; declared=3 ?pact.config.MountSpec; actual=4 ?pact.config.MountSpec; cleared=100 *string',
   'pact.config.MountSpec': 'fs_type=1 string; source=2 string; options=3 string; read_only=4 bool',
   'pact.config.FileDelta':
-    'path=1 string; action=2 pact.config.DeltaAction; content_hash=3 ?string; mode=4 ?uint32; owner=5 ?string; previous=100 ?string; previous_mode=101 ?uint32; previous_owner=102 ?string; template=103 bool; previous_template=104 bool',
+    'path=1 string; action=2 pact.config.DeltaAction; content_hash=3 ?string; mode=4 ?uint32; owner=5 ?string; previous=100 ?string; previous_mode=101 ?uint32; previous_owner=102 ?string; template=103 bool; previous_template=104 bool; details=105 pact.config.FileDetails; previous_details=106 pact.config.FileDetails',
+  'pact.config.FileDetails':
+    'type=1 ?string; target=2 ?string; syntax=3 ?string; reload=4 pact.config.UnitList; restart=5 pact.config.UnitList',
+  'pact.config.UnitList': 'units=1 *string',
   'pact.config.NetworkDelta':
     'interface=1 string; action=2 pact.config.DeltaAction; detail=3 ?string; previous=100 ?string',
   'pact.config.ServiceDelta':

@@ -1,5 +1,11 @@
 import { expect, it } from 'vitest';
-import { encodeCommand, JournalState, parseStateDelta, type FileSpec } from '@pact-journal/journal-state';
+import {
+  addedInVersion5,
+  encodeCommand,
+  JournalState,
+  parseStateDelta,
+  type FileSpec,
+} from '@pact-journal/journal-state';
 import {
   aCommit,
   anEnvelope,
@@ -83,4 +89,14 @@ it('a rollback that only hides the file of a wider scope does not forbid the pat
   fixture.append(aRollback(node('n1'), 0));
   expect(fixture.journal.effectiveItem({ Node: 'n1' }, 'files', '/etc/hosts')).toBeUndefined();
   expect(fixture.journal.changes.inventory.removedFiles({ Node: 'n1' })).toEqual(['/forbidden']);
+});
+
+it('a Liquid template needs feature level 5, and a plain one does not', () => {
+  const added = (spec: FileSpec): string | undefined =>
+    addedInVersion5({
+      type: 'AppendEntry',
+      entry: aCommit('Global', { files: { '/f': { value: 'sha256:1', spec } } }),
+    });
+  expect(added({ template: true })).toBeUndefined();
+  expect(added({ template: true, syntax: 'liquid' })).toContain('Liquid templates');
 });
