@@ -19,7 +19,8 @@ import { isSharedOutput } from './templates/templates.ts';
 import { translate } from './translate.ts';
 
 export type JournalWithFiles = JournalView &
-  Pick<JournalState, 'effectiveItem' | 'fileContent' | 'contentAccess' | 'contentRevision' | 'reports'>;
+  Pick<JournalState, 'effectiveItem' | 'fileContent' | 'contentAccess' | 'contentRevision' | 'reports'> &
+  Partial<Pick<JournalState, 'changes'>>;
 
 export interface BootFilesOptions {
   /** Returns the present state of the journal. */

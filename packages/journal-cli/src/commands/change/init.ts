@@ -9,7 +9,7 @@ import { makeEmptyFolder } from '../../site/write-folder.ts';
 
 const MUNGE_KEY_SIZE_BYTES = 128;
 
-/** The build copies the example beside the built files. */
+/** The build copies the example next to the built files. */
 function examplePath(): string {
   const built = join(import.meta.dirname, 'slurm-site');
   return existsSync(built) ? built : join(import.meta.dirname, '../../../../../apps/examples/slurm-site');
