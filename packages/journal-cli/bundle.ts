@@ -33,6 +33,8 @@ export async function buildBundle(folder: string, packageFolder = '.'): Promise<
     platform: 'node',
     target: 'node22.15',
     conditions: ['@pact-journal/source'],
+    // The main file of jsonc-parser is UMD, whose `require` calls esbuild cannot follow.
+    mainFields: ['module', 'main'],
     // grpc-js needs the first one only in servers. The second one renews a login.
     external: ['@grpc/proto-loader', 'openid-client'],
     supported: { 'dynamic-import': false },

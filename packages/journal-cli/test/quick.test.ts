@@ -13,6 +13,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { buildBundle } from '../bundle.ts';
+import { QUICK_COMMANDS } from '../src/quick.ts';
 import { startJournal, type RunningJournal } from './journal-process.ts';
 import { runCli, runHere } from './run-cli.ts';
 
@@ -62,6 +63,13 @@ test('status loads neither the server nor large libraries', async () => {
 test('--help does not load gRPC either', async () => {
   const unwanted = /grpc|journal-state|journal-proto|\/commands\//u;
   expect((await loadedBy('--help')).filter((url) => HEAVY.test(url) || unwanted.test(url))).toEqual([]);
+});
+
+test.each(QUICK_COMMANDS)('the bundle loads %s', async (command) => {
+  const args = [command, '--wrong'];
+  const expected = await runHere(args, { env: journal.env });
+  expect(expected.stderr).toContain(`usage: pact-journal ${command} `);
+  expect(await runCli(args, { env: journal.env, program })).toEqual(expected);
 });
 
 test('the bundle prints the same as the sources, and keeps only an intact, private cache', async () => {
