@@ -11,25 +11,44 @@ export function addAliases(command: Command): void {
   command.addOption(alias.implies({ [found.attributeName()]: true }));
 }
 
-/** Splits `kernel/vm.swappiness`. A mount or a file is a path, so `mounts/scratch` is the mount point /scratch. */
+/** The usual keys of swap, which are no paths: `swap`, `swap2`, or a source such as `LABEL=swap`. */
+const SWAP_KEY = /^(?:swap\d*$|(?:PART)?(?:LABEL|UUID)=)/u;
+
+/** These commands take a compute node without `--node`. They only read, so a stray word cannot redirect a change. */
+const WITH_BARE_NODE: readonly string[] = ['blame', 'log', 'watch'];
+
+/** Splits `kernel/vm.swappiness`. A file or a mount other than swap is a path, so `mounts/scratch` is the mount point /scratch. */
 export function splitKey(text: string): readonly [kind: string, key: string] {
   const [kind = '', ...rest] = text.split('/');
   const key = rest.join('/');
-  return [kind, /^(?:mounts|files)$/iu.test(kind) && !key.startsWith('/') ? `/${key}` : key];
+  const isPath = /^files$/iu.test(kind) || (/^mounts$/iu.test(kind) && !SWAP_KEY.test(key));
+  return [kind, isPath && !key.startsWith('/') ? `/${key}` : key];
 }
 
 const isFlag = (word: string): boolean => /^-[^\d.]/u.test(word);
 
-/**
- * Finds the command of `args`, and rewrites them to the form that it declares: `boot --node n1` to `boot n1`, `blame n1` to
- * `blame --node n1`, and `history kernel/KEY` to `history kernel KEY`. Arguments in the declared form stay as they are.
- */
-export function declaredForm(program: Command, args: readonly string[]): [Command, readonly string[]] {
+interface CommandLine {
+  readonly args: readonly string[];
+  readonly command: Command;
+  /** The names of the command, and the options with their values. */
+  readonly words: readonly string[];
+  readonly operands: readonly string[];
+  /** The arguments that were passed as flags, at their declared positions. */
+  readonly named: readonly (readonly string[])[];
+  /** The word directly after the name of the command. */
+  readonly first: string | undefined;
+  /** True if `--only KIND KEY` has become one value. */
+  readonly isJoined: boolean;
+}
+
+/** Finds the command of `args`, and separates its options from its arguments. Never throws. */
+export function readCommandLine(program: Command, args: readonly string[]): CommandLine {
   let command = program;
   const known = [...program.options];
   const [words, rest, operands]: [string[], string[], string[]] = [[], [...args], []];
   const named: string[][] = [];
-  let isChanged = false;
+  let first: string | undefined;
+  let isJoined = false;
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
     const [flag = '', inline] = word.split(/=(.*)/su);
     const option = known.find(({ long, short }) => flag === long || flag === short);
@@ -41,6 +60,7 @@ export function declaredForm(program: Command, args: readonly string[]): [Comman
     if (word === '--') operands.push(...rest.splice(0));
     else if (child !== undefined) {
       command = child;
+      first = rest[0];
       known.push(...child.options);
       words.push(word);
     } else if (!isFlag(word)) operands.push(word);
@@ -53,10 +73,21 @@ export function declaredForm(program: Command, args: readonly string[]): [Comman
         words.push(...rest.splice(0, 1));
       while (inline === undefined && option?.variadic && hasValue()) words.push(...rest.splice(0, 1));
       if (!option?.flags.endsWith('<kind/key>') || words.at(-1)?.includes('/') || !hasValue()) continue;
-      words.push(`${words.pop() ?? ''}/${rest.shift() ?? ''}`);
-      isChanged = true;
+      words.push(`${words.pop() ?? ''} ${rest.shift() ?? ''}`);
+      isJoined = true;
     }
   }
+  return { args, command, words, operands, named, first, isJoined };
+}
+
+/**
+ * Rewrites a command line to the form that its command declares: `boot --node n1` to `boot n1`, `blame n1` to
+ * `blame --node n1`, and `history kernel/KEY` to `history kernel KEY`. Arguments in the declared form stay as they are.
+ */
+export function declaredForm(line: CommandLine): readonly string[] {
+  const { args, command, words, named, first } = line;
+  const operands = [...line.operands];
+  let isChanged = line.isJoined;
   const names = command.registeredArguments.map((argument) => argument.name());
   if (names[0] === 'kind' && operands[0]?.includes('/')) {
     const [kind] = splitKey(operands[0]);
@@ -73,10 +104,10 @@ export function declaredForm(program: Command, args: readonly string[]): [Comman
       throw new CliError('usage', `--${names[at] ?? ''}: this command takes one value`);
     operands.splice(at, 0, ...(names[at] === 'nodes' ? [values.join(',')] : values));
   });
-  // A name without a flag is a compute node, unless the command requires a virtual cluster.
-  const scope = command.options.find(({ long, mandatory }) => long === (mandatory ? '--vcluster' : '--node'));
+  // After a flag, a word can be the rest of an unquoted value.
+  const hasBareNode =
+    WITH_BARE_NODE.includes(command.name()) && operands.length === 1 && operands[0] === first;
   const hasScope = words.some((word) => /^--(?:(?:node|global|all)\b(?!-)|vcluster\b)/u.test(word));
-  if (scope?.long !== undefined && !hasScope && names.length === 0 && operands.length === 1)
-    return [command, [...words, `${scope.long}=${operands.join('')}`]];
-  return [command, isChanged || named.length > 0 ? [...words, '--', ...operands] : args];
+  if (hasBareNode && !hasScope) return [...words, `--node=${operands.join('')}`];
+  return isChanged || named.length > 0 ? [...words, '--', ...operands] : args;
 }

@@ -11,7 +11,7 @@ import {
 import { endpointError } from './connection/endpoint-errors.ts';
 import { describeFailure, EXIT_CODES, needsServer } from './errors.ts';
 import { addExamples } from './examples.ts';
-import { addAliases, declaredForm } from './forms.ts';
+import { addAliases, declaredForm, readCommandLine } from './forms.ts';
 import { asksForHelp, wantedCommand } from './quick.ts';
 import { COMMANDS, WITHOUT_CONTEXTS, type ServerCommands } from './registry.ts';
 
@@ -38,9 +38,9 @@ export async function run(
     // Commander would print the general help for `help comit`. With this one argument, it suggests the right name.
     const isUnknown = wanted !== undefined && !COMMANDS.some(({ name }) => name === wanted);
     program.hook('preAction', () => void (isParsed = true));
-    const [found, declared] = declaredForm(program, isUnknown && asksForHelp(args) ? [wanted] : args);
-    command = found;
-    await program.parseAsync(declared, { from: 'user' });
+    const line = readCommandLine(program, isUnknown && asksForHelp(args) ? [wanted] : args);
+    command = line.command;
+    await program.parseAsync(declaredForm(line), { from: 'user' });
     return EXIT_CODES.done;
   } catch (thrown) {
     const error = endpointError(thrown, context.globals.endpoints) ?? thrown;
@@ -146,7 +146,9 @@ export async function createProgram(
 
 const EXIT_CODE_HELP = `
 pact-journal COMMAND --help shows the options of a command, and examples.
-An argument can also be a flag: boot n1, or boot --node n1. A key is KIND KEY or KIND/KEY.
+An argument can also be a flag: boot n1, or boot --node n1. The exception is a key, because
+--key is the TLS option. A key is KIND KEY or KIND/KEY.
+blame, log and watch take a compute node directly after the command: blame n1.
 
 Exit status:
   0 done                      3 not reachable or no leader: try again

@@ -29,7 +29,7 @@ afterAll(() => journal.stop());
 
 test.each([
   ['blame login1', 'blame --node login1'],
-  ['export login1', 'export --node login1'],
+  ['--json blame login1', 'blame --node login1 --json'],
   ['log login1 -n 5', 'log --node login1 -n 5'],
   ['node show --node login1', 'node show login1'],
   ['policy get --vcluster=lab', 'policy get lab'],
@@ -38,7 +38,7 @@ test.each([
   ['history files/etc/motd', 'history files /etc/motd'],
   ['unset kernel/vm.swappiness --node login1 --plan', 'unset kernel vm.swappiness --node login1 --dry-run'],
   [
-    'rollback login1 --to 2 --only kernel vm.swappiness --plan',
+    'rollback --node login1 --to 2 --only kernel vm.swappiness --plan',
     'rollback --node login1 --to 2 --only kernel/vm.swappiness --dry-run',
   ],
   [
@@ -60,6 +60,9 @@ test.each([
   ['blame', 'blame [options]'],
   ['blame login1 --global', 'blame [options]'],
   ['policy get lab --wrong', 'policy get [options] <vcluster>'],
+  ['diff --to 3 --vcluster lab', 'diff [options] [from] [to]'],
+  ['boot --node a --node b', 'boot [options] <node>'],
+  ['unset kernel/a b --node login1', 'unset [options] <kind> <keys...>'],
   ['history wrong key', 'history [options] <kind> <key>'],
 ])('%s fails with a usage line', async (line, usage) => {
   const { code, stderr } = await attempt(line);
@@ -70,6 +73,34 @@ test.each(['diff --to 2 --global', 'unset kernel/a files/b --global', 'boot --no
   '%s is refused, not guessed',
   async (line) => expect((await attempt(line)).code).toBe(2),
 );
+
+test.each([
+  'op record --detail reboot now',
+  'commit -f c.json -m drain login2',
+  'emergency start -m fix login1',
+  'emergency start login1 -m fix',
+  'rollback login1 --to 2',
+  'log --type Commit Rollback',
+  'log --author ann bob',
+])('%s does not take the stray word for a compute node', async (line) => {
+  const { code, stderr } = await attempt(line);
+  expect([code, stderr]).toEqual([2, expect.stringContaining('too many arguments')]);
+});
+
+test('both forms of a key address the same swap', async () => {
+  const rollback = (key: string): Promise<string> =>
+    printed(`rollback --node login2 --to 2 --only ${key} --plan`);
+  await printed('set mounts /swap LABEL=disk --type xfs --node login2');
+  expect(await rollback('mounts/swap')).toContain(' /swap');
+  expect((await attempt('rollback --node login2 --to 2 --only mounts swap')).code).toBe(4);
+  for (const key of ['swap', 'LABEL=fast']) {
+    await printed(`set mounts/${key} LABEL=fast --type swap --node login2`);
+    expect(await printed(`history mounts ${key}`)).toContain('LABEL=fast');
+    expect(await rollback(`mounts ${key}`)).toContain(` ${key}`);
+    expect(await rollback(`mounts/${key}`)).toBe(await rollback(`mounts ${key}`));
+  }
+  expect(await rollback('mounts//swap')).toContain(' /swap');
+});
 
 test('every command has both --plan and --dry-run, or neither', async () => {
   const streams = { stdout: process.stdout, stderr: process.stderr, stdin: Readable.from([]) };
@@ -122,7 +153,7 @@ test('the program starts with --no-deprecation', async () => {
 
 test('status names emergencies and waiting approvals', async () => {
   expect(await printed('status')).not.toMatch(/emergency|approval/u);
-  await printed('emergency start login10 -m fans');
+  await printed('emergency start --node login10 -m fans');
   await printed('policy set lab --set two_person_approval=true');
   await printed('set kernel vm.swappiness 1 --vcluster lab --author ann --role pact-ops-lab');
   const status = await printed('status');

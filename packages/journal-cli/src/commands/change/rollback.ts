@@ -38,10 +38,15 @@ import { formatCount } from '../../output/tables.ts';
 
 const KEYS_SHOWN = 10;
 
+interface OnlyKey extends NamedKey {
+  /** The key to use if no entry has set `key`: `mounts/swap` can also be the mount point /swap. */
+  readonly fallback?: string;
+}
+
 interface RollbackFlags extends NodesFlags, AuthorFlags {
   readonly to?: EntrySeq;
   readonly change?: EntrySeq;
-  readonly only?: readonly NamedKey[];
+  readonly only?: readonly OnlyKey[];
   readonly message?: string;
   readonly dryRun?: boolean;
 }
@@ -74,28 +79,28 @@ export function register(program: Command, context: CliContext): void {
         'usage',
         "required option '--to <sequence>' not specified; --change undoes one entry",
       );
-    const entryFor = (scope: EntryScope): NewConfigEntry =>
+    const entryFor = (scope: EntryScope, keys: readonly NamedKey[] | undefined): NewConfigEntry =>
       checkedEntry({
         entry_type: 'Rollback',
         scope,
         author: authorOf(flags),
         parent: to,
-        state_delta: flags.only === undefined ? null : limitedTo(flags.only),
+        state_delta: keys === undefined ? null : limitedTo(keys),
         policy_ref: null,
         ttl_seconds: null,
         emergency_reason: null,
         ...(flags.message === undefined ? {} : { message: flags.message }),
       });
     // Checks the options before the command sends a request.
-    entryFor(flags.vcluster === undefined ? 'Global' : { VCluster: flags.vcluster });
+    entryFor(flags.vcluster === undefined ? 'Global' : { VCluster: flags.vcluster }, flags.only);
     await withJournal(context, async (journal) => {
       if (flags.vcluster !== undefined) await checkVCluster(journal, flags.vcluster);
-      await checkKeys(journal, flags.only ?? []);
+      const keys = flags.only && (await knownKeys(journal, flags.only));
       const scope = (await selectScope(context, journal, flags)) ?? (await scopeOfEntry(journal, to));
       await checkNodes(journal, nodesIn(scope));
-      const entry = entryFor(scope);
+      const entry = entryFor(scope, keys);
       if (flags.dryRun === true) return printPreview(context, await journal.preview(entry));
-      const only = flags.only?.map(({ kind, key }) => `${kind} ${key}`);
+      const only = keys?.map(({ kind, key }) => `${kind} ${key}`);
       const after = `after entry ${String(to)}`;
       const [verb, whose] = isNodeList(scope) ? ['are', 'their'] : ['is', 'its'];
       let isRestored = false;
@@ -126,10 +131,14 @@ function firstOf(keys: readonly string[]): string {
   return `${keys.slice(0, KEYS_SHOWN).join(', ')}${more > 0 ? ` and ${formatCount(more)} more` : ''}`;
 }
 
-function collectKeys(text: string, previous: readonly NamedKey[] = []): readonly NamedKey[] {
-  const [name, key] = splitKey(text);
+/** Reads `KIND/KEY`, or `KIND KEY` with the key as it is typed. */
+function collectKeys(text: string, previous: readonly OnlyKey[] = []): readonly OnlyKey[] {
+  const twoWords = /^(\w+) (.*)$/su.exec(text)?.slice(1);
+  const [name = '', key = ''] = twoWords ?? splitKey(text);
   const kind = parseChoice('--only', DELTA_KINDS)(name);
-  return [...previous, { kind, key: canonicalKey(kind, key) }];
+  const isAmbiguous = twoWords === undefined && kind === 'mounts' && !key.startsWith('/');
+  const fallback = isAmbiguous ? { fallback: canonicalKey(kind, `/${key}`) } : {};
+  return [...previous, { kind, key: canonicalKey(kind, key), ...fallback }];
 }
 
 /** Returns a delta that limits a rollback to these keys. */
@@ -141,10 +150,15 @@ function limitedTo(keys: readonly NamedKey[]): StateDelta {
   return parseStateDelta(Object.fromEntries(items));
 }
 
-/** Throws if no entry has ever set one of the keys, because its name is probably misspelled. */
-async function checkKeys(journal: JournalClient, keys: readonly NamedKey[]): Promise<void> {
-  for (const { kind, key } of keys) {
-    const { done } = await journal.history(kind, key, { limit: 1 }).next();
-    if (done === true) throw new CliError('refused', `no entry has ever set ${kind} ${key}`);
+/** Returns the keys as the journal has them. Throws if no entry has ever set one, because its name is probably misspelled. */
+async function knownKeys(journal: JournalClient, keys: readonly OnlyKey[]): Promise<readonly NamedKey[]> {
+  const known: NamedKey[] = [];
+  for (const { kind, key, fallback } of keys) {
+    const isKnown = async (name: string): Promise<boolean> =>
+      (await journal.history(kind, name, { limit: 1 }).next()).done !== true;
+    if (await isKnown(key)) known.push({ kind, key });
+    else if (fallback !== undefined && (await isKnown(fallback))) known.push({ kind, key: fallback });
+    else throw new CliError('refused', `no entry has ever set ${kind} ${key}`);
   }
+  return known;
 }
