@@ -80,8 +80,9 @@ function installFromRegistry(directory) {
   const text = readFileSync(page, 'utf8');
   const { name, bin, engines } = manifestIn(directory);
   const names = new Set([name, ...(text.match(/(?<=from ')@pact-journal\/[\w-]+/g) ?? [])]);
+  const first = name === '@pact-journal/journal-server' ? 'dev' : '--help';
   const commands = bin
-    ? `npm install --global ${name}   # needs Node ${engines.node}\npact-journal dev`
+    ? `npm install --global ${name}   # needs Node ${engines.node}\npact-journal ${first}`
     : `npm install ${[...names].join(' ')}`;
   writeFileSync(page, text.replace(/^# The packages are not on npm yet\.[^`]*/m, `${commands}\n`));
 }
