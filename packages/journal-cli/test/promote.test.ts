@@ -97,6 +97,24 @@ test('promote --commit moves the changes from the node to its virtual cluster', 
   expect(failureLine(await run(['promote', tried]))).toBe(`${tried} has no own changes`);
 });
 
+test('promote keeps the other attributes of an interface, and a value that a group would override', async () => {
+  const file = `
+vclusters.p = { nodes = "p[1-2]", network.eth0 = { dhcp4 = true, mtu = 9000 } }
+groups.first = { nodes = "p1", kernel."vm.a" = 2 }
+nodes.p1.kernel."vm.a" = 7
+`;
+  await done(['apply', '-', '--format', 'toml'], file);
+  await done(['set', 'network', 'eth0', 'mtu=1400', '--node', 'p1']);
+  expect(await done(['promote', 'p1'])).toContain('ip=dhcp mtu=1400');
+  await done(['promote', 'p1', '--commit']);
+  for (const node of ['p1', 'p2'])
+    expect(JSON.parse(await declares('--node', node, '--effective', '--json'))).toMatchObject({
+      kernel: { 'vm.a': '7' },
+      network: { eth0: 'ip=dhcp mtu=1400' },
+    });
+  expect(await declares('--node', 'p1')).not.toContain('eth0');
+});
+
 test('promote asks for each other value on a terminal', async () => {
   const [tried, , different] = await site('asked');
   const commit = ['promote', tried, '--commit'];

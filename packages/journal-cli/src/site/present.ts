@@ -9,6 +9,7 @@ import {
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { NewFiles } from '@pact-journal/site-config/internal/files';
 import {
+  nameOfKey,
   VARIABLES_FOLDER,
   type KnownContent,
   type Plan,
@@ -41,6 +42,17 @@ export const hasSites = (level: number): boolean => level >= RULES_FOR_SITES;
 export async function groupsOfNode(journal: JournalClient, node: ComputeNodeId): Promise<readonly string[]> {
   const groups = (await ifImplemented(journal.groups())).filter(({ nodes }) => nodes.includes(node));
   return groups.sort((a, b) => (a.order ?? 0) - (b.order ?? 0)).map(({ name }) => name);
+}
+
+/** Returns the keys that the groups of a node declare, by `nameOfKey`. */
+export async function groupKeysOf(journal: JournalClient, node: ComputeNodeId): Promise<ReadonlySet<string>> {
+  const groups = await groupsOfNode(journal, node);
+  const declarations = groups.length === 0 ? [] : await ifImplemented(journal.changes.groupValues());
+  return new Set(
+    declarations.flatMap(({ group, kind, item }) =>
+      group !== undefined && groups.includes(group) ? [nameOfKey(kind, item.key)] : [],
+    ),
+  );
 }
 
 /** Returns all that the caller can read. With a few `nodes`, returns only the scopes that they inherit from, unless a template needs more. */

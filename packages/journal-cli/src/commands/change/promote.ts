@@ -4,6 +4,7 @@ import {
   deltaSize,
   emptyDelta,
   formatScope,
+  inherits,
   scopeOfNodes,
   type ComputeNodeId,
   type StateDelta,
@@ -12,6 +13,13 @@ import {
 import type { JournalClient } from '@pact-journal/journal-client';
 import { Option, type Command } from 'commander';
 import { documentOf, toPactTables, writeDocument } from '@pact-journal/site-config/internal/files';
+import {
+  deltaFrom,
+  itemsIn,
+  mergedInterface,
+  nameOfKey,
+  storedInterface,
+} from '@pact-journal/site-config/internal/plan';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
@@ -28,6 +36,7 @@ import {
   type Conflict,
   type ConflictChoice,
 } from '../../promote/conflicts.ts';
+import { groupKeysOf } from '../../site/present.ts';
 
 interface PromoteFlags extends AuthorFlags {
   readonly commit?: boolean;
@@ -71,12 +80,16 @@ async function promote(
       `${node} belongs to no virtual cluster: assign it with "pact-journal node assign ${node} VCLUSTER"`,
     );
   const declaring = await declaredItems(journal);
-  const delta = declaring.get(formatScope({ Node: node }))?.items ?? emptyDelta();
-  if (deltaSize(delta) === 0) throw new CliError('refused', `${node} has no own changes`);
+  const own = declaring.get(formatScope({ Node: node }))?.items ?? emptyDelta();
+  if (deltaSize(own) === 0) throw new CliError('refused', `${node} has no own changes`);
   const members = new Set<ComputeNodeId>();
   for await (const { node_id } of journal.nodes({ vcluster_id: vcluster, deviating_only: false }))
     if (node_id !== node) members.add(node_id);
-  const conflicts = findConflicts(delta, declaring.values(), members);
+  const conflicts = findConflicts(own, declaring.values(), members);
+  const delta = withInterfacesOf(
+    declaring.get(formatScope({ VCluster: vcluster }))?.items ?? emptyDelta(),
+    own,
+  );
 
   if (flags.dryRun === true) return printPlan(context, vcluster, delta, conflicts);
   if (flags.commit !== true) {
@@ -92,10 +105,29 @@ async function promote(
     context.out.note(`after the approval, run this again: ${node} keeps its own values until then`);
     return;
   }
-  for (const [names, kept] of keysToUnset(node, delta, lost)) {
+  const ofGroups = await groupKeysOf(journal, node);
+  const moved = itemsIn(delta).filter(({ kind, item }) => !ofGroups.has(nameOfKey(kind, item.key)));
+  for (const { kind, item } of itemsIn(delta))
+    if (ofGroups.has(nameOfKey(kind, item.key)))
+      context.out.note(
+        `${kind} ${item.key}: ${node} keeps its own value, because one of its groups overrides the virtual cluster`,
+      );
+  for (const [names, kept] of keysToUnset(node, deltaFrom(moved), lost)) {
+    if (deltaSize(kept) === 0) continue;
     const unset = { ...entry, scope: scopeOfNodes(names), state_delta: kept };
     await commit(context, journal, unset);
   }
+}
+
+/** An interface that inherits has only some attributes, so the virtual cluster keeps its other ones. */
+function withInterfacesOf(vcluster: StateDelta, own: StateDelta): StateDelta {
+  const network = own.network.map((item) => {
+    const wider = vcluster.network.find(({ key }) => key === item.key);
+    return wider === undefined || item.value === null || !inherits(item.value)
+      ? item
+      : { ...item, value: storedInterface(mergedInterface(wider.value, item.value), inherits(wider.value)) };
+  });
+  return { ...own, network };
 }
 
 type Entry = ReturnType<typeof commitEntry>;
