@@ -1,9 +1,9 @@
 /** Applies sites to a real journal, and looks at what the nodes get. */
-import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { JournalClient } from '@pact-journal/journal-client';
-import { afterAll, beforeAll, describe, expect, onTestFinished, test } from 'vitest';
+import { afterAll, beforeAll, describe, expect, onTestFinished, test, vi } from 'vitest';
 import { startJournal, type RunningJournal } from './journal-process.ts';
 import { failureLine, runHere, type CliResult } from './run-cli.ts';
 
@@ -64,16 +64,50 @@ describe('apply', () => {
   test('prunes what was deleted from this site, and leaves what others have set', async () => {
     await done(
       'apply',
-      file('pruned.toml', '[nodes."n[4-5]".files."/etc/sudoers.d/vendor"]\ncontent = "vendor"\n'),
+      file(
+        'pruned.toml',
+        'name = "pruned"\n[nodes."n[4-5]".files."/etc/sudoers.d/vendor"]\ncontent = "vendor"\n',
+      ),
     );
     await done('apply', file('other.toml', '[nodes.n5.services]\nsshd = "enabled"\n'));
     await done('set kernel vm.manual 1 --node n4');
-    await done('apply --prune', file('pruned.toml', '[nodes.n4]\n'));
+    await done('apply --prune', file('pruned.toml', 'name = "pruned"\n[nodes.n4]\n'));
     expect([await booted('n4', 'files'), await booted('n5', 'files')]).toEqual([{}, {}]);
     expect([await booted('n4', 'kernel'), await booted('n5', 'services')]).toEqual([
       { 'vm.manual': '1' },
       { 'sshd.service': 'enabled' },
     ]);
+  });
+
+  test('prunes scopes that it no longer mentions for a name or a folder, but not for a plain file', async () => {
+    mkdirSync(join(folder, 'whole'));
+    const left = async (node: string, name: string, head: string, given = name): Promise<unknown> => {
+      for (const text of [`nodes.${node}.kernel."vm.a" = 1`, 'nodes.n9.kernel."vm.b" = 1']) {
+        file(name, `${head}\n${text}\n`);
+        await done('apply --prune', join(folder, given));
+      }
+      return booted(node, 'kernel');
+    };
+    expect(await left('n6', 'plain.toml', '')).toEqual({ 'vm.a': '1' });
+    await done('apply --prune', file('plain.toml', '[nodes.n6]\n'));
+    expect(await booted('n6', 'kernel')).toEqual({});
+    expect(await left('n7', 'named.toml', 'name = "named"')).toEqual({});
+    expect(await left('n8', 'whole/site.toml', '', 'whole')).toEqual({});
+  });
+
+  test('keeps the order of a group for which it has only values', async () => {
+    await done('group set ordered n12 --order 7');
+    await done('apply', file('ordered.toml', 'groups.ordered.kernel."vm.z" = 1\n'));
+    expect(JSON.parse(await done('group show ordered --json'))).toMatchObject({ order: 7 });
+  });
+
+  test('prunes only the groups whose nodes it has declared', async () => {
+    for (const name of ['hand', 'sorted']) await done(`group set ${name} n[13-14]`);
+    const groups = 'hand.kernel."vm.z" = 1\nsorted.order = 3\nlisted.nodes = "n13"\n';
+    await done('apply', file('groups.toml', `name = "groups"\n[groups]\n${groups}`));
+    const output = await done('apply --prune', file('groups.toml', 'name = "groups"\n'));
+    expect(output.match(/remove group \w+/gu)).toEqual(['remove group listed']);
+    expect(await booted('n13', 'kernel')).toEqual({});
   });
 
   test('a subscriber gets one update with the whole effect on its node, also after a long absence', async () => {
@@ -149,6 +183,25 @@ test('nodes with their own addresses follow the other attributes of their virtua
   expect(failureLine(await run('set network eth0 ip=10.0.0.[1-3]/22 --node a[1-2]'))).toContain(
     'has 3 addresses',
   );
+});
+
+test('edit stores only the edited attributes of an interface', async () => {
+  await done('node assign e[1-2] edited --create');
+  await run('set network eth0 --vcluster edited', 'mtu=9000 gateway=10.7.3.254');
+  await done('set network eth0 ip=10.7.0.[1-2]/22 --node e[1-2]');
+  onTestFinished(() => void vi.unstubAllEnvs());
+  for (const [node, script] of [
+    ['e1', 's/mtu=9000 //'],
+    ['e2', 's/10.7.0.2/10.7.0.9/'],
+  ] as const) {
+    vi.stubEnv('VISUAL', `sed -i '${script}'`);
+    await done(`edit --node ${node}`);
+  }
+  await done('set network eth0 gateway=10.7.3.1 --vcluster edited');
+  expect([await booted('e1', 'network'), await booted('e2', 'network')]).toEqual([
+    { eth0: 'gateway=10.7.3.1 ip=10.7.0.1/22' },
+    { eth0: 'mtu=9000 gateway=10.7.3.1 ip=10.7.0.9/22' },
+  ]);
 });
 
 describe('a value that a node would not get', () => {

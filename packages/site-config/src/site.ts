@@ -44,6 +44,8 @@ export interface SiteFile {
 export interface Site extends Pick<SiteFile, 'tables' | 'members'> {
   /** Marks the entries that `apply` commits, so that it can prune their values later. Standard input has none. */
   readonly id: string | undefined;
+  /** True for a folder, and for a site with a name. A plain file can be rewritten for other scopes, so it covers only those that it has. */
+  readonly isWhole?: boolean;
 }
 
 /** The names of the site file in a folder. */
@@ -83,7 +85,8 @@ export async function readSite(
       for (const doubt of doubtsAbout(delta, where)) context.out.warn(doubt);
       return { scope, where, delta };
     });
-    return { id: name === undefined ? idOfPath(path) : `site:${name}`, members, tables };
+    const id = name === undefined ? idOfPath(path) : `site:${name}`;
+    return { id, isWhole: name !== undefined || path !== given, members, tables };
   });
 }
 

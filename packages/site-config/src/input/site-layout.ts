@@ -10,9 +10,9 @@ import { fromPactTables } from './pact-tables.ts';
 /** The nodes of a virtual cluster or a group. */
 export interface SiteMembers {
   readonly scope: { readonly VCluster: string } | GroupScope;
-  /** The expanded host list. It can contain `@NAME`. Undefined if a group has only an order. */
+  /** The expanded host list. It can contain `@NAME`. Undefined if a group lists no nodes. */
   readonly nodes: readonly string[] | undefined;
-  /** For a group: its `order`, or else its position in the file, from 1. The higher one wins. */
+  /** For a group: its `order`, or else its position in the file, from 1, if it lists nodes. The higher one wins. */
   readonly order?: number;
   /** The file and the table, for messages. */
   readonly where: string;
@@ -71,7 +71,7 @@ export function layoutOf(site: unknown, file: string, { out }: InputContext): Si
             ? groupOf(key, table, where, at + 1, budget)
             : vclusterOf(key, table, where, budget);
         scopes.push({ scope: listed.scope, document, where });
-        if (listed.nodes !== undefined || listed.order !== undefined) members.push(listed);
+        if (listed.nodes !== undefined || part === 'groups') members.push(listed);
       }
     }
   }
@@ -95,12 +95,12 @@ function groupOf(
   position: number,
   budget: NodeBudget,
 ): SiteMembers & { readonly document: Table } {
-  const { nodes, order = position, ...document } = tableAt(table, where);
+  const { nodes, order = nodes === undefined ? undefined : position, ...document } = tableAt(table, where);
   const scope = { Group: groupName(name, where) };
   return {
     scope,
     nodes: nodesOf(nodes, `${where}: nodes`, budget),
-    order: Number(wholeNumber(order, `${where}: order`)),
+    ...(order === undefined ? {} : { order: Number(wholeNumber(order, `${where}: order`)) }),
     where,
     document,
   };

@@ -61,7 +61,7 @@ export class Inventory {
     return [...this.#groups].flatMap(([name, members]): readonly NodeGroup[] => {
       const present = this.#present.groups.find((group) => group.name === name);
       const nodes = this.#selected(name, members.where);
-      const order = withOrder ? (members.order ?? 0) : 0;
+      const order = withOrder ? (members.order ?? present?.order ?? 0) : 0;
       const isSame =
         foldNames(nodes) === foldNames(present?.nodes ?? []) &&
         (present === undefined || order === (present.order ?? 0));

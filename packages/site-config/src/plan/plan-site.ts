@@ -1,5 +1,5 @@
 /** Compares a site with a journal. After the plan is committed, the plan of the same site is empty. */
-import { DELTA_KINDS, deltaSize, emptyDelta } from '@pact-journal/journal-state';
+import { DELTA_KINDS, deltaSize, emptyDelta, formatScope } from '@pact-journal/journal-state';
 import type {
   ChangePart,
   Declaration,
@@ -18,11 +18,13 @@ import { wantedBy, type WantedScope } from './wanted.ts';
 export interface PlanOptions {
   /**
    * Also unsets the keys that the site lacks, if an earlier `apply` of this site has set them, or if the site has other keys of
-   * their kind in their scope.
+   * their kind in their scope. Only a whole site prunes scopes that it does not mention.
    */
   readonly prune: boolean;
   /** False below feature level 5. Interfaces then inherit nothing, and groups have no order. */
   readonly hasSites: boolean;
+  /** The groups whose nodes this site has set. `prune` removes no others. */
+  readonly ownGroups?: ReadonlySet<string>;
 }
 
 export function planSite(site: Site, present: Present, options: PlanOptions): Plan {
@@ -30,28 +32,23 @@ export function planSite(site: Site, present: Present, options: PlanOptions): Pl
   const wanted = wantedBy(site.tables, inventory);
   const declaring = byScope(present.declarations);
   const parts: ChangePart[] = [];
-  const dropped: NodeGroup[] = [];
   for (const [name, { scope }] of new Map<string, WantedScope | ScopeDeclarations>([
     ...wanted,
     ...declaring,
   ])) {
     const items = wanted.get(name)?.items ?? NO_ITEMS;
     const declared = declaring.get(name)?.declared ?? NO_DECLARATIONS;
-    const pruned = options.prune ? prunedKeys(items, declared, site.id) : [];
+    const isCovered = site.isWhole === true || wanted.has(name);
+    const pruned = options.prune && isCovered ? prunedKeys(items, declared, site.id) : [];
     const delta = deltaFrom([
       ...changedItems(items, declared, options.hasSites && scope !== 'Global'),
       ...pruned,
     ]);
     if (deltaSize(delta) > 0) parts.push({ scope, delta });
-    const isGone = !wanted.has(name) && pruned.length === declared.size;
-    if (
-      isGone &&
-      scope !== 'Global' &&
-      'Group' in scope &&
-      present.groups.some((group) => group.name === scope.Group)
-    )
-      dropped.push({ name: scope.Group, nodes: null });
   }
+  const dropped = (options.prune && site.isWhole === true ? present.groups : [])
+    .filter(({ name }) => options.ownGroups?.has(name) === true && !wanted.has(formatScope({ Group: name })))
+    .map(({ name }): NodeGroup => ({ name, nodes: null }));
   return { moves: inventory.moves(), groups: [...inventory.groups(options.hasSites), ...dropped], parts };
 }
 

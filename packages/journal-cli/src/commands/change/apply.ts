@@ -15,6 +15,7 @@ import { printPlanOrJson } from '../../output/plan.ts';
 import { counted } from '../../output/tables.ts';
 import { checkSteps, commitSteps, stepsOf } from '../../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omissions.ts';
+import { ownGroups } from '../../site/own-groups.ts';
 import { hasSites, levelOf, readPresent } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 
@@ -63,7 +64,11 @@ async function apply(
 ): Promise<void> {
   const { globals, out } = context;
   const [present, level] = await Promise.all([readPresent(journal), levelOf(journal)]);
-  const wanted = planSite(site, present, { prune: flags.prune === true, hasSites: hasSites(level) });
+  const wanted = planSite(site, present, {
+    prune: flags.prune === true,
+    hasSites: hasSites(level),
+    ...(flags.prune === true ? { ownGroups: await ownGroups(journal, site, present) } : {}),
+  });
   await checkNames(journal, wanted, flags);
   const rehearsal = await rehearseOn(journal, present, wanted, files);
   checkRehearsal(rehearsal, flags);

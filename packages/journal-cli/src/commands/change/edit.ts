@@ -8,6 +8,7 @@ import {
   DELTA_KINDS,
   deltaSize,
   formatScope,
+  isAttributes,
   type DeltaItem,
   type StateDelta,
 } from '@pact-journal/journal-state';
@@ -75,6 +76,27 @@ function runEditor(file: string): void {
     throw new CliError('failed', `the editor "${editor}" failed: set EDITOR. Nothing was committed`);
 }
 
+/** Returns a Modify of only the edited attributes, as `set` makes it, so that the scope still inherits the others. */
+function changedAttributes(item: DeltaItem): readonly DeltaItem[] {
+  const { action, previous, value } = item;
+  if (action !== 'Add' || value === null || !isAttributes(value) || !isAttributes(previous ?? value))
+    return [item];
+  const [before, after] = [attributesOf(previous ?? ''), attributesOf(value)];
+  // With `inherit`, the text says what the scope itself declares. An empty attribute hides a deleted one.
+  const edited = [...new Set([...after.keys(), ...before.keys()])]
+    .filter((name) => after.has('inherit') || after.get(name) !== before.get(name))
+    .map((name) => after.get(name) ?? `${name}=`);
+  return edited.length === 0 ? [] : [{ ...item, action: 'Modify', value: edited.join(' ') }];
+}
+
+/** Returns the text of each attribute by its name, with all its repeats. */
+function attributesOf(value: string): ReadonlyMap<string, string> {
+  const attributes = new Map<string, string>();
+  for (const [part, name = ''] of value.matchAll(/([^\s=]+)=\S*/gu))
+    attributes.set(name, `${attributes.get(name) ?? ''} ${part}`.trim());
+  return attributes;
+}
+
 /** Returns the items that lead from one configuration to the other, with the previous values. */
 function difference(before: StateDelta, after: StateDelta): StateDelta {
   const kinds = DELTA_KINDS.map((kind) => {
@@ -85,7 +107,9 @@ function difference(before: StateDelta, after: StateDelta): StateDelta {
     return [
       kind,
       [
-        ...changed.map((item) => ({ ...item, previous: old.get(item.key)?.value ?? null })),
+        ...changed
+          .map((item) => ({ ...item, previous: old.get(item.key)?.value ?? null }))
+          .flatMap((item) => (kind === 'network' ? changedAttributes(item) : [item])),
         ...removed.map(({ key, value }) => ({ action: 'Remove', key, previous: value, value: null })),
       ],
     ];
