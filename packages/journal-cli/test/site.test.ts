@@ -110,6 +110,17 @@ describe('apply', () => {
     expect(await booted('n13', 'kernel')).toEqual({});
   });
 
+  test('makes a value with a TTL permanent, also in an emergency', async () => {
+    const site = file('lasting.toml', 'nodes.n15.kernel."vm.t" = 1\n');
+    await done('set kernel vm.t 1 --node n15 --ttl 15m');
+    await run('emergency start --node n15 -m fans');
+    const sequence = String(await entryCount());
+    expect(await done('apply', site)).toContain(`committed ${sequence} `);
+    expect(JSON.parse(await done(`show ${sequence} --json`))).toMatchObject({ ttl_seconds: null });
+    expect(await done('blame --node n15 --json')).not.toContain('expires_at');
+    expect(await done('apply --plan', site)).toBe('nothing to change\n');
+  });
+
   test('a subscriber gets one update with the whole effect on its node, also after a long absence', async () => {
     const from = await entryCount();
     await done(

@@ -34,12 +34,20 @@ export interface Step {
   readonly commit: () => Promise<AssignReceipt>;
 }
 
-/** Returns one step, unless the plan is too large for an entry or the cluster is too old. */
-export function stepsOf(journal: JournalClient, plan: Plan, reason: Reason, level: number): readonly Step[] {
+/** Returns one step, unless the plan is too large for an entry or the cluster is too old. In an emergency, an ordinary entry would get a TTL. */
+export function stepsOf(
+  journal: JournalClient,
+  plan: Plan,
+  reason: Reason,
+  level: number,
+  isInEmergency = false,
+): readonly Step[] {
   return changesOf(plan).flatMap((change) => {
     const [only, ...others] = change.values;
     const isOrdinary =
-      change.groups.length + change.moves.length + others.length === 0 && only?.node_values === undefined;
+      !isInEmergency &&
+      change.groups.length + change.moves.length + others.length === 0 &&
+      only?.node_values === undefined;
     const hasGroupValues = change.values.some(({ scope }) => scope !== 'Global' && 'Group' in scope);
     return hasGroupValues || (hasSites(level) && !isOrdinary)
       ? [changeStep(journal, change, reason)]

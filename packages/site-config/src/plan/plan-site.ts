@@ -25,6 +25,8 @@ export interface PlanOptions {
   readonly hasSites: boolean;
   /** The groups whose nodes this site has set. `prune` removes no others. */
   readonly ownGroups?: ReadonlySet<string>;
+  /** The keys whose values have a TTL, each as its scope and its `nameOfKey`. The plan commits them again. */
+  readonly expiring?: ReadonlySet<string>;
 }
 
 export function planSite(site: Site, present: Present, options: PlanOptions): Plan {
@@ -41,7 +43,12 @@ export function planSite(site: Site, present: Present, options: PlanOptions): Pl
     const isCovered = site.isWhole === true || wanted.has(name);
     const pruned = options.prune && isCovered ? prunedKeys(items, declared, site.id) : [];
     const delta = deltaFrom([
-      ...changedItems(items, declared, options.hasSites && scope !== 'Global'),
+      ...changedItems(
+        items,
+        declared,
+        options.hasSites && scope !== 'Global',
+        (key) => options.expiring?.has(`${name} ${key}`) === true,
+      ),
       ...pruned,
     ]);
     if (deltaSize(delta) > 0) parts.push({ scope, delta });
@@ -61,6 +68,7 @@ function changedItems(
   items: WantedScope['items'],
   declared: ScopeDeclarations['declared'],
   canInherit: boolean,
+  expires: (name: string) => boolean,
 ): readonly KindItem[] {
   return [...items].flatMap(([name, { kind, item }]) => {
     const present = declared.get(name);
@@ -69,7 +77,9 @@ function changedItems(
     // A file gets its normal path, because nodes get no others.
     const key = kind === 'files' && item.action !== 'Unset' ? item.key : (present?.item.key ?? item.key);
     const stored = { ...item, key, value };
-    return isDeclared(stored, present) ? [] : [{ kind, item: stored }];
+    return isDeclared(stored, present) && (present === undefined || !expires(name))
+      ? []
+      : [{ kind, item: stored }];
   });
 }
 

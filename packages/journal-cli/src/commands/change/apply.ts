@@ -18,6 +18,7 @@ import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omission
 import { ownGroups } from '../../site/own-groups.ts';
 import { hasSites, levelOf, readPresent } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
+import { expiringKeys, touchesEmergency } from '../../site/temporary.ts';
 
 interface ApplyFlags extends AuthorFlags, CreateFlags, SiteFlags {
   readonly file?: string;
@@ -63,10 +64,15 @@ async function apply(
   flags: ApplyFlags,
 ): Promise<void> {
   const { globals, out } = context;
-  const [present, level] = await Promise.all([readPresent(journal), levelOf(journal)]);
+  const [present, level, expiring] = await Promise.all([
+    readPresent(journal),
+    levelOf(journal),
+    expiringKeys(journal),
+  ]);
   const wanted = planSite(site, present, {
     prune: flags.prune === true,
     hasSites: hasSites(level),
+    expiring,
     ...(flags.prune === true ? { ownGroups: await ownGroups(journal, site, present) } : {}),
   });
   await checkNames(journal, wanted, flags);
@@ -78,6 +84,7 @@ async function apply(
     rehearsal.plan,
     { author, message: flags.message, policyRef: site.id },
     level,
+    hasSites(level) && (await touchesEmergency(journal, wanted, present)),
   );
   const contents = await files.checked(journal);
   const isWaiting = await checkSteps(steps);
