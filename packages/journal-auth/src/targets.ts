@@ -161,8 +161,24 @@ export const ofEntry = (
   if (scope === undefined) return EVERYTHING;
   const of = parseEntryScope(scope, 'entry.scope');
   if (entry_type !== 'Rollback' || typeof parent !== 'number') return ofScope(of);
-  return [...ofScope(of), ...nodesIn(of).flatMap((id) => formerly(id, view, parent))];
+  const ids = nodesIn(of);
+  return [
+    ...ofScope(of),
+    ...ids.flatMap((id) => formerly(id, view, parent)),
+    ...formerGroups(ids, view, parent),
+  ];
 };
+
+/** A rollback also restores the values of groups that the nodes have left. These belong to the present nodes of each group. */
+const formerGroups = (
+  ids: readonly string[],
+  { changes }: JournalView,
+  parent: number,
+): readonly CallTarget[] =>
+  changes?.leftSince(parent, ids).flatMap((name) => {
+    const nodes = changes.nodesOf(name);
+    return nodes.length === 0 ? GLOBAL : several(nodes);
+  }) ?? [];
 
 /** Returns the scope of a pending change. A missing one contains no secret. */
 export const proposal = (

@@ -117,6 +117,7 @@ export interface NodeDrift {
 export interface ChangeView {
   reach(change: Change): readonly Scope[];
   nodesOf(group: string): readonly ComputeNodeId[];
+  leftSince(sequence: number, nodeIds: readonly ComputeNodeId[]): readonly string[];
   entries(from: number): Iterable<ConfigEntry>;
   effect(sequence: EntrySeq, scope: Scope, vclusterId?: VClusterId | null): StateDelta;
   inheritsAttributes(scope: Scope): boolean;

@@ -2,10 +2,12 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import {
+  appendChecked,
   emptyDelta,
   encodeCommand,
   JournalState,
   packParts,
+  parseNewEntry,
   parseStateDelta,
   RestoreBuilder,
   defaultPolicy,
@@ -78,6 +80,16 @@ function withGroups(): JournalState {
   return journal;
 }
 
+const guard = (journal: JournalState): CommandResult =>
+  run(journal, {
+    type: 'SetPolicy',
+    author: ada,
+    vcluster_id: 'guarded',
+    policy: { ...defaultPolicy('guarded'), two_person_approval: true },
+  });
+const append = (journal: JournalState, fields: object): CommandResult =>
+  run(journal, appendChecked(parseNewEntry({ author: ada, ...fields }, 'entry')));
+
 describe('groups', () => {
   test('override the virtual cluster in their order, and values follow the nodes of a group', () => {
     const journal = withGroups();
@@ -98,12 +110,7 @@ describe('groups', () => {
 
   test('need a second person if, and only if, they reach a virtual cluster that requires one', () => {
     const journal = withGroups();
-    run(journal, {
-      type: 'SetPolicy',
-      author: ada,
-      vcluster_id: 'guarded',
-      policy: { ...defaultPolicy('guarded'), two_person_approval: true },
-    });
+    guard(journal);
     expect(commit(journal, { values: [part({ Group: 'gpu' }, { 'a.c': '1' })] })).not.toHaveProperty(
       'pending',
     );
@@ -189,6 +196,60 @@ test('an interface inherits the attributes that it does not name, also later one
     wanted.replace('253', '254'),
   );
   expect(journal.effectiveItem({ Node: 'n2' }, 'network', 'eth0')?.value).toBe('ip=10.0.0.2/24');
+});
+
+test('a rollback of a node keeps the old inherited attributes, until a wider scope changes them', () => {
+  const journal = withGroups();
+  const set = (scope: ChangePart['scope'], eth0: string) =>
+    commit(journal, { values: [part(scope, { eth0 }, 'network')] });
+  const eth0 = (state = journal) => state.effectiveItem({ Node: 'n1' }, 'network', 'eth0')?.value;
+  set({ VCluster: 'open' }, 'gateway=10.0.0.254');
+  set({ Node: 'n1' }, 'ip=10.0.0.1/24 inherit=yes');
+  set({ VCluster: 'open' }, 'gateway=10.0.0.253');
+  append(journal, { entry_type: 'Rollback', parent: 2, scope: { Node: 'n1' } });
+  expect([eth0(), eth0(restored(journal))]).toEqual(Array(2).fill('gateway=10.0.0.254 ip=10.0.0.1/24'));
+  set({ VCluster: 'open' }, 'gateway=10.0.0.252');
+  expect([eth0(), eth0(restored(journal))]).toEqual(Array(2).fill('gateway=10.0.0.252 ip=10.0.0.1/24'));
+  const at = (sequence: number) => journal.effectiveConfigAt({ Node: 'n1' }, sequence as EntrySeq).network;
+  expect(plain(at(4))).toEqual({ eth0: 'gateway=10.0.0.254 ip=10.0.0.1/24' });
+
+  const network = [{ action: 'Modify', key: 'eth0', value: 'mtu=1', previous: 'ip=10.0.0.1/24 inherit=yes' }];
+  const state_delta = parseStateDelta({ network });
+  expect(append(journal, { entry_type: 'Commit', scope: { Node: 'n1' }, state_delta })).toHaveProperty(
+    'sequence',
+  );
+});
+
+test('a request for the nodes of a group is refused if they have changed since', () => {
+  const journal = withGroups();
+  guard(journal);
+  for (const other of ['n1', 'n2'])
+    run(journal, { type: 'SetGroup', author: ada, name: 'gpu', node_ids: [other, 'n3'] });
+  const approve = (pending: number) =>
+    run(journal, {
+      type: 'DecideApproval',
+      approver: bob,
+      decision: 'approved',
+      pending: pending as EntrySeq,
+    });
+  approve(2);
+  expect(approve(3)).toMatchObject({ code: 'nodeChanged' });
+  expect(journal.changes.nodesOf('gpu')).toEqual(['n1', 'n3']);
+});
+
+test('a group without values needs a second person only if a template could read it', () => {
+  const journal = withGroups();
+  guard(journal);
+  const setGroup = (name: string) => run(journal, { type: 'SetGroup', author: ada, name, node_ids: ['n3'] });
+  expect(setGroup('first')).not.toHaveProperty('pending');
+  const spec = { template: true, syntax: 'liquid' };
+  const state_delta = parseStateDelta({
+    files: [{ action: 'Add', key: '/etc/groups', value: 'sha256:1', spec }],
+  });
+  expect(commit(journal, { values: [{ scope: { VCluster: 'open' }, state_delta }] })).toHaveProperty(
+    'sequence',
+  );
+  expect(setGroup('second')).toMatchObject({ pending: true });
 });
 
 describe('any history of changes', () => {

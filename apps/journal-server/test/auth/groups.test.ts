@@ -82,6 +82,20 @@ it('an operator reads their own part of a change, and nothing of other virtual c
   expect(readFileSync(join(folder, 'all/files/groups/foreign/etc/key'), 'utf8')).toBe('hidden');
 });
 
+it('a rollback does not bring back the values of a group that now belongs to others', async () => {
+  const before = /\d+/u.exec(await done('admin', 'set kernel vm.h 1 --group both'))?.[0] ?? '';
+  await done('admin', 'group set both c1');
+  expect(await refused('open', `rollback --node o1 --to ${before}`)).toContain('c1');
+  await done('admin', 'group set both o1,c1');
+});
+
+it('undoing the removal of a node puts it back into its groups', async () => {
+  await done('admin', 'node remove o2 -m mistake');
+  const { sequence } = JSON.parse(await done('admin', 'log -n 1 --json')) as { sequence: number };
+  await done('admin', `rollback --change ${String(sequence)}`);
+  expect(await done('admin', 'group show own')).toContain('o[1-2]');
+});
+
 it('one approval covers a whole site, by a person who has rights wherever it has an effect', async () => {
   await done('admin', 'policy set closed --set two_person_approval=true');
   const asked = await done(

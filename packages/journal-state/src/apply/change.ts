@@ -74,10 +74,12 @@ export function checkChange(tables: Tables, author: Identity, change: Change, as
       if (move.to !== null && tables.policies.twoPersons.has(move.to)) checkLasting(tables, id);
     }
   for (const { name } of asked === undefined ? [] : change.groups)
-    if ((tables.scopes.groups.get(name)?.version ?? -1) > (asked ?? 0))
+    if (
+      Math.max(tables.scopes.groups.get(name)?.version ?? -1, tables.groups.at(name).sequence) > (asked ?? 0)
+    )
       throw new JournalStateError(
         'nodeChanged',
-        `pending: the values of group ${name} have changed since; ask for it again`,
+        `pending: the nodes or values of group ${name} have changed since; ask for it again`,
       );
   if (
     change.undoes !== undefined &&

@@ -2,6 +2,7 @@
 import { JournalStateError } from '../errors.ts';
 import { GROUPS_MAX } from '../limits.ts';
 import { foldNames } from '../parse/fold-names.ts';
+import { wantsApproval } from '../query/changes.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { JournalCommand, NodeGroup } from '../types.ts';
 import { appendSpecial } from './append.ts';
@@ -25,14 +26,13 @@ export function setGroup(tables: Tables, command: SetGroup): Appended | { readon
   const group: NodeGroup = { name, nodes };
   const words = `group ${name}${nodes === null ? ' removed' : `: ${shortened(foldNames(nodes))}`}`;
   const text = message === undefined ? words : `${words}: ${message}`;
-  // The nodes get other values, so this is a change of their configuration.
-  if (tables.scopes.groups.get(name)?.allCells().length)
-    return commitChange(tables, {
-      author,
-      change: { groups: [group], moves: [], values: [] },
-      message: text,
-      type: 'CommitChange',
-    });
+  const change = { groups: [group], moves: [], values: [] };
+  // The nodes get other values, or other output of a template, so this is a change of their configuration.
+  if (
+    tables.scopes.groups.get(name)?.allCells().length ||
+    (wantsApproval(tables, change) && hasLiquid(tables))
+  )
+    return commitChange(tables, { author, change, message: text, type: 'CommitChange' });
   return appendSpecial(
     tables,
     {
@@ -49,6 +49,15 @@ export function setGroup(tables: Tables, command: SetGroup): Appended | { readon
     { group },
   );
 }
+
+/** A Liquid template can read the groups of nodes. */
+const hasLiquid = ({ scopes }: Tables): boolean =>
+  [...scopes.keys.all('files')].some(({ cells }) =>
+    cells.some(
+      ({ declared }) =>
+        declared?.spec !== undefined && 'syntax' in declared.spec && declared.spec.syntax === 'liquid',
+    ),
+  );
 
 const shortened = (text: string): string =>
   text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}...` : text;

@@ -31,6 +31,9 @@ function checkScope(tables: Tables, scope: Scope, state_delta: StateDelta, where
       const of = tables.scopes.keys.find(kind, item.key);
       const present = of === undefined ? undefined : resolveKey(layers, of);
       if (present === undefined || present === null || isAsBefore(item, present)) continue;
+      // A client can also name the stored text of an interface that inherits.
+      const stored = of && layers.findLast((layer) => layer.cell(of)?.declared)?.cell(of)?.declared;
+      if (stored && isAsBefore(item, stored)) continue;
       const field = item.if_missing === true ? 'if_missing' : 'previous';
       const path = `entry.state_delta.${kind}[${String(at)}].${field}`;
       const what = `${path}: ${where}${difference(tables, item, present)}`;

@@ -21,7 +21,10 @@ import { partsOf } from './change-parts.ts';
 import type { Layer, LayerScope } from './layer.ts';
 import { layersOf, type LayerTables } from './layers-of.ts';
 import {
+  coveredBy,
   declaredBy,
+  isPartial,
+  overriding,
   rememberKept,
   resolveKey,
   resolveKeyAt,
@@ -29,7 +32,6 @@ import {
   VersionReader,
 } from './resolve.ts';
 import type { ScopeTable } from './scopes.ts';
-
 
 /** The fields of an entry that affect the configuration. */
 export type FoldEntry = Pick<
@@ -145,7 +147,9 @@ export class ConfigFold {
       const narrower: Layer | undefined =
         isKept && scope !== layer.scope ? this.#scopes.find(scope) : undefined;
       if (narrower === undefined || !this.#widerLayers(narrower.scope, version.seq).includes(layer)) continue;
-      narrower.set(of, { seq: version.seq, setBy: UNSET }, undefined);
+      const cell = narrower.cell(of);
+      const own = cell && coveredBy(cell.setBy, cell);
+      narrower.set(of, { seq: version.seq, setBy: own?.set_by ?? UNSET }, own);
       narrower.version = version.seq;
     }
   }
@@ -162,7 +166,7 @@ export class ConfigFold {
       for (const cell of layer.allCells())
         if (cell.seq > target && isRestored(cell.of))
           this.#restore(layer, cell, target, entry.sequence, reader);
-      this.#keep(lost(layer.scope, entry.sequence), entry, layer);
+      this.#keep(lost(layer.scope, entry.sequence), entry, layer, reader);
     }
   }
 
@@ -182,15 +186,29 @@ export class ConfigFold {
   }
 
   /** If wider scopes have changed since the target, the rolled back scope keeps the old values. */
-  #keep(lost: readonly LostValue[], entry: FoldEntry, layer: Layer): void {
+  #keep(lost: readonly LostValue[], entry: FoldEntry, layer: Layer, reader: VersionReader): void {
     const isKept = entry.keeps_until_changed === true;
     for (const { of, wanted } of lost) {
-      if (layer.cell(of)?.isUnset === false) continue;
+      const own = layer.cell(of);
+      if (own?.isUnset === false) {
+        if (isKept) this.#keepAttributes(own, wanted, entry.sequence, layer, reader);
+        continue;
+      }
       const setBy = wanted?.set_by ?? entry.sequence;
       this.#set(layer, of, { seq: entry.sequence, setBy, isKept }, wanted ?? null);
       const cell = layer.cell(of);
       if (cell !== undefined && (of.kind === 'network' || this.#entries.isChange(setBy))) rememberKept(cell);
     }
+  }
+
+  /** An interface that inherits also keeps its old attributes, unless it ends with a TTL. */
+  #keepAttributes(cell: KeyCell, wider: Declared, seq: EntrySeq, layer: Layer, reader: VersionReader): void {
+    const { of, declared: own } = cell;
+    if (!own || !isPartial(of, own) || reader.hasTtl(own.set_by)) return;
+    const wanted = overriding(wider, own);
+    if (sameDeclared(wanted, resolveKey(layersOf(this.#tables, layer.scope), of))) return;
+    this.#set(layer, of, { seq, setBy: seq, isKept: true }, wanted);
+    rememberKept(cell, own);
   }
 
   /**
@@ -249,7 +267,9 @@ export class ConfigFold {
           const cell = layer.cell(of);
           if (cell === undefined || cell.setBy !== expired) continue;
           const standing = this.#newestStanding(cell);
-          const previous = this.#hasEnded(standing, cell, layer, entry.sequence) ? undefined : standing;
+          const covered = standing && coveredBy(standing.setBy, cell);
+          const uncovered = covered && { seq: covered.set_by, setBy: covered.set_by, isKept: false };
+          const previous = this.#hasEnded(standing, cell, layer, entry.sequence) ? uncovered : standing;
           const { setBy, isKept = false } = previous ?? { setBy: UNSET };
           this.#set(layer, of, { seq: entry.sequence, setBy, isKept }, reader.read(cell, previous));
         }

@@ -32,6 +32,10 @@ export class KeyTable {
     return this.#kinds[kind].get(key);
   }
 
+  all(kind: DeltaKind): Iterable<ConfigKey> {
+    return this.#kinds[kind].values();
+  }
+
   /** Returns the keys that mean the same as this one but are spelled differently, the canonical one first. */
   otherSpellings(kind: DeltaKind, key: string): readonly ConfigKey[] {
     const canonical = canonicalKey(kind, key);

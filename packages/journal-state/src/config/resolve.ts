@@ -5,6 +5,7 @@ import { EMPTY_DELTA } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { ConfigEntry, DeltaItem, EntrySeq, StateDelta } from '../types.ts';
+import type { EffectiveItem } from '../view.ts';
 import { UNSET } from './cell.ts';
 import type { ConfigKey, Declared, KeyCell, KeyVersion } from './cell.ts';
 import { deltaIn } from './change-parts.ts';
@@ -36,26 +37,47 @@ export class VersionReader {
   read(cell: KeyCell, version: KeyVersion | undefined): Declared {
     if (version === undefined || version.setBy === UNSET) return undefined;
     if (version.seq === cell.seq) return cell.declared;
-    const kept = version.isKept === true ? keptValues.get(cell)?.get(version.setBy) : undefined;
+    const kept = version.isKept === true ? keptValues.get(cell)?.get(version.setBy)?.kept : undefined;
     if (kept !== undefined) return kept;
     const item = indexItems(this.#deltaOf(version.setBy, cell)).get(`${cell.of.kind}/${cell.of.key}`);
     // If a rollback removes a key that a wider scope declares, there is no item for it.
     return item === undefined ? null : declaredBy(item, entrySeq(version.setBy));
   }
 
-  #deltaOf(sequence: number, { scope }: KeyCell): StateDelta {
+  hasTtl(sequence: number): boolean {
+    return this.#entry(sequence).ttl_seconds !== null;
+  }
+
+  #entry(sequence: number): ConfigEntry {
     const entry = this.#read.get(sequence) ?? this.#entries.get(sequence);
     this.#read.set(sequence, entry);
+    return entry;
+  }
+
+  #deltaOf(sequence: number, { scope }: KeyCell): StateDelta {
+    const entry = this.#entry(sequence);
     if (entry.entry_type === 'Rollback') return EMPTY_DELTA;
     return (entry.change === undefined ? entry.state_delta : deltaIn(entry.change, scope)) ?? EMPTY_DELTA;
   }
 }
 
 /** The values that cells keep for a wider scope, by the entry that set them. That entry alone does not show which scope it was. */
-const keptValues = new WeakMap<KeyCell, Map<number, Declared>>();
+const keptValues = new WeakMap<KeyCell, Map<number, KeptValue>>();
 
-export function rememberKept(cell: KeyCell): void {
-  keptValues.set(cell, (keptValues.get(cell) ?? new Map<number, Declared>()).set(cell.setBy, cell.declared));
+interface KeptValue {
+  readonly kept: Declared;
+  /** The scope's own declaration, which returns when the keeping ends. */
+  readonly covered: EffectiveItem | undefined;
+}
+
+export function rememberKept(cell: KeyCell, covered?: EffectiveItem): void {
+  const values = keptValues.get(cell) ?? new Map<number, KeptValue>();
+  keptValues.set(cell, values.set(cell.setBy, { kept: cell.declared, covered }));
+}
+
+/** Returns the interface that inherits, if the rollback `sequence` has kept old attributes in its place. */
+export function coveredBy(sequence: number, cell: KeyCell): EffectiveItem | undefined {
+  return keptValues.get(cell)?.get(sequence)?.covered;
 }
 
 const indexes = new WeakMap<StateDelta, ReadonlyMap<string, DeltaItem>>();
@@ -112,7 +134,7 @@ export function resolveKeyAt(
   return undefined;
 }
 
-const isPartial = ({ kind }: ConfigKey, declared: Declared): boolean =>
+export const isPartial = ({ kind }: ConfigKey, declared: Declared): boolean =>
   kind === 'network' && inherits(declared?.value);
 
 /** Returns the interface in effect if a scope declares `own`, and the wider scopes give it `wider`. */

@@ -38,6 +38,10 @@ export class LargeMap<Key, Value extends object | number | boolean> {
     (this.#closedWith(key) ?? this.#open).set(key, value);
   }
 
+  *values(): Generator<Value, void, undefined> {
+    for (const part of [...this.#closed, this.#open]) yield* part.values();
+  }
+
   delete(key: Key): void {
     if (!this.#open.delete(key)) this.#closedWith(key)?.delete(key);
   }

@@ -83,7 +83,7 @@ export function inverseOf(tables: Tables, undoes: EntrySeq): Change {
     );
     return { scope, delta: restored };
   });
-  const groups = change.groups.map(({ name }) => {
+  const groups = tables.groups.setBy(undoes).map((name) => {
     const { nodes, order } = tables.groups.at(name, before);
     return { name, nodes: nodes.length === 0 ? null : nodes, order };
   });
@@ -163,6 +163,16 @@ export class ChangeQueries {
   /** Returns the nodes of a group, or none. */
   nodesOf(group: string): readonly ComputeNodeId[] {
     return this.#tables.groups.get(group) ?? [];
+  }
+
+  /** Returns the groups with values that some of these nodes have left since an entry. */
+  leftSince(sequence: number, nodeIds: readonly ComputeNodeId[]): readonly string[] {
+    const { groups, scopes } = this.#tables;
+    return [...scopes.groups.keys()].filter((name) => {
+      if (groups.at(name).sequence <= sequence) return false;
+      const [then, now] = [new Set(groups.at(name, sequence).nodes), new Set(groups.get(name))];
+      return nodeIds.some((id) => then.has(id) && !now.has(id));
+    });
   }
 
   /** Returns what the groups declare, sorted by their names. */

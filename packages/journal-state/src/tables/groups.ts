@@ -43,6 +43,11 @@ export class GroupTable {
     );
   }
 
+  /** Returns the groups that an entry has set, or has taken removed nodes from, sorted by name. */
+  setBy(sequence: number): readonly string[] {
+    return [...this.#versions.keys()].filter((name) => this.at(name, sequence).sequence === sequence).sort();
+  }
+
   /** Returns all groups, sorted by name. */
   all(): readonly (NodeGroup & { readonly nodes: readonly ComputeNodeId[] })[] {
     return Array.from(this.#present.values(), ({ name, nodes, order }) =>
