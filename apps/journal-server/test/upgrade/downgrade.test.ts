@@ -1,5 +1,6 @@
 /** Holds the feature level of a real release, goes back to that release, and is refused once the level has risen. */
-import { rmSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { MEMBERS, MixedCluster, PATIENCE } from './support/mixed-cluster.ts';
 import { loadRelease, present } from './support/programs.ts';
@@ -72,6 +73,14 @@ test('the level waits for the last member, and then the release is refused with 
   expect((await mixed.run(present, inGroup, first)).stderr).toContain(
     `needs feature level 5 to commit a change of several scopes, or of a group, but has level ${String(release.level)}: upgrade member ${String(last)}`,
   );
+  // Below this level a site takes several entries. None is committed if a later one would be refused.
+  const site = join(mixed.cluster.node(first).place.dataDir, '..', 'link.toml');
+  writeFileSync(site, 'vclusters.c.kernel."vm.a" = 5\nnodes.n3.files."/etc/l".link = "/x"\n');
+  expect(await mixed.run(present, ['apply', site, '--create'], first)).toMatchObject({
+    code: 4,
+    stdout: expect.not.stringContaining('committed') as string,
+    stderr: expect.stringContaining('needs feature level 5') as string,
+  });
   expect(await mixed.done(present, ['status'])).toContain(
     `feature level  ${String(release.level)}; waits for member ${String(last)}\n`,
   );

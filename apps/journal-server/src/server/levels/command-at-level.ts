@@ -33,7 +33,7 @@ export function commandAtLevel(
   members: () => readonly MemberLevel[],
 ): CommandEnvelope {
   if (level === RULES_NEWEST) return { ...envelope, rules: level };
-  requireLevel(RULES_FOR_SITES, level, addedInVersion5(envelope.command), members);
+  checkSiteLevel(envelope.command, level, members);
   if (level > SECOND_LEVEL) return { ...envelope, rules: level };
   if (level > FIRST_LEVEL) return { ...withStoredSpellings(envelope, journal), rules: level };
   const { caller: _unknownThere, command, ...rest } = envelope;
@@ -52,8 +52,16 @@ export function checkForFirstLeader(command: JournalCommand, members: () => read
   checkFirstLevel(byNode(command), members);
 }
 
+export function checkSiteLevel(
+  command: JournalCommand,
+  level: number,
+  members: () => readonly MemberLevel[],
+): void {
+  requireLevel(RULES_FOR_SITES, level, addedInVersion5(command), members);
+}
+
 function checkFirstLevel(command: JournalCommand, members: () => readonly MemberLevel[]): void {
-  requireLevel(RULES_FOR_SITES, FIRST_LEVEL, addedInVersion5(command), members);
+  checkSiteLevel(command, FIRST_LEVEL, members);
   requireLevel(SECOND_LEVEL, FIRST_LEVEL, featureOfSecondLevel(command), members);
 }
 

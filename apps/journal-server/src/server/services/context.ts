@@ -2,7 +2,7 @@ import { status } from '@grpc/grpc-js';
 import type { Access } from '@pact-journal/journal-auth/internal/auth';
 import type { Logger } from '../lifecycle/log.ts';
 import { identityFromWire, type config } from '@pact-journal/journal-proto';
-import type { Author, Identity, JournalState, Timestamp } from '@pact-journal/journal-state';
+import type { Author, Identity, JournalCommand, JournalState, Timestamp } from '@pact-journal/journal-state';
 import type { OverlayManager } from '@pact-journal/overlay-builder';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { RpcHost } from '../rpc/rpc.ts';
@@ -17,6 +17,8 @@ export interface ServiceContext {
   /** Returns the present state of this member. Call it for each use, because a snapshot can replace the state. */
   readonly journal: () => JournalState;
   readonly overlays: OverlayManager;
+  /** Throws `RpcError` if the command needs a higher feature level for a site. */
+  readonly checkLevel: (command: JournalCommand) => void;
   /** Returns the time of the journal. */
   readonly now: () => Timestamp;
 }

@@ -133,6 +133,7 @@ export function queryService(context: ServiceContext, forms: ClientForms): Servi
       forms.noteEntry(call, request.isFirstRelease);
       const now = state();
       const entry = parseNewEntry(fromJson(request.entry, 'entry'), 'entry');
+      context.checkLevel({ type: 'AppendEntry', entry });
       const steps = previewSteps(now, request.replace ? now.replacingEntry(entry) : entry);
       const { delta, nodes, ...preview } = await runWithPauses(steps);
       const changes = nodes.map((change) => ({ ...change, delta: toJson(change.delta) }));

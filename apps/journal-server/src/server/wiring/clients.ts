@@ -1,10 +1,11 @@
 /** Creates what callers reach: enrollment, the client port and the console. */
-import type { Timestamp } from '@pact-journal/journal-state';
+import type { JournalCommand, Timestamp } from '@pact-journal/journal-state';
 import { Access } from '@pact-journal/journal-auth/internal/auth';
 import type { Alarm } from '../alarms/alarms.ts';
 import { Console } from '../console/console.ts';
 import { createEnrollment, type EnrollmentParts } from '../enrollment/enrollment.ts';
 import { AUTH_DISCOVERY_PATH, authDiscovery } from '../health/endpoints.ts';
+import { checkSiteLevel } from '../levels/command-at-level.ts';
 import { clientPlaces } from '../rpc/port-limits.ts';
 import { createClientPort, type ClientPort } from '../rpc/client-port.ts';
 import type { JournalMachine } from '../raft/journal-machine.ts';
@@ -67,7 +68,10 @@ export function createClients(options: PartsOptions, served: Served): Clients {
     tracing,
     requestSizeBytesMax: maxMessageSize,
   });
-  const context = { log, rpc, access, writer, journal, overlays: overlays.manager, now };
+  const checkLevel = (command: JournalCommand): void => {
+    checkSiteLevel(command, group.level.levels.current, () => group.level.members());
+  };
+  const context = { log, rpc, access, writer, checkLevel, journal, overlays: overlays.manager, now };
   const clientPort = createClientPort({
     context,
     control: createControl(options, served),
