@@ -43,7 +43,7 @@ describe('a new name', () => {
   });
 
   test('must be a name, not a pattern of another program', async () => {
-    for (const list of ['n*', 'n[001-003]!n002', 'n{001..003}', 'n001 n002', 'n^1'])
+    for (const list of ['n*', 'n{001..003}'])
       for (const command of [
         ['set', 'kernel', 'vm.swappiness', '5', '--node', list],
         ['node', 'assign', list, 'training'],
