@@ -6,6 +6,7 @@ import { buildBundle } from './bundle.ts';
 export default defineConfig({
   ...libraryOptions({
     'internal-quick': 'src/quick.ts',
+    bin: 'src/bin.ts',
     index: 'src/index.ts',
     'internal-commands': 'src/internal/commands.ts',
     'internal-program': 'src/internal/program.ts',

@@ -320,7 +320,7 @@ export async function dryRun() {
   writeFileSync(join(alone, 'package.json'), '{}');
   const install = [npm, ...noScripts, ...quiet, '@pact-journal/journal-cli'];
   check('npm installs journal-cli alone', process.execPath, install, { cwd: alone });
-  check('journal-cli works alone, and has all commands with the server', all[24], ['server.mjs', 'cli.mjs'], {
+  check('journal-cli works alone, and has all commands with the server', all[24], ['server.mjs', 'cli.ts'], {
     cwd: project,
     env: { ...env, CLI_PROJECT: alone },
   });

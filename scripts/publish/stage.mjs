@@ -78,7 +78,7 @@ function linkToRepository(directory, path) {
 function installFromRegistry(directory) {
   const page = join(directory, 'README.md');
   const text = readFileSync(page, 'utf8');
-  const { name, bin, engines } = manifestIn(directory);
+  const { name, publishConfig, bin = publishConfig?.bin, engines } = manifestIn(directory);
   const names = new Set([name, ...(text.match(/(?<=from ')@pact-journal\/[\w-]+/g) ?? [])]);
   const first = name === '@pact-journal/journal-server' ? 'dev' : '--help';
   const commands = bin

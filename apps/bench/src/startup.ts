@@ -10,7 +10,7 @@ import { startJournal } from './commit/journal.ts';
 import { readOptions } from './options.ts';
 import { median, print, round, type BenchReport } from './report.ts';
 
-const BUILT = join(import.meta.dirname, '../../../packages/journal-cli/bin/pact-journal.js');
+const BUILT = join(import.meta.dirname, '../../../packages/journal-cli/dist/bin.js');
 /** Node cannot read the CPU time of a child process, so bash measures it. */
 const TIMED = 'TIMEFORMAT="%3R %3U %3S"; { time "$@" >/dev/null 2>&3; } 3>&2 2>&1';
 

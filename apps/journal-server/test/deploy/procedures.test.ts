@@ -170,6 +170,15 @@ test('A disk is full', async () => {
   await commit('third');
 });
 
+test('A member is cut off', async () => {
+  const check = follow('A member is cut off');
+  for (const id of [1, 2]) site.kill(id);
+  expect(await alarm('noLeader', 3)).toContain('"A member is cut off"');
+  await expect(site.runOn(3, ...check)).rejects.toThrow(`does not respond at ${site.address(1)}:9444`);
+  await Promise.all([1, 2].map((machine) => site.runOn(machine, 'systemctl start pact-journal')));
+  await healthy(1, 2, 3);
+});
+
 test('A member is dead', async () => {
   site.kill(3);
   const [certificate = '', ...join] = follow('A member is dead');
@@ -218,15 +227,6 @@ test('A member has a new address', async () => {
   await site.runOn(5, ...move);
   await healthy(1, 2, 3);
   expect((await cli('member', 'list')).stdout).toContain(`${site.address(5)}:9443`);
-});
-
-test('A member is cut off', async () => {
-  const check = follow('A member is cut off');
-  for (const id of [1, 2]) site.kill(id);
-  expect(await alarm('noLeader', 3)).toContain('"A member is cut off"');
-  await expect(site.runOn(3, ...check)).rejects.toThrow(`does not respond at ${site.address(1)}:9444`);
-  await Promise.all([1, 5].map((machine) => site.runOn(machine, 'systemctl start pact-journal')));
-  await healthy(1, 2, 3);
 });
 
 test('Most members are lost', async () => {

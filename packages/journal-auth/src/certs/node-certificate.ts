@@ -2,7 +2,15 @@
  * Issues certificates to compute nodes. After a power cut, thousands of nodes need one at the same time. With
  * @peculiar/x509, each takes 12 ms of processor time, and here 0.5 ms. So this file writes the DER itself.
  */
-import { createHash, createPrivateKey, createPublicKey, randomBytes, sign, verify, X509Certificate } from 'node:crypto';
+import {
+  createHash,
+  createPrivateKey,
+  createPublicKey,
+  randomBytes,
+  sign,
+  verify,
+  X509Certificate,
+} from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
 import { der, readDer, TAG, type DerValue } from './der.ts';
 

@@ -73,7 +73,7 @@ export const anyMessage: fc.Arbitrary<Message> = record<Omit<Message, 'responses
 /** Converts a message to the type of the generated code. */
 export function toGenerated(message: Message): GeneratedMessage {
   return {
-    type: messageTypeNumbers[message.type] as GeneratedMessage['type'],
+    type: messageTypeNumbers[message.type],
     to: message.to,
     from: message.from,
     term: message.term,

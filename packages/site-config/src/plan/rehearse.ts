@@ -1,5 +1,9 @@
 /** Tries a plan on a draft of the journal, and translates the result to boot files as a member would. */
-import { ArchiveCheck, parseInterface, type OmittedItem } from '@pact-journal/boot-files/internal/translation';
+import {
+  ArchiveCheck,
+  parseInterface,
+  type OmittedItem,
+} from '@pact-journal/boot-files/internal/translation';
 import { foldNames, formatScope, NO_VCLUSTER, nodesIn } from '@pact-journal/journal-state';
 import type {
   ChangePart,

@@ -1,12 +1,13 @@
 /** Tries journal-cli in the project CLI_PROJECT, which has nothing else, and in this project, which has the server too. */
 import { equal, match } from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
+import { spawnSync, type SpawnSyncReturns } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
 
-const alone = process.env.CLI_PROJECT;
+const alone = process.env['CLI_PROJECT'] ?? '';
 const env = { ...process.env, XDG_CACHE_HOME: join(alone, 'cache') };
-const run = (program, ...args) => spawnSync(process.execPath, [program, ...args], { env, encoding: 'utf8' });
+const run = (program: string, ...args: string[]): SpawnSyncReturns<string> =>
+  spawnSync(process.execPath, [program, ...args], { env, encoding: 'utf8' });
 
 for (const name of ['@pact-journal/journal-server', '@aws-sdk'])
   equal(existsSync(join(alone, 'node_modules', name)), false, `journal-cli has installed ${name}`);
@@ -16,8 +17,8 @@ match(run(command, 'boot', 'n1', '--vcluster', 'ml').stdout, /vm\.swappiness = 1
 match(run(command, 'wal').stderr, /needs the server/);
 
 // npm links one of these two as the command.
-for (const name of ['journal-cli', 'journal-server']) {
-  const program = `node_modules/@pact-journal/${name}/bin/pact-journal.js`;
+for (const file of ['journal-cli/dist/bin.js', 'journal-server/bin/pact-journal.js']) {
+  const program = `node_modules/@pact-journal/${file}`;
   match(run(program, 'wal', '--help').stdout, /Usage: pact-journal wal/);
   match(run(program, 'status').stdout, /^leader +member 1$/m);
 }
