@@ -117,6 +117,8 @@ test('three empty machines become a secured cluster', async () => {
   const firstBoot = printedCommands(SET_UP, '5. On your own machine: the first boot');
   expect(await vi.waitFor(() => site.run('set -e', ...firstBoot), WAIT)).toContain('vm.swappiness = 10');
   await boots();
+  for (const id of [1, 2, 3])
+    expect(readFileSync(site.path(id, 'log'), 'utf8')).not.toContain('roleInsufficient');
 });
 
 test('A certificate has expired', async () => {

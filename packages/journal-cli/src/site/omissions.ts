@@ -100,6 +100,8 @@ export async function warnAboutNode(
   node: ComputeNodeId,
   isComplete = false,
 ): Promise<void> {
+  // A compute node cannot read groups, and the server would log the refusal.
+  if (context.globals.tls?.cert !== undefined) return;
   const read = async (): Promise<Draft> => {
     const present = await readPresent(journal, [node]);
     return new Draft(present, await readContents(journal, present, { parts: [] }));
