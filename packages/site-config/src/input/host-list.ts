@@ -12,7 +12,7 @@ const SEVERAL = /^(?:@|file:)/u;
 const CALCULATION = /^@\((.*)\)$/su;
 
 /** A path and a literal name end only at a comma. */
-const TOKEN = /(?:file:|=)[^,]*|[^\s,!&^]+|[,!&^]/gu;
+const TOKEN = /(?:file:|=)[^,]*|[^ \t\r\n,!&^]+|[,!&^]/gu;
 
 interface Term {
   /** Union, difference, intersection or symmetric difference. They apply from left to right. */
