@@ -24,7 +24,7 @@ import { PUBLISHED, manifestIn, publishPackages, stagePackages } from './stage.m
 
 /** The largest download of each package, in KiB. Raise a limit only if the package gets better by it. */
 const SIZE_KIB_MAX = {
-  'boot-files': 300,
+  'boot-files': 200,
   'boot-stream': 150,
   'host-capture': 100,
   'journal-auth': 400,
@@ -33,13 +33,13 @@ const SIZE_KIB_MAX = {
   'journal-client': 200,
   'journal-proto': 800,
   'journal-server': 2000,
-  'journal-state': 1000,
+  'journal-state': 800,
   'overlay-builder': 80,
   raft: 200,
   'raft-core': 700,
   'raft-grpc': 250,
   'rpc-server': 200,
-  'site-config': 450,
+  'site-config': 300,
   'wal-storage': 400,
   zstd: 50,
 };
