@@ -1,0 +1,74 @@
+# The commands apply, boot and diff.
+
+# Applies a bundle. Arguments: its file, and correct or follow. In an emergency, administrators repair the node by hand,
+# so only a node that has no configuration at all is changed
+apply_bundle() {
+  lock
+  open_bundle "$1"
+  store_bundle "$1"
+  if [ "$mode" = emergency ] && { [ -z "$booting$offline" ] || { [ -e "$root/etc/pact/version" ] && [ ! -e "$run/fresh" ]; }; }; then
+    converge look
+    problem='the node has an emergency' problem_since=$sequence
+    say 'this node has an emergency, so nothing is changed'
+  else
+    [ -e "$root/etc/pact/version" ] || true >"$run/fresh"
+    if [ "$mode" = enforce ]; then converge correct; else converge "$2"; fi
+  fi
+  unlock
+}
+
+command_apply() {
+  if [ -n "$given_bundle" ]; then
+    apply_bundle "$given_bundle" correct
+  else
+    require_members
+    patiently 20 fetch_bundle "$work/download" || fail 3 "$reason"
+    apply_bundle "$work/download" correct
+    send_report || say "cannot report: $reason"
+  fi
+  print_differences
+}
+
+# Leaves the bundle for this boot in $run/download. Waits for the journal without end, unless a disk has a configuration
+fetch_for_boot() {
+  require_members
+  mkdir -p "$run"
+  limit=forever
+  ! has_stored_bundle || limit=$FALLBACK_SECONDS
+  if ! patiently "$limit" fetch_bundle "$work/download"; then
+    say "using the last good configuration, because the journal does not answer: $reason"
+    cp "$state/bundle" "$work/download"
+  fi
+  mv -f "$work/download" "$run/download"
+}
+
+# Differences must not keep the services from starting
+command_boot() {
+  booting=yes
+  [ -e "$run/download" ] || fetch_for_boot
+  apply_bundle "$run/download" correct
+  rm -f "$run/download"
+  print_differences || :
+}
+
+command_diff() {
+  has_stored_bundle || fail 3 'this node has no configuration yet: run pact-node apply'
+  lock
+  open_bundle "$state/bundle"
+  converge look
+  unlock
+  if [ -n "$paths" ]; then
+    printf %s "$paths" | while IFS= read -r path; do grep -F -e "files $path$SEPARATOR" "$work/differences"; done >"$work/chosen"
+    mv "$work/chosen" "$work/differences"
+  fi
+  print_differences && return
+  ! has diff || for_each_item "$work/items" print_changed_lines
+  return 1
+}
+
+# A file that not everyone can read stays off the screen
+print_changed_lines() {
+  [ "$type" = file ] && [ $((0$3 & 4)) != 0 ] && [ -f "$root$1" ] || return 0
+  grep -Fq -e "files $1$SEPARATOR" "$work/differences" || return 0
+  diff -u --label "$1 (declared)" --label "$1" "$bundle/content/$2" "$root$1"
+}

@@ -1,0 +1,88 @@
+# Folders, messages and the lock.
+
+export LC_ALL=C
+umask 077
+
+NEWLINE='
+'
+program=pact-node root='' offline='' booting='' reason='' sleeper=''
+
+say() { printf '%s: %s\n' "$program" "$1" >&2; }
+
+# Arguments: the exit status and the message
+fail() {
+  say "$2"
+  exit "$1"
+}
+
+# Sets the reason of a failure, and fails
+because() {
+  reason=$1
+  return 1
+}
+
+# Runs a command. If it fails, the first line of its output is the reason
+try() {
+  output=$("$@" 2>&1 </dev/null 9>&-) || because "failed: $(printf '%s\n' "${output:-$1}" | head -n 1)"
+}
+
+has() { command -v "$1" >/dev/null; }
+
+is_root() { [ "$(id -u)" = 0 ]; }
+
+# Returns 0 if this is the system that runs, not an image
+is_live() { [ -z "$root$offline" ]; }
+
+has_systemd() { is_live && [ -d /run/systemd/system ]; }
+
+exists() { [ -e "$1" ] || [ -L "$1" ]; }
+
+# Arguments: a line and a file
+has_line() { grep -Fxqs -e "$1" "$2"; }
+
+absolute() { case $1 in /*) printf %s "$1" ;; *) realpath -ms -- "$1" ;; esac; }
+
+use_root() {
+  [ -d "$1/" ] || fail 2 "$1 is not a directory"
+  root=$(realpath -- "$1")
+  root=${root%/}
+}
+
+# Prints a random number below the argument, which is at most 65536
+random_below() { echo $(($(od -An -N2 -tu2 /dev/urandom) % $1)); }
+
+# Runs a command that takes long. A signal ends it at once
+interruptible() {
+  "$@" &
+  sleeper=$!
+  wait "$sleeper"
+  set -- $?
+  sleeper=''
+  return "$1"
+}
+
+# $state is on the root file system, because the initramfs has mounted no other. $run lasts until the next boot
+prepare() {
+  state=$root/etc/pact/state run=$root/run/pact-node
+  # Files can be secret, so they should not reach a disk
+  memory=/run
+  [ -w "$memory" ] || memory=${TMPDIR:-/tmp}
+  # A process that was killed has left its folder
+  for work in "$memory"/pact-node.*.*; do
+    owner=${work#*/pact-node.}
+    [ -d "/proc/${owner%.*}" ] || rm -rf "$work" 2>/dev/null
+  done
+  work=$(mktemp -d "$memory/pact-node.$$.XXXXXX") || fail 3 "cannot create a directory in $memory"
+  trap '[ -z "$sleeper" ] || kill "$sleeper" 2>/dev/null; rm -rf "$work"' EXIT
+  trap 'exit 143' HUP INT TERM
+}
+
+# Waits until no other process changes this node
+lock() {
+  (umask 022 && mkdir -p "${state%/*}" "${run%/*}") || fail 3 "cannot create ${state%/*}"
+  mkdir -p "$state/items" "$run" || fail 3 "cannot create $state"
+  exec 9>"$run/lock"
+  flock 9
+}
+
+unlock() { exec 9>&-; }

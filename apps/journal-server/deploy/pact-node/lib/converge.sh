@@ -1,0 +1,142 @@
+# The applier. Each line of the manifest is an item: ID, type, name, jobs, and the arguments of its type.
+#
+# A file in kinds/ has four functions per type, which get these arguments, and fail with $reason:
+#   TYPE_same     succeeds if the node is as declared
+#   TYPE_save     stores the present state in the folder $record
+#   TYPE_put      makes the node as declared
+#   TYPE_restore  brings back the state in $record
+#
+# The record is complete before the first change, and `applied` is written after the last one. Every step can be
+# repeated, so the next run finishes the work of a killed one.
+
+SEPARATOR=$(printf '\037')
+
+# Ended items are restored in this order, and each type from the longest path to the shortest
+TYPES='unit sysctl interface hostname cmdline absent link file directory mount omitted'
+
+# Arguments: look (change nothing), follow (apply changed declarations), or correct (also undo manual changes)
+converge() {
+  task=$1 pending='' problem='' problem_since=-1
+  : >"$work/differences"
+  : >"$work/hidden"
+  cat "$bundle"/manifest/* 2>/dev/null >"$work/items"
+  find_boot_state
+  find_unmounted
+  end_declarations
+  for list in "$bundle"/manifest/*; do
+    [ -e "$list" ] || continue
+    for_each_item "$list" converge_item
+    [ "$task" = look ] || run_system_jobs
+  done
+  # Mounts can have arrived since
+  find_unmounted
+  mv "$work/hidden" "$work/unhidden"
+  for_each_item "$work/unhidden" converge_item last
+  [ "$task" = look ] || { run_system_jobs; run_sysctl_job; run_unit_jobs; label_touched; }
+  find_failed_jobs
+}
+
+# Calls a function with the arguments of each item in a file
+for_each_item() {
+  items=$1 visit=$2 attempt=${3-}
+  while IFS= read -r line <&7; do
+    IFS=$SEPARATOR
+    set -f
+    # shellcheck disable=SC2086
+    set -- $line
+    set +f
+    unset IFS
+    id=$1 type=$2 name=$3 jobs=$4 record=$state/items/$1 reason=''
+    shift 4
+    "$visit" "$@"
+  done 7<"$items"
+}
+
+converge_item() {
+  case " $TYPES " in *" $type "*) ;; *) not_applied "needs a newer $program" && return ;; esac
+  if is_hidden "$1"; then
+    [ -n "$attempt" ] || { printf '%s\n' "$line" >>"$work/hidden" && return; }
+    pending=yes
+    not_applied 'its file system is not mounted'
+    return
+  fi
+  applied=''
+  [ ! -e "$record/applied" ] || IFS= read -r applied <"$record/applied"
+  if "${type}_same" "$@"; then
+    [ "$applied" = "$line" ] || [ "$task" = look ] || { keep_record "$@" && mark_applied; }
+  elif [ "$task" = look ] || { [ "$task" = follow ] && [ "$applied" = "$line" ]; }; then
+    differs "${reason:-changed on the node}"
+  elif keep_record "$@" && rm -f "$record/applied" && queue_jobs "$jobs" && "${type}_put" "$@"; then
+    mark_applied
+    [ -z "$name" ] || printf '%s: %s\n' "${changed_word:-applied}" "$name"
+  else
+    not_applied "${reason:-failed}"
+  fi
+}
+
+keep_record() {
+  if [ ! -d "$record" ]; then
+    final=$record record=$state/new-record
+    { rm -rf "$record" && mkdir "$record" && "${type}_save" "$@" && note_line &&
+      sync "$record"/line "$record" && mv -T "$record" "$final" && sync "$state/items"; } || set --
+    record=$final
+    [ $# -gt 0 ] || because "${reason:-failed: cannot write to $state}"
+  elif ! has_line "$line" "$record/line"; then
+    note_line
+  fi
+}
+
+# `since` lets the journal tell a problem of a commit from an older one
+note_line() {
+  printf '%s\n' "$sequence" >"$record/since" && printf '%s\n' "$line" >"$record/line.new" &&
+    mv -f "$record/line.new" "$record/line"
+}
+
+mark_applied() { printf '%s\n' "$line" >"$record/applied"; }
+
+end_declarations() {
+  cut -d "$SEPARATOR" -f 1 "$work/items" | sort >"$work/declared"
+  for ending in $TYPES; do
+    for each in "$state/items/$ending"-*; do [ ! -d "$each" ] || printf '%s\n' "${each##*/}"; done |
+      comm -23 - "$work/declared" | while read -r each; do cat "$state/items/$each/line"; done |
+      sort -r -t "$SEPARATOR" -k 5 >"$work/ended"
+    for_each_item "$work/ended" end_item
+  done
+}
+
+end_item() {
+  [ "$task" != look ] || { differs 'no longer declared' && return; }
+  if [ -e "$record/applied" ]; then
+    printf '%s\n' "$sequence" >"$record/since"
+    rm -f "$record/applied"
+  fi
+  if is_hidden "$1" && is_mount_declared "$1"; then
+    not_applied 'its file system is not mounted'
+  elif is_hidden "$1" || { queue_jobs "$jobs" && "${type}_restore" "$@"; }; then
+    rm -rf "$state/old-record" && mv -T "$record" "$state/old-record" && rm -rf "$state/old-record"
+    [ -z "$name" ] || printf 'restored: %s\n' "$name"
+  else
+    not_applied "${reason:-failed}"
+  fi
+}
+
+# The node is not as declared. An item without a name is only bookkeeping
+differs() { [ -z "$name" ] || printf '%s%s%s\n' "$name" "$SEPARATOR" "$1" >>"$work/differences"; }
+
+# Like differs, and a commit has not taken effect. Arguments: the reason, and the entry if it is not that of the record
+not_applied() {
+  # The running system finishes these items
+  [ -z "$offline" ] || [ "$1" != later ] || return 0
+  differs "$1"
+  case $1 in failed*) pending=yes ;; esac
+  since=${2:-$(cat "$record/since" 2>/dev/null)}
+  if [ -n "$name" ] && [ "${since:-$sequence}" -gt "$problem_since" ]; then
+    problem="$name: $1" problem_since=${since:-$sequence}
+  fi
+}
+
+# Prints the differences, and fails if there are any
+print_differences() {
+  sort -u "$work/differences" | sed "s/^/differs: /; s/$SEPARATOR\(.*\)/ (\1)/"
+  [ ! -s "$work/differences" ]
+}

@@ -1,0 +1,42 @@
+# The command watch. Between commits, only curl runs, and it sleeps.
+
+# Without a commit, the node is compared with its configuration about this often
+CHECK_SECONDS=3600
+
+command_watch() {
+  require_members
+  retry=4 printed=''
+  while :; do
+    patiently forever fetch_bundle "$work/download"
+    apply_bundle "$work/download" follow
+    if [ "$(sha256sum <"$work/differences")" != "$printed" ]; then
+      # systemd reads <4> as a warning
+      print_differences | if [ "$mode" = warn ]; then sed 's/^/<4>/'; else cat; fi
+      printed=$(sha256sum <"$work/differences")
+    fi
+    send_report || { say "cannot report: $reason" && pending=yes; }
+    if [ -n "$pending" ] && [ "$retry" -lt "$CHECK_SECONDS" ]; then
+      wait_for_change "$retry" && retry=2
+      retry=$((2 * retry))
+    else
+      wait_for_change $((CHECK_SECONDS - $(random_below 600))) && retry=4
+    fi
+  done
+}
+
+# Returns 0 when the configuration has changed, and 1 after the given seconds. A member answers 204 if nothing happens
+# for 45 s, and curl then asks again on the same connection. Any other answer ends curl
+wait_for_change() {
+  url=$(printf '%s\n' "$urls" | head -n 1 | sed 's/[][{}]/\\&/g')
+  interruptible timeout "$1" curl --silent --fail --fail-early --noproxy '*' --connect-timeout 3 --max-time 55 \
+    --cacert "$CA" --cert "$cert" --key "$key" --write-out '%{http_code}\n' --header "if-match: \"$stamp\"" \
+    --header "pact-applied: $sequence" \
+    --header "pact-problem:${problem:+ $problem_since $(printf %s "$problem" | tr -c ' -~' '?' | cut -c -300)}" \
+    "$url/boot/self/changes?[1-100]" >"$work/statuses"
+  [ $? != 124 ] || return 1
+  [ "$(tail -n 1 "$work/statuses")" != 412 ] || return 0
+  # All nodes of a lost member move at the same time
+  avoid_first
+  interruptible sleep "$(random_below 3).$((1 + $(random_below 9)))"
+  return 1
+}
