@@ -14,8 +14,9 @@
  *   when its author repeats the command. A higher feature level discards the stored overlays.
  * - 5: one entry can change several scopes. Groups have values, and a change of their nodes is such an entry. An interface
  *   can inherit attributes. A file can be a link, a directory or absent, and can have a syntax and units to reload.
+ * - 6: entries and the contents of files can be large enough for 100,000 nodes.
  */
-export const RULES_NEWEST = 5;
+export const RULES_NEWEST = 6;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -28,6 +29,9 @@ export const RULES_WITH_LEVELS = 4;
 
 /** Before this version, a command that `addedInVersion5` describes is malformed. */
 export const RULES_FOR_SITES = 5;
+
+/** Version 6. `checkSiteLevel` in the server refuses its commands at lower levels. */
+export const RULES_FOR_LARGE_SITES = 6;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {
