@@ -1,7 +1,9 @@
+import { createHash } from 'node:crypto';
 import { NO_VCLUSTER } from '@pact-journal/journal-state';
 import type { ComputeNodeId, EffectiveConfig, JournalState, JournalView } from '@pact-journal/journal-state';
 import { ArchivePart, digestOfParts, joinParts } from './archive/part.ts';
 import type { ArchiveFormat } from './archive/part.ts';
+import { manifestFiles } from './bundle/manifest.ts';
 import { cloudInit } from './cloud-init.ts';
 import type { CloudInit } from './cloud-init.ts';
 import { COMMAND_LINE_PATH, commandLineOf } from './command-line.ts';
@@ -12,10 +14,10 @@ import { hostnameFile } from './kinds/hostname.ts';
 import { parseInterface } from './network/interface.ts';
 import { rulesOfNode, splitConfig } from './split.ts';
 import type { SplitConfig } from './split.ts';
-import { VERSION_PATH } from './system-file.ts';
+import { fileSpecOf, VERSION_PATH } from './system-file.ts';
 import type { SystemFile } from './system-file.ts';
 import { Preparer } from './templates/preparer.ts';
-import { isSharedOutput } from './templates/templates.ts';
+import { isSharedOutput, templatesOf } from './templates/templates.ts';
 import { translate } from './translate.ts';
 
 export type JournalWithFiles = JournalView &
@@ -35,6 +37,11 @@ export interface BootArchive {
   readonly tag: string;
   /** Returns the archive in pieces. Other nodes share most of them, so do not change them. */
   read(format: ArchiveFormat): Promise<readonly Uint8Array[]>;
+}
+
+interface BootBundle {
+  readonly tag: string;
+  read(header: string): Promise<readonly Uint8Array[]>;
 }
 
 export interface ArchiveOptions {
@@ -88,6 +95,45 @@ export class BootFiles {
     return cloudInit({ nodeId, archive, packages, network });
   }
 
+  /**
+   * Returns the configuration for `pact-node`, as a tar.gz. Call `prepare` first.
+   * @internal
+   */
+  bundle(nodeId: ComputeNodeId): BootBundle {
+    const journal = this.#options.view();
+    const config = this.#configOf(nodeId);
+    const rules = {
+      ...rulesOfNode(journal, nodeId, config, false),
+      isDeclared: (path: string) => journal.effectiveItem({ Node: nodeId }, 'files', path) !== undefined,
+    };
+    const shared = this.#sharedPart(JSON.stringify([...config.key, 'bundle']), () =>
+      manifestFiles(config.shared(), rules, ''),
+    );
+    const files = manifestFiles(config.own, rules, '-node', identityFiles(nodeId, journal));
+    const { parts, tag } = this.#parts(shared, files, { isLast: false });
+    const last = (header: string): ArchivePart =>
+      new ArchivePart([{ path: '/header', content: Buffer.from(header) }], { isLast: true });
+    return { tag, read: (header) => joinParts([...parts, last(header)], 'tar.gz') };
+  }
+
+  /**
+   * Returns a text that changes with the configuration of a node, also if only another node has changed the output of a
+   * template. It costs much less than a bundle, and is equal on all members. Call `prepare` first.
+   * @internal
+   */
+  stamp(nodeId: ComputeNodeId): string {
+    const journal = this.#options.view();
+    const { own } = this.#configOf(nodeId);
+    const scopes = [journal.assignment(nodeId), journal.changes?.groupsOf(nodeId)];
+    const hash = createHash('sha256').update(JSON.stringify([journal.reports.configVersion(nodeId), scopes]));
+    for (const [path, item] of own.files ?? []) {
+      if (fileSpecOf(item).template !== true) continue;
+      const file = templatesOf(journal).file(nodeId, path, item);
+      hash.update('problem' in file ? file.problem : cachedSha256(file.content));
+    }
+    return hash.digest('base64url').slice(0, TAG_PART);
+  }
+
   /** Returns the kernel command line in `/etc/pact/cmdline`, or an empty text. Throws `notAssigned` or `leftOut`. */
   commandLine(nodeId: ComputeNodeId, { onlyPublic = false }: ArchiveOptions = {}): string {
     const journal = this.#options.view();
@@ -136,22 +182,24 @@ export class BootFiles {
     const shared = this.#sharedPart(JSON.stringify([...config.key, onlyPublic]), () =>
       translate(config.shared(), rules, ''),
     );
-    const version = journal.reports.configVersion(nodeId);
-    const versionFile =
-      version === undefined ? [] : [{ path: VERSION_PATH, content: Buffer.from(`${String(version)}\n`) }];
-    const identity = [...versionFile, ...hostnameFile(nodeId, journal)];
-    const files = [...identity, ...translate(config.own, rules, '-node')];
+    const files = [...identityFiles(nodeId, journal), ...translate(config.own, rules, '-node')];
+    const { parts, tag } = this.#parts(shared, files, { isLast: true });
+    return { tag, read: (format) => joinParts(parts, format) };
+  }
+
+  #parts(
+    shared: ArchivePart,
+    files: readonly SystemFile[],
+    position: { readonly isLast: boolean },
+  ): { readonly parts: readonly ArchivePart[]; readonly tag: string } {
     const rendered = files.filter(isLargeAndShared);
     const own = new ArchivePart(
       files.filter((file) => !isLargeAndShared(file)),
-      { isLast: true },
+      position,
     );
     const common = [shared, ...rendered.map((file) => this.#renderedPart(file))];
     const digest = rendered.length === 0 ? shared.digest : digestOfParts(common);
-    return {
-      tag: `${digest.slice(0, TAG_PART)}${own.digest.slice(0, TAG_PART)}`,
-      read: (format) => joinParts([...common, own], format),
-    };
+    return { parts: [...common, own], tag: `${digest.slice(0, TAG_PART)}${own.digest.slice(0, TAG_PART)}` };
   }
 
   /** The key is the content, so the part outlives changes that do not affect the template. */
@@ -191,6 +239,13 @@ export class BootFiles {
     for (const part of this.#shared.values()) sizeBytes += part.sizeBytes;
     return sizeBytes;
   }
+}
+
+function identityFiles(nodeId: ComputeNodeId, journal: JournalWithFiles): readonly SystemFile[] {
+  const version = journal.reports.configVersion(nodeId);
+  const versionFile =
+    version === undefined ? [] : [{ path: VERSION_PATH, content: Buffer.from(`${String(version)}\n`) }];
+  return [...versionFile, ...hostnameFile(nodeId, journal)];
 }
 
 /** Smaller outputs of templates are cheaper to encode for each node. */

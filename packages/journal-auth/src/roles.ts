@@ -222,6 +222,7 @@ export const ROLES: readonly Row[] = [
   row(nodes.listNodes, 'follow', {
     on: ({ vclusterId = '' }) => (vclusterId === '' ? [] : vcluster(vclusterId)),
   }),
+  row(nodes.getProgress, 'follow', { member: ({ onlyThisMember }) => onlyThisMember }),
 
   OPERATION_ROW,
   row(audit.listOperations, 'audit'),

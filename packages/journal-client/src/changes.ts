@@ -60,6 +60,21 @@ export class ChangeCalls {
     );
   }
 
+  /** Returns which nodes have applied these entries. Without entries: the present configuration. */
+  async progress(
+    sequences: readonly number[],
+    options: CallOptions = {},
+  ): Promise<readonly journal.NodesInProgress[]> {
+    const call = { ...options, doing: 'asking which nodes have the change', repeat: 'read' } as const;
+    const request = { sequences: [...sequences], onlyThisMember: false };
+    return await this.#calls.unary(
+      journal.NodeServiceDefinition.getProgress,
+      request,
+      call,
+      ({ groups }) => groups,
+    );
+  }
+
   /** Returns what the groups declare. */
   groupValues(options: CallOptions = {}): AsyncGenerator<Declaration, void> {
     return this.#calls.list('reading the values of groups', changes.listGroupValues, {}, options, (answer) =>

@@ -238,7 +238,7 @@ export class RunningServer {
   }
 
   /** Moves clients to other members if this one is removed, because it receives no more commits. */
-  #watchMembership(membership: OwnMembership, { clientPort, bootServer }: Parts): void {
+  #watchMembership(membership: OwnMembership, { clientPort, bootServer, waits }: Parts): void {
     const { id } = this.#config.node;
     membership.listen({
       onRemoved: () => {
@@ -246,6 +246,7 @@ export class RunningServer {
         this.#alarms.raise('removed', message);
         clientPort.health.setServing(false);
         bootServer.endRefused();
+        waits.endRefused();
         void clientPort.drain();
       },
       onReadmitted: () => {
@@ -296,6 +297,7 @@ export class RunningServer {
     parts?.jobs.end();
     const deadlineMs = performance.now() + this.#config.limits.drainTimeout;
     const boots = parts?.bootServer.drain();
+    parts?.waits.close();
     await Promise.race([
       parts?.enrollment.attempts.close(),
       new Promise((resolve) => setTimeout(resolve, RECORD_MS_MAX).unref()),

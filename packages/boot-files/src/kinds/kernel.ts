@@ -1,8 +1,9 @@
-import { isOneLine, textFile } from '../system-file.ts';
+import { isOneLine, linkTo, textFile } from '../system-file.ts';
 import type { ItemsByKey, OmittedItem, Translation } from '../system-file.ts';
 
-/** Files in sysctl.d with a higher number win. Most programs use numbers up to 60. */
 const PATH = '/etc/sysctl.d/90-pact.conf';
+/** The file with the last name wins, and many images link /etc/sysctl.conf as 99-sysctl.conf. */
+const READ_LAST = linkTo('90-pact.conf', '/etc/sysctl.d/zz-pact.conf');
 
 /** Translates sysctls. */
 export function kernelFiles(items: ItemsByKey): Translation {
@@ -15,7 +16,7 @@ export function kernelFiles(items: ItemsByKey): Translation {
     else if (value !== null && isOneLine(value)) lines.push(`-${key} = ${value}`);
     else leftOut.push({ kind: 'kernel', key, reason: 'the value has several lines' });
   }
-  return { files: lines.length === 0 ? [] : [textFile(PATH, lines)], leftOut };
+  return { files: lines.length === 0 ? [] : [textFile(PATH, lines), READ_LAST], leftOut };
 }
 
 /** Returns why a key is not the name of a sysctl, or undefined. */

@@ -56,8 +56,8 @@ export function problemOfService(value: string): string | undefined {
   return `expected "enabled", "disabled" or "masked", but found ${JSON.stringify(value)}; an enabled unit starts at boot`;
 }
 
-const unitOf = (key: string): string => (HAS_TYPE.test(key) ? key : `${key}.service`);
-const stateOf = (value: string | null): string => (value ?? '').replace(/-runtime$/u, '');
+export const unitOf = (key: string): string => (HAS_TYPE.test(key) ? key : `${key}.service`);
+export const stateOf = (value: string | null): string => (value ?? '').replace(/-runtime$/u, '');
 
 /** Returns the paths of the links that mask units. No other file can have these paths. */
 export function masksIn(items: ItemsByKey): ReadonlySet<string> {

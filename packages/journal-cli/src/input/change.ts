@@ -32,12 +32,13 @@ import { commitToGroup } from '../site/group-values.ts';
 import { checkRehearsal, reportRehearsal } from '../site/omissions.ts';
 import { levelOf } from '../site/present.ts';
 import { rehearsedEntries } from '../site/rehearsed-entries.ts';
+import { addWaitOptions, waitForNodes, type WaitFlags } from '../site/wait.ts';
 import { storeContents } from './contents.ts';
 import { selectScope } from './nodes.ts';
 import { parseDuration } from './parse.ts';
 import { readableSecrets } from './secret-modes.ts';
 
-export interface ChangeFlags extends NodesFlags, AuthorFlags, CreateFlags, SecretFlags {
+export interface ChangeFlags extends NodesFlags, AuthorFlags, CreateFlags, SecretFlags, WaitFlags {
   readonly message?: string;
   readonly group?: string;
   readonly ttl?: number;
@@ -66,7 +67,7 @@ export function addChangeOptions(command: Command): Command {
       'bootConfig',
     ]),
   );
-  addCreateOption(command);
+  addWaitOptions(addCreateOption(command));
   return addAuthorOptions(command);
 }
 
@@ -124,11 +125,16 @@ export async function commitChange(
     // Each node has another address, so an ordinary entry cannot hold the change.
     if (plan !== undefined && isPlain && delta.network.some(hasRange)) {
       const reason = { author: entry.author, message: flags.message };
-      await commitSteps(context, stepsOf(journal, plan, reason, await levelOf(journal)), true);
-      return reportRehearsal(context, rehearsal, flags);
+      const receipts = await commitSteps(
+        context,
+        stepsOf(journal, plan, reason, await levelOf(journal)),
+        true,
+      );
+      reportRehearsal(context, rehearsal, flags);
+      return waitForNodes(context, journal, receipts, flags);
     }
     const change = formatCounts(countDelta(delta)) || 'no changes';
-    await appendEach(
+    const receipts = await appendEach(
       context,
       journal,
       entries,
@@ -136,6 +142,7 @@ export async function commitChange(
       options,
     );
     reportRehearsal(context, rehearsal, flags);
+    await waitForNodes(context, journal, receipts, flags);
   });
 }
 

@@ -70,7 +70,7 @@ export async function appendEach(
   entries: readonly NewConfigEntry[],
   describe: (appended: AppendedEntries) => string,
   options: AppendOptions = {},
-): Promise<void> {
+): Promise<readonly EntryReceipt[]> {
   const { done, failure } = await changeEach(
     await withStoredSpellings(journal, entries),
     ({ scope }) => formatScope(scope),
@@ -81,6 +81,7 @@ export async function appendEach(
     for (const { item, result } of done) context.out.json(receiptOf(item, result, entries));
   else printAppended(context, done, describe);
   if (failure !== undefined) throw failure;
+  return done.map(({ result }) => result);
 }
 
 /** Adds the names of the nodes if there are several entries, because receipts arrive in any order. */

@@ -17,6 +17,7 @@ import { describeScope } from '../output/render.ts';
 import { counted } from '../output/tables.ts';
 import { printPending } from '../policy/approvals.ts';
 import { hasSites } from './present.ts';
+import type { Committed } from './wait.ts';
 
 export interface Reason {
   readonly author: Identity;
@@ -133,12 +134,14 @@ export async function commitSteps(
   context: CliContext,
   steps: readonly Step[],
   printsReceipts: boolean,
-): Promise<void> {
+): Promise<readonly Committed[]> {
   const { globals, out } = context;
+  const receipts: Committed[] = [];
   if (steps.length > 1)
     out.note(`this change needs ${counted(steps.length, 'entries')}, which take effect one after the other`);
   for (const { commit, where } of steps) {
     const receipt = await commit();
+    receipts.push(receipt);
     if (globals.json && printsReceipts) out.json(receipt);
     else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
     else if (!globals.json)
@@ -146,4 +149,5 @@ export async function commitSteps(
         `committed${receipt.sequence === undefined ? '' : ` ${String(receipt.sequence)}`} to ${where}`,
       );
   }
+  return receipts;
 }

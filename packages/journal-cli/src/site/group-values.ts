@@ -15,8 +15,9 @@ import { formatCount } from '../output/tables.ts';
 import { checkSteps, commitSteps, stepsOf } from './commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
 import { levelOf, readPresent } from './present.ts';
+import { waitForNodes, type WaitFlags } from './wait.ts';
 
-interface GroupFlags extends AuthorFlags, CreateFlags, RehearsalFlags {
+interface GroupFlags extends WaitFlags, AuthorFlags, CreateFlags, RehearsalFlags {
   readonly message?: string;
   readonly replace?: boolean;
 }
@@ -78,5 +79,5 @@ export async function commitToGroup(
     return;
   }
   await storeContents(journal, contents, author);
-  await commitSteps(context, steps, true);
+  await waitForNodes(context, journal, await commitSteps(context, steps, true), flags);
 }

@@ -6,8 +6,9 @@ import { CliError } from '../errors.ts';
 import { authorOf, type AuthorFlags } from '../options.ts';
 import { printPlanOrJson } from '../output/plan.ts';
 import { changeStep, checkSteps, commitSteps } from './commit-plan.ts';
+import { waitForNodes, type WaitFlags } from './wait.ts';
 
-interface UndoFlags extends AuthorFlags {
+interface UndoFlags extends AuthorFlags, WaitFlags {
   readonly message?: string;
   readonly dryRun?: boolean;
 }
@@ -23,7 +24,8 @@ export async function undo(
   if (plan.parts.length + plan.moves.length + plan.groups.length === 0)
     throw new CliError('refused', `nothing to undo: entry ${String(sequence)} has no effect that is left`);
   const steps = [changeStep(journal, change, { author: authorOf(flags), message: flags.message })];
-  if (flags.dryRun !== true) return commitSteps(context, steps, true);
+  if (flags.dryRun !== true)
+    return waitForNodes(context, journal, await commitSteps(context, steps, true), flags);
   const isWaiting = await checkSteps(steps);
   printPlanOrJson(context, plan);
   context.out.note(

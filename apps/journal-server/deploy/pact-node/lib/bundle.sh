@@ -17,12 +17,11 @@ open_bundle() {
   bundle=$work/bundle
   rm -rf "$bundle" && mkdir -p "$bundle/manifest" || return
   try tar -xzmf "$1" --no-same-owner -C "$bundle" || fail 3 "cannot unpack $1: $reason"
-  format='' node='' version='' sequence='' stamp='' mode=''
+  format='' node='' sequence='' stamp='' mode=''
   while read -r field value; do
     case $field in
       format) format=$value ;;
       node) node=$value ;;
-      version) version=$value ;;
       sequence) sequence=$value ;;
       stamp) stamp=$value ;;
       mode) mode=$value ;;

@@ -24,19 +24,27 @@ command_watch() {
   done
 }
 
-# Returns 0 when the configuration has changed, and 1 after the given seconds. A member answers 204 if nothing happens
-# for 45 s, and curl then asks again on the same connection. Any other answer ends curl
+# Returns 0 when the configuration has changed, and 1 after the given seconds or if the node needs another certificate
 wait_for_change() {
-  url=$(printf '%s\n' "$urls" | head -n 1 | sed 's/[][{}]/\\&/g')
-  interruptible timeout "$1" curl --silent --fail --fail-early --noproxy '*' --connect-timeout 3 --max-time 55 \
-    --cacert "$CA" --cert "$cert" --key "$key" --write-out '%{http_code}\n' --header "if-match: \"$stamp\"" \
-    --header "pact-applied: $sequence" \
+  deadline=$(($(seconds_since_boot) + $1))
+  patiently "$1" ask_for_changes && [ "$status" = 412 ]
+}
+
+# A member answers 204 if nothing happens for 45 s, and curl then asks again on the same connection. Any other answer
+# ends curl. Fails if the next member should be asked
+ask_for_changes() {
+  url=$(printf '%s\n' "$urls" | head -n 1) left=$((deadline - $(seconds_since_boot))) status=''
+  [ "$left" -gt 0 ] || return 0
+  interruptible timeout "$left" curl --silent --show-error --fail --fail-early --noproxy '*' --connect-timeout 3 \
+    --max-time 55 --cacert "$CA" --cert "$cert" --key "$key" --write-out '%{http_code}\n' \
+    --header "if-match: \"$stamp\"" --header "pact-applied: $sequence" \
     --header "pact-problem:${problem:+ $problem_since $(printf %s "$problem" | tr -c ' -~' '?' | cut -c -300)}" \
-    "$url/boot/self/changes?[1-100]" >"$work/statuses"
-  [ $? != 124 ] || return 1
-  [ "$(tail -n 1 "$work/statuses")" != 412 ] || return 0
-  # All nodes of a lost member move at the same time
+    "$(printf %s "$url" | sed 's/[][{}]/\\&/g')/boot/self/changes?[1-100]" >"$work/statuses" 2>"$work/errors"
+  [ $? != 124 ] || return 0
+  status=$(tail -n 1 "$work/statuses")
+  case $status in 401 | 412) return 0 ;; esac
+  # After a long wait, only this member has failed, and the node moves at once
+  [ $((deadline - $(seconds_since_boot))) -gt $((left - 5)) ] || pause=1
   avoid_first
-  interruptible sleep "$(random_below 3).$((1 + $(random_below 9)))"
-  return 1
+  because "$url: $(head -n 1 "$work/errors")"
 }

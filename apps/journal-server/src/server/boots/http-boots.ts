@@ -10,11 +10,15 @@ import {
 import { OK, respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import { status } from '@grpc/grpc-js';
 import { BOOT_PATHS, revokedNode } from '@pact-journal/journal-auth/internal/auth';
+import type { ChangeWaits } from './change-waits.ts';
+import { appliedBy, type NodeView } from './node-view.ts';
 import { REPORT_SCRIPT_PATH, sendReportScript } from './report-script.ts';
 
 export interface HttpBootsOptions {
   readonly bootServer: BootServer;
   readonly files: BootFiles;
+  readonly view: NodeView;
+  readonly waits: Pick<ChangeWaits, 'fetched'>;
   /** Returns true if a node was decommissioned. */
   readonly isRevoked: (nodeId: string) => boolean;
   readonly isInEmergency: (nodeId: string) => boolean;
@@ -43,7 +47,7 @@ const COMMAND_LINE_FILES = ['cmdline', 'cmdline.ipxe'] as const;
 
 interface Target {
   readonly nodeId: string;
-  readonly file: ArchiveFormat | (typeof CLOUD_INIT_FILES | typeof COMMAND_LINE_FILES)[number];
+  readonly file: ArchiveFormat | 'bundle' | (typeof CLOUD_INIT_FILES | typeof COMMAND_LINE_FILES)[number];
 }
 
 const CONTENT_TYPES: Readonly<Record<ArchiveFormat, string>> = {
@@ -97,6 +101,7 @@ export class HttpBoots {
   }
 
   async #send(exchange: HttpExchange, { nodeId, file }: Target, options: ArchiveOptions): Promise<void> {
+    if (file === 'bundle') return this.#sendBundle(exchange, nodeId, options);
     await this.#options.files.prepare(nodeId);
     if (file === 'cmdline' || file === 'cmdline.ipxe') {
       const line = this.#options.files.commandLine(nodeId, options);
@@ -119,10 +124,25 @@ export class HttpBoots {
       exchange.respond(304, headers, []);
       return;
     }
-    const pieces = await archive.read(file);
-    const sizeBytes = pieces.reduce((size, piece) => size + piece.byteLength, 0);
-    const own = { 'content-type': CONTENT_TYPES[file], 'content-length': String(sizeBytes) };
-    exchange.respond(200, { ...headers, ...own }, pieces);
+    sendArchive(exchange, headers, file, await archive.read(file));
+  }
+
+  async #sendBundle(exchange: HttpExchange, nodeId: string, options: ArchiveOptions): Promise<void> {
+    // Without its secrets, the node would delete them.
+    if (options.onlyPublic === true)
+      throw new RpcError(
+        status.PERMISSION_DENIED,
+        'a bundle contains secrets: use the certificate of the node',
+      );
+    const { view, waits } = this.#options;
+    const applied = appliedBy(exchange);
+    await view.prepare(nodeId, applied);
+    const bundle = view.bundle(nodeId);
+    const headers = { etag: `"${bundle.tag}"`, 'cache-control': 'private, no-cache' };
+    if (applied <= view.sequence && hasTag(exchange.header('if-none-match'), headers.etag))
+      return exchange.respond(304, headers, []);
+    waits.fetched(nodeId);
+    sendArchive(exchange, headers, 'tar.gz', await bundle.read());
   }
 
   async #sendCloudInit(
@@ -144,6 +164,17 @@ export class HttpBoots {
   }
 }
 
+function sendArchive(
+  exchange: HttpExchange,
+  headers: Readonly<Record<string, string>>,
+  format: ArchiveFormat,
+  pieces: readonly Uint8Array[],
+): void {
+  const sizeBytes = pieces.reduce((size, piece) => size + piece.byteLength, 0);
+  const own = { 'content-type': CONTENT_TYPES[format], 'content-length': String(sizeBytes) };
+  exchange.respond(200, { ...headers, ...own }, pieces);
+}
+
 function sendText(exchange: HttpExchange, type: string, text: string): void {
   const body = Buffer.from(text);
   exchange.respond(200, { 'content-type': `${type}; charset=utf-8`, 'content-length': String(body.length) }, [
@@ -159,7 +190,10 @@ function isFormat(file: Target['file']): file is ArchiveFormat {
 function parsePath(path: string, ownNode: string | undefined): Target {
   const endings = [
     ...ARCHIVE_FORMATS.map((file) => ({ file, ending: `.${file}` })),
-    ...[...CLOUD_INIT_FILES, ...COMMAND_LINE_FILES].map((file) => ({ file, ending: `/${file}` })),
+    ...[...CLOUD_INIT_FILES, ...COMMAND_LINE_FILES, 'bundle' as const].map((file) => ({
+      file,
+      ending: `/${file}`,
+    })),
   ];
   for (const { file, ending } of endings) {
     const nodeId = nodeIn(path, ending, ownNode);

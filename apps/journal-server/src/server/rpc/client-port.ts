@@ -17,6 +17,8 @@ import { enrollment, firstRelease, journal, policy, reportToWire } from '@pact-j
 import type { EnrollmentParts } from '../enrollment/enrollment.ts';
 import { HttpCertificates, isCertificatePath } from '../enrollment/http-certificates.ts';
 import type { HttpBoots } from '../boots/http-boots.ts';
+import type { ChangeWaits } from '../boots/change-waits.ts';
+import { serveChanges } from '../boots/http-changes.ts';
 import { HttpReports } from '../boots/http-reports.ts';
 import { ReportQueue } from '../boots/report-queue.ts';
 import { healthAndReflection, type HealthService } from '../health/health.ts';
@@ -47,6 +49,7 @@ export interface ClientPortOptions {
   readonly enrollment: EnrollmentParts;
   readonly bootServer: BootServer;
   readonly httpBoots: HttpBoots;
+  readonly waits: ChangeWaits;
   readonly publicPages: PublicPages;
   /** Returns true while the cluster needs the overlays of the first feature level. */
   readonly plainMounts: () => boolean;
@@ -75,6 +78,7 @@ const EVERYTHING = [{ kind: 'everything' }] as const;
 export function createClientPort(options: ClientPortOptions): ClientPort {
   const { context, control, bootServer, httpBoots, limits, security, dataProtection, onBootEnd } = options;
   const { access, rpc } = context;
+  const { waits } = options;
   const places = options.maxConnections;
   const { sessions, catchUp } = options.enrollment;
   const registry = { registry: () => context.journal().registry, catchUp };
@@ -112,7 +116,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
   const services: Record<string, RpcMethod<Caller>> = {
     ...byPath(journal.ConfigServiceDefinition, configService(context, forms)),
     ...byPath(journal.JournalAppendServiceDefinition, appends),
-    ...byPath(journal.NodeServiceDefinition, nodeService(context)),
+    ...byPath(journal.NodeServiceDefinition, nodeService(context, { waits, control, catchUp })),
     ...byPath(journal.AuditServiceDefinition, auditService(context)),
     ...byPath(journal.ChangeServiceDefinition, changeService(context)),
     ...byPath(journal.FileServiceDefinition, fileService(context)),
@@ -153,6 +157,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
       if (request.method === 'POST' && isCertificatePath(request.path))
         return httpCertificates.serve(request);
       if (request.method === 'POST') return httpReports.serve(request);
+      if (serveChanges(request, { access, sessions, waits })) return;
       const { identity, share } = request;
       const authorize = (nodeId: string): void => {
         const { address } = request;

@@ -11,6 +11,7 @@ import { deltaSize, type Identity, type JournalState, type NodeSummary } from '@
 import { vclustersOf, type Caller } from '@pact-journal/journal-auth/internal/auth';
 import { requiredId, unknownNode, type ServiceContext } from './context.ts';
 import { map, pages, take } from './pages.ts';
+import { progressOf, type ProgressOptions } from './progress.ts';
 import { readableBy } from './readable.ts';
 import type { WriteReceipt } from '../raft/writer.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
@@ -20,7 +21,10 @@ const NODES_PER_MESSAGE = 1_000;
 /** The author for older clients that send none, without authentication. */
 const UNNAMED: Identity = { principal: 'unknown', principal_type: 'Human', role: 'unknown' };
 
-export function nodeService(context: ServiceContext): ServiceMethods<typeof methods> {
+export function nodeService(
+  context: ServiceContext,
+  progress: ProgressOptions,
+): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state } = context;
   const withEnrollment = (node: NodeSummary): NodeSummary => {
     const enrollment = state().registry.get(node.node_id);
@@ -77,6 +81,9 @@ export function nodeService(context: ServiceContext): ServiceMethods<typeof meth
       const node = { node_id: nodeId, vcluster_id, config_state, deviations: deltaSize(delta.delta) };
       return nodeDetailToWire({ ...withEnrollment(node), ...state().reports.of(nodeId) }, delta);
     }),
+    getProgress: rpc.unary(methods.getProgress, (request, { caller }) =>
+      progressOf(request, caller, context, progress),
+    ),
     listNodes: rpc.stream(methods.listNodes, (request, caller) => {
       const isReadable = readableBy(caller, context) ?? (() => true);
       const isWanted = filterOf(request);

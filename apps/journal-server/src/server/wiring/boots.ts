@@ -4,6 +4,8 @@ import { BootFiles } from '@pact-journal/boot-files';
 import { BootServer, type BootCallEnd } from '@pact-journal/boot-stream';
 import { BootFailureLog } from '../boots/boot-failures.ts';
 import { BootLoad } from '../boots/boot-load.ts';
+import { ChangeWaits } from '../boots/change-waits.ts';
+import { NodeView } from '../boots/node-view.ts';
 import { HttpBoots } from '../boots/http-boots.ts';
 import { watchIsolation } from '../raft/isolation.ts';
 import { FIRST_LEVEL } from '../levels/feature-levels.ts';
@@ -21,6 +23,7 @@ export interface BootParts {
   readonly bootServer: BootServer;
   readonly bootFiles: BootFiles;
   readonly httpBoots: HttpBoots;
+  readonly waits: ChangeWaits;
   readonly load: BootLoad;
   /** Returns why this member must not boot compute nodes, or undefined. */
   readonly refusal: () => string | undefined;
@@ -52,17 +55,20 @@ export function createBoots(
   const isolation = watchIsolation(node);
   const refusal = (): string | undefined => membership.refusal ?? dataProtection.refusal ?? isolation();
   const { maxConcurrentBootStreams, maxSubscribers } = config.limits;
-  const source = new ReplicaSource(machine, overlays.manager, {
-    refusal,
-    catchUp: () => node.linearizableRead(),
-  });
+  const catchUp = (): Promise<unknown> => node.linearizableRead();
+  const source = new ReplicaSource(machine, overlays.manager, { refusal, catchUp });
   const bootServer = new BootServer({
     source,
     limits: { bootStreamsMax: maxConcurrentBootStreams, subscribersMax: maxSubscribers },
   });
+  const bootFiles = new BootFiles({ view: () => machine.state });
+  const view = new NodeView({ files: bootFiles, journal: () => machine.state, catchUp });
+  const waits = new ChangeWaits({ view, refusal, waitsMax: maxSubscribers });
+  tellChanges(machine, waits);
   for (const event of ['participationChange', 'leaderChange'] as const)
     node.on(event, () => {
       bootServer.endRefused();
+      waits.endRefused();
     });
   const load = new BootLoad(() => bootServer.stats().bootsActive);
   const isRevoked = (nodeId: string): boolean => machine.state.registry.get(nodeId)?.state === 'Revoked';
@@ -70,10 +76,11 @@ export function createBoots(
     bootEnded(metrics, tracing, load, end);
     failures.call(end);
   };
-  const bootFiles = new BootFiles({ view: () => machine.state });
   const httpBoots = new HttpBoots({
     bootServer,
     files: bootFiles,
+    view,
+    waits,
     isRevoked,
     isInEmergency: (nodeId) => machine.state.nodeState(nodeId) === 'Emergency',
     onEnd: onBootEnd,
@@ -84,12 +91,27 @@ export function createBoots(
     bootServer,
     bootFiles,
     httpBoots,
+    waits,
     load,
     refusal,
     isRevoked,
     plainMounts,
     onBootEnd,
   };
+}
+
+/** Reports, audit records and certificates change no configuration, so they cost the waiting nodes nothing. */
+function tellChanges(machine: PartsOptions['machine'], waits: ChangeWaits): void {
+  let known = '';
+  machine.onChanges((changes) => {
+    const { revision } = machine.state.changes.inventory;
+    const isOther = changes.some(({ entry }) => entry !== undefined && entry.entry_type !== 'DriftDetected');
+    if (revision !== known || isOther) waits.changed();
+    known = revision;
+  });
+  machine.onReplaced(() => {
+    waits.changed();
+  });
 }
 
 function bootEnded(

@@ -80,6 +80,7 @@ export function createClients(options: PartsOptions, served: Served): Clients {
     append: { leaderClient, whoLeads: () => group.whoLeads(), observer, messageSizeBytesMax: maxMessageSize },
     bootServer,
     httpBoots,
+    waits: served.boots.waits,
     plainMounts,
     publicPages: new Map([[AUTH_DISCOVERY_PATH, () => authDiscovery(config)]]),
     limits: config.limits,

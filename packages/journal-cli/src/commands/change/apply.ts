@@ -19,8 +19,9 @@ import { ownGroups } from '../../site/own-groups.ts';
 import { hasSites, levelOf, readPresent } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 import { expiringKeys, touchesEmergency } from '../../site/temporary.ts';
+import { addWaitOptions, waitForNodes, type WaitFlags } from '../../site/wait.ts';
 
-interface ApplyFlags extends AuthorFlags, CreateFlags, SiteFlags {
+interface ApplyFlags extends AuthorFlags, CreateFlags, SiteFlags, WaitFlags {
   readonly file?: string;
   readonly message?: string;
   readonly plan?: boolean;
@@ -42,7 +43,7 @@ export function register(program: Command, context: CliContext): void {
       '--prune',
       'also remove what was deleted from the site, and other keys of the kinds that a scope has in it',
     );
-  addCreateOption(addSiteOptions(command));
+  addWaitOptions(addCreateOption(addSiteOptions(command)));
   addAuthorOptions(command).action(async (named: string | undefined, flags: ApplyFlags) => {
     const files = new NewFiles(flags);
     const site = await siteAt(context, onlyFile(named, flags.file), files, flags);
@@ -107,7 +108,7 @@ async function apply(
     return;
   }
   await storeContents(journal, contents, author);
-  await commitSteps(context, steps, false);
+  await waitForNodes(context, journal, await commitSteps(context, steps, false), flags);
 }
 
 /** A site that assigns nodes introduces their names. Other new names are probably misspelled. */

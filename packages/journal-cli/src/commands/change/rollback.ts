@@ -34,6 +34,7 @@ import { parseChoice } from '../../input/parse.ts';
 import { checkVCluster } from '../../input/unknown-vcluster.ts';
 import { printPreview } from '../../output/preview.ts';
 import { undo } from '../../site/undo.ts';
+import { addWaitOptions, waitForNodes, type WaitFlags } from '../../site/wait.ts';
 import { formatCount } from '../../output/tables.ts';
 
 const KEYS_SHOWN = 10;
@@ -43,7 +44,7 @@ interface OnlyKey extends NamedKey {
   readonly fallback?: string;
 }
 
-interface RollbackFlags extends NodesFlags, AuthorFlags {
+interface RollbackFlags extends NodesFlags, AuthorFlags, WaitFlags {
   readonly to?: EntrySeq;
   readonly change?: EntrySeq;
   readonly only?: readonly OnlyKey[];
@@ -70,7 +71,7 @@ export function register(program: Command, context: CliContext): void {
     .option('-m, --message <text>', 'why')
     .option('--dry-run', 'show the changes and the number of affected nodes; commit nothing');
   addNodesOptions(command, 'roll back (default: the scope of the entry)');
-  addAuthorOptions(command);
+  addAuthorOptions(addWaitOptions(command));
   command.action(async (flags: RollbackFlags) => {
     const { change, to } = flags;
     if (change !== undefined) return withJournal(context, (journal) => undo(context, journal, change, flags));
@@ -103,16 +104,18 @@ export function register(program: Command, context: CliContext): void {
       const only = keys?.map(({ kind, key }) => `${kind} ${key}`);
       const after = `after entry ${String(to)}`;
       const [verb, whose] = isNodeList(scope) ? ['are', 'their'] : ['is', 'its'];
-      let isRestored = false;
-      await appendEach(context, journal, [entry], ({ sequences, scopes: whom }) => {
-        isRestored = true;
+      const receipts = await appendEach(context, journal, [entry], ({ sequences, scopes: whom }) => {
         return only === undefined
           ? `${whom} ${verb} restored to ${whose} configuration ${after} (new entry ${sequences})`
           : `${only.join(', ')} of ${whom} restored as ${after} (new entry ${sequences})`;
       });
-      if (!isRestored) return;
-      const kept = (await keptKeys(journal, scope)).filter((key) => only?.includes(key) ?? true);
+      const isRestored =
+        !context.globals.json && receipts.every(({ pending_approval }) => pending_approval !== true);
+      const kept = (isRestored ? await keptKeys(journal, scope) : []).filter(
+        (key) => only?.includes(key) ?? true,
+      );
       if (kept.length > 0) context.out.line(`kept until a wider scope changes them: ${firstOf(kept)}`);
+      await waitForNodes(context, journal, receipts, flags);
     });
   });
 }

@@ -21,6 +21,22 @@ import {
 import { Identity, StateDelta } from "./config.ts";
 import { CommandReceipt } from "./journal_receipt.ts";
 
+/** How far a node is with a change. */
+export const NodeProgress = {
+  /** UNSPECIFIED - Not used. */
+  UNSPECIFIED: 0,
+  /** APPLIED - The change is in effect. */
+  APPLIED: 1,
+  /** PROBLEM - The node has the change, but a part of it is not in effect. */
+  PROBLEM: 2,
+  /** APPLYING - The node is connected, and has not finished. */
+  APPLYING: 3,
+  /** NOT_CONNECTED - The node is off, or does not run `pact-node`. */
+  NOT_CONNECTED: 4,
+} as const;
+
+export type NodeProgress = typeof NodeProgress[keyof typeof NodeProgress];
+
 /** The new state of a node. */
 export interface UpdateNodeStateRequest {
   /** The name of the compute node. */
@@ -280,6 +296,32 @@ export interface NodeGroup {
   nodeIds: string[];
   /** If groups declare the same key, the one with the higher order wins. Missing means 0. */
   order?: number | undefined;
+}
+
+/** The entries of one change. */
+export interface GetProgressRequest {
+  /** At most 10,000. Empty: the present configuration of all nodes. */
+  sequences: number[];
+  /** For calls between members: returns all nodes that wait for this member. */
+  onlyThisMember: boolean;
+}
+
+/** The nodes that the change affects, as far as the caller can read them. */
+export interface GetProgressResponse {
+  /** Each node is in one group. */
+  groups: NodesInProgress[];
+}
+
+/** Nodes that are equally far. */
+export interface NodesInProgress {
+  /** How far they are. */
+  progress: NodeProgress;
+  /** What they could not apply, and why. */
+  problem: string;
+  /** The number of entries that the journal had when they fetched their configuration. */
+  entryCount: number;
+  /** Their names, in any order. */
+  nodeIds: string[];
 }
 
 function createBaseUpdateNodeStateRequest(): UpdateNodeStateRequest {
@@ -1968,6 +2010,233 @@ export const NodeGroup: MessageFns<NodeGroup> = {
   },
 };
 
+function createBaseGetProgressRequest(): GetProgressRequest {
+  return { sequences: [], onlyThisMember: false };
+}
+
+export const GetProgressRequest: MessageFns<GetProgressRequest> = {
+  encode(message: GetProgressRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.sequences.length !== 0) {
+      writer.uint32(10).fork();
+      for (const v of message.sequences ?? []) {
+        writeUint64(writer, v);
+      }
+      writer.join();
+    }
+    if (message.onlyThisMember !== false) {
+      writer.uint32(16).bool(message.onlyThisMember);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetProgressRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetProgressRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag === 8) {
+              message.sequences.push(readUint64(reader));
+
+              continue;
+            }
+
+            if (tag === 10) {
+              const end2 = reader.uint32() + reader.pos;
+              while (reader.pos < end2) {
+                message.sequences.push(readUint64(reader));
+              }
+
+              continue;
+            }
+
+            break;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.onlyThisMember = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetProgressRequest>): GetProgressRequest {
+    return GetProgressRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetProgressRequest>): GetProgressRequest {
+    const message = createBaseGetProgressRequest();
+    message.sequences = object.sequences?.map((e) => e) || [];
+    message.onlyThisMember = object.onlyThisMember ?? false;
+    return message;
+  },
+};
+
+function createBaseGetProgressResponse(): GetProgressResponse {
+  return { groups: [] };
+}
+
+export const GetProgressResponse: MessageFns<GetProgressResponse> = {
+  encode(message: GetProgressResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.groups ?? []) {
+      NodesInProgress.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetProgressResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetProgressResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.groups.push(NodesInProgress.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetProgressResponse>): GetProgressResponse {
+    return GetProgressResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetProgressResponse>): GetProgressResponse {
+    const message = createBaseGetProgressResponse();
+    message.groups = object.groups?.map((e) => NodesInProgress.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseNodesInProgress(): NodesInProgress {
+  return { progress: 0, problem: "", entryCount: 0, nodeIds: [] };
+}
+
+export const NodesInProgress: MessageFns<NodesInProgress> = {
+  encode(message: NodesInProgress, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.progress !== 0) {
+      writer.uint32(8).int32(message.progress);
+    }
+    if (message.problem !== "") {
+      writer.uint32(18).string(message.problem);
+    }
+    if (message.entryCount !== 0) {
+      writeUint64(writer.uint32(24), message.entryCount);
+    }
+    for (const v of message.nodeIds ?? []) {
+      writer.uint32(34).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodesInProgress {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodesInProgress();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.progress = reader.int32() as any;
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.problem = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.entryCount = readUint64(reader);
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.nodeIds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodesInProgress>): NodesInProgress {
+    return NodesInProgress.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodesInProgress>): NodesInProgress {
+    const message = createBaseNodesInProgress();
+    message.progress = object.progress ?? 0;
+    message.problem = object.problem ?? "";
+    message.entryCount = object.entryCount ?? 0;
+    message.nodeIds = object.nodeIds?.map((e) => e) || [];
+    return message;
+  },
+};
+
 /**
  * Compute nodes: their state and their virtual cluster. Changes are forwarded to the leader. Reads use the state of
  * this member.
@@ -2056,6 +2325,16 @@ export const NodeServiceDefinition = {
     responseSerialize: (value: ListNodesResponse): Buffer => asBuffer(ListNodesResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListNodesResponse => ListNodesResponse.decode(value),
   },
+  /** Returns which nodes have applied some entries with `pact-node`. Asks all members. */
+  getProgress: {
+    path: "/pact.journal.NodeService/GetProgress" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetProgressRequest): Buffer => asBuffer(GetProgressRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetProgressRequest => GetProgressRequest.decode(value),
+    responseSerialize: (value: GetProgressResponse): Buffer => asBuffer(GetProgressResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetProgressResponse => GetProgressResponse.decode(value),
+  },
 } as const;
 
 export interface NodeServiceServer extends UntypedServiceImplementation {
@@ -2075,6 +2354,8 @@ export interface NodeServiceServer extends UntypedServiceImplementation {
   getNode: handleUnaryCall<GetNodeRequest, GetNodeResponse>;
   /** Lists nodes, sorted by name. */
   listNodes: handleServerStreamingCall<ListNodesRequest, ListNodesResponse>;
+  /** Returns which nodes have applied some entries with `pact-node`. Asks all members. */
+  getProgress: handleUnaryCall<GetProgressRequest, GetProgressResponse>;
 }
 
 export interface NodeServiceClient extends Client {
@@ -2188,6 +2469,22 @@ export interface NodeServiceClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<ListNodesResponse>;
+  /** Returns which nodes have applied some entries with `pact-node`. Asks all members. */
+  getProgress(
+    request: GetProgressRequest,
+    callback: (error: ServiceError | null, response: GetProgressResponse) => void,
+  ): ClientUnaryCall;
+  getProgress(
+    request: GetProgressRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetProgressResponse) => void,
+  ): ClientUnaryCall;
+  getProgress(
+    request: GetProgressRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetProgressResponse) => void,
+  ): ClientUnaryCall;
 }
 
 export const NodeServiceClient = makeGenericClientConstructor(

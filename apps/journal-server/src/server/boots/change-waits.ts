@@ -1,0 +1,185 @@
+/** The long polls of `pact-node`: `GET /boot/NODE/changes`. They also show how far each node is. */
+import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
+import { status } from '@grpc/grpc-js';
+import { isBootFilesError } from '@pact-journal/boot-files';
+import { statusOf } from '@pact-journal/boot-stream';
+import { respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
+import { appliedBy, type NodeView } from './node-view.ts';
+
+export interface ChangeWaitsOptions {
+  readonly view: NodeView;
+  /** Returns why this member must not serve nodes, or undefined. */
+  readonly refusal: () => string | undefined;
+  readonly waitsMax: number;
+  /** How long a request stays open without a change, in ms. `pact-node` gives up after 55 s. */
+  readonly waitMs?: number;
+}
+
+/** A node that runs `pact-node watch`. */
+export interface Follower {
+  /** The newest entry of the member from which the node got its bundle. */
+  readonly applied: number;
+  /** The node has the configuration of this entry, which can be later than `applied`. */
+  readonly current: number;
+  /** The newest thing that the node could not apply, and the entry that it came with. */
+  readonly problem: { readonly since: number; readonly text: string } | undefined;
+}
+
+interface Waiting extends Follower {
+  readonly stamp: string;
+  current: number;
+  /** The number of changes of the journal at the last comparison. */
+  compared: number;
+  /** Undefined after the response. */
+  exchange: HttpExchange | undefined;
+  connectedUntilMs: number;
+}
+
+const WAIT_MS = 45_000;
+/** How long a node counts as connected after a response. It needs longer if it has fetched a bundle to apply. */
+const SILENT_MS_MAX = 15_000;
+const APPLYING_MS_MAX = 180_000;
+const TURN_MS = 5;
+const REST_MS_MAX = 1_000;
+
+export class ChangeWaits {
+  readonly #options: ChangeWaitsOptions;
+  /** In the order of their last requests. */
+  readonly #nodes = new Map<string, Waiting>();
+  #open = 0;
+  #changes = 0;
+  #isComparing = false;
+  #isClosed = false;
+
+  constructor(options: ChangeWaitsOptions) {
+    this.#options = options;
+  }
+
+  /** Answers 412 as soon as the stamp in `if-match` is outdated, or else 204 after a while. Never rejects. */
+  async serve(exchange: HttpExchange, nodeId: string): Promise<void> {
+    const { view, waitsMax, waitMs = WAIT_MS } = this.#options;
+    const applied = appliedBy(exchange);
+    const earlier = this.#nodes.get(nodeId);
+    const refusal = this.#refusal();
+    if (refusal !== undefined) return respondStatus(exchange, refusal);
+    if (this.#open >= waitsMax && earlier?.exchange === undefined) {
+      const message = `${String(waitsMax)} nodes already wait for this member: raise limits.max_subscribers`;
+      return respondStatus(exchange, { code: status.RESOURCE_EXHAUSTED, message });
+    }
+    if (exchange.closed) return;
+    // The node has rebooted, and its old connection is dead.
+    if (earlier?.exchange !== undefined)
+      respondStatus(earlier.exchange, { code: status.ABORTED, message: 'the node has sent a newer request' });
+    const [, since, text] = /^(-?\d{1,15}) ([ -~]{1,300})/u.exec(exchange.header('pact-problem') ?? '') ?? [];
+    const waiting: Waiting = {
+      stamp: exchange.header('if-match')?.replaceAll('"', '') ?? '',
+      applied,
+      current: applied <= view.sequence ? applied : -1,
+      problem: text === undefined ? undefined : { since: Number(since), text },
+      compared: -1,
+      exchange,
+      connectedUntilMs: Infinity,
+    };
+    if (earlier?.stamp === waiting.stamp)
+      Object.assign(waiting, { compared: earlier.compared, current: earlier.current });
+    this.#nodes.delete(nodeId);
+    this.#nodes.set(nodeId, waiting);
+    this.#forgetSilent();
+    this.#open += 1;
+    const timer = setTimeout(() => {
+      const late = this.#refusal();
+      if (late === undefined) exchange.respond(204, {}, []);
+      else respondStatus(exchange, late);
+    }, waitMs);
+    exchange.onceClosed(() => {
+      clearTimeout(timer);
+      this.#open -= 1;
+      Object.assign(waiting, { exchange: undefined, connectedUntilMs: performance.now() + SILENT_MS_MAX });
+    });
+    await this.#compare(nodeId, waiting);
+  }
+
+  /** Call this when a node has fetched a new bundle. */
+  fetched(nodeId: string): void {
+    const waiting = this.#nodes.get(nodeId);
+    if (waiting !== undefined && waiting.exchange === undefined)
+      waiting.connectedUntilMs = performance.now() + APPLYING_MS_MAX;
+  }
+
+  /** Call this when the configuration, the policy or the emergency of any node can have changed. */
+  changed(): void {
+    this.#changes += 1;
+    if (!this.#isComparing && this.#open > 0) void this.#compareAll();
+  }
+
+  /** Returns the nodes that wait for this member, or did so a short time ago. */
+  *followers(): Generator<readonly [string, Follower], void, undefined> {
+    const { sequence } = this.#options.view;
+    const nowMs = performance.now();
+    for (const [nodeId, { applied, compared, connectedUntilMs, current, problem }] of this.#nodes)
+      if (connectedUntilMs >= nowMs)
+        yield [nodeId, { applied, problem, current: compared === this.#changes ? sequence : current }];
+  }
+
+  /** Sends the waiting nodes to other members if this one refuses to serve nodes. */
+  endRefused(): void {
+    const refusal = this.#refusal();
+    if (refusal === undefined) return;
+    for (const { exchange } of this.#nodes.values()) if (exchange) respondStatus(exchange, refusal);
+  }
+
+  /** Ends all waits, and refuses new ones. */
+  close(): void {
+    this.#isClosed = true;
+    this.endRefused();
+  }
+
+  #refusal(): RpcError | undefined {
+    const reason = this.#isClosed
+      ? 'this member is shutting down: try another member'
+      : this.#options.refusal();
+    return reason === undefined ? undefined : new RpcError(status.UNAVAILABLE, reason);
+  }
+
+  #forgetSilent(): void {
+    for (const [nodeId, { connectedUntilMs }] of this.#nodes) {
+      if (connectedUntilMs >= performance.now()) return;
+      this.#nodes.delete(nodeId);
+    }
+  }
+
+  /** Works in short turns, and rests between the rounds, so that steady commits leave time for everything else. */
+  async #compareAll(): Promise<void> {
+    this.#isComparing = true;
+    for (let done = -1; done !== this.#changes && !this.#isClosed;) {
+      await nextTurn();
+      done = this.#changes;
+      const startedMs = performance.now();
+      let turnMs = startedMs;
+      for (const [nodeId, waiting] of [...this.#nodes]) {
+        await this.#compare(nodeId, waiting);
+        if (performance.now() - turnMs < TURN_MS) continue;
+        await nextTurn();
+        turnMs = performance.now();
+      }
+      await sleep(Math.min(performance.now() - startedMs, REST_MS_MAX), undefined, { ref: false });
+    }
+    this.#isComparing = false;
+  }
+
+  async #compare(nodeId: string, waiting: Waiting): Promise<void> {
+    const { view } = this.#options;
+    const { exchange } = waiting;
+    if (exchange === undefined || waiting.compared === this.#changes) return;
+    try {
+      await view.prepare(nodeId, waiting.applied);
+      if (view.stamp(nodeId) !== waiting.stamp) return exchange.respond(412, {}, []);
+      Object.assign(waiting, { compared: this.#changes, current: view.sequence });
+    } catch (error) {
+      respondStatus(
+        exchange,
+        isBootFilesError(error) ? { code: status.NOT_FOUND, message: error.message } : statusOf(error),
+      );
+    }
+  }
+}

@@ -1,0 +1,40 @@
+/** Admits the long polls of `pact-node`. */
+import { status } from '@grpc/grpc-js';
+import { statusOf } from '@pact-journal/boot-stream';
+import { respondStatus, RpcError, type GetRequest } from '@pact-journal/rpc-server';
+import type { Access, Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Sessions } from '../enrollment/sessions.ts';
+import type { ChangeWaits } from './change-waits.ts';
+import { nodeIn } from './http-boots.ts';
+
+export interface HttpChangesOptions {
+  readonly access: Access;
+  readonly sessions: Pick<Sessions, 'open'>;
+  readonly waits: ChangeWaits;
+}
+
+/** Returns false if the request is not for `/boot/NODE/changes`. */
+export function serveChanges(
+  request: GetRequest<Caller>,
+  { access, sessions, waits }: HttpChangesOptions,
+): boolean {
+  const { address, identity } = request;
+  const nodeId = nodeIn(request.path, '/changes', identity?.kind === 'node' ? identity.nodeId : undefined);
+  if (nodeId === undefined) return false;
+  try {
+    access.authorizeBoot({ method: 'StreamBootConfig', nodeId, vclusterId: '', identity, address });
+    // The request says what the node has applied.
+    if (identity?.kind === 'user')
+      throw new RpcError(
+        status.PERMISSION_DENIED,
+        'only the node can wait for its changes: use its certificate',
+      );
+  } catch (error) {
+    respondStatus(request, statusOf(error));
+    return true;
+  }
+  if (request.closed) return true;
+  request.onceClosed(sessions.open(nodeId));
+  void waits.serve(request, nodeId);
+  return true;
+}

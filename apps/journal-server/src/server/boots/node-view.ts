@@ -1,0 +1,73 @@
+/** What `pact-node` gets from this member: its bundle, and the stamp that tells when it needs another one. */
+import { status } from '@grpc/grpc-js';
+import type { BootFiles } from '@pact-journal/boot-files';
+import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
+import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
+
+export interface NodeViewOptions {
+  readonly files: BootFiles;
+  readonly journal: () => JournalState;
+  /** Resolves when this member has applied everything that was committed before the call. */
+  readonly catchUp: () => Promise<unknown>;
+}
+
+export interface Bundle {
+  readonly tag: string;
+  read(): Promise<readonly Uint8Array[]>;
+}
+
+/** Returns the entry that a node has applied, or -1. */
+export function appliedBy(exchange: HttpExchange): number {
+  const text = exchange.header('pact-applied') ?? '';
+  return /^\d{1,15}$/u.test(text) ? Number(text) : -1;
+}
+
+export class NodeView {
+  readonly #options: NodeViewOptions;
+
+  constructor(options: NodeViewOptions) {
+    this.#options = options;
+  }
+
+  /** The newest entry of this member, or -1. */
+  get sequence(): number {
+    return this.#options.journal().entryCount - 1;
+  }
+
+  /**
+   * Call this before `stamp` and `bundle`. A member that is behind must not take a node back to an older configuration. A
+   * restored journal can, because it stays behind after it has caught up.
+   */
+  async prepare(nodeId: string, applied: number): Promise<void> {
+    const { catchUp, files } = this.#options;
+    if (applied > this.sequence)
+      await catchUp().catch(() => {
+        throw new RpcError(
+          status.UNAVAILABLE,
+          `this member lacks entry ${String(applied)}: try another member`,
+        );
+      });
+    await files.prepare(nodeId);
+  }
+
+  stamp(nodeId: string): string {
+    return `${this.#options.files.stamp(nodeId)}.${this.#mode(nodeId)}`;
+  }
+
+  bundle(nodeId: string): Bundle {
+    const bundle = this.#options.files.bundle(nodeId);
+    const stamp = this.stamp(nodeId);
+    const tag = `${bundle.tag}.${stamp}`;
+    const node = encodeURIComponent(nodeId);
+    const fields = { format: 1, node, sequence: this.sequence, stamp, tag, mode: this.#mode(nodeId) };
+    const header = Object.entries(fields).map(([name, value]) => `${name} ${String(value)}\n`);
+    return { tag, read: () => bundle.read(header.join('')) };
+  }
+
+  #mode(nodeId: string): EnforcementMode | 'emergency' {
+    const journal = this.#options.journal();
+    if (journal.nodeState(nodeId) === 'Emergency') return 'emergency';
+    const vcluster = journal.assignment(nodeId);
+    return vcluster === undefined ? 'observe' : journal.policy(vcluster).enforcement_mode;
+  }
+}

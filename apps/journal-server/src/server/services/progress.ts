@@ -1,0 +1,115 @@
+/** `GetProgress`: which nodes have applied a change. Each member knows the nodes that wait for it, so this asks all. */
+import { journal } from '@pact-journal/journal-proto';
+import { entrySeq, scopesIn, type JournalState, type Scope } from '@pact-journal/journal-state';
+import type { Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { ChangeWaits, Follower } from '../boots/change-waits.ts';
+import type { ClusterControl } from './cluster-service.ts';
+import { invalid, notFound, type ServiceContext } from './context.ts';
+import { readableBy } from './readable.ts';
+
+const { NodeProgress } = journal;
+
+export interface ProgressOptions {
+  readonly waits: Pick<ChangeWaits, 'followers'>;
+  readonly control: Pick<ClusterControl, 'facts' | 'leaderClient'>;
+  /** Resolves when this member has applied everything that was committed before the call. */
+  readonly catchUp: () => Promise<unknown>;
+}
+
+type Progress = Omit<journal.NodesInProgress, 'nodeIds'>;
+
+const ASK_TIMEOUT_MS = 2_000;
+const SEQUENCES_MAX = 10_000;
+const NOT_CONNECTED: Progress = { progress: NodeProgress.NOT_CONNECTED, problem: '', entryCount: 0 };
+
+export async function progressOf(
+  { sequences, onlyThisMember }: journal.GetProgressRequest,
+  caller: Caller,
+  context: Pick<ServiceContext, 'access' | 'journal'>,
+  { waits, control, catchUp }: ProgressOptions,
+): Promise<journal.GetProgressResponse> {
+  if (sequences.length > SEQUENCES_MAX)
+    throw invalid(`sequences: at most ${String(SEQUENCES_MAX)} are allowed`);
+  const first = sequences.length === 0 ? -1 : Math.min(...sequences);
+  if (!onlyThisMember && (sequences.length === 0 || Math.max(...sequences) >= context.journal().entryCount))
+    await catchUp();
+  const last = sequences.length === 0 ? context.journal().entryCount - 1 : Math.max(...sequences);
+  const found = new Map<string, Progress>();
+  for (const [nodeId, follower] of waits.followers())
+    found.set(nodeId, progressOfFollower(follower, first, last));
+
+  if (!onlyThisMember) {
+    const reached = reachedNodes(context.journal(), sequences);
+    for (const { nodeIds, ...progress } of await askOthers(control, sequences))
+      for (const nodeId of nodeIds) if (isNewer(progress, found.get(nodeId))) found.set(nodeId, progress);
+    // Another node counts if the change has affected it through a template.
+    for (const [nodeId, { entryCount, progress }] of found)
+      if (!reached.has(nodeId) && entryCount <= first && progress !== NodeProgress.APPLYING)
+        found.delete(nodeId);
+    for (const nodeId of reached) if (!found.has(nodeId)) found.set(nodeId, NOT_CONNECTED);
+  }
+  const isReadable = caller.kind === 'member' ? undefined : readableBy(caller, context);
+  const groups = new Map<string, journal.NodesInProgress>();
+  for (const [Node, each] of found) {
+    if (isReadable?.({ scope: { Node } }) === false) continue;
+    const key = `${String(each.progress)} ${String(each.entryCount)} ${each.problem}`;
+    const group = groups.get(key) ?? { ...each, nodeIds: [] };
+    groups.set(key, group);
+    group.nodeIds.push(Node);
+  }
+  return { groups: [...groups.values()] };
+}
+
+/** A problem that is older than the change does not count against it. */
+function progressOfFollower({ applied, current, problem }: Follower, first: number, last: number): Progress {
+  const facts = { entryCount: applied + 1, problem: '' };
+  if (current < last) return { ...facts, progress: NodeProgress.APPLYING };
+  return problem === undefined || problem.since < first
+    ? { ...facts, progress: NodeProgress.APPLIED }
+    : { ...facts, progress: NodeProgress.PROBLEM, problem: problem.text };
+}
+
+/** A node that has moved to another member is still known to the first one. */
+function isNewer(one: Progress, other: Progress | undefined): boolean {
+  if (other === undefined) return true;
+  return one.entryCount === other.entryCount
+    ? one.progress < other.progress
+    : one.entryCount > other.entryCount;
+}
+
+/** The nodes of a member that does not answer count as not connected, until they have moved. */
+async function askOthers(
+  { facts, leaderClient }: ProgressOptions['control'],
+  sequences: number[],
+): Promise<readonly journal.NodesInProgress[]> {
+  const { members, nodeId } = facts();
+  const request = { sequences, onlyThisMember: true };
+  const answers = members
+    .filter(({ grpc, id }) => id !== nodeId && grpc !== '')
+    .map((member) =>
+      leaderClient
+        .ask(member, journal.NodeServiceDefinition.getProgress, request, ASK_TIMEOUT_MS)
+        .catch(() => undefined),
+    );
+  return (await Promise.all(answers)).flatMap((answer) => answer?.groups ?? []);
+}
+
+/** Returns the nodes in the scopes of the entries, or all nodes for no entries. Decommissioned nodes do not count. */
+function reachedNodes(state: JournalState, sequences: readonly number[]): ReadonlySet<string> {
+  const scopesOf = (sequence: number): readonly Scope[] => {
+    const entry = state.entry(entrySeq(sequence));
+    if (entry === undefined) throw notFound(`there is no entry ${String(sequence)}`);
+    if (entry.change === undefined) return scopesIn(entry.scope);
+    // The reach of a move includes both virtual clusters, because it needs rights there.
+    const moved = entry.change.moves.flatMap(({ nodes }) => nodes.map((Node) => ({ Node })));
+    return [...moved, ...state.changes.reach({ ...entry.change, moves: [] })];
+  };
+  const { inventory } = state.changes;
+  const scopes = sequences.length === 0 ? ['Global' as const] : sequences.flatMap(scopesOf);
+  const nodes = scopes.includes('Global')
+    ? inventory.nodes()
+    : scopes.flatMap((scope) =>
+        scope === 'Global' ? [] : 'Node' in scope ? scope.Node : inventory.nodes(scope.VCluster),
+      );
+  return new Set(nodes.filter((nodeId) => state.registry.get(nodeId)?.state !== 'Revoked'));
+}

@@ -1,0 +1,281 @@
+/** `pact-node apply` and `diff` on images, against a real member. `npm run test:cluster` has the running systems. */
+import {
+  chmodSync,
+  existsSync,
+  lstatSync,
+  mkdirSync,
+  readdirSync,
+  readlinkSync,
+  statSync,
+  symlinkSync,
+} from 'node:fs';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { needs } from '../support/programs.ts';
+import { SecuredCluster } from '../support/secured-cluster.ts';
+import { admin, Image, PACT_NODE, run } from './image.ts';
+
+const NODES = Array.from({ length: 14 }, (_, at) => `n${String(at)}`);
+const unused = [...NODES];
+
+let cluster: SecuredCluster;
+let name: string;
+let image: Image;
+
+beforeAll(async () => {
+  cluster = await SecuredCluster.start({ computeNodes: NODES });
+}, 90_000);
+
+afterAll(() => cluster.stop());
+
+/** Each test has a node in a virtual cluster of the same name. */
+beforeEach(async (context) => {
+  needs(context, 'curl', 'systemctl');
+  name = unused.shift() ?? '';
+  await pact('node', 'assign', name, name, '--create');
+  image = new Image(cluster, name);
+});
+
+const pact = (...args: string[]) => admin(cluster, ...args);
+const set = (...args: string[]) => pact('set', ...args, '--vcluster', name);
+const unset = (...args: string[]) => pact('unset', ...args, '--vcluster', name);
+const modeOf = (path: string) => statSync(image.at(path)).mode & 0o7777;
+
+async function applies(): Promise<string> {
+  const { code, output } = await image.run('apply');
+  expect(code, output).toBe(0);
+  return output;
+}
+
+it('a rollback removes a new file, and brings back a replaced file and a sysctl', async () => {
+  image.put('/etc/issue', 'of the image', 0o640);
+  image.put('/proc/sys/kernel/perf_event_paranoid', '2\n');
+  await set('files', '/etc/motd', '--content', 'hello');
+  await applies();
+  const before = image.read('/etc/pact/version')?.trim() ?? '';
+  await set('files', '/etc/sudoers.d/vendor', '--content', 'vendor ALL=(ALL) ALL');
+  await set('files', '/etc/issue', '--content', 'first');
+  await set('kernel', 'kernel.perf_event_paranoid', '0');
+  await applies();
+  await set('files', '/etc/issue', '--content', 'second');
+  expect(await applies()).toBe('applied: files /etc/issue\n');
+  expect(image.read('/proc/sys/kernel/perf_event_paranoid')).toBe('0');
+  expect(statSync(image.at('/etc/issue')).mtime.getFullYear()).toBeGreaterThan(2000);
+
+  await pact('rollback', '--vcluster', name, '--to', before);
+  expect(await applies()).toContain('restored: files /etc/sudoers.d/vendor\n');
+  expect(['/etc/sudoers.d', '/etc/sysctl.d'].filter((path) => existsSync(image.at(path)))).toEqual([]);
+  expect([image.read('/etc/issue'), modeOf('/etc/issue')]).toEqual(['of the image', 0o640]);
+  expect(image.read('/proc/sys/kernel/perf_event_paranoid')).toBe('2');
+  expect(await pact('node', 'show', name)).not.toMatch(/outdated|Drifted/u);
+});
+
+it('links, directories and absent files end like files', async () => {
+  image.put('/etc/vendor.conf', 'vendor');
+  image.put('/etc/localtime', 'a file');
+  mkdirSync(image.at('/opt/shared'), { recursive: true });
+  chmodSync(image.at('/opt/shared'), 0o2775);
+  await set('files', '/etc/vendor.conf', '--absent');
+  await set('files', '/etc/localtime', '--link', '../usr/UTC');
+  await set('files', '/opt/shared', '--directory');
+  await set('files', '/var/spool/slurmd', '--directory', '--mode', '0750');
+  await applies();
+  expect([image.read('/etc/vendor.conf'), readlinkSync(image.at('/etc/localtime'))]).toEqual([
+    undefined,
+    '../usr/UTC',
+  ]);
+  expect([modeOf('/opt/shared'), modeOf('/var/spool/slurmd'), modeOf('/var/spool')]).toEqual([
+    0o755, 0o750, 0o755,
+  ]);
+
+  await unset('files', '/etc/vendor.conf', '/etc/localtime', '/opt/shared', '/var/spool/slurmd');
+  await applies();
+  expect([image.read('/etc/vendor.conf'), image.read('/etc/localtime')]).toEqual(['vendor', 'a file']);
+  expect([modeOf('/opt/shared'), existsSync(image.at('/var'))]).toEqual([0o2775, false]);
+});
+
+it('no copy of a secret stays on a node that has left its virtual cluster', async () => {
+  await set('files', '/etc/munge/munge.key', '--content', 'the key of the old cluster', '--secret');
+  await applies();
+  expect(modeOf('/etc/munge/munge.key')).toBe(0o600);
+  await pact('node', 'assign', name, 'elsewhere', '--create');
+  await applies();
+  const search = 'find "$1" -type f -exec gzip -cdf {} + | grep -ac "the key of"';
+  expect((await run('sh', ['-c', search, 'sh', image.root])).output).toBe('0\n');
+});
+
+it('units are enabled, disabled and masked, and return to the state of the image', async () => {
+  for (const unit of ['ssh', 'cups', 'cron'])
+    image.put(
+      `/usr/lib/systemd/system/${unit}.service`,
+      `[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target\nAlias=${unit}d.service\n`,
+    );
+  await run('systemctl', ['--root', image.root, 'enable', 'cups', 'cron']);
+  const states = async () =>
+    (await run('systemctl', ['--root', image.root, 'is-enabled', 'ssh', 'cups', 'cron'])).output;
+  await set('services', 'ssh', 'enabled');
+  await set('services', 'cupsd', 'disabled');
+  await set('services', 'cron', 'masked');
+  await applies();
+  expect(await states()).toBe('enabled\ndisabled\nmasked\n');
+  expect(await applies()).toBe('');
+  await unset('services', 'ssh', 'cupsd', 'cron');
+  await applies();
+  expect(await states()).toBe('disabled\nenabled\nenabled\n');
+});
+
+it('paths can contain any character', async () => {
+  const paths = ['/etc/a b/100% [x] \\ "q" * ', "/etc/-n/$(reboot)'ü", `/etc/${'x'.repeat(255)}`];
+  for (const path of paths) await set('files', path, '--content', path);
+  await applies();
+  expect(paths.map((path) => image.read(path))).toEqual(paths);
+  await unset('files', ...paths);
+  await applies();
+  expect(readdirSync(image.at('/etc')).sort()).toEqual(['hostname', 'pact']);
+});
+
+it('an item that cannot be applied is reported, and the others arrive', async () => {
+  mkdirSync(image.at('/etc/security/limits.d'), { recursive: true });
+  mkdirSync(image.at('/outside'));
+  symlinkSync('/', image.at('/srv'));
+  await set('files', '/etc/security/limits.d', '--content', 'x');
+  await set('files', '/srv/tmp/pact-node-escaped', '--content', 'x');
+  await set('files', '/etc/gpu', '--content', '{{variables.gpu}}', '--template', '--force');
+  await set('files', '/etc/zzz', '--content', 'arrives');
+  await set('kernel', 'vm.nothing', '1');
+  await set('services', 'nothing', 'enabled');
+  const { code, output } = await image.run('apply');
+  expect(output.split('\n').filter((line) => line.startsWith('differs'))).toEqual([
+    expect.stringMatching(/^differs: files \/etc\/gpu \(left out: .*gpu/u),
+    'differs: files /etc/security/limits.d (failed: the path is a directory)',
+    'differs: files /srv/tmp/pact-node-escaped (failed: a link leads out of the root)',
+    'differs: kernel vm.nothing (failed: the kernel has no such setting)',
+    'differs: services nothing.service (failed: the node has no such unit)',
+  ]);
+  expect([code, image.read('/etc/zzz')]).toEqual([1, 'arrives']);
+  expect(lstatSync(image.at('/etc/security/limits.d')).isDirectory()).toBe(true);
+  expect(await pact('node', 'show', name)).toContain('files /etc/gpu');
+});
+
+it('diff shows manual changes without secrets, and apply keeps a copy when it undoes them', async () => {
+  await set('files', '/etc/motd', '--content', 'one\ntwo');
+  await set('files', '/etc/key', '--content', 'hidden', '--secret');
+  await applies();
+  expect(await image.run('diff')).toEqual({ code: 0, output: '' });
+  image.put('/etc/motd', 'one\nthree\n');
+  image.put('/etc/key', 'also hidden', 0o600);
+  const { code, output } = await image.run('diff');
+  expect(output).toContain('differs: files /etc/key (changed on the node)\n');
+  expect(output).toContain('-two\n+three\n');
+  expect([code, output.includes('hidden')]).toEqual([1, false]);
+  expect((await image.run('diff', ['/etc/key'])).output).not.toContain('motd');
+
+  const [, copy = ''] =
+    /\/etc\/motd was changed by hand: that version is now (.*)/u.exec(await applies()) ?? [];
+  expect([image.read('/etc/motd'), image.read(copy.slice(image.root.length))]).toEqual([
+    'one\ntwo',
+    'one\nthree',
+  ]);
+});
+
+it('values that the kernel prints in another form are equal', async () => {
+  image.put('/proc/sys/kernel/printk', '3\t4\t1\t7\n');
+  image.put('/proc/sys/net/ipv4/ip_local_reserved_ports', '22,6817-6819\n');
+  image.put('/proc/sys/net/ipv4/conf/eth0.1/forwarding', '1\n');
+  await set('kernel', 'kernel.printk', '3');
+  await set('kernel', 'net.ipv4.ip_local_reserved_ports', '6817,6818,6819,22');
+  await set('kernel', 'net.ipv4.conf.eth0/1.forwarding', '1');
+  expect(await applies()).not.toContain('kernel');
+});
+
+it('a mount is compared with the kernel, and files below it wait for it', async () => {
+  await set('mounts', '/mnt/data 1', 'tmpfs', '--type', 'tmpfs');
+  await set('files', '/mnt/data 1/README', '--content', 'on the mount');
+  const differences = async (mounted: string) => {
+    image.put('/proc/self/mounts', mounted);
+    return (await image.run('apply')).output.split('\n').filter((line) => line.startsWith('differs'));
+  };
+  expect(await differences('tmpfs /mnt/data\\0401 tmpfs rw 0 0\n')).toEqual([]);
+  expect(await differences('/dev/sda /mnt/data\\0401 xfs rw 0 0\n')).toHaveLength(1);
+  expect(await differences('tmpfs /mnt/data\\0401 tmpfs ro 0 0\n')).toHaveLength(1);
+  await set('files', '/mnt/data 1/README', '--content', 'hidden');
+  expect(await differences('')).toEqual([
+    'differs: files /mnt/data 1/README (its file system is not mounted)',
+    'differs: mounts /mnt/data 1 (not mounted)',
+  ]);
+  expect(image.read('/mnt/data 1/README')).toBe('on the mount');
+});
+
+it('after a kill at any step, the next run finishes the job, and a rollback still finds the former state', async () => {
+  image.put('/etc/issue', 'former');
+  await applies();
+  const download = async (to: string) => {
+    const tls = ['--cacert', image.at('/etc/pact/server-ca.pem'), '--cert', image.at('/etc/pact/node.pem')];
+    const url = `https://${cluster.only.grpc}/boot/self/bundle`;
+    await run('curl', ['-sf', ...tls, '--key', image.at('/etc/pact/node.key'), '-o', image.at(to), url]);
+    return ['--bundle', image.at(to)];
+  };
+  await set('files', '/etc/issue', '--content', 'new');
+  const declared = await download('/declared');
+  await unset('files', '/etc/issue');
+  const ended = await download('/ended');
+  // These programs make every lasting change. The one with the given number kills the applier after its work.
+  for (const program of ['cp', 'mv', 'rm', 'mkdir'])
+    image.put(
+      `/killers/${program}`,
+      `#!/bin/sh\n/bin/${program} "$@" || exit\ncase "$*" in *"$ROOT"/etc/*) ;; *) exit 0 ;; esac\n` +
+        `echo >>"$ROOT/count"\n[ "$(wc -l <"$ROOT/count")" != "$STEP" ] || kill -KILL 0`,
+      0o755,
+    );
+  const survives = async (bundle: string[], step: number) => {
+    image.put('/count', '');
+    const env = {
+      PATH: `${image.at('/killers')}:${String(process.env['PATH'])}`,
+      ROOT: image.root,
+      STEP: step,
+    };
+    const { code } = await run(
+      'setsid',
+      ['--wait', 'sh', PACT_NODE, 'apply', '--root', image.root, ...bundle],
+      env,
+    );
+    expect(['former', 'new']).toContain(image.read('/etc/issue'));
+    expect((await image.run('apply', bundle)).code).toBe(0);
+    return code === 0;
+  };
+  let step = 0;
+  for (let isDone = false; !isDone;) {
+    step += 1;
+    isDone = await survives(declared, step);
+    expect(image.read('/etc/issue')).toBe('new');
+    isDone = (await survives(ended, step)) && isDone;
+    expect(image.read('/etc/issue')).toBe('former');
+    expect(readdirSync(image.at('/etc')).sort()).toEqual(['hostname', 'issue', 'pact']);
+  }
+  expect(step).toBeGreaterThan(8);
+}, 120_000);
+
+it('a disk boots with its last good configuration if no member answers', async () => {
+  await set('files', '/etc/motd', '--content', 'hello');
+  await applies();
+  image.put('/etc/motd', 'edited');
+  image.put('/etc/pact/node.conf', '\uFEFFMEMBERS="127.0.0.1:1"\r\nFALLBACK_SECONDS=0\r\n');
+  const { code, output } = await image.run('boot');
+  expect(output).toContain('using the last good configuration');
+  expect([code, image.read('/etc/motd')]).toEqual([0, 'hello']);
+});
+
+it('wrong arguments and settings have clear errors', async () => {
+  expect(await image.run('aply')).toEqual({
+    code: 2,
+    output: 'pact-node: unknown command aply: see --help\n',
+  });
+  expect((await image.run('diff')).output).toContain('no configuration yet');
+  expect(await image.run('apply', ['--bundle', image.at('/etc/pact/node.conf')])).toMatchObject({ code: 3 });
+  for (const [text, error] of [
+    ['MEMBERS = 10.0.0.1', 'no space around ='],
+    ['', 'no member is known'],
+  ] as const) {
+    image.put('/etc/pact/node.conf', text);
+    expect(await image.run('apply')).toEqual({ code: 2, output: expect.stringContaining(error) as string });
+  }
+});

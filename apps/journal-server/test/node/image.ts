@@ -1,0 +1,81 @@
+/** The root file system of a compute node in a folder, on which `pact-node --root` works. */
+import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished } from 'vitest';
+import { runHere } from '../cli/run-cli.ts';
+import type { SecuredCluster } from '../support/secured-cluster.ts';
+
+export const PACT_NODE = join(import.meta.dirname, '../../deploy/pact-node/pact-node');
+
+export interface Result {
+  readonly code: number;
+  readonly output: string;
+}
+
+export function run(program: string, args: readonly string[], env: object = {}): Promise<Result> {
+  return new Promise((resolve) => {
+    execFile(program, args, { env: { ...process.env, ...env } }, (error, stdout, stderr) => {
+      resolve({
+        code: error === null ? 0 : typeof error.code === 'number' ? error.code : -1,
+        output: stdout + stderr,
+      });
+    });
+  });
+}
+
+/** Runs a command of an administrator that must succeed, and returns its output. */
+export async function admin(cluster: SecuredCluster, ...args: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await runHere(['--endpoint', cluster.localSocket(1), ...args]);
+  expect(code, stderr).toBe(0);
+  return stdout;
+}
+
+export class Image {
+  readonly root = mkdtempSync(join(tmpdir(), 'pact-image-'));
+  readonly #watchers: ChildProcess[] = [];
+
+  constructor(cluster: SecuredCluster, name: string, members = cluster.nodes) {
+    this.put('/etc/pact/node.conf', `MEMBERS="${members.map(({ grpc }) => grpc).join(' ')}"\n`);
+    cpSync(cluster.file('server-ca.pem'), this.at('/etc/pact/server-ca.pem'));
+    cpSync(cluster.file(`node-${name}/client.pem`), this.at('/etc/pact/node.pem'));
+    cpSync(cluster.file(`node-${name}/client.key`), this.at('/etc/pact/node.key'));
+    onTestFinished(async () => {
+      await this.stop();
+      rmSync(this.root, { recursive: true, force: true });
+    });
+  }
+
+  at(path: string): string {
+    return join(this.root, path);
+  }
+
+  put(path: string, text: string, mode = 0o644): void {
+    mkdirSync(dirname(this.at(path)), { recursive: true });
+    rmSync(this.at(path), { force: true });
+    writeFileSync(this.at(path), text, { mode });
+  }
+
+  /** Returns the text without its last line break, or undefined for a missing file. */
+  read(path: string): string | undefined {
+    return existsSync(this.at(path)) ? readFileSync(this.at(path), 'utf8').replace(/\n$/u, '') : undefined;
+  }
+
+  run(command: string, args: readonly string[] = [], env: object = {}): Promise<Result> {
+    return run('sh', [PACT_NODE, command, '--root', this.root, ...args], env);
+  }
+
+  watch(): void {
+    this.#watchers.push(spawn('sh', [PACT_NODE, 'watch', '--root', this.root], { stdio: 'ignore' }));
+  }
+
+  async stop(): Promise<void> {
+    for (const watcher of this.#watchers.splice(0)) {
+      if (watcher.exitCode !== null) continue;
+      watcher.kill();
+      await once(watcher, 'exit');
+    }
+  }
+}

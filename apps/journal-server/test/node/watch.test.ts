@@ -1,0 +1,143 @@
+/** Commits reach nodes that run `pact-node watch`, and `--wait` tells when they have. */
+import { mkdirSync } from 'node:fs';
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { runHere } from '../cli/run-cli.ts';
+import { needs } from '../support/programs.ts';
+import { SecuredCluster } from '../support/secured-cluster.ts';
+import { admin, Image, run } from './image.ts';
+
+let cluster: SecuredCluster;
+
+beforeEach((context) => {
+  needs(context, 'curl');
+});
+
+beforeAll(async () => {
+  const computeNodes = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1', 'd1', 'e1'];
+  cluster = await SecuredCluster.start({ nodes: 3, computeNodes });
+}, 90_000);
+
+afterAll(() => cluster.stop());
+
+const pact = (...args: string[]) => admin(cluster, ...args);
+const attempt = (...args: string[]) => runHere(['--endpoint', cluster.localSocket(1), ...args]);
+
+/** Starts a node in the virtual cluster with the first letter of its name. */
+async function watching(name: string, members = cluster.nodes): Promise<Image> {
+  await pact('node', 'assign', name, name.charAt(0), '--create');
+  const image = new Image(cluster, name, members);
+  image.watch();
+  await vi.waitFor(async () => expect(await pact('node', 'show', name)).toContain('Committed'), 30_000);
+  return image;
+}
+
+it('--wait counts the nodes of all members, and names the others with their reasons', async () => {
+  const [first, second] = [await watching('a1', [cluster.node(2)]), await watching('a2', [cluster.node(3)])];
+  expect(await pact('set', 'files', '/etc/motd', '--content', 'one', '--vcluster', 'a', '--wait')).toContain(
+    'applied on 2 of 2\n',
+  );
+  expect([first.read('/etc/motd'), second.read('/etc/motd')]).toEqual(['one', 'one']);
+
+  mkdirSync(second.at('/etc/issue'));
+  await pact('node', 'assign', 'a3', 'a');
+  const { code, stdout } = await attempt(
+    'set',
+    'files',
+    '/etc/issue',
+    '--content',
+    'x',
+    '--vcluster',
+    'a',
+    '--wait',
+  );
+  expect(stdout).toContain(
+    'applied on 1 of 3\n  a2: files /etc/issue: failed: the path is a directory\n  a3: not connected\n',
+  );
+  expect(code).toBe(1);
+
+  // The problem of a2 is older than this change.
+  expect(
+    await pact('set', 'files', '/etc/motd', '--content', 'two', '--node', 'a2', '--wait', '--json'),
+  ).toContain('{"applied":1,"total":1,"others":[]}');
+}, 90_000);
+
+it('a node follows a template when only another node changes', async () => {
+  const image = await watching('b1');
+  const template = '{% for n in nodes %}{{ n.name }} {{ n.address }};{% endfor %}';
+  await pact('set', 'files', '/etc/hosts', '--content', template, '--template', '--vcluster', 'b', '--wait');
+  await watching('b2');
+  expect(await pact('set', 'network', 'eth0', 'ip=10.0.0.2/24', '--node', 'b2', '--wait')).toContain(
+    '2 of 2',
+  );
+  expect(image.read('/etc/hosts')).toBe('b1 ;b2 10.0.0.2;');
+}, 90_000);
+
+it('manual changes stay until the policy enforces, and an emergency holds commits back', async () => {
+  const image = await watching('c1');
+  const set = (path: string) => ['set', 'files', path, '--content', 'declared', '--vcluster', 'c', '--wait'];
+  await pact(...set('/etc/a'));
+  image.put('/etc/a', 'manual');
+  await pact(...set('/etc/b'));
+  expect(image.read('/etc/a')).toBe('manual');
+  await vi.waitFor(async () => expect(await pact('node', 'show', 'c1')).toContain('files /etc/a'), 30_000);
+
+  await pact('emergency', 'start', '--node', 'c1', '--reason', 'a repair');
+  await pact('policy', 'set', 'c', '--set', 'enforcement_mode=enforce');
+  expect((await attempt(...set('/etc/c'))).stdout).toContain('c1: the node has an emergency');
+  expect([image.read('/etc/a'), image.read('/etc/c')]).toEqual(['manual', undefined]);
+  await pact('emergency', 'end', '--node', 'c1');
+  await vi.waitFor(
+    () => expect([image.read('/etc/a'), image.read('/etc/c')]).toEqual(['declared', 'declared']),
+    30_000,
+  );
+}, 90_000);
+
+it('a node moves to another member when its own one stops', async () => {
+  const image = await watching('d1', [cluster.node(2), cluster.node(3)]);
+  for (const id of [2, 3]) {
+    await cluster.restart(id);
+    await pact('set', 'files', '/etc/motd', '--content', String(id), '--vcluster', 'd', '--wait');
+    expect(image.read('/etc/motd')).toBe(String(id));
+  }
+}, 90_000);
+
+it('only the node itself can wait, and only administrators can read its bundle too', async () => {
+  await pact('node', 'assign', 'e1', 'e', '--create');
+  const get = async (path: string, ...credentials: string[]) => {
+    const url = `https://${cluster.node(1).grpc}/boot/e1/${path}`;
+    const options = [
+      '-s',
+      '-o',
+      '/dev/null',
+      '-w',
+      '%{http_code}',
+      '--cacert',
+      cluster.file('server-ca.pem'),
+    ];
+    return (await run('curl', [...options, ...credentials, url])).output;
+  };
+  const node = (name: string) =>
+    ['pem', 'key'].flatMap((part, at) => [
+      at === 0 ? '--cert' : '--key',
+      cluster.file(`node-${name}/client.${part}`),
+    ]);
+  const user = async (role: string) => [
+    '-H',
+    `authorization: ${String((await cluster.as(role)).get('authorization')[0])}`,
+  ];
+  const callers = [node('e1'), node('a1'), await user('pact-platform-admin'), await user('pact-ops-e'), []];
+  expect(await Promise.all(callers.map((each) => get('changes', ...each)))).toEqual([
+    '412',
+    '403',
+    '403',
+    '403',
+    '401',
+  ]);
+  expect(await Promise.all(callers.map((each) => get('bundle', ...each)))).toEqual([
+    '200',
+    '403',
+    '200',
+    '403',
+    '401',
+  ]);
+});

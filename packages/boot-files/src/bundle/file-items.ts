@@ -1,0 +1,60 @@
+/** The items of a manifest that are paths. */
+import { COMMAND_LINE_PATH, commandLineOf } from '../command-line.ts';
+import { cachedSha256 } from '../delivered.ts';
+import type { declaredFiles } from '../kinds/files.ts';
+import { HOSTNAME_PATH } from '../kinds/hostname.ts';
+import { unitOf } from '../kinds/services.ts';
+import { fileSpecOf, VERSION_PATH, type ItemsByKey, type SystemFile } from '../system-file.ts';
+import type { ManifestItem } from './item.ts';
+
+export function generatedItem(file: SystemFile, name: string, owner = ''): ManifestItem {
+  const { path: key, content, mode = 0o644 } = file;
+  if ('link' in content) return { type: 'link', key, name, args: [key, content.link], file };
+  const [user = '', group = ''] = owner.split(':');
+  const attributes = [mode.toString(8), `${accountOf(user)}:${accountOf(group)}`];
+  return content instanceof Uint8Array
+    ? { type: 'file', key, name, args: [key, cachedSha256(content), ...attributes], file }
+    : { type: 'directory', key, name, args: [key, ...attributes], file };
+}
+
+function accountOf(name: string): string {
+  if (name === '' || name === 'root') return '0';
+  return /^\d{1,9}$/u.test(name) ? String(Number(name)) : name.replaceAll(/\p{Cc}/gu, '?');
+}
+
+/** Returns the declared files, and the settings of the kernel that some of them contain. */
+export function fileItems(
+  items: ItemsByKey,
+  { files, actions }: ReturnType<typeof declaredFiles>,
+  identity: readonly SystemFile[],
+): readonly ManifestItem[] {
+  const specOf = (path: string): ReturnType<typeof fileSpecOf> =>
+    fileSpecOf(items.get(path) ?? { value: null });
+  const jobsOf = (path: string): readonly string[] =>
+    (['reload', 'restart'] as const).flatMap((verb) =>
+      (specOf(path)[verb] ?? []).map((unit) => `${verb}/${unitOf(unit)}`),
+    );
+  const present = [...identity, ...files].flatMap((file) => {
+    const { mode = file.mode, owner } = specOf(file.path);
+    const name = file.path === VERSION_PATH ? '' : `files ${file.path}`;
+    const item = generatedItem(mode === undefined ? file : { ...file, mode }, name, owner);
+    return [{ ...item, jobs: jobsOf(file.path) }, ...kernelSettingIn(file, name)];
+  });
+  const absent = actions
+    .filter(({ verb }) => verb === 'absent')
+    .map(({ path: key }): ManifestItem => ({
+      type: 'absent',
+      key,
+      name: `files ${key}`,
+      args: [key],
+      jobs: jobsOf(key),
+    }));
+  return [...absent, ...present];
+}
+
+function kernelSettingIn({ path, content }: SystemFile, name: string): readonly ManifestItem[] {
+  if (!(content instanceof Uint8Array) || (path !== HOSTNAME_PATH && path !== COMMAND_LINE_PATH)) return [];
+  const words = commandLineOf(content);
+  if (words === '' || /\p{Cc}/u.test(words)) return [];
+  return [{ type: path === HOSTNAME_PATH ? 'hostname' : 'cmdline', key: path, name, args: [words] }];
+}

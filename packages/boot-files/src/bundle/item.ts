@@ -1,0 +1,25 @@
+import type { SystemFile } from '../system-file.ts';
+
+/** One line of a manifest. The files in `deploy/pact-node/lib/kinds` of the server describe the arguments of each type. */
+export interface ManifestItem {
+  readonly type:
+    | 'file'
+    | 'link'
+    | 'directory'
+    | 'absent'
+    | 'sysctl'
+    | 'hostname'
+    | 'cmdline'
+    | 'interface'
+    | 'mount'
+    | 'unit'
+    | 'omitted';
+  /** Identifies the item among those of its type. */
+  readonly key: string;
+  /** The kind and the key of the declaration, for reports. Empty if the node does not report the item. */
+  readonly name: string;
+  readonly args: readonly string[];
+  /** What follows a change, such as `restart/munge.service`. */
+  readonly jobs?: readonly string[];
+  readonly file?: SystemFile;
+}

@@ -1,0 +1,103 @@
+/** The items of a manifest that are state of the running system: sysctls, interfaces, mounts and units. */
+import { createHash } from 'node:crypto';
+import { basename } from 'node:path/posix';
+import { kernelFiles } from '../kinds/kernel.ts';
+import { mountFiles } from '../kinds/mounts.ts';
+import { linkFiles } from '../kinds/network.ts';
+import { serviceFiles, stateOf, unitOf } from '../kinds/services.ts';
+import { FstabLine } from '../mounts/mount.ts';
+import { isIpv6 } from '../network/attributes.ts';
+import { networkOf } from '../network/links.ts';
+import type { ItemsByKey, SystemFile } from '../system-file.ts';
+import { generatedItem } from './file-items.ts';
+import type { ManifestItem } from './item.ts';
+
+/** Stands for an argument without a value. */
+const NONE = '-';
+
+export function sysctlItems(items: ItemsByKey): readonly ManifestItem[] {
+  const omitted = new Set(kernelFiles(items).leftOut.map(({ key }) => key));
+  return [...items].flatMap(([key, { value }]) => {
+    // In a name such as net/ipv4/conf/eth0.1/forwarding, a dot is no separator.
+    const path = /^[^./]*\//u.test(key)
+      ? key
+      : key.replaceAll(/[./]/gu, (each) => (each === '.' ? '/' : '.'));
+    if (omitted.has(key) || path.split('/').includes('..')) return [];
+    const args = [path, printedForm(path, (value ?? '').trim().split(/\s+/u).join(' '))];
+    return [{ type: 'sysctl', key: path, name: `kernel ${key}`, args }];
+  });
+}
+
+/** Returns a value as the kernel prints it. It accepts this form too. */
+function printedForm(path: string, value: string): string {
+  if (/^0x[\da-f]{1,12}$/iu.test(value) && !path.startsWith('net/core/')) return String(Number(value));
+  if (!path.endsWith('_reserved_ports') || !/^\d{1,5}(?:[-,]\d{1,5})*$/u.test(value)) return value;
+  const ranges: [number, number][] = [];
+  const given = value.split(',').map((range) => range.split('-').map(Number));
+  for (const [first = 0, last = first] of given.sort(([a = 0], [b = 0]) => a - b)) {
+    const before = ranges.at(-1);
+    if (before !== undefined && first <= before[1] + 1) before[1] = Math.max(before[1], last);
+    else ranges.push([first, last]);
+  }
+  return ranges.map((range) => [...new Set(range)].join('-')).join();
+}
+
+export function unitItems(items: ItemsByKey): readonly ManifestItem[] {
+  return [...items].flatMap(([key, item]) => {
+    if (serviceFiles(new Map([[key, item]])).files.length === 0) return [];
+    const unit = unitOf(key);
+    return [{ type: 'unit', key: unit, name: `services ${unit}`, args: [unit, stateOf(item.value)] }];
+  });
+}
+
+export function interfaceItems(items: ItemsByKey): readonly ManifestItem[] {
+  return networkOf(items).links.flatMap((link) => {
+    const { name: key, macAddress = NONE, activation } = link;
+    const name = `network ${key}`;
+    const files = linkFiles(link, items);
+    // `ip` prints IPv6 addresses in their shortest form, which the declaration need not have.
+    const addresses = activation === undefined ? link.addresses.filter((each) => !isIpv6(each)) : [];
+    const mtu = activation === undefined ? (link.mtu ?? NONE) : NONE;
+    const need = link.isOptional || activation !== undefined ? 'optional' : 'required';
+    const args = [key, macAddress, String(mtu), addresses.join(' ') || NONE, need, digestOf(files)];
+    return [...files.map((file) => generatedItem(file, name)), { type: 'interface', key, name, args }];
+  });
+}
+
+export function mountItems(items: ItemsByKey): readonly ManifestItem[] {
+  return [...items].flatMap(([key, item]) => {
+    const { files } = mountFiles(new Map([[key, item]]));
+    const [unit] = files;
+    if (unit === undefined) return [];
+    const mount = new FstabLine(key, item);
+    const name = `mounts ${key}`;
+    const where = mount.type === 'swap' ? mount.what : key;
+    const units = files.filter(({ content }) => 'link' in content).map(({ path }) => basename(path));
+    const starter = units.find((each) => each.endsWith('.automount') || each === basename(unit.path));
+    const args = [
+      where,
+      where.replaceAll(/[ \t\\]/gu, (each) => `\\${each.charCodeAt(0).toString(8).padStart(3, '0')}`),
+      starter ?? NONE,
+      printedType(mount.type),
+      /^(?:nfs4?|tmpfs)$/u.test(mount.type) && /^[\w.:/-]+$/u.test(mount.what) ? mount.what : NONE,
+      mount.has('ro', 'rw') || ALWAYS_READ_ONLY.test(mount.type) ? 'ro' : 'rw',
+      digestOf(files),
+    ];
+    return [...files.map((file) => generatedItem(file, name)), { type: 'mount', key: where, name, args }];
+  });
+}
+
+const ALWAYS_READ_ONLY = /^(?:squashfs|iso9660|erofs)$/u;
+
+/** Returns a shell pattern for the type that the kernel shows. Many helpers mount another type than their own. */
+function printedType(type: string): string {
+  if (/^(?:nfs|ext)\d?$/u.test(type)) return `${type.slice(0, 3)}*`;
+  return /^(?:tmpfs|hugetlbfs|xfs|btrfs|lustre|beegfs)$/u.test(type) ? type : '*';
+}
+
+function digestOf(files: readonly SystemFile[]): string {
+  const hash = createHash('sha256');
+  for (const { path, content } of files)
+    hash.update(`${path}\0`).update(content instanceof Uint8Array ? content : '');
+  return hash.digest('hex').slice(0, 16);
+}

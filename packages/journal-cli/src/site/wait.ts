@@ -1,0 +1,131 @@
+/** `--wait`: waits until the nodes have applied a change. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { journal as wire } from '@pact-journal/journal-proto';
+import { foldNames } from '@pact-journal/journal-state';
+import type { JournalClient } from '@pact-journal/journal-client';
+import type { Command } from 'commander';
+import type { CliContext } from '../context.ts';
+import { CliError, describeFailure, exitCodeError } from '../errors.ts';
+import { parseDuration } from '../input/parse.ts';
+import { startProgress, type ProgressBar } from '../output/progress.ts';
+import { formatCount } from '../output/tables.ts';
+
+export interface WaitFlags {
+  readonly wait?: boolean;
+  /** In seconds. */
+  readonly waitTimeout?: number;
+}
+
+export interface Committed {
+  readonly sequence?: number;
+  readonly pending_approval?: boolean;
+}
+
+interface Progress {
+  readonly applied: number;
+  readonly total: number;
+  readonly isApplying: boolean;
+  /** The other nodes, by reason. */
+  readonly others: ReadonlyMap<string, readonly string[]>;
+}
+
+const TIMEOUT_S = 300;
+/** A node needs this long to move to another member, and a mount to appear. */
+const SETTLE_MS = 10_000;
+const PAUSE_MS_MAX = 1_000;
+
+export function addWaitOptions(command: Command): Command {
+  return command
+    .option('--wait', 'wait until the nodes have applied the change; exit with 1 if some have not')
+    .option(
+      '--wait-timeout <duration>',
+      'like --wait, but at most this long (default 5m)',
+      parseDuration('--wait-timeout'),
+    );
+}
+
+/** Does nothing without `--wait`. Without entries, it waits until all nodes have the present configuration. */
+export async function waitForNodes(
+  context: CliContext,
+  journal: JournalClient,
+  committed: readonly Committed[],
+  { wait, waitTimeout }: WaitFlags,
+): Promise<void> {
+  if (wait !== true && waitTimeout === undefined) return;
+  if (committed.some(({ pending_approval }) => pending_approval === true))
+    throw new CliError('failed', '--wait: no node gets the change before a second person has approved it');
+  const sequences = committed.flatMap(({ sequence }) => sequence ?? []);
+  const { applied, total, others } = await settled(
+    context,
+    journal,
+    sequences,
+    waitTimeout ?? TIMEOUT_S,
+  ).catch((error: unknown) => {
+    const { message, exitCode } = describeFailure(error);
+    throw exitCodeError(exitCode, `the change is committed, but --wait failed: ${message}`, error);
+  });
+  const { globals, out } = context;
+  if (globals.json) {
+    out.json({ applied, total, others: Array.from(others, ([reason, node_ids]) => ({ reason, node_ids })) });
+  } else {
+    out.line(`applied on ${formatCount(applied)} of ${formatCount(total)}`);
+    for (const [reason, nodes] of others) out.line(`  ${foldNames(nodes)}: ${reason}`);
+  }
+  if (applied < total)
+    throw new CliError(
+      'failed',
+      `the change is committed, but not in effect on ${formatCount(total - applied)} of the nodes`,
+    );
+}
+
+async function settled(
+  context: CliContext,
+  journal: JournalClient,
+  sequences: readonly number[],
+  timeoutS: number,
+): Promise<Progress> {
+  const startedMs = performance.now();
+  let last = { text: '', sinceMs: startedMs };
+  let bar: ProgressBar | undefined;
+  try {
+    for (let pauseMs = 100; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
+      const progress = progressIn(await journal.changes.progress(sequences));
+      const { applied, total, isApplying, others } = progress;
+      const [text, nowMs] = [JSON.stringify([...others]), performance.now()];
+      if (text !== last.text) last = { text, sinceMs: nowMs };
+      const isFinal = [...others.keys()].every((reason) =>
+        /needs reboot$|emergency$|left out: /u.test(reason),
+      );
+      if (
+        isFinal ||
+        (!isApplying && nowMs - last.sinceMs >= SETTLE_MS) ||
+        nowMs - startedMs >= timeoutS * 1_000
+      )
+        return progress;
+      bar ??= startProgress(
+        context,
+        total,
+        (done, left) => `applied on ${formatCount(done)} of ${formatCount(done + left)}`,
+      );
+      bar.update(applied, total - applied);
+      await sleep(pauseMs);
+    }
+  } finally {
+    bar?.stop();
+  }
+}
+
+function progressIn(groups: readonly wire.NodesInProgress[]): Progress {
+  const { APPLIED, APPLYING, PROBLEM } = wire.NodeProgress;
+  const others = new Map<string, readonly string[]>();
+  let [applied, total] = [0, 0];
+  for (const { progress, problem, nodeIds } of groups) {
+    total += nodeIds.length;
+    const reason =
+      progress === PROBLEM ? problem : progress === APPLYING ? 'still applying' : 'not connected';
+    if (progress === APPLIED) applied += nodeIds.length;
+    else others.set(reason, [...(others.get(reason) ?? []), ...nodeIds].sort());
+  }
+  const isApplying = groups.some(({ progress }) => progress === APPLYING);
+  return { applied, total, isApplying, others: new Map([...others].sort(([a], [b]) => (a < b ? -1 : 1))) };
+}
