@@ -20,8 +20,10 @@ const PACKAGES = {
   prometheus: 'prometheus',
   promtool: 'prometheus',
   python3: 'python3',
+  swtpm: 'swtpm',
   systemctl: 'systemd',
   'systemd-analyze': 'systemd',
+  tpm2_sign: 'tpm2-tools',
   unshare: 'util-linux',
   zstd: 'zstd',
 } as const;

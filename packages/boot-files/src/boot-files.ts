@@ -148,14 +148,17 @@ export class BootFiles {
 
   /** Returns the IP addresses that the node itself declares. */
   addresses(nodeId: ComputeNodeId): readonly string[] {
+    return this.addressesWithPrefixes(nodeId).map((address) => address.replace(/\/.*/u, ''));
+  }
+
+  /** Like `addresses`, in the form `10.0.0.5/24`. @internal */
+  addressesWithPrefixes(nodeId: ComputeNodeId): readonly string[] {
     return this.#options
       .view()
       .nodeDelta(nodeId)
       .delta.network.flatMap(({ key, value }) => {
         const parsed = parseInterface(key, { value });
-        return typeof parsed === 'string'
-          ? []
-          : parsed.addresses.map((address) => address.replace(/\/.*/u, ''));
+        return typeof parsed === 'string' ? [] : parsed.addresses;
       });
   }
 

@@ -28,6 +28,21 @@ export interface NodeCertificate {
   readonly key_hash: string;
 }
 
+/** Identifies a node at its next enrollment, in addition to its hardware values. @internal */
+export interface EnrollmentPin {
+  readonly kind: 'Address' | 'TpmKey';
+  /** The source address, or the SHA-256 of the public key in hexadecimal. */
+  readonly value: string;
+}
+
+/** A member has checked that a node may replace its certificate, even if the node is `Active`. @internal */
+export interface EnrollmentProof {
+  /** The serial of the newest certificate at the time of the check, or an empty text. */
+  readonly replaces: string;
+  /** Without it, the node keeps its pin. */
+  readonly pin?: EnrollmentPin;
+}
+
 /** What the registry contains about a node. */
 export interface Enrollment {
   readonly state: EnrollmentState;
@@ -40,6 +55,8 @@ export interface Enrollment {
   readonly registered_by: string;
   /** When the node was last known to be connected. Null if it has never enrolled. */
   readonly last_seen: Timestamp | null;
+  /** It lasts until the node is registered again. @internal */
+  readonly pin?: EnrollmentPin;
 }
 
 /** An authority that issues certificates to nodes. Each member has its own one. */

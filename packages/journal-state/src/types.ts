@@ -5,7 +5,13 @@
 
 import type { ComputeNodeId, Timestamp, VClusterId } from './basic-types.ts';
 import type { GroupScope, NodeGroup, NodesMove } from './change-types.ts';
-import type { HardwareIdentity, NodeAuthority, NodeCertificate, SeenNode } from './registry-types.ts';
+import type {
+  EnrollmentProof,
+  HardwareIdentity,
+  NodeAuthority,
+  NodeCertificate,
+  SeenNode,
+} from './registry-types.ts';
 import type { ValidationCode } from './validation-codes.ts';
 
 export * from './basic-types.ts';
@@ -404,6 +410,8 @@ export type JournalCommand =
       readonly node_id: ComputeNodeId;
       readonly hardware: HardwareIdentity;
       readonly certificate: NodeCertificate;
+      /** @internal */
+      readonly proof?: EnrollmentProof;
     }
   | {
       /** Records the certificate that follows the present one of a node. */

@@ -6,7 +6,12 @@ import {
   decodeCommand,
   encodeCommand,
 } from '@pact-journal/journal-state';
-import type { CommandResult, HardwareIdentity, JournalCommand } from '@pact-journal/journal-state';
+import type {
+  CommandResult,
+  EnrollmentProof,
+  HardwareIdentity,
+  JournalCommand,
+} from '@pact-journal/journal-state';
 import { JournalFixture, anEnvelope, anIdentity, at, restoreFrom } from '@pact-journal/journal-state/testing';
 
 const hardware = (mac_address: string, bmc_serial = ''): HardwareIdentity => ({ mac_address, bmc_serial });
@@ -137,6 +142,49 @@ describe('an enrolled node', () => {
     fixture.try(mark('n1', 'Inactive', 60));
     fixture.try(mark('n1', 'Active', 90));
     expect(stateOf(fixture, 'n1')).toBe('Active');
+  });
+});
+
+describe('an enrollment with a proof', () => {
+  const TPM = { kind: 'TpmKey', value: 'ab12' } as const;
+  const proven = (serial: string, proof: EnrollmentProof): JournalCommand =>
+    ({ ...enroll('n1', MAC, serial), proof }) as JournalCommand;
+  const pinned = (): JournalFixture => {
+    const fixture = new JournalFixture();
+    fixture.try(register('n1', MAC));
+    expect(tried(fixture, proven('c1', { replaces: '', pin: TPM }))).toBe('Ok');
+    return fixture;
+  };
+
+  it('replaces the certificate of an active node, but only once', () => {
+    const fixture = pinned();
+    expect(tried(fixture, proven('c2', { replaces: 'c1', pin: TPM }))).toBe('Ok');
+    expect(tried(fixture, proven('c3', { replaces: 'c1', pin: TPM }))).toMatch(/^certificateReplaced/);
+  });
+
+  it('pins a TPM key until the node is registered again', () => {
+    const fixture = pinned();
+    fixture.try(mark('n1', 'Inactive', 900));
+    expect(tried(fixture, enroll('n1', MAC, 'c2'))).toContain('WRONG_TPM');
+    for (const pin of [
+      { ...TPM, value: 'other' },
+      { ...TPM, kind: 'Address' },
+    ] as const)
+      expect(tried(fixture, proven('c2', { replaces: 'c1', pin }))).toContain('WRONG_TPM');
+    fixture.try(revoke('n1'));
+    fixture.try(register('n1', MAC));
+    expect(tried(fixture, enroll('n1', MAC, 'c2'))).toBe('Ok');
+  });
+
+  it('keeps its pin in a snapshot', () => {
+    expect(restoreFrom(pinned().journal.snapshot()).registry.get('n1')?.pin).toEqual(TPM);
+  });
+
+  it('needs version 6 of the rules', () => {
+    const { result } = new JournalState().apply({ ...anEnvelope(proven('c1', { replaces: '' })), rules: 5 });
+    expect(reasonOf(result)).toBe(
+      'malformed: rules: must be at least 6 to enroll a node with a proof, not 5',
+    );
   });
 });
 

@@ -56,7 +56,13 @@ import { checkRepeat, findRequest, requestOf } from './requests.ts';
 import { replacingEntry } from './replace.ts';
 import { reportNodes } from './report.ts';
 import { addedInVersion3, isForSeveralNodes } from './node-list.ts';
-import { RULES_FOR_SEVERAL_NODES, RULES_FOR_SITES, RULES_NEWEST, RULES_WITH_LEVELS } from './rules.ts';
+import {
+  RULES_FOR_LARGE_SITES,
+  RULES_FOR_SEVERAL_NODES,
+  RULES_FOR_SITES,
+  RULES_NEWEST,
+  RULES_WITH_LEVELS,
+} from './rules.ts';
 import { refuseSiteFields } from '../parse/file-spec.ts';
 import { addedInVersion5 } from './site-features.ts';
 import { withStoredSpellings } from './spelling.ts';
@@ -123,6 +129,8 @@ function commandOf(json: unknown, rules: number): JournalCommand {
     refuse('rules', `at least ${String(RULES_FOR_SEVERAL_NODES)} to ${other}`, rules);
   const newer = rules < RULES_FOR_SITES ? addedInVersion5(command) : undefined;
   if (newer !== undefined) refuse('rules', `at least ${String(RULES_FOR_SITES)} to ${newer}`, rules);
+  if (rules < RULES_FOR_LARGE_SITES && command.type === 'EnrollNode' && command.proof !== undefined)
+    refuse('rules', `at least ${String(RULES_FOR_LARGE_SITES)} to enroll a node with a proof`, rules);
   return command;
 }
 

@@ -78,22 +78,27 @@ export function revokeNode(tables: Tables, command: CommandOf<'RevokeNode'>): St
   return { staleOverlays: NO_VCLUSTERS, operation, revoked: node_id };
 }
 
-/** Returns the registered node with this hardware. @throws JournalStateError `hardwareUnknown`, `nodeActive` or `nodeRevoked` */
-export function nodeToEnroll(
-  tables: Tables,
-  hardware: HardwareIdentity,
-): NodeRecord & { readonly enrollment: Enrollment } {
+type EnrolledNode = NodeRecord & { readonly enrollment: Enrollment };
+
+/** Returns the registered node with this hardware. @throws JournalStateError `hardwareUnknown` or `nodeRevoked` */
+export function nodeWithHardware(tables: Tables, hardware: HardwareIdentity): EnrolledNode {
   const node = tables.nodes.withMacAddress(hardware.mac_address);
   const enrollment = node?.enrollment;
   if (node === undefined || enrollment === undefined || !matches(enrollment.hardware, hardware))
     return refuse('hardwareUnknown', 'NODE_NOT_ENROLLED: no node is registered with this hardware');
   if (enrollment.state === 'Revoked')
     refuse('nodeRevoked', `NODE_REVOKED: node ${node.node_id} was decommissioned: register it again`);
-  if (enrollment.state === 'Active') {
+  return { ...node, enrollment };
+}
+
+/** Like `nodeWithHardware`, for an enrollment without a proof. @throws JournalStateError also `nodeActive` */
+export function nodeToEnroll(tables: Tables, hardware: HardwareIdentity): EnrolledNode {
+  const node = nodeWithHardware(tables, hardware);
+  if (node.enrollment.state === 'Active') {
     const until = 'it can enroll again 5 minutes after its last connection';
     refuse('nodeActive', `ALREADY_ACTIVE: node ${node.node_id} has a certificate: ${until}`);
   }
-  return { ...node, enrollment };
+  return node;
 }
 
 /** A serial number that was left empty at the registration matches every value. */
@@ -102,11 +107,19 @@ function matches(registered: HardwareIdentity | null, { bmc_serial }: HardwareId
   return registered.bmc_serial === '' || registered.bmc_serial.toLowerCase() === bmc_serial.toLowerCase();
 }
 
-export function checkEnrollment(tables: Tables, { hardware, node_id }: CommandOf<'EnrollNode'>): Enrollment {
-  const found = nodeToEnroll(tables, hardware);
+export function checkEnrollment(
+  tables: Tables,
+  { hardware, node_id, proof }: CommandOf<'EnrollNode'>,
+): Enrollment {
+  const found = proof === undefined ? nodeToEnroll(tables, hardware) : nodeWithHardware(tables, hardware);
   // The registry has changed since a member looked up the hardware.
   if (found.node_id !== node_id)
     refuse('hardwareUnknown', `NODE_NOT_ENROLLED: the hardware now belongs to node ${found.node_id}`);
+  const { certificates, pin } = found.enrollment;
+  if (proof !== undefined && proof.replaces !== (certificates[0]?.serial ?? ''))
+    refuse('certificateReplaced', `node ${node_id} has got another certificate in the meantime: try again`);
+  if (pin?.kind === 'TpmKey' && (proof?.pin?.kind !== pin.kind || proof.pin.value !== pin.value))
+    refuse('hardwareUnknown', `WRONG_TPM: node ${node_id} enrolls only with the key in its TPM`);
   checkHistory(tables, identityOf(node_id));
   return found.enrollment;
 }
@@ -114,14 +127,16 @@ export function checkEnrollment(tables: Tables, { hardware, node_id }: CommandOf
 /** Makes a node active. Its earlier certificates become invalid. */
 export function enrollNode(tables: Tables, command: CommandOf<'EnrollNode'>): StateChanges {
   const enrollment = checkEnrollment(tables, command);
-  const { certificate, node_id } = command;
+  const { certificate, node_id, proof: { pin } = {} } = command;
   tables.nodes.enroll(node_id, {
     ...enrollment,
+    ...(pin === undefined ? {} : { pin }),
     certificates: [certificate],
     last_seen: tables.clock,
     state: 'Active',
   });
-  const detail = `enrolled, certificate ${certificate.serial}`;
+  const by = pin === undefined ? '' : `, ${pin.kind === 'TpmKey' ? 'TPM key' : 'address'} ${pin.value}`;
+  const detail = `enrolled, certificate ${certificate.serial}${by}`;
   const operation = record(tables, node_id, identityOf(node_id), detail);
   return { staleOverlays: NO_VCLUSTERS, operation };
 }

@@ -2,6 +2,7 @@ import { canonicalJson, decodeUtf8, encodeUtf8 } from '../canonical.ts';
 import { addedInVersion3, isForSeveralNodes } from '../apply/node-list.ts';
 import {
   RULES_BEFORE_NODE_LISTS,
+  RULES_FOR_LARGE_SITES,
   RULES_FOR_SEVERAL_NODES,
   RULES_FOR_SITES,
   RULES_NEWEST,
@@ -28,7 +29,7 @@ import type {
   NewAdminOperation,
 } from '../types.ts';
 import { parseChange, parseGroupName, parseMembers } from './change.ts';
-import { parseAuthority, parseCertificate, parseHardware, parseSeenNodes } from './enrollment.ts';
+import { parseAuthority, parseCertificate, parseHardware, parseProof, parseSeenNodes } from './enrollment.ts';
 import { parseAuthor, parseIdentity, parseNewEntry } from './entry.ts';
 import {
   entrySeqOrNull,
@@ -188,6 +189,7 @@ const COMMANDS: {
     certificate: parseCertificate,
     hardware: parseHardware,
     node_id: id,
+    proof: parseProof,
     type: () => 'EnrollNode',
   }),
   RenewCertificate: objectOf<CommandOf<'RenewCertificate'>>({
@@ -280,6 +282,7 @@ export function parseEnvelope(json: unknown): CommandEnvelope {
 
 /** Returns the version of the rules for a new command that contains none. */
 export function rulesFor(command: JournalCommand): number {
+  if (command.type === 'EnrollNode' && command.proof !== undefined) return RULES_FOR_LARGE_SITES;
   if (addedInVersion5(command) !== undefined) return RULES_FOR_SITES;
   if (command.type === 'RaiseFeatureLevel') return RULES_WITH_LEVELS;
   return isForSeveralNodes(command) || addedInVersion3(command) !== undefined

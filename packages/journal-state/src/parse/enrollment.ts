@@ -7,7 +7,15 @@ import {
   NODE_AUTHORITY_SIZE_BYTES_MAX,
 } from '../limits.ts';
 import { ENROLLMENT_STATES } from '../types.ts';
-import type { Enrollment, HardwareIdentity, NodeAuthority, NodeCertificate, SeenNode } from '../types.ts';
+import type {
+  Enrollment,
+  EnrollmentPin,
+  EnrollmentProof,
+  HardwareIdentity,
+  NodeAuthority,
+  NodeCertificate,
+  SeenNode,
+} from '../types.ts';
 import { id, isRecord, oneOf, refuse, refuseSize, text, timestamp } from './fields.ts';
 import { arrayOf, objectOf, orNull, textOf } from './object.ts';
 
@@ -40,6 +48,19 @@ export const parseCertificate = objectOf<NodeCertificate>({
   serial: (json, path) => text(id(json, path), path, SERIAL_SIZE_BYTES_MAX),
 });
 
+const pin = objectOf<EnrollmentPin>({
+  kind: (json, path) => oneOf(json, path, ['Address', 'TpmKey']),
+  value: hardwareText,
+});
+
+const parsePin = (json: unknown, path: string): EnrollmentPin | undefined =>
+  json === undefined ? undefined : pin(json, path);
+
+const proof = objectOf<EnrollmentProof>({ pin: parsePin, replaces: textOf(SERIAL_SIZE_BYTES_MAX) });
+
+export const parseProof = (json: unknown, path: string): EnrollmentProof | undefined =>
+  json === undefined ? undefined : proof(json, path);
+
 export const parseAuthority = objectOf<NodeAuthority>({
   certificate: textOf(NODE_AUTHORITY_SIZE_BYTES_MAX),
   expires_at: timestamp,
@@ -59,6 +80,7 @@ export const parseEnrollment = objectOf<Enrollment>({
   certificates: (json, path) => certificates(json, path).slice(0, CERTIFICATES_MAX),
   hardware: orNull(parseHardware),
   last_seen: orNull(timestamp),
+  pin: parsePin,
   registered_at: timestamp,
   registered_by: textOf(IDENTITY_SIZE_BYTES_MAX),
   state: (json, path) => oneOf(json, path, ENROLLMENT_STATES),

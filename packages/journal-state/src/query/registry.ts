@@ -1,5 +1,5 @@
 /** The registry of nodes that can get certificates from the journal. */
-import { nodeToEnroll } from '../apply/enrollment.ts';
+import { nodeToEnroll, nodeWithHardware } from '../apply/enrollment.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, Enrollment, HardwareIdentity, NodeAuthority } from '../types.ts';
 
@@ -33,6 +33,12 @@ export class NodeRegistry {
    */
   toEnroll(hardware: HardwareIdentity): ComputeNodeId {
     return nodeToEnroll(this.#tables, hardware).node_id;
+  }
+
+  /** Like `toEnroll`, but also returns an `Active` node. @internal */
+  withHardware(hardware: HardwareIdentity): RegisteredNode {
+    const { enrollment, node_id } = nodeWithHardware(this.#tables, hardware);
+    return { node_id, ...enrollment };
   }
 
   /** The trusted authorities for certificates of nodes. They can have expired. */

@@ -82,6 +82,12 @@ export class GetRequest<Identity = unknown> implements HttpExchange {
     return session?.socket.remoteAddress;
   }
 
+  /** The source port of the client. Undefined after its connection is closed. @internal */
+  get port(): number | undefined {
+    const session = this.#stream.session as ServerHttp2Session | undefined;
+    return session?.socket.remotePort;
+  }
+
   get closed(): boolean {
     return this.#stream.destroyed || this.#stream.closed;
   }

@@ -6,9 +6,9 @@ request() {
   response=$1 route=$2 refusal='' refused=000
   shift 2
   while read -r url <&8; do
-    : >"$response"
-    status=$(curl --silent --show-error --globoff --noproxy '*' --connect-timeout 3 --speed-time 60 --speed-limit 1 \
-      --cacert "$CA" --output "$response" --write-out '%{http_code}' "$@" "$url$route" 2>"$work/errors") || status=000
+    trust=''
+    # 60: the certificate of the member is not valid
+    send_to_url "$@" || { [ $? = 60 ] && verify_in_future "$url" && send_to_url "$@"; } || status=000
     case $status in
       2?? | 304) prefer "$url" && return 0 ;;
       000) reason="$url: $(head -n 1 "$work/errors")" ;;
@@ -21,6 +21,13 @@ $urls
 END
   status=$refused
   because "${refusal:-$reason}"
+}
+
+send_to_url() {
+  : >"$response"
+  # shellcheck disable=SC2086
+  status=$(curl --silent --show-error --globoff --noproxy '*' --connect-timeout 3 --speed-time 60 --speed-limit 1 \
+    --cacert "$CA" $trust --output "$response" --write-out '%{http_code}' "$@" "$url$route" 2>"$work/errors")
 }
 
 # Like request, with the certificate of this node

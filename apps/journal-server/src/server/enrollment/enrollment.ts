@@ -1,6 +1,11 @@
 /** Creates and connects the parts that register compute nodes and issue their certificates. */
 import { randomUUID } from 'node:crypto';
-import { timestampToMs, type JournalState, type Timestamp } from '@pact-journal/journal-state';
+import {
+  RULES_FOR_LARGE_SITES,
+  timestampToMs,
+  type JournalState,
+  type Timestamp,
+} from '@pact-journal/journal-state';
 import type { ServerConfig } from '../../config/index.ts';
 import type { ClusterFacts } from '../facts.ts';
 import type { Logger } from '../lifecycle/log.ts';
@@ -22,6 +27,9 @@ export interface EnrollmentOptions {
   readonly leaderClient: LeaderClient;
   readonly leaderHold: LeaderHold;
   readonly catchUp: () => Promise<unknown>;
+  /** Returns the addresses that a node itself declares, in the form `10.0.0.5/24`. */
+  readonly addresses: (nodeId: string) => readonly string[];
+  readonly featureLevel: () => number;
   readonly now: () => Timestamp;
   readonly log: Logger;
 }
@@ -75,6 +83,8 @@ export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
       writer,
       attempts,
       catchUp,
+      addresses: options.addresses,
+      hasProofs: () => options.featureLevel() >= RULES_FOR_LARGE_SITES,
       isConnected: async (nodeId) => (await sessions.all(nodeId)).has(nodeId),
     }),
     sessions,

@@ -6,6 +6,7 @@ import { ENROLL_PATH, RENEW_PATH, type Access, type Caller } from '@pact-journal
 import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
 import { invalid } from '../services/context.ts';
 import type { NodeCertificates } from './certificates.ts';
+import type { Applicant } from './evidence.ts';
 
 const { enroll, renewCert } = enrollment.EnrollmentServiceDefinition;
 
@@ -15,6 +16,8 @@ export interface HttpCertificatesOptions extends HttpResponseContext {
 }
 
 const BODY_BYTES_MAX = 8 * 1024;
+const INTERFACES_MAX = 64;
+const FIRST_UNPRIVILEGED_PORT = 1024;
 
 export const isCertificatePath = (path: string): boolean => path === ENROLL_PATH || path === RENEW_PATH;
 
@@ -38,14 +41,7 @@ export class HttpCertificates {
 
   async #issue(request: GetRequest<Caller>): Promise<enrollment.RenewCertResponse> {
     const { access, certificates } = this.#options;
-    if (request.path === ENROLL_PATH) {
-      const [mac_address = '', bmc_serial = ''] = ['mac-address', 'board-serial'].map((name) =>
-        request.header(name)?.trim(),
-      );
-      if (mac_address === '') throw invalid('the header mac-address is missing');
-      const csr = derOf(await request.body(BODY_BYTES_MAX));
-      return certificates.enroll({ mac_address, bmc_serial }, csr, request.address ?? '');
-    }
+    if (request.path === ENROLL_PATH) return certificates.enroll(await applicantOf(request));
     const caller = access.callerOf(request.identity);
     if (caller.kind !== 'node' || caller.issued === undefined)
       throw new RpcError(
@@ -54,6 +50,27 @@ export class HttpCertificates {
       );
     return certificates.renew(caller.nodeId, caller.issued.serial, derOf(await request.body(BODY_BYTES_MAX)));
   }
+}
+
+async function applicantOf(request: GetRequest<Caller>): Promise<Applicant> {
+  const { address = '', port = Infinity } = request;
+  const header = (name: string): string => request.header(name)?.trim() ?? '';
+  const [first, ...others] = header('mac-address')
+    .split(/[\s,]+/u, INTERFACES_MAX)
+    .filter((mac) => mac !== '')
+    .map((mac_address) => ({ mac_address, bmc_serial: header('board-serial') }));
+  if (first === undefined) throw invalid('the header mac-address is missing');
+  const tpm = {
+    key: Buffer.from(header('tpm-key'), 'base64'),
+    signature: Buffer.from(header('tpm-signature'), 'base64'),
+  };
+  return {
+    hardware: [first, ...others],
+    csr: derOf(await request.body(BODY_BYTES_MAX)),
+    address,
+    isRoot: port < FIRST_UNPRIVILEGED_PORT,
+    ...(header('tpm-key') === '' ? {} : { tpm }),
+  };
 }
 
 /** Accepts PEM too, because `openssl req` writes it. */

@@ -7,10 +7,10 @@ import {
   type SeenNode,
 } from '@pact-journal/journal-state';
 import type { Logger } from '../lifecycle/log.ts';
-import type { SessionCounts } from './sessions.ts';
+import { RECENT_MS, type SessionCounts } from './sessions.ts';
 
 /** A node without a subscription for this long becomes inactive, and can enroll again. */
-export const INACTIVE_AFTER_MS = 300_000;
+export const INACTIVE_AFTER_MS = RECENT_MS;
 const CHECK_INTERVAL_MS = 10_000;
 const NODES_PER_COMMAND = 1_000;
 
@@ -70,7 +70,11 @@ export class Presence {
 
   #changes(connected: SessionCounts): readonly MarkNodes[] {
     const nowMs = this.#options.nowMs();
-    for (const nodeId of connected.keys()) this.#seenMs.set(nodeId, nowMs);
+    for (const [nodeId, count] of connected) {
+      // A node without a subscription has sent a request at some time in this period.
+      const seenMs = count > 0 ? nowMs : nowMs - RECENT_MS;
+      this.#seenMs.set(nodeId, Math.max(seenMs, this.#seenMs.get(nodeId) ?? 0));
+    }
     const active: SeenNode[] = [];
     const inactive: SeenNode[] = [];
     for (const { last_seen, node_id, state } of this.#options.registry().all()) {

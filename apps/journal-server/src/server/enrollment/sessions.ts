@@ -6,8 +6,8 @@ import type { LeaderClient } from '../rpc/leader-client.ts';
 /** The number of open subscriptions per node. A node that was connected a short time ago can have 0. */
 export type SessionCounts = ReadonlyMap<string, number>;
 
-/** A node counts as connected until this time after its last request. */
-const RECENT_MS = 300_000;
+/** A node counts as connected until this time after its last request or subscription. With the leader's next check, that is 5 minutes. */
+export const RECENT_MS = 290_000;
 
 /** How long another member may take to answer, in milliseconds. */
 const ASK_TIMEOUT_MS = 2_000;
@@ -54,6 +54,7 @@ export class Sessions {
   open(nodeId: string): () => void {
     this.#counts.set(nodeId, (this.#counts.get(nodeId) ?? 0) + 1);
     return () => {
+      this.requested(nodeId);
       const left = (this.#counts.get(nodeId) ?? 0) - 1;
       if (left > 0) this.#counts.set(nodeId, left);
       else this.#counts.delete(nodeId);

@@ -92,7 +92,12 @@ export function enrollmentService(
   return {
     enroll: rpc.unary(methods.enroll, async ({ hardwareIdentity, csr }, { call }) => {
       const hardware = hardwareFromWire(hardwareIdentity);
-      const { nodeId, ...issued } = await certificates.enroll(hardware, csr, call.address ?? '');
+      const { nodeId, ...issued } = await certificates.enroll({
+        hardware: [hardware],
+        csr,
+        address: call.address ?? '',
+        isRoot: false,
+      });
       return { nodeId, domainId: clusterId, vclusterId: state().assignment(nodeId) ?? '', ...issued };
     }),
     renewCert: rpc.unary(methods.renewCert, async ({ currentCertSerial, csr }, { caller }) => {

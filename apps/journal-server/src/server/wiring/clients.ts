@@ -55,6 +55,8 @@ export function createClients(options: PartsOptions, served: Served): Clients {
     leaderClient,
     leaderHold,
     catchUp: () => group.node.linearizableRead(),
+    addresses: (nodeId) => served.boots.bootFiles.addressesWithPrefixes(nodeId),
+    featureLevel: () => group.level.levels.current,
     now,
     log,
   });

@@ -53,6 +53,15 @@ it('a node that never subscribes is inactive 5 minutes after it enrolled', async
   presence.stop();
 });
 
+it('a node is inactive as soon as its last request is no longer recent', async () => {
+  const { after, connected, presence } = watched();
+  connected.set('n1', 0);
+  expect(await after(60 * MINUTE_MS)).toBe('Active');
+  connected.delete('n1');
+  expect(await after(10_000)).toBe('Inactive');
+  presence.stop();
+});
+
 it('a new leader waits 5 minutes, because it does not know when nodes were connected', async () => {
   const { after, connected, fixture, presence } = watched();
   connected.set('n1', 1);

@@ -15,7 +15,7 @@ it('a node counts as connected for five minutes after a request to any member', 
   });
   sessions.requested('n1');
   const close = sessions.open('n3');
-  vi.advanceTimersByTime(299_000);
+  vi.advanceTimersByTime(289_000);
   expect(await sessions.all()).toEqual(
     new Map([
       ['n1', 0],
@@ -31,5 +31,7 @@ it('a node counts as connected for five minutes after a request to any member', 
   vi.advanceTimersByTime(2_000);
   expect(sessions.own('n1').size).toBe(0);
   close();
+  expect(sessions.own('n3')).toEqual(new Map([['n3', 0]]));
+  vi.advanceTimersByTime(291_000);
   expect([...(await sessions.all()).keys()]).toEqual(['n2']);
 });
