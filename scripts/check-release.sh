@@ -3,7 +3,7 @@
 #
 # ROOT is the folder of a minimal Debian, and is changed. The first part starts the server by the unit's ExecStart line.
 # If ROOT has systemd, the second part boots it, runs the commands that the README prints, reboots, upgrades and removes.
-# Needs root and systemd-nspawn.
+# Needs root, rpm and systemd-nspawn.
 set -euo pipefail
 cd "$(dirname "$0")/.."
 
@@ -55,11 +55,17 @@ if [ -e "$machine/usr/bin/node" ]; then
   echo "error: $machine has Node, and this checks a machine without it" >&2
   exit 2
 fi
-cp release/pact-journal* "$machine/root/"
+cp release/pact-*.deb release/pact-journal-*.tar.gz "$machine/root/"
 
 echo '--- without systemd: install, start, commit, remove, purge'
 in_container <<'END'
 dpkg -i pact-journal_*.deb
+# Without a network, this machine cannot get curl.
+dpkg -i --force-depends pact-node_*.deb 2>/dev/null
+pact-node --help >/dev/null
+[ -e /etc/systemd/system/multi-user.target.wants/pact-node-boot.service ]
+dpkg --purge pact-node
+[ -z "$(find /etc /usr -name '*pact-node*' -not -path '/usr/lib/pact-journal/*')" ]
 [ "$(stat -c %U:%a /var/lib/pact/journal)" = pact:750 ]
 command=$(sed -n 's/^ExecStart=//p' /usr/lib/systemd/system/pact-journal.service)
 setpriv --reuid=pact --regid=pact --clear-groups $command >server.log &
@@ -87,6 +93,30 @@ setpriv --reuid=pact --regid=pact --clear-groups pact-journal config check --con
 [ ! -e /usr/lib/pact-journal ]
 [ ! -e /usr/bin/pact-journal ]
 [ -n "$(ls /var/lib/pact/journal)" ]
+rm -r /etc/pact /var/lib/pact
+END
+
+echo '--- the .rpm files: install both, upgrade, remove'
+# rpm runs the scriptlets in ROOT, but does not know the packages of a Debian.
+rpm_there() { rpm --root "$machine" --dbpath /var/lib/rpm --nodeps "$@"; }
+rpm_there --install release/pact-*.rpm
+in_container <<'END'
+pact-journal --version
+[ "$(stat -c %U:%a /var/lib/pact/journal)" = pact:750 ]
+pact-node --help >/dev/null
+echo '# edited' >>/etc/pact/node.conf
+rm /etc/systemd/system/multi-user.target.wants/pact-node.service
+END
+rpm_there --reinstall release/pact-node-*.rpm
+in_container <<'END'
+tail -n 1 /etc/pact/node.conf | grep '# edited'
+[ ! -L /etc/systemd/system/multi-user.target.wants/pact-node.service ]
+[ -e /etc/systemd/system/multi-user.target.wants/pact-node-boot.service ]
+END
+rpm_there --erase pact-node pact-journal
+in_container <<'END'
+[ -z "$(find /etc /usr -name '*pact-*')" ]
+[ -d /var/lib/pact/journal ]
 rm -r /etc/pact /var/lib/pact
 END
 

@@ -1,26 +1,15 @@
 /**
- * `npm run release`: builds the server with its own Node as a .tar.gz for every Linux with glibc, and as a Debian
- * package and an npm tarball with the same files. It also writes the npm tarballs of the libraries.
+ * `npm run release`: builds the server with its own Node as a .tar.gz for every Linux with glibc, and as a .deb, an .rpm
+ * and an npm tarball with the same files. It also writes pact-node as .deb and .rpm, and the npm tarballs of the libraries.
  *
- * `--libraries` writes only those. `--tree DIR` only writes the server's files, for a container image. `--prepare` writes
+ * `--libraries` writes only the latter. `--tree DIR` only writes the server's files, for a container image. `--prepare` writes
  * them to dist/, which is what npm installs from a git URL.
  *
  * `--publish` publishes the npm packages instead. `--dry-run` publishes them to a registry on this machine and tests them.
  */
-import { createHash } from 'node:crypto';
-import {
-  cpSync,
-  mkdirSync,
-  mkdtempSync,
-  readFileSync,
-  readdirSync,
-  renameSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, relative, resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import { writeTree } from './lib/release-tree.mjs';
 import {
   command,
@@ -28,24 +17,15 @@ import {
   ensureInstalled,
   fail,
   pinnedNode,
+  quoted,
   root,
+  runOrExit,
   scriptArgs,
   sourceArgs,
-  workspaceEnv,
 } from './lib/workspace.mjs';
-
-const DEBIAN_ARCHITECTURES = { x64: 'amd64', arm64: 'arm64' };
-const MAINTAINER_SCRIPTS = {
-  postinst: '[ "$1" != configure ] || /usr/lib/pact-journal/install.sh --configure',
-  prerm: '[ "$1" != remove ] || /usr/lib/pact-journal/install.sh --stop',
-  postrm: `[ ! -d /run/systemd/system ] || systemctl daemon-reload
-[ "$1" != purge ] || echo "The journal's data is still in /var/lib/pact/journal."`,
-};
 
 process.umask(0o022);
 const output = join(root, 'release');
-const { version } = JSON.parse(readFileSync(join(root, 'apps/journal-server/package.json'), 'utf8'));
-const architecture = DEBIAN_ARCHITECTURES[process.arch];
 const libraries = join(output, 'libraries');
 const [option, directory] = scriptArgs();
 
@@ -74,7 +54,7 @@ async function publish() {
 }
 
 function requireLinux() {
-  if (process.platform !== 'linux' || architecture === undefined)
+  if (process.platform !== 'linux' || !['x64', 'arm64'].includes(process.arch))
     fail(
       `a release is built on Linux with an x64 or arm64 processor, and this is ${process.platform}-${process.arch}`,
     );
@@ -116,91 +96,5 @@ async function buildRelease() {
   requireLinux();
   rmSync(output, { recursive: true, force: true });
   await buildLibraries();
-  for (const name of readdirSync(libraries)) addChecksum(join(libraries, name));
-  const scratch = mkdtempSync(join(output, 'build-'));
-  try {
-    const epoch = process.env.SOURCE_DATE_EPOCH ?? command('git', ['log', '-1', '--format=%ct']).trim();
-    const name = `pact-journal-${version}-linux-${process.arch}`;
-    writeTree(join(scratch, name));
-    buildArchive(join(output, `${name}.tar.gz`), scratch, name, epoch);
-    buildDebianPackage(join(scratch, name), join(scratch, 'debian'), epoch);
-    buildNpmPackage(join(scratch, name), scratch, epoch);
-  } finally {
-    rmSync(scratch, { recursive: true });
-  }
-}
-
-/** Moves the tree into a package like the one that npm installs from a git URL. */
-function buildNpmPackage(tree, scratch, epoch) {
-  const { name, license, engines, bin } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  const manifest = { name, version, license, engines, bin, os: ['linux'], cpu: [process.arch] };
-  mkdirSync(join(scratch, 'package'));
-  writeFileSync(join(scratch, 'package', 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`);
-  renameSync(tree, join(scratch, 'package', 'dist'));
-  const file = join(output, `${name}-${version}.tgz`);
-  buildArchive(file, scratch, 'package', epoch);
-  console.log(`To get the pact-journal command with npm:\n  npm install ${quoted(file)}`);
-}
-
-/** Returns a path as one word for the shell. */
-function quoted(path) {
-  return /^[\w/.@+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
-}
-
-function buildArchive(file, folder, name, epoch) {
-  const reproducible = ['--sort=name', `--mtime=@${epoch}`, '--owner=0', '--group=0', '--numeric-owner'];
-  command('tar', ['-cf', file, '-C', folder, '--use-compress-program=gzip -n', ...reproducible, name]);
-  report(file);
-}
-
-function buildDebianPackage(tree, staging, epoch) {
-  command(join(tree, 'install.sh'), ['--files'], { env: workspaceEnv({ DESTDIR: staging }) });
-  cpSync(join(root, 'LICENSE'), join(staging, 'usr/share/doc/pact-journal/copyright'));
-  const control = {
-    Package: 'pact-journal',
-    // Debian sorts 1.0.0~rc.1 before 1.0.0.
-    Version: version.replace('-', '~'),
-    Architecture: architecture,
-    Maintainer: 'pact-journal maintainers <root@localhost>',
-    'Installed-Size': command('du', ['-sk', '--apparent-size', staging]).split('\t')[0],
-    // The libraries of the bundled Node, and useradd.
-    Depends: 'libc6 (>= 2.28), libstdc++6 (>= 6), libgcc-s1 | libgcc1, passwd',
-    Section: 'admin',
-    Priority: 'optional',
-    Description: 'replicated configuration journal for HPC management nodes',
-  };
-  mkdirSync(join(staging, 'DEBIAN'));
-  const fields = Object.entries(control).map(([key, value]) => `${key}: ${value}\n`);
-  writeFileSync(join(staging, 'DEBIAN', 'control'), fields.join(''));
-  writeFileSync(join(staging, 'DEBIAN', 'conffiles'), '/etc/pact/journal.toml\n');
-  for (const [name, script] of Object.entries(MAINTAINER_SCRIPTS))
-    writeFileSync(join(staging, 'DEBIAN', name), `#!/bin/sh\nset -e\n${script}\n`, { mode: 0o755 });
-
-  const file = join(output, `pact-journal_${version}_${architecture}.deb`);
-  try {
-    // xz would save 20 MiB and take minutes. Every dpkg reads gzip.
-    const env = workspaceEnv({ SOURCE_DATE_EPOCH: epoch });
-    command('dpkg-deb', ['-Zgzip', '--root-owner-group', '--build', staging, file], { env });
-  } catch (error) {
-    if (error.code !== 'ENOENT') throw error;
-    console.error(
-      'error: no .deb without dpkg-deb: run apt-get install dpkg or dnf install dpkg, then run this again',
-    );
-    process.exitCode = 1;
-    return;
-  }
-  report(file);
-}
-
-/** Adds the checksum of a file to SHA256SUMS, and returns it. */
-function addChecksum(file) {
-  const hash = createHash('sha256').update(readFileSync(file)).digest('hex');
-  writeFileSync(join(output, 'SHA256SUMS'), `${hash}  ${relative(output, file)}\n`, { flag: 'a' });
-  return hash;
-}
-
-/** Prints one line about a finished file, with its checksum. */
-function report(file) {
-  const sizeMib = (statSync(file).size / 1024 ** 2).toFixed(1);
-  console.log(`${relative(root, file)}  ${sizeMib} MiB  sha256:${addChecksum(file)}`);
+  await runOrExit(pinnedNode(), sourceArgs('scripts/packaging/build-release.ts', output));
 }

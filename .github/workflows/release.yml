@@ -20,6 +20,7 @@ jobs:
         with:
           node-version-file: .nvmrc
       - run: test "$GITHUB_REF_NAME" = "v$(node -p 'require("./apps/journal-server/package.json").version')"
+      - run: sudo apt-get install --yes rpm
       - run: npm run release -- --dry-run
       - run: npm run release
       - run: npm run release -- --publish

@@ -11,3 +11,6 @@ export function command(name: string, args: readonly string[], options?: SpawnSy
 export function run(name: string, args: readonly string[], options?: SpawnOptions): Promise<number>;
 export function workspaceEnv(extra?: NodeJS.ProcessEnv): NodeJS.ProcessEnv;
 export function scriptArgs(): string[];
+export function quoted(path: string): string;
+export function pinnedNode(): string;
+export function sourceArgs(entry: string, ...args: readonly string[]): string[];

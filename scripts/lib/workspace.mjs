@@ -103,6 +103,11 @@ export function runSource(entry, { args = scriptArgs(), nodeArgs = [] } = {}) {
   process.exitCode = status ?? 1;
 }
 
+/** Returns a path as one word for the shell. */
+export function quoted(path) {
+  return /^[\w/.@+-]+$/.test(path) ? path : `'${path.replaceAll("'", "'\\''")}'`;
+}
+
 /** This command's arguments, without the `--` that package managers pass on. */
 export function scriptArgs() {
   return process.argv.slice(2).filter((arg) => arg !== '--');

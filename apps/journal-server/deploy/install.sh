@@ -5,7 +5,7 @@
 #   sudo ./install.sh             installs, or upgrades and restarts the service if it is running
 #   sudo ./install.sh --remove    removes the program, and keeps the configuration and the data
 #
-# The Debian package uses the same steps: --files fills it, its maintainer scripts call --configure and --stop.
+# The .deb and the .rpm use the same steps: --files fills them, and their scripts call --configure and --stop.
 set -eu
 umask 022
 
@@ -28,7 +28,12 @@ belongs_to_dpkg() {
   dpkg --search "$program" >/dev/null 2>&1
 }
 
+belongs_to_rpm() {
+  rpm --query --file "$program" >/dev/null 2>&1
+}
+
 check_machine() {
+  ! belongs_to_rpm || fail 'pact-journal is installed as an RPM package: upgrade it with an .rpm, or remove it first'
   ! belongs_to_dpkg || fail 'pact-journal is installed as a Debian package: upgrade it with a .deb, or remove it first'
   [ $bundled = yes ] || return 0
   reason=$("$here/runtime/node" --version 2>&1) ||
@@ -121,6 +126,7 @@ case ${1:-} in
     ;;
   --remove)
     ! belongs_to_dpkg || fail 'pact-journal is installed as a Debian package: run apt-get remove pact-journal'
+    ! belongs_to_rpm || fail 'pact-journal is installed as an RPM package: run dnf remove pact-journal'
     remove
     ;;
   --files) install_files ;;

@@ -1,0 +1,1 @@
+export function writeTree(tree: string): void;

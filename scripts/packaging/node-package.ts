@@ -1,0 +1,61 @@
+/** The package `pact-node`, for the compute nodes. */
+import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { command, root } from '../lib/workspace.mjs';
+import type { SystemPackage } from './system-package.ts';
+
+const SOURCES = 'apps/journal-server/deploy/pact-node';
+
+/** Where the files of the repository are installed. */
+const LAYOUT = {
+  [`${SOURCES}/pact-node`]: 'usr/lib/pact-node/pact-node',
+  [`${SOURCES}/lib`]: 'usr/lib/pact-node/lib',
+  [`${SOURCES}/systemd`]: 'usr/lib/systemd/system',
+  [`${SOURCES}/dracut`]: 'usr/lib/dracut/modules.d/95pact-node',
+  [`${SOURCES}/node.conf`]: 'etc/pact/node.conf',
+  'docs/guides/pact-node.md': 'usr/share/doc/pact-node/pact-node.md',
+  LICENSE: 'usr/share/doc/pact-node/copyright',
+};
+
+const UNITS = ['pact-node-boot.service', 'pact-node.service'];
+const WANTS = '/etc/systemd/system/multi-user.target.wants';
+
+/** Fills the new folder `files`. */
+export function stageNode(files: string, version: string): SystemPackage {
+  for (const [source, target] of Object.entries(LAYOUT))
+    if (existsSync(join(root, source))) cpSync(join(root, source), join(files, target), { recursive: true });
+  for (const folder of ['usr/sbin', 'usr/lib/systemd/system-preset'])
+    mkdirSync(join(files, folder), { recursive: true });
+  symlinkSync('../lib/pact-node/pact-node', join(files, 'usr/sbin/pact-node'));
+  // At the first boot of an image, RHEL disables every unit that has no preset.
+  const presets = UNITS.map((unit) => `enable ${unit}\n`).join('');
+  writeFileSync(join(files, 'usr/lib/systemd/system-preset/50-pact-node.preset'), presets);
+  command('chmod', ['-R', 'u=rwX,go=rX', files]);
+
+  const units = UNITS.join(' ');
+  return {
+    name: 'pact-node',
+    version,
+    summary: 'keeps a compute node as pact-journal declares it',
+    architecture: 'any',
+    files,
+    configFile: '/etc/pact/node.conf',
+    requires: {
+      // Every Debian has coreutils, grep, sed, tar, gzip and flock.
+      deb: ['curl', 'openssl', 'iproute2'],
+      rpm: ['curl', 'openssl', 'coreutils', 'grep', 'sed', 'tar', 'gzip', '/usr/bin/flock', 'iproute'],
+    },
+    suggests: ['tpm2-tools', 'diffutils'],
+    hooks: {
+      // An image can get systemd after this package, so this does not use systemctl.
+      beforeFirstInstall: `mkdir -p ${WANTS}
+for unit in ${units}; do ln -sf "/usr/lib/systemd/system/$unit" ${WANTS}/; done`,
+      afterInstall: `[ -d /run/systemd/system ] || exit 0
+systemctl daemon-reload
+systemctl try-restart pact-node.service`,
+      beforeRemove: `[ ! -d /run/systemd/system ] || systemctl stop ${units}
+for unit in ${units}; do rm -f "${WANTS}/$unit"; done`,
+      afterRemove: '[ ! -d /run/systemd/system ] || systemctl daemon-reload',
+    },
+  };
+}

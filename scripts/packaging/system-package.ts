@@ -1,0 +1,34 @@
+/** Describes a package for Linux once, for both Debian and RPM. */
+
+export type PackageFormat = 'deb' | 'rpm';
+
+/** Shell commands that the package manager runs. */
+export interface PackageHooks {
+  /** Runs if the package is not installed yet, before its files are unpacked. */
+  readonly beforeFirstInstall?: string;
+  /** Runs after an installation and after an upgrade. */
+  readonly afterInstall: string;
+  /** An upgrade runs neither this nor `afterRemove`. */
+  readonly beforeRemove: string;
+  readonly afterRemove: string;
+}
+
+export interface SystemPackage {
+  readonly name: string;
+  readonly version: string;
+  readonly summary: string;
+  readonly architecture: 'any' | 'x64' | 'arm64';
+  /** The folder with the files, as they will be below `/`. */
+  readonly files: string;
+  /** An upgrade keeps the changes that an administrator has made to this file. */
+  readonly configFile: string;
+  readonly requires: Readonly<Record<PackageFormat, readonly string[]>>;
+  /** These have the same names in both formats. */
+  readonly suggests: readonly string[];
+  readonly hooks: PackageHooks;
+}
+
+/** Returns the version in a form that both formats sort before the final release: 1.0.0~rc.1. */
+export function sortableVersion({ version }: SystemPackage): string {
+  return version.replace('-', '~');
+}
