@@ -55,9 +55,14 @@ run_verb() {
   for unit; do
     shift
     case $verb:$(unit_property "$unit" ActiveState) in
-      stop:inactive | restart:inactive | reload:inactive) continue ;;
+      # During a boot, its start can be waiting
+      stop:inactive) [ -n "$(unit_property "$unit" Job)" ] || continue ;;
+      restart:inactive | reload:inactive) continue ;;
       # The change can be the repair
-      restart:failed | reload:failed) queue_jobs "start/$unit" && continue ;;
+      restart:failed | reload:failed)
+        [ "$(unit_property "$unit" UnitFileState)" = disabled ] && [ ! -e "$run/started/$unit" ] || queue_jobs "start/$unit"
+        continue
+        ;;
       start:failed) systemctl reset-failed -- "$unit" ;;
     esac
     set -- "$@" "$unit"
