@@ -20,7 +20,7 @@ const FOLDERS = new RegExp(
 export const isSystemFolder = (path: string): boolean => FOLDERS.test(path);
 
 /** Files that the translation of other configuration creates. */
-export const GENERATED =
+const GENERATED =
   /^\/etc\/(?:pact\/(?:version|(?:generated|left-out|owners|delivered|actions)(?:-node)?)|sysctl\.d\/(?:90|zz)-pact\.conf|systemd\/(?:system-preset\/00-pact\.preset|system\/pact-(?:owners|absent)\.service|network\/(?:05|zz)-pact-.*)|NetworkManager\/system-connections\/pact-.*)$/u;
 
 /** Returns why an archive cannot contain a file with this path, or undefined. One wrong path would make `tar` fail. */
@@ -31,6 +31,11 @@ export function problemOfPath(path: string): string | undefined {
   const isTooLong = names.some((name) => Buffer.byteLength(name) > NAME_BYTES_MAX);
   if (isTooLong || Buffer.byteLength(path) > PATH_BYTES_MAX) return 'the path is too long for Linux';
   return FOLDERS.test(path) ? 'this path is a directory of the system' : undefined;
+}
+
+/** Returns why a path cannot be declared, or undefined. */
+export function problemOfDeclaredPath(path: string): string | undefined {
+  return problemOfPath(path) ?? (GENERATED.test(path) ? 'the journal itself creates this file' : undefined);
 }
 
 /** Returns all folders above files, without the root folder. Ignores files that an archive cannot contain. */

@@ -39,7 +39,7 @@ it('--wait counts the nodes of all members, and names the others with their reas
   expect([first.read('/etc/motd'), second.read('/etc/motd')]).toEqual(['one', 'one']);
 
   mkdirSync(second.at('/etc/issue'));
-  await pact('node', 'assign', 'a3', 'a');
+  await pact('node', 'assign', 'a3', 'a', '--create');
   const { code, stdout } = await attempt(
     'set',
     'files',
@@ -63,7 +63,8 @@ it('--wait counts the nodes of all members, and names the others with their reas
 
 it('a node follows a template when only another node changes', async () => {
   const image = await watching('b1');
-  const template = '{% for n in nodes %}{{ n.name }} {{ n.address }};{% endfor %}';
+  const template =
+    '{% for n in nodes %}{{ n.name }} {% if n.address %}{{ n.address }}{% endif %};{% endfor %}';
   await pact('set', 'files', '/etc/hosts', '--content', template, '--template', '--vcluster', 'b', '--wait');
   await watching('b2');
   expect(await pact('set', 'network', 'eth0', 'ip=10.0.0.2/24', '--node', 'b2', '--wait')).toContain(
@@ -81,7 +82,7 @@ it('manual changes stay until the policy enforces, and an emergency holds commit
   expect(image.read('/etc/a')).toBe('manual');
   await vi.waitFor(async () => expect(await pact('node', 'show', 'c1')).toContain('files /etc/a'), 30_000);
 
-  await pact('emergency', 'start', '--node', 'c1', '--reason', 'a repair');
+  await pact('emergency', 'start', '--node', 'c1', '-m', 'a repair');
   await pact('policy', 'set', 'c', '--set', 'enforcement_mode=enforce');
   expect((await attempt(...set('/etc/c'))).stdout).toContain('c1: the node has an emergency');
   expect([image.read('/etc/a'), image.read('/etc/c')]).toEqual(['manual', undefined]);

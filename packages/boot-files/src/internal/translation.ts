@@ -5,7 +5,7 @@ export { CHECK_OPTION } from '../mounts/mount.ts';
 export { ATTRIBUTES, PARAMETERS, problemOfInterface, ROUTE_FIELDS } from '../network/attributes.ts';
 export type { AttributeName, AttributeType } from '../network/attributes.ts';
 export { parseInterface } from '../network/interface.ts';
-export { isSystemFolder } from '../paths.ts';
+export { isSystemFolder, problemOfDeclaredPath } from '../paths.ts';
 export { Preparer } from '../templates/preparer.ts';
 export { problemOfContent, syntaxOf } from '../templates/syntax.ts';
 export { templatesOf } from '../templates/templates.ts';

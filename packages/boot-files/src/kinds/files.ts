@@ -1,6 +1,6 @@
 import type { FileResult } from '@pact-journal/journal-state';
 import { COMMAND_LINE_PATH, problemOfCommandLine } from '../command-line.ts';
-import { GENERATED, problemOfPath } from '../paths.ts';
+import { problemOfDeclaredPath } from '../paths.ts';
 import { declaredItem, fileSpecOf, linkTo } from '../system-file.ts';
 import type { Item, ItemsByKey, OmittedItem, SystemFile, Translation } from '../system-file.ts';
 import type { FileAction } from './actions.ts';
@@ -76,9 +76,8 @@ function fileOf(
 ): { readonly file?: SystemFile; readonly owner?: string } | string {
   const { value } = item;
   const spec = fileSpecOf(item);
-  const problem = problemOfPath(path);
+  const problem = problemOfDeclaredPath(path);
   if (problem !== undefined) return problem;
-  if (GENERATED.test(path)) return 'the journal itself creates this file';
   if (spec.type !== 'directory' && isFolder(path)) return 'other declared files are below this path';
   if (isMasked(path)) return 'the unit is masked';
   if (spec.type === 'absent') return path === HOSTNAME_PATH ? 'every node needs this file' : {};

@@ -19,6 +19,7 @@ import { HttpCertificates, isCertificatePath } from '../enrollment/http-certific
 import type { HttpBoots } from '../boots/http-boots.ts';
 import type { ChangeWaits } from '../boots/change-waits.ts';
 import { serveChanges } from '../boots/http-changes.ts';
+import { serveCommit } from '../boots/http-commits.ts';
 import { HttpReports } from '../boots/http-reports.ts';
 import { ReportQueue } from '../boots/report-queue.ts';
 import { healthAndReflection, type HealthService } from '../health/health.ts';
@@ -156,6 +157,11 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     handle: (request) => {
       if (request.method === 'POST' && isCertificatePath(request.path))
         return httpCertificates.serve(request);
+      if (
+        request.method === 'POST' &&
+        serveCommit(request, { ...context, observer, methods: services, catchUp })
+      )
+        return;
       if (request.method === 'POST') return httpReports.serve(request);
       if (serveChanges(request, { access, sessions, waits })) return;
       const { identity, share } = request;

@@ -13,19 +13,18 @@ file_put() {
     rm -f "$temporary"
     return 1
   fi
-  finish_replacement "$1" && printf '%s\n' "$2" >"$record/written" && find_ids "$4"
+  finish_replacement "$1" && find_ids "$4"
 }
 
 # The last manual version of a file stays in its record
 keep_manual_change() {
-  [ -e "$record/written" ] && [ -f "$root$1" ] && [ ! -L "$root$1" ] || return 0
-  [ "$(sha256sum <"$root$1")" != "$(cat "$record/written")  -" ] || return 0
+  [ -n "$applied" ] && [ -f "$root$1" ] && [ ! -L "$root$1" ] || return 0
+  case $applied in *"$(sha256sum <"$root$1" | cut -c -64)"*) return 0 ;; esac
   try cp "$root$1" "$record/manual" && say "$1 was changed by hand: that version is now $record/manual"
 }
 
 # A file that an archive of the journal has brought is no former state
 file_save() {
-  [ "$type" != file ] || printf '%s\n' "$2" >"$record/written"
   exists "$root$1" && ! is_directory "$1" || return 0
   ! has_line "$1" "$work/generated" || return 0
   try cp -a "$root$1" "$record/former" && { [ -L "$record/former" ] || try sync "$record/former"; }

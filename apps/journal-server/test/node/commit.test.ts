@@ -1,0 +1,139 @@
+/** `pact-node commit`: a manual change is on the node again after a boot from the clean image. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { createInterface } from 'node:readline';
+import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { browse } from '../support/browser.ts';
+import { People } from '../support/people.ts';
+import { needs } from '../support/programs.ts';
+import { SecuredCluster } from '../support/secured-cluster.ts';
+import { admin, Image, PACT_NODE, run } from './image.ts';
+
+let cluster: SecuredCluster;
+
+beforeEach((context) => {
+  needs(context, 'curl');
+});
+
+beforeAll(async () => {
+  cluster = await SecuredCluster.start({ nodes: 3, computeNodes: ['a1', 'b1', 'c1', 'd1'] });
+}, 90_000);
+
+afterAll(() => cluster.stop());
+
+const pact = (...args: string[]) => admin(cluster, ...args);
+
+async function tokenOf(role: string): Promise<{ PACT_TOKEN: string }> {
+  return { PACT_TOKEN: String((await cluster.as(role)).get('authorization')[0]).replace('Bearer ', '') };
+}
+
+/** Boots a node from a clean image. It asks the member with this ID, which need not be the leader. */
+async function boot(name: string, member: number): Promise<Image> {
+  const image = new Image(cluster, name, [cluster.node(member)]);
+  image.put('/proc/sys/vm/swappiness', '60\n');
+  expect((await image.run('boot')).code).toBe(0);
+  return image;
+}
+
+it('files, links, deletions and sysctls survive a reboot, with the author and the declared units', async () => {
+  await pact('node', 'assign', 'a1', 'a', '--create');
+  await pact(
+    'set',
+    'files',
+    '/etc/issue',
+    '--content',
+    '{{node.name}}',
+    '--template',
+    '--reload',
+    'sshd',
+    '--vcluster',
+    'a',
+  );
+  await pact('set', 'files', '/etc/motd', '--content', 'hello', '--vcluster', 'a');
+  const image = await boot('a1', 2);
+  image.put('/etc/issue', 'by hand {{ kept }}');
+  image.put('/etc/new key', 'only for root', 0o600);
+  image.put('/proc/sys/vm/swappiness', '5\n');
+  symlinkSync('issue', image.at('/etc/issue.net'));
+  rmSync(image.at('/etc/motd'));
+  const paths = ['/etc/issue', '/etc/new key', '/etc/issue.net', '/etc/motd', '/proc/sys/vm/swappiness'];
+  const { code, output } = await image.run(
+    'commit',
+    [...paths, '-m', 'für "later"'],
+    await tokenOf('pact-ops-a'),
+  );
+  expect(output).toMatch(
+    /^\/etc\/issue was a template.*\n\/etc\/new key is stored as a secret\ncommitted \d+ to node a1\n$/u,
+  );
+  expect(code).toBe(0);
+
+  const next = await boot('a1', 2);
+  expect(paths.map((path) => next.read(path))).toEqual([
+    'by hand {{ kept }}',
+    'only for root',
+    'by hand {{ kept }}',
+    undefined,
+    '5',
+  ]);
+  expect([readlinkSync(next.at('/etc/issue.net')), statSync(next.at('/etc/new key')).mode & 0o777]).toEqual([
+    'issue',
+    0o600,
+  ]);
+  const entry = await pact('show', /\d+/u.exec(output)?.[0] ?? '', '--json');
+  for (const part of ['"role":"pact-ops-a"', 'für \\"later\\"', '"reload":["sshd'])
+    expect(entry).toContain(part);
+}, 60_000);
+
+it('a certificate alone, another virtual cluster and unusable paths are refused', async () => {
+  await pact('node', 'assign', 'b1', 'b', '--create');
+  const image = await boot('b1', 1);
+  image.put('/etc/app.conf', 'password = hunter2hunter2\n');
+  image.put('/etc/plain', 'x');
+  const before = await pact('log');
+  const refusal = async (path: string, role = 'pact-ops-b') => {
+    const { code, output } = await image.run('commit', [path, '-m', 'why'], await tokenOf(role));
+    expect(code).toBe(3);
+    return output;
+  };
+  expect(await refusal('/etc/plain', 'pact-ops-a')).toContain('not allowed');
+  expect(await refusal('/etc/plain', 'pact-viewer-b')).toContain('not allowed');
+  expect(await refusal('/etc/app.conf')).toContain('pass --secret or --no-secret');
+  expect(await refusal('/etc/typo')).toContain('neither on the node nor declared');
+  expect(await refusal('/etc/pact/node.key')).toContain('cannot be declared');
+  expect(await refusal('/etc/pact/version')).toContain('the journal itself creates this file');
+  const tls = ['--cacert', image.at('/etc/pact/server-ca.pem'), '--cert', image.at('/etc/pact/node.pem')];
+  const url = `https://${cluster.node(1).grpc}/boot/b1/commit`;
+  expect(
+    (await run('curl', ['-s', ...tls, '--key', image.at('/etc/pact/node.key'), '-d', 'x', url])).output,
+  ).toBe('a node cannot commit: use the token of an administrator\n');
+  expect(await pact('log')).toBe(before);
+}, 60_000);
+
+it('a policy with two people holds the commit until it is approved', async () => {
+  await pact('node', 'assign', 'c1', 'c', '--create');
+  await pact('policy', 'set', 'c', '--set', 'two_person_approval=true');
+  const image = await boot('c1', 3);
+  image.put('/etc/issue', 'by hand');
+  const { output } = await image.run('commit', ['/etc/issue', '-m', 'why'], await tokenOf('pact-ops-c'));
+  const [, id = ''] = /policy approve (\d+)/u.exec(output) ?? expect.fail(output);
+  expect((await boot('c1', 1)).read('/etc/issue')).toBeUndefined();
+  const people = await People.of(cluster, { bob: ['pact-platform-admin'] });
+  expect(await people.run('bob', 'policy', 'approve', id)).toMatchObject({ code: 0 });
+  const leader = JSON.parse(await pact('status', '--json')) as { leader_id: number };
+  expect((await boot('c1', leader.leader_id)).read('/etc/issue')).toBe('by hand');
+}, 60_000);
+
+it('without a token, the administrator logs in with a code', async () => {
+  await pact('node', 'assign', 'd1', 'd', '--create');
+  const image = await boot('d1', 1);
+  image.put('/etc/issue', 'by hand');
+  const command = spawn('sh', [PACT_NODE, 'commit', '--root', image.root, '/etc/issue', '-m', 'why']);
+  const closed = once(command, 'close');
+  const lines: string[] = [];
+  for await (const line of createInterface(command.stderr)) {
+    lines.push(line);
+    if (line.startsWith('http')) await browse(line, 'pact-ops-d');
+  }
+  expect(await closed, lines.join('\n')).toEqual([0, null]);
+}, 60_000);
