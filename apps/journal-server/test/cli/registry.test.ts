@@ -28,9 +28,9 @@ async function asNode(mac: string, name: 'enroll' | 'renew'): Promise<string> {
   const [script = ''] = page.match(/(?<=```sh\n)#!\/bin\/sh[\s\S]+?(?=```)/u) ?? [];
   const own = script
     .replaceAll('/etc/pact', home)
-    .replaceAll('10.0.0.1:9443', cluster.only.grpc)
-    .replaceAll('$(cat /sys/class/net/eth0/address)', mac)
-    .replaceAll('$(cat /sys/class/dmi/id/board_serial)', 'board');
+    .replaceAll('10.0.0.1:9443 10.0.0.2:9443 10.0.0.3:9443', cluster.only.grpc)
+    .replaceAll('cat /sys/class/net/*/address', `echo ${mac}`)
+    .replaceAll('cat /sys/class/dmi/id/board_serial', 'echo board');
   writeFileSync(join(home, 'certificate.sh'), own);
   writeFileSync(join(home, 'server-ca.pem'), readFileSync(cluster.file('server-ca.pem')));
   const { stdout } = await promisify(execFile)('sh', [join(home, 'certificate.sh'), name]);

@@ -1,4 +1,4 @@
-# The commands apply, boot and diff.
+# The commands apply, fetch, boot and diff.
 
 # Applies a bundle. Arguments: its file, and correct or follow. In an emergency, administrators repair the node by hand,
 # so only a node that has no configuration at all is changed
@@ -30,7 +30,7 @@ command_apply() {
 }
 
 # Leaves the bundle for this boot in $run/download. Waits for the journal without end, unless a disk has a configuration
-fetch_for_boot() {
+command_fetch() {
   require_members
   mkdir -p "$run"
   limit=forever
@@ -45,7 +45,7 @@ fetch_for_boot() {
 # Differences must not keep the services from starting
 command_boot() {
   booting=yes
-  [ -e "$run/download" ] || fetch_for_boot
+  [ -e "$run/download" ] || command_fetch
   apply_bundle "$run/download" correct
   rm -f "$run/download"
   print_differences || :

@@ -1,27 +1,43 @@
-# SELinux labels.
+# SELinux labels. matchpathcon and chcon also work before the policy is loaded, and unlike setfiles, they do not recurse.
 
-has_selinux() { [ -z "$root" ] && grep -Eqs '^SELINUX=(enforcing|permissive)' /etc/selinux/config; }
+has_selinux() {
+  if is_live; then
+    [ -e /sys/fs/selinux/enforce ]
+  else
+    [ -z "$root" ] && grep -Eqs '^SELINUX=(enforcing|permissive)' /etc/selinux/config
+  fi && has matchpathcon
+}
 
-# Notes paths that have changed
+# Notes paths that have changed. A slash at the end includes the contents of a directory
 touched() { printf '%s\n' "$@" >>"$state/unlabeled"; }
 
 # Gives a temporary file the label of the path that it is about to get. Arguments: the file and the path
 label_as() {
-  is_live && [ -e /sys/fs/selinux/enforce ] || return 0
+  is_live && has_selinux || return 0
   label=$(matchpathcon -n -m "$([ -L "$1" ] && echo lnk_file || echo file)" "$2" 2>/dev/null) || return 0
   chcon -h "$label" "$1" 2>/dev/null || :
 }
 
-has_right_label() { ! is_live || [ ! -e /sys/fs/selinux/enforce ] || [ -z "$(restorecon -nv "$1" 2>/dev/null)" ]; }
+# A file system such as NFS has one label for all files
+has_right_label() {
+  is_live && has_selinux && [ -n "$(restorecon -nv "$1" 2>/dev/null)" ] || return 0
+  findmnt --noheadings --output OPTIONS --target "$1" | grep -qw seclabel || return 0
+  because 'has another SELinux label'
+}
 
-# Labels all that has changed. setfiles also works before the policy is loaded
+# Labels all that has changed. A file that is created before the policy is loaded has no label at all
 label_touched() {
-  if has_selinux && has setfiles; then
-    policy=$(sed -n 's/^SELINUXTYPE=//p' /etc/selinux/config)
-    { printf '%s\n' "$state" && sort -u "$state/unlabeled" 2>/dev/null; } | while IFS= read -r each; do
-      ! exists "$each" || printf '%s\n' "$each"
-    done >"$work/unlabeled"
-    try setfiles -F -f "$work/unlabeled" "/etc/selinux/$policy/contexts/files/file_contexts" || say "setfiles $reason"
+  if has_selinux; then
+    [ -z "$offline" ] || touched "${state%/*}"
+    sort -u "$state/unlabeled" 2>/dev/null | while IFS= read -r each; do
+      case $each in */) find "${each%/}" ;; *) ! exists "$each" || printf '%s\n' "$each" ;; esac
+    done | xargs -r -d '\n' matchpathcon | while IFS= read -r each; do
+      label=${each##*"$TAB"}
+      [ "$label" = '<<none>>' ] || try chcon -h "$label" "${each%"$TAB"*}" || is_live || say "chcon $reason"
+    done
+    is_live || try chcon -hR "$(matchpathcon -n "$state")" "$state" || say "chcon $reason"
   fi
   rm -f "$state/unlabeled"
 }
+
+TAB=$(printf '\t')

@@ -35,8 +35,11 @@ wait_for_change() {
 ask_for_changes() {
   url=$(printf '%s\n' "$urls" | head -n 1) left=$((deadline - $(seconds_since_boot))) status=''
   [ "$left" -gt 0 ] || return 0
+  trust=''
+  [ -z "${told_clock-}" ] || verify_in_future "$url"
+  # shellcheck disable=SC2086
   interruptible timeout "$left" curl --silent --show-error --fail --fail-early --noproxy '*' --connect-timeout 3 \
-    --max-time 55 --cacert "$CA" --cert "$cert" --key "$key" --write-out '%{http_code}\n' \
+    --max-time 55 --cacert "$CA" $trust --cert "$cert" --key "$key" --write-out '%{http_code}\n' \
     --header "if-match: \"$stamp\"" --header "pact-applied: $sequence" \
     --header "pact-problem:${problem:+ $problem_since $(printf %s "$problem" | tr -c ' -~' '?' | cut -c -300)}" \
     "$(printf %s "$url" | sed 's/[][{}]/\\&/g')/boot/self/changes?[1-100]" >"$work/statuses" 2>"$work/errors"

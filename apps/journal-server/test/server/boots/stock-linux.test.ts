@@ -75,61 +75,24 @@ function newRoot(): string {
 
 const SYSCTLS = 'etc/sysctl.d/90-pact.conf';
 
-/** Creates a root file system with one service. */
-function newImage(): string {
-  const NEWROOT = newRoot();
-  const units = join(NEWROOT, 'usr/lib/systemd/system');
+it('an archive from the client port has the secrets, and presets for the targets of the image', async () => {
+  const ROOT = newRoot();
+  const units = join(ROOT, 'usr/lib/systemd/system');
   mkdirSync(units, { recursive: true });
-  // The journal cannot know that another target than the usual one starts this service.
   writeFileSync(
     join(units, 'slurmd.service'),
     '[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=hpc.target\n',
   );
-  return NEWROOT;
-}
-
-/** Runs the hook for a new root file system. */
-async function boot(NEWROOT: string): Promise<void> {
-  const own = cluster.file(`node-${NODE}`);
-  const script = recipe('`pact.sh`:', 'sh')
-    .replace('/etc/pact/server-ca.pem', cluster.file('server-ca.pem'))
-    .replace('/etc/pact/node.pem', join(own, 'client.pem'))
-    .replace('/etc/pact/node.key', join(own, 'client.key'))
-    .replace('journal.example.org:9443', cluster.only.grpc)
-    .replaceAll('/tmp/pact.tar', join(NEWROOT, 'pact.tar'));
-  // Only root can mount and use chroot, and `die` is a function of dracut.
-  const functions = 'mount() { :; }; chroot() { tar -x -C "$1"; }; die() { echo "$1"; exit 1; }';
-  await run('sh', ['-c', `${functions}\n${script}`], { NEWROOT });
-}
-
-it('dracut: the hook configures the system that is about to start', async () => {
-  const NEWROOT = newImage();
-  await boot(NEWROOT);
-  expect(readFileSync(join(NEWROOT, SYSCTLS), 'utf8')).toContain('\n-vm.swappiness = 10\n');
-  expect(readFileSync(join(NEWROOT, 'etc/munge.key'), 'utf8')).toBe('a secret key\n');
-  expect(readdirSync(join(NEWROOT, 'etc/systemd/system/hpc.target.wants'))).toEqual(['slurmd.service']);
-});
-
-it('dracut: a disk keeps nothing generated that the configuration no longer has', async () => {
-  const NEWROOT = newImage();
-  const mounts = {
-    '/scratch': {
-      value: 'tmpfs',
-      spec: { source: 'tmpfs', fs_type: 'tmpfs', options: '', read_only: false },
-    },
-  };
-  const own = { mounts, services: { 'cups.service': 'masked' } };
-  await append(client, aCommit(node(NODE), own));
-  await boot(NEWROOT);
-  const units = join(NEWROOT, 'etc/systemd/system');
-  expect(readdirSync(units)).toEqual(expect.arrayContaining(['cups.service', 'scratch.mount']));
-  writeFileSync(join(units, 'own.service'), '');
-  await append(
-    client,
-    aCommit(node(NODE), { mounts: { '/scratch': null }, services: { 'cups.service': null } }),
-  );
-  await boot(NEWROOT);
-  expect(readdirSync(units).filter((name) => !name.includes('target'))).toEqual(['own.service']);
+  const command = `set -o pipefail; cd "$CERTS"
+    curl --fail --silent --cacert server-ca.pem --cert node-n1/client.pem --key node-n1/client.key $URL | tar -x -C "$ROOT"
+    systemctl --root="$ROOT" preset slurmd.service`;
+  await run('bash', ['-ec', command], {
+    ROOT,
+    CERTS: cluster.folder,
+    URL: `https://${cluster.only.grpc}/boot/self.tar`,
+  });
+  expect(readFileSync(join(ROOT, 'etc/munge.key'), 'utf8')).toBe('a secret key\n');
+  expect(readdirSync(join(ROOT, 'etc/systemd/system/hpc.target.wants'))).toEqual(['slurmd.service']);
 });
 
 it('iPXE: the kernel gets the files as an additional initramfs', async () => {

@@ -65,7 +65,7 @@ unit_put() {
 
 set_unit_state() {
   queue_jobs system/units || return
-  touched /etc/systemd/system
+  touched /etc/systemd/system/
   [ "$2" = masked ] || [ "$(unit_state "$1")" != masked ] || try control unmask -- "$1" || return
   case $2:$(unit_state "$1") in
     "$2:$2" | disabled:missing | missing:*) ;;
