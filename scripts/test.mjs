@@ -1,12 +1,20 @@
 /**
  * `npm test`, `npm run test:system` and `npm run test:upgrade`: installs, then runs one tier of the tests from the
- * sources. Files that are named as arguments run in any tier. The last line is `N passed, N failed`.
+ * sources. Files that are named as arguments run in any tier. `npm run test:cluster` has its own runner. The last
+ * line is `N passed, N failed`.
  */
-import { ensureInstalled, run, scriptArgs } from './lib/workspace.mjs';
+import { join } from 'node:path';
+import { command, ensureInstalled, pinnedNode, root, run, scriptArgs, sourceArgs } from './lib/workspace.mjs';
 
 await ensureInstalled();
 const [tier, ...args] = scriptArgs();
+if (tier === 'cluster') process.exit(await run(pinnedNode(), sourceArgs('scripts/cluster/main.ts', ...args)));
 const namesFiles = args.some((arg, at) => !arg.startsWith('-') && !/^-[^=]*$/.test(args[at - 1] ?? ''));
 const tiers = namesFiles ? [] : [`--project=${tier}`];
+if (!namesFiles) {
+  const bundle = join(root, 'node_modules', '.cache', 'bundles', `${tier}.mjs`);
+  command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', bundle));
+  process.env.PACT_TEST_BUNDLE = bundle;
+}
 const reporters = ['--reporter=default', '--reporter=./scripts/lib/summary-reporter.mjs'];
 process.exitCode = await run('vitest', ['run', ...tiers, ...reporters, ...args]);

@@ -1,0 +1,35 @@
+/** Gives each container its own cgroup. Otherwise their systemds would manage each other's processes. */
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmdirSync } from 'node:fs';
+import { basename, join } from 'node:path';
+
+/** The cgroups of this process in which systemd tracks processes. A hybrid system has two such hierarchies. */
+const PARENTS = readFileSync('/proc/self/cgroup', 'utf8')
+  .split('\n')
+  .flatMap((line) => {
+    const [, controllers, path = ''] = /^\d+:(|name=systemd):(.*)$/u.exec(line) ?? [];
+    if (controllers === undefined) return [];
+    return (controllers === '' ? ['', 'unified'] : ['systemd']).map((name) =>
+      join('/sys/fs/cgroup', name, path),
+    );
+  })
+  .filter((group) => existsSync(join(group, 'cgroup.procs')));
+
+/** Returns arguments with which `sh` runs a command in a new cgroup. `directory` identifies this test. */
+export function inNewCgroup(directory: string, name: string): string[] {
+  const groups = PARENTS.map((parent) => join(parent, basename(directory), name));
+  for (const group of groups) mkdirSync(group, { recursive: true });
+  const moves = groups.map((group) => `echo 0 >${group}/cgroup.procs; `).join('');
+  return ['-ec', `${moves}exec "$@"`, 'sh'];
+}
+
+/** Removes all cgroups of this test. Their processes must have ended. */
+export function removeCgroups(directory: string): void {
+  for (const parent of PARENTS) remove(join(parent, basename(directory)));
+}
+
+function remove(group: string): void {
+  if (!existsSync(group)) return;
+  for (const entry of readdirSync(group, { withFileTypes: true }))
+    if (entry.isDirectory()) remove(join(group, entry.name));
+  rmdirSync(group);
+}

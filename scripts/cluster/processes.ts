@@ -1,0 +1,45 @@
+/** Starts programs, and waits for conditions. */
+import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
+import { once } from 'node:events';
+import { closeSync, openSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+/** After this time, the test takes a condition as failed. It is no measurement, so it suits a very busy machine. */
+export const PATIENCE_MS = 180_000;
+
+/** Starts a program whose output replaces the file `log`. */
+export function startLogged(
+  log: string,
+  name: string,
+  args: readonly string[],
+  options: SpawnOptions = {},
+): ChildProcess {
+  const file = openSync(log, 'w');
+  const child = spawn(name, args, { ...options, stdio: ['ignore', file, file] });
+  closeSync(file);
+  return child;
+}
+
+export function isRunning(child: ChildProcess | undefined): child is ChildProcess & { readonly pid: number } {
+  return child?.pid !== undefined && child.exitCode === null && child.signalCode === null;
+}
+
+/** Ends a program without warning, as a power cut does. */
+export async function kill(child: ChildProcess | undefined): Promise<void> {
+  if (!isRunning(child)) return;
+  child.kill('SIGKILL');
+  await once(child, 'exit');
+}
+
+/** Calls `attempt` until it does not throw. When the time is over, throws its last error. */
+export async function eventually<T>(attempt: () => T | Promise<T>, patienceMs = PATIENCE_MS): Promise<T> {
+  const deadline = performance.now() + patienceMs;
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      if (performance.now() > deadline) throw error;
+    }
+    await sleep(500);
+  }
+}

@@ -1,0 +1,73 @@
+/** Sets up the cluster in the namespaces that main.ts has created, and runs all checks. */
+import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { command, fail, scriptArgs } from '../lib/workspace.mjs';
+import { Admin } from './admin.ts';
+import type { Cluster } from './cluster.ts';
+import { container } from './container.ts';
+import { Members } from './members.ts';
+import { NODE_NAMES, startNetwork } from './network.ts';
+import { readOptions } from './options.ts';
+import { RUNNING_NODES } from './running-nodes.ts';
+import { CHANGES, FIRST_START, POWER_CUT } from './scenarios.ts';
+
+const CHECKS = Object.entries({ ...FIRST_START, ...CHANGES, ...RUNNING_NODES, ...POWER_CUT });
+
+const [directory, ...args] = scriptArgs();
+if (directory === undefined || process.pid !== 1)
+  fail('this would change the network: run npm run test:cluster', 2);
+const options = readOptions(args);
+// The first process of a namespace ignores signals that it does not handle.
+process.on('SIGINT', () => process.exit(130));
+process.on('SIGTERM', () => process.exit(143));
+// Names of containers and networks must not meet those of this machine.
+for (const folder of ['/run/netns', '/run/systemd/nspawn']) {
+  mkdirSync(folder, { recursive: true });
+  command('mount', ['-t', 'tmpfs', 'tmpfs', folder]);
+}
+
+startNetwork(directory);
+const members = new Members(directory);
+const cluster: Cluster = {
+  members,
+  admin: new Admin(directory, await members.token()),
+  machines: {
+    ctl1: container('ctl1', directory),
+    cpu001: container('cpu001', directory),
+    cpu002: container('cpu002', directory),
+    cpu003: container('cpu003', directory),
+  },
+};
+
+let passed = 0;
+for (const [title, check] of CHECKS) {
+  const started = performance.now();
+  try {
+    await check(cluster);
+  } catch (error) {
+    await printLogs(directory);
+    console.log(`FAIL  ${title}\n${error instanceof Error ? error.message : String(error)}`);
+    break;
+  }
+  console.log(`ok    ${title} (${((performance.now() - started) / 1000).toFixed(1)} s)`);
+  passed += 1;
+}
+for (const [title] of CHECKS.slice(passed + 1)) console.log(`not run: ${title}`);
+if (options.shell) await cluster.admin.openShell();
+console.log(`${passed} passed, ${CHECKS.length - passed} failed`);
+process.exit(passed === CHECKS.length ? 0 : 1);
+
+async function printLogs(folder: string): Promise<void> {
+  const print = (title: string, text: string): void =>
+    console.log(`--- ${title}\n${text.trimEnd().split('\n').slice(-15).join('\n')}`);
+  for (const name of ['member-1', 'member-2', 'member-3', 'admin'].filter((each) =>
+    existsSync(join(folder, `${each}.log`)),
+  ))
+    print(name, readFileSync(join(folder, `${name}.log`), 'utf8'));
+  for (const node of NODE_NAMES.filter((each) => existsSync(cluster.machines[each].consoleLog))) {
+    const journal = await cluster.admin.try(
+      `ssh root@${node} "journalctl -u 'pact-node*' -u munge -u 'slurm*'"`,
+    );
+    print(node, journal.succeeded ? journal.stdout : readFileSync(cluster.machines[node].consoleLog, 'utf8'));
+  }
+}

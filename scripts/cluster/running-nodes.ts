@@ -1,0 +1,83 @@
+/** What only a node with a running systemd can show. */
+import assert from 'node:assert/strict';
+import { assertOn, COMPUTE_NODES, type Checks, type Cluster } from './cluster.ts';
+import { NODE_NAMES, NODES, PREFIX_LENGTH } from './network.ts';
+import { eventually } from './processes.ts';
+
+/** The image runs cron, and the site does not declare it. */
+const CRON_STATE = 'systemctl is-enabled cron; systemctl is-active cron || :';
+const START_TIME = 'systemctl show --value --property=InactiveExitTimestampMonotonic';
+const SCRATCH_TYPE = 'findmnt --noheadings --output FSTYPE /scratch || echo none';
+
+export const RUNNING_NODES: Checks = {
+  async 'each node has its declared address instead of a lease, and differs in nothing'({ admin }) {
+    for (const node of NODE_NAMES) {
+      const addresses = await admin.on(
+        node,
+        'pact-node diff && ip -4 -oneline address show dev eth0 permanent',
+      );
+      assert.ok(addresses.includes(` ${NODES[node].address}/${PREFIX_LENGTH} `), `${node} has: ${addresses}`);
+    }
+  },
+
+  async 'the image enables both Slurm daemons, and each node has started only the declared one'(cluster) {
+    await assertOn(cluster, ['ctl1'], `${START_TIME} slurmd`, '0');
+    await assertOn(cluster, COMPUTE_NODES, `${START_TIME} slurmctld`, '0');
+  },
+
+  'a masked service stops, and runs again when its declaration ends': (cluster) =>
+    checkStop(cluster, 'masked'),
+
+  'a disabled service stops, and runs again when its declaration ends': (cluster) =>
+    checkStop(cluster, 'disabled'),
+
+  async 'a new mount arrives without a reboot, and goes with its rollback'(cluster) {
+    const { admin } = cluster;
+    const before = await admin.on('cpu002', 'cat /etc/pact/version');
+    await admin.run(
+      'pact-journal set mounts /scratch tmpfs --type tmpfs --options size=1m --vcluster compute --wait',
+    );
+    await assertOn(cluster, COMPUTE_NODES, SCRATCH_TYPE, 'tmpfs');
+    await admin.run(`pact-journal rollback --vcluster compute --to ${before}`);
+    await eventually(() => assertOn(cluster, COMPUTE_NODES, SCRATCH_TYPE, 'none'));
+  },
+
+  async 'a changed MTU is reported as "needs reboot", and the interface stays as it is'(cluster) {
+    const { admin } = cluster;
+    const { output } = await admin.try('pact-journal set network eth0 mtu=1400 --vcluster compute --wait');
+    assert.match(output, /cpu\[001-003\].*needs reboot/u);
+    await assertOn(cluster, COMPUTE_NODES, 'cat /sys/class/net/eth0/mtu', '1500');
+    await admin.run('pact-journal unset network eth0 --vcluster compute');
+    await eventually(() => assertOn(cluster, COMPUTE_NODES, 'pact-node diff', ''));
+  },
+
+  async 'an upgrade of the package restarts the watcher, and keeps the settings'({ admin }) {
+    const watcher = 'systemctl is-active --quiet pact-node && systemctl show --property=MainPID pact-node';
+    const before = await admin.on('cpu003', watcher);
+    await admin.run("ssh root@cpu003 'cat >new.deb && dpkg --install new.deb' <pact-node_*_all.deb");
+    assert.notEqual(await admin.on('cpu003', watcher), before);
+    assert.equal(
+      await admin.on('cpu003', 'cat /etc/pact/node.conf'),
+      await admin.run('cat image/etc/pact/node.conf'),
+    );
+  },
+
+  async 'a commit reaches the nodes after their member is killed'(cluster) {
+    const { admin, members } = cluster;
+    const member = await eventually(async () => {
+      const connections = await admin.on('cpu002', 'ss -Htn state established dport = 9443');
+      return /([\d.]+):9443/u.exec(connections)?.[1] ?? assert.fail('cpu002 waits at no member');
+    });
+    await members.crash(member);
+    await admin.run('pact-journal set files /etc/motd --content "one member is down" --global --wait');
+    await assertOn(cluster, NODE_NAMES, 'cat /etc/motd', 'one member is down');
+  },
+};
+
+async function checkStop(cluster: Cluster, state: 'masked' | 'disabled'): Promise<void> {
+  await assertOn(cluster, COMPUTE_NODES, CRON_STATE, 'enabled\nactive');
+  await cluster.admin.run(`pact-journal set services cron ${state} --vcluster compute --wait`);
+  await assertOn(cluster, COMPUTE_NODES, CRON_STATE, `${state}\ninactive`);
+  await cluster.admin.run('pact-journal unset services cron --vcluster compute');
+  await eventually(() => assertOn(cluster, COMPUTE_NODES, CRON_STATE, 'enabled\nactive'));
+}

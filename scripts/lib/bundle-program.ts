@@ -1,0 +1,50 @@
+/**
+ * `bundle-program.ts FILE`: bundles the sources of `pact-journal` with their dependencies, for the tests that start it.
+ * Otherwise, loading single modules takes most of the processor time of such a test.
+ */
+import { readFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { build, type Plugin } from 'esbuild';
+import { fail, root } from './workspace.mjs';
+
+/** These packages load files by computed names, or are large and rarely used. */
+const LEFT_OUTSIDE = /^(?:@node-rs\/crc32|jsonc-parser|@aws-sdk\/.*)$/;
+
+/** Each module finds its threads, protos and other files where it would without the bundle. */
+const keepLocations: Plugin = {
+  name: 'keep-locations',
+  setup(bundler) {
+    bundler.onLoad({ filter: /\.(?:ts|[cm]?js)$/ }, ({ path }) => {
+      const url = JSON.stringify(pathToFileURL(path).href);
+      const folder = JSON.stringify(dirname(path));
+      const source = readFileSync(path, 'utf8');
+      const contents = source
+        .replace(/\bimport\.meta\.url\b/gu, () => url)
+        .replace(/\bimport\.meta\.dirname\b|\b__dirname\b/gu, () => folder);
+      return contents === source ? undefined : { contents, loader: path.endsWith('.ts') ? 'ts' : 'js' };
+    });
+    bundler.onResolve({ filter: LEFT_OUTSIDE }, async ({ path, kind, resolveDir, pluginData }) => {
+      if (pluginData === keepLocations) return undefined;
+      const found = await bundler.resolve(path, { kind, resolveDir, pluginData: keepLocations });
+      return { path: found.path, external: true };
+    });
+  },
+};
+
+const file = process.argv[2] ?? fail('usage: bundle-program.ts FILE', 2);
+await build({
+  entryPoints: [join(root, 'apps/journal-server/src/cli/main.ts')],
+  outfile: file,
+  bundle: true,
+  keepNames: true,
+  legalComments: 'none',
+  minifyWhitespace: true,
+  lineLimit: 200,
+  format: 'esm',
+  platform: 'node',
+  conditions: ['@pact-journal/source'],
+  banner: { js: "const require = process.getBuiltinModule('node:module').createRequire(import.meta.url);" },
+  plugins: [keepLocations],
+  logLevel: 'warning',
+});
