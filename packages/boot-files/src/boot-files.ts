@@ -99,14 +99,14 @@ export class BootFiles {
    * Returns the configuration for `pact-node`, as a tar.gz. Call `prepare` first.
    * @internal
    */
-  bundle(nodeId: ComputeNodeId): BootBundle {
+  bundle(nodeId: ComputeNodeId, { onlyPublic = false }: ArchiveOptions = {}): BootBundle {
     const journal = this.#options.view();
     const config = this.#configOf(nodeId);
     const rules = {
-      ...rulesOfNode(journal, nodeId, config, false),
+      ...rulesOfNode(journal, nodeId, config, onlyPublic),
       isDeclared: (path: string) => journal.effectiveItem({ Node: nodeId }, 'files', path) !== undefined,
     };
-    const shared = this.#sharedPart(JSON.stringify([...config.key, 'bundle']), () =>
+    const shared = this.#sharedPart(JSON.stringify([...config.key, onlyPublic, 'bundle']), () =>
       manifestFiles(config.shared(), rules, ''),
     );
     const files = manifestFiles(config.own, rules, '-node', identityFiles(nodeId, journal));

@@ -4,8 +4,8 @@ import { once } from 'node:events';
 import { readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { runHere } from '../cli/run-cli.ts';
 import { browse } from '../support/browser.ts';
-import { People } from '../support/people.ts';
 import { needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 import { admin, Image, PACT_NODE, run } from './image.ts';
@@ -118,8 +118,16 @@ it('a policy with two people holds the commit until it is approved', async () =>
   const { output } = await image.run('commit', ['/etc/issue', '-m', 'why'], await tokenOf('pact-ops-c'));
   const [, id = ''] = /policy approve (\d+)/u.exec(output) ?? expect.fail(output);
   expect((await boot('c1', 1)).read('/etc/issue')).toBeUndefined();
-  const people = await People.of(cluster, { bob: ['pact-platform-admin'] });
-  expect(await people.run('bob', 'policy', 'approve', id)).toMatchObject({ code: 0 });
+  const token = await cluster.provider.token({ pact_role: ['pact-platform-admin'] }, { subject: 'second' });
+  const second = [
+    '--endpoint',
+    cluster.node(1).grpc,
+    '--ca',
+    cluster.file('server-ca.pem'),
+    '--token',
+    token,
+  ];
+  expect(await runHere([...second, 'policy', 'approve', id])).toMatchObject({ code: 0 });
   const leader = JSON.parse(await pact('status', '--json')) as { leader_id: number };
   expect((await boot('c1', leader.leader_id)).read('/etc/issue')).toBe('by hand');
 }, 60_000);

@@ -102,10 +102,10 @@ it('a node moves to another member when its own one stops', async () => {
   }
 }, 90_000);
 
-it('only the node itself can wait, and only administrators can read its bundle too', async () => {
+it('only the node itself can wait, and only administrators get the secrets in its bundle too', async () => {
   await pact('node', 'assign', 'e1', 'e', '--create');
-  const get = async (path: string, ...credentials: string[]) => {
-    const url = `https://${cluster.node(1).grpc}/boot/e1/${path}`;
+  const get = async (...credentials: string[]) => {
+    const url = `https://${cluster.node(1).grpc}/boot/e1/changes`;
     const options = [
       '-s',
       '-o',
@@ -127,18 +127,12 @@ it('only the node itself can wait, and only administrators can read its bundle t
     `authorization: ${String((await cluster.as(role)).get('authorization')[0])}`,
   ];
   const callers = [node('e1'), node('a1'), await user('pact-platform-admin'), await user('pact-ops-e'), []];
-  expect(await Promise.all(callers.map((each) => get('changes', ...each)))).toEqual([
-    '412',
-    '403',
-    '403',
-    '403',
-    '401',
-  ]);
-  expect(await Promise.all(callers.map((each) => get('bundle', ...each)))).toEqual([
-    '200',
-    '403',
-    '200',
-    '403',
-    '401',
-  ]);
+  expect(await Promise.all(callers.map((each) => get(...each)))).toEqual(['412', '403', '403', '403', '401']);
+  await pact('set', 'files', '/etc/key', '--content', 'the secret of e', '--secret', '--vcluster', 'e');
+  const search = 'curl -sf "$@" | gzip -cdf | grep -ac "the secret of e"';
+  const url = `https://${cluster.node(1).grpc}/boot/e1/bundle`;
+  const found = callers.map((each) =>
+    run('sh', ['-c', search, 'sh', '--cacert', cluster.file('server-ca.pem'), ...each, url]),
+  );
+  expect((await Promise.all(found)).map(({ output }) => Number(output))).toEqual([1, 0, 1, 0, 0]);
 });

@@ -44,7 +44,7 @@ export function manifestFiles(
     ...fileItems(files, declared, identity),
     ...generated,
     ...deliveredRecord(written, suffix).map((file) => generatedItem(file, '')),
-    ...leftOutOf(config, rules).flatMap(omittedItem),
+    ...(rules.onlyPublic ? [] : leftOutOf(config, rules).flatMap(omittedItem)),
   ];
   return [...listsOf(items, suffix), ...contentsOf(items)];
 }

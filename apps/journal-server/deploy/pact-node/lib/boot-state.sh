@@ -2,7 +2,6 @@
 
 # If the initramfs has not written the list, the system has started with the files of the last run
 find_boot_state() {
-  sed -n '/^\//p' "$root"/etc/pact/generated* 2>/dev/null >"$work/generated"
   first_run=''
   [ ! -e "$run/in-effect" ] || return 0
   first_run=yes

@@ -82,7 +82,7 @@ lock() {
   (umask 022 && mkdir -p "${state%/*}" "${run%/*}") || fail 3 "cannot create ${state%/*}"
   mkdir -p "$state/items" "$run" || fail 3 "cannot create $state"
   exec 9>"$run/lock"
-  flock 9
+  ! has flock || flock 9
 }
 
 unlock() { exec 9>&-; }

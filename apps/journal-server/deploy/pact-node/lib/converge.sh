@@ -14,6 +14,11 @@ SEPARATOR=$(printf '\037')
 # Ended items are restored in this order, and each type from the longest path to the shortest
 TYPES='unit sysctl interface hostname cmdline absent link file directory mount omitted'
 
+changed_word=applied restored_word=restored
+
+# For pact-report, which never changes the network, and never stops a unit that an administrator has started
+cautious=''
+
 # Arguments: look (change nothing), follow (apply changed declarations), or correct (also undo manual changes)
 converge() {
   task=$1 pending='' problem='' problem_since=-1
@@ -22,7 +27,9 @@ converge() {
   cat "$bundle"/manifest/* 2>/dev/null >"$work/items"
   find_boot_state
   find_unmounted
-  end_declarations
+  adopt_archives
+  # A bundle from the port without TLS lacks the secrets, which must stay
+  [ -n "$partial" ] || end_declarations
   for list in "$bundle"/manifest/*; do
     [ -e "$list" ] || continue
     for_each_item "$list" converge_item
@@ -53,6 +60,7 @@ for_each_item() {
 }
 
 converge_item() {
+  case $cautious:$type in yes:hostname | yes:cmdline) return ;; esac
   case " $TYPES " in *" $type "*) ;; *) not_applied "needs a newer $program" && return ;; esac
   if is_hidden "$1"; then
     [ -n "$attempt" ] || { printf '%s\n' "$line" >>"$work/hidden" && return; }
@@ -63,22 +71,24 @@ converge_item() {
   applied=''
   [ ! -e "$record/applied" ] || IFS= read -r applied <"$record/applied"
   if "${type}_same" "$@"; then
-    [ "$applied" = "$line" ] || [ "$task" = look ] || { keep_record "$@" && mark_applied; }
-  elif [ "$task" = look ] || { [ "$task" = follow ] && [ "$applied" = "$line" ]; }; then
+    [ "$applied" = "$line" ] || only_looks || { keep_record "$@" && mark_applied; }
+  elif only_looks || { [ "$task" = follow ] && [ "$applied" = "$line" ]; }; then
     differs "${reason:-changed on the node}"
-  elif keep_record "$@" && rm -f "$record/applied" && queue_jobs "$jobs" && "${type}_put" "$@"; then
+  elif keep_record "$@" && begin_change && queue_jobs "$jobs" && "${type}_put" "$@"; then
     mark_applied
-    [ -z "$name" ] || printf '%s: %s\n' "${changed_word:-applied}" "$name"
+    [ -z "$name" ] || printf '%s: %s\n' "$changed_word" "$name"
   else
     not_applied "${reason:-failed}"
   fi
 }
 
+only_looks() { [ "$task" = look ] || { [ -n "$cautious" ] && [ "${name%% *}" = network ]; }; }
+
 keep_record() {
   if [ ! -d "$record" ]; then
     final=$record record=$state/new-record
-    { rm -rf "$record" && mkdir "$record" && "${type}_save" "$@" && note_line &&
-      sync "$record"/line "$record" && mv -T "$record" "$final" && sync "$state/items"; } || set --
+    { rm -rf "$record" && mkdir "$record" && "${type}_save" "$@" && note_line && mv -T "$record" "$final"; } ||
+      set --
     record=$final
     [ $# -gt 0 ] || because "${reason:-failed: cannot write to $state}"
   elif ! has_line "$line" "$record/line"; then
@@ -92,20 +102,28 @@ note_line() {
     mv -f "$record/line.new" "$record/line"
 }
 
+# The former state must survive a power cut before it is replaced
+begin_change() {
+  rm -f "$record/applied" || return
+  set -- "$record/line" "$record" "$state/items"
+  [ ! -f "$record/former" ] || [ -L "$record/former" ] || set -- "$@" "$record/former"
+  sync "$@" 2>/dev/null || :
+}
+
 mark_applied() { printf '%s\n' "$line" >"$record/applied"; }
 
 end_declarations() {
   cut -d "$SEPARATOR" -f 1 "$work/items" | sort >"$work/declared"
   for ending in $TYPES; do
     for each in "$state/items/$ending"-*; do [ ! -d "$each" ] || printf '%s\n' "${each##*/}"; done |
-      comm -23 - "$work/declared" | while read -r each; do cat "$state/items/$each/line"; done |
+      comm -23 - "$work/declared" | while read -r each; do grep "^$each" "$state/items/$each/line"; done |
       sort -r -t "$SEPARATOR" -k 5 >"$work/ended"
     for_each_item "$work/ended" end_item
   done
 }
 
 end_item() {
-  [ "$task" != look ] || { differs 'no longer declared' && return; }
+  ! only_looks || { differs 'no longer declared' && return; }
   if [ -e "$record/applied" ]; then
     printf '%s\n' "$sequence" >"$record/since"
     rm -f "$record/applied"
@@ -114,7 +132,7 @@ end_item() {
     not_applied 'its file system is not mounted'
   elif is_hidden "$1" || { queue_jobs "$jobs" && "${type}_restore" "$@"; }; then
     rm -rf "$state/old-record" && mv -T "$record" "$state/old-record" && rm -rf "$state/old-record"
-    [ -z "$name" ] || printf 'restored: %s\n' "$name"
+    [ -z "$name" ] || printf '%s: %s\n' "$restored_word" "$name"
   else
     not_applied "${reason:-failed}"
   fi

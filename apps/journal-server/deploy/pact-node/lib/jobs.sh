@@ -50,17 +50,18 @@ run_unit_jobs() {
 }
 
 run_verb() {
-  verb=$1
+  action=$1
   shift
   for unit; do
     shift
-    case $verb:$(unit_property "$unit" ActiveState) in
+    case $action:$(unit_property "$unit" ActiveState) in
       # During a boot, its start can be waiting
       stop:inactive) [ -n "$(unit_property "$unit" Job)" ] || continue ;;
       restart:inactive | reload:inactive) continue ;;
       # The change can be the repair
       restart:failed | reload:failed)
-        [ "$(unit_property "$unit" UnitFileState)" = disabled ] && [ ! -e "$run/started/$unit" ] || queue_jobs "start/$unit"
+        [ "$(unit_property "$unit" UnitFileState)" = disabled ] && ! exists "$run/started/$unit" && continue
+        queue_jobs "start/$unit"
         continue
         ;;
       start:failed) systemctl reset-failed -- "$unit" ;;
@@ -68,12 +69,12 @@ run_verb() {
     set -- "$@" "$unit"
   done
   [ $# -gt 0 ] || return 0
-  [ "$verb" = stop ] || printf '%s\n' "$@" >>"$work/ran"
-  [ "$verb" != reload ] || verb=reload-or-restart
+  [ "$action" = stop ] || printf '%s\n' "$@" >>"$work/ran"
+  [ "$action" != reload ] || action=reload-or-restart
   # Quick commits must not use up the starts that systemd allows
-  [ "$verb" = stop ] || systemctl reset-failed -- "$@" 2>/dev/null
+  [ "$action" = stop ] || systemctl reset-failed -- "$@" 2>/dev/null
   # During a boot, these units wait for this program
-  timeout 60 systemctl ${booting:+--no-block} "$verb" -- "$@" </dev/null 9>&-
+  timeout 60 systemctl ${booting:+--no-block} "$action" -- "$@" </dev/null 9>&-
 }
 
 # A unit that failed after a change is a problem of this change, until it runs again

@@ -10,7 +10,7 @@ find_ids() {
 
 id_in() {
   case $2 in
-    *[!0-9]*) if [ -n "$root" ]; then cat "$root/etc/$1"; else getent "$1" "$2"; fi 2>/dev/null |
+    *[!0-9]*) if [ -n "$root" ] && [ -e "$root/etc/$1" ]; then cat "$root/etc/$1"; else getent "$1" "$2"; fi 2>/dev/null |
       while IFS=: read -r account _ number _; do [ "$account" != "$2" ] || { echo "$number" && break; }; done ;;
     *) echo "$2" ;;
   esac

@@ -128,16 +128,10 @@ export class HttpBoots {
   }
 
   async #sendBundle(exchange: HttpExchange, nodeId: string, options: ArchiveOptions): Promise<void> {
-    // Without its secrets, the node would delete them.
-    if (options.onlyPublic === true)
-      throw new RpcError(
-        status.PERMISSION_DENIED,
-        'a bundle contains secrets: use the certificate of the node',
-      );
     const { view, waits } = this.#options;
     const applied = appliedBy(exchange);
     await view.prepare(nodeId, applied);
-    const bundle = view.bundle(nodeId);
+    const bundle = view.bundle(nodeId, options);
     const headers = { etag: `"${bundle.tag}"`, 'cache-control': 'private, no-cache' };
     if (applied <= view.sequence && hasTag(exchange.header('if-none-match'), headers.etag))
       return exchange.respond(304, headers, []);

@@ -1,6 +1,6 @@
 /** What `pact-node` gets from this member: its bundle, and the stamp that tells when it needs another one. */
 import { status } from '@grpc/grpc-js';
-import type { BootFiles } from '@pact-journal/boot-files';
+import type { ArchiveOptions, BootFiles } from '@pact-journal/boot-files';
 import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 
@@ -54,13 +54,16 @@ export class NodeView {
     return `${this.#options.files.stamp(nodeId)}.${this.#mode(nodeId)}`;
   }
 
-  bundle(nodeId: string): Bundle {
-    const bundle = this.#options.files.bundle(nodeId);
+  bundle(nodeId: string, options: ArchiveOptions): Bundle {
+    const bundle = this.#options.files.bundle(nodeId, options);
     const stamp = this.stamp(nodeId);
     const tag = `${bundle.tag}.${stamp}`;
     const node = encodeURIComponent(nodeId);
     const fields = { format: 1, node, sequence: this.sequence, stamp, tag, mode: this.#mode(nodeId) };
-    const header = Object.entries(fields).map(([name, value]) => `${name} ${String(value)}\n`);
+    const partial = options.onlyPublic === true ? { partial: 'yes' } : {};
+    const header = Object.entries({ ...fields, ...partial }).map(
+      ([name, value]) => `${name} ${String(value)}\n`,
+    );
     return { tag, read: () => bundle.read(header.join('')) };
   }
 

@@ -1,5 +1,5 @@
 /** The script with which a node compares itself with its configuration: `GET /boot/pact-report.sh`. */
-import { readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HttpExchange } from '@pact-journal/rpc-server';
 import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/auth';
@@ -12,7 +12,19 @@ let script: Buffer | undefined;
 
 /** Sends the script. It contains no secrets, so everyone who can connect can read it. */
 export function sendReportScript(exchange: HttpExchange): void {
-  script ??= readFileSync(join(findPackage()?.path ?? '.', 'deploy', NAME));
+  script ??= Buffer.from(reportScript());
   const headers = { 'content-type': 'text/x-shellscript', 'content-length': String(script.length) };
   exchange.respond(200, headers, [script]);
+}
+
+/** Returns the script as one file, with the parts of `pact-node` that it would load. */
+export function reportScript(): string {
+  const deploy = join(findPackage()?.path ?? '.', 'deploy');
+  const read = (...path: readonly string[]): string => readFileSync(join(deploy, ...path), 'utf8');
+  const kinds = readdirSync(join(deploy, 'pact-node/lib/kinds')).map((name) => `kinds/${name}`);
+  return read(NAME).replace(/^for part in ([\w -]+); do\n[^]*^# End of the applier\n/mu, (_, parts: string) =>
+    [...parts.split(' ').map((part) => `${part}.sh`), ...kinds.sort()]
+      .map((file) => read('pact-node/lib', file))
+      .join('\n'),
+  );
 }

@@ -226,6 +226,30 @@ it('files of an earlier configuration are differences, if a disk still has them'
   expect(await report('node-1')).toEqual({ code: 0, output: '' });
 });
 
+it('a rollback takes back what --apply or an archive has brought, or it stays a difference', async () => {
+  const declare = (path: string, value: string | null): Promise<unknown> =>
+    runHere([
+      ...['--endpoint', cluster.localSocket(1), value === null ? 'unset' : 'set', 'files', path],
+      ...(value === null ? [] : ['--content', value]),
+      ...['--node', 'node-4'],
+    ]);
+  const paths = ['/etc/issue', '/etc/sudoers.d/early', '/etc/sudoers.d/late'];
+  for (const path of paths.slice(0, 2)) await declare(path, 'from the archive');
+  await boot('node-4');
+  await declare('/etc/sudoers.d/late', 'from --apply');
+  expect(await report('node-4', '--apply')).toEqual({
+    code: 0,
+    output: 'corrected: files /etc/sudoers.d/late\n',
+  });
+  expect(await shown('node-4')).not.toHaveProperty('outdated');
+  for (const path of paths) await declare(path, null);
+  expect((await report('node-4')).output).toBe(paths.map((path) => `differs: files ${path}\n`).join(''));
+  expect((await report('node-4', '--apply')).output).toContain('differs: files /etc/issue\n');
+  expect(paths.map((path) => existsSync(join(root, path)))).toEqual([true, false, false]);
+  put('etc/issue', 'of the image');
+  expect(await report('node-4', '--apply')).toMatchObject({ code: 0 });
+});
+
 it('paths can contain any character, and root also compares owners that are names', async () => {
   const value = await storeSecret(client, 'text');
   const spec = { mode: 0o640, owner: 'daemon:daemon' };

@@ -1,8 +1,7 @@
-/** `pact-report` on the root of a small system. It runs in a chroot, with a curl that returns a real archive, and a systemctl that logs. */
+/** `pact-report` on the root of a small system. It runs in a chroot, with a curl that returns a real bundle, and a systemctl that logs. */
 import { execFileSync, spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
-  cpSync,
   existsSync,
   mkdirSync,
   mkdtempSync,
@@ -19,11 +18,13 @@ import { BootFiles } from '@pact-journal/boot-files';
 import type { FileSpec } from '@pact-journal/journal-state';
 import { aCommit, anIdentity, JournalFixture, node } from '@pact-journal/journal-state/testing';
 import { afterEach, beforeEach, expect, it } from 'vitest';
+import { reportScript } from '../../../src/server/boots/report-script.ts';
 
-const PROGRAMS = 'sh cat chmod chown cp id mkdir mktemp mv readlink rm sed sha256sum sleep sort stat tar';
+const PROGRAMS =
+  'sh cat chmod chown comm cp cut grep gzip head id ln mkdir mktemp mv readlink realpath rm rmdir sed sha256sum sleep sort stat sync tar timeout touch tr';
 const CURL = `#!/bin/sh
 while [ "$1" != --output ]; do shift; done
-cp /boot.tar "$2" && : >"\${2%/*}/headers" && printf 200`;
+cp /bundle "$2" && printf 200`;
 
 let root: string;
 let fixture: JournalFixture;
@@ -42,9 +43,9 @@ beforeEach(() => {
   for (const program of linesOf(`which ${PROGRAMS}`))
     put(program.replace(/.*\//u, '/bin/'), readFileSync(program), 0o755);
   put('/bin/curl', CURL, 0o755);
-  put('/bin/systemctl', '#!/bin/sh\necho "$*" >>/jobs', 0o755);
+  put('/bin/systemctl', '#!/bin/sh\necho "$*" >>/jobs; [ "$1" != show ] || echo active', 0o755);
   for (const path of ['/dev/null', '/jobs', '/run/systemd/system/running', '/image/empty']) put(path, '');
-  cpSync(join(import.meta.dirname, '../../../deploy/pact-report.sh'), join(root, 'pact-report'));
+  put('/pact-report', reportScript());
   fixture = new JournalFixture();
   fixture.assign('n1', 'gpu');
 });
@@ -66,10 +67,8 @@ function inChroot(...command: readonly string[]): readonly string[] {
 }
 
 async function report(...options: readonly string[]): Promise<readonly string[]> {
-  put(
-    '/boot.tar',
-    Buffer.concat(await new BootFiles({ view: () => fixture.journal }).archive('n1').read('tar')),
-  );
+  const bundle = new BootFiles({ view: () => fixture.journal }).bundle('n1');
+  put('/bundle', Buffer.concat(await bundle.read('format 1\nnode n1\nsequence 1\nmode observe\n')));
   put('/jobs', '');
   return inChroot('/pact-report', '--no-report', ...options, 'http://127.0.0.1');
 }
@@ -77,7 +76,7 @@ async function report(...options: readonly string[]): Promise<readonly string[]>
 const jobs = (): readonly string[] =>
   readFileSync(join(root, 'jobs'), 'utf8')
     .split('\n')
-    .filter((line) => line.startsWith('try-'));
+    .filter((line) => /^(?:restart|reload)/u.test(line));
 
 it('a file that must be absent differs, and --apply deletes it, but never a directory', async () => {
   for (const path of ['/etc/sudoers.d/vendor', '/etc/a b ', '/etc/own', '/etc/folder/kept']) put(path, 'x');
@@ -85,7 +84,7 @@ it('a file that must be absent differs, and --apply deletes it, but never a dire
   fixture.append(aCommit(node('n1'), { files: { '/etc/own': null } }));
   for (const path of ['/etc/a b ', '/etc/folder', '/etc/never']) declare(path, { type: 'absent' });
   expect(await report()).toEqual(
-    ['/etc/a b', '/etc/folder', '/etc/own', '/etc/sudoers.d/vendor'].map((path) => `differs: files ${path}`),
+    ['/etc/a b ', '/etc/folder', '/etc/own', '/etc/sudoers.d/vendor'].map((path) => `differs: files ${path}`),
   );
   expect(await report('--apply')).toContain('corrected: files /etc/sudoers.d/vendor');
   expect(await report()).toEqual(['differs: files /etc/folder']);
@@ -96,7 +95,8 @@ it('a file that must be absent differs, and --apply deletes it, but never a dire
 
 it('each boot deletes an absent file, until the declaration ends', async () => {
   declare('/etc/50% a ', { type: 'absent' });
-  await report('--apply');
+  const archive = await new BootFiles({ view: () => fixture.journal }).archive('n1').read('tar');
+  execFileSync('tar', ['-x', '-C', root], { input: Buffer.concat(archive) });
   const unit = readFileSync(join(root, 'etc/systemd/system/pact-absent.service'), 'utf8');
   const script = (/^ExecStart=\/bin\/sh -c '(.*)'$/mu.exec(unit)?.[1] ?? '').replaceAll(/([$%])\1/gu, '$1');
   const survivesBoot = (): boolean => {
@@ -139,13 +139,10 @@ it('--apply reloads or restarts each unit of a changed file once, but not for an
   await report();
   expect(jobs()).toEqual([]);
   await report('--apply');
-  expect(jobs()).toEqual([
-    'try-reload-or-restart --no-block slurmd.service',
-    'try-restart --no-block munge.service',
-  ]);
+  expect(jobs()).toEqual(['restart -- munge.service', 'reload-or-restart -- slurmd.service']);
   await report('--apply');
   expect(jobs()).toEqual([]);
   declare('/etc/b', { type: 'absent', reload: ['sshd.service'] });
   await report('--apply');
-  expect(jobs()).toEqual(['try-reload-or-restart --no-block sshd.service']);
+  expect(jobs()).toEqual(['restart -- munge.service', 'reload-or-restart -- slurmd.service sshd.service']);
 });

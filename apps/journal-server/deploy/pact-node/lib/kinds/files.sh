@@ -26,17 +26,29 @@ keep_manual_change() {
 # A file that an archive of the journal has brought is no former state
 file_save() {
   exists "$root$1" && ! is_directory "$1" || return 0
-  ! has_line "$1" "$work/generated" || return 0
-  try cp -a "$root$1" "$record/former" && { [ -L "$record/former" ] || try sync "$record/former"; }
+  ! is_generated "$1" || return 0
+  if is_delivered "$1"; then
+    is_addition "$1" || true >"$record/unknown"
+    [ -e "$record/unknown" ] || return 0
+  fi
+  try cp -a "$root$1" "$record/former"
 }
 
 file_restore() {
-  if exists "$record/former"; then
+  if [ -e "$record/unknown" ]; then
+    [ ! -f "$root$1" ] || ! is_as_recorded "$1" ||
+      because 'no longer declared, and the archive has kept no former version: replace or delete it'
+  elif exists "$record/former"; then
     begin_replacement "$1" && try cp -a "$record/former" "$temporary" && try touch -h "$temporary" && finish_replacement "$1"
   else
     is_directory "$1" || [ ! -d "$root${1%/*}/" ] || { begin_replacement "$1" && try rm -f "$root$1"; } || return
     remove_parents
   fi
+}
+
+is_as_recorded() {
+  present=$(sha256sum <"$root$1" | cut -c -64)
+  [ "$present" = "$(sha256sum <"$record/former" | cut -c -64)" ] || grep -q "$present" "$record/line"
 }
 
 # Arguments: path, target

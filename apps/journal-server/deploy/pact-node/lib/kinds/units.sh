@@ -9,6 +9,10 @@ WANTS=/etc/systemd/system/multi-user.target.wants
 
 unit_state() {
   found=$(control is-enabled -- "$1" 2>/dev/null)
+  # An archive disables a unit with a link to /dev/null
+  for link in "$root"/etc/systemd/system/*.wants/"$1"; do
+    [ "$found" != enabled ] || [ "$(readlink "$link")" != /dev/null ] || found=disabled
+  done
   case $found in
     enabled | masked | disabled) echo "$found" ;;
     '' | not-found) echo missing ;;
@@ -58,6 +62,7 @@ is_needed() { [ -n "$(unit_property "$1" RequiredBy,BoundBy,UpheldBy,WantedBy,Tr
 
 unit_put() {
   [ "$2" = masked ] || set -- "$(real_unit "$1")" "$2"
+  [ -z "$cautious" ] || [ "$2:$(unit_state "$1")" != disabled:disabled ] || because runs || return
   if [ "$2" = enabled ]; then queue_jobs "start/$1"; else queue_jobs "stop/$1"; fi && set_unit_state "$@" && return
   rm -f "$state/jobs/start/$1"
   return 1
@@ -72,6 +77,7 @@ set_unit_state() {
     masked:*) try control mask -- "$1" ;;
     enabled:missing) because 'failed: the node has no such unit' ;;
     enabled:*)
+      for link in "$root"/etc/systemd/system/*.wants/"$1"; do [ "$(readlink "$link")" != /dev/null ] || rm -f "$link"; done
       try control enable -- "$1" || return
       [ "$(unit_state "$1")" = enabled ] || try control add-wants multi-user.target -- "$1"
       ;;
@@ -83,6 +89,7 @@ set_unit_state() {
 unit_save() {
   [ "$2" = masked ] || set -- "$(real_unit "$1")"
   former=$(unit_state "$1") ran=stop
+  ! is_generated "/etc/systemd/system/$1" || former=disabled
   if has_systemd && [ -z "$booting" ]; then
     ! systemctl --quiet is-active -- "$1" || ran=start
   elif [ "$former" = enabled ]; then
