@@ -1,5 +1,6 @@
 /** The connections of a client to the members, and what it does after a failed call. */
 import type { Client, ServiceError } from '@grpc/grpc-js';
+import { delayAfter } from '@pact-journal/journal-state';
 import { firstConnected, isConnecting } from './connect.ts';
 
 /** A member and the connection to it. */
@@ -45,9 +46,9 @@ export class ConnectionPool<Stub extends Client = Client> {
   }
 }
 
-/** Returns the delay after this number of failures, from 1. It doubles up to `maxMs`, and then gets a jitter of 25 %. */
+/** Returns the delay of a client after this number of failures, with jitter. */
 export function backoffMs(failures: number, minMs = 50, maxMs = 1_000): number {
-  return Math.min(maxMs, minMs * 2 ** (failures - 1)) * (0.75 + Math.random() / 2);
+  return delayAfter(failures, minMs, maxMs, Math.random());
 }
 
 export function isServiceError(error: unknown): error is ServiceError {

@@ -92,3 +92,5 @@ export { VARIABLES_FOLDER } from './query/files.ts';
 export { hasSiteFields } from './parse/file-spec.ts';
 /** @internal */
 export type { ChangeQueries } from './query/changes.ts';
+/** @internal */
+export { delayAfter } from './backoff.ts';

@@ -1,4 +1,4 @@
-import type { JournalView, VClusterId } from '@pact-journal/journal-state';
+import { delayAfter, type JournalView, type VClusterId } from '@pact-journal/journal-state';
 import { isOverlayError } from './errors.ts';
 import type { OverlayManager } from './manager.ts';
 import type { BuildReason } from './meter.ts';
@@ -153,7 +153,7 @@ export class OverlayRebuilder {
     this.#schedule(
       vclusterId,
       reason,
-      Math.min(this.#options.retryMsMax, RETRY_MS_MIN * 2 ** (failures - 1)),
+      delayAfter(failures, RETRY_MS_MIN, this.#options.retryMsMax),
     );
   }
 

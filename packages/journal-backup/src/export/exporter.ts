@@ -7,6 +7,7 @@
  * batch and a few chunks of a snapshot.
  */
 import type { Entry, StoredSnapshot } from '@pact-journal/raft-core';
+import { delayAfter } from '@pact-journal/journal-state';
 import { BackupError, isBackupError } from '../errors.ts';
 import { logKey } from '../format/keys.ts';
 import { BATCH_RAW_SIZE_BYTES, encodeBatch, type LogBatch } from '../format/log-batch.ts';
@@ -112,7 +113,7 @@ export class Exporter {
   /** Repeats `work` with growing pauses until it succeeds. */
   async #untilStopped(part: ExportPart, work: () => Promise<void>): Promise<void> {
     const { observer } = this.#options;
-    for (let delayMs: number = RETRY_MS.first; !this.#signal.aborted;) {
+    for (let failures = 1; !this.#signal.aborted; failures += 1) {
       const startedMs = performance.now();
       try {
         await work();
@@ -123,10 +124,9 @@ export class Exporter {
         observer.failed(part, error);
         if (part === 'log' || !this.#anchored) this.#flushes.fail(error);
         // After a long success, start again with a short pause.
-        if (performance.now() - startedMs > RETRY_MS.last) delayMs = RETRY_MS.first;
+        if (performance.now() - startedMs > RETRY_MS.last) failures = 1;
       }
-      await this.#flushes.pause(delayMs * (0.75 + Math.random() / 2));
-      delayMs = Math.min(delayMs * 2, RETRY_MS.last);
+      await this.#flushes.pause(delayAfter(failures, RETRY_MS.first, RETRY_MS.last, Math.random()));
     }
   }
 

@@ -1,7 +1,8 @@
 /** The file with the journals of a user, which `pact-journal context` writes. */
-import { accessSync, constants, mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { accessSync, constants, mkdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
+import { replaceFileSync } from '@pact-journal/rpc-server/internal/host';
 import { closest } from 'fastest-levenshtein';
 import { CliError } from '../errors.ts';
 
@@ -89,9 +90,7 @@ export class Contexts {
 
   #write(file: ContextFile): void {
     mkdirSync(dirname(this.path), { recursive: true, mode: 0o700 });
-    const temporary = `${this.path}.${String(process.pid)}`;
-    writeFileSync(temporary, `${JSON.stringify(file, undefined, 2)}\n`, { mode: 0o600 });
-    renameSync(temporary, this.path);
+    replaceFileSync(this.path, `${JSON.stringify(file, undefined, 2)}\n`, 0o600);
     this.#file = file;
   }
 }

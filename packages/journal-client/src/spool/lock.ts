@@ -1,3 +1,4 @@
+/** Every release must see the lock of every other one, so the spool keeps this file. wal-storage locks with a socket. */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { JournalClientError } from '../errors.ts';

@@ -1,4 +1,5 @@
 /** Replaces files atomically: readers see either the old content or the new one. */
+import { renameSync, writeFileSync } from 'node:fs';
 import { open, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
@@ -7,6 +8,13 @@ export async function replaceFile(path: string, text: string, mode = 0o666): Pro
   const temporary = `${path}.${String(process.pid)}.tmp`;
   await writeFile(temporary, text, { mode });
   await rename(temporary, path);
+}
+
+/** Like `replaceFile`, for callers that cannot wait. The file is never empty after a crash. */
+export function replaceFileSync(path: string, text: string, mode = 0o666): void {
+  const temporary = `${path}.${String(process.pid)}.tmp`;
+  writeFileSync(temporary, text, { mode, flush: true });
+  renameSync(temporary, path);
 }
 
 /** Creates or replaces a file in a data directory, which only its owner can read. Resolves when it is durable. */

@@ -2,4 +2,4 @@
 export { DEFAULT_DATA_DIR, localSocketPath, makeDirectory } from '../host/directories.ts';
 export { lowerPriority } from '../host/priority.ts';
 export { reasonOf, systemCode } from '../host/reason.ts';
-export { replaceFile, replaceFileDurably } from '../host/replace-file.ts';
+export { replaceFile, replaceFileDurably, replaceFileSync } from '../host/replace-file.ts';

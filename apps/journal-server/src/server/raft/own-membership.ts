@@ -2,10 +2,11 @@
  * Tracks whether this member is still in the cluster. A removed member receives no commits, so it must not boot compute
  * nodes. It finds its removal in its own log, or gets it from another member.
  */
-import { readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommandResult } from '@pact-journal/journal-state';
 import type { NodeId, RaftNode } from '@pact-journal/raft-core';
+import { replaceFileSync } from '@pact-journal/rpc-server/internal/host';
 import type { Logger } from '../lifecycle/log.ts';
 
 /** The parts of a Raft node that this file uses. */
@@ -94,10 +95,8 @@ export class OwnMembership {
   }
 
   #remember(index: number): void {
-    const temporary = `${this.#path}.tmp`;
     try {
-      writeFileSync(temporary, `${JSON.stringify({ node_id: this.#node.id, index })}\n`, { flush: true });
-      renameSync(temporary, this.#path);
+      replaceFileSync(this.#path, `${JSON.stringify({ node_id: this.#node.id, index })}\n`);
     } catch (error) {
       this.#log.warn(
         { err: error },
