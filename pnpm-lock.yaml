@@ -305,6 +305,9 @@ importers:
       '@pact-journal/boot-stream':
         specifier: workspace:*
         version: link:../../packages/boot-stream
+      '@pact-journal/journal-auth':
+        specifier: workspace:*
+        version: link:../../packages/journal-auth
       '@pact-journal/journal-client':
         specifier: workspace:*
         version: link:../../packages/journal-client
