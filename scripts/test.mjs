@@ -8,7 +8,6 @@ import { command, ensureInstalled, pinnedNode, root, run, scriptArgs, sourceArgs
 
 await ensureInstalled();
 const [tier, ...args] = scriptArgs();
-if (tier === 'cluster') process.exit(await run(pinnedNode(), sourceArgs('scripts/cluster/main.ts', ...args)));
 const namesFiles = args.some((arg, at) => !arg.startsWith('-') && !/^-[^=]*$/.test(args[at - 1] ?? ''));
 const tiers = namesFiles ? [] : [`--project=${tier}`];
 if (!namesFiles) {
@@ -16,5 +15,6 @@ if (!namesFiles) {
   command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', bundle));
   process.env.PACT_TEST_BUNDLE = bundle;
 }
+if (tier === 'cluster') process.exit(await run(pinnedNode(), sourceArgs('scripts/cluster/main.ts', ...args)));
 const reporters = ['--reporter=default', '--reporter=./scripts/lib/summary-reporter.mjs'];
 process.exitCode = await run('vitest', ['run', ...tiers, ...reporters, ...args]);

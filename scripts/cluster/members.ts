@@ -2,11 +2,12 @@
 import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { command, pinnedNode, sourceArgs } from '../lib/workspace.mjs';
+import { MAIN } from '../lib/program-under-test.ts';
 import { BRIDGE, ip, PREFIX_LENGTH } from './network.ts';
 import { eventually, kill, startLogged } from './processes.ts';
 
 /** The arguments with which Node runs `pact-journal`. */
-export const PROGRAM = sourceArgs('apps/journal-server/src/cli/main.ts');
+export const PROGRAM = ['--conditions=@pact-journal/source', MAIN];
 export const MEMBERS = ['10.0.3.1', '10.0.3.2', '10.0.3.3'] as const;
 const ISSUER = 'http://127.0.0.1:9080';
 const ROLE = 'pact-platform-admin';

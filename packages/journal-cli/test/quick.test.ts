@@ -15,7 +15,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { buildBundle } from '../bundle.ts';
 import { QUICK_COMMANDS } from '../src/quick.ts';
 import { startJournal, type RunningJournal } from './journal-process.ts';
-import { runCli, runHere } from './run-cli.ts';
+import { runCli, runHere, SOURCE_MAIN } from './run-cli.ts';
 
 const PACKAGE = join(import.meta.dirname, '..');
 const HEAVY =
@@ -48,6 +48,7 @@ async function loadedBy(...args: string[]): Promise<readonly string[]> {
     "require('node:module').registerHooks({ load: (url, c, next) => (console.error(url), next(url, c)) });",
   );
   const { code, stderr } = await runCli(args, {
+    program: SOURCE_MAIN,
     env: { ...journal.env, NODE_OPTIONS: `--require "${hook}"` },
   });
   expect(code).toBe(0);

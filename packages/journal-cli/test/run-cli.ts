@@ -1,13 +1,12 @@
 /** Runs the command line from its sources, in a separate process or in this one. */
 import { spawn, type ChildProcessByStdio } from 'node:child_process';
 import { Readable, type Writable } from 'node:stream';
-import { fileURLToPath } from 'node:url';
+import { MAIN } from '../../../scripts/lib/program-under-test.ts';
 import type { TextStream } from '../src/output/output.ts';
 import { run } from '../src/program.ts';
 import type { ServerCommands } from '../src/registry.ts';
 
-/** A separate process has the commands of the server too. */
-const MAIN = fileURLToPath(new URL('../../../apps/journal-server/src/cli/main.ts', import.meta.url));
+export { MAIN, SOURCE_MAIN } from '../../../scripts/lib/program-under-test.ts';
 
 export interface CliResult {
   readonly code: number | null;

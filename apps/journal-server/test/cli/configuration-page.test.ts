@@ -1,16 +1,23 @@
 /** Runs the examples of each guide in order on a new journal, and compares what they print. */
 import { execFile } from 'node:child_process';
-import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterAll, afterEach, beforeEach, expect, test } from 'vitest';
 import { startJournal, type RunningJournal } from '../../../../packages/journal-cli/test/journal-process.ts';
+import { MAIN } from './run-cli.ts';
 
 const ROOT = fileURLToPath(new URL('../../../../', import.meta.url));
 const GUIDES = globSync('docs/guides/*.md', { cwd: ROOT }).filter((guide) =>
   readFileSync(join(ROOT, guide), 'utf8').includes('```console\n'),
 );
+
+// The launcher of a checkout would start Node twice for each command.
+const bin = mkdtempSync(join(tmpdir(), 'pact-bin-'));
+const program = `#!/bin/sh\nexec "${process.execPath}" --conditions=@pact-journal/source "${MAIN}" "$@"\n`;
+writeFileSync(join(bin, 'pact-journal'), program, { mode: 0o755 });
+afterAll(() => rmSync(bin, { recursive: true }));
 
 let journal: RunningJournal;
 let folder: string;
@@ -27,7 +34,7 @@ afterEach(async () => {
 
 /** Returns what a shell prints, as a person sees it. */
 function shell(command: string): Promise<string> {
-  const env = { ...process.env, ...journal.env, PATH: [ROOT, process.env['PATH']].join(delimiter) };
+  const env = { ...process.env, ...journal.env, PATH: [bin, process.env['PATH']].join(delimiter) };
   return new Promise((resolve) => {
     execFile('sh', ['-c', `{ ${command}\n} 2>&1`], { cwd: folder, env }, (_status, output) =>
       resolve(output),

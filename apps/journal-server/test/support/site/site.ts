@@ -4,9 +4,9 @@ import { mkdirSync, mkdtempSync, readFileSync, rmSync, symlinkSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { MAIN } from '../../cli/run-cli.ts';
 import { faketimeLibrary } from '../programs.ts';
 
-const MAIN = fileURLToPath(new URL('../../../src/cli/main.ts', import.meta.url));
 const STAND_INS = fileURLToPath(new URL('.', import.meta.url));
 
 /** Returns the `sh` blocks of a section in `docs`. */
