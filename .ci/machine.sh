@@ -31,6 +31,8 @@ machine_create() {
     >"$machines/log" 2>&1; then
     # The installer of a real Debian writes this file.
     printf '127.0.0.1 localhost\n::1 localhost ip6-localhost\n' >"$machines/debian/etc/hosts"
+    # No machine outlives CI, so dpkg need not wait for the disk.
+    echo force-unsafe-io >"$machines/debian/etc/dpkg/dpkg.cfg.d/unsafe-io"
     # Authorities that this host trusts, for example that of a proxy.
     cp -L /etc/ssl/certs/ca-certificates.crt "$machines/debian/etc/ssl/certs/"
     return
