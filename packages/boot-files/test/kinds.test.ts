@@ -174,6 +174,9 @@ it('a sysctl cannot add lines', () => {
   const made = kernelFiles(
     items({ 'kernel.core_pattern': 'core\nkernel.sysrq = 1', 'vm.x': '1\t2', 'vm.a\nvm.b': '1' }),
   );
-  expect(contentOf(made)).toEqual({ '/etc/sysctl.d/90-pact.conf': '-vm.x = 1\t2\n' });
+  expect(contentOf(made)).toEqual({
+    '/etc/sysctl.d/90-pact.conf': '-vm.x = 1\t2\n',
+    '/etc/sysctl.d/zz-pact.conf': '-> 90-pact.conf',
+  });
   expect(Object.keys(reasons(made))).toEqual(['kernel.core_pattern', 'vm.a\nvm.b']);
 });

@@ -71,6 +71,20 @@ it('a node follows a template when only another node changes', async () => {
     '2 of 2',
   );
   expect(image.read('/etc/hosts')).toBe('b1 ;b2 10.0.0.2;');
+
+  // Without a change, it waits for all nodes that the caller can read.
+  const [token] = (await cluster.as('pact-ops-b')).get('authorization');
+  const asOperator = ['--endpoint', cluster.node(1).grpc, '--ca', cluster.file('server-ca.pem')];
+  image.put('/site.toml', '[vclusters.b]\nnodes = "b[1-2]"\n');
+  const { stdout } = await runHere([
+    ...asOperator,
+    '--token',
+    String(token).replace('Bearer ', ''),
+    'apply',
+    image.at('/site.toml'),
+    '--wait',
+  ]);
+  expect(stdout).toBe('nothing to change\napplied on 2 of 2\n');
 }, 90_000);
 
 it('manual changes stay until the policy enforces, and an emergency holds commits back', async () => {

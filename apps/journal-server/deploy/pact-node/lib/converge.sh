@@ -24,6 +24,7 @@ converge() {
   task=$1 pending='' problem='' problem_since=-1
   : >"$work/differences"
   : >"$work/hidden"
+  : >"$work/restored"
   cat "$bundle"/manifest/* 2>/dev/null >"$work/items"
   find_boot_state
   find_unmounted
@@ -71,7 +72,7 @@ converge_item() {
   applied=''
   [ ! -e "$record/applied" ] || IFS= read -r applied <"$record/applied"
   if "${type}_same" "$@"; then
-    [ "$applied" = "$line" ] || only_looks || { keep_record "$@" && mark_applied; }
+    [ "$applied" = "$line" ] || only_looks || { keep_record "$@" && queue_if_restored "$1" && mark_applied; }
   elif only_looks || { [ "$task" = follow ] && [ "$applied" = "$line" ]; }; then
     differs "${reason:-changed on the node}"
   elif keep_record "$@" && begin_change && queue_jobs "$jobs" && "${type}_put" "$@"; then
@@ -110,6 +111,9 @@ begin_change() {
   sync "$@" 2>/dev/null || :
 }
 
+# The end of a file can have made this item true, for example if the path is now declared absent
+queue_if_restored() { [ ! -s "$work/restored" ] || ! has_line "$1" "$work/restored" || queue_jobs "$jobs"; }
+
 mark_applied() { printf '%s\n' "$line" >"$record/applied"; }
 
 end_declarations() {
@@ -132,6 +136,7 @@ end_item() {
     not_applied 'its file system is not mounted'
   elif is_hidden "$1" || { queue_jobs "$jobs" && "${type}_restore" "$@"; }; then
     rm -rf "$state/old-record" && mv -T "$record" "$state/old-record" && rm -rf "$state/old-record"
+    printf '%s\n' "$1" >>"$work/restored"
     [ -z "$name" ] || printf '%s: %s\n' "$restored_word" "$name"
   else
     not_applied "${reason:-failed}"
