@@ -3,6 +3,7 @@
  * Debian's mirror. It then starts run.ts in separate namespaces. The last line is `N passed, N failed`.
  *
  * `--shell` opens the administrator's shell in the cluster, after the last check or the first failure.
+ * `--vm` makes one node a virtual machine with dracut, NetworkManager, SELinux and a TPM.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,6 +14,7 @@ import { stageNode } from '../packaging/node-package.ts';
 import { removeCgroups } from './cgroups.ts';
 import { baseImage, installPackages } from './debian.ts';
 import { readOptions } from './options.ts';
+import { VM_HOST_PACKAGES, vmBaseImage } from './vm-image.ts';
 
 const HOST_PACKAGES = [
   'debian-archive-keyring',
@@ -25,10 +27,11 @@ const HOST_PACKAGES = [
 /** When the first process of these namespaces ends, the kernel ends all others, and removes their mounts and networks. */
 const NAMESPACES = ['--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc'];
 
-readOptions(scriptArgs());
+const { vm } = readOptions(scriptArgs());
 if (process.getuid?.() !== 0) fail('the cluster test starts containers, so it needs root: run it with sudo');
 process.umask(0o022);
-installPackages(HOST_PACKAGES);
+installPackages([...HOST_PACKAGES, ...(vm ? VM_HOST_PACKAGES : [])]);
+if (vm) vmBaseImage();
 
 const directory = mkdtempSync(join(tmpdir(), 'pact-first-cluster-'));
 process.on('exit', () => {

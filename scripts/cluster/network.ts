@@ -23,8 +23,8 @@ export function ip(words: string): void {
   command('ip', words.split(' '));
 }
 
-/** The DHCP server tells a node its address, but not its name. */
-export function startNetwork(directory: string): void {
+/** The DHCP server tells a node its address, but not its name. `leases` has other addresses than the declared ones. */
+export function startNetwork(directory: string, leases: Partial<Record<NodeName, string>>): void {
   ip('link set lo up');
   // Without a fixed address, a bridge changes it when a port comes or goes.
   ip(`link add ${BRIDGE} address 52:54:00:00:03:64 type bridge`);
@@ -37,6 +37,6 @@ export function startNetwork(directory: string): void {
       '--dhcp-range=10.0.0.0,static,255.255.252.0,1d',
       '--dhcp-option=option:router',
     ],
-    ...Object.values(NODES).map(({ mac, address }) => `--dhcp-host=${mac},${address}`),
+    ...NODE_NAMES.map((name) => `--dhcp-host=${NODES[name].mac},${leases[name] ?? NODES[name].address}`),
   ]);
 }

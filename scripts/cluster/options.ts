@@ -2,7 +2,10 @@
 import { parseArgs } from 'node:util';
 import { fail } from '../lib/workspace.mjs';
 
-const OPTIONS = { shell: { type: 'boolean', default: false } } as const;
+const OPTIONS = {
+  shell: { type: 'boolean', default: false },
+  vm: { type: 'boolean', default: false },
+} as const;
 
 export function readOptions(args: string[]): Record<keyof typeof OPTIONS, boolean> {
   try {

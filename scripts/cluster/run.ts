@@ -10,8 +10,8 @@ import { NODE_NAMES, startNetwork } from './network.ts';
 import { readOptions } from './options.ts';
 import { RUNNING_NODES } from './running-nodes.ts';
 import { CHANGES, FIRST_START, POWER_CUT } from './scenarios.ts';
-
-const CHECKS = Object.entries({ ...FIRST_START, ...CHANGES, ...RUNNING_NODES, ...POWER_CUT });
+import { VM_LEASE, VM_NODE, vmChecks } from './vm-checks.ts';
+import { VirtualMachine } from './vm.ts';
 
 const [directory, ...args] = scriptArgs();
 if (directory === undefined || process.pid !== 1)
@@ -26,7 +26,16 @@ for (const folder of ['/run/netns', '/run/systemd/nspawn']) {
   command('mount', ['-t', 'tmpfs', 'tmpfs', folder]);
 }
 
-startNetwork(directory);
+const vm = options.vm ? new VirtualMachine(VM_NODE, directory) : undefined;
+const CHECKS = Object.entries({
+  ...FIRST_START,
+  ...CHANGES,
+  ...RUNNING_NODES,
+  ...POWER_CUT,
+  ...(vm && vmChecks(vm)),
+});
+
+startNetwork(directory, vm ? VM_LEASE : {});
 const members = new Members(directory);
 const cluster: Cluster = {
   members,
@@ -34,7 +43,7 @@ const cluster: Cluster = {
   machines: {
     ctl1: container('ctl1', directory),
     cpu001: container('cpu001', directory),
-    cpu002: container('cpu002', directory),
+    cpu002: vm ?? container('cpu002', directory),
     cpu003: container('cpu003', directory),
   },
 };

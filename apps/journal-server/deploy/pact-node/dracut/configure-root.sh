@@ -72,11 +72,7 @@ hand_over_network() {
 }
 
 [ -e "$system$PROGRAM" ] || { say "the root file system has no $PROGRAM" && exit 1; }
-was_read_only=''
-if [ ! -w "$system/etc" ]; then
-  mount -o remount,rw "$system" || exit 1
-  was_read_only=yes
-fi
+[ -w "$system/etc" ] || mount -o remount,rw "$system" || exit 1
 for folder in $KERNEL_MOUNTS; do mount --bind "$folder" "$system$folder"; done
 
 # Status 1 only means that something differs, such as a file that cannot be written
@@ -84,5 +80,4 @@ fetch && { in_system "$PROGRAM" apply --offline --bundle /run/pact-node/download
 result=$?
 
 for folder in $KERNEL_MOUNTS; do umount "$system$folder" 2>/dev/null || umount -l "$system$folder"; done
-[ -z "$was_read_only" ] || mount -o remount,ro "$system"
 exit "$result"

@@ -42,11 +42,11 @@ board_serial() { tr -cd ' -~' 2>/dev/null <"$root/sys/class/dmi/id/board_serial"
 enroll_from_declared_address() {
   [ -z "$root" ] && has ip || return
   wrong_address=$reason declared=${reason##*declared address }
-  link=$(ip -o address show to "${reason##* }" | sed -n '1s/^[0-9]*: \([^ ]*\).*/\1/p')
+  link=$(run_ip -o address show to "${reason##* }" | sed -n '1s/^[0-9]*: \([^ ]*\).*/\1/p')
   for network in ${declared%%,*}; do
     if [ "$network" = or ]; then
       continue
-    elif [ -n "$(ip -o address show to "${network%/*}")" ]; then
+    elif [ -n "$(run_ip -o address show to "${network%/*}")" ]; then
       send_enrollment "$@" --interface "${network%/*}" && return
     elif [ -z "$link" ]; then
       continue
@@ -61,20 +61,20 @@ enroll_from_declared_address() {
 
 # The kernel asks the link. Unlike arping, it accepts an answer from a clone with the same MAC address
 is_address_taken() {
-  ip neighbour flush to "$1" dev "$link"
-  ip route add "$1" dev "$link" metric 7 2>/dev/null
+  run_ip neighbour flush to "$1" dev "$link"
+  run_ip route add "$1" dev "$link" metric 7 2>/dev/null
   case $1 in *:*) probed=[$1] ;; *) probed=$1 ;; esac
   curl --silent --globoff --noproxy '*' --max-time 2.5 --output /dev/null "http://$probed:9/"
-  neighbour=$(ip neighbour show to "$1" dev "$link")
-  ip route del "$1" dev "$link" metric 7 2>/dev/null
+  neighbour=$(run_ip neighbour show to "$1" dev "$link")
+  run_ip route del "$1" dev "$link" metric 7 2>/dev/null
   case $neighbour in *lladdr*) ;; *) return 1 ;; esac
 }
 
 send_with_borrowed_address() {
   case $network in *:*) unchecked=nodad ;; *) unchecked='' ;; esac
-  try ip address add "$network" dev "$link" valid_lft "$BORROW_SECONDS" preferred_lft "$BORROW_SECONDS" ${unchecked:+"$unchecked"} || return
+  try run_ip address add "$network" dev "$link" valid_lft "$BORROW_SECONDS" preferred_lft "$BORROW_SECONDS" ${unchecked:+"$unchecked"} || return
   send_enrollment "$@" --interface "${network%/*}"
   set -- $?
-  ip address del "$network" dev "$link" 2>/dev/null
+  run_ip address del "$network" dev "$link" 2>/dev/null
   return "$1"
 }

@@ -20,7 +20,8 @@ label_as() {
 
 # A file system such as NFS has one label for all files
 has_right_label() {
-  is_live && has_selinux && [ -n "$(restorecon -nv "$1" 2>/dev/null)" ] || return 0
+  is_live && has_selinux && ! matchpathcon -V "$1" >/dev/null 2>&1 || return 0
+  [ "$(matchpathcon -n "$1" 2>/dev/null)" != '<<none>>' ] || return 0
   findmnt --noheadings --output OPTIONS --target "$1" | grep -qw seclabel || return 0
   because 'has another SELinux label'
 }

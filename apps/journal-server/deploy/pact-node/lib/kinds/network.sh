@@ -2,19 +2,24 @@
 #
 # Arguments: the name, the MAC address or -, the MTU or -, the addresses or -, required or optional, a digest of the files
 
+# SELinux denies and logs each descriptor that ip inherits
+run_ip() { ip "$@" 6>&- 7<&- 8<&- 9>&- </dev/null; }
+
 interface_same() {
   [ -z "$offline" ] || { note_in_effect && because later; } || return
   is_live && has ip || return 0
   { is_in_effect && { [ -z "$booting" ] || has_line "$line" "$run/in-effect"; }; } || because 'needs reboot' || return
   device=$1
-  [ "$2" = - ] || device=$(ip -o link | sed -n "/ $2 /Is/^[0-9]*: \([^:@]*\).*/\1/p" | head -n 1)
-  if ! present=$(ip -o address show dev "$device" 2>/dev/null); then
+  [ "$2" = - ] || device=$(run_ip -o link | sed -n "/ $2 /Is/^[0-9]*: \([^:@]*\).*/\1/p" | head -n 1)
+  if ! present=$(run_ip -o link show dev "$device" 2>/dev/null); then
     [ "$5" = optional ] || because 'the node has no such interface' || return
   else
     for address in $4; do
-      case $address:$present in -:* | *" $address "*) ;; *) because "lacks the address $address" || return ;; esac
+      # An IPv6 address has several spellings
+      [ "$address" = - ] || run_ip -o address show dev "$device" to "${address%/*}" | grep -Fq "/${address#*/} " ||
+        because "lacks the address $address" || return
     done
-    [ "$3" = - ] || ip -o link show dev "$device" | grep -q " mtu $3 " || because 'has another MTU' || return
+    case $3:$present in -:* | *" mtu $3 "*) ;; *) because 'has another MTU' || return ;; esac
   fi
   note_in_effect
 }
@@ -28,7 +33,7 @@ interface_put() {
       nmcli connection reload
       [ "$4:$5" = -:optional ] || nmcli --wait 10 connection up "pact-$1" >/dev/null 2>&1
     fi
-    for _ in 1 2 3 4 5 6 7 8 9 10; do interface_same "$@" || sleep 0.3; done
+    for _ in 1 2 3 4 5 6 7 8 9 10; do if interface_same "$@"; then break; else sleep 0.5; fi; done
   fi
   interface_same "$@" && return
   [ "$reason" = 'needs reboot' ] || pending=yes

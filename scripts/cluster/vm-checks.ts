@@ -1,0 +1,69 @@
+/** What only a real boot with dracut, NetworkManager and SELinux can show. These checks follow the power cut. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { assertOn, awaitBoot, type Checks, type Cluster } from './cluster.ts';
+import { MEMBERS } from './members.ts';
+import { NODES, PREFIX_LENGTH } from './network.ts';
+import { eventually } from './processes.ts';
+import type { VirtualMachine } from './vm.ts';
+
+export const VM_NODE = 'cpu002';
+/** DHCP offers the virtual machine another address than its declared one. */
+export const VM_LEASE = { [VM_NODE]: '10.0.2.200' };
+
+const NETWORK = `nmcli -g GENERAL.CONNECTION device show eth0; cat /sys/class/net/eth0/mtu
+  ip -4 -oneline address show dev eth0 | grep -o 'inet [^ ]*'`;
+const declaredNetwork = (mtu: number): string =>
+  `pact-eth0\n${mtu}\ninet ${NODES[VM_NODE].address}/${PREFIX_LENGTH}`;
+
+/** Prints the paths without a label, and the declared paths with a wrong one. */
+const WRONG_LABELS = `find /etc /root /var -xdev -context '*:unlabeled_t:*'
+  cut -d $'\\037' -f 5 /etc/pact/state/items/{file,link,directory}-*/line | xargs matchpathcon -V | grep -v 'verified.$' || :`;
+
+async function assertSelinux(cluster: Cluster): Promise<void> {
+  await assertOn(cluster, [VM_NODE], `getenforce; ${WRONG_LABELS}`, 'Enforcing');
+}
+
+export const vmChecks = (vm: VirtualMachine): Checks => {
+  const onConsole = (pattern: RegExp): void => assert.match(readFileSync(vm.consoleLog, 'utf8'), pattern);
+  return {
+    async 'the virtual machine enforces SELinux, and has the right labels and only its declared address'(
+      cluster,
+    ) {
+      await assertSelinux(cluster);
+      await assertOn(cluster, [VM_NODE], NETWORK, declaredNetwork(1500));
+      assert.match(await cluster.admin.run('pact-journal op list'), /cpu002.*enrolled.*TPM key/u);
+    },
+
+    async 'it boots with its clock in 1970, a new MTU, and a file that cannot be written'(cluster) {
+      const { admin } = cluster;
+      await vm.powerOff();
+      await admin.run(`pact-journal set network eth0 mtu=1400 --node ${VM_NODE}
+        pact-journal set files /etc/default --content x --node ${VM_NODE}
+        pact-journal set files ~root/.ssh/authorized_keys --from .ssh/id_ed25519.pub --mode 0600 --node ${VM_NODE}`);
+      await vm.powerOn({ clock: '1970-01-02' });
+      await awaitBoot(cluster, [VM_NODE]);
+      onConsole(/the clock is in the past[^]*enrolled as cpu002/u);
+      await assertSelinux(cluster);
+      await assertOn(cluster, [VM_NODE], NETWORK, declaredNetwork(1400));
+      const skipped = 'differs: files /etc/default (failed: the path is a directory)';
+      await assertOn(cluster, [VM_NODE], 'pact-node diff || :', skipped);
+      await admin.run(`pact-journal unset files /etc/default --node ${VM_NODE}`);
+      await eventually(() => admin.on(VM_NODE, 'pact-node diff && sync'));
+    },
+
+    async 'without the journal, it boots with the last good configuration, and follows again later'(cluster) {
+      const { admin, members } = cluster;
+      await vm.powerOff();
+      for (const address of MEMBERS) await members.crash(address);
+      await vm.powerOn({ keepDisk: true });
+      await awaitBoot(cluster, [VM_NODE]);
+      onConsole(/waiting for the journal[^]*using the last good configuration/u);
+      await assertOn(cluster, [VM_NODE], NETWORK, declaredNetwork(1400));
+      for (const address of MEMBERS) members.start(address);
+      await eventually(() => admin.run(`pact-journal set files /etc/motd --content back --node ${VM_NODE}`));
+      await eventually(() => assertOn(cluster, [VM_NODE], 'cat /etc/motd', 'back'));
+      await assertSelinux(cluster);
+    },
+  };
+};
