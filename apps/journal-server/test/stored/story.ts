@@ -43,3 +43,9 @@ export const LATER_COMMANDS = [
   'set kernel b 2 --node n[1-3] --create',
   'group set rack1 n[1-2]',
 ];
+
+/** Commands that need feature level 5. */
+export const SITE_COMMANDS = [
+  'set kernel d 4 --group rack1',
+  'set network eth0 ip=10.0.0.[1-3]/24 --node n[1-3]',
+];
