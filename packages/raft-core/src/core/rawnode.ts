@@ -227,6 +227,11 @@ export class RawNode {
     this.#raft.rounds.voidLease();
   }
 
+  /** Restarts the election timeout. A follower then waits longer for its leader, and a leader for a quorum. This is always safe. */
+  deferElection(): void {
+    this.#raft.electionElapsed = 0;
+  }
+
   /** Transfers the leadership to a voter (thesis 3.10). Drops proposals for at most an election timeout. */
   transferLeader(to: NodeId): void {
     this.#stepFrom('MsgTransferLeader', to);

@@ -197,6 +197,11 @@ export interface StateMachine<Result> {
    * If it throws, the node stops.
    */
   apply(entries: readonly Entry[]): readonly Result[];
+  /**
+   * Returns for how many ms an entry can block the members while they apply it, or 0 for an ordinary entry. It is called when the node
+   * appends the entry. For this time, no election begins, not even after a crash of the leader. Must be cheap, and must not throw.
+   */
+  blockingMs?(entry: Entry): number;
   /** Captures the state after the last applied entry. Must be cheap. Later `apply` calls must not change the result. */
   snapshot(): SnapshotContent;
   /** Replaces the state with a stored one. A record is valid only until the next one is read: copy it to keep it. */

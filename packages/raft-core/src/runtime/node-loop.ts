@@ -32,6 +32,7 @@ import type { CommittedEntries, StoredSnapshot, TransportHandler } from './inter
 import { LeaderTasks } from './leadership/leader-tasks.ts';
 import { LeadershipView } from './leadership/leadership-view.ts';
 import { LeadershipTransfer } from './leadership/leadership-transfer.ts';
+import { SlowEntries } from './leadership/slow-entries.ts';
 import { MemberDirectory } from './membership/member-directory.ts';
 import { MembershipOperations } from './membership/membership-operations.ts';
 import type { NodeParts } from './node-parts.ts';
@@ -71,6 +72,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   /** Empty if this node belongs to no group. */
   groupId: string;
   readonly #onFatal: (error: RaftError) => void;
+  readonly #slowEntries: SlowEntries;
   #ticker: Ticker | undefined;
   #durable: Message[] = [];
   #calls: (() => void)[] = [];
@@ -93,6 +95,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     const electionMs = options.electionTicks * options.tickIntervalMs;
     const random = new SeededRandom(mixSeeds(options.randomSeed, options.id, Math.round(clock.now() * 1000)));
     this.core = createCore(options, recovered, random);
+    this.#slowEntries = new SlowEntries(clock, stateMachine);
     this.events = new RaftEventEmitter(clock);
     this.directory = new MemberDirectory(recovered.confState, recovered.members);
     this.peers = new PeerActivity(clock, options.id, electionMs);
@@ -362,6 +365,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.handshake.tick();
     // A leader that no longer participates gets no answers, and steps down after an election timeout.
     const ticks = this.handshake.participates || this.leadership.role === 'leader' ? due.ticks : 0;
+    if (this.#slowEntries.canBlock) this.core.deferElection();
     for (let tick = 0; tick < ticks; tick++) this.core.tick();
     const now = this.options.clock.now();
     this.proposals.expire();
@@ -456,6 +460,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
           snapshot: message.snapshot,
           responses: held.length === 0 ? message.responses : [...held, ...message.responses],
         };
+        this.#slowEntries.appended(message.entries);
         // The followers' writes take longest, so their messages leave first.
         this.appendWorker.enqueue(request, replicates);
       } else if (message.type === 'MsgStorageApply') this.applyWorker.enqueue(message);
