@@ -86,7 +86,7 @@ test('a selection without nodes is refused with the reason', async () => {
     [['--node', `file:${empty}`], /empty: contains no nodes$/u, 2],
     [['--node', `file:${loop}`], /loop, line 2: a list of nodes cannot contain file:$/u, 2],
     [['--node', `file:${folder}/missing`], /missing: no such file/u, 2],
-    [['--node', 'g[1-20001]'], /^one entry can change 20,000 nodes, not 20,001/u, 2],
+    [['--node', 'g[1-100001]'], /more than 100000 nodes/u, 2],
     [['--all', '--node', 'g1'], /cannot be used with/u, 2],
   ] as const) {
     const result = await run(set(...selection));

@@ -8,6 +8,12 @@ import type { EntryReceipt } from './types.ts';
 
 const changes = journal.ChangeServiceDefinition;
 
+const LARGE_CHANGE_BYTES = 1024 * 1024;
+
+/** The members need several seconds for a change of 100,000 nodes. Sending it again would only add to their work. */
+const timeoutsFor = (change: Uint8Array): CallOptions =>
+  change.length > LARGE_CHANGE_BYTES ? { attemptTimeoutMs: 60_000, deadlineMs: 120_000 } : {};
+
 export interface ChangeOptions extends WriteOptions {
   readonly message?: string | undefined;
   readonly policyRef?: string | undefined;
@@ -32,7 +38,7 @@ export class ChangeCalls {
       'committing a change',
       changes.commitChange,
       request,
-      options,
+      { ...timeoutsFor(request.change), ...options },
       (answer) => ({
         ...receiptFromWire(answer.receipt),
         sequence: entrySeq(answer.sequence),
@@ -48,7 +54,12 @@ export class ChangeCalls {
     options: CallOptions = {},
   ): Promise<journal.PreviewChangeResponse> {
     const request = { change: toJson(change), author: identityToWire(author) };
-    const call = { ...options, doing: 'checking a change', repeat: 'read' } as const;
+    const call = {
+      ...timeoutsFor(request.change),
+      ...options,
+      doing: 'checking a change',
+      repeat: 'read',
+    } as const;
     return await this.#calls.unary(changes.previewChange, request, call, (answer) => answer);
   }
 

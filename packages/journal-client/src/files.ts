@@ -24,7 +24,7 @@ export class FileCalls extends ClusterCalls {
   }
 
   /**
-   * Stores the content of a file, at most 1 MiB, and returns its hash. Then append an entry with this hash. If the
+   * Stores the content of a file, at most 8 MiB (1 MiB below feature level 6), and returns its hash. Then append an entry with this hash. If the
    * journal has the content already, nothing changes.
    */
   async storeContent(

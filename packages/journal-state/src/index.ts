@@ -75,9 +75,18 @@ export type { DriftedNode } from './deprecated.ts';
 /** @internal */
 export { RULES_FOR_LARGE_SITES, RULES_FOR_SITES } from './apply/rules.ts';
 /** @internal */
+export { exceedsSmallLimits, sizeLimits } from './apply/sizes.ts';
+/** @internal */
 export { addedInVersion5 } from './apply/site-features.ts';
 /** @internal */
-export { entryIn, formatChange, packParts, partsOf, type ChangePart } from './config/change-parts.ts';
+export {
+  entryIn,
+  formatChange,
+  packParts,
+  partsOf,
+  partsWithFiles,
+  type ChangePart,
+} from './config/change-parts.ts';
 /** @internal */
 export { INHERIT, inheritedValue, inherits, isAttributes, mergeAttributes } from './config/interface.ts';
 /** @internal */

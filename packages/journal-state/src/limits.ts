@@ -30,11 +30,11 @@ export const CURSORS_MAX = 16;
 export const CURSOR_NAME_SIZE_BYTES_MAX = 64;
 export const CURSOR_DETAIL_SIZE_BYTES_MAX = KiB;
 
-/** Nodes that one entry can change. */
+/** Nodes that one entry can change at every feature level. From level 6 on, it can change 100,000. */
 export const LISTED_NODES_MAX = 20_000;
 /**
  * Nodes times changed items, for an entry that changes several nodes. It protects the memory, because each node stores
- * its items. It also limits the time for which a member does nothing else.
+ * its items. It also limits the time for which a member does nothing else. From feature level 6 on, the limit is 500,000.
  */
 export const LISTED_ITEMS_MAX = 200_000;
 
@@ -52,13 +52,36 @@ export const DELTA_ITEMS_MAX = 100_000;
  */
 export const ENTRY_SIZE_BYTES_MAX = 3.5 * MiB;
 
-/** The content of a file. */
+/** The content of a file at every feature level, and the output of a template without Liquid. From level 6 on, a file can have 8 MiB. */
 export const FILE_CONTENT_SIZE_BYTES_MAX = MiB;
 /** The contents of all files, as the journal stores them. In base64, they need a third more than the files. */
 export const FILE_CONTENTS_SIZE_BYTES_MAX = 256 * MiB;
 
 /** The decoded data of an overlay. */
 export const OVERLAY_SIZE_BYTES_MAX = 10 * MiB;
+
+/** The limits that depend on the feature level. @internal */
+export interface SizeLimits {
+  /** See `LISTED_NODES_MAX`. */
+  readonly listedNodes: number;
+  /** See `LISTED_ITEMS_MAX`. */
+  readonly listedItems: number;
+  /** The canonical JSON of an entry with a change of several scopes. Other entries have `ENTRY_SIZE_BYTES_MAX`. */
+  readonly changeBytes: number;
+  /** The content of a file. */
+  readonly contentBytes: number;
+}
+
+/** The largest command that the members send to each other. @internal */
+export const COMMAND_SIZE_BYTES_MAX = 16 * MiB;
+
+/** The limits from feature level 6 on. @internal */
+export const SIZE_LIMITS: SizeLimits = {
+  listedNodes: 100_000,
+  listedItems: 500_000,
+  changeBytes: 15 * MiB,
+  contentBytes: 8 * MiB,
+};
 
 /** A quota is reported as nearly used up when this part of it is used. */
 export const QUOTA_ALARM_SHARE = 0.8;
@@ -103,3 +126,5 @@ export const UINT32_MAX = 0xffff_ffff;
 
 assert(VALUE_SIZE_BYTES_MAX < ENTRY_SIZE_BYTES_MAX, 'one value fits in an entry');
 assert(ENTRY_SIZE_BYTES_MAX < 4 * MiB, 'an entry fits in a gRPC message');
+assert(SIZE_LIMITS.changeBytes < COMMAND_SIZE_BYTES_MAX, 'a change fits in a command');
+assert(SIZE_LIMITS.contentBytes * 1.5 < SIZE_LIMITS.changeBytes, 'a content in base64 fits in a command');

@@ -43,7 +43,7 @@ export type EntryType =
 export type Scope = 'Global' | { readonly VCluster: VClusterId } | { readonly Node: ComputeNodeId };
 
 /**
- * Several nodes that one entry changes: all of them, or none. There are 2 to `LISTED_NODES_MAX` names, sorted by their
+ * Several nodes that one entry changes: all of them, or none. There are 2 to 100,000 names, sorted by their
  * code units and without repeats.
  */
 export interface NodeList {

@@ -98,10 +98,10 @@ describe('the content of a file', () => {
     expect(refusal(fixture, secret)).toBe('accepted');
   });
 
-  it('has at most 1 MiB of any bytes', () => {
+  it('has at most 8 MiB of any bytes', () => {
     const fixture = fixtureOf();
     const largest = new Uint8Array(FILE_CONTENT_SIZE_BYTES_MAX).map((_, at) => at % 251);
-    expect(refusal(fixture, store(new Uint8Array(FILE_CONTENT_SIZE_BYTES_MAX + 1)))).toBe('tooLarge');
+    expect(refusal(fixture, store(new Uint8Array(8 * 2 ** 20 + 1)))).toBe('tooLarge');
     expect(refusal(fixture, store(largest))).toBe('accepted');
     expect(fixture.journal.fileContent(hashOf(largest))).toEqual(largest);
     expect(refusal(fixture, { ...store(''), data: 'a b=' } as JournalCommand)).toBe('malformed');

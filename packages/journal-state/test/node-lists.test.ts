@@ -2,8 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   JournalState,
-  LISTED_ITEMS_MAX,
-  LISTED_NODES_MAX,
+  SIZE_LIMITS,
   TTL_SECONDS_MIN,
   decodeCommand,
   encodeCommand,
@@ -189,11 +188,11 @@ describe('an entry changes none of its nodes if it contains', () => {
 
   it('more items than the limit, also through a rollback', () => {
     const fixture = new JournalFixture({ sha256: nativeSha256 });
-    const many = names(LISTED_ITEMS_MAX / 100 + 1);
+    const many = names(SIZE_LIMITS.listedItems / 100 + 1);
     const items = Object.fromEntries(names(100).map((key) => [key, '1']));
     const scope = scopeOfNodes(many);
     const refused =
-      /^quotaExceeded: entry.scope: the change has 200100 items on 2001 nodes, at most 200000 are allowed/;
+      /^quotaExceeded: entry.scope: the change has 500100 items on 5001 nodes, at most 500000 are allowed/;
     expect(reasonOf(fixture.try(append(aCommit(scope, { kernel: items }))).result)).toMatch(refused);
     fixture.append(aCommit('Global'));
     fixture.append(aCommit('Global', { kernel: items }));
@@ -211,7 +210,7 @@ describe('the names', () => {
     [['n1', 'n1'], 'scope.Nodes[1]: must be sorted and without repeats, not "n1"'],
     [['', 'n1'], 'scope.Nodes[0]: must be a non-empty string, not ""'],
     ['n1', 'scope.Nodes: must be an array of nodes, not "n1"'],
-    [names(LISTED_NODES_MAX + 1), `scope.Nodes: is larger than ${String(LISTED_NODES_MAX)} nodes`],
+    [names(100_001), 'scope.Nodes: is larger than 100000 nodes'],
   ])('%j are refused', (given, reason) => {
     expect(() => parseNewEntry({ ...aCommit('Global'), scope: { Nodes: given } })).toThrow(reason);
   });

@@ -166,10 +166,10 @@ it('that are secret look like missing ones', async () => {
   });
 });
 
-it('can have 1 MiB', async () => {
-  expect(await store('a'.repeat(1024 * 1024), ops)).toHaveProperty('hash');
-  expect(await store('a'.repeat(1024 * 1024 + 1), ops)).toMatchObject({
+it('can have 8 MiB', async () => {
+  expect(await store('a'.repeat(8 * 1024 * 1024), ops)).toHaveProperty('hash');
+  expect(await store('a'.repeat(8 * 1024 * 1024 + 1), ops)).toMatchObject({
     code: status.INVALID_ARGUMENT,
-    details: 'content: has 1048577 bytes, but a file can have only 1048576',
+    details: 'content: has 8388609 bytes, but a file can have only 8388608',
   });
 });

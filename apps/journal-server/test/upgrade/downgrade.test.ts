@@ -70,17 +70,23 @@ test('the level waits for the last member, and then the release is refused with 
     );
   }
   const inGroup = ['set', 'kernel', 'a', '2', '--group', 'gpu', '--create'];
-  expect((await mixed.run(present, inGroup, first)).stderr).toContain(
-    `needs feature level 5 to commit a change of several scopes, or of a group, but has level ${String(release.level)}: upgrade member ${String(last)}`,
+  const large = ['node', 'assign', 'm[00001-20001]', 'many', '--create'];
+  expect((await mixed.run(present, large, first)).stderr).toContain(
+    `needs feature level 6 to change more than 20000 nodes at once, but has level ${String(release.level)}: upgrade member ${String(last)}`,
   );
-  // Below this level a site takes several entries. None is committed if a later one would be refused.
-  const site = join(mixed.cluster.node(first).place.dataDir, '..', 'link.toml');
-  writeFileSync(site, 'vclusters.c.kernel."vm.a" = 5\nnodes.n3.files."/etc/l".link = "/x"\n');
-  expect(await mixed.run(present, ['apply', site, '--create'], first)).toMatchObject({
-    code: 4,
-    stdout: expect.not.stringContaining('committed') as string,
-    stderr: expect.stringContaining('needs feature level 5') as string,
-  });
+  if (release.level < 5) {
+    expect((await mixed.run(present, inGroup, first)).stderr).toContain(
+      `needs feature level 5 to commit a change of several scopes, or of a group, but has level ${String(release.level)}: upgrade member ${String(last)}`,
+    );
+    // Below this level a site takes several entries. None is committed if a later one would be refused.
+    const site = join(mixed.cluster.node(first).place.dataDir, '..', 'link.toml');
+    writeFileSync(site, 'vclusters.c.kernel."vm.a" = 5\nnodes.n3.files."/etc/l".link = "/x"\n');
+    expect(await mixed.run(present, ['apply', site, '--create'], first)).toMatchObject({
+      code: 4,
+      stdout: expect.not.stringContaining('committed') as string,
+      stderr: expect.stringContaining('needs feature level 5') as string,
+    });
+  }
   expect(await mixed.done(present, ['status'])).toContain(
     `feature level  ${String(release.level)}; waits for member ${String(last)}\n`,
   );
@@ -90,6 +96,7 @@ test('the level waits for the last member, and then the release is refused with 
   await expect.poll(async () => (await mixed.status()).feature_level, PATIENCE).toBe(present.level);
   await mixed.done(present, several);
   await mixed.done(present, inGroup);
+  await mixed.done(present, large);
   // The command line of the release can still list and verify such an entry.
   if (release.level > 0) for (const command of ['log', 'verify']) await mixed.done(release, [command]);
   await mixed.expectEqualDigests();

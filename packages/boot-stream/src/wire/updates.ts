@@ -63,11 +63,16 @@ function effectOf({ scope, sequence }: ConfigEntry, view: JournalView): StateDel
   return Buffer.byteLength(JSON.stringify(delta)) > ENTRY_SIZE_BYTES_MAX ? null : delta;
 }
 
-/** Returns the update for an entry whose delta is its effect already. */
+/** Returns the update for an entry whose delta is its effect already. It omits a delta or a change that exceeds the size of a message. */
 export function effectFrame(entry: ConfigEntry): Buffer {
+  const { change, ...rest } = entry;
   const delta = entry.state_delta && withMountTexts(entry.state_delta);
-  const fits = Buffer.byteLength(JSON.stringify(delta)) <= ENTRY_SIZE_BYTES_MAX;
-  return frameOf(entry, updateKind(entry), { ...entry, state_delta: fits ? delta : null });
+  const fits = Buffer.byteLength(JSON.stringify(change ?? delta)) <= ENTRY_SIZE_BYTES_MAX;
+  return frameOf(
+    entry,
+    updateKind(entry),
+    fits ? { ...entry, state_delta: delta } : { ...rest, state_delta: null },
+  );
 }
 
 /** Returns a ConfigUpdate with its gRPC prefix, in one piece. */

@@ -24,3 +24,4 @@ export { MEMBER_SERVER_NAME, memberUri, nodeUri } from '../tls/certificates.ts';
 export { peerTransportTls } from '../tls/peer-tls.ts';
 export { IssuerKeys } from '../tokens/issuer-keys.ts';
 export { TokenVerifier, type TokenVerifierOptions } from '../tokens/tokens.ts';
+export { changeIn } from '../targets.ts';

@@ -37,7 +37,14 @@ export async function planImport(
   for (const vcluster of created) await checkReadable(journal, vcluster);
   const attempt = async (withGroups: boolean): Promise<ImportPlan> => {
     const [files, omitted] = [new NewFiles(), new Omissions()];
-    const site = siteOf(wanted, present, { name, files, omitted, withGroups, force: flags.force === true });
+    const site = siteOf(wanted, present, {
+      name,
+      files,
+      omitted,
+      level,
+      withGroups,
+      force: flags.force === true,
+    });
     const plan = planSite(site, present, { prune: false, hasSites: hasSites(level) });
     const rehearsal = await rehearseOn(journal, present, plan, files);
     checkRehearsal(rehearsal, flags);

@@ -4,8 +4,9 @@ import type { Identity } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import type { MissingFile } from '@pact-journal/site-config/internal/files';
 
-/** A site can have a variable per node. Each content can be up to 1 MiB. */
+/** A site can have a variable per node. Larger contents are stored one by one, because a connection has limited memory. */
 const STORED_TOGETHER = 16;
+const SMALL_BYTES_MAX = 2 ** 20;
 
 export function addSecretOption(command: Command): Command {
   const effect = 'only administrators and nodes with the file can read them';
@@ -18,12 +19,10 @@ export async function storeContents(
   contents: readonly MissingFile[],
   author: Identity,
 ): Promise<void> {
-  for (let first = 0; first < contents.length; first += STORED_TOGETHER)
-    await Promise.all(
-      contents
-        .slice(first, first + STORED_TOGETHER)
-        .map(({ content, path, secret = false, notSecret = false }) =>
-          journal.storeContent(content, author, { path, secret, notSecret }),
-        ),
-    );
+  const store = ({ content, path, secret = false, notSecret = false }: MissingFile): Promise<string> =>
+    journal.storeContent(content, author, { path, secret, notSecret });
+  for (const file of contents) if (file.content.length > SMALL_BYTES_MAX) await store(file);
+  const small = contents.filter(({ content }) => content.length <= SMALL_BYTES_MAX);
+  for (let first = 0; first < small.length; first += STORED_TOGETHER)
+    await Promise.all(small.slice(first, first + STORED_TOGETHER).map(store));
 }

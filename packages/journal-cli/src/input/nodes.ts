@@ -1,10 +1,5 @@
 /** Selects the scope of a command, and the nodes behind `@NAME`, `file:PATH` and `--all`. */
-import {
-  LISTED_NODES_MAX,
-  scopeOfNodes,
-  type ComputeNodeId,
-  type EntryScope,
-} from '@pact-journal/journal-state';
+import { scopeOfNodes, SIZE_LIMITS, type ComputeNodeId, type EntryScope } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
 import {
   groupsIn,
@@ -50,8 +45,8 @@ export async function scopeOfNames(
   names: readonly string[],
 ): Promise<EntryScope> {
   const nodes = await expandNodes(context, journal, names);
-  if (nodes.length <= LISTED_NODES_MAX) return scopeOfNodes(nodes);
-  const limit = `one entry can change ${formatCount(LISTED_NODES_MAX)} nodes, not ${formatCount(nodes.length)}`;
+  if (nodes.length <= SIZE_LIMITS.listedNodes) return scopeOfNodes(nodes);
+  const limit = `one entry can change ${formatCount(SIZE_LIMITS.listedNodes)} nodes, not ${formatCount(nodes.length)}`;
   throw new CliError('usage', `${limit}: use several commands, or --vcluster`);
 }
 

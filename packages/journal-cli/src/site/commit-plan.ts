@@ -43,7 +43,7 @@ export function stepsOf(
   level: number,
   isInEmergency = false,
 ): readonly Step[] {
-  return changesOf(plan).flatMap((change) => {
+  return changesOf(plan, level).flatMap((change) => {
     const [only, ...others] = change.values;
     const isOrdinary =
       !isInEmergency &&

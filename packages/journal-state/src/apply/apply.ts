@@ -65,6 +65,7 @@ import {
 } from './rules.ts';
 import { refuseSiteFields } from '../parse/file-spec.ts';
 import { addedInVersion5 } from './site-features.ts';
+import { refuseLongLists } from './sizes.ts';
 import { withStoredSpellings } from './spelling.ts';
 
 /** Reasons are stored with their request IDs, so they must be short. */
@@ -122,6 +123,7 @@ export function applyEncoded(tables: Tables, bytes: Uint8Array): ApplyOutcome {
 function commandOf(json: unknown, rules: number): JournalCommand {
   if (rules < RULES_FOR_SITES) refuseSiteFields(json);
   const command = parseCommand(json);
+  if (rules < RULES_FOR_LARGE_SITES) refuseLongLists(command);
   if (rules < RULES_FOR_SEVERAL_NODES && isForSeveralNodes(command))
     refuse('rules', `at least ${String(RULES_FOR_SEVERAL_NODES)} for a change of several nodes`, rules);
   const other = addedInVersion3(command);

@@ -1,15 +1,8 @@
 /** Changes of several scopes in one entry (`CommitChange`). Everything is checked before anything changes. */
 import { canonicalJson } from '../canonical.ts';
-import { partsOf } from '../config/change-parts.ts';
+import { keysOf, partsWithFiles } from '../config/change-parts.ts';
 import { JournalStateError } from '../errors.ts';
-import {
-  GROUP_SCOPES_MAX,
-  GROUPS_MAX,
-  LISTED_ITEMS_MAX,
-  LISTED_NODES_MAX,
-  VCLUSTERS_MAX,
-} from '../limits.ts';
-import { deltaSize } from '../parse/delta.ts';
+import { GROUP_SCOPES_MAX, GROUPS_MAX, VCLUSTERS_MAX } from '../limits.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
 import { inverseOf, wantsApproval } from '../query/changes.ts';
@@ -20,6 +13,7 @@ import type { Appended } from './append.ts';
 import { checkApprovedMove, checkAssignment, checkLasting } from './assignment.ts';
 import { checkSecretFiles } from './content.ts';
 import { checkHistory, checkItems, checkNames, checkPending } from './quota.ts';
+import { itemsOf, sizeLimits } from './sizes.ts';
 
 export type CommitChange = Extract<JournalCommand, { readonly type: 'CommitChange' }>;
 
@@ -49,7 +43,7 @@ export function checkCommitChange(tables: Tables, { author, change }: CommitChan
   checkChange(tables, author, change);
   // An entry that is undone had no other contents than the scope had before.
   if (change.undoes === undefined)
-    for (const { delta } of partsOf(change))
+    for (const { delta } of partsWithFiles(change))
       checkSecretFiles(tables, { author, entry_type: 'Commit', state_delta: delta });
   const isWaiting = wantsApproval(tables, change);
   if (isWaiting) checkPending(tables, author);
@@ -60,7 +54,7 @@ export function checkCommitChange(tables: Tables, { author, change }: CommitChan
 export function checkChange(tables: Tables, author: Identity, change: Change, asked?: EntrySeq): void {
   checkHistory(tables, author);
   checkSize(tables, change);
-  for (const { scope, delta } of partsOf(change)) checkItems(tables, scope, delta);
+  for (const { scope, delta } of keysOf(change)) checkItems(tables, scope, delta);
   for (const move of change.moves)
     for (const id of move.nodes) {
       const now = tables.nodes.assignment(id);
@@ -92,17 +86,13 @@ export function checkChange(tables: Tables, author: Identity, change: Change, as
 }
 
 function checkSize(tables: Tables, { groups, moves, values }: Change): void {
-  const items = values.reduce(
-    (sum, { scope, state_delta }) =>
-      sum + Math.max(1, nodesIn(scope).length) * Math.max(1, deltaSize(state_delta)),
-    0,
-  );
-  checkAtMost(items, LISTED_ITEMS_MAX, 'items in one change');
+  const { listedItems, listedNodes } = sizeLimits(tables.rules);
+  checkAtMost(itemsOf({ values }), listedItems, 'items in one change');
   const listed = [...moves, ...groups].flatMap(({ nodes }) => nodes ?? []);
-  checkAtMost(listed.length, LISTED_ITEMS_MAX, 'moved and grouped nodes in one change');
+  checkAtMost(listed.length, listedItems, 'moved and grouped nodes in one change');
   const names = [...new Set([...listed, ...values.flatMap(({ scope }) => nodesIn(scope))])];
   // A member does nothing else while it applies the change. More nodes could cause an election.
-  checkAtMost(names.length, LISTED_NODES_MAX, 'nodes in one change');
+  checkAtMost(names.length, listedNodes, 'nodes in one change');
   checkNames(tables, names);
 
   const scopes = values.flatMap(({ scope }) => (scope === 'Global' ? [] : [scope]));

@@ -2,7 +2,7 @@
 import { base64DecodedLength, decodeBase64 } from '../base64.ts';
 import { formatHash } from '../canonical.ts';
 import { JournalStateError } from '../errors.ts';
-import { FILE_CONTENTS_SIZE_BYTES_MAX, FILE_CONTENT_SIZE_BYTES_MAX } from '../limits.ts';
+import { FILE_CONTENTS_SIZE_BYTES_MAX } from '../limits.ts';
 import { refuse, refuseSize } from '../parse/fields.ts';
 import type { ContentRecord } from '../tables/contents.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -10,6 +10,7 @@ import { PLATFORM_ADMIN } from '../policy/actions.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import type { Identity, JournalCommand, NewConfigEntry } from '../types.ts';
 import { checkHistory } from './quota.ts';
+import { sizeLimits } from './sizes.ts';
 
 type StoreContent = Extract<JournalCommand, { readonly type: 'StoreContent' }>;
 
@@ -47,8 +48,8 @@ export function checkContent(
   tables: Tables,
   { author, data, secret }: StoreContent,
 ): ContentRecord | undefined {
-  if (base64DecodedLength(data) > FILE_CONTENT_SIZE_BYTES_MAX)
-    refuseSize('data', `${String(FILE_CONTENT_SIZE_BYTES_MAX)} bytes`);
+  const { contentBytes } = sizeLimits(tables.rules);
+  if (base64DecodedLength(data) > contentBytes) refuseSize('data', `${String(contentBytes)} bytes`);
   const bytes = decodeBase64(data);
   if (bytes === undefined) return refuse('data', 'base64 with padding and without white space', data);
   const hash = formatHash(tables.sha256(bytes));

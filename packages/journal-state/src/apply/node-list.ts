@@ -1,12 +1,12 @@
 /** Rules for commands that change several nodes at once. */
 import { JournalStateError } from '../errors.ts';
-import { LISTED_ITEMS_MAX } from '../limits.ts';
 import { deltaSize, restoredKeys } from '../parse/delta.ts';
 import { refuse } from '../parse/fields.ts';
 import { isNodeList, scopesIn } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { DeltaItem, EntryType, JournalCommand, NewConfigEntry, StateDelta } from '../types.ts';
+import { sizeLimits } from './sizes.ts';
 
 /** The entry types that can have a list of nodes. The others report or begin something for one scope. */
 const LISTED_TYPES: readonly EntryType[] = ['Commit', 'Rollback', 'BootConfig', 'PendingApproval'];
@@ -70,10 +70,11 @@ export function checkNodeList(tables: Tables, entry: NewConfigEntry): void {
   const items = isRollback
     ? tables.fold.rollbackSize(scopesIn(scope), parent, state_delta)
     : scope.Nodes.length * (state_delta === null ? 0 : deltaSize(state_delta));
-  if (items <= LISTED_ITEMS_MAX) return;
+  const { listedItems } = sizeLimits(tables.rules);
+  if (items <= listedItems) return;
   const what = `the change has ${String(items)} items on ${String(scope.Nodes.length)} nodes`;
   throw new JournalStateError(
     'quotaExceeded',
-    `entry.scope: ${what}, at most ${String(LISTED_ITEMS_MAX)} are allowed; change fewer nodes at once, or their vcluster`,
+    `entry.scope: ${what}, at most ${String(listedItems)} are allowed; change fewer nodes at once, or their vcluster`,
   );
 }

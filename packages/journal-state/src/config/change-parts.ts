@@ -2,7 +2,7 @@
 import { LISTED_NODES_MAX } from '../limits.ts';
 import { formatScope, nodesIn, scopeOfNodes } from '../parse/scope.ts';
 import { DELTA_KINDS } from '../types.ts';
-import type { Change, ConfigEntry, DeltaItem, Scope, ScopeChange, StateDelta } from '../types.ts';
+import type { Change, ConfigEntry, DeltaItem, DeltaKind, Scope, ScopeChange, StateDelta } from '../types.ts';
 import { scopeKey, type LayerScope } from './layer.ts';
 
 /** The new values of one scope. */
@@ -29,6 +29,14 @@ export function* partsOf({ values }: Pick<Change, 'values'>): Generator<ChangePa
     }
   }
 }
+
+/** Like `partsOf`, but all nodes of a list have the values of the first one. This is faster if only scopes and keys matter. */
+export const keysOf = ({ values }: Pick<Change, 'values'>): Iterable<ChangePart> =>
+  partsOf({ values: values.map(({ scope, state_delta }) => ({ scope, state_delta })) });
+
+/** Returns the parts that contain files. */
+export const partsWithFiles = ({ values }: Pick<Change, 'values'>): Iterable<ChangePart> =>
+  partsOf({ values: values.filter(({ state_delta }) => state_delta.files.length > 0) });
 
 const indexes = new WeakMap<Change, ReadonlyMap<string, StateDelta>>();
 
@@ -68,28 +76,26 @@ interface NodePart {
   readonly delta: StateDelta;
 }
 
-/** The opposite of `partsOf`. Nodes share a list if their items differ only in the values. */
+/**
+ * The opposite of `partsOf`. Nodes share a list if their items differ only in the values. The length of the lists is a part of the rules,
+ * because `apply` compares an undoing change with this result.
+ */
 export function packParts(parts: Iterable<ChangePart>): readonly ScopeChange[] {
   const packed: ScopeChange[] = [];
   const alike = new Map<string, NodePart[]>();
+  let nodes: NodePart[] = [];
   for (const { scope, delta } of parts) {
     if (scope === 'Global' || !('Node' in scope)) {
       packed.push({ scope, state_delta: delta });
       continue;
     }
-    const shape = JSON.stringify(
-      DELTA_KINDS.map((kind) =>
-        delta[kind].map(({ action, key, spec, value }) => [
-          action,
-          key,
-          spec,
-          kind === 'mounts' ? value : value === null,
-        ]),
-      ),
-    );
-    const nodes = alike.get(shape) ?? [];
+    // Consecutive nodes are usually alike, and the text of a shape takes long.
+    if (nodes[0] === undefined || !isAlike(nodes[0].delta, delta)) {
+      const shape = shapeOf(delta);
+      nodes = alike.get(shape) ?? [];
+      alike.set(shape, nodes);
+    }
     nodes.push({ node: scope.Node, delta });
-    alike.set(shape, nodes);
   }
   for (const nodes of alike.values()) {
     nodes.sort((a, b) => (a.node < b.node ? -1 : 1));
@@ -98,6 +104,33 @@ export function packParts(parts: Iterable<ChangePart>): readonly ScopeChange[] {
   }
   return packed;
 }
+
+/** Returns what the nodes of one list must have in common about the value of an item. */
+const sharedValue = (kind: DeltaKind, { value }: DeltaItem): string | boolean | null =>
+  kind === 'mounts' ? value : value === null;
+
+const shapeOf = (delta: StateDelta): string =>
+  JSON.stringify(
+    DELTA_KINDS.map((kind) =>
+      delta[kind].map((item) => [item.action, item.key, item.spec, sharedValue(kind, item)]),
+    ),
+  );
+
+/** Returns true only for deltas with the same shape, but not for all of them. */
+const isAlike = (a: StateDelta, b: StateDelta): boolean =>
+  DELTA_KINDS.every(
+    (kind) =>
+      a[kind].length === b[kind].length &&
+      a[kind].every((item, at) => {
+        const other = b[kind][at];
+        return (
+          item.action === other?.action &&
+          item.key === other.key &&
+          item.spec === other.spec &&
+          sharedValue(kind, item) === sharedValue(kind, other)
+        );
+      }),
+  );
 
 function packNodes(nodes: readonly NodePart[]): readonly ScopeChange[] {
   return nodes.slice(0, 1).map(({ delta: state_delta }) => {

@@ -58,7 +58,11 @@ export class EntryLog {
   readonly #cache: (ConfigEntry | undefined)[] = new Array<ConfigEntry | undefined>(CACHE_SLOTS);
   readonly #largeCache: (ConfigEntry | undefined)[] = [];
 
-  constructor(sha256: Sha256, allocate?: Allocate) {
+  readonly #changeBytesMax: () => number;
+
+  /** `changeBytesMax`: returns the present limit for an entry with a `change`. */
+  constructor(sha256: Sha256, allocate?: Allocate, changeBytesMax = (): number => ENTRY_SIZE_BYTES_MAX) {
+    this.#changeBytesMax = changeBytesMax;
     this.#chain = new ChainedLog(sha256, allocate);
   }
 
@@ -88,8 +92,9 @@ export class EntryLog {
     const json = JSON.stringify(unhashed);
     const split = json.indexOf(`,"${fieldAfterHash(unhashed)}":`);
     const size = this.#chain.prepare(json, split);
-    if (size > ENTRY_SIZE_BYTES_MAX) {
-      const limit = String(ENTRY_SIZE_BYTES_MAX);
+    const sizeMax = extras?.change === undefined ? ENTRY_SIZE_BYTES_MAX : this.#changeBytesMax();
+    if (size > sizeMax) {
+      const limit = String(sizeMax);
       throw new JournalStateError(
         'tooLarge',
         `entry: has ${String(size)} bytes, may have ${limit}; split the change`,

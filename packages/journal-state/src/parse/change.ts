@@ -1,6 +1,6 @@
 /** Parses a change of several scopes. */
 import { scopeKey } from '../config/layer.ts';
-import { partsOf } from '../config/change-parts.ts';
+import { keysOf } from '../config/change-parts.ts';
 import { UINT32_MAX, VALUE_SIZE_BYTES_MAX } from '../limits.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ComputeNodeId, NodeGroup, NodesMove, ScopeChange } from '../types.ts';
@@ -90,8 +90,12 @@ const change = objectOf<Change>({
   values: listOf(parseScopeChange),
 });
 
+/** The results of `parseChange`. A member checks each command several times, and a large change takes long to parse. */
+const normalForms = new WeakSet<object>();
+
 /** Returns the normal form. A missing list is empty. @throws JournalStateError `malformed` or `tooLarge`, with the field */
 export function parseChange(json: unknown, path = 'change'): Change {
+  if (isRecord(json) && normalForms.has(json)) return json as unknown as Change;
   const parsed = change(json, path);
   const { groups, moves, values } = parsed;
   if (groups.length + moves.length + values.length === 0)
@@ -105,9 +109,10 @@ export function parseChange(json: unknown, path = 'change'): Change {
     `${path}.moves`,
   );
   checkOnce(
-    Array.from(partsOf(parsed), ({ scope }) => scopeKey(scope)),
+    Array.from(keysOf(parsed), ({ scope }) => scopeKey(scope)),
     `${path}.values`,
   );
+  normalForms.add(parsed);
   return parsed;
 }
 

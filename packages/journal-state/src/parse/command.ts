@@ -8,6 +8,7 @@ import {
   RULES_NEWEST,
   RULES_WITH_LEVELS,
 } from '../apply/rules.ts';
+import { exceedsSmallLimits } from '../apply/sizes.ts';
 import { addedInVersion5 } from '../apply/site-features.ts';
 import { JournalStateError } from '../errors.ts';
 import {
@@ -283,6 +284,7 @@ export function parseEnvelope(json: unknown): CommandEnvelope {
 /** Returns the version of the rules for a new command that contains none. */
 export function rulesFor(command: JournalCommand): number {
   if (command.type === 'EnrollNode' && command.proof !== undefined) return RULES_FOR_LARGE_SITES;
+  if (exceedsSmallLimits(command) !== undefined) return RULES_FOR_LARGE_SITES;
   if (addedInVersion5(command) !== undefined) return RULES_FOR_SITES;
   if (command.type === 'RaiseFeatureLevel') return RULES_WITH_LEVELS;
   return isForSeveralNodes(command) || addedInVersion3(command) !== undefined

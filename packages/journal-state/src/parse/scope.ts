@@ -1,5 +1,5 @@
 import { assert } from '../errors.ts';
-import { LISTED_NODES_MAX } from '../limits.ts';
+import { SIZE_LIMITS } from '../limits.ts';
 import type { ComputeNodeId, EntryScope, GroupScope, NodeList, Scope } from '../types.ts';
 import { id, isRecord, refuse, refuseSize } from './fields.ts';
 import { foldNames } from './fold-names.ts';
@@ -27,7 +27,8 @@ export function parseEntryScope(json: unknown, path = 'scope'): EntryScope {
 export function parseNodes(json: unknown, path: string): readonly ComputeNodeId[] {
   if (!Array.isArray(json)) return refuse(path, 'an array of nodes', json);
   if (json.length < 2) return refuse(path, 'at least 2 nodes', json.length);
-  if (json.length > LISTED_NODES_MAX) return refuseSize(path, `${String(LISTED_NODES_MAX)} nodes`);
+  if (json.length > SIZE_LIMITS.listedNodes)
+    return refuseSize(path, `${String(SIZE_LIMITS.listedNodes)} nodes`);
   let before = '';
   return json.map((name: unknown, at) => {
     const node = id(name, `${path}[${String(at)}]`);

@@ -1,6 +1,6 @@
 /** Queries about changes of several scopes, and about the values of groups. */
 import { twoPersonVCluster } from '../apply/approval.ts';
-import { packParts, partsOf, type ChangePart } from '../config/change-parts.ts';
+import { keysOf, packParts, type ChangePart } from '../config/change-parts.ts';
 import type { ConfigKey } from '../config/cell.ts';
 import { mapKinds } from '../config/effective.ts';
 import { inherits } from '../config/interface.ts';
@@ -64,6 +64,15 @@ export function wantsApproval(tables: Tables, change: Change): boolean {
 
 /** Returns the change that restores all keys, nodes and groups that an entry has changed. @throws JournalStateError `parentUnknown` */
 export function inverseOf(tables: Tables, undoes: EntrySeq): Change {
+  const steps = inverseSteps(tables, undoes);
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+/** Like `inverseOf`, with a step per scope. Later entries do not change the earlier values that the steps read. */
+function* inverseSteps(tables: Tables, undoes: EntrySeq): Generator<void, Change, undefined> {
   const change = undoes < tables.entries.length ? changeOf(tables.entries.get(undoes)) : undefined;
   if (change === undefined)
     throw new JournalStateError(
@@ -72,17 +81,21 @@ export function inverseOf(tables: Tables, undoes: EntrySeq): Change {
     );
   const before = undoes - 1;
   const reader = new VersionReader(tables.entries);
-  const parts = Array.from(partsOf(change), ({ scope, delta }): ChangePart => {
+  const parts: ChangePart[] = [];
+  for (const { scope, delta } of keysOf(change)) {
     const layer = tables.scopes.find(scope);
     const restored = mapKinds((kind) =>
-      delta[kind].map(({ key }) => {
-        const of = tables.scopes.keys.find(kind, key);
-        const cell = of && layer?.cell(of);
-        return itemDeclaring(key, cell && reader.read(cell, cell.versionAt(before)));
-      }),
+      delta[kind].length === 0
+        ? delta[kind]
+        : delta[kind].map(({ key }) => {
+            const of = tables.scopes.keys.find(kind, key);
+            const cell = of && layer?.cell(of);
+            return itemDeclaring(key, cell && reader.read(cell, cell.versionAt(before)));
+          }),
     );
-    return { scope, delta: restored };
-  });
+    parts.push({ scope, delta: restored });
+    yield;
+  }
   const groups = tables.groups.setBy(undoes).map((name) => {
     const { nodes, order } = tables.groups.at(name, before);
     return { name, nodes: nodes.length === 0 ? null : nodes, order };
@@ -134,6 +147,11 @@ export class ChangeQueries {
     return new InventoryQueries(this.#tables);
   }
 
+  /** True if an entry names several nodes, or there has been a group. */
+  get hasNodeLists(): boolean {
+    return this.#tables.entries.hasNodeLists || this.#tables.groups.hasChanged;
+  }
+
   /** See `reachOf`. */
   reach(change: Change): readonly Scope[] {
     return reachOf(this.#tables, change);
@@ -146,6 +164,10 @@ export class ChangeQueries {
   /** See `inverseOf`. */
   inverse(sequence: EntrySeq): Change {
     return inverseOf(this.#tables, sequence);
+  }
+
+  inverseSteps(sequence: EntrySeq): Generator<void, Change, undefined> {
+    return inverseSteps(this.#tables, sequence);
   }
 
   /** Returns the entries with a `change`, starting at a sequence. */

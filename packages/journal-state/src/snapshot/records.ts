@@ -1,7 +1,7 @@
 /** Parses the records of a snapshot. Entries and operations are not included, because their hashes prove them. */
 import { HASH_TEXT_LENGTH } from '../canonical.ts';
 import {
-  FILE_CONTENT_SIZE_BYTES_MAX,
+  SIZE_LIMITS,
   IDENTITY_SIZE_BYTES_MAX,
   REQUEST_ID_LENGTH_MAX,
   TEXT_SIZE_BYTES_MAX,
@@ -126,7 +126,7 @@ export function parseContent(json: JsonRecord): ContentRecord {
   const { author, data, hash, secret, timestamp: time } = record(json, 'content', CONTENT_FIELDS);
   return {
     author: text(author, 'content.author', IDENTITY_SIZE_BYTES_MAX),
-    ...(data === undefined ? {} : { data: text(data, 'content.data', 2 * FILE_CONTENT_SIZE_BYTES_MAX) }),
+    ...(data === undefined ? {} : { data: text(data, 'content.data', 2 * SIZE_LIMITS.contentBytes) }),
     hash: text(hash, 'content.hash', HASH_TEXT_LENGTH),
     ...(secret === true ? { secret } : {}),
     timestamp: timestamp(time, 'content.timestamp'),

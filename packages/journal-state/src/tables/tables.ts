@@ -1,8 +1,9 @@
 /** The whole state of the journal, and how an entry changes the tables that follow from it. */
 import { RULES_NEWEST, RULES_WITH_LEVELS } from '../apply/rules.ts';
+import { sizeLimits } from '../apply/sizes.ts';
 import { canonicalJson, encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
 import type { Sha256 } from '../canonical.ts';
-import { partsOf } from '../config/change-parts.ts';
+import { keysOf } from '../config/change-parts.ts';
 import { ConfigFold } from '../config/fold.ts';
 import type { FoldEntry } from '../config/fold.ts';
 import type { Layer } from '../config/layer.ts';
@@ -75,7 +76,7 @@ export class Tables {
 
   constructor(sha256: Sha256 = pureSha256, allocate?: Allocate) {
     this.sha256 = sha256;
-    this.entries = new EntryLog(sha256, allocate);
+    this.entries = new EntryLog(sha256, allocate, () => sizeLimits(this.rules).changeBytes);
     this.operations = new OperationLog(sha256);
     this.fold = new ConfigFold(this.entries, this);
   }
@@ -120,7 +121,7 @@ export class Tables {
   layersFor({ change, scope }: Pick<ConfigEntry, 'change' | 'scope'>): readonly Layer[] {
     if (change === undefined) return this.scopes.layersFor(scope);
     const scopes = [
-      ...Array.from(partsOf(change), (part) => part.scope),
+      ...Array.from(keysOf(change), (part) => part.scope),
       ...change.groups.map(({ name }) => ({ Group: name })),
       ...change.moves.flatMap(({ from, to }) =>
         [from, to].flatMap((VCluster) => (VCluster === null ? [] : [{ VCluster }])),

@@ -2,7 +2,8 @@
 import {
   formatScope,
   GROUPS_MAX,
-  LISTED_NODES_MAX,
+  sizeLimits,
+  RULES_NEWEST,
   type ComputeNodeId,
   type Declaration,
 } from '@pact-journal/journal-state';
@@ -25,6 +26,8 @@ export interface ImportOptions {
   readonly omitted: Omissions;
   /** Without groups, their settings go to the nodes. */
   readonly withGroups: boolean;
+  /** The feature level of the journal. */
+  readonly level?: number;
   /** Accepts values that no node can use. */
   readonly force: boolean;
 }
@@ -121,7 +124,7 @@ const unset = ({ kind, item: { key } }: Declaration): ImportedItem => ({
 function placedGroups(
   wanted: Wanted,
   present: Present,
-  { omitted, withGroups }: ImportOptions,
+  { level = RULES_NEWEST, omitted, withGroups }: ImportOptions,
 ): ReadonlyMap<string, PlacedGroup> {
   const vclusters = new Set(present.assignments.values());
   const groups = new Map<string, PlacedGroup>();
@@ -131,7 +134,7 @@ function placedGroups(
     const others = stored?.nodes?.filter((node) => !wanted.nodes.has(node)) ?? [];
     const isFree =
       stored !== undefined || (count < GROUPS_MAX && !vclusters.has(name) && /^[^\s,@[\]]+$/u.test(name));
-    if (withGroups && isFree && group.nodes.length + others.length <= LISTED_NODES_MAX) {
+    if (withGroups && isFree && group.nodes.length + others.length <= sizeLimits(level).listedNodes) {
       groups.set(name, { ...group, others });
       if (stored === undefined) count += 1;
     } else omitted.add(vclusters.has(name) ? SHADOWING : NO_GROUP, name);

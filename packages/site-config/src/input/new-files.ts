@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
 import { problemOfContent, syntaxOf } from '@pact-journal/boot-files/internal/translation';
-import { canonicalKey, FILE_CONTENT_SIZE_BYTES_MAX } from '@pact-journal/journal-state';
+import { canonicalKey, SIZE_LIMITS } from '@pact-journal/journal-state';
 import { secretRefusal, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { SiteConfigError } from '../errors.ts';
 import { FILE_FIELDS } from './fields/file.ts';
@@ -140,7 +140,7 @@ export class NewFiles {
   }
 
   #add(content: Uint8Array, options: FileOptions, where: string): string {
-    if (content.length > FILE_CONTENT_SIZE_BYTES_MAX) throw tooLarge(where, content.length);
+    if (content.length > SIZE_LIMITS.contentBytes) throw tooLarge(where, content.length);
     const problem = problemIn(content, options);
     if (problem !== undefined) throw new SiteConfigError('invalidInput', `${where}: ${problem}`);
     const hash = `sha256:${createHash('sha256').update(content).digest('hex')}`;
@@ -208,7 +208,7 @@ function readSource(path: string, where: string): Uint8Array {
   try {
     const info = statSync(path);
     if (!info.isFile()) throw new SiteConfigError('invalidInput', `${where}: ${path} is not a file`);
-    if (info.size > FILE_CONTENT_SIZE_BYTES_MAX) throw tooLarge(where, info.size);
+    if (info.size > SIZE_LIMITS.contentBytes) throw tooLarge(where, info.size);
     return readFileSync(path);
   } catch (error) {
     if (error instanceof SiteConfigError) throw error;
@@ -219,6 +219,6 @@ function readSource(path: string, where: string): Uint8Array {
 }
 
 function tooLarge(where: string, sizeBytes: number): SiteConfigError {
-  const limit = `a file can have only ${String(FILE_CONTENT_SIZE_BYTES_MAX)}`;
+  const limit = `a file can have only ${String(SIZE_LIMITS.contentBytes)}`;
   return new SiteConfigError('invalidInput', `${where}: has ${String(sizeBytes)} bytes, but ${limit}`);
 }

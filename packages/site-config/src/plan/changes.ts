@@ -1,24 +1,18 @@
 /** Turns a plan into changes that fit into entries. */
-import {
-  deltaSize,
-  ENTRY_SIZE_BYTES_MAX,
-  LISTED_ITEMS_MAX,
-  LISTED_NODES_MAX,
-  nodesIn,
-  packParts,
-} from '@pact-journal/journal-state';
-import type { Change } from '@pact-journal/journal-state';
+import { deltaSize, nodesIn, packParts, RULES_NEWEST, sizeLimits } from '@pact-journal/journal-state';
+import type { Change, SizeLimits } from '@pact-journal/journal-state';
 import type { Plan } from './present.ts';
 
-/** Leaves room for the author, the message and the other fields of an entry. */
-const CHANGE_SIZE_BYTES_MAX = ENTRY_SIZE_BYTES_MAX - 80 * 1024;
+/** Room for the author, the message and the other fields of an entry. */
+const OTHER_FIELDS_BYTES = 80 * 1024;
 
-/** Returns one change, or several if the plan is too large for one entry. The moves come first. */
-export function changesOf({ groups, moves, parts }: Plan): readonly Change[] {
+/** Returns one change, or several if the plan is too large for one entry at this feature level. The moves come first. */
+export function changesOf({ groups, moves, parts }: Plan, level = RULES_NEWEST): readonly Change[] {
+  const limits = sizeLimits(level);
   const pieces: readonly Change[] = [
     ...moves.map((move) => ({ groups: [], moves: [move], values: [] })),
     ...groups.map((group) => ({ groups: [group], moves: [], values: [] })),
-    ...fitting(parts).map((value) => ({ groups: [], moves: [], values: [value] })),
+    ...fitting(parts, limits).map((value) => ({ groups: [], moves: [], values: [value] })),
   ];
   const batches: { readonly pieces: Change[]; readonly nodes: Set<string>; bytes: number; items: number }[] =
     [];
@@ -33,9 +27,9 @@ export function changesOf({ groups, moves, parts }: Plan): readonly Change[] {
     const count = (known?.size ?? 0) + nodes.filter((node) => known?.has(node) !== true).length;
     if (
       batch === undefined ||
-      batch.bytes + bytes > CHANGE_SIZE_BYTES_MAX ||
-      batch.items + items > LISTED_ITEMS_MAX ||
-      count > LISTED_NODES_MAX
+      batch.bytes + bytes + OTHER_FIELDS_BYTES > limits.changeBytes ||
+      batch.items + items > limits.listedItems ||
+      count > limits.listedNodes
     )
       batches.push((batch = { pieces: [], nodes: new Set(), bytes: 0, items: 0 }));
     batch.pieces.push(piece);
@@ -51,16 +45,16 @@ export function changesOf({ groups, moves, parts }: Plan): readonly Change[] {
 }
 
 /** Packs the parts, and halves them until each list of nodes fits into a change. */
-function fitting(parts: Plan['parts']): Change['values'] {
+function fitting(parts: Plan['parts'], limits: SizeLimits): Change['values'] {
   const values = packParts(parts);
   const fits = values.every(
     (value) =>
-      sizeOf(value) <= CHANGE_SIZE_BYTES_MAX &&
-      itemsOf({ groups: [], moves: [], values: [value] }) <= LISTED_ITEMS_MAX,
+      sizeOf(value) + OTHER_FIELDS_BYTES <= limits.changeBytes &&
+      itemsOf({ groups: [], moves: [], values: [value] }) <= limits.listedItems,
   );
   if (fits || parts.length === 1) return values;
   const half = Math.ceil(parts.length / 2);
-  return [...fitting(parts.slice(0, half)), ...fitting(parts.slice(half))];
+  return [...fitting(parts.slice(0, half), limits), ...fitting(parts.slice(half), limits)];
 }
 
 const sizeOf = (json: object): number => Buffer.byteLength(JSON.stringify(json));

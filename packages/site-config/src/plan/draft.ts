@@ -1,5 +1,11 @@
 /** A journal in memory with the relevant part of a real one, to try a plan with the real rules. */
-import { appendChecked, JournalState, PLATFORM_ADMIN, formatScope } from '@pact-journal/journal-state';
+import {
+  appendChecked,
+  JournalState,
+  PLATFORM_ADMIN,
+  RULES_NEWEST,
+  formatScope,
+} from '@pact-journal/journal-state';
 import type { ChangePart, DeltaItem, NewConfigEntry, StateDelta } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { SiteConfigError } from '../errors.ts';
@@ -46,6 +52,7 @@ export class Draft extends JournalState {
     for (const change of changesOf(plan)) {
       const { result } = this.apply({
         time: TIME,
+        rules: RULES_NEWEST,
         command: { type: 'CommitChange', author: AUTHOR, change },
       });
       if (result.type === 'ValidationError') throw refusal(result.reason);

@@ -6,7 +6,9 @@ import {
   addedInVersion5,
   authorOf,
   DELTA_KINDS,
+  exceedsSmallLimits,
   isForSeveralNodes,
+  RULES_FOR_LARGE_SITES,
   RULES_FOR_SITES,
   RULES_NEWEST,
   type CommandEnvelope,
@@ -57,6 +59,8 @@ export function checkSiteLevel(
   level: number,
   members: () => readonly MemberLevel[],
 ): void {
+  if (level < RULES_FOR_LARGE_SITES)
+    requireLevel(RULES_FOR_LARGE_SITES, level, exceedsSmallLimits(command), members);
   requireLevel(RULES_FOR_SITES, level, addedInVersion5(command), members);
 }
 

@@ -13,6 +13,7 @@ import { applyLogEntry } from '@pact-journal/journal-backup/internal/backup';
 import type { Checkpoints } from './checkpoints.ts';
 import { MARK_INTERVAL } from './checkpoints.ts';
 import type { Logger } from '../lifecycle/log.ts';
+import { blockingMsOf } from './slow-commands.ts';
 import { UnrecordedUsage } from './unrecorded-usage.ts';
 import type { Tracing } from '../metrics/tracing.ts';
 
@@ -92,6 +93,10 @@ export class JournalMachine implements StateMachine<CommandResult> {
       this.#tell(entries, results, performance.now() - startedMs);
     }
     return results;
+  }
+
+  blockingMs({ data }: Entry): number {
+    return blockingMsOf(data, this.#state);
   }
 
   #countUnrecorded(data: Uint8Array): void {

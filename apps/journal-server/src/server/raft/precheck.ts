@@ -3,7 +3,8 @@ import { fileSpecOf, problemOfContent } from '@pact-journal/boot-files/internal/
 import {
   changesConfiguration,
   ENTRY_SIZE_BYTES_MAX,
-  partsOf,
+  partsWithFiles,
+  SIZE_LIMITS,
   type CommandEnvelope,
   type CommandResult,
   type DeltaItem,
@@ -44,7 +45,10 @@ export function precheck(
   // These commands come from the journal itself.
   if (command.type === 'SetOverlay' || command.type === 'MoveCursor') return undefined;
   const sizeBytes = encoded.length + ADDED_SIZE_BYTES;
-  if (sizeBytes > ENTRY_SIZE_BYTES_MAX) return tooLarge(sizeBytes);
+  // Below feature level 6, `commandAtLevel` has already refused the larger changes and contents.
+  const isLarge = command.type === 'CommitChange' || command.type === 'StoreContent';
+  const sizeMax = isLarge ? SIZE_LIMITS.changeBytes : ENTRY_SIZE_BYTES_MAX;
+  if (sizeBytes > sizeMax) return tooLarge(sizeBytes, sizeMax);
   const reason = leads ? unrecorded.refusal(envelope) : undefined;
   if (reason !== undefined) return { type: 'ValidationError', code: 'historyQuotaExceeded', reason };
   const result = journal.check(command, time);
@@ -73,7 +77,7 @@ function wrongTemplate(journal: JournalState, command: JournalCommand): Refusal 
 
 function templatesOf(journal: JournalState, command: JournalCommand): Iterable<DeltaItem> {
   if (command.type === 'CommitChange' && command.change.undoes === undefined) {
-    const all = [...partsOf(command.change)].flatMap(({ delta }) => delta.files.filter(isTemplate));
+    const all = [...partsWithFiles(command.change)].flatMap(({ delta }) => delta.files.filter(isTemplate));
     return new Map(
       all.map((item) => [`${String(item.value)} ${String(fileSpecOf(item).syntax)}`, item]),
     ).values();
@@ -86,7 +90,7 @@ function templatesOf(journal: JournalState, command: JournalCommand): Iterable<D
 const isTemplate = ({ action, spec }: DeltaItem): boolean =>
   (action === 'Add' || action === 'Modify') && spec !== undefined && 'template' in spec;
 
-function tooLarge(sizeBytes: number): Refusal {
-  const reason = `entry: has ${String(sizeBytes)} bytes, but the maximum is ${String(ENTRY_SIZE_BYTES_MAX)}: split it into several commits`;
+function tooLarge(sizeBytes: number, sizeMax: number): Refusal {
+  const reason = `entry: has ${String(sizeBytes)} bytes, but the maximum is ${String(sizeMax)}: split it into several commits`;
   return { type: 'ValidationError', code: 'tooLarge', reason };
 }

@@ -5,7 +5,7 @@ import { decodeRequest, enrollment, journal, policy, REQUEST_NUMBERS_MAX } from 
 /** For queries, and for commands with a few short texts. */
 export const SMALL_REQUEST_BYTES_MAX = 64 * 1024;
 
-/** For requests about an entry, an operation, a policy, a file or a list of nodes. */
+/** For requests about an entry, an operation, a policy or a list of nodes. */
 export const LARGE_REQUEST_BYTES_MAX = 4 * 1024 * 1024;
 
 /**
@@ -14,35 +14,44 @@ export const LARGE_REQUEST_BYTES_MAX = 4 * 1024 * 1024;
  */
 export const SMALL_REQUEST_NUMBERS_MAX = 100_000;
 
-/** The methods that append entries, or register thousands of nodes. */
+/** The methods that append entries, or name thousands of nodes. */
 const ENTRY_REQUESTS: ReadonlySet<string> = new Set(
   [
     journal.ConfigServiceDefinition.appendEntry,
     journal.JournalAppendServiceDefinition.appendStream,
     journal.JournalQueryServiceDefinition.previewEntry,
+    journal.NodeServiceDefinition.assignNodes,
+    journal.NodeServiceDefinition.setGroup,
     enrollment.EnrollmentServiceDefinition.batchRegisterNodes,
   ].map(({ path }) => path),
 );
 
-/** The methods with an entry, an operation, a policy, a file or a list of nodes, which have at most 3.5 MiB. */
+/** The methods with an entry, an operation, a policy or a list of nodes, which have at most 3.5 MiB. */
 const LARGE_REQUESTS: ReadonlySet<string> = new Set(
   [
     journal.AuditServiceDefinition.recordOperation,
-    journal.ChangeServiceDefinition.commitChange,
-    journal.ChangeServiceDefinition.previewChange,
-    journal.FileServiceDefinition.storeContent,
     enrollment.EnrollmentServiceDefinition.batchRegisterNodes,
     journal.JournalQueryServiceDefinition.previewEntry,
     journal.NodeServiceDefinition.assignNodes,
+    journal.NodeServiceDefinition.setGroup,
     journal.NodeServiceDefinition.reportNodes,
     policy.PolicyServiceDefinition.evaluate,
     policy.PolicyServiceDefinition.updatePolicy,
   ].map(({ path }) => path),
 );
 
+/** The methods with a change or a file. An entry that is too large passes here too, because the later check explains what to do. */
+const LARGEST_REQUESTS: ReadonlySet<string> = new Set(
+  [
+    journal.ChangeServiceDefinition.commitChange,
+    journal.ChangeServiceDefinition.previewChange,
+    journal.ConfigServiceDefinition.appendEntry,
+    journal.FileServiceDefinition.storeContent,
+  ].map(({ path }) => path),
+);
+
 export function requestBytesMax(path: string, maxMessageSize: number): number {
-  // Accept larger entries here, because the later check explains what to do.
-  if (path === journal.ConfigServiceDefinition.appendEntry.path) return maxMessageSize;
+  if (LARGEST_REQUESTS.has(path)) return maxMessageSize;
   return Math.min(
     maxMessageSize,
     LARGE_REQUESTS.has(path) ? LARGE_REQUEST_BYTES_MAX : SMALL_REQUEST_BYTES_MAX,

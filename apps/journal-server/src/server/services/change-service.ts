@@ -1,40 +1,40 @@
 /** ChangeService: changes of several scopes, and the values of groups. */
-import { fromJson, identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
+import { setTimeout } from 'node:timers/promises';
+import { identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
 import {
-  parseChange,
   type Declaration,
   type EntrySeq,
   type Identity,
   type JournalCommand,
 } from '@pact-journal/journal-state';
+import { changeIn } from '@pact-journal/journal-auth/internal/auth';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import type { ServiceContext } from './context.ts';
-import { map, pages, take } from './pages.ts';
+import { map, pages, runWithPauses, take } from './pages.ts';
 import { groupsReadableBy } from './readable.ts';
 
 const methods = journal.ChangeServiceDefinition;
 const ITEMS_PER_MESSAGE = 2_000;
+const LARGE_BYTES = 256 * 1024;
+const HEARTBEAT_PAUSE_MS = 20;
 
 export function changeService(context: ServiceContext): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state } = context;
   return {
     commitChange: rpc.write(methods.commitChange, async (request, { requestId, author }) => {
-      const {
-        sequence = 0,
-        pendingApproval = false,
-        index,
-        term,
-      } = await writer.submit(commandOf(request, author), requestId);
+      const command = await commandOf(request, author);
+      const { sequence = 0, pendingApproval = false, index, term } = await writer.submit(command, requestId);
       return { receipt: { index, term }, sequence, pendingApproval };
     }),
-    previewChange: rpc.unary(methods.previewChange, (request) => {
-      const command = commandOf(request, undefined);
+    previewChange: rpc.unary(methods.previewChange, async (request) => {
+      const command = await commandOf(request, undefined);
+      context.checkLevel(command);
       const result = state().check(command);
       if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
       return { refusal: '', wantsApproval: state().changes.wantsApproval(command.change) };
     }),
-    getInverse: rpc.unary(methods.getInverse, ({ sequence }) => ({
-      change: toJson(state().changes.inverse(sequence as EntrySeq)),
+    getInverse: rpc.unary(methods.getInverse, async ({ sequence }) => ({
+      change: toJson(await runWithPauses(state().changes.inverseSteps(sequence as EntrySeq))),
     })),
     listGroupValues: rpc.stream(methods.listGroupValues, (_request, caller) => {
       const isReadable = groupsReadableBy(caller, context);
@@ -46,15 +46,19 @@ export function changeService(context: ServiceContext): ServiceMethods<typeof me
   };
 }
 
-function commandOf(
+async function commandOf(
   { change, message, policyRef, ...request }: journal.CommitChangeRequest,
   author: Identity | undefined,
-): Extract<JournalCommand, { readonly type: 'CommitChange' }> {
+): Promise<Extract<JournalCommand, { readonly type: 'CommitChange' }>> {
+  const parsed = changeIn({ change });
+  // Parsing and checking a large change both take long, so the heartbeats must leave in between.
+  if (change.length > LARGE_BYTES) await setTimeout(HEARTBEAT_PAUSE_MS);
   return {
-    type: 'CommitChange',
-    change: parseChange(fromJson(change, 'change')),
+    // Fields in canonical order are encoded several times as fast.
     author: author ?? identityFromWire(request.author),
+    change: parsed,
     ...(message === undefined ? {} : { message }),
     ...(policyRef === undefined ? {} : { policy_ref: policyRef }),
+    type: 'CommitChange',
   };
 }

@@ -2,7 +2,7 @@
 import { status } from '@grpc/grpc-js';
 import { identityFromWire, journal, scopeFromWire } from '@pact-journal/journal-proto';
 import { Preparer, templatesOf } from '@pact-journal/boot-files/internal/translation';
-import { FILE_CONTENT_SIZE_BYTES_MAX, type EffectiveItem, type Scope } from '@pact-journal/journal-state';
+import { SIZE_LIMITS, type EffectiveItem, type Scope } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
 import { secretRefusal, secretSteps } from '@pact-journal/host-capture/internal/secrets';
@@ -44,9 +44,9 @@ export function fileService({
       const hash = hashOf(content);
       const known = state().contentAccess(hash);
       if (known === 'public' && !secret) return { hash };
-      if (content.length > FILE_CONTENT_SIZE_BYTES_MAX)
+      if (content.length > SIZE_LIMITS.contentBytes)
         throw invalid(
-          `content: has ${String(content.length)} bytes, but a file can have only ${String(FILE_CONTENT_SIZE_BYTES_MAX)}`,
+          `content: has ${String(content.length)} bytes, but a file can have only ${String(SIZE_LIMITS.contentBytes)}`,
         );
       const sign =
         secret || request.notSecret === true ? undefined : await runWithPauses(secretSteps(path, content));

@@ -46,6 +46,16 @@ describe('the level', () => {
   });
 });
 
+test('a large file needs level 6', () => {
+  const store = { type: 'StoreContent', author: anIdentity(), data: 'AAAA'.repeat(400_000) } as const;
+  const at = (level: number): unknown =>
+    commandAtLevel(anEnvelope(store), level, new JournalState(), () => members);
+  expect(() => at(5)).toThrow(
+    'needs feature level 6 to store a file of more than 1048576 bytes, but has level 5',
+  );
+  expect(at(6)).toMatchObject({ rules: 6 });
+});
+
 describe('a command at level 0', () => {
   const ml = vcluster('ml');
   const members = [member({ level: 0 }), member({ id: 3, level: undefined }), member({ id: 4, holds: true })];
