@@ -15,9 +15,15 @@ const RECORDS = [PATH, `${PATH}-node`];
  */
 export function deliveredRecord(files: readonly SystemFile[], suffix: string): readonly SystemFile[] {
   const lines = files.flatMap(({ path, content, declared }) =>
-    declared === undefined || !(content instanceof Uint8Array)
+    declared === undefined
       ? []
-      : [JSON.stringify({ path, sha256: cachedSha256(content), ...declared })],
+      : [
+          JSON.stringify({
+            path,
+            sha256: content instanceof Uint8Array ? cachedSha256(content) : '',
+            ...declared,
+          }),
+        ],
   );
   return lines.length === 0 ? [] : [textFile(`${PATH}${suffix}`, lines, 0o600)];
 }
@@ -45,6 +51,20 @@ export class DeliveredFiles {
   /** The paths of declared files. */
   get paths(): readonly string[] {
     return [...this.#byPath].flatMap(([path, { item }]) => (item.key === path ? [path] : []));
+  }
+
+  /** Returns the declared link or directory with this path. They have no content to compare. @internal */
+  withoutContent(path: string): DeltaItem | undefined {
+    const delivered = this.#byPath.get(path);
+    return delivered?.sha256 === '' ? delivered.item : undefined;
+  }
+
+  /** The declared swap areas whose units have not changed since the boot. @internal */
+  get swaps(): readonly DeltaItem[] {
+    return [...this.#byPath.keys()].flatMap((path) => {
+      const item = path.endsWith('.swap') ? this.itemIn(path, this.#read(path) ?? '') : undefined;
+      return item === undefined || item.key === path ? [] : [item];
+    });
   }
 
   /** Returns the declared mount or interface with this key, or undefined if its file has changed since the boot. */

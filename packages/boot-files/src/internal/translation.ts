@@ -10,3 +10,5 @@ export { Preparer } from '../templates/preparer.ts';
 export { problemOfContent, syntaxOf } from '../templates/syntax.ts';
 export { templatesOf } from '../templates/templates.ts';
 export { fileSpecOf, type OmittedItem } from '../system-file.ts';
+export { COMMAND_LINE_PATH, problemOfCommandLine } from '../command-line.ts';
+export { deviceOf } from '../mounts/names.ts';

@@ -81,10 +81,11 @@ function fileOf(
   if (spec.type !== 'directory' && isFolder(path)) return 'other declared files are below this path';
   if (isMasked(path)) return 'the unit is masked';
   if (spec.type === 'absent') return path === HOSTNAME_PATH ? 'every node needs this file' : {};
-  if (spec.type === 'link') return { file: linkTo(spec.target ?? '', path) };
+  const recorded = { declared: declaredItem('files', path, item) };
+  if (spec.type === 'link') return { file: { ...linkTo(spec.target ?? '', path), ...recorded } };
   const { owner = 'root:root' } = spec;
   if (spec.type === 'directory')
-    return owned({ path, content: { directory: true } }, spec.mode ?? DIRECTORY_MODE, owner);
+    return owned({ path, content: { directory: true }, ...recorded }, spec.mode ?? DIRECTORY_MODE, owner);
   const { mode = isSecret(value ?? '') ? SECRET_MODE : MODE } = spec;
   if (onlyPublic && ((mode & READABLE_BY_ALL) === 0 || isSecret(value ?? '')))
     return 'not everyone may read it: fetch the configuration with the certificate of the node';
@@ -92,7 +93,7 @@ function fileOf(
   if ('problem' in result) return result.problem;
   const unusable = path === COMMAND_LINE_PATH ? problemOfCommandLine(result.content) : undefined;
   if (unusable !== undefined) return unusable;
-  const declared = isSecret(value ?? '') ? {} : { declared: declaredItem('files', path, item) };
+  const declared = isSecret(value ?? '') ? {} : recorded;
   return owned({ path, content: result.content, ...declared }, mode, owner);
 }
 

@@ -1,6 +1,6 @@
 /** Captures files: hash, mode and owner. */
 import { createHash } from 'node:crypto';
-import { constants, existsSync } from 'node:fs';
+import { constants, existsSync, lstatSync } from 'node:fs';
 import { lstat, open, readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { GENERATED_MARK, HOSTNAME_PATH, VERSION_PATH } from '@pact-journal/boot-files';
@@ -10,7 +10,7 @@ import { deliveredFile } from './delivered-files.ts';
 import { HostFileScanner } from '../identity/host-files.ts';
 import { isKeyFile, isSecretName } from '../secrets/secret-names.ts';
 import { SecretScanner } from '../secrets/secrets.ts';
-import { isAbsentOrForbidden } from '../read.ts';
+import { ifReadable, isAbsentOrForbidden } from '../read.ts';
 import { added, sortedByKey, type CaptureSource } from '../types.ts';
 
 const CHUNK_BYTES = 64 * 1024;
@@ -27,13 +27,15 @@ export async function captureFiles(source: CaptureSource): Promise<readonly Delt
     if (typeof item === 'string') source.leftOut.add('files', item);
     else items.push(item);
   };
-  const delivered = new Set(source.delivered.paths.filter((path) => existsSync(join(source.root, path))));
+  // The target of a link can be missing.
+  const exists = (path: string): boolean =>
+    ifReadable(() => lstatSync(join(source.root, path))) !== undefined;
+  const delivered = new Set(source.delivered.paths.filter(exists));
   for (const path of delivered) {
     keep((await deliveredFile(source, accounts, path)) ?? (await captureFile(source, accounts, path)));
   }
   const isBooted = existsSync(join(source.root, VERSION_PATH));
-  await walk(source, '/etc', async (path) => {
-    if (delivered.has(path)) return;
+  await walk(source, '/etc', delivered, async (path) => {
     const isOfBoot = path === VERSION_PATH || (isBooted && path === HOSTNAME_PATH);
     keep(isOfBoot ? FROM_JOURNAL : await captureFile(source, accounts, path));
   });
@@ -43,6 +45,7 @@ export async function captureFiles(source: CaptureSource): Promise<readonly Delt
 async function walk(
   source: CaptureSource,
   folder: string,
+  captured: ReadonlySet<string>,
   visit: (path: string) => Promise<void>,
 ): Promise<void> {
   let entries;
@@ -58,7 +61,8 @@ async function walk(
   for (const entry of entries) {
     const name = decodeName(entry.name);
     if (name === undefined) source.leftOut.add('files', 'name is not UTF-8');
-    else if (entry.isDirectory()) await walk(source, `${folder}/${name}`, visit);
+    else if (entry.isDirectory()) await walk(source, `${folder}/${name}`, captured, visit);
+    else if (captured.has(`${folder}/${name}`)) continue;
     else if (entry.isSymbolicLink()) source.leftOut.add('files', 'symbolic link');
     else if (entry.isFile()) await visit(`${folder}/${name}`);
     else source.leftOut.add('files', 'device, socket or pipe');

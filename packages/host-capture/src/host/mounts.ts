@@ -1,9 +1,10 @@
 /** Captures mounts from /proc/self/mountinfo. */
-import { readFileSync } from 'node:fs';
+import { readFileSync, realpathSync } from 'node:fs';
 import { join } from 'node:path';
+import { deviceOf } from '@pact-journal/boot-files/internal/translation';
 import type { DeltaItem, MountSpec } from '@pact-journal/journal-state';
 import { hasSecret } from '../secrets/secrets.ts';
-import { ifReadable } from '../read.ts';
+import { ifReadable, readText } from '../read.ts';
 import { added, sortedByKey, type CaptureSource } from '../types.ts';
 import { declaredMount, type Mount } from './bind-mounts.ts';
 import { unescapeOctal } from '../fstab.ts';
@@ -34,7 +35,16 @@ export function captureMounts(source: CaptureSource): readonly DeltaItem[] {
     else if (hasSecret(`${spec.source} ${spec.options}`)) source.leftOut.add('mounts', 'secret in options');
     else items.push(declaredItem(source, mount.path, spec) ?? added(mount.path, spec.source, spec));
   }
-  return sortedByKey(items);
+  return sortedByKey([...items, ...activeSwaps(source)]);
+}
+
+/** Returns the declared swap areas that are in use. /proc/swaps has the devices behind links such as /dev/disk/by-label/swap. */
+function activeSwaps({ delivered, root }: CaptureSource): readonly DeltaItem[] {
+  const resolved = (path: string): string =>
+    ifReadable(() => realpathSync(join(root, path))) ?? join(root, path);
+  const lines = readText(join(root, 'proc/swaps'))?.split('\n').slice(1) ?? [];
+  const active = new Set(lines.map((line) => resolved(unescapeOctal(line.split(/\s/u)[0] ?? ''))));
+  return delivered.swaps.filter(({ value }) => active.has(resolved(deviceOf(value ?? ''))));
 }
 
 /**
