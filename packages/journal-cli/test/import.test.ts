@@ -1,4 +1,5 @@
 /** Imports of nodes from Warewulf and Ansible. */
+import { createHash } from 'node:crypto';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -124,10 +125,14 @@ function read(text: string, from?: readonly string[]): Seen {
 }
 
 describe('nodes.conf of Warewulf', () => {
+  const QUIET = {
+    'files /etc/pact/cmdline': `sha256:${createHash('sha256').update('quiet\n').digest('hex')}`,
+  };
+
   test('the last profile is the virtual cluster, and later profiles win', () => {
     const { assignments, vclusters, nodes } = read(NODES_CONF);
     expect(assignments).toEqual({ g1: 'gpu', g2: 'gpu', login1: 'login' });
-    const home = { 'mounts /home': 'nas:/home' };
+    const home = { 'mounts /home': 'nas:/home', ...QUIET };
     expect(vclusters).toEqual({
       gpu: { 'kernel vm.swappiness': '1', 'kernel net.ipv4.tcp_low_latency': '1', ...home },
       login: { 'kernel vm.swappiness': '1', ...home },
@@ -153,7 +158,6 @@ describe('nodes.conf of Warewulf', () => {
       'settings that only Warewulf uses': ['comment', 'system overlay', 'image name'],
       'passwords and other secrets': ['ipmi.username', 'ipmi.password'],
       'IPMI settings': ['ipmi.template', 'ipmi.ipaddr'],
-      'kernel arguments other than sysctl.*': ['quiet'],
       'the renaming of interfaces by their MAC address, so the image must give them these names': ['eno1'],
       'nodes without a group and without settings': ['spare'],
       'profiles that no node uses': ['storage'],
@@ -162,7 +166,9 @@ describe('nodes.conf of Warewulf', () => {
 
   test('the other profiles are groups, with the values that the virtual cluster lacks', () => {
     const { vclusters, groups, nodes } = read(NODES_CONF, ['default']);
-    expect(vclusters).toEqual({ default: { 'kernel vm.swappiness': '1', 'mounts /home': 'nas:/home' } });
+    expect(vclusters).toEqual({
+      default: { ...QUIET, 'kernel vm.swappiness': '1', 'mounts /home': 'nas:/home' },
+    });
     expect(groups).toEqual({ ib: { 'kernel net.ipv4.tcp_low_latency': '1' }, gpu: {}, login: {} });
     expect(nodes['g1']).not.toHaveProperty(['kernel net.ipv4.tcp_low_latency']);
   });

@@ -24,7 +24,7 @@ describe('Warewulf', () => {
 WW_INTERNAL: 45
 nodeprofiles:
   base:
-    kernel: {args: [sysctl.vm.a=1, sysctl.vm.b=2, console=ttyS0]}
+    kernel: {args: [sysctl.vm.a=1, sysctl.vm.b=2, console=ttyS0, quiet]}
     resources: {fstab: [{spec: "nas:/home", file: /home}]}
     filesystems: {/dev/sda1: {format: xfs, wipe_filesystem: true}}
     tags: {rack: none, row: "1"}
@@ -33,12 +33,13 @@ nodeprofiles:
 nodes:
   n1:
     profiles: [base, fast, gone]
-    kernel: {args: [~sysctl.vm.b=2]}
+    kernel: {args: [~sysctl.vm.b=2, ~quiet, iommu=pt, rd.iscsi.password=hunter2, '#x']}
     filesystems: {/dev/sda1: {path: /local, format: ""}}
     tags: {rack: r7, root_password: hunter2, a.b: c}
 `);
     expect(values).toEqual({
       'kernel vm.a': '1',
+      'files /etc/pact/cmdline': 'console=ttyS0 iommu=pt',
       'mounts /home': 'nas:/home',
       'mounts /work': 'mds@o2ib:/work',
       'mounts /local': '/dev/sda1',
@@ -46,11 +47,12 @@ nodes:
       'files /etc/pact/variables/row': '1',
     });
     expect(omitted).toEqual([
+      '#x',
       'WW_INTERNAL',
-      'console',
       'filesystems.wipe_filesystem',
       'fstab.passno',
       'gone',
+      'rd.iscsi.password',
       'tags.a.b',
       'tags.root_password',
     ]);
@@ -156,12 +158,13 @@ rocky:
       groups: ['gpu', 'all'],
       values: {
         'kernel vm.a': '1',
+        'files /etc/pact/cmdline': 'quiet',
         'network boot': 'macaddress=02:00:00:00:00:0a ip=10.0.0.1/22 gateway=10.0.3.254 primary=yes',
         'network ib0': 'type=infiniband mtu=65520 infiniband-mode=connected ip=10.1.0.1/16',
         'network bond0': 'type=bond interfaces=eth2,eth3',
         'network bond0.7': 'type=vlan ip=10.1.7.1/16 link=bond0 id=7',
       },
-      omitted: ['bmcpassword', 'boot.nameservers', 'gpu.ip', 'n1.nicips.ib0', 'osimage rocky', 'quiet'],
+      omitted: ['bmcpassword', 'boot.nameservers', 'gpu.ip', 'n1.nicips.ib0', 'osimage rocky'],
     });
   });
 

@@ -1,4 +1,5 @@
 /** Finds kernel parameters and mounts in variables. Each site has its own names, so the shape of a value counts too. */
+import { COMMAND_LINE_PATH, problemOfCommandLine } from '@pact-journal/boot-files/internal/translation';
 import { VARIABLES_FOLDER, canonicalKey } from '@pact-journal/journal-state';
 import type { DeltaKind, MountSpec } from '@pact-journal/journal-state';
 import { hasSecret, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
@@ -7,7 +8,7 @@ import { boolean, matching, refuse } from '../input/fields/values.ts';
 import { isEmpty, isList, isTable, type Omissions, type ImportedItem, type Table } from './source.ts';
 
 export const SECRETS = 'passwords and other secrets';
-const KERNEL_ARGUMENTS = 'kernel arguments other than sysctl.*';
+const KERNEL_ARGUMENTS = 'kernel arguments that iPXE cannot pass on';
 const FIELDS = 'other fields of kernel parameters and mounts';
 const TEMPLATES = 'values with a template';
 const INCOMPLETE = 'kernel parameters and mounts that are incomplete or removed';
@@ -77,14 +78,27 @@ export function settingsIn(
   });
 }
 
-/** The kernel sets `sysctl.vm.swappiness=10` like the file /etc/sysctl.conf. */
+/** The kernel sets `sysctl.vm.swappiness=10` like the file /etc/sysctl.conf. The other arguments become the kernel command line. */
 export function kernelSettings(args: readonly string[], omitted: Omissions): readonly ImportedItem[] {
-  return args.flatMap((argument) => {
+  const line: string[] = [];
+  const sysctls = args.flatMap((argument) => {
     const [, key, value] = /^sysctl[./]([^=]+)=(.*)$/su.exec(argument) ?? [];
     if (key !== undefined) return settingsIn('sysctl', { [key]: value?.replaceAll('"', '') }, omitted) ?? [];
-    omitted.add(KERNEL_ARGUMENTS, argument.replace(/=.*/su, ''));
+    const reason = objectionToArgument(argument);
+    if (reason === undefined) line.push(argument);
+    else omitted.add(reason, argument.replace(/=.*/su, ''));
     return [];
   });
+  return line.length === 0 ? sysctls : [...sysctls, settingOf('files', COMMAND_LINE_PATH, line.join(' '))];
+}
+
+function objectionToArgument(argument: string): string | undefined {
+  if (argument.includes('{{')) return TEMPLATES;
+  // At the start of a line, an argument with # would pass as a comment.
+  const content = Buffer.from(`quiet ${argument}\n`);
+  const isHidden = hasSecret(argument) || signOfSecret(COMMAND_LINE_PATH, content) !== undefined;
+  if (isHidden || isSecret(/^[^=]+(?==)/u.exec(argument)?.[0] ?? '', '')) return SECRETS;
+  return problemOfCommandLine(content) === undefined ? undefined : KERNEL_ARGUMENTS;
 }
 
 /** Splits a kernel command line. Quotes keep a value together. */
