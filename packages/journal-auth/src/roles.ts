@@ -234,6 +234,7 @@ export const ROLES: readonly Row[] = [
   row(changing.previewChange, 'read', { on: (request, view) => ofChange(changeIn(request), view) }),
   row(changing.getInverse, 'read', { on: entryAt }),
   row(changing.listGroupValues, 'read'),
+  row(changing.listSiteGroups, 'read', { on: () => GLOBAL }),
 
   row(files.getContents, 'read'),
   row(files.storeContent, 'write'),

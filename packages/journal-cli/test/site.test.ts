@@ -121,6 +121,43 @@ describe('apply', () => {
     expect(await done('apply --plan', site)).toBe('nothing to change\n');
   });
 
+  test('export writes what remains when the TTLs have ended', async () => {
+    await done('set kernel vm.old 1 --node n16');
+    for (const item of ['vm.old 2', 'vm.old 3', 'vm.new 4'])
+      await done(`set kernel ${item} --node n16 --ttl 15m`);
+    const warning = expect.stringContaining('kernel vm.new, kernel vm.old: the value has a TTL') as string;
+    expect(await run('export --node n16 --format sysctl.d')).toMatchObject({
+      stdout: 'vm.old = 1\n',
+      stderr: warning,
+    });
+    expect((await run('export')).stdout).not.toContain('vm.new');
+    expect(await run('export', join(folder, 'lasting'))).toMatchObject({ code: 0, stderr: warning });
+    expect(readFileSync(join(folder, 'lasting', 'site.toml'), 'utf8')).not.toContain('vm.new');
+    await done('node reset n16');
+  });
+
+  test('other nodes of a group or a virtual cluster get a warning if they would share its address', async () => {
+    const warned = (nodes: string, address: string): object => ({
+      code: 0,
+      stderr: `warning: the nodes ${nodes} would all have the address ${address}\n`,
+    });
+    await done('node assign a1 lone --create');
+    await done('group set gateway a[1-2] --create');
+    await done('group set gateway a2');
+    await done('set network eth7 ip=10.7.0.1/24 --vcluster lone');
+    await done('set network eth7 ip=10.7.0.2/24 --group gateway');
+    await done('node assign a2 lone');
+    expect(await run('group set gateway a[1-2]')).toMatchObject(warned('a[1-2]', '10.7.0.2'));
+    const shared = String((await entryCount()) - 1);
+    await done(`rollback --change ${shared}`);
+    expect(await run(`rollback --change ${String(Number(shared) + 1)} --dry-run`)).toMatchObject({
+      stderr: expect.stringContaining('would all have the address 10.7.0.2') as string,
+    });
+    expect(await run('group remove gateway')).toMatchObject(warned('a[1-2]', '10.7.0.1'));
+    expect(await run('node assign a3 lone --create')).toMatchObject(warned('a[1-3]', '10.7.0.1'));
+    await done('node assign a[1-3] --none');
+  });
+
   test('a subscriber gets one update with the whole effect on its node, also after a long absence', async () => {
     const from = await entryCount();
     await done(

@@ -86,6 +86,17 @@ export class ChangeCalls {
     );
   }
 
+  /** Returns the groups whose nodes were last set by a site. It needs a server of version 0.4.0. */
+  siteGroups(site: string, options: CallOptions = {}): AsyncGenerator<string, void> {
+    return this.#calls.list(
+      'listing the groups of a site',
+      changes.listSiteGroups,
+      { site },
+      options,
+      ({ names }) => names,
+    );
+  }
+
   /** Returns what the groups declare. */
   groupValues(options: CallOptions = {}): AsyncGenerator<Declaration, void> {
     return this.#calls.list('reading the values of groups', changes.listGroupValues, {}, options, (answer) =>

@@ -101,7 +101,8 @@ describe('the content of a file', () => {
   it('has at most 8 MiB of any bytes', () => {
     const fixture = fixtureOf();
     const largest = new Uint8Array(FILE_CONTENT_SIZE_BYTES_MAX).map((_, at) => at % 251);
-    expect(refusal(fixture, store(new Uint8Array(8 * 2 ** 20 + 1)))).toBe('tooLarge');
+    const data = Buffer.alloc(8 * 2 ** 20 + 1).toString('base64');
+    expect(fixture.try({ ...store(''), data } as JournalCommand).result).toMatchObject({ code: 'tooLarge' });
     expect(refusal(fixture, store(largest))).toBe('accepted');
     expect(fixture.journal.fileContent(hashOf(largest))).toEqual(largest);
     expect(refusal(fixture, { ...store(''), data: 'a b=' } as JournalCommand)).toBe('malformed');

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest';
 import {
   JournalState,
-  SIZE_LIMITS,
+  LISTED_ITEMS_MAX,
   TTL_SECONDS_MIN,
   decodeCommand,
   encodeCommand,
@@ -188,12 +188,17 @@ describe('an entry changes none of its nodes if it contains', () => {
 
   it('more items than the limit, also through a rollback', () => {
     const fixture = new JournalFixture({ sha256: nativeSha256 });
-    const many = names(SIZE_LIMITS.listedItems / 100 + 1);
+    const many = names(LISTED_ITEMS_MAX / 100 + 1);
     const items = Object.fromEntries(names(100).map((key) => [key, '1']));
     const scope = scopeOfNodes(many);
     const refused =
-      /^quotaExceeded: entry.scope: the change has 500100 items on 5001 nodes, at most 500000 are allowed/;
-    expect(reasonOf(fixture.try(append(aCommit(scope, { kernel: items }))).result)).toMatch(refused);
+      /^quotaExceeded: entry.scope: the change has 200100 items on 2001 nodes, at most 200000 are allowed/;
+    const command = append(aCommit(scope, { kernel: items }));
+    expect(reasonOf(fixture.journal.apply({ command, rules: 5, time: fixture.time }).result)).toMatch(
+      refused,
+    );
+    const larger = append(aCommit(scopeOfNodes(names(5_001)), { kernel: items }));
+    expect(reasonOf(fixture.try(larger).result)).toContain('at most 500000 are allowed');
     fixture.append(aCommit('Global'));
     fixture.append(aCommit('Global', { kernel: items }));
     expect(reasonOf(fixture.try(append(aRollback(scope, 0))).result)).toMatch(refused);

@@ -175,6 +175,7 @@ const CALLS: Readonly<Record<string, readonly [request: (place: Place) => unknow
   'ChangeService/PreviewChange': [(place) => changeOf(place), READ_USERS],
   'ChangeService/GetInverse': [() => ({ sequence: 1_000_000 }), LIST_ALL],
   'ChangeService/ListGroupValues': [() => ({}), LIST_ALL],
+  'ChangeService/ListSiteGroups': [() => ({ site: 'site:a' }), LIST_ALL],
   'FileService/GetFile': [(place) => ({ scope: scope(place), path: '/f' }), READ],
   'ClusterService/GetStatus': [() => ({}), OBSERVE],
   'ClusterService/GetBootLoad': [() => ({}), OBSERVE],

@@ -1,18 +1,25 @@
-/** Finds the groups that a site can prune. Only the log records who has set the nodes of a group. */
+/** Finds the groups that a site can prune. */
 import { nodesIn } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { Site } from '@pact-journal/site-config/internal/files';
 import type { Present } from '@pact-journal/site-config/internal/plan';
+import { all, reportsOrigins } from './present.ts';
 
 /** Returns the groups that the site no longer has, if the last change of their nodes came from it. */
 export async function ownGroups(
   journal: JournalClient,
   { id, isWhole, members }: Site,
   { groups }: Present,
+  level: number,
 ): Promise<ReadonlySet<string>> {
   const mentioned = new Set(members.flatMap(({ scope }) => ('Group' in scope ? [scope.Group] : [])));
   const others = groups.filter(({ name }) => !mentioned.has(name));
-  if (isWhole !== true || others.length === 0) return new Set();
+  if (isWhole !== true || id === undefined || others.length === 0) return new Set();
+  const own = await (reportsOrigins(level) ? all(journal.changes.siteGroups(id)) : groupsInLog(journal, id));
+  return new Set(own.filter((name) => !mentioned.has(name)));
+}
+
+async function groupsInLog(journal: JournalClient, id: string): Promise<readonly string[]> {
   const latest = new Map<string, { readonly nodes: Set<string>; readonly site: string | null }>();
   for await (const { assignment, change, group, policy_ref, scope } of journal.entries({
     entry_types: ['Commit', 'PolicyUpdate', 'Rollback'],
@@ -27,5 +34,5 @@ export async function ownGroups(
         latest.set(name, { nodes: new Set(nodes), site: policy_ref });
     }
   }
-  return new Set(others.flatMap(({ name }) => (latest.get(name)?.site === id ? [name] : [])));
+  return [...latest].flatMap(([name, { site }]) => (site === id ? [name] : []));
 }

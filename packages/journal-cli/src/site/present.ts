@@ -1,5 +1,6 @@
 /** Reads what a plan needs to know about the journal. */
 import {
+  RULES_FOR_LARGE_SITES,
   RULES_FOR_SITES,
   type ComputeNodeId,
   type Declaration,
@@ -25,7 +26,7 @@ export async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
 }
 
 /** An older server has no items of this kind. */
-const ifImplemented = <Item>(items: AsyncIterable<Item>): Promise<Item[]> =>
+export const ifImplemented = <Item>(items: AsyncIterable<Item>): Promise<Item[]> =>
   all(items).catch((error: unknown) => {
     if (error instanceof Error && isUnimplemented(error)) return [];
     throw error;
@@ -37,6 +38,9 @@ export async function levelOf(journal: JournalClient): Promise<number> {
 }
 
 export const hasSites = (level: number): boolean => level >= RULES_FOR_SITES;
+
+/** From this level on, all members report TTLs and the groups of a site. Before, a client must read the log. */
+export const reportsOrigins = (level: number): boolean => level >= RULES_FOR_LARGE_SITES;
 
 /** Returns the groups of a node. The one whose values win comes last. */
 export async function groupsOfNode(journal: JournalClient, node: ComputeNodeId): Promise<readonly string[]> {
@@ -95,16 +99,16 @@ async function readSome(
     ...vclusters,
     ...Array.from(assignments.keys(), (Node) => ({ Node })),
   ];
-  const lists = await Promise.all(
-    scopes.map((scope) =>
-      all(journal.declarations(scope)).catch((error: unknown): Declaration[] => {
-        if (isNotFound(error)) return [];
-        throw error;
-      }),
-    ),
-  );
+  const lists = await Promise.all(scopes.map((scope) => declarationsOf(journal, scope)));
   return { declarations: lists.flat(), assignments };
 }
+
+/** Returns nothing for a scope that does not exist yet. */
+export const declarationsOf = (journal: JournalClient, scope: Scope): Promise<Declaration[]> =>
+  all(journal.declarations(scope)).catch((error: unknown) => {
+    if (isNotFound(error)) return [];
+    throw error;
+  });
 
 /** Returns the contents that exist after a plan: the new ones in `files`, and the stored ones. Only templates and variables have bytes. */
 export async function readContents(

@@ -5,16 +5,58 @@ import {
   partsOf,
   scopesIn,
   TTL_SECONDS_MAX,
+  type Declaration,
   type EntrySeq,
 } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { itemsIn, nameOfKey, type Plan, type Present } from '@pact-journal/site-config/internal/plan';
+import type { CliContext } from '../context.ts';
+import { shorten } from '../output/tables.ts';
+import { levelOf, reportsOrigins } from './present.ts';
 
 /** The longest TTL, and a day for clocks that differ. */
 const LOOKBACK_MS = (TTL_SECONDS_MAX + 86_400) * 1000;
 
-/** Returns the keys whose values have a TTL, each as its scope and its `nameOfKey`. Only the log records a TTL. */
-export async function expiringKeys(journal: JournalClient): Promise<ReadonlySet<string>> {
+/** Sets `lasting` for the values with a TTL, if the server can be too old for that. Their earlier values are then unknown. */
+export async function withTtls(
+  journal: JournalClient,
+  declarations: readonly Declaration[],
+  level: number,
+): Promise<readonly Declaration[]> {
+  if (reportsOrigins(level)) return declarations;
+  const expiring = await expiringKeys(journal);
+  return declarations.map((each) => {
+    const { group, item, kind, scope } = each;
+    const isExpiring =
+      group === undefined && expiring.has(`${formatScope(scope)} ${nameOfKey(kind, item.key)}`);
+    return isExpiring
+      ? { lasting: { action: 'Unset', key: item.key, previous: null, value: null }, ...each }
+      : each;
+  });
+}
+
+/** Returns what the scopes will declare when all TTLs have ended, and says so if that differs. */
+export async function lastingDeclarations(
+  { out }: CliContext,
+  journal: JournalClient,
+  declarations: readonly Declaration[],
+): Promise<readonly Declaration[]> {
+  const level = await levelOf(journal);
+  const marked = await withTtls(journal, declarations, level);
+  const keys = new Set(
+    marked.flatMap(({ kind, lasting }) => (lasting === undefined ? [] : [`${kind} ${lasting.key}`])),
+  );
+  const instead = reportsOrigins(level)
+    ? 'the export has what follows its end'
+    : 'the export lacks these keys';
+  if (keys.size > 0) out.warn(`${shorten([...keys].join(', '), 100)}: the value has a TTL, so ${instead}`);
+  return marked.flatMap(({ lasting, ...each }) =>
+    lasting?.action === 'Unset' ? [] : [{ ...each, item: lasting ?? each.item }],
+  );
+}
+
+/** Returns the keys whose values have a TTL, each as its scope and its `nameOfKey`. */
+async function expiringKeys(journal: JournalClient): Promise<ReadonlySet<string>> {
   const setBy = new Map<string, EntrySeq>();
   const ended = new Set<EntrySeq>();
   for await (const entry of journal.entries({

@@ -5,6 +5,7 @@ import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { authorOf, type AuthorFlags } from '../options.ts';
 import { printPlanOrJson } from '../output/plan.ts';
+import { warnAboutPlan } from './addresses.ts';
 import { changeStep, checkSteps, commitSteps } from './commit-plan.ts';
 import { waitForNodes, type WaitFlags } from './wait.ts';
 
@@ -23,6 +24,7 @@ export async function undo(
   const plan = { ...change, parts: [...partsOf(change)] };
   if (plan.parts.length + plan.moves.length + plan.groups.length === 0)
     throw new CliError('refused', `nothing to undo: entry ${String(sequence)} has no effect that is left`);
+  await warnAboutPlan(context, journal, plan);
   const steps = [changeStep(journal, change, { author: authorOf(flags), message: flags.message })];
   if (flags.dryRun !== true)
     return waitForNodes(context, journal, await commitSteps(context, steps, true), flags);

@@ -9,6 +9,7 @@ import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { formatCount } from '../output/tables.ts';
 import { readPresent } from './present.ts';
+import { lastingDeclarations } from './temporary.ts';
 
 /** Creates a folder. Throws if it has files already. */
 export async function makeEmptyFolder(folder: string): Promise<void> {
@@ -18,12 +19,17 @@ export async function makeEmptyFolder(folder: string): Promise<void> {
 }
 
 export async function writeSiteFolder(
-  { globals, out }: CliContext,
+  context: CliContext,
   journal: JournalClient,
   folder: string,
   withSecrets: boolean,
 ): Promise<void> {
-  const present = await readPresent(journal);
+  const { globals, out } = context;
+  const stored = await readPresent(journal);
+  const present = {
+    ...stored,
+    declarations: await lastingDeclarations(context, journal, stored.declarations),
+  };
   const hashes = new Set(
     present.declarations.flatMap(({ kind, item }) =>
       kind === 'files' && item.value !== null ? [item.value] : [],

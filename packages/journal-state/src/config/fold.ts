@@ -285,9 +285,16 @@ export class ConfigFold {
     );
   }
 
+  /** Returns what a cell will declare when all TTLs have ended. `expires`: returns true for an entry whose TTL still runs. */
+  lasting(cell: KeyCell, expires: (sequence: number) => boolean, reader: VersionReader): Declared {
+    const version = this.#newestStanding(cell, expires);
+    return version?.isKept === true ? coveredBy(version.setBy, cell) : reader.read(cell, version);
+  }
+
   /** Returns the newest version whose TTL has not ended. */
-  #newestStanding(cell: KeyCell): KeyVersion | undefined {
+  #newestStanding(cell: KeyCell, isSkipped?: (sequence: number) => boolean): KeyVersion | undefined {
     for (const version of cell.versions()) {
+      if (isSkipped?.(version.setBy) === true) continue;
       const ended = this.#endedBy.get(version.setBy);
       if (ended === undefined || version.seq > ended) return version;
     }

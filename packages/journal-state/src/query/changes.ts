@@ -187,6 +187,24 @@ export class ChangeQueries {
     return this.#tables.groups.get(group) ?? [];
   }
 
+  /** Returns a function for the `policy_ref` of the entry that has last set the nodes of a group. The removal of a node does not count. */
+  groupOwners(): (group: string) => string | undefined {
+    const { entries, groups } = this.#tables;
+    // One large entry can set all groups.
+    const known = new Map<number, Pick<ConfigEntry, 'policy_ref'> & { readonly isRemoval: boolean }>();
+    return (group) => {
+      for (const sequence of groups.changesOf(group)) {
+        if (!known.has(sequence)) {
+          const { assignment, policy_ref } = entries.get(sequence);
+          known.set(sequence, { policy_ref, isRemoval: assignment?.removed === true });
+        }
+        const found = known.get(sequence);
+        if (found?.isRemoval === false) return found.policy_ref ?? undefined;
+      }
+      return undefined;
+    };
+  }
+
   /** Returns the groups with values that some of these nodes have left since an entry. */
   leftSince(sequence: number, nodeIds: readonly ComputeNodeId[]): readonly string[] {
     const { groups, scopes } = this.#tables;

@@ -1,6 +1,7 @@
 /** What scopes declare themselves, without the values that they inherit. */
-import type { Declared } from '../config/cell.ts';
+import type { Declared, KeyCell } from '../config/cell.ts';
 import type { Layer, LayerScope } from '../config/layer.ts';
+import { VersionReader } from '../config/resolve.ts';
 import type { ScopeTable } from '../config/scopes.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
@@ -17,6 +18,11 @@ export interface Declaration {
   readonly kept?: true;
   /** The `policy_ref` of the entry that set the value, if `apply` has committed it. It begins with `site:`. */
   readonly site?: string;
+  /**
+   * Set if the value has a TTL: what the scope will declare when all TTLs have ended. The action is `Unset` if that is nothing.
+   * Servers before 0.4.0 never set it.
+   */
+  readonly lasting?: DeltaItem;
 }
 
 /**
@@ -24,9 +30,16 @@ export interface Declaration {
  * Within a scope, they are sorted by kind and key.
  */
 export function* declarations(
-  { entries, scopes }: Tables,
+  tables: Tables,
   only?: Iterable<LayerScope>,
 ): Generator<Declaration, void, undefined> {
+  const { entries, fold, scopes } = tables;
+  const reader = new VersionReader(entries);
+  const expires = (sequence: number): boolean => tables.expirations.dueMs(sequence) !== undefined;
+  const lastingOf = (cell: KeyCell): DeltaItem | undefined =>
+    expires(cell.setBy) && !cell.isKept
+      ? itemDeclaring(cell.of.key, fold.lasting(cell, expires, reader))
+      : undefined;
   const sites = new Map<number, string | undefined>();
   const siteOf = (sequence: number): string | undefined => {
     if (!sites.has(sequence)) {
@@ -37,7 +50,7 @@ export function* declarations(
   };
   for (const each of only ?? allScopes(scopes)) {
     const layer = scopes.find(each);
-    if (layer !== undefined) yield* declarationsOf(layer, siteOf);
+    if (layer !== undefined) yield* declarationsOf(layer, siteOf, lastingOf);
   }
 }
 
@@ -50,18 +63,22 @@ function* allScopes(scopes: ScopeTable): Generator<Scope, void, undefined> {
 function* declarationsOf(
   layer: Layer,
   siteOf: (sequence: number) => string | undefined,
+  lastingOf: (cell: KeyCell) => DeltaItem | undefined,
 ): Generator<Declaration, void, undefined> {
   for (const kind of DELTA_KINDS) {
-    for (const { declared, of, isKept, setBy } of layer.cells(kind)) {
+    for (const cell of layer.cells(kind)) {
+      const { declared, of, isKept, setBy } = cell;
       if (declared === undefined) continue;
       const item = itemDeclaring(of.key, declared);
       const site = isKept ? undefined : siteOf(setBy);
+      const lasting = lastingOf(cell);
       yield {
         ...publicScope(layer.scope),
         kind,
         item,
         ...(isKept ? { kept: true } : {}),
         ...(site === undefined ? {} : { site }),
+        ...(lasting === undefined ? {} : { lasting }),
       };
     }
   }

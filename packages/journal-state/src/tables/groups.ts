@@ -43,6 +43,15 @@ export class GroupTable {
     );
   }
 
+  /** Returns the entries that have changed the nodes of a group, the newest first. A change of the order alone does not count. */
+  *changesOf(name: string): Generator<number, void, undefined> {
+    const versions = this.#versions.get(name) ?? [];
+    for (const [at, { nodes, sequence }] of [...versions.entries()].reverse()) {
+      const before = versions[at - 1]?.nodes;
+      if (before?.length !== nodes.length || nodes.some((id, place) => id !== before[place])) yield sequence;
+    }
+  }
+
   /** Returns the groups that an entry has set, or has taken removed nodes from, sorted by name. */
   setBy(sequence: number): readonly string[] {
     return [...this.#versions.keys()].filter((name) => this.at(name, sequence).sequence === sequence).sort();

@@ -20,3 +20,4 @@ export {
   type Present,
 } from '../plan/present.ts';
 export { omissionsOf, rehearse, type Omission, type Rehearsal } from '../plan/rehearse.ts';
+export { addressConflicts } from '../plan/addresses.ts';

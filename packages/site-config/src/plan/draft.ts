@@ -6,12 +6,18 @@ import {
   RULES_NEWEST,
   formatScope,
 } from '@pact-journal/journal-state';
-import type { ChangePart, DeltaItem, NewConfigEntry, StateDelta } from '@pact-journal/journal-state';
+import type {
+  ChangePart,
+  ComputeNodeId,
+  DeltaItem,
+  NewConfigEntry,
+  StateDelta,
+} from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { SiteConfigError } from '../errors.ts';
 import { changesOf } from './changes.ts';
 import { deltaFrom, itemsIn } from './plan-site.ts';
-import { byScope, type Plan, type Present } from './present.ts';
+import { byScope, type PartScope, type Plan, type Present } from './present.ts';
 import { listsOf } from './inventory.ts';
 
 /** A content that exists. Its bytes are needed only for templates and variables. */
@@ -45,6 +51,13 @@ export class Draft extends JournalState {
   override contentAccess(hash: string): 'public' | 'secret' | undefined {
     const known = this.#contents.get(hash);
     return known && (known.secret === true ? 'secret' : 'public');
+  }
+
+  /** Returns the nodes that get the values of a scope. */
+  nodesIn(scope: PartScope): Iterable<ComputeNodeId> {
+    if (scope === 'Global') return [...this.vclusters()].flatMap((id) => [...this.nodesOf(id)]);
+    if ('VCluster' in scope) return this.nodesOf(scope.VCluster);
+    return 'Group' in scope ? this.changes.nodesOf(scope.Group) : [scope.Node];
   }
 
   /** The items of the plan must be complete. Throws if the rules refuse it. */

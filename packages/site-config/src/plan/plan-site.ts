@@ -25,8 +25,6 @@ export interface PlanOptions {
   readonly hasSites: boolean;
   /** The groups whose nodes this site has set. `prune` removes no others. */
   readonly ownGroups?: ReadonlySet<string>;
-  /** The keys whose values have a TTL, each as its scope and its `nameOfKey`. The plan commits them again. */
-  readonly expiring?: ReadonlySet<string>;
 }
 
 export function planSite(site: Site, present: Present, options: PlanOptions): Plan {
@@ -43,12 +41,7 @@ export function planSite(site: Site, present: Present, options: PlanOptions): Pl
     const isCovered = site.isWhole === true || wanted.has(name);
     const pruned = options.prune && isCovered ? prunedKeys(items, declared, site.id) : [];
     const delta = deltaFrom([
-      ...changedItems(
-        items,
-        declared,
-        options.hasSites && scope !== 'Global',
-        (key) => options.expiring?.has(`${name} ${key}`) === true,
-      ),
+      ...changedItems(items, declared, options.hasSites && scope !== 'Global'),
       ...pruned,
     ]);
     if (deltaSize(delta) > 0) parts.push({ scope, delta });
@@ -68,7 +61,6 @@ function changedItems(
   items: WantedScope['items'],
   declared: ScopeDeclarations['declared'],
   canInherit: boolean,
-  expires: (name: string) => boolean,
 ): readonly KindItem[] {
   return [...items].flatMap(([name, { kind, item }]) => {
     const present = declared.get(name);
@@ -77,17 +69,15 @@ function changedItems(
     // A file gets its normal path, because nodes get no others.
     const key = kind === 'files' && item.action !== 'Unset' ? item.key : (present?.item.key ?? item.key);
     const stored = { ...item, key, value };
-    return isDeclared(stored, present) && (present === undefined || !expires(name))
-      ? []
-      : [{ kind, item: stored }];
+    return isDeclared(stored, present) ? [] : [{ kind, item: stored }];
   });
 }
 
-/** A value that a rollback keeps would end with the next change of a wider scope, so it does not count. */
+/** A value that a rollback keeps would end with the next change of a wider scope, so it does not count. Neither does one with a TTL. */
 function isDeclared(item: DeltaItem, present: Declaration | undefined): boolean {
   if (item.action === 'Unset' || present === undefined)
     return item.action === 'Unset' && present === undefined;
-  if (present.kept === true || present.item.key !== item.key) return false;
+  if (present.kept === true || present.lasting !== undefined || present.item.key !== item.key) return false;
   if (item.action !== 'Modify') return sameItem(item, present.item);
   const given = Object.entries(item.spec ?? {}).filter(([, field]) => field !== '' && field !== false);
   const spec = { ...present.item.spec, ...Object.fromEntries(given) } as NonNullable<DeltaItem['spec']>;

@@ -1,10 +1,6 @@
 /** Tries a plan on a draft of the journal, and translates the result to boot files as a member would. */
-import {
-  ArchiveCheck,
-  parseInterface,
-  type OmittedItem,
-} from '@pact-journal/boot-files/internal/translation';
-import { foldNames, formatScope, NO_VCLUSTER, nodesIn } from '@pact-journal/journal-state';
+import { ArchiveCheck, type OmittedItem } from '@pact-journal/boot-files/internal/translation';
+import { formatScope } from '@pact-journal/journal-state';
 import type {
   ChangePart,
   ComputeNodeId,
@@ -13,6 +9,7 @@ import type {
   DeltaKind,
   EffectiveItem,
 } from '@pact-journal/journal-state';
+import { newlyShared, sharedAddresses } from './addresses.ts';
 import { Draft, type KnownContent } from './draft.ts';
 import { deltaFrom, itemsIn } from './plan-site.ts';
 import { nameOfKey, type PartScope, type Plan, type Present } from './present.ts';
@@ -80,11 +77,7 @@ export function rehearse(
         ({ scope, path }) =>
           `${formatScope(scope)} would lose ${path}, because only the hash of its new content is given: declare the content, for example with "set files ${path} --from FILE"`,
       ),
-    ...[...sharedAddresses(draft, plan)].flatMap(([address, nodes]) =>
-      nodes.length > (shared.get(address)?.length ?? 0)
-        ? [`the nodes ${foldNames(nodes.toSorted())} would all have the address ${address}`]
-        : [],
-    ),
+    ...newlyShared(shared, sharedAddresses(draft, plan)),
   ];
   return {
     plan,
@@ -96,17 +89,11 @@ export function rehearse(
 
 const textOf = ({ kind, key, reason }: OmittedItem): string => JSON.stringify([kind, key, reason]);
 
-function nodesOf(draft: Draft, scope: PartScope): Iterable<ComputeNodeId> {
-  if (scope === 'Global') return [...draft.vclusters()].flatMap((id) => [...draft.nodesOf(id)]);
-  if ('VCluster' in scope) return draft.nodesOf(scope.VCluster);
-  return 'Group' in scope ? draft.changes.nodesOf(scope.Group) : [scope.Node];
-}
-
 function reachedNodes(draft: Draft, { groups, moves, parts }: Plan): readonly ComputeNodeId[] {
   const scopes = [...parts.map(({ scope }) => scope), ...groups.map(({ name }) => ({ Group: name }))];
   return [
     ...new Set([
-      ...scopes.flatMap((scope) => [...nodesOf(draft, scope)]),
+      ...scopes.flatMap((scope) => [...draft.nodesIn(scope)]),
       ...[...moves, ...groups].flatMap(({ nodes }) => nodes ?? []),
     ]),
   ];
@@ -131,7 +118,7 @@ export function omissionsOf(
   };
   for (const node of nodes) for (const item of leftOut.ofNode(node)) add(item, node);
   for (const scope of scopes)
-    if ((scope === 'Global' || 'VCluster' in scope) && [...nodesOf(draft, scope)].length === 0)
+    if ((scope === 'Global' || 'VCluster' in scope) && [...draft.nodesIn(scope)].length === 0)
       for (const item of leftOut.ofScope(scope)) add(item);
   return [...found.values()];
 }
@@ -158,43 +145,6 @@ function deliveredFiles(
     );
   });
 }
-
-/** Returns the addresses that several nodes have. Only a plan that can change addresses needs them. */
-function sharedAddresses(
-  draft: Draft,
-  { groups, moves, parts }: Plan,
-): ReadonlyMap<string, readonly ComputeNodeId[]> {
-  const users = new Map<string, ComputeNodeId[]>();
-  if (groups.length + moves.length === 0 && parts.every(({ delta }) => delta.network.length === 0))
-    return users;
-  for (const node_id of new Set([
-    ...nodesOf(draft, 'Global'),
-    ...parts.flatMap(({ scope }) => nodesIn(scope)),
-  ]))
-    for (const [name, item] of interfacesOf(draft, node_id)) {
-      const parsed = parseInterface(name, item);
-      for (const [address = ''] of typeof parsed === 'string'
-        ? []
-        : parsed.addresses.map((each) => each.split('/'))) {
-        const nodes = users.get(address) ?? [];
-        if (nodes.at(-1) !== node_id && !LOCAL_ADDRESS.test(address)) nodes.push(node_id);
-        users.set(address, nodes);
-      }
-    }
-  return new Map([...users].filter(([, nodes]) => nodes.length > 1));
-}
-
-/** Avoids the whole configuration of the node, which takes long to merge. */
-function interfacesOf(draft: Draft, node: ComputeNodeId): ReadonlyMap<string, Pick<DeltaItem, 'value'>> {
-  const { network } = draft.effectiveConfig({ VCluster: draft.assignment(node) ?? NO_VCLUSTER });
-  return new Map<string, Pick<DeltaItem, 'value'>>([
-    ...network,
-    ...draft.nodeDelta(node).delta.network.map((item) => [item.key, item] as const),
-  ]);
-}
-
-/** Loopback and link-local addresses can be the same on all nodes. */
-const LOCAL_ADDRESS = /^(?:127\.|169\.254\.|::1$|fe80:)/iu;
 
 type Value = Pick<EffectiveItem, 'value' | 'spec'> | undefined;
 

@@ -36,6 +36,11 @@ export function changeService(context: ServiceContext): ServiceMethods<typeof me
     getInverse: rpc.unary(methods.getInverse, async ({ sequence }) => ({
       change: toJson(await runWithPauses(state().changes.inverseSteps(sequence as EntrySeq))),
     })),
+    listSiteGroups: rpc.stream(methods.listSiteGroups, ({ site }) => {
+      const ownerOf = state().changes.groupOwners();
+      const found = take(state().groups(), Infinity, ({ name }) => ownerOf(name) === site);
+      return map(found, ({ name }) => ({ names: [name] }));
+    }),
     listGroupValues: rpc.stream(methods.listGroupValues, (_request, caller) => {
       const isReadable = groupsReadableBy(caller, context);
       const found = take(state().changes.groupDeclarations(), Infinity, ({ group = '' }: Declaration) =>

@@ -49,7 +49,7 @@ describe('the level', () => {
 test('a large file needs level 6', () => {
   const store = { type: 'StoreContent', author: anIdentity(), data: 'AAAA'.repeat(400_000) } as const;
   const at = (level: number): unknown =>
-    commandAtLevel(anEnvelope(store), level, new JournalState(), () => members);
+    commandAtLevel(anEnvelope(store), level, new JournalState(), () => []);
   expect(() => at(5)).toThrow(
     'needs feature level 6 to store a file of more than 1048576 bytes, but has level 5',
   );

@@ -18,7 +18,7 @@ import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omission
 import { ownGroups } from '../../site/own-groups.ts';
 import { hasSites, levelOf, readPresent } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
-import { expiringKeys, touchesEmergency } from '../../site/temporary.ts';
+import { touchesEmergency, withTtls } from '../../site/temporary.ts';
 import { addWaitOptions, waitForNodes, type WaitFlags } from '../../site/wait.ts';
 
 interface ApplyFlags extends AuthorFlags, CreateFlags, SiteFlags, WaitFlags {
@@ -65,16 +65,12 @@ async function apply(
   flags: ApplyFlags,
 ): Promise<void> {
   const { globals, out } = context;
-  const [present, level, expiring] = await Promise.all([
-    readPresent(journal),
-    levelOf(journal),
-    expiringKeys(journal),
-  ]);
+  const [stored, level] = await Promise.all([readPresent(journal), levelOf(journal)]);
+  const present = { ...stored, declarations: await withTtls(journal, stored.declarations, level) };
   const wanted = planSite(site, present, {
     prune: flags.prune === true,
     hasSites: hasSites(level),
-    expiring,
-    ...(flags.prune === true ? { ownGroups: await ownGroups(journal, site, present) } : {}),
+    ...(flags.prune === true ? { ownGroups: await ownGroups(journal, site, present, level) } : {}),
   });
   await checkNames(journal, wanted, flags);
   const rehearsal = await rehearseOn(journal, present, wanted, files);

@@ -13,6 +13,7 @@ import { parseCount } from '../../input/parse.ts';
 import { printDelta } from '../../output/render.ts';
 import { counted, formatCount, printFields, printTable } from '../../output/tables.ts';
 import { printPending } from '../../policy/approvals.ts';
+import { warnAboutGroup } from '../../site/addresses.ts';
 import { all } from '../../site/present.ts';
 
 interface GroupFlags extends AuthorFlags {
@@ -46,6 +47,11 @@ export function register(program: Command, context: CliContext): void {
       const nodes = await expandNodes(context, journal, list);
       await checkNewNames(journal, [scopeOfNodes(nodes)], flags);
       const { order, message } = flags;
+      await warnAboutGroup(context, journal, {
+        name,
+        nodes: nodes.toSorted(),
+        ...(order === undefined ? {} : { order }),
+      });
       const receipt = await (order === undefined
         ? journal.setGroup(name, nodes, wordsOf(flags))
         : journal.changes.commit(
@@ -112,6 +118,7 @@ export function register(program: Command, context: CliContext): void {
       const names: string[] = [];
       for await (const each of journal.groups()) names.push(each.name);
       if (!names.includes(name)) throw unknownGroup(name);
+      await warnAboutGroup(context, journal, { name, nodes: null });
       const receipt = await journal.setGroup(name, [], wordsOf(flags));
       if (context.globals.json) context.out.json(receipt);
       else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));

@@ -20,6 +20,7 @@ import { checkNodes, requireNodes } from '../../input/known-nodes.ts';
 import { assignNodes, previewMoves } from '../../input/assign-nodes.ts';
 import { commitEntry } from '../../input/new-entry.ts';
 import { expandNodes, NODES_HELP, parseNodes, scopeOfNames } from '../../input/nodes.ts';
+import { warnAboutMove } from '../../site/addresses.ts';
 import { warnAboutNode } from '../../site/omissions.ts';
 import { groupsOfNode } from '../../site/present.ts';
 import { withJournal } from '../../connection/journal.ts';
@@ -150,6 +151,7 @@ export function register(program: Command, context: CliContext): void {
         if (vcluster !== undefined && flags.create !== true) await checkVCluster(journal, vcluster);
         const nodes = await expandNodes(context, journal, names);
         await checkNewNames(journal, [scopeOfNodes(nodes)], flags);
+        await warnAboutMove(context, journal, nodes, vcluster ?? null);
         if (flags.dryRun === true) return previewMoves(context, journal, nodes, vcluster ?? null);
         if (vcluster !== undefined && flags.create === true) await createVCluster(journal, vcluster, author);
         await assignNodes(context, journal, nodes, vcluster ?? null, {

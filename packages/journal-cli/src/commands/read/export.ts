@@ -2,7 +2,6 @@
 import {
   DELTA_KINDS,
   deltaSize,
-  emptyDelta,
   formatScope,
   type Scope,
   type StateDelta,
@@ -17,15 +16,16 @@ import {
   writeDocument,
   writeLines,
 } from '@pact-journal/site-config/internal/files';
-import { exportSite } from '@pact-journal/site-config/internal/plan';
+import { deltaFrom, exportSite } from '@pact-journal/site-config/internal/plan';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { declaredItems, effectiveItems } from '../../input/declared.ts';
+import { effectiveItems } from '../../input/declared.ts';
 import { parseFormatName } from '../../input/parse.ts';
 import { addScopeOptions, scopeOf, type ScopeFlags } from '../../options.ts';
 import { formatCount, shorten } from '../../output/tables.ts';
-import { readPresent } from '../../site/present.ts';
+import { all, readPresent } from '../../site/present.ts';
+import { lastingDeclarations } from '../../site/temporary.ts';
 import { writeSiteFolder } from '../../site/write-folder.ts';
 
 interface ExportFlags extends ScopeFlags {
@@ -43,7 +43,10 @@ export function register(program: Command, context: CliContext): void {
     )
     .argument('[folder]', 'a new or empty folder')
     .option('--secrets', 'also write secret contents into the folder (default: only their hashes)')
-    .option('--effective', 'include the values that the scope gets from wider scopes')
+    .option(
+      '--effective',
+      'print the values in effect now, also those from wider scopes and those with a TTL',
+    )
     .option('--format <format>', `${FORMATS.join(', ')} (default: toml)`, parseFormatName);
   addScopeOptions(command, 'the configuration of');
   command.action(async (folder: string | undefined, flags: ExportFlags) => {
@@ -63,14 +66,19 @@ export function register(program: Command, context: CliContext): void {
     const scope = scopeOf(flags);
     await withJournal(context, async (journal) => {
       if (scope === undefined) await exportAll(context, journal, format, flags);
-      else exportScope(context, await itemsOf(journal, scope, flags), scope, format);
+      else exportScope(context, await itemsOf(context, journal, scope, flags), scope, format);
     });
   });
 }
 
-async function itemsOf(journal: JournalClient, scope: Scope, flags: ExportFlags): Promise<StateDelta> {
+async function itemsOf(
+  context: CliContext,
+  journal: JournalClient,
+  scope: Scope,
+  flags: ExportFlags,
+): Promise<StateDelta> {
   if (flags.effective === true) return effectiveItems(journal, scope);
-  return (await declaredItems(journal, scope)).get(formatScope(scope))?.items ?? emptyDelta();
+  return deltaFrom(await lastingDeclarations(context, journal, await all(journal.declarations(scope))));
 }
 
 function exportScope({ out }: CliContext, items: StateDelta, scope: Scope, format: Format): void {
@@ -92,7 +100,7 @@ function exportScope({ out }: CliContext, items: StateDelta, scope: Scope, forma
 
 /** Prints a site file. Nodes that declare the same share a table. */
 async function exportAll(
-  { out }: CliContext,
+  context: CliContext,
   journal: JournalClient,
   format: Format,
   { effective }: ExportFlags,
@@ -102,9 +110,10 @@ async function exportAll(
     throw new CliError('usage', `${option} needs a scope: pass --vcluster NAME, --node NAME or --global`);
   }
   // Without the nodes of each virtual cluster, because scripts that apply this text do not expect moves.
-  const { declarations, groups } = await readPresent(journal);
+  const { groups, ...stored } = await readPresent(journal);
+  const declarations = await lastingDeclarations(context, journal, stored.declarations);
   const withValues = groups.filter(({ name }) => declarations.some(({ group }) => group === name));
-  out.raw(
+  context.out.raw(
     writeDocument(
       exportSite({ declarations, groups: withValues, assignments: new Map() }, new Map()).document,
       format,

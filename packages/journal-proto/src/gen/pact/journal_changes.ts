@@ -87,6 +87,18 @@ export interface ListGroupValuesResponse {
   declarations: Uint8Array[];
 }
 
+/** Selects a site. */
+export interface ListSiteGroupsRequest {
+  /** The `policy_ref` of the site's changes. */
+  site: string;
+}
+
+/** Some of the groups. */
+export interface ListSiteGroupsResponse {
+  /** The groups whose nodes were last set by this site. Each message continues the one before. */
+  names: string[];
+}
+
 function createBaseCommitChangeRequest(): CommitChangeRequest {
   return { change: new Uint8Array(0), author: undefined, message: undefined, policyRef: undefined };
 }
@@ -605,6 +617,116 @@ export const ListGroupValuesResponse: MessageFns<ListGroupValuesResponse> = {
   },
 };
 
+function createBaseListSiteGroupsRequest(): ListSiteGroupsRequest {
+  return { site: "" };
+}
+
+export const ListSiteGroupsRequest: MessageFns<ListSiteGroupsRequest> = {
+  encode(message: ListSiteGroupsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.site !== "") {
+      writer.uint32(10).string(message.site);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListSiteGroupsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListSiteGroupsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.site = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListSiteGroupsRequest>): ListSiteGroupsRequest {
+    return ListSiteGroupsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListSiteGroupsRequest>): ListSiteGroupsRequest {
+    const message = createBaseListSiteGroupsRequest();
+    message.site = object.site ?? "";
+    return message;
+  },
+};
+
+function createBaseListSiteGroupsResponse(): ListSiteGroupsResponse {
+  return { names: [] };
+}
+
+export const ListSiteGroupsResponse: MessageFns<ListSiteGroupsResponse> = {
+  encode(message: ListSiteGroupsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.names ?? []) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListSiteGroupsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListSiteGroupsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.names.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListSiteGroupsResponse>): ListSiteGroupsResponse {
+    return ListSiteGroupsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListSiteGroupsResponse>): ListSiteGroupsResponse {
+    const message = createBaseListSiteGroupsResponse();
+    message.names = object.names?.map((e) => e) || [];
+    return message;
+  },
+};
+
 /** Changes that span several scopes, such as a whole site. They need feature level 5. */
 export type ChangeServiceDefinition = typeof ChangeServiceDefinition;
 export const ChangeServiceDefinition = {
@@ -652,6 +774,18 @@ export const ChangeServiceDefinition = {
       asBuffer(ListGroupValuesResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListGroupValuesResponse => ListGroupValuesResponse.decode(value),
   },
+  /** Lists the groups whose nodes a site has set. Servers before 0.4.0 lack it. */
+  listSiteGroups: {
+    path: "/pact.journal.ChangeService/ListSiteGroups" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: ListSiteGroupsRequest): Buffer =>
+      asBuffer(ListSiteGroupsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListSiteGroupsRequest => ListSiteGroupsRequest.decode(value),
+    responseSerialize: (value: ListSiteGroupsResponse): Buffer =>
+      asBuffer(ListSiteGroupsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListSiteGroupsResponse => ListSiteGroupsResponse.decode(value),
+  },
 } as const;
 
 export interface ChangeServiceServer extends UntypedServiceImplementation {
@@ -663,6 +797,8 @@ export interface ChangeServiceServer extends UntypedServiceImplementation {
   getInverse: handleUnaryCall<GetInverseRequest, GetInverseResponse>;
   /** Lists what the groups declare, for the groups whose nodes the caller can read. */
   listGroupValues: handleServerStreamingCall<ListGroupValuesRequest, ListGroupValuesResponse>;
+  /** Lists the groups whose nodes a site has set. Servers before 0.4.0 lack it. */
+  listSiteGroups: handleServerStreamingCall<ListSiteGroupsRequest, ListSiteGroupsResponse>;
 }
 
 export interface ChangeServiceClient extends Client {
@@ -724,6 +860,16 @@ export interface ChangeServiceClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<ListGroupValuesResponse>;
+  /** Lists the groups whose nodes a site has set. Servers before 0.4.0 lack it. */
+  listSiteGroups(
+    request: ListSiteGroupsRequest,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ListSiteGroupsResponse>;
+  listSiteGroups(
+    request: ListSiteGroupsRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ListSiteGroupsResponse>;
 }
 
 export const ChangeServiceClient = makeGenericClientConstructor(
