@@ -17,7 +17,7 @@ const change = (fields: object): JournalCommand => ({
   change: { groups: [], moves: [], values: [], ...fields },
 });
 
-/** The reasons are those of the release with feature level 5. They are a part of the digest. */
+/** The release with feature level 5 gives the same reasons. They are a part of the digest. */
 test.each<readonly [string, JournalCommand]>([
   [
     'entry.scope.Nodes: is larger than 20000 nodes',

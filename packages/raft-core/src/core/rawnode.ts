@@ -141,8 +141,9 @@ export class RawNode {
     this.#previousHardState = raft.hardState();
   }
 
-  /** Advances the time by one tick. */
-  tick(): void {
+  /** Advances the time by one tick. `defersElection` first restarts the election timeout, which is always safe. */
+  tick(defersElection = false): void {
+    if (defersElection) this.#raft.electionElapsed = 0;
     tick(this.#raft);
   }
 
@@ -225,11 +226,6 @@ export class RawNode {
    */
   voidLease(): void {
     this.#raft.rounds.voidLease();
-  }
-
-  /** Restarts the election timeout. A follower then waits longer for its leader, and a leader for a quorum. This is always safe. */
-  deferElection(): void {
-    this.#raft.electionElapsed = 0;
   }
 
   /** Transfers the leadership to a voter (thesis 3.10). Drops proposals for at most an election timeout. */

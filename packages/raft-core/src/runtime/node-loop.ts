@@ -365,8 +365,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.handshake.tick();
     // A leader that no longer participates gets no answers, and steps down after an election timeout.
     const ticks = this.handshake.participates || this.leadership.role === 'leader' ? due.ticks : 0;
-    if (this.#slowEntries.canBlock) this.core.deferElection();
-    for (let tick = 0; tick < ticks; tick++) this.core.tick();
+    for (let tick = 0; tick < ticks; tick++) this.core.tick(this.#slowEntries.canBlock);
     const now = this.options.clock.now();
     this.proposals.expire();
     this.membership.expire(now, this.options.proposalTimeoutMs);
