@@ -1,5 +1,5 @@
 /** The package `pact-node`, for the compute nodes. */
-import { cpSync, existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { command, root } from '../lib/workspace.mjs';
 import type { SystemPackage } from './system-package.ts';
@@ -23,7 +23,7 @@ const WANTS = '/etc/systemd/system/multi-user.target.wants';
 /** Fills the new folder `files`. */
 export function stageNode(files: string, version: string): SystemPackage {
   for (const [source, target] of Object.entries(LAYOUT))
-    if (existsSync(join(root, source))) cpSync(join(root, source), join(files, target), { recursive: true });
+    cpSync(join(root, source), join(files, target), { recursive: true });
   for (const folder of ['usr/sbin', 'usr/lib/systemd/system-preset'])
     mkdirSync(join(files, folder), { recursive: true });
   symlinkSync('../lib/pact-node/pact-node', join(files, 'usr/sbin/pact-node'));
