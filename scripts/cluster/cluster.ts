@@ -27,6 +27,8 @@ export async function awaitBoot({ admin, machines }: Cluster, nodes: readonly No
     const units = `pact-node munge ${node === 'ctl1' ? 'slurmctld' : 'slurmd'}`;
     await eventually(async () => {
       assert.equal(await admin.on(node, `systemctl is-active ${units}`), 'active\nactive\nactive');
+      // The watcher compares the node with its configuration before it waits for commits.
+      await admin.on(node, "pgrep --full 'boot/self/change[s]'");
     }, machines[node].bootPatienceMs);
   }
 }

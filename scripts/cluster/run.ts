@@ -30,7 +30,8 @@ const vm = options.vm ? new VirtualMachine(VM_NODE, directory) : undefined;
 const CHECKS = Object.entries({
   ...FIRST_START,
   ...CHANGES,
-  ...RUNNING_NODES,
+  // Without KVM, each commit takes the virtual machine a minute.
+  ...(vm ? {} : RUNNING_NODES),
   ...POWER_CUT,
   ...(vm && vmChecks(vm)),
 });

@@ -57,7 +57,7 @@ export const vmChecks = (vm: VirtualMachine): Checks => {
       await vm.powerOff();
       for (const address of MEMBERS) await members.crash(address);
       await vm.powerOn({ keepDisk: true });
-      await awaitBoot(cluster, [VM_NODE]);
+      await eventually(() => admin.on(VM_NODE, 'systemctl is-active munge'), vm.bootPatienceMs);
       onConsole(/waiting for the journal[^]*using the last good configuration/u);
       await assertOn(cluster, [VM_NODE], NETWORK, declaredNetwork(1400));
       for (const address of MEMBERS) members.start(address);

@@ -9,7 +9,7 @@ check() {
 
 depends() { echo network; }
 
-installkernel() { hostonly='' instmods tpm_crb tpm_tis; }
+installkernel() { hostonly='' instmods macvlan tpm_crb tpm_tis; }
 
 install() {
   inst_multiple cat chroot ip mkdir mount rm sleep umount

@@ -27,6 +27,7 @@ converge() {
   : >"$work/restored"
   cat "$bundle"/manifest/* 2>/dev/null >"$work/items"
   find_boot_state
+  verify_labels
   find_unmounted
   adopt_archives
   # A bundle from the port without TLS lacks the secrets, which must stay

@@ -59,14 +59,19 @@ enroll_from_declared_address() {
   return 1
 }
 
-# The kernel asks the link. Unlike arping, it accepts an answer from a clone with the same MAC address
+# A switch delivers no answer from a clone with the same MAC address, so the probe has another one if the link allows it
 is_address_taken() {
-  run_ip neighbour flush to "$1" dev "$link"
-  run_ip route add "$1" dev "$link" metric 7 2>/dev/null
+  probe=pact-probe
+  run_ip link delete "$probe" 2>/dev/null
+  run_ip link add "$probe" link "$link" up type macvlan 2>/dev/null || probe=$link
+  run_ip neighbour flush to "$1" dev "$probe"
+  run_ip route add "$1" dev "$probe" metric 7 2>/dev/null
   case $1 in *:*) probed=[$1] ;; *) probed=$1 ;; esac
-  curl --silent --globoff --noproxy '*' --max-time 2.5 --output /dev/null "http://$probed:9/"
-  neighbour=$(run_ip neighbour show to "$1" dev "$link")
-  run_ip route del "$1" dev "$link" metric 7 2>/dev/null
+  # This makes the kernel ask for the owner of the address
+  curl --silent --globoff --noproxy '*' --max-time 3.5 --output /dev/null "http://$probed:9/"
+  neighbour=$(run_ip neighbour show to "$1" dev "$probe")
+  run_ip route delete "$1" dev "$probe" metric 7 2>/dev/null
+  [ "$probe" = "$link" ] || run_ip link delete "$probe"
   case $neighbour in *lladdr*) ;; *) return 1 ;; esac
 }
 
@@ -76,5 +81,7 @@ send_with_borrowed_address() {
   send_enrollment "$@" --interface "${network%/*}"
   set -- $?
   run_ip address del "$network" dev "$link" 2>/dev/null
+  # The next request then corrects the neighbors, which have learned the MAC address of the probe
+  run_ip neighbour flush dev "$link"
   return "$1"
 }

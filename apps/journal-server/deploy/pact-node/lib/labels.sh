@@ -18,9 +18,17 @@ label_as() {
   chcon -h "$label" "$1" 2>/dev/null || :
 }
 
+# Checks all declared paths at once, because matchpathcon takes long to start
+verify_labels() {
+  verified=''
+  is_live && has_selinux || return 0
+  verified=$NEWLINE$(cut -d "$SEPARATOR" -f 5 "$work/items" | grep '^/' | xargs -r -d '\n' matchpathcon -V 2>/dev/null)$NEWLINE
+}
+
 # A file system such as NFS has one label for all files
 has_right_label() {
-  is_live && has_selinux && ! matchpathcon -V "$1" >/dev/null 2>&1 || return 0
+  case ${verified-} in '' | *"$NEWLINE$1 verified.$NEWLINE"*) return 0 ;; esac
+  ! matchpathcon -V "$1" >/dev/null 2>&1 || return 0
   [ "$(matchpathcon -n "$1" 2>/dev/null)" != '<<none>>' ] || return 0
   findmnt --noheadings --output OPTIONS --target "$1" | grep -qw seclabel || return 0
   because 'has another SELinux label'
