@@ -25,6 +25,22 @@ export interface CloudInitInput {
 const DELETE_FORMER =
   'sed -n \'/^\\//p\' /etc/pact/generated* 2>/dev/null | while read -r file; do rm -f "$file"; done';
 
+/** The boot has already planned to mount what the last configuration had. Without its file, the unit is no longer loaded. */
+const NOTE_MOUNTS = `mounts=$(sed -En 's#^/etc/systemd/system/([^/]*\\.(mount|automount|swap))$#\\1#p' /etc/pact/generated* 2>/dev/null || true)`;
+const STOP_FORMER_MOUNTS = [
+  'printf \'%s\\n\' "$mounts" | while read -r unit; do',
+  '  [ -z "$unit" ] || [ -n "$(systemctl show --value --property=FragmentPath -- "$unit")" ] || systemctl --no-block stop -- "$unit"',
+  'done',
+];
+
+/** tar gives a new file the SELinux label of its folder, and a new folder can need another one. */
+const RELABEL = [
+  '[ ! -e /sys/fs/selinux/enforce ] || while IFS= read -r path; do',
+  '  while [ -n "$path" ]; do printf \'/%s\\n\' "$path"; case $path in */*) path=${path%/*} ;; *) path= ;; esac; done',
+  'done <"$unpacked" | sort -u | restorecon -iF -f -',
+  'rm -f "$unpacked"',
+];
+
 /** The units that start another one, as properties of systemctl. */
 const STARTED_BY = ['WantedBy', 'RequiredBy', 'BoundBy', 'UpheldBy', 'TriggeredBy'].join(',');
 
@@ -47,6 +63,7 @@ const APPLY = [
   // One by one, because a unit that the image does not have would stop the others.
   `sed -n "s/^[a-z]* //p" ${PRESET_PATH} 2>/dev/null | while read -r unit; do systemctl --no-reload preset "$unit"; done`,
   'systemctl daemon-reload',
+  ...STOP_FORMER_MOUNTS,
   ...STOP_DISABLED,
   'sysctl --quiet --system || true',
   '[ ! -e /etc/systemd/system/pact-owners.service ] || systemctl start pact-owners.service || true',
@@ -74,13 +91,18 @@ const AFTER_PACKAGES = [
 
 /** Writes the files for cloud-init: see its documentation of NoCloud, and of network configuration version 2. */
 export function cloudInit({ nodeId, archive, packages, network }: CloudInitInput): CloudInit {
-  const unpack = ["base64 -d <<'END' | tar -x -z -C /", ...lines(archive.toString('base64')), 'END'];
+  const unpack = [
+    'unpacked=$(mktemp)',
+    `base64 -d <<'END' | tar -x -v -z -C / >"$unpacked"`,
+    ...lines(archive.toString('base64')),
+    'END',
+  ];
   const interfaces = networkOf(network).links;
   const apply = [...(interfaces.length === 0 ? [] : APPLY_NETWORK), ...APPLY];
   const user = {
     // The archive contains it. cloud-init would replace a declared name, and cut a long one at its first dot.
     preserve_hostname: true,
-    bootcmd: [script([DELETE_FORMER, ...unpack, DELETE_ABSENT, ...apply])],
+    bootcmd: [script([NOTE_MOUNTS, DELETE_FORMER, ...unpack, ...RELABEL, DELETE_ABSENT, ...apply])],
     ...(packages.size === 0
       ? {}
       : {

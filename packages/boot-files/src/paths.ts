@@ -21,7 +21,7 @@ export const isSystemFolder = (path: string): boolean => FOLDERS.test(path);
 
 /** Files that the translation of other configuration creates. */
 const GENERATED =
-  /^\/etc\/(?:pact\/(?:version|(?:generated|left-out|owners|delivered|actions)(?:-node)?)|sysctl\.d\/(?:90|zz)-pact\.conf|systemd\/(?:system-preset\/00-pact\.preset|system\/pact-(?:owners|absent)\.service|network\/(?:05|zz)-pact-.*)|NetworkManager\/system-connections\/pact-.*)$/u;
+  /^\/etc\/(?:pact\/(?:version|(?:generated|left-out|owners|delivered|actions)(?:-node)?)|sysctl\.d\/(?:90|zz)-pact\.conf|systemd\/(?:system-preset\/00-pact\.preset|system\/pact-(?:owners(?:-late)?|absent)\.service|network\/(?:05|zz)-pact-.*)|NetworkManager\/system-connections\/pact-.*)$/u;
 
 /** Returns why an archive cannot contain a file with this path, or undefined. One wrong path would make `tar` fail. */
 export function problemOfPath(path: string): string | undefined {

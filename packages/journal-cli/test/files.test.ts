@@ -245,3 +245,15 @@ test('set declares links, directories, absent files, units, and a folder with it
     failureLine(await run(['set', 'files', '/opt/x', '--link', 'a', '--absent', '--node', 'n10'])),
   ).toContain('link and absent exclude each other');
 });
+
+test('a content for a path that ends with a slash is refused', async () => {
+  const site = written('slash.toml', '[global.files]\n"/etc/ssh/" = { content = "x" }\n');
+  for (const args of [
+    ['set', 'files', '/etc/ssh/', '--content', 'x', '--vcluster', 'gpu'],
+    ['apply', site],
+  ])
+    expect(await run(args)).toMatchObject({
+      code: 2,
+      stderr: expect.stringContaining('ends with a slash') as string,
+    });
+});

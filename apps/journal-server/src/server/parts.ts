@@ -16,7 +16,7 @@ import { watchAlarms } from './wiring/alarms.ts';
 import { createClients, type Clients } from './wiring/clients.ts';
 
 export interface Parts
-  extends Clients, Pick<BootParts, 'overlays' | 'bootServer' | 'bootFiles' | 'httpBoots' | 'waits'> {
+  extends Clients, Pick<BootParts, 'overlays' | 'bootServer' | 'addresses' | 'httpBoots' | 'waits'> {
   readonly group: RaftGroup;
   /** Returns all alarms that are raised on this member. */
   readonly alarms: () => readonly Alarm[];

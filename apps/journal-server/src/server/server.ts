@@ -220,7 +220,7 @@ export class RunningServer {
   }
 
   async #listenPlain(
-    { httpBoots, bootFiles, bootServer }: Parts,
+    { httpBoots, addresses, bootServer }: Parts,
     security: Security,
   ): Promise<HttpEndpoint | undefined> {
     const address = this.#config.listen.bootHttp;
@@ -228,7 +228,7 @@ export class RunningServer {
     return listenPlain({
       address,
       httpBoots,
-      files: bootFiles,
+      addresses,
       security,
       maxConnections: plainPlaces(this.#config),
       maxDurationMs: bootServer.limits.bootDurationMsMax,

@@ -14,7 +14,7 @@ export interface ManifestItem {
     | 'mount'
     | 'unit'
     | 'omitted';
-  /** Identifies the item among those of its type. */
+  /** Identifies the item within its type. */
   readonly key: string;
   /** The kind and the key of the declaration, for reports. Empty if the node does not report the item. */
   readonly name: string;

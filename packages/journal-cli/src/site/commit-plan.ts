@@ -17,7 +17,7 @@ import { describeScope } from '../output/render.ts';
 import { counted } from '../output/tables.ts';
 import { printPending } from '../policy/approvals.ts';
 import { hasSites } from './present.ts';
-import type { Committed } from './wait.ts';
+import type { WaitedEntry } from './wait.ts';
 
 export interface Reason {
   readonly author: Identity;
@@ -134,9 +134,9 @@ export async function commitSteps(
   context: CliContext,
   steps: readonly Step[],
   printsReceipts: boolean,
-): Promise<readonly Committed[]> {
+): Promise<readonly WaitedEntry[]> {
   const { globals, out } = context;
-  const receipts: Committed[] = [];
+  const receipts: WaitedEntry[] = [];
   if (steps.length > 1)
     out.note(`this change needs ${counted(steps.length, 'entries')}, which take effect one after the other`);
   for (const { commit, where } of steps) {

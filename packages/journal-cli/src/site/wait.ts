@@ -16,7 +16,7 @@ export interface WaitFlags {
   readonly waitTimeout?: number;
 }
 
-export interface Committed {
+export interface WaitedEntry {
   readonly sequence?: number;
   readonly pending_approval?: boolean;
 }
@@ -48,7 +48,7 @@ export function addWaitOptions(command: Command): Command {
 export async function waitForNodes(
   context: CliContext,
   journal: JournalClient,
-  committed: readonly Committed[],
+  committed: readonly WaitedEntry[],
   { wait, waitTimeout }: WaitFlags,
 ): Promise<void> {
   if (wait !== true && waitTimeout === undefined) return;

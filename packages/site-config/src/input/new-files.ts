@@ -41,6 +41,15 @@ export interface SecretFlags {
   readonly allowSecret?: boolean;
 }
 
+/** `cp FILE FOLDER/` keeps the name of the file, so such a path is a mistake. */
+export function checkFilePath(path: string, where: string): void {
+  if (path.endsWith('/'))
+    throw new SiteConfigError(
+      'invalidInput',
+      `${where}: the path ends with a slash: add the name of the file`,
+    );
+}
+
 export class NewFiles {
   readonly #files = new Map<string, NewFile>();
   readonly #allowSecret: boolean;
@@ -118,6 +127,7 @@ export class NewFiles {
     const given = [content, source, hash].filter((value) => value !== undefined);
     if (given.length > 1)
       throw new SiteConfigError('invalidInput', `${where}: pass only one of content, source and hash`);
+    checkFilePath(path, where);
     const bytes =
       source === undefined ? Buffer.from(content ?? '') : readSource(resolve(folder, source), where);
     const { content: _content, source: _source, secret: _secret, ...rest } = file;

@@ -9,7 +9,7 @@ export { parseAssignment, typedPolicyFields } from '../input/fields/policy.ts';
 export { isTable, type Table } from '../input/fields/values.ts';
 export { FORMATS, parseFormat, type Format } from '../input/formats.ts';
 export { parseJson, readInput } from '../input/input.ts';
-export { NewFiles, type MissingFile, type SecretFlags } from '../input/new-files.ts';
+export { checkFilePath, NewFiles, type MissingFile, type SecretFlags } from '../input/new-files.ts';
 export { toPactTables } from '../input/pact-tables.ts';
 export { checkWellFormed } from '../input/well-formed.ts';
 export { LINE_FORMATS, writeDocument, writeLines } from '../output/documents.ts';

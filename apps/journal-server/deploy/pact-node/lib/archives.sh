@@ -14,7 +14,7 @@ adopt_archives() {
     each=file-$(printf %s "$path" | sha256sum | cut -c -24)
     if [ -d "$state/items/$each" ] || ! { is_generated "$path" || is_delivered "$path"; }; then continue; fi
     case $path in
-      /etc/pact/* | */pact-absent.service | */pact-owners.service | /etc/sysctl.d/??-pact.conf | */00-pact.preset) name='' ;;
+      /etc/pact/* | */pact-absent.service | */pact-owners*.service | /etc/sysctl.d/??-pact.conf | */00-pact.preset) name='' ;;
       /etc/systemd/network/??-pact-* | /etc/NetworkManager/*/pact-*) name=${path#*pact-} && name="network ${name%.*}" ;;
       *) name="files $path" ;;
     esac

@@ -3,9 +3,8 @@
  * Every user of a node has this address, so the port serves only files that every user may read.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { BlockList, isIPv6 } from 'node:net';
+import { isIPv6 } from 'node:net';
 import { status } from '@grpc/grpc-js';
-import type { BootFiles } from '@pact-journal/boot-files';
 import {
   ConnectionAcceptor,
   pathOf,
@@ -24,12 +23,13 @@ import {
   type HttpEndpoint,
 } from '../health/http.ts';
 import { limitsOf } from '../rpc/port-limits.ts';
+import type { AddressIndex } from './address-index.ts';
 import type { HttpBoots } from './http-boots.ts';
 
 export interface PlainPortOptions {
   readonly address: Address;
   readonly httpBoots: HttpBoots;
-  readonly files: Pick<BootFiles, 'addresses'>;
+  readonly addresses: AddressIndex;
   readonly security: Pick<Security, 'refused' | 'tooManyConnections'>;
   readonly maxConnections: number;
   /** How long a boot may take, in milliseconds. */
@@ -88,7 +88,7 @@ export async function listenPlain(options: PlainPortOptions): Promise<HttpEndpoi
 function serve(
   exchange: HttpExchange,
   method: string | undefined,
-  { httpBoots, files, security }: PlainPortOptions,
+  { httpBoots, addresses, security }: PlainPortOptions,
   proven: () => void,
 ): void {
   const { address = '', path } = exchange;
@@ -103,23 +103,22 @@ function serve(
     return;
   }
   const authorize = (nodeId: string): void => {
-    if (isOneOf(address, files.addresses(nodeId))) {
+    if (addresses.declares(nodeId, address)) {
       proven();
       return;
     }
     security.refused({ reason: 'scopeForbidden', method: `(GET ${path})`, address });
-    const declare = `pact-journal set network eth0 "ip=ADDRESS/LENGTH" --node ${nodeId}`;
-    const message = `${address} is not a declared address of node ${JSON.stringify(nodeId)}: see ${declare}`;
+    const [name, which] =
+      nodeId === 'self' ? ['NODE', 'exactly one node'] : [nodeId, `node ${JSON.stringify(nodeId)}`];
+    const declare = `pact-journal set network eth0 "ip=ADDRESS/LENGTH" --node ${name}`;
+    const message = `${address} is not a declared address of ${which}: see ${declare}`;
     throw new RpcError(status.PERMISSION_DENIED, message);
   };
-  httpBoots.serve({ exchange, share: address, authorize, onlyPublic: true });
-}
-
-/** Compares addresses, not their texts: an IPv6 address has several, and an IPv4 address can be mapped to IPv6. */
-function isOneOf(address: string, declared: readonly string[]): boolean {
-  const list = new BlockList();
-  for (const each of declared) list.addAddress(each, isIPv6(each) ? 'ipv6' : 'ipv4');
-  return address !== '' && list.check(address, isIPv6(address) ? 'ipv6' : 'ipv4');
+  const send = (ownNode?: string): void => {
+    httpBoots.serve({ exchange, ownNode, share: address, authorize, onlyPublic: true });
+  };
+  if (/^\/boot\/self(?:\/|\.(?:tar|cpio)\b)/u.test(path)) void addresses.find(address).then(send);
+  else send();
 }
 
 /** A request with HTTP/1.1. */

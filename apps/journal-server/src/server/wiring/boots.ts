@@ -2,6 +2,7 @@
 import { status } from '@grpc/grpc-js';
 import { BootFiles } from '@pact-journal/boot-files';
 import { BootServer, type BootCallEnd } from '@pact-journal/boot-stream';
+import { AddressIndex } from '../boots/address-index.ts';
 import { BootFailureLog } from '../boots/boot-failures.ts';
 import { BootLoad } from '../boots/boot-load.ts';
 import { ChangeWaits } from '../boots/change-waits.ts';
@@ -22,6 +23,7 @@ export interface BootParts {
   readonly source: ReplicaSource;
   readonly bootServer: BootServer;
   readonly bootFiles: BootFiles;
+  readonly addresses: AddressIndex;
   readonly httpBoots: HttpBoots;
   readonly waits: ChangeWaits;
   readonly load: BootLoad;
@@ -90,6 +92,7 @@ export function createBoots(
     source,
     bootServer,
     bootFiles,
+    addresses: new AddressIndex(() => machine.state, bootFiles),
     httpBoots,
     waits,
     load,

@@ -172,6 +172,7 @@ it('without TLS, a node gets nothing from another address, and the attempt is lo
   };
   expect(await status(NODE, '127.0.0.1')).toBe('200');
   expect(await status(NODE, '127.0.0.7')).toBe('403');
+  expect([await status('self', '127.0.0.1'), await status('self', '127.0.0.7')]).toEqual(['200', '403']);
   expect(await status('other', '127.0.0.1')).toBe('403');
   expect(cluster.only.log.join('')).toContain('"address":"127.0.0.7"');
 });

@@ -4,6 +4,7 @@ import type { DeltaKind } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import {
   checkedDelta,
+  checkFilePath,
   deltaOfDocument,
   FILE_FIELDS,
   fileOf,
@@ -132,6 +133,7 @@ export function register(program: Command, context: CliContext): void {
         const document = { files: { [name]: { ...fields, ...definedIn({ secret }), source: from } } };
         return deltaOfDocument(files.takeFrom(document, '-', '--from'), '--from');
       }
+      if ((from ?? content) !== undefined) checkFilePath(key, where);
       const given = text === undefined ? undefined : KINDS[kind].value(text, `${kind} ${key}`);
       const options = { path: name, template, syntax, secret };
       const value =

@@ -1,0 +1,53 @@
+/** Finds the node that declares an address, so that all nodes can use the same URL on the port without TLS. */
+import { isIPv6, SocketAddress } from 'node:net';
+import { setImmediate as nextTurn } from 'node:timers/promises';
+import type { BootFiles } from '@pact-journal/boot-files';
+import type { JournalState } from '@pact-journal/journal-state';
+
+const NODES_PER_TURN = 200;
+
+/** An IPv6 address has several texts, and an IPv4 address can be mapped to IPv6. */
+const normal = (address: string): string =>
+  isIPv6(address)
+    ? new SocketAddress({ address, family: 'ipv6' }).address.replace(/^::ffff:(?=\d+\.)/u, '')
+    : address;
+
+export class AddressIndex {
+  readonly #journal: () => JournalState;
+  readonly #files: Pick<BootFiles, 'addresses'>;
+  /** Null for an address of several nodes. */
+  #nodes = new Map<string, string | null>();
+  #revision = '';
+  #building: Promise<void> | undefined;
+
+  constructor(journal: () => JournalState, files: Pick<BootFiles, 'addresses'>) {
+    this.#journal = journal;
+    this.#files = files;
+  }
+
+  declares(nodeId: string, address: string): boolean {
+    return this.#files.addresses(nodeId).some((each) => normal(each) === normal(address));
+  }
+
+  /** Returns undefined if no node or several nodes declare the address. Reads all nodes again only after a miss. */
+  async find(address: string): Promise<string | undefined> {
+    const known = this.#nodes.get(normal(address)) ?? undefined;
+    if (known !== undefined && this.declares(known, address)) return known;
+    await this.#building;
+    if (this.#revision !== this.#journal().changes.inventory.revision)
+      await (this.#building ??= this.#build().finally(() => (this.#building = undefined)));
+    return this.#nodes.get(normal(address)) ?? undefined;
+  }
+
+  async #build(): Promise<void> {
+    const { inventory } = this.#journal().changes;
+    const { revision } = inventory;
+    const nodes = new Map<string, string | null>();
+    for (const [at, nodeId] of inventory.nodes().entries()) {
+      for (const address of new Set(this.#files.addresses(nodeId).map(normal)))
+        nodes.set(address, nodes.has(address) ? null : nodeId);
+      if (at % NODES_PER_TURN === 0) await nextTurn();
+    }
+    [this.#nodes, this.#revision] = [nodes, revision];
+  }
+}
