@@ -111,7 +111,17 @@ it('a node moves to another member when its own one stops', async () => {
   const image = await watching('d1', [cluster.node(2), cluster.node(3)]);
   for (const id of [2, 3]) {
     await cluster.restart(id);
-    await pact('set', 'files', '/etc/motd', '--content', String(id), '--vcluster', 'd', '--wait');
+    await pact(
+      'set',
+      'files',
+      '/etc/motd',
+      '--content',
+      String(id),
+      '--vcluster',
+      'd',
+      '--wait-timeout',
+      '1m',
+    );
     expect(image.read('/etc/motd')).toBe(String(id));
   }
 }, 90_000);

@@ -39,7 +39,7 @@ export function addWaitOptions(command: Command): Command {
     .option('--wait', 'wait until the nodes have applied the change; exit with 1 if some have not')
     .option(
       '--wait-timeout <duration>',
-      'like --wait, but at most this long (default 5m)',
+      'like --wait, but wait this long, also for nodes that are off',
       parseDuration('--wait-timeout'),
     );
 }
@@ -55,15 +55,12 @@ export async function waitForNodes(
   if (committed.some(({ pending_approval }) => pending_approval === true))
     throw new CliError('failed', '--wait: no node gets the change before a second person has approved it');
   const sequences = committed.flatMap(({ sequence }) => sequence ?? []);
-  const { applied, total, others } = await settled(
-    context,
-    journal,
-    sequences,
-    waitTimeout ?? TIMEOUT_S,
-  ).catch((error: unknown) => {
-    const { message, exitCode } = describeFailure(error);
-    throw exitCodeError(exitCode, `the change is committed, but --wait failed: ${message}`, error);
-  });
+  const { applied, total, others } = await settled(context, journal, sequences, waitTimeout).catch(
+    (error: unknown) => {
+      const { message, exitCode } = describeFailure(error);
+      throw exitCodeError(exitCode, `the change is committed, but --wait failed: ${message}`, error);
+    },
+  );
   const { globals, out } = context;
   if (globals.json) {
     out.json({ applied, total, others: Array.from(others, ([reason, node_ids]) => ({ reason, node_ids })) });
@@ -82,7 +79,7 @@ async function settled(
   context: CliContext,
   journal: JournalClient,
   sequences: readonly number[],
-  timeoutS: number,
+  timeoutS: number | undefined,
 ): Promise<Progress> {
   const startedMs = performance.now();
   let last = { text: '', sinceMs: startedMs };
@@ -96,12 +93,8 @@ async function settled(
       const isFinal = [...others.keys()].every((reason) =>
         /needs reboot$|emergency$|left out: /u.test(reason),
       );
-      if (
-        isFinal ||
-        (!isApplying && nowMs - last.sinceMs >= SETTLE_MS) ||
-        nowMs - startedMs >= timeoutS * 1_000
-      )
-        return progress;
+      const isSettled = timeoutS === undefined && !isApplying && nowMs - last.sinceMs >= SETTLE_MS;
+      if (isFinal || isSettled || nowMs - startedMs >= (timeoutS ?? TIMEOUT_S) * 1_000) return progress;
       bar ??= startProgress(
         context,
         total,
