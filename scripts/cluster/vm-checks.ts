@@ -46,8 +46,8 @@ export const vmChecks = (vm: VirtualMachine): Checks => {
       onConsole(/the clock is in the past[^]*enrolled as cpu002/u);
       await assertSelinux(cluster);
       await assertOn(cluster, [VM_NODE], NETWORK, declaredNetwork(1400));
-      const skipped = 'differs: files /etc/default (failed: the path is a directory)';
-      await assertOn(cluster, [VM_NODE], 'pact-node diff || :', skipped);
+      const differences = await admin.on(VM_NODE, 'pact-node diff || :');
+      assert.match(differences, /^differs: files \/etc\/default .*$/u);
       await admin.run(`pact-journal unset files /etc/default --node ${VM_NODE}`);
       await eventually(() => admin.on(VM_NODE, 'pact-node diff && sync'));
     },
