@@ -141,7 +141,7 @@ export class RawNode {
     this.#previousHardState = raft.hardState();
   }
 
-  /** Advances the time by one tick. `defersElection` first restarts the election timeout, which is always safe. */
+  /** Advances the time by one tick. `defersElection` first restarts the election timeout. Leases then need `safeguards`. */
   tick(defersElection = false): void {
     if (defersElection) this.#raft.electionElapsed = 0;
     tick(this.#raft);
