@@ -118,20 +118,22 @@ export class BootFiles {
 
   /**
    * Returns a text that changes with the configuration of a node, also if only another node has changed the output of a
-   * template. It costs much less than a bundle, and is equal on all members. Call `prepare` first.
+   * template. The part after the dot is for these outputs, and is empty without Liquid templates. It costs much less than a bundle,
+   * and is equal on all members. Call `prepare` first.
    * @internal
    */
   stamp(nodeId: ComputeNodeId): string {
     const journal = this.#options.view();
     const { own } = this.#configOf(nodeId);
     const scopes = [journal.assignment(nodeId), journal.changes?.groupsOf(nodeId)];
-    const hash = createHash('sha256').update(JSON.stringify([journal.reports.configVersion(nodeId), scopes]));
-    for (const [path, item] of own.files ?? []) {
-      if (fileSpecOf(item).template !== true) continue;
-      const file = templatesOf(journal).file(nodeId, path, item);
-      hash.update('problem' in file ? file.problem : cachedSha256(file.content));
-    }
-    return hash.digest('base64url').slice(0, TAG_PART);
+    const outputs = [...(own.files ?? [])]
+      .filter(([, item]) => fileSpecOf(item).syntax === 'liquid')
+      .map(([path, item]) => templatesOf(journal).file(nodeId, path, item))
+      .map((file) => ('problem' in file ? file.problem : cachedSha256(file.content)));
+    const digest = (value: unknown): string =>
+      createHash('sha256').update(JSON.stringify(value)).digest('base64url').slice(0, TAG_PART);
+    const entries = digest([journal.reports.configVersion(nodeId), scopes]);
+    return `${entries}.${outputs.length === 0 ? '' : digest(outputs)}`;
   }
 
   /** Returns the kernel command line in `/etc/pact/cmdline`, or an empty text. Throws `notAssigned` or `leftOut`. */

@@ -14,7 +14,7 @@ import { needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 import { admin, Image, PACT_NODE, run } from './image.ts';
 
-const NODES = Array.from({ length: 14 }, (_, at) => `n${String(at)}`);
+const NODES = Array.from({ length: 18 }, (_, at) => `n${String(at)}`);
 const unused = [...NODES];
 
 let cluster: SecuredCluster;
@@ -101,6 +101,53 @@ it('no copy of a secret stays on a node that has left its virtual cluster', asyn
   await applies();
   const search = 'find "$1" -type f -exec gzip -cdf {} + | grep -ac "the key of"';
   expect((await run('sh', ['-c', search, 'sh', image.root])).output).toBe('0\n');
+});
+
+it('a path changes from a file to a directory and back', async () => {
+  await set('files', '/etc/t', '--content', 'a file');
+  await applies();
+  const before = image.read('/etc/pact/version') ?? '';
+  await unset('files', '/etc/t');
+  await set('files', '/etc/t', '--directory');
+  await set('files', '/etc/t/inside', '--content', 'x');
+  await applies();
+  await pact('rollback', '--vcluster', name, '--to', before);
+  await applies();
+  expect(image.read('/etc/t')).toBe('a file');
+});
+
+it('the end of a declaration keeps a manual version, but none of a secret', async () => {
+  await set('files', '/etc/motd', '--content', 'hello');
+  await set('files', '/etc/key', '--content', 'first key', '--secret');
+  await applies();
+  image.put('/etc/motd', 'precious');
+  image.put('/etc/key', 'first key, edited', 0o600);
+  await unset('files', '/etc/motd');
+  await set('files', '/etc/key', '--content', 'second key', '--secret');
+  await applies();
+  const copies = readdirSync(image.at('/etc/pact/state/manual'));
+  expect(copies.map((copy) => image.read(`/etc/pact/state/manual/${copy}`))).toEqual(['precious']);
+});
+
+it('a template that can no longer be rendered keeps its last output', async () => {
+  await set('files', '/etc/pact/variables/rack', '--content', 'r1');
+  await set('files', '/etc/rack', '--content', '{{variables.rack}}', '--template');
+  await applies();
+  await unset('files', '/etc/pact/variables/rack');
+  expect((await image.run('apply')).output).toContain('differs: files /etc/rack (left out');
+  expect(image.read('/etc/rack')).toBe('r1');
+});
+
+it('a secret that an archive has brought ends too', async () => {
+  await set('files', '/etc/key', '--content', 'key from an archive', '--secret');
+  const tls =
+    '--cacert "$1/etc/pact/server-ca.pem" --cert "$1/etc/pact/node.pem" --key "$1/etc/pact/node.key"';
+  const url = `https://${cluster.only.grpc}/boot/self.tar`;
+  await run('sh', ['-c', `curl -sf ${tls} "$2" | tar -x -C "$1"`, 'sh', image.root, url]);
+  expect(image.read('/etc/key')).toBe('key from an archive');
+  await unset('files', '/etc/key');
+  await applies();
+  expect(image.read('/etc/key')).toBeUndefined();
 });
 
 it('units are enabled, disabled and masked, and return to the state of the image', async () => {

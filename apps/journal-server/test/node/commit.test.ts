@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { createInterface } from 'node:readline';
-import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { runHere } from '../cli/run-cli.ts';
 import { browse } from '../support/browser.ts';
 import { needs } from '../support/programs.ts';
@@ -17,7 +17,7 @@ beforeEach((context) => {
 });
 
 beforeAll(async () => {
-  cluster = await SecuredCluster.start({ nodes: 3, computeNodes: ['a1', 'b1', 'c1', 'd1'] });
+  cluster = await SecuredCluster.start({ nodes: 3, computeNodes: ['a1', 'b1', 'c1', 'd1', 'e1'] });
 }, 90_000);
 
 afterAll(() => cluster.stop());
@@ -83,6 +83,27 @@ it('files, links, deletions and sysctls survive a reboot, with the author and th
   const entry = await pact('show', /\d+/u.exec(output)?.[0] ?? '', '--json');
   for (const part of ['"role":"pact-ops-a"', 'für \\"later\\"', '"reload":["sshd'])
     expect(entry).toContain(part);
+}, 60_000);
+
+it('a rollback deletes a committed addition, and reports what has no known former state', async () => {
+  await pact('node', 'assign', 'e1', 'e', '--create');
+  const image = await boot('e1', 1);
+  const paths = ['/etc/sudoers.d/hand', '/etc/fstab', '/proc/sys/vm/swappiness'];
+  for (const path of paths) image.put(path, '5\n');
+  const { output } = await image.run('commit', [...paths, '-m', 'why'], await tokenOf('pact-ops-e'));
+  expect((await image.run('apply')).code).toBe(0);
+  await pact('rollback', '--change', /\d+/u.exec(output)?.[0] ?? '');
+  const differences = async () =>
+    (await image.run('apply')).output.split('\n').filter((line) => line.startsWith('differs'));
+  await vi.waitFor(async () => {
+    expect(await differences()).toEqual([
+      expect.stringContaining('files /etc/fstab (no longer declared'),
+      'differs: kernel vm.swappiness (needs reboot)',
+    ]);
+  }, 30_000);
+  expect(image.read('/etc/sudoers.d/hand')).toBeUndefined();
+  for (const path of paths.slice(1)) image.put(path, '60\n');
+  expect(await differences()).toEqual([]);
 }, 60_000);
 
 it('a certificate alone, another virtual cluster and unusable paths are refused', async () => {

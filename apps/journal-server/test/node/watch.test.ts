@@ -55,6 +55,9 @@ it('--wait counts the nodes of all members, and names the others with their reas
   );
   expect(code).toBe(1);
 
+  const again = ['set', 'files', '/etc/issue', '--content', 'x', '--mode', '0644', '--node', 'a2'];
+  expect((await attempt(...again, '--wait-timeout', '5s')).stdout).toContain('applied on 0 of 1');
+
   // The problem of a2 is older than this change.
   expect(
     await pact('set', 'files', '/etc/motd', '--content', 'two', '--node', 'a2', '--wait', '--json'),

@@ -7,13 +7,19 @@ import { unitOf } from '../kinds/services.ts';
 import { fileSpecOf, VERSION_PATH, type ItemsByKey, type SystemFile } from '../system-file.ts';
 import type { ManifestItem } from './item.ts';
 
-export function generatedItem(file: SystemFile, name: string, owner = ''): ManifestItem {
+export function generatedItem(file: SystemFile, name: string, owner = '', isSecret = false): ManifestItem {
   const { path: key, content, mode = 0o644 } = file;
   if ('link' in content) return { type: 'link', key, name, args: [key, content.link], file };
   const [user = '', group = ''] = owner.split(':');
   const attributes = [mode.toString(8), `${accountOf(user)}:${accountOf(group)}`];
   return content instanceof Uint8Array
-    ? { type: 'file', key, name, args: [key, cachedSha256(content), ...attributes], file }
+    ? {
+        type: 'file',
+        key,
+        name,
+        args: [key, cachedSha256(content), ...attributes, isSecret ? 'secret' : 'public'],
+        file,
+      }
     : { type: 'directory', key, name, args: [key, ...attributes], file };
 }
 
@@ -34,10 +40,16 @@ export function fileItems(
     (['reload', 'restart'] as const).flatMap((verb) =>
       (specOf(path)[verb] ?? []).map((unit) => `${verb}/${unitOf(unit)}`),
     );
+  const secrets = new Set(actions.filter(({ verb }) => verb === 'secret').map(({ path }) => path));
   const present = [...identity, ...files].flatMap((file) => {
     const { mode = file.mode, owner } = specOf(file.path);
     const name = file.path === VERSION_PATH ? '' : `files ${file.path}`;
-    const item = generatedItem(mode === undefined ? file : { ...file, mode }, name, owner);
+    const item = generatedItem(
+      mode === undefined ? file : { ...file, mode },
+      name,
+      owner,
+      secrets.has(file.path),
+    );
     return [{ ...item, jobs: jobsOf(file.path) }, ...kernelSettingIn(file, name)];
   });
   const absent = actions

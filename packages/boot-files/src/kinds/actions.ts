@@ -1,4 +1,4 @@
-/** What an archive cannot express: absent files, which links and directories are declared, and the units that follow a file. */
+/** What an archive cannot express: absent files, which links, directories and secrets are declared, and the units that follow a file. */
 import { linkTo, textFile, type SystemFile } from '../system-file.ts';
 import { UNIT_FOLDER } from './services.ts';
 
@@ -6,7 +6,7 @@ import { UNIT_FOLDER } from './services.ts';
 export const ACTIONS_PATH = '/etc/pact/actions';
 
 export interface FileAction {
-  readonly verb: 'absent' | 'directory' | 'link' | 'reload' | 'restart';
+  readonly verb: 'absent' | 'directory' | 'link' | 'reload' | 'restart' | 'secret';
   readonly unit?: string;
   readonly path: string;
 }

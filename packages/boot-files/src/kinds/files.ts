@@ -51,6 +51,7 @@ export function declaredFiles(
     }
     if (made.file !== undefined) files.push(made.file);
     actions.push(...actionsOf(path, item));
+    if (rules.isSecret(item.value ?? '')) actions.push({ verb: 'secret', path });
     if (made.owner !== undefined) owners.push(made.owner);
   }
   // The kernel unpacks a file only if its folder exists.

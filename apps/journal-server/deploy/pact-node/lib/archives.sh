@@ -1,18 +1,22 @@
 # Takes over a system on which an archive of the journal was unpacked. The archive has kept no former state, but it has
 # listed its files.
 
-# Gives each file of an archive that is no longer declared a record, so that it ends like other items
-adopt_archives() {
+read_archives() {
   sed -n '/^\//p' "$root"/etc/pact/generated* 2>/dev/null >"$work/generated"
+  sed -n 's/^secret - //p' "$root"/etc/pact/actions* 2>/dev/null >"$work/secrets"
   : >"$work/delivered"
   [ -s "$work/generated" ] || return 0
   # The applier writes the same list, but only of files that have a record
   sed -n 's/^{"path":"\([^"\\]*\)","sha256":"\([0-9a-f]*\)","kind":"files".*/\2 \1/p' "$root"/etc/pact/delivered* \
     2>/dev/null >"$work/delivered"
-  { cat "$work/generated" && cut -d ' ' -f 2- "$work/delivered"; } | while IFS= read -r path; do
+}
+
+# Gives each file of an archive that is no longer declared a record, so that it ends like other items
+adopt_archives() {
+  { cat "$work/generated" "$work/secrets" && cut -d ' ' -f 2- "$work/delivered"; } | while IFS= read -r path; do
     ! grep -Fq -e "$SEPARATOR$path$SEPARATOR" -e "$SEPARATOR${path##*/}${SEPARATOR}masked" "$work/items" || continue
     each=file-$(printf %s "$path" | sha256sum | cut -c -24)
-    if [ -d "$state/items/$each" ] || ! { is_generated "$path" || is_delivered "$path"; }; then continue; fi
+    if [ -d "$state/items/$each" ] || ! { is_generated "$path" || is_delivered "$path" || is_secret_of_archive "$path"; }; then continue; fi
     case $path in
       /etc/pact/* | */pact-absent.service | */pact-owners*.service | /etc/sysctl.d/??-pact.conf | */00-pact.preset) name='' ;;
       /etc/systemd/network/??-pact-* | /etc/NetworkManager/*/pact-*) name=${path#*pact-} && name="network ${name%.*}" ;;
@@ -24,6 +28,8 @@ adopt_archives() {
 }
 
 adopt_item() { if only_looks; then differs 'no longer declared'; else keep_record "$@"; fi; }
+
+is_secret_of_archive() { has_line "$1" "$work/secrets" && [ -f "$root$1" ]; }
 
 is_generated() {
   has_line "$1" "$work/generated" &&

@@ -4,11 +4,14 @@
 fetch_bundle() {
   request_as_node "$1" "/boot/${node_path:-self}/bundle" \
     --header "if-none-match: \"$(stored_header tag)\"" --header "pact-applied: $(stored_header sequence)" || return
-  [ "$status" != 304 ] || cp "$state/bundle" "$1"
+  [ "$status" != 304 ] || cp "$(stored_bundle)" "$1"
   gzip -t <"$1" 2>/dev/null || because 'the download is damaged'
 }
 
-stored_header() { tar -xzOf "$state/bundle" header 2>/dev/null | sed -n "s/^$1 //p"; }
+# Prints the path of the newest bundle. It is in memory if the disk was full or read-only
+stored_bundle() { if [ -e "$run/bundle" ]; then echo "$run/bundle"; else echo "$state/bundle"; fi; }
+
+stored_header() { tar -xzOf "$(stored_bundle)" header 2>/dev/null | sed -n "s/^$1 //p"; }
 
 has_stored_bundle() { [ -n "$(stored_header tag)" ]; }
 
@@ -33,7 +36,11 @@ open_bundle() {
 
 # Keeps a bundle as the last good configuration
 store_bundle() {
-  [ ! -e "$state/bundle" ] || [ "$(sha256sum <"$1")" != "$(sha256sum <"$state/bundle")" ] || return 0
-  { cp "$1" "$state/bundle.new" && sync "$state/bundle.new" && mv -f "$state/bundle.new" "$state/bundle"; } ||
+  if { [ -e "$state/bundle" ] && [ "$(sha256sum <"$1")" = "$(sha256sum <"$state/bundle")" ]; } ||
+    { cp "$1" "$state/bundle.new" && sync "$state/bundle.new" && mv -f "$state/bundle.new" "$state/bundle"; }; then
+    rm -f "$run/bundle"
+  else
     say "cannot store the configuration in $state"
+    cp "$1" "$run/bundle"
+  fi
 }

@@ -8,7 +8,7 @@ apply_bundle() {
   store_bundle "$1"
   if [ "$mode" = emergency ] && { [ -z "$booting$offline" ] || { [ -e "$root/etc/pact/version" ] && [ ! -e "$run/fresh" ]; }; }; then
     converge look
-    problem='the node has an emergency' problem_since=$sequence
+    printf '%s the node has an emergency\n' "$sequence" >"$work/problems"
     say 'this node has an emergency, so nothing is changed'
   else
     [ -e "$root/etc/pact/version" ] || true >"$run/fresh"
@@ -37,7 +37,7 @@ command_fetch() {
   ! has_stored_bundle || limit=$FALLBACK_SECONDS
   if ! patiently "$limit" fetch_bundle "$work/download"; then
     say "using the last good configuration, because the journal does not answer: $reason"
-    cp "$state/bundle" "$work/download"
+    cp "$(stored_bundle)" "$work/download"
   fi
   mv -f "$work/download" "$run/download"
 }
@@ -54,7 +54,7 @@ command_boot() {
 command_diff() {
   has_stored_bundle || fail 3 'this node has no configuration yet: run pact-node apply'
   lock
-  open_bundle "$state/bundle"
+  open_bundle "$(stored_bundle)"
   converge look
   unlock
   if [ -n "$paths" ]; then

@@ -10,6 +10,8 @@ command_commit() {
   printf %s "$paths" >"$work/paths"
   while IFS= read -r path; do describe_path "$path" >>"$work/commit"; done <"$work/paths"
   find_token
+  # The applier must not take these versions for the state before the commit
+  cat "$work/paths" >>"$state/committed"
   # Other users can see the arguments of curl. The ID lets the next member repeat the request safely
   printf 'authorization: Bearer %s\nx-pact-request-id: %s\n' "$token" "$(openssl rand -hex 16)" >"$work/headers"
   request "$work/answer" "/boot/$node/commit" --header "@$work/headers" --data-binary "@$work/commit" || fail 3 "$reason"

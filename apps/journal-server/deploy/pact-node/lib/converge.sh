@@ -21,7 +21,8 @@ cautious=''
 
 # Arguments: look (change nothing), follow (apply changed declarations), or correct (also undo manual changes)
 converge() {
-  task=$1 pending='' problem='' problem_since=-1
+  task=$1 pending=''
+  : >"$work/problems"
   : >"$work/differences"
   : >"$work/hidden"
   : >"$work/restored"
@@ -29,9 +30,9 @@ converge() {
   find_boot_state
   verify_labels
   find_unmounted
-  adopt_archives
+  read_archives
   # A bundle from the port without TLS lacks the secrets, which must stay
-  [ -n "$partial" ] || end_declarations
+  [ -n "$partial" ] || { adopt_archives; end_declarations; }
   for list in "$bundle"/manifest/*; do
     [ -e "$list" ] || continue
     for_each_item "$list" converge_item
@@ -94,7 +95,7 @@ keep_record() {
     record=$final
     [ $# -gt 0 ] || because "${reason:-failed: cannot write to $state}"
   elif ! has_line "$line" "$record/line"; then
-    note_line
+    note_line 2>/dev/null || because "failed: cannot write to $state"
   fi
 }
 
@@ -106,7 +107,7 @@ note_line() {
 
 # The former state must survive a power cut before it is replaced
 begin_change() {
-  rm -f "$record/applied" || return
+  try rm -f "$record/applied" || return
   set -- "$record/line" "$record" "$state/items"
   [ ! -f "$record/former" ] || [ -L "$record/former" ] || set -- "$@" "$record/former"
   sync "$@" 2>/dev/null || :
@@ -128,6 +129,8 @@ end_declarations() {
 }
 
 end_item() {
+  # The last working version is better than none, and the item is already reported
+  [ "${5-}" = secret ] || [ "$type" != file ] || ! grep -Fq -e "${SEPARATOR}omitted$SEPARATOR$name$SEPARATOR" "$work/items" || return 0
   ! only_looks || { differs 'no longer declared' && return; }
   if [ -e "$record/applied" ]; then
     printf '%s\n' "$sequence" >"$record/since"
@@ -153,10 +156,10 @@ not_applied() {
   [ -z "$offline" ] || [ "$1" != later ] || return 0
   differs "$1"
   case $1 in failed*) pending=yes ;; esac
-  since=${2:-$(cat "$record/since" 2>/dev/null)}
-  if [ -n "$name" ] && [ "${since:-$sequence}" -gt "$problem_since" ]; then
-    problem="$name: $1" problem_since=${since:-$sequence}
-  fi
+  since=${2-}
+  # A record that cannot be written is outdated
+  [ -n "$since" ] || [ ! -w "$record" ] || ! has_line "$line" "$record/line" || since=$(cat "$record/since")
+  [ -z "$name" ] || printf '%s %s: %s\n' "${since:-$sequence}" "$name" "$1" >>"$work/problems"
 }
 
 # Prints the differences, and fails if there are any

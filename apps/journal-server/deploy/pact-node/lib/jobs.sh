@@ -85,7 +85,8 @@ find_failed_jobs() {
     name="services ${job##*/}"
     case $(unit_property "${job##*/}" SubState) in
       failed | auto-restart*) not_applied 'failed: the unit does not run' "$(cat "$job")" ;;
-      *) [ "$task" = look ] || [ "$(cat "$job")" = "$sequence" ] || rm -f "$job" ;;
+      # It can still fail, so the node looks again soon
+      *) if [ $(($(date +%s) - $(stat -c %Y "$job"))) -lt 30 ]; then pending=yes; else [ "$task" = look ] || rm -f "$job"; fi ;;
     esac
   done
 }

@@ -50,7 +50,7 @@ remove_parents() {
   [ ! -e "$record/parents" ] || cat "$record/parents" >>"$state/parents"
   [ -e "$state/parents" ] || return 0
   sort -ru "$state/parents" | while IFS= read -r parent; do
-    grep -Fqs -e "$SEPARATOR$parent$SEPARATOR" "$work/items" || rmdir "$root$parent" 2>/dev/null ||
+    grep '^directory-' "$work/items" | grep -Fq -e "$SEPARATOR$parent$SEPARATOR" || rmdir "$root$parent" 2>/dev/null ||
       [ ! -d "$root$parent" ] || printf '%s\n' "$parent"
   done >"$state/parents.new"
   mv -f "$state/parents.new" "$state/parents"

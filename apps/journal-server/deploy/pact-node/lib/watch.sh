@@ -41,7 +41,7 @@ ask_for_changes() {
   interruptible timeout "$left" curl --silent --show-error --fail --fail-early --noproxy '*' --connect-timeout 3 \
     --max-time 55 --cacert "$CA" $trust --cert "$cert" --key "$key" --write-out '%{http_code}\n' \
     --header "if-match: \"$stamp\"" --header "pact-applied: $sequence" \
-    --header "pact-problem:${problem:+ $problem_since $(printf %s "$problem" | tr -c ' -~' '?' | cut -c -300)}" \
+    --header "pact-problems: $(newest_problems)" \
     "$(printf %s "$url" | sed 's/[][{}]/\\&/g')/boot/self/changes?[1-100]" >"$work/statuses" 2>"$work/errors"
   [ $? != 124 ] || return 0
   status=$(tail -n 1 "$work/statuses")
@@ -51,3 +51,6 @@ ask_for_changes() {
   avoid_first
   because "$url: $(head -n 1 "$work/errors")"
 }
+
+# Prints them in one line of ASCII, with | between them
+newest_problems() { sort -srn "$work/problems" | head -n 6 | tr -c ' -{\n' '?' | cut -c -200 | paste -sd '|'; }

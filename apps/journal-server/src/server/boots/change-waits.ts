@@ -21,13 +21,16 @@ export interface Follower {
   readonly applied: number;
   /** The node has the configuration of this entry, which can be later than `applied`. */
   readonly current: number;
-  /** The newest thing that the node could not apply, and the entry that it came with. */
-  readonly problem: { readonly since: number; readonly text: string } | undefined;
+  /** The newest things that the node could not apply, and the entries that they came with. */
+  readonly problems: readonly { readonly since: number; readonly text: string }[];
+  /** The entry at which the output of one of its templates has last changed, or -1. Undefined without templates. */
+  readonly rendered: number | undefined;
 }
 
 interface Waiting extends Follower {
   readonly stamp: string;
   current: number;
+  rendered: number | undefined;
   /** The number of changes of the journal at the last comparison. */
   compared: number;
   /** Undefined after the response. */
@@ -41,6 +44,16 @@ const SILENT_MS_MAX = 15_000;
 const APPLYING_MS_MAX = 180_000;
 const TURN_MS = 5;
 const REST_MS_MAX = 1_000;
+const PROBLEMS_MAX = 6;
+
+const outputsIn = (stamp: string): string => stamp.split('.')[1] ?? '';
+
+function problemsIn(header: string): Follower['problems'] {
+  return header.split('|', PROBLEMS_MAX).flatMap((problem) => {
+    const [, since, text] = /^(-?\d{1,15}) ([ -~]{1,200})/u.exec(problem) ?? [];
+    return text === undefined ? [] : [{ since: Number(since), text }];
+  });
+}
 
 export class ChangeWaits {
   readonly #options: ChangeWaitsOptions;
@@ -70,12 +83,13 @@ export class ChangeWaits {
     // The node has rebooted, and its old connection is dead.
     if (earlier?.exchange !== undefined)
       respondStatus(earlier.exchange, { code: status.ABORTED, message: 'the node has sent a newer request' });
-    const [, since, text] = /^(-?\d{1,15}) ([ -~]{1,300})/u.exec(exchange.header('pact-problem') ?? '') ?? [];
+    const stamp = exchange.header('if-match')?.replaceAll('"', '') ?? '';
     const waiting: Waiting = {
-      stamp: exchange.header('if-match')?.replaceAll('"', '') ?? '',
+      stamp,
       applied,
       current: applied <= view.sequence ? applied : -1,
-      problem: text === undefined ? undefined : { since: Number(since), text },
+      problems: problemsIn(exchange.header('pact-problems') ?? ''),
+      rendered: outputsIn(stamp) === '' ? undefined : (earlier?.rendered ?? -1),
       compared: -1,
       exchange,
       connectedUntilMs: Infinity,
@@ -116,9 +130,12 @@ export class ChangeWaits {
   *followers(): Generator<readonly [string, Follower], void, undefined> {
     const { sequence } = this.#options.view;
     const nowMs = performance.now();
-    for (const [nodeId, { applied, compared, connectedUntilMs, current, problem }] of this.#nodes)
+    for (const [nodeId, { applied, compared, connectedUntilMs, current, problems, rendered }] of this.#nodes)
       if (connectedUntilMs >= nowMs)
-        yield [nodeId, { applied, problem, current: compared === this.#changes ? sequence : current }];
+        yield [
+          nodeId,
+          { applied, problems, rendered, current: compared === this.#changes ? sequence : current },
+        ];
   }
 
   /** Sends the waiting nodes to other members if this one refuses to serve nodes. */
@@ -173,7 +190,9 @@ export class ChangeWaits {
     if (exchange === undefined || waiting.compared === this.#changes) return;
     try {
       await view.prepare(nodeId, waiting.applied);
-      if (view.stamp(nodeId) !== waiting.stamp) return exchange.respond(412, {}, []);
+      const stamp = view.stamp(nodeId);
+      if (outputsIn(stamp) !== outputsIn(waiting.stamp)) waiting.rendered = view.sequence;
+      if (stamp !== waiting.stamp) return exchange.respond(412, {}, []);
       Object.assign(waiting, { compared: this.#changes, current: view.sequence });
     } catch (error) {
       respondStatus(

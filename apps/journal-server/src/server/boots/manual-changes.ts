@@ -66,6 +66,8 @@ export async function manualChangesIn(body: string, Node: string, journal: Journ
     const declare = (value: string | null, spec: object): void =>
       void files.set(path, { action: 'Add', key: path, value, spec: { ...units, ...spec } });
     if (template === true) notes.push(`${path} was a template: this node no longer follows it`);
+    if (type === 'directory')
+      notes.push(`${path} is committed without its files: name each one to commit it`);
     if (type === 'absent' && present === undefined)
       throw invalid(`${JSON.stringify(path)} is neither on the node nor declared: check the path`);
     if (type === 'file') {

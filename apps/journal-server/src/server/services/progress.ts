@@ -1,6 +1,6 @@
 /** `GetProgress`: which nodes have applied a change. Each member knows the nodes that wait for it, so this asks all. */
 import { journal } from '@pact-journal/journal-proto';
-import { entrySeq, scopesIn, type JournalState, type Scope } from '@pact-journal/journal-state';
+import { DELTA_KINDS, entrySeq, scopesIn, type JournalState, type Scope } from '@pact-journal/journal-state';
 import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { ChangeWaits, Follower } from '../boots/change-waits.ts';
 import type { ClusterControl } from './cluster-service.ts';
@@ -20,7 +20,12 @@ type Progress = Omit<journal.NodesInProgress, 'nodeIds'>;
 
 const ASK_TIMEOUT_MS = 2_000;
 const SEQUENCES_MAX = 10_000;
-const NOT_CONNECTED: Progress = { progress: NodeProgress.NOT_CONNECTED, problem: '', entryCount: 0 };
+const NOT_CONNECTED: Progress = {
+  progress: NodeProgress.NOT_CONNECTED,
+  problem: '',
+  entryCount: 0,
+  throughTemplate: false,
+};
 
 export async function progressOf(
   { sequences, onlyThisMember }: journal.GetProgressRequest,
@@ -34,25 +39,23 @@ export async function progressOf(
   if (!onlyThisMember && (sequences.length === 0 || Math.max(...sequences) >= context.journal().entryCount))
     await catchUp();
   const last = sequences.length === 0 ? context.journal().entryCount - 1 : Math.max(...sequences);
+  const change = { first, last, names: namesIn(context.journal(), sequences) };
   const found = new Map<string, Progress>();
-  for (const [nodeId, follower] of waits.followers())
-    found.set(nodeId, progressOfFollower(follower, first, last));
+  for (const [nodeId, follower] of waits.followers()) found.set(nodeId, progressOfFollower(follower, change));
 
   if (!onlyThisMember) {
     const reached = reachedNodes(context.journal(), sequences);
     for (const { nodeIds, ...progress } of await askOthers(control, sequences))
       for (const nodeId of nodeIds) if (isNewer(progress, found.get(nodeId))) found.set(nodeId, progress);
-    // Another node counts if the change has affected it through a template.
-    for (const [nodeId, { entryCount, progress }] of found)
-      if (!reached.has(nodeId) && entryCount <= first && progress !== NodeProgress.APPLYING)
-        found.delete(nodeId);
+    for (const [nodeId, { throughTemplate }] of found)
+      if (!reached.has(nodeId) && !throughTemplate) found.delete(nodeId);
     for (const nodeId of reached) if (!found.has(nodeId)) found.set(nodeId, NOT_CONNECTED);
   }
   const isReadable = caller.kind === 'member' ? undefined : readableBy(caller, context);
   const groups = new Map<string, journal.NodesInProgress>();
   for (const [Node, each] of found) {
     if (isReadable?.({ scope: { Node } }) === false) continue;
-    const key = `${String(each.progress)} ${String(each.entryCount)} ${each.problem}`;
+    const key = [each.progress, each.entryCount, each.throughTemplate, each.problem].join();
     const group = groups.get(key) ?? { ...each, nodeIds: [] };
     groups.set(key, group);
     group.nodeIds.push(Node);
@@ -60,11 +63,31 @@ export async function progressOf(
   return { groups: [...groups.values()] };
 }
 
-/** A problem that is older than the change does not count against it. */
-function progressOfFollower({ applied, current, problem }: Follower, first: number, last: number): Progress {
-  const facts = { entryCount: applied + 1, problem: '' };
+/** Returns the kinds and keys of the entries, as a node names them. */
+function namesIn(state: JournalState, sequences: readonly number[]): ReadonlySet<string> {
+  const deltas = sequences.flatMap((sequence) => {
+    const entry = state.entry(entrySeq(sequence));
+    return (entry?.change?.values ?? [entry]).flatMap((each) => each?.state_delta ?? []);
+  });
+  return new Set(
+    deltas.flatMap((delta) => DELTA_KINDS.flatMap((kind) => delta[kind].map(({ key }) => `${kind} ${key}`))),
+  );
+}
+
+/** An older problem counts against the change only if the change has the same key. */
+function progressOfFollower(
+  { applied, current, problems, rendered }: Follower,
+  {
+    first,
+    last,
+    names,
+  }: { readonly first: number; readonly last: number; readonly names: ReadonlySet<string> },
+): Progress {
+  const throughTemplate = rendered !== undefined && (current < last || rendered >= first);
+  const facts = { entryCount: applied + 1, problem: '', throughTemplate };
   if (current < last) return { ...facts, progress: NodeProgress.APPLYING };
-  return problem === undefined || problem.since < first
+  const problem = problems.find(({ since, text }) => since >= first || names.has(text.split(': ', 1).join()));
+  return problem === undefined
     ? { ...facts, progress: NodeProgress.APPLIED }
     : { ...facts, progress: NodeProgress.PROBLEM, problem: problem.text };
 }

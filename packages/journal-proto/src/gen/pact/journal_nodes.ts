@@ -322,6 +322,8 @@ export interface NodesInProgress {
   entryCount: number;
   /** Their names, in any order. */
   nodeIds: string[];
+  /** The change has affected the output of one of their templates, or can still do so. */
+  throughTemplate: boolean;
 }
 
 function createBaseUpdateNodeStateRequest(): UpdateNodeStateRequest {
@@ -2147,7 +2149,7 @@ export const GetProgressResponse: MessageFns<GetProgressResponse> = {
 };
 
 function createBaseNodesInProgress(): NodesInProgress {
-  return { progress: 0, problem: "", entryCount: 0, nodeIds: [] };
+  return { progress: 0, problem: "", entryCount: 0, nodeIds: [], throughTemplate: false };
 }
 
 export const NodesInProgress: MessageFns<NodesInProgress> = {
@@ -2163,6 +2165,9 @@ export const NodesInProgress: MessageFns<NodesInProgress> = {
     }
     for (const v of message.nodeIds ?? []) {
       writer.uint32(34).string(v!);
+    }
+    if (message.throughTemplate !== false) {
+      writer.uint32(40).bool(message.throughTemplate);
     }
     return writer;
   },
@@ -2212,6 +2217,14 @@ export const NodesInProgress: MessageFns<NodesInProgress> = {
             message.nodeIds.push(reader.string());
             continue;
           }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.throughTemplate = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2233,6 +2246,7 @@ export const NodesInProgress: MessageFns<NodesInProgress> = {
     message.problem = object.problem ?? "";
     message.entryCount = object.entryCount ?? 0;
     message.nodeIds = object.nodeIds?.map((e) => e) || [];
+    message.throughTemplate = object.throughTemplate ?? false;
     return message;
   },
 };

@@ -1,12 +1,12 @@
 # Files, links, directories, and paths that must not exist.
 
-# Arguments: path, SHA-256, mode, owner
+# Arguments: path, SHA-256, mode, owner, and public or secret
 file_same() {
   [ -f "$root$1" ] && [ ! -L "$root$1" ] && [ "$(sha256sum <"$root$1")" = "$2  -" ] && has_attributes "$1" "$3" "$4"
 }
 
 file_put() {
-  begin_replacement "$1" && keep_manual_change "$1" || return
+  begin_replacement "$1" && keep_manual_change "$1" "$applied" || return
   { try cp "$bundle/content/$2" "$temporary" && set_attributes "$temporary" "$3" "$4"; } || { rm -f "$temporary" && return 1; }
   # An unknown owner must not cause a restart at each attempt
   if ! find_ids "$4" && [ -f "$root$1" ] && [ "$(sha256sum <"$root$1")" = "$2  -" ]; then
@@ -16,39 +16,44 @@ file_put() {
   finish_replacement "$1" && find_ids "$4"
 }
 
-# The last manual version of a file stays in its record
+# Keeps the last manual version of a file, unless it is a secret. Arguments: the path, and the line that it should match
 keep_manual_change() {
-  [ -n "$applied" ] && [ -f "$root$1" ] && [ ! -L "$root$1" ] || return 0
-  case $applied in *"$(sha256sum <"$root$1" | cut -c -64)"*) return 0 ;; esac
-  try cp "$root$1" "$record/manual" && say "$1 was changed by hand: that version is now $record/manual"
+  [ -f "$root$1" ] && [ ! -L "$root$1" ] || return 0
+  case $2 in '' | *"${SEPARATOR}secret" | *"$(fingerprint "$root$1")"*) return 0 ;; esac
+  try mkdir -p "$state/manual" && try cp "$root$1" "$state/manual/$id" &&
+    say "$1 was changed by hand: that version is now $state/manual/$id"
 }
 
-# A file that an archive of the journal has brought is no former state
+fingerprint() { if [ -L "$1" ]; then readlink "$1"; else sha256sum <"$1" | cut -c -64; fi; }
+
+is_former() { exists "$record/former" && [ "$(fingerprint "$root$1")" = "$(fingerprint "$record/former")" ]; }
+
+# What an archive has brought, or an administrator has committed on the node, is no former state
 file_save() {
-  exists "$root$1" && ! is_directory "$1" || return 0
-  ! is_generated "$1" || return 0
-  if is_delivered "$1"; then
-    is_addition "$1" || true >"$record/unknown"
-    [ -e "$record/unknown" ] || return 0
+  exists "$root$1" && ! is_directory "$1" && ! is_generated "$1" && ! has_line "$1" "$work/secrets" || return 0
+  if is_delivered "$1" || is_committed_here "$@"; then
+    [ "${5-}" != secret ] && ! is_addition "$1" || return 0
+    true >"$record/unknown"
   fi
   try cp -a "$root$1" "$record/former"
 }
 
+is_committed_here() { has_line "$1" "$state/committed" && "${type}_same" "$@"; }
+
 file_restore() {
   if [ -e "$record/unknown" ]; then
-    [ ! -f "$root$1" ] || ! is_as_recorded "$1" ||
-      because 'no longer declared, and the archive has kept no former version: replace or delete it'
-  elif exists "$record/former"; then
+    exists "$root$1" && ! is_directory "$1" || return 0
+    ! { is_former "$1" || grep -Fq -e "$(fingerprint "$root$1")" "$record/line"; } ||
+      because 'no longer declared, and its former version is unknown: replace or delete it'
+    return
+  fi
+  [ "$type:$#" != file:5 ] || [ ! -f "$root$1" ] || is_former "$1" || keep_manual_change "$1" "$line" || return
+  if exists "$record/former"; then
     begin_replacement "$1" && try cp -a "$record/former" "$temporary" && try touch -h "$temporary" && finish_replacement "$1"
   else
     is_directory "$1" || [ ! -d "$root${1%/*}/" ] || { begin_replacement "$1" && try rm -f "$root$1"; } || return
     remove_parents
   fi
-}
-
-is_as_recorded() {
-  present=$(sha256sum <"$root$1" | cut -c -64)
-  [ "$present" = "$(sha256sum <"$record/former" | cut -c -64)" ] || grep -q "$present" "$record/line"
 }
 
 # Arguments: path, target

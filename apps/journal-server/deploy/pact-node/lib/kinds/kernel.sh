@@ -41,10 +41,18 @@ write_sysctl() {
 sysctl_save() {
   read_sysctls "$@" >"$record/former"
   [ -z "$offline" ] || true >"$record/early"
+  ! has_line "/proc/sys/$1" "$state/committed" || ! sysctl_same "$@" || true >"$run/unknown-$id"
 }
 
 sysctl_restore() {
   [ -z "$offline" ] || return 0
+  # It was set by hand before its commit, so only a boot or another manual change brings the former value back
+  if [ -e "$run/unknown-$id" ]; then
+    ! sysctl_same "$@" || because 'needs reboot' || return
+    rm -f "$run/unknown-$id"
+    return
+  fi
+  ! has_line "/proc/sys/$1" "$state/committed" || ! has_line "$1$SEPARATOR$2" "$record/former" || return 0
   while IFS=$SEPARATOR read -r setting value; do
     case $(read_sysctls "$setting" "$value") in '' | "$setting$SEPARATOR$value") continue ;; esac
     write_sysctl "$setting" "$value" || because 'needs reboot' || return
