@@ -160,7 +160,7 @@ const CALLS: Readonly<Record<string, readonly [request: (place: Place) => unknow
   ],
   'NodeService/SetGroup': [() => ({ name: 'rack1', nodeIds: [] }), ADMIN],
   'NodeService/ListGroups': [() => ({}), LIST_ALL],
-  'NodeService/GetProgress': [() => ({}), { ...LIST_ALL, agent: PLACES }],
+  'NodeService/GetProgress': [() => journal.GetProgressRequest.create(), { ...LIST_ALL, agent: PLACES }],
   'AuditService/RecordOperation': [
     (place) => ({
       operation: { ...journal.Operation.create(), scope: scope(place) },

@@ -72,12 +72,12 @@ test('the page of limits contains the current limits on connections and messages
     'unfinished requests and unread answers per connection': [mib(limits.maxSessionMemory)],
     'unfinished requests and unread answers per caller': [mib(CALLER_MEMORY_BYTES)],
     headers: [kib(limits.maxHeaderSize)],
-    'message with an entry': [mib(size(journal.ConfigServiceDefinition.appendEntry))],
-    'message with a policy, an operation, or a question about a change': [
+    'message with an entry, a site or a file': [mib(size(journal.ConfigServiceDefinition.appendEntry))],
+    'message with a policy, an operation, a host list, or a question about an entry': [
       mib(size(policy.PolicyServiceDefinition.evaluate)),
     ],
     'other messages': [kib(size(journal.ConfigServiceDefinition.getEntry))],
-    'tags, lengths and numbers in a message with an entry': [count(REQUEST_NUMBERS_MAX)],
+    'tags, lengths and numbers in a message with an entry or a host list': [count(REQUEST_NUMBERS_MAX)],
     'tags, lengths and numbers in other messages': [count(SMALL_REQUEST_NUMBERS_MAX)],
     'time for a message to arrive': [seconds(MESSAGE_TIMEOUT_MS)],
     'time in which a client must read 16 KiB of each answer': [seconds(limits.stallTimeout)],
