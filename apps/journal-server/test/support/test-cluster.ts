@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { startCli, type CliOptions } from '../cli/run-cli.ts';
+import { SOURCE_MAIN, startCli, type CliOptions } from '../cli/run-cli.ts';
 
 export interface ReadyLine {
   readonly id: number;
@@ -214,7 +214,10 @@ export class TestCluster {
   ): TestNode {
     const place = this.places.find((candidate) => candidate.id === id);
     if (place === undefined) throw new Error(`there is no node ${String(id)}`);
-    const node = new TestNode(place, [...this.#flags, ...flags], { env: this.#env(id), ...options });
+    const env = this.#env(id);
+    // `faults.mjs` changes modules of the sources, and a bundle has its own copies.
+    const program = 'FAULTS' in env ? { program: SOURCE_MAIN } : {};
+    const node = new TestNode(place, [...this.#flags, ...flags], { env, ...program, ...options });
     this.#nodes.set(id, node);
     return node;
   }
