@@ -150,11 +150,7 @@ export class OverlayRebuilder {
   #retry(vclusterId: VClusterId, reason: BuildReason): void {
     const failures = (this.#failures.get(vclusterId) ?? 0) + 1;
     this.#failures.set(vclusterId, failures);
-    this.#schedule(
-      vclusterId,
-      reason,
-      delayAfter(failures, RETRY_MS_MIN, this.#options.retryMsMax),
-    );
+    this.#schedule(vclusterId, reason, delayAfter(failures, RETRY_MS_MIN, this.#options.retryMsMax));
   }
 
   #armForDue(): void {

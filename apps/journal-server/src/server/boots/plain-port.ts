@@ -3,7 +3,6 @@
  * Every user of a node has this address, so the port serves only files that every user may read.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
-import { isIPv6 } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import {
   ConnectionAcceptor,
