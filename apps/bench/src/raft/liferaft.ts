@@ -13,6 +13,7 @@ import { waitFor } from '../commit/processes.ts';
 const COMMIT_MS_MAX = 5_000;
 
 const nodes = new Map<string, LifeRaft>();
+let hasEnded = false;
 
 class InProcess extends LifeRaft {
   override write(packet: unknown, reply: (error: Error | undefined, data?: unknown) => void): void {
@@ -22,6 +23,11 @@ class InProcess extends LifeRaft {
       else target.emit('data', packet, (data) => setImmediate(reply, undefined, data));
     });
   }
+
+  /** liferaft throws if a heartbeat is in progress while it ends. */
+  override heartbeat(durationMs?: number): LifeRaft {
+    return hasEnded ? this : super.heartbeat(durationMs);
+  }
 }
 
 /** Measures one caller that waits for each of its commands to be committed. Rejects if liferaft does not work here. */
@@ -29,6 +35,7 @@ export async function measureLiferaft(
   seconds: number,
   entryBytes: number,
 ): Promise<CommitFigures & { readonly version: string }> {
+  hasEnded = false;
   const addresses = ['a', 'b', 'c'];
   for (const address of addresses) {
     const options = {
@@ -51,6 +58,7 @@ export async function measureLiferaft(
     const figures = await runCallers(1, seconds * 1000, [], () => commit(leader, (number += 1), value));
     return { version: installedVersion(), ...figures };
   } finally {
+    hasEnded = true;
     for (const node of nodes.values()) node.end();
     nodes.clear();
   }

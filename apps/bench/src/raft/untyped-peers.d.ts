@@ -11,6 +11,7 @@ declare module 'liferaft' {
     emit(event: 'data', packet: unknown, reply: (data: unknown) => void): boolean;
     on(event: string, listener: (value: unknown) => void): this;
     removeListener(event: string, listener: (value: unknown) => void): this;
+    heartbeat(durationMs?: number): LifeRaft;
     end(): boolean;
   }
 }
