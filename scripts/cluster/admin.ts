@@ -28,7 +28,7 @@ export class Admin {
   readonly unusedBlocks = new Set(BLOCK_NAMES.filter((name) => name !== BASE_IMAGE));
   readonly #options: { readonly cwd: string; readonly env: NodeJS.ProcessEnv };
 
-  constructor(directory: string, token: string) {
+  constructor(directory: string) {
     const [bin, key, config] = [
       join(directory, 'bin'),
       join(directory, '.ssh/id_ed25519'),
@@ -52,9 +52,13 @@ export class Admin {
       NODE_COMPILE_CACHE: process.env['NODE_COMPILE_CACHE'],
       PACT_ENDPOINT: MEMBERS.map((address) => `${address}:9443`).join(','),
       PACT_CA: join(directory, 'certs/server-ca.pem'),
-      PACT_TOKEN: token,
     };
     this.#options = { cwd: directory, env };
+  }
+
+  /** A token expires after an hour, and a slow machine needs longer for all checks. */
+  logIn(token: string): void {
+    this.#options.env['PACT_TOKEN'] = token;
   }
 
   /** Runs commands until the first one fails, and notes them in admin.log. */
@@ -83,7 +87,7 @@ export class Admin {
   /** Runs a block of the guide. Its variables stay for the later blocks. */
   follow(name: BlockName): Promise<string> {
     this.unusedBlocks.delete(name);
-    return this.run(`set -a; . ./variables\n${guideBlock(name)}export -p >variables`);
+    return this.run(`set -a; . ./variables\n${guideBlock(name)}unset PACT_TOKEN; export -p >variables`);
   }
 
   async openShell(): Promise<void> {

@@ -21,6 +21,11 @@ export async function powerOn({ machines }: Cluster, nodes: readonly NodeName[])
   for (const node of nodes) await machines[node].powerOn();
 }
 
+/** Waits until `status` shows a leader, and all members answer. */
+export async function awaitMembers({ admin }: Cluster): Promise<void> {
+  await eventually(async () => assert.doesNotMatch(await admin.run('pact-journal status'), /no answer/u));
+}
+
 /** Waits until the nodes follow the journal and run Slurm. */
 export async function awaitBoot({ admin, machines }: Cluster, nodes: readonly NodeName[]): Promise<void> {
   for (const node of nodes) {

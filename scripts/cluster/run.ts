@@ -40,7 +40,7 @@ startNetwork(directory, vm ? VM_LEASE : {});
 const members = new Members(directory);
 const cluster: Cluster = {
   members,
-  admin: new Admin(directory, await members.token()),
+  admin: new Admin(directory),
   machines: {
     ctl1: container('ctl1', directory),
     cpu001: container('cpu001', directory),
@@ -53,6 +53,7 @@ let passed = 0;
 for (const [title, check] of CHECKS) {
   const started = performance.now();
   try {
+    cluster.admin.logIn(await members.token());
     await check(cluster);
   } catch (error) {
     await printLogs(directory);

@@ -1,7 +1,15 @@
 /** The steps of the guide, and what must be true after each one. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { assertOn, assertRanOn, awaitBoot, COMPUTE_NODES, powerOn, type Checks } from './cluster.ts';
+import {
+  assertOn,
+  assertRanOn,
+  awaitBoot,
+  awaitMembers,
+  COMPUTE_NODES,
+  powerOn,
+  type Checks,
+} from './cluster.ts';
 import { MEMBERS } from './members.ts';
 import { NODE_NAMES } from './network.ts';
 import { eventually } from './processes.ts';
@@ -15,7 +23,7 @@ export const FIRST_START: Checks = {
     const { admin, members } = cluster;
     for (const address of MEMBERS) members.start(address);
     await admin.follow('Build the image #2');
-    await eventually(() => admin.run('pact-journal log'));
+    await awaitMembers(cluster);
     await admin.follow('Describe the site #1');
     await admin.follow('Start the nodes #1');
     await powerOn(cluster, FIRST_NODES);

@@ -1,7 +1,7 @@
 /** What only a real boot with dracut, NetworkManager and SELinux can show. These checks follow the power cut. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { assertOn, awaitBoot, type Checks, type Cluster } from './cluster.ts';
+import { assertOn, awaitBoot, awaitMembers, type Checks, type Cluster } from './cluster.ts';
 import { MEMBERS } from './members.ts';
 import { NODES, PREFIX_LENGTH } from './network.ts';
 import { eventually } from './processes.ts';
@@ -61,7 +61,8 @@ export const vmChecks = (vm: VirtualMachine): Checks => {
       onConsole(/waiting for the journal[^]*using the last good configuration/u);
       await assertOn(cluster, [VM_NODE], NETWORK, declaredNetwork(1400));
       for (const address of MEMBERS) members.start(address);
-      await eventually(() => admin.run(`pact-journal set files /etc/motd --content back --node ${VM_NODE}`));
+      await awaitMembers(cluster);
+      await admin.run(`pact-journal set files /etc/motd --content back --node ${VM_NODE}`);
       await eventually(() => assertOn(cluster, [VM_NODE], 'cat /etc/motd', 'back'));
       await assertSelinux(cluster);
     },
