@@ -35,6 +35,18 @@ export class ClusterCalls {
     return await this.#ask(doing, cluster.getStatus, { member }, options, 'read', statusFromWire, hasLeader);
   }
 
+  /**
+   * Returns the feature level. Waits some seconds if it is about to rise. Servers that report none have at most level 3.
+   *
+   * @internal
+   */
+  async settledLevel(): Promise<number | undefined> {
+    const hasLeader = ({ leaderId }: journal.GetStatusResponse): boolean => leaderId !== 0;
+    const levelIn = ({ featureLevel }: journal.GetStatusResponse): number | undefined => featureLevel;
+    const doing = "reading the cluster's status";
+    return await this.#ask(doing, cluster.getStatus, { awaitLevel: true }, {}, 'read', levelIn, hasLeader);
+  }
+
   /** Prefers servers with a leader, like {@link status}. */
   async members(options: CallOptions = {}): Promise<readonly MemberSummary[]> {
     const hasLeader = ({ members }: journal.ListMembersResponse): boolean =>

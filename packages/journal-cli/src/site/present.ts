@@ -34,7 +34,7 @@ export const ifImplemented = <Item>(items: AsyncIterable<Item>): Promise<Item[]>
 
 /** Returns the feature level of the cluster. Servers that report none have at most level 3. */
 export async function levelOf(journal: JournalClient): Promise<number> {
-  return (await journal.status()).feature_level ?? 0;
+  return (await journal.settledLevel()) ?? 0;
 }
 
 export const hasSites = (level: number): boolean => level >= RULES_FOR_SITES;

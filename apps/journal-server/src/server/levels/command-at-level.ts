@@ -54,6 +54,15 @@ export function checkForFirstLeader(command: JournalCommand, members: () => read
   checkFirstLevel(byNode(command), members);
 }
 
+/** Returns true if `commandAtLevel` refuses the command because of this level. */
+export function needsHigherLevel(command: JournalCommand, level: number): boolean {
+  return (
+    (level < RULES_FOR_LARGE_SITES && exceedsSmallLimits(command) !== undefined) ||
+    (level < RULES_FOR_SITES && addedInVersion5(command) !== undefined) ||
+    (level < SECOND_LEVEL && featureOfSecondLevel(byNode(command)) !== undefined)
+  );
+}
+
 export function checkSiteLevel(
   command: JournalCommand,
   level: number,

@@ -49,6 +49,8 @@ export class JournalWriter {
   readonly #precheck: Precheck;
   /** Checks each command of `submit` before it is proposed. Returns undefined, or a promise that rejects with the reason. */
   checkFirst: (command: JournalCommand) => Promise<void> | undefined = () => undefined;
+  /** Returns a promise if a command of `submit` must wait for a higher feature level. */
+  awaitLevel: (command: JournalCommand) => Promise<void> | undefined = () => undefined;
   #proposedMs = -Infinity;
   /** Proposes the deferred commands together with the next proposal. */
   #flushDeferred: (() => void) | undefined;
@@ -155,6 +157,8 @@ export class JournalWriter {
     requestId: string | undefined,
     caller?: string,
   ): Promise<WriteReceipt> {
+    const rise = this.awaitLevel(command);
+    if (rise !== undefined) await rise;
     const doubt = this.checkFirst(command);
     if (doubt !== undefined) await doubt;
     const { index, term, result } = await this.propose(command, requestId, caller);

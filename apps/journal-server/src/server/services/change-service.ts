@@ -28,7 +28,7 @@ export function changeService(context: ServiceContext): ServiceMethods<typeof me
     }),
     previewChange: rpc.unary(methods.previewChange, async (request) => {
       const command = await commandOf(request, undefined);
-      context.checkLevel(command);
+      await context.checkLevel(command);
       const result = state().check(command);
       if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
       return { refusal: '', wantsApproval: state().changes.wantsApproval(command.change) };

@@ -57,6 +57,8 @@ export interface ClusterControl {
   /** Returns undefined while this member is the leader. */
   whoLeads(): NotLeaderError | undefined;
   featureLevel(): number;
+  /** Returns a promise if the feature level is about to rise. */
+  awaitLevel(): Promise<void> | undefined;
   readonly leaderClient: LeaderClient;
   readonly version: string;
   readonly startedMs: number;
@@ -93,7 +95,8 @@ export function clusterService(
       return control.leaderClient.toMember(member, method, request, context);
     });
   return {
-    getStatus: atMember(methods.getStatus, async (_request, context) => {
+    getStatus: atMember(methods.getStatus, async ({ awaitLevel }, context) => {
+      if (awaitLevel === true) await control.awaitLevel();
       const [disk, byLeader] = await Promise.all([control.disk(), membersByLeader(context)]);
       return { ...statusToWire(control, state()), disk, ...byLeader };
     }),

@@ -17,8 +17,8 @@ export interface ServiceContext {
   /** Returns the present state of this member. Call it for each use, because a snapshot can replace the state. */
   readonly journal: () => JournalState;
   readonly overlays: OverlayManager;
-  /** Throws `RpcError` if the command needs a higher feature level for a site. */
-  readonly checkLevel: (command: JournalCommand) => void;
+  /** Rejects with `RpcError` if the command needs a higher feature level for a site. Waits if the level is rising. */
+  readonly checkLevel: (command: JournalCommand) => Promise<void>;
   /** Returns the time of the journal. */
   readonly now: () => Timestamp;
 }

@@ -131,9 +131,9 @@ export function queryService(context: ServiceContext, forms: ClientForms): Servi
     ),
     previewEntry: rpc.unary(previewEntry, async (request, { call }) => {
       forms.noteEntry(call, request.isFirstRelease);
-      const now = state();
       const entry = parseNewEntry(fromJson(request.entry, 'entry'), 'entry');
-      context.checkLevel({ type: 'AppendEntry', entry });
+      await context.checkLevel({ type: 'AppendEntry', entry });
+      const now = state();
       const steps = previewSteps(now, request.replace ? now.replacingEntry(entry) : entry);
       const { delta, nodes, ...preview } = await runWithPauses(steps);
       const changes = nodes.map((change) => ({ ...change, delta: toJson(change.delta) }));

@@ -35,7 +35,7 @@ export interface Clients {
 export function createClients(options: PartsOptions, served: Served): Clients {
   const { config, group, machine, clock, security, log, tracing } = options;
   const { metrics, dataProtection } = served;
-  const { leaderClient, leaderHold } = served.writes;
+  const { leaderClient, leaderHold, levelWait } = served.writes;
   const { bootServer, httpBoots, overlays, isRevoked, plainMounts, onBootEnd } = served.boots;
   const { maxMessageSize } = config.limits;
   const now = (): Timestamp => clock.timestamp();
@@ -70,7 +70,8 @@ export function createClients(options: PartsOptions, served: Served): Clients {
     tracing,
     requestSizeBytesMax: maxMessageSize,
   });
-  const checkLevel = (command: JournalCommand): void => {
+  const checkLevel = async (command: JournalCommand): Promise<void> => {
+    await levelWait.before(command);
     checkSiteLevel(command, group.level.levels.current, () => group.level.members());
   };
   const context = { log, rpc, access, writer, checkLevel, journal, overlays: overlays.manager, now };
@@ -113,7 +114,7 @@ export function createClients(options: PartsOptions, served: Served): Clients {
 
 function createControl(
   { group, config, version, startedMs, security }: PartsOptions,
-  { writes: { leaderClient, usage }, boots, dataProtection, alarms }: Served,
+  { writes: { leaderClient, levelWait, usage }, boots, dataProtection, alarms }: Served,
 ): ClusterControl {
   return {
     facts: () => group.facts(),
@@ -134,6 +135,7 @@ function createControl(
     },
     whoLeads: () => group.whoLeads(),
     featureLevel: () => group.level.levels.current,
+    awaitLevel: () => levelWait.forRise(),
     leaderClient,
     version,
     startedMs,

@@ -2,6 +2,8 @@
 import { journal } from '@pact-journal/journal-proto';
 import { encodeCommand } from '@pact-journal/journal-state';
 import { DiskUsage } from '../alarms/disk-usage.ts';
+import { FIRST_LEVEL } from '../levels/feature-levels.ts';
+import { LevelWait } from '../levels/level-wait.ts';
 import { precheck } from '../raft/precheck.ts';
 import { LeaderClient } from '../rpc/leader-client.ts';
 import { LeaderHold } from '../rpc/leader-hold.ts';
@@ -18,6 +20,7 @@ const STATUS_TIMEOUT_MS = 1_000;
 export interface Writes {
   readonly leaderClient: LeaderClient;
   readonly leaderHold: LeaderHold;
+  readonly levelWait: LevelWait;
   readonly usage: DiskUsage;
   readonly writer: JournalWriter;
 }
@@ -60,7 +63,21 @@ export function createWrites(options: PartsOptions, metrics: ServerMetrics): Wri
     { log, tracing },
     (envelope, encoded) => precheck(machine, envelope, encoded, group.whoLeads() === undefined),
   );
-  return { leaderClient, leaderHold, usage, writer };
+  return { leaderClient, leaderHold, levelWait: waitForLevels(options, writer), usage, writer };
+}
+
+function waitForLevels({ group, log }: PartsOptions, writer: JournalWriter): LevelWait {
+  const { level, node } = group;
+  const wait = new LevelWait({ current: () => level.levels.current, members: () => level.members(), log });
+  const noteLeader = ({ leaderId }: { readonly leaderId: number }): void => {
+    if (leaderId !== 0) wait.foundLeader();
+  };
+  node.on('leaderChange', noteLeader);
+  noteLeader(node.status());
+  // At the first level, a follower leaves the decision to the leader.
+  writer.awaitLevel = (command) =>
+    level.levels.current === FIRST_LEVEL && group.whoLeads() !== undefined ? undefined : wait.before(command);
+  return wait;
 }
 
 function guardSpace(

@@ -24,7 +24,14 @@ export interface GetStatusRequest {
    * The member that answers. Any other member forwards the call to it. If missing, the member that receives the call
    * answers.
    */
-  member?: number | undefined;
+  member?:
+    | number
+    | undefined;
+  /**
+   * If the feature level is about to rise, as in the first seconds of a cluster, the member answers after that. It waits
+   * at most 8 seconds.
+   */
+  awaitLevel?: boolean | undefined;
 }
 
 /** A member of the cluster. */
@@ -365,13 +372,16 @@ export interface BootPeriod {
 }
 
 function createBaseGetStatusRequest(): GetStatusRequest {
-  return { member: undefined };
+  return { member: undefined, awaitLevel: undefined };
 }
 
 export const GetStatusRequest: MessageFns<GetStatusRequest> = {
   encode(message: GetStatusRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.member !== undefined) {
       writeUint64(writer.uint32(8), message.member);
+    }
+    if (message.awaitLevel !== undefined) {
+      writer.uint32(16).bool(message.awaitLevel);
     }
     return writer;
   },
@@ -397,6 +407,14 @@ export const GetStatusRequest: MessageFns<GetStatusRequest> = {
             message.member = readUint64(reader);
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.awaitLevel = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -415,6 +433,7 @@ export const GetStatusRequest: MessageFns<GetStatusRequest> = {
   fromPartial(object: DeepPartial<GetStatusRequest>): GetStatusRequest {
     const message = createBaseGetStatusRequest();
     message.member = object.member ?? undefined;
+    message.awaitLevel = object.awaitLevel ?? undefined;
     return message;
   },
 };
