@@ -21,15 +21,31 @@ export interface Nginx {
   stop(): Promise<void>;
 }
 
+export interface NginxProcess {
+  readonly pid: number;
+  readonly port: number;
+  stop(): Promise<void>;
+}
+
 export async function startNginx(body: Uint8Array, tls: Tls | undefined): Promise<Nginx> {
+  const nginx = await runNginx((folder, port) => {
+    mkdirSync(join(folder, 'www'));
+    writeFileSync(join(folder, 'www', 'overlay'), body);
+    return configuration(folder, port, tls);
+  });
+  return { address: `127.0.0.1:${nginx.port}`, path: '/overlay', stop: () => nginx.stop() };
+}
+
+/** `configure` gets a temporary folder and a free port, and returns the text of nginx.conf. */
+export async function runNginx(configure: (folder: string, port: number) => string): Promise<NginxProcess> {
   const folder = mkdtempSync(join(tmpdir(), 'pact-bench-nginx-'));
   const port = await freePorts(1);
-  mkdirSync(join(folder, 'www'));
-  writeFileSync(join(folder, 'www', 'overlay'), body);
-  writeFileSync(join(folder, 'nginx.conf'), configuration(folder, port, tls));
+  const common = `${process.getuid?.() === 0 ? 'user root;' : ''} daemon off; pid ${folder}/pid;`;
+  writeFileSync(join(folder, 'nginx.conf'), common + configure(folder, port));
   const nginx = spawn('nginx', ['-c', join(folder, 'nginx.conf'), '-e', join(folder, 'error.log')], {
     stdio: 'inherit',
   });
+  process.once('exit', () => nginx.kill());
   const exited = once(nginx, 'exit');
   await waitFor(`nginx listens on port ${port}`, async () => {
     const socket = connect(port, '127.0.0.1');
@@ -37,8 +53,8 @@ export async function startNginx(body: Uint8Array, tls: Tls | undefined): Promis
     return socket.destroy();
   });
   return {
-    address: `127.0.0.1:${port}`,
-    path: '/overlay',
+    pid: nginx.pid ?? 0,
+    port,
     stop: async () => {
       nginx.kill('SIGTERM');
       await exited;
@@ -47,21 +63,22 @@ export async function startNginx(body: Uint8Array, tls: Tls | undefined): Promis
   };
 }
 
+/** Returns the directives that keep nginx out of the folders of the system. */
+export function scratchPaths(folder: string): string {
+  return ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
+    .map((name) => `${name}_temp_path ${folder}/${name};`)
+    .join(' ');
+}
+
 /** Returns a good configuration for static files. */
 function configuration(folder: string, port: number, tls: Tls | undefined): string {
-  const scratch = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map(
-    (name) => `${name}_temp_path ${folder}/${name};`,
-  );
   return `
-    ${process.getuid?.() === 0 ? 'user root;' : ''}
     worker_processes 1;
     worker_rlimit_nofile 16384;
-    daemon off;
-    pid ${folder}/pid;
     events { worker_connections 8192; }
     http {
       access_log off;
-      ${scratch.join(' ')}
+      ${scratchPaths(folder)}
       keepalive_requests 1000000000;
       sendfile on; tcp_nopush on; tcp_nodelay on;
       open_file_cache max=16 inactive=1h;

@@ -54,12 +54,13 @@ export async function startJournal(nodes: number, flags: readonly string[] = [])
   };
 }
 
-/** Starts one member with `pact-journal serve`. */
+/** Starts one member with `pact-journal serve`. It listens on `port` for clients, and on the next two for Raft and metrics. */
 export async function startServer(
   dataDir: string,
   flags: readonly string[],
+  firstPort?: number,
 ): Promise<Program & { readonly port: number }> {
-  const port = await freePorts(3);
+  const port = firstPort ?? (await freePorts(3));
   const listen = ['grpc', 'raft', 'metrics'].map((name, at) => `--listen-${name}=127.0.0.1:${port + at}`);
   const args = ['serve', '--json', `--data-dir=${dataDir}`, ...listen, ...flags];
   const program = await startNode([...CLI, ...args], 'ignore');

@@ -19,11 +19,12 @@ export interface SecuredServer {
   stop(): Promise<void>;
 }
 
-/** Creates a certificate authority and the certificate of one member. Returns the paths of their PEM files. */
+/** Creates a certificate authority and the certificates of the members. Returns the paths for the first member. */
 export async function makeCertificates(
   folder: string,
+  flags: readonly string[] = ['--members=1'],
 ): Promise<{ readonly ca: string; readonly cert: string; readonly key: string }> {
-  await promisify(execFile)(process.execPath, [...CLI, 'certs', 'init', '--dir', folder, '--members', '1']);
+  await promisify(execFile)(process.execPath, [...CLI, 'certs', 'init', '--dir', folder, ...flags]);
   return {
     ca: join(folder, 'server-ca.pem'),
     cert: join(folder, 'member-1', 'server.pem'),

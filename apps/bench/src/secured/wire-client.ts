@@ -3,6 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import { connect, type ClientHttp2Session } from 'node:http2';
 import { journal, stream } from '@pact-journal/journal-proto';
+import type { NewConfigEntry } from '@pact-journal/journal-state';
 import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { framed } from '@pact-journal/rpc-server';
 import { benchEntry, encodeAppend, JOURNAL_APPEND_PATH } from '../commit/entry.ts';
@@ -49,6 +50,10 @@ export class WireClient {
     return this.call(JOURNAL_APPEND_PATH, COMMIT_REQUEST);
   }
 
+  append(entry: NewConfigEntry): Promise<number> {
+    return this.call(JOURNAL_APPEND_PATH, framed(encodeAppend(entry)));
+  }
+
   /** Returns the duration of the call in milliseconds. Rejects if it does not end with OK. */
   call(path: string, body: Buffer): Promise<number> {
     const startedMs = performance.now();
@@ -82,7 +87,7 @@ export class WireClient {
       randomBytes(characters).toString('base64').slice(0, characters);
     for (const key of ['one', 'two']) {
       const entry = aCommit(vcluster(BOOT_VCLUSTER), { kernel: { [`bench.${key}`]: randomText(100_000) } });
-      await this.call(JOURNAL_APPEND_PATH, framed(encodeAppend(entry)));
+      await this.append(entry);
     }
     const { assignNode } = journal.NodeServiceDefinition;
     const assignment = { nodeId: NODE_ID, vclusterId: BOOT_VCLUSTER, author: undefined, message: undefined };

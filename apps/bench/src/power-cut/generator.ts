@@ -1,0 +1,88 @@
+/** Builds and drives the load generator in the folder `generator`. It is in Go, because Node would need more CPU time than the server. */
+import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { promisify } from 'node:util';
+
+export type BootKind = 'grpc' | 'archive' | 'enroll' | 'sequence';
+
+/** See `job` in main.go. */
+export interface Load {
+  readonly ports: readonly number[];
+  readonly nodes: number;
+  readonly concurrency: number;
+  readonly isReplay?: boolean;
+  readonly recordTo?: string;
+}
+
+/** See `stormResult` in storm.go. */
+export interface StormResult {
+  readonly booted: number;
+  readonly failures: Readonly<Record<string, number>>;
+  readonly deferrals: number;
+  readonly connections: number;
+  readonly bytes: number;
+  readonly seconds: number;
+  readonly handshakeP99Ms: number;
+}
+
+export interface LoadGenerator {
+  readonly pid: number;
+  /** Gives the first nodes a new key for their next enrollment. */
+  rekey(nodes: number): Promise<void>;
+  storm(boot: BootKind, load: Load): Promise<StormResult>;
+  /** Calls `change` when all nodes wait. Returns the times of the last node, in milliseconds since 1970. */
+  wait(
+    load: Load,
+    change: () => Promise<unknown>,
+  ): Promise<{ readonly learnedMs: number; readonly fetchedMs: number }>;
+  stop(): Promise<void>;
+}
+
+const REKEYING_AT_ONCE = 16;
+
+/** @throws Error if the program is not in PATH */
+export async function requireProgram(name: string, remedy: string): Promise<void> {
+  await promisify(execFile)('sh', ['-c', 'command -v "$0"', name]).catch(() => {
+    throw new Error(`this benchmark needs the program ${name}: ${remedy}`);
+  });
+}
+
+export const requireGo = (): Promise<void> => requireProgram('go', 'install Go 1.22 or newer');
+
+/** Resolves when each node has a certificate from the authority in `certs`. The program is built in `folder`. */
+export async function startGenerator(folder: string, certs: string, count: number): Promise<LoadGenerator> {
+  const program = join(folder, 'generator');
+  await promisify(execFile)('go', ['build', '-buildvcs=false', '-o', program], {
+    cwd: join(import.meta.dirname, 'generator'),
+  });
+  const child = spawn(program, [certs, String(count)], { stdio: ['pipe', 'pipe', 'inherit'] });
+  process.once('exit', () => child.kill());
+  const exited = once(child, 'exit');
+  const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
+  const answer = async <Answer>(): Promise<Answer> => {
+    const line = await lines.next();
+    if (line.done === true) throw new Error('the load generator has failed: see its message above');
+    return JSON.parse(line.value) as Answer;
+  };
+  const ask = <Answer>(job: object): Promise<Answer> => {
+    child.stdin.write(`${JSON.stringify(job)}\n`);
+    return answer();
+  };
+  await answer();
+  return {
+    pid: child.pid ?? 0,
+    rekey: (nodes) => ask({ action: 'rekey', nodes, concurrency: REKEYING_AT_ONCE }),
+    storm: (boot, load) => ask({ action: 'storm', boot, ...load }),
+    wait: async (load, change) => {
+      await ask({ action: 'wait', ...load });
+      await change();
+      return answer();
+    },
+    stop: async () => {
+      child.kill();
+      await exited;
+    },
+  };
+}

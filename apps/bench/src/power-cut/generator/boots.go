@@ -1,0 +1,130 @@
+package main
+
+import (
+	"archive/tar"
+	"bytes"
+	"compress/gzip"
+	"crypto/tls"
+	"encoding/binary"
+	"encoding/pem"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"strings"
+	"sync"
+)
+
+// The ways in which a node boots.
+var boots = map[string]func(*boot) error{
+	"grpc":    (*boot).streamConfig,
+	"archive": (*boot).fetchArchive,
+	"enroll": func(b *boot) error {
+		_, err := b.enroll()
+		return err
+	},
+	"sequence": (*boot).runPactNode,
+}
+
+const bundlePath = "/boot/self/bundle"
+
+func (b *boot) expect(status int, certificate *tls.Certificate, r request) (response, error) {
+	received, err := b.call(certificate, r)
+	if err != nil {
+		return received, err
+	}
+	return received, received.expect(status)
+}
+
+func (b *boot) streamConfig() error {
+	// A BootConfigRequest with node_id and vcluster_id.
+	var message []byte
+	for at, text := range []string{b.name(), "compute"} {
+		message = append(append(message, byte((at+1)<<3|2), byte(len(text))), text...)
+	}
+	received, err := b.expect(200, b.certificate, request{
+		path:    "/pact.stream.BootConfigService/StreamBootConfig",
+		headers: http.Header{"Content-Type": {"application/grpc"}, "Te": {"trailers"}},
+		body:    append(binary.BigEndian.AppendUint32([]byte{0}, uint32(len(message))), message...),
+	})
+	if err != nil || b.job.IsReplay || received.field("grpc-status") == "0" {
+		return err
+	}
+	return fmt.Errorf("gRPC status %s %.100s", received.field("grpc-status"), received.field("grpc-message"))
+}
+
+func (b *boot) fetchArchive() error {
+	_, err := b.expect(200, b.certificate, request{path: "/boot/self.tar.zst"})
+	return err
+}
+
+func (b *boot) enroll() (*tls.Certificate, error) {
+	received, err := b.expect(200, nil, request{
+		path:      "/boot/enroll",
+		headers:   http.Header{"Mac-Address": {b.macAddress()}, "Board-Serial": {b.name()}},
+		body:      b.nextRequest,
+		keepsBody: true,
+	})
+	if err != nil || b.job.IsReplay {
+		return b.certificate, err
+	}
+	// Like curl, the node sends the whole chain.
+	issued := &tls.Certificate{PrivateKey: b.nextKey}
+	for block, rest := pem.Decode(received.body); block != nil; block, rest = pem.Decode(rest) {
+		issued.Certificate = append(issued.Certificate, block.Bytes)
+	}
+	if issued.Certificate == nil {
+		return nil, errors.New("the enrollment has returned no certificate")
+	}
+	return issued, nil
+}
+
+// runPactNode sends the requests of a diskless node: those of `pact-node boot`, and of `pact-node watch` until it waits.
+func (b *boot) runPactNode() error {
+	certificate, err := b.enroll()
+	if err != nil {
+		return err
+	}
+	bundle, err := b.expect(200, certificate, request{path: bundlePath, keepsBody: true})
+	if err != nil {
+		return err
+	}
+	header, err := headerOf(bundle.body)
+	if err != nil {
+		return err
+	}
+	current := http.Header{"If-None-Match": {bundle.field("etag")}, "Pact-Applied": {header["sequence"]}}
+	if _, err = b.expect(304, certificate, request{path: bundlePath, headers: current}); err != nil {
+		return err
+	}
+	report := request{path: "/boot/self/report", body: []byte("version " + header["sequence"] + "\n")}
+	_, err = b.expect(204, certificate, report)
+	return err
+}
+
+var unzippers = sync.Pool{New: func() any { return new(gzip.Reader) }}
+
+// headerOf returns the fields in the file `header` of a bundle.
+func headerOf(bundle []byte) (map[string]string, error) {
+	unzipper := unzippers.Get().(*gzip.Reader)
+	defer unzippers.Put(unzipper)
+	if err := unzipper.Reset(bytes.NewReader(bundle)); err != nil {
+		return nil, err
+	}
+	for files := tar.NewReader(unzipper); ; {
+		file, err := files.Next()
+		if err != nil {
+			return nil, fmt.Errorf("the bundle has no header: %w", err)
+		}
+		if file.Name != "header" {
+			continue
+		}
+		text, err := io.ReadAll(files)
+		fields := map[string]string{}
+		for _, line := range strings.Split(string(text), "\n") {
+			name, value, _ := strings.Cut(line, " ")
+			fields[name] = value
+		}
+		return fields, err
+	}
+}

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"context"
+	"crypto/tls"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"sync"
+	"time"
+)
+
+// A node that is still told to return after this time counts as failed.
+const patience = 10 * time.Minute
+
+type stormResult struct {
+	Booted int `json:"booted"`
+	// The number of nodes for each reason.
+	Failures map[string]int `json:"failures"`
+	// The responses that told a node when to return.
+	Deferrals      int     `json:"deferrals"`
+	Connections    int     `json:"connections"`
+	Bytes          int64   `json:"bytes"`
+	Seconds        float64 `json:"seconds"`
+	HandshakeP99Ms float64 `json:"handshakeP99Ms"`
+}
+
+// A boot is the state of one node during a storm.
+type boot struct {
+	*node
+	job        *job
+	started    time.Time
+	deferrals  int
+	bytes      int64
+	handshakes []time.Duration
+}
+
+// Addresses and names would make each reason unique.
+var particulars = regexp.MustCompile(`127\.[\d.:]+|n\d{6}`)
+
+func storm(job job, nodes []*node) error {
+	steps, isKnown := boots[job.Boot]
+	if !isKnown {
+		return fmt.Errorf("unknown boot %q", job.Boot)
+	}
+	result := stormResult{Failures: map[string]int{}}
+	var handshakes []time.Duration
+	var lock sync.Mutex
+	started := time.Now()
+	forEach(nodes, job.Concurrency, func(n *node) error {
+		b := boot{node: n, job: &job, started: time.Now()}
+		err := steps(&b)
+		lock.Lock()
+		defer lock.Unlock()
+		if err == nil {
+			result.Booted++
+		} else {
+			result.Failures[particulars.ReplaceAllString(err.Error(), "*")]++
+		}
+		result.Deferrals += b.deferrals
+		result.Bytes += b.bytes
+		handshakes = append(handshakes, b.handshakes...)
+		return nil
+	})
+	result.Seconds = time.Since(started).Seconds()
+	if result.Connections = len(handshakes); result.Connections > 0 {
+		slices.Sort(handshakes)
+		result.HandshakeP99Ms = handshakes[len(handshakes)*99/100].Seconds() * 1000
+	}
+	answer(result)
+	return nil
+}
+
+// call sends a request on a new connection. It repeats the request only if the server says when.
+func (b *boot) call(certificate *tls.Certificate, r request) (response, error) {
+	r.keepsBody = r.keepsBody || b.job.RecordTo != ""
+	for {
+		started := time.Now()
+		connection, err := connect(b.address(), b.job.Ports[b.number%len(b.job.Ports)], certificate)
+		if err != nil {
+			return response{}, err
+		}
+		b.handshakes = append(b.handshakes, time.Since(started))
+		received, err := connection.send(context.Background(), r)
+		b.bytes += connection.close()
+		if err != nil {
+			return received, err
+		}
+		pause, isDeferred := retryAfter(received)
+		if !isDeferred || time.Since(b.started) > patience {
+			return received, b.record(r.path, received)
+		}
+		b.deferrals++
+		time.Sleep(pause)
+	}
+}
+
+func retryAfter(r response) (time.Duration, bool) {
+	if ms, err := strconv.Atoi(r.field("retry-after-ms")); err == nil {
+		return time.Duration(ms) * time.Millisecond, true
+	}
+	seconds, err := strconv.Atoi(r.field("retry-after"))
+	return time.Duration(seconds) * time.Second, err == nil
+}
+
+func (b *boot) record(path string, r response) error {
+	if b.job.RecordTo == "" || r.StatusCode != 200 {
+		return nil
+	}
+	file := filepath.Join(b.job.RecordTo, path)
+	if err := os.MkdirAll(filepath.Dir(file), 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(file, r.body, 0o600)
+}

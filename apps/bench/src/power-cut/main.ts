@@ -1,0 +1,219 @@
+/**
+ * `pnpm bench power-cut`: nodes boot from a secured cluster, each with its own certificate, address and connections. nginx
+ * serves the same bytes in turns with it. docs/performance.md describes the method.
+ *
+ * - `--nodes 3000`, `--concurrency 200`, `--rounds 3`, `--members 1`
+ * - `--only grpc,archive,sequence,large`: the measurements. `enroll` is the first step of `sequence` alone
+ * - `--large-bytes 169000`: the size of the archive in `large`
+ * - `--commit-ms 50`: the time between two commits
+ * - `--skip-nginx`
+ * - `--quick`: one round with 200 nodes
+ * - `--at-once`: 10,000 nodes connect at the same time
+ * - `--full`: one round of `sequence` with 100,000 nodes and three members, without nginx
+ */
+import { mkdtempSync, readFileSync, rmSync, statSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
+import type { NginxProcess } from '../boot/nginx.ts';
+import { readOptions } from '../options.ts';
+import { print, round, thousands, type BenchReport } from '../report.ts';
+import { startIssuer } from '../secured/issuer.ts';
+import { makeCertificates } from '../secured/server.ts';
+import { WireClient } from '../secured/wire-client.ts';
+import { requireGo, requireProgram, startGenerator, type BootKind, type LoadGenerator } from './generator.ts';
+import { measureIdle, measureStorm, type Committer, type RoundFigures } from './measure.ts';
+import { startMembers, type Members } from './members.ts';
+import { startReplay } from './nginx.ts';
+import { declareRandomFile, declareSite } from './site.ts';
+import { printFigures, ratiosOf, summarize } from './summary.ts';
+
+/** In the order in which they run. `large` is the last one, because it changes the site. */
+const MEASUREMENTS: ReadonlyMap<string, BootKind> = new Map([
+  ['grpc', 'grpc'],
+  ['archive', 'archive'],
+  ['enroll', 'enroll'],
+  ['sequence', 'sequence'],
+  ['large', 'archive'],
+]);
+
+const DEFAULTS = {
+  nodes: 3_000,
+  concurrency: 200,
+  rounds: 3,
+  members: 1,
+  only: 'grpc,archive,sequence,large',
+  'large-bytes': 169_000,
+  'commit-ms': 50,
+  'skip-nginx': false,
+  quick: false,
+  'at-once': false,
+  full: false,
+};
+
+const PRESETS: Readonly<Record<string, Partial<typeof DEFAULTS>>> = {
+  '--quick': { nodes: 200, concurrency: 50, rounds: 1 },
+  '--at-once': { nodes: 10_000, concurrency: 10_000, only: 'grpc,archive' },
+  '--full': {
+    nodes: 100_000,
+    concurrency: 1_000,
+    rounds: 1,
+    members: 3,
+    only: 'sequence',
+    'skip-nginx': true,
+  },
+};
+
+interface Bench {
+  readonly options: Readonly<typeof DEFAULTS>;
+  readonly folder: string;
+  /** The folder from which nginx serves. */
+  readonly bodies: string;
+  readonly members: Members;
+  readonly nginx: NginxProcess | undefined;
+  readonly generator: LoadGenerator;
+  readonly committer: Committer;
+}
+
+const enrolls = (boot: BootKind | undefined): boolean => boot === 'enroll' || boot === 'sequence';
+
+async function checkedOptions(args: readonly string[]): Promise<Bench['options']> {
+  const options = readOptions(
+    args,
+    args.reduce((defaults, arg) => ({ ...defaults, ...PRESETS[arg] }), DEFAULTS),
+  );
+  for (const name of ['nodes', 'concurrency', 'rounds', 'members', 'commit-ms'] as const)
+    if (!Number.isInteger(options[name]) || options[name] < 1)
+      throw new Error(`--${name} ${options[name]}: pass a whole number above 0`);
+  for (const name of options.only.split(',')) {
+    if (!MEASUREMENTS.has(name))
+      throw new Error(`--only ${name}: use some of ${[...MEASUREMENTS.keys()].join(',')}`);
+    if (enrolls(MEASUREMENTS.get(name)) && process.getuid?.() !== 0)
+      throw new Error(
+        `${name} needs source ports below 1024: run as root, or pass --only grpc,archive,large`,
+      );
+  }
+  await requireGo();
+  if (!options['skip-nginx']) await requireProgram('nginx', 'install nginx-light, or pass --skip-nginx');
+  return options;
+}
+
+export async function run(args: readonly string[]): Promise<BenchReport> {
+  const options = await checkedOptions(args);
+  const folder = mkdtempSync(join(tmpdir(), 'pact-bench-power-cut-'));
+  const [certs, bodies] = [join(folder, 'certs'), join(folder, 'bodies')];
+  const running: { stop(): Promise<void> }[] = [];
+  const kept = <Part extends (typeof running)[number]>(part: Part): Part => {
+    running.unshift(part);
+    return part;
+  };
+  try {
+    const { ca } = await makeCertificates(certs, [`--members=${options.members}`]);
+    const generator = kept(await startGenerator(folder, certs, options.nodes));
+    const issuer = kept(await startIssuer());
+    const members = kept(await startMembers(folder, certs, options.members, [`--auth-issuer=${issuer.url}`]));
+    const nginx = options['skip-nginx'] ? undefined : kept(await startReplay(certs, bodies));
+    await declareSite(members, folder, options.nodes);
+    const token = issuer.token('operator@example.org', 'pact-platform-admin');
+    const client = await WireClient.connect(
+      `localhost:${members.leaderPort}`,
+      readFileSync(ca, 'utf8'),
+      token,
+    );
+    kept({ stop: async () => client.close() });
+    const committer = { client, intervalMs: options['commit-ms'] };
+    return await measureAll({ options, folder, bodies, members, nginx, generator, committer });
+  } finally {
+    for (const part of running) await part.stop();
+    rmSync(folder, { recursive: true, force: true });
+  }
+}
+
+async function measureAll(bench: Bench): Promise<BenchReport> {
+  const { committer, members, options } = bench;
+  const { nodes, concurrency } = options;
+  const idle = await measureIdle(committer, members.pids, options.quick ? 2_000 : 10_000);
+  print(
+    `${thousands(nodes)} nodes, ${thousands(concurrency)} at a time; PIDs of the members: ${members.pids.join(' ')}`,
+  );
+  print(`commits without boots: p99 ${round(idle.p99Ms)} ms, ${round(idle.cores, 2)} of a core`);
+  const ours: Record<string, unknown> = { nodes, concurrency, idle_commit_p99_ms: round(idle.p99Ms) };
+  const peer: Record<string, unknown> = {};
+  const ratios: Record<string, number> = {};
+  const chosen = [...MEASUREMENTS].filter(([name]) => options.only.split(',').includes(name));
+  for (const [name, boot] of chosen) {
+    print(name);
+    const termBefore = await members.term();
+    if (name === 'large') await enlargeArchive(bench);
+    if (enrolls(boot) && !('first_enrollment' in ours)) {
+      const first = await measureRound(bench, 'enroll');
+      printFigures('first enrollment', first);
+      ours['first_enrollment'] = summarize([first]);
+    }
+    const { journal, nginx } = await measureRounds(bench, boot);
+    const elections = (await members.term()) - termBefore;
+    const commit_p99_to_idle = round(journal.commit_p99_ms / idle.p99Ms);
+    print(`  ${elections} elections; the p99 of commits is ${commit_p99_to_idle} times the idle one`);
+    ours[name] = { ...journal, elections, commit_p99_to_idle };
+    if (nginx === undefined) continue;
+    peer[name] = nginx;
+    const own = Object.entries(ratiosOf(journal, nginx));
+    print(`  ratios to nginx (above 1 is better): ${own.map((ratio) => ratio.join(' ')).join(', ')}`);
+    for (const [figure, ratio] of own) ratios[`${name}_${figure}`] = ratio;
+  }
+  return { ours, peer: bench.nginx === undefined ? null : peer, ratios };
+}
+
+async function measureRounds(
+  bench: Bench,
+  boot: BootKind,
+): Promise<{ readonly journal: RoundFigures; readonly nginx: RoundFigures | undefined }> {
+  const { committer, generator, nginx, options } = bench;
+  const [ours, theirs]: [RoundFigures[], RoundFigures[]] = [[], []];
+  const add = (rounds: RoundFigures[], server: string, figures: RoundFigures): void => {
+    printFigures(`${server}, round ${rounds.push(figures)}`, figures);
+  };
+  await record(bench, boot);
+  for (let at = 0; at < options.rounds; at += 1) {
+    add(ours, 'journal', await measureRound(bench, boot));
+    if (nginx === undefined) continue;
+    const setup = { pids: [nginx.pid], generatorPid: generator.pid, committer };
+    const load = {
+      ports: [nginx.port],
+      nodes: options.nodes,
+      concurrency: options.concurrency,
+      isReplay: true,
+    };
+    add(theirs, 'nginx', await measureStorm(setup, () => generator.storm(boot, load)));
+  }
+  const medians = { journal: summarize(ours), nginx: nginx && summarize(theirs) };
+  for (const [server, figures] of Object.entries(medians))
+    if (figures !== undefined && options.rounds > 1) printFigures(`${server}, median`, figures);
+  return medians;
+}
+
+async function measureRound(bench: Bench, boot: BootKind): Promise<RoundFigures> {
+  const { committer, generator, members } = bench;
+  const { nodes, concurrency } = bench.options;
+  if (enrolls(boot)) await generator.rekey(nodes);
+  // After a power cut, a member has nothing cached for a node. A change of all nodes outdates the earlier rounds.
+  await committer.client.append(
+    aCommit(vcluster('compute'), { kernel: { 'kernel.round': String(Date.now()) } }),
+  );
+  const setup = { pids: members.pids, generatorPid: generator.pid, committer };
+  return measureStorm(setup, () => generator.storm(boot, { ports: members.ports, nodes, concurrency }));
+}
+
+/** Boots one node, and stores the responses for nginx. */
+async function record({ bodies, generator, members }: Bench, boot: BootKind): Promise<void> {
+  await generator.rekey(1);
+  const load = { ports: [members.leaderPort], nodes: 1, concurrency: 1, recordTo: bodies };
+  const [failure] = Object.keys((await generator.storm(boot, load)).failures);
+  if (failure !== undefined) throw new Error(`a single node cannot boot: ${failure}`);
+}
+
+async function enlargeArchive(bench: Bench): Promise<void> {
+  await record(bench, 'archive');
+  const missing = bench.options['large-bytes'] - statSync(join(bench.bodies, 'boot/self.tar.zst')).size;
+  if (missing > 0) await declareRandomFile(bench.members, bench.folder, missing);
+}

@@ -1,0 +1,65 @@
+/** Runs a secured cluster of `pact-journal serve`, with default settings. */
+import { execFile } from 'node:child_process';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import { CLI, startServer } from '../commit/journal.ts';
+import { freePorts, waitFor } from '../commit/processes.ts';
+
+export interface Members {
+  readonly pids: readonly number[];
+  /** The client ports. */
+  readonly ports: readonly number[];
+  /** The client port of the first leader. */
+  readonly leaderPort: number;
+  /** Runs `pact-journal` as the administrator of the first leader, and returns its output. */
+  command(...args: readonly string[]): Promise<string>;
+  /** Returns the highest Raft term. */
+  term(): Promise<number>;
+  stop(): Promise<void>;
+}
+
+async function gauge(clientPort: number, name: string): Promise<number> {
+  const metrics = await (await fetch(`http://127.0.0.1:${clientPort + 2}/metrics`)).text();
+  return Number(new RegExp(`^${name}(?:\\{.*\\})? (\\S+)`, 'mu').exec(metrics)?.[1]);
+}
+
+/** `certs` is a folder of `certs init`. The members store their data in `folder`. */
+export async function startMembers(
+  folder: string,
+  certs: string,
+  count: number,
+  flags: readonly string[] = [],
+): Promise<Members> {
+  const firstPort = await freePorts(3 * count);
+  const ports = Array.from({ length: count }, (_, at) => firstPort + 3 * at);
+  const group = ports.map((port, at) => `--member=${at + 1}=127.0.0.1:${port + 1},127.0.0.1:${port}`);
+  const dataDir = (at: number): string => join(folder, `data-${at + 1}`);
+  const servers = await Promise.all(
+    ports.map((port, at) => {
+      const own = join(certs, `member-${at + 1}`);
+      const tls = [`--tls-cert=${own}/server.pem`, `--tls-key=${own}/server.key`];
+      const peer = [`--peer-cert=${own}/peer.pem`, `--peer-key=${own}/peer.key`];
+      const trust = [`--tls-client-ca=${certs}/client-ca.pem`, `--peer-ca=${certs}/peer-ca.pem`];
+      const all = [`--node-id=${at + 1}`, ...group, ...tls, ...peer, ...trust, ...flags];
+      return startServer(dataDir(at), all, port);
+    }),
+  );
+  const gauges = (name: string): Promise<number[]> => Promise.all(ports.map((port) => gauge(port, name)));
+  const leader = await waitFor('the members elect a leader', async () => {
+    const at = (await gauges('pact_raft_leader')).indexOf(1);
+    return at < 0 ? undefined : at;
+  });
+  return {
+    pids: servers.map(({ pid }) => pid),
+    ports,
+    leaderPort: firstPort + 3 * leader,
+    command: async (...args) => {
+      const all = [...CLI, `--endpoint=unix:${dataDir(leader)}/local/socket`, ...args];
+      return (await promisify(execFile)(process.execPath, all, { maxBuffer: 2 ** 28 })).stdout;
+    },
+    term: async () => Math.max(...(await gauges('pact_raft_term'))),
+    stop: async () => {
+      await Promise.all(servers.map((server) => server.stop()));
+    },
+  };
+}
