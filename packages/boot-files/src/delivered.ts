@@ -1,31 +1,35 @@
 /** The record of the declared items that a boot writes to files. With it, a capture of the node shows what was declared. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { isJournalStateError, parseStateDelta } from '@pact-journal/journal-state';
 import type { DeltaItem, DeltaKind } from '@pact-journal/journal-state';
-import { textFile } from './system-file.ts';
+import type { JoinedFile } from './joined.ts';
+import { GENERATED_MARK } from './system-file.ts';
 import type { DeclaredItem, SystemFile } from './system-file.ts';
 
 const PATH = '/etc/pact/delivered';
 /** Each part of an archive has its own record. */
 const RECORDS = [PATH, `${PATH}-node`];
 
+const MARK = Buffer.from(`${GENERATED_MARK}\n`);
+
+/** Returns the lines that some files add to a record. */
+export function deliveredLines(files: readonly SystemFile[]): Uint8Array {
+  let text = '';
+  for (const { path, content, declared } of files) {
+    if (declared === undefined) continue;
+    const digest = content instanceof Uint8Array ? cachedSha256(content) : '';
+    text += `${JSON.stringify({ path, sha256: digest, ...declared })}\n`;
+  }
+  return Buffer.from(text);
+}
+
 /**
- * Returns the record of some files, if they need one. Only root can read it, because it has hashes of files that only some
+ * Returns the record with these lines, if there are any. Only root can read it, because it has hashes of files that only some
  * users may read.
  */
-export function deliveredRecord(files: readonly SystemFile[], suffix: string): readonly SystemFile[] {
-  const lines = files.flatMap(({ path, content, declared }) =>
-    declared === undefined
-      ? []
-      : [
-          JSON.stringify({
-            path,
-            sha256: content instanceof Uint8Array ? cachedSha256(content) : '',
-            ...declared,
-          }),
-        ],
-  );
-  return lines.length === 0 ? [] : [textFile(`${PATH}${suffix}`, lines, 0o600)];
+export function deliveredRecord(lines: readonly Uint8Array[], suffix: string): readonly JoinedFile[] {
+  if (lines.every(({ length }) => length === 0)) return [];
+  return [{ path: `${PATH}${suffix}`, mode: 0o600, pieces: [MARK, ...lines] }];
 }
 
 interface Delivered {
@@ -85,9 +89,9 @@ function parseLine(line: string): readonly [path: string, Delivered] | undefined
   if (!line.startsWith('{')) return undefined;
   try {
     const recorded = JSON.parse(line) as DeclaredItem & { readonly path: string; readonly sha256: string };
-    const { path, sha256: hash, kind, ...item } = recorded;
+    const { path, sha256: digest, kind, ...item } = recorded;
     const [parsed] = parseStateDelta({ [kind]: [{ action: 'Add', ...item }] })[kind];
-    return parsed && [path, { kind, sha256: hash, item: parsed }];
+    return parsed && [path, { kind, sha256: digest, item: parsed }];
   } catch (error) {
     if (error instanceof SyntaxError || isJournalStateError(error)) return undefined;
     throw error;
@@ -98,11 +102,11 @@ function parseLine(line: string): readonly [path: string, Delivered] | undefined
 const hashes = new WeakMap<Uint8Array, string>();
 
 export function cachedSha256(content: Uint8Array): string {
-  const hash = hashes.get(content) ?? sha256(content);
-  hashes.set(content, hash);
-  return hash;
+  const digest = hashes.get(content) ?? sha256(content);
+  hashes.set(content, digest);
+  return digest;
 }
 
 function sha256(content: Uint8Array | string): string {
-  return createHash('sha256').update(content).digest('hex');
+  return hash('sha256', content);
 }

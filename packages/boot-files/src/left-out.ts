@@ -1,7 +1,7 @@
 /** Finds the items that the archive of a node would lack, without building it. */
 import { emptyDelta, NO_VCLUSTER } from '@pact-journal/journal-state';
 import type { ComputeNodeId, Scope } from '@pact-journal/journal-state';
-import type { JournalWithFiles } from './boot-files.ts';
+import type { JournalWithFiles } from './slices.ts';
 import type { FileRules } from './kinds/files.ts';
 import { rulesOfNode, splitConfig } from './split.ts';
 import type { OmittedItem } from './system-file.ts';
@@ -32,7 +32,7 @@ export class ArchiveCheck {
     // A template that reads all nodes and the name of its own node would take quadratic time.
     const read: FileRules['read'] = (path, item) =>
       templatesOf(journal).stepsOf(item) > CHECKED_STEPS_MAX ? UNCHECKED : rules.read(path, item);
-    return [...shared, ...leftOutOf(split.own, { ...rules, read })];
+    return [...shared, ...leftOutOf(split.own(), { ...rules, read })];
   }
 
   /** For a scope that has no nodes yet. Ignores templates, because they need a node. */

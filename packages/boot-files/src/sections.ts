@@ -2,8 +2,11 @@ export type SectionValues = Readonly<Record<string, string | number | readonly s
 
 /** Returns the lines of a section in a unit or a key file, with one line per value. An empty section has no lines. */
 export function section(name: string, settings: SectionValues): readonly string[] {
-  const lines = Object.entries(settings).flatMap(([key, values = []]) =>
-    [values].flat().map((value) => `${key}=${String(value)}`),
-  );
-  return lines.length === 0 ? [] : [`[${name}]`, ...lines];
+  const lines = [`[${name}]`];
+  for (const key in settings) {
+    const values = settings[key];
+    if (typeof values === 'object') for (const value of values) lines.push(`${key}=${value}`);
+    else if (values !== undefined) lines.push(`${key}=${String(values)}`);
+  }
+  return lines.length === 1 ? [] : lines;
 }

@@ -1,6 +1,6 @@
 /** Divides the configuration of a node into what it shares with other nodes, and what it has alone. */
 import { DELTA_KINDS } from '@pact-journal/journal-state';
-import type { DeltaItem, DeltaKind, EffectiveConfig, NodeDelta } from '@pact-journal/journal-state';
+import type { DeltaItem, EffectiveConfig, NodeDelta } from '@pact-journal/journal-state';
 import { REMOVED, type FileRules } from './kinds/files.ts';
 import { masksIn } from './kinds/services.ts';
 import { foldersOf } from './paths.ts';
@@ -12,7 +12,8 @@ import type { PartialConfig } from './translate.ts';
 export interface SplitConfig {
   /** Returns the shared part. It is computed only when it is needed, because it can be large. */
   readonly shared: () => PartialConfig;
-  readonly own: PartialConfig;
+  /** Returns the rest, with the templates. */
+  readonly own: () => PartialConfig;
   /** Returns true if the virtual cluster or the node declares files below this path. */
   readonly isFolder: (path: string) => boolean;
   /** Returns true if the path belongs to a unit that is masked on the node. */
@@ -33,13 +34,16 @@ export function splitConfig(
   { delta }: NodeDelta,
   removed: RemovedFiles = { shared: () => [], own: () => [] },
 ): SplitConfig {
-  const own: Partial<Record<DeltaKind, ItemsByKey>> = {};
   const ownFiles = new Set(delta.files.map(({ key }) => key));
   const ownKinds = DELTA_KINDS.filter((kind) => kind !== 'files' && delta[kind].length > 0);
-  for (const kind of ownKinds) own[kind] = changedItems(vcluster[kind], delta[kind]);
-  const ownRemoved = delta.files.some(({ action }) => action === 'Remove') ? removed.own() : [];
-  const files = withRemoved(changedItems(templatesIn(vcluster.files), delta.files), ownRemoved);
-  if (files.size > 0) own.files = files;
+  const ownRemoved = delta.files.filter(({ action }) => action === 'Remove').map(({ key }) => key);
+  const own = (): PartialConfig => ({
+    ...Object.fromEntries(ownKinds.map((kind) => [kind, changedItems(vcluster[kind], delta[kind])])),
+    files: withRemoved(
+      changedItems(templatesIn(vcluster.files), delta.files),
+      ownRemoved.length > 0 ? removed.own() : [],
+    ),
+  });
   const isShared = ([path, item]: readonly [string, Item]): boolean =>
     !ownFiles.has(path) && !isTemplate(item);
   const shared = (): PartialConfig => {
@@ -47,14 +51,18 @@ export function splitConfig(
     const items = Object.fromEntries(kinds.map((kind) => [kind, vcluster[kind]]));
     return { ...items, files: new Map([...withRemoved(vcluster.files, removed.shared())].filter(isShared)) };
   };
-  const masked = own.services === undefined ? masksOf(vcluster.services) : masksIn(own.services);
-  const maskedFiles =
-    own.services === undefined ? [] : [...masked].filter((path) => vcluster.files.has(path));
+  const hasServices = delta.services.length > 0;
+  const masked = hasServices
+    ? masksIn(changedItems(vcluster.services, delta.services))
+    : masksOf(vcluster.services);
+  const maskedFiles = hasServices ? [...masked].filter((path) => vcluster.files.has(path)) : [];
   const ownFolders = foldersOf(
     existing(delta.files.filter(({ action }) => action !== 'Remove').map((item) => [item.key, item])),
   );
   const isFolder = (path: string): boolean => ownFolders.has(path) || foldersIn(vcluster.files).has(path);
-  const nodeClass = [...ownKinds, ...ownFiles, '', ...maskedFiles, '', ...ownFolders].join('\0');
+  const nodeClass = [...ownKinds, ...ownFiles, '', ...maskedFiles, '', ...ownFolders, '', ...ownRemoved].join(
+    '\0',
+  );
   return { shared, own, isFolder, isMasked: (path) => masked.has(path), nodeClass };
 }
 
@@ -114,7 +122,7 @@ function foldersIn(files: ItemsByKey): ReadonlySet<string> {
   return found;
 }
 
-function changedItems(items: ItemsByKey, changes: readonly DeltaItem[]): ItemsByKey {
+export function changedItems(items: ItemsByKey, changes: readonly DeltaItem[]): ItemsByKey {
   if (changes.length === 0) return items;
   const changed = new Map(items);
   for (const { action, key, value, spec } of changes) {

@@ -50,7 +50,7 @@ export const GENERATED_MARK =
 export const VERSION_PATH = '/etc/pact/version';
 
 export function textFile(path: string, lines: readonly string[], mode?: number): SystemFile {
-  const content = Buffer.from([GENERATED_MARK, ...lines].map((line) => `${line}\n`).join(''));
+  const content = Buffer.from([GENERATED_MARK, ...lines, ''].join('\n'));
   return mode === undefined ? { path, content } : { path, content, mode };
 }
 

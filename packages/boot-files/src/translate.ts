@@ -1,10 +1,11 @@
 import type { DeltaKind } from '@pact-journal/journal-state';
-import { deliveredRecord } from './delivered.ts';
-import { actionFiles } from './kinds/actions.ts';
+import { deliveredLines, deliveredRecord } from './delivered.ts';
+import type { JoinedFile } from './joined.ts';
+import { actionFiles, type FileAction } from './kinds/actions.ts';
 import { declaredFiles } from './kinds/files.ts';
 import type { FileRules } from './kinds/files.ts';
 import { OWNERS_SERVICE } from './kinds/owners.ts';
-import { kernelFiles } from './kinds/kernel.ts';
+import { kernelFiles, type FilledSysctls } from './kinds/kernel.ts';
 import { mountFiles } from './kinds/mounts.ts';
 import { networkFiles } from './kinds/network.ts';
 import { isStateOfService, serviceFiles } from './kinds/services.ts';
@@ -16,36 +17,87 @@ export type PartialConfig = { readonly [Kind in DeltaKind]?: ItemsByKey };
 
 const NOTHING: ItemsByKey = new Map();
 
-/**
- * Translates configuration to files. Declared files come last, so they win over translated ones with the same path.
- * `/etc/pact/generated` lists the others, so that a later boot can delete those that the configuration no longer needs.
- * `suffix`: for the names of files that each part of an archive has, for example `/etc/pact/left-out`.
- */
-export function translate(config: PartialConfig, rules: FileRules, suffix: string): readonly SystemFile[] {
-  const { declared, all } = translateKinds(config, rules);
-  const leftOut = all
-    .flatMap((each) => each.leftOut)
-    .map(({ kind, key, reason }) => `${kind} ${JSON.stringify(key)}: ${reason}`);
-  const translated = all.flatMap((each) => (each === declared ? [] : each.files));
-  const generated = [
-    ...(declared.owners.length === 0
-      ? []
-      : [...OWNERS_SERVICE, textFile(`/etc/pact/owners${suffix}`, declared.owners)]),
-    ...actionFiles(
-      declared.actions.filter(
-        ({ verb, path }) => verb !== 'absent' || !translated.some((file) => file.path === path),
-      ),
-      suffix,
-    ),
-    ...listFile(`/etc/pact/left-out${suffix}`, leftOut),
-    ...deliveredRecord([...translated, ...declared.files], suffix),
-    ...translated,
-  ];
-  const paths = generated.map(({ path }) => path).filter((path) => !isStateOfService(path));
-  return [...generated, ...listFile(`/etc/pact/generated${suffix}`, paths), ...declared.files];
+/** Configuration as files, and what the records of an archive say about them. */
+export interface Translated {
+  readonly generated: readonly SystemFile[];
+  readonly declared: readonly SystemFile[];
+  readonly declaredPaths: ReadonlySet<string>;
+  readonly generatedPaths: ReadonlySet<string>;
+  /** The generated paths that a later boot deletes if the configuration no longer needs them. */
+  readonly listedPaths: readonly string[];
+  readonly owners: readonly string[];
+  readonly actions: readonly FileAction[];
+  readonly leftOut: readonly string[];
+  readonly delivered: Uint8Array;
 }
 
-/** Returns the items that `translate` lists in `/etc/pact/left-out`. */
+export function translate(config: PartialConfig, rules: FileRules): Translated {
+  const { declared, all } = translateKinds(config, rules);
+  const generated = all.flatMap((each) => (each === declared ? [] : each.files));
+  const paths = generated.map(({ path }) => path);
+  return {
+    generated,
+    declared: declared.files,
+    declaredPaths: new Set(declared.files.map(({ path }) => path)),
+    generatedPaths: new Set(paths),
+    listedPaths: paths.filter((path) => !isStateOfService(path)),
+    owners: declared.owners,
+    actions: declared.actions,
+    leftOut: all.flatMap((each) => each.leftOut).map(leftOutLine),
+    delivered: deliveredLines([...generated, ...declared.files]),
+  };
+}
+
+export function translatedSysctls({ joined, files, leftOut }: FilledSysctls): Translated {
+  const paths = [...joined, ...files].map(({ path }) => path);
+  return {
+    generated: files,
+    declared: [],
+    declaredPaths: new Set(),
+    generatedPaths: new Set(paths),
+    listedPaths: paths,
+    owners: [],
+    actions: [],
+    leftOut: leftOut.map(leftOutLine),
+    delivered: new Uint8Array(),
+  };
+}
+
+const leftOutLine = ({ kind, key, reason }: OmittedItem): string =>
+  `${kind} ${JSON.stringify(key)}: ${reason}`;
+
+/**
+ * Returns the files that describe translations. `/etc/pact/generated` lists the files that are not declared.
+ * `suffix`: for their names, because the virtual cluster and the node each have such files.
+ */
+export function recordsOf(
+  all: readonly Translated[],
+  suffix: string,
+): { readonly files: readonly SystemFile[]; readonly joined: readonly JoinedFile[] } {
+  const each = <Value>(pick: (translated: Translated) => readonly Value[]): readonly Value[] =>
+    ([] as Value[]).concat(...all.map(pick));
+  const owners = each(({ owners: lines }) => lines);
+  const actions = each(({ actions: list }) => list).filter(
+    ({ verb, path }) => verb !== 'absent' || !all.some(({ generatedPaths }) => generatedPaths.has(path)),
+  );
+  const files = [
+    ...(owners.length === 0 ? [] : [...OWNERS_SERVICE, textFile(`/etc/pact/owners${suffix}`, owners)]),
+    ...actionFiles(actions, suffix),
+    ...listFile(
+      `/etc/pact/left-out${suffix}`,
+      each(({ leftOut }) => leftOut),
+    ),
+  ];
+  const joined = deliveredRecord(
+    all.map(({ delivered }) => delivered),
+    suffix,
+  );
+  const paths = [...files, ...joined].map(({ path }) => path).filter((path) => !isStateOfService(path));
+  const listed = [...paths, ...each(({ listedPaths }) => listedPaths)];
+  return { files: [...files, ...listFile(`/etc/pact/generated${suffix}`, listed)], joined };
+}
+
+/** Returns the items that an archive lists in `/etc/pact/left-out`. */
 export function leftOutOf(config: PartialConfig, rules: FileRules): readonly OmittedItem[] {
   return translateKinds(config, rules).all.flatMap(({ leftOut }) => leftOut);
 }

@@ -96,7 +96,7 @@ export type { InventoryQueries } from './query/inventory.ts';
 /** @internal */
 export { addressIn, TemplateError } from './config/template.ts';
 /** @internal */
-export { VARIABLES_FOLDER } from './query/files.ts';
+export { VARIABLES_FOLDER } from './config/template.ts';
 /** @internal */
 export { hasSiteFields } from './parse/file-spec.ts';
 /** @internal */

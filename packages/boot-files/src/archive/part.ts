@@ -1,103 +1,100 @@
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { promisify } from 'node:util';
-import { constants, crc32, deflateRaw } from 'node:zlib';
+import { constants, crc32, deflateRaw, deflateRawSync } from 'node:zlib';
 import { loadZstd } from '@pact-journal/zstd';
 import type { SystemFile } from '../system-file.ts';
-import { CPIO_END, cpioEntries } from './cpio.ts';
-import { TAR_END, tarEntries } from './tar.ts';
+import { CPIO } from './cpio.ts';
+import { crcFactor, crcOfBoth } from './crc.ts';
+import { TAR } from './tar.ts';
 
 export const ARCHIVE_FORMATS = ['tar', 'tar.zst', 'tar.gz', 'cpio.gz'] as const;
 export type ArchiveFormat = (typeof ARCHIVE_FORMATS)[number];
 
-/** Compresses more than this in steps, so that it does not block the event loop. */
-const AT_ONCE_BYTES_MAX = 256 * 1024;
+/** Encodes files as tar or cpio. Equal files give equal bytes. */
+export interface Container {
+  entries(files: readonly SystemFile[]): readonly Uint8Array[];
+  /** What precedes and follows the content of a regular file that belongs to root. */
+  frame(path: string, mode: number, sizeBytes: number): readonly [Uint8Array, Uint8Array];
+  readonly end: Uint8Array;
+}
 
-const CHECKSUMS_MAX = 1_000;
+/** Compresses more than this in steps, so that it does not block the event loop. */
+const ZSTD_AT_ONCE_BYTES_MAX = 256 * 1024;
+const DEFLATE_AT_ONCE_BYTES_MAX = 32 * 1024;
+
+/** Each part ends at a byte, and without the last block. */
+const DEFLATE = { finishFlush: constants.Z_SYNC_FLUSH };
+/** For the small part of a node, setting up zlib costs more than compressing. */
+const DEFLATE_SMALL = { ...DEFLATE, level: 2, memLevel: 4, windowBits: 13, chunkSize: 4000 };
 
 const deflate = promisify(deflateRaw);
 
+interface Encoded {
+  readonly bytes: Uint8Array;
+  crc?: { readonly value: number; readonly factor: number };
+  deflated?: Promise<Uint8Array>;
+}
+
 /**
- * Files as a part of an archive. Nodes share the large parts, which are encoded and compressed once. Each format allows
+ * Some bytes of an archive. Nodes share the large parts, which are encoded and compressed once. Each format allows
  * this: tar and cpio archives are sequences of entries, zstd data is a sequence of frames, and a deflate stream is a
  * sequence of blocks.
  */
 export class ArchivePart {
-  readonly #files: readonly SystemFile[];
-  readonly #isLast: boolean;
-  #tar: Buffer | undefined;
-  #cpio: Buffer | undefined;
+  readonly #encode: (container: Container) => readonly Uint8Array[];
+  #tar: Encoded | undefined;
+  #cpio: Encoded | undefined;
   #digest: string | undefined;
   #zstd: Promise<Uint8Array> | undefined;
-  readonly #checksums = new Map<string, number>();
-  readonly #deflated = new Map<'tar' | 'cpio', Promise<Uint8Array>>();
 
-  constructor(files: readonly SystemFile[], { isLast }: { readonly isLast: boolean }) {
-    this.#files = files;
-    this.#isLast = isLast;
+  constructor(encode: (container: Container) => readonly Uint8Array[]) {
+    this.#encode = encode;
   }
 
-  get tar(): Buffer {
-    this.#tar ??= Buffer.concat([tarEntries(this.#files), ...(this.#isLast ? [TAR_END] : [])]);
-    return this.#tar;
+  static of(files: readonly SystemFile[]): ArchivePart {
+    return new ArchivePart((container) => container.entries(files));
   }
 
-  get cpio(): Buffer {
-    this.#cpio ??= Buffer.concat([cpioEntries(this.#files), ...(this.#isLast ? [CPIO_END] : [])]);
-    return this.#cpio;
+  get tar(): Uint8Array {
+    return this.encoded(TAR).bytes;
   }
 
-  /** Identifies the files. Equal files have equal digests. */
+  /** The SHA-256 of the tar, in hexadecimal digits. */
   get digest(): string {
-    this.#digest ??= createHash('sha256').update(this.tar).digest('base64url');
-    return this.#digest;
+    return (this.#digest ??= hash('sha256', this.tar));
   }
 
   /** The tar as one zstd frame. */
   zstd(): Promise<Uint8Array> {
-    this.#zstd ??= compressZstd(this.tar);
-    return this.#zstd;
+    return (this.#zstd ??= compressZstd(this.tar));
   }
 
-  /** The archive as deflate blocks, without references to data before them. */
-  deflated(container: 'tar' | 'cpio'): Promise<Uint8Array> {
-    const finishFlush = this.#isLast ? constants.Z_FINISH : constants.Z_SYNC_FLUSH;
-    const deflated = this.#deflated.get(container) ?? deflate(this[container], { finishFlush });
-    this.#deflated.set(container, deflated);
-    return deflated;
-  }
-
-  /** The CRC-32 of the archive up to the end of this part. `before`: the one up to its start. */
-  checksum(container: 'tar' | 'cpio', before: number): number {
-    const key = `${container} ${String(before)}`;
-    const checksum = this.#checksums.get(key) ?? crc32(this[container], before);
-    if (this.#checksums.size >= CHECKSUMS_MAX) this.#checksums.clear();
-    this.#checksums.set(key, checksum);
-    return checksum;
+  encoded(container: Container): Encoded {
+    const encode = (): Encoded => ({ bytes: Buffer.concat(this.#encode(container)) });
+    return container === TAR ? (this.#tar ??= encode()) : (this.#cpio ??= encode());
   }
 
   /** The memory that the part uses now, without the small compressed data. */
   get sizeBytes(): number {
-    return (this.#tar?.length ?? 0) + (this.#cpio?.length ?? 0);
+    return (this.#tar?.bytes.length ?? 0) + (this.#cpio?.bytes.length ?? 0);
   }
 }
 
-export function digestOfParts(parts: readonly ArchivePart[]): string {
-  return createHash('sha256')
-    .update(parts.map(({ digest }) => digest).join())
-    .digest('base64url');
-}
-
-async function compressZstd(content: Buffer): Promise<Uint8Array> {
+async function compressZstd(content: Uint8Array): Promise<Uint8Array> {
   const zstd = loadZstd();
-  if (content.length <= AT_ONCE_BYTES_MAX) return zstd.compress(content);
+  if (content.length <= ZSTD_AT_ONCE_BYTES_MAX) return zstd.compress(content);
   const compressor = zstd.createChunkCompressor();
   return compressor.compress(content, () => new Promise(setImmediate));
 }
 
-/** See RFC 1952: magic number, deflate, no flags, no time, no extra flags, and Unix. */
-const GZIP_HEADER = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3]);
+/** Returns deflate blocks without references to data before them. */
+async function compressDeflate(content: Uint8Array): Promise<Uint8Array> {
+  return content.length <= DEFLATE_AT_ONCE_BYTES_MAX
+    ? deflateRawSync(content, DEFLATE_SMALL)
+    : deflate(content, DEFLATE);
+}
 
-/** Returns an archive in pieces. The last part must have been created with `isLast`. */
+/** Returns an archive in pieces. The last part must contain the end of the container. */
 export async function joinParts(
   parts: readonly ArchivePart[],
   format: ArchiveFormat,
@@ -108,18 +105,28 @@ export async function joinParts(
     case 'tar.zst':
       return Promise.all(parts.map((part) => part.zstd()));
     case 'tar.gz':
-      return gzip(parts, 'tar');
+      return gzip(parts.map((part) => part.encoded(TAR)));
     case 'cpio.gz':
-      return gzip(parts, 'cpio');
+      return gzip(parts.map((part) => part.encoded(CPIO)));
   }
 }
 
-async function gzip(
-  parts: readonly ArchivePart[],
-  container: 'tar' | 'cpio',
-): Promise<readonly Uint8Array[]> {
-  const trailer = Buffer.alloc(8);
-  trailer.writeUInt32LE(parts.reduce((before, part) => part.checksum(container, before), 0));
-  trailer.writeUInt32LE(parts.reduce((size, part) => size + part[container].length, 0) % 2 ** 32, 4);
-  return [GZIP_HEADER, ...(await Promise.all(parts.map((part) => part.deflated(container)))), trailer];
+/** See RFC 1952: magic number, deflate, no flags, no time, no extra flags, and Unix. */
+const GZIP_HEADER = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3]);
+/** See RFC 1951: an empty block with fixed codes, marked as the last one. */
+const LAST_BLOCK = 0x0003;
+
+async function gzip(parts: readonly Encoded[]): Promise<readonly Uint8Array[]> {
+  let [crc, sizeBytes] = [0, 0];
+  for (const part of parts) {
+    part.crc ??= { value: crc32(part.bytes), factor: crcFactor(part.bytes.length) };
+    crc = crcOfBoth(crc, part.crc.value, part.crc.factor);
+    sizeBytes += part.bytes.length;
+  }
+  const trailer = Buffer.alloc(10);
+  trailer.writeUInt16LE(LAST_BLOCK);
+  trailer.writeUInt32LE(crc, 2);
+  trailer.writeUInt32LE(sizeBytes % 2 ** 32, 6);
+  const blocks = await Promise.all(parts.map((part) => (part.deflated ??= compressDeflate(part.bytes))));
+  return [GZIP_HEADER, ...blocks, trailer];
 }

@@ -1,61 +1,74 @@
 import { Header } from 'tar/header';
 import { Pax } from 'tar/pax';
 import type { SystemFile } from '../system-file.ts';
+import type { Container } from './part.ts';
 
 const BLOCK_BYTES = 512;
 /** The same time for all files, so that the bytes depend only on the content. tar warns about times close to 1970. */
 const MODIFIED = new Date('2000-01-01T00:00:00Z');
 
-/** The end of an archive. Archives without it can be concatenated. */
-export const TAR_END = Buffer.alloc(2 * BLOCK_BYTES);
+const ZEROS = Buffer.alloc(2 * BLOCK_BYTES);
+const PADDINGS = Array.from({ length: BLOCK_BYTES }, (_, rest) =>
+  ZEROS.subarray(0, (BLOCK_BYTES - rest) % BLOCK_BYTES),
+);
 
-/** Encodes files as a part of a tar archive, without its end. Equal files give equal bytes. */
-export function tarEntries(files: readonly SystemFile[]): Buffer {
-  const pieces = files.flatMap((file) => {
-    const { content } = file;
-    return content instanceof Uint8Array
-      ? [headerOf(file), content, padding(content.byteLength)]
-      : [headerOf(file)];
-  });
-  return Buffer.concat(pieces);
-}
+export const TAR: Container = {
+  entries: (files) => {
+    const pieces: Uint8Array[] = [];
+    for (const file of files) {
+      const { content } = file;
+      if (content instanceof Uint8Array)
+        pieces.push(headerOf(file, content.length), content, padding(content.length));
+      else pieces.push(headerOf(file, 0));
+    }
+    return pieces;
+  },
+  frame: (path, mode, sizeBytes) => [headerOf({ path, mode, content: ZEROS }, sizeBytes), padding(sizeBytes)],
+  end: ZEROS,
+};
 
-/** The headers of the last files. With them, the tar of a node without own values takes 45 µs instead of 90 µs. */
-const recentHeaders = new Map<string, Buffer>();
+/** The library needs 10 µs for a header, so a path that fits in the name field is written into a copy of a recent one. */
+const PLAIN_PATH = /^[ -~]{2,99}$/u;
+const CHECKSUM_AT = 148;
+const CHECKSUM_DIGITS = 6;
+
+const recentHeaders = new Map<string, { readonly block: Buffer; readonly checksum: number }>();
 const RECENT_HEADERS_MAX = 1_000;
 
-/** All nodes have some files with the same header, such as the one with their name. */
-function headerOf({ path, content, mode = 0o644, uid = 0, gid = 0 }: SystemFile): Buffer {
-  const link = 'link' in content ? content.link : undefined;
-  const data = {
-    path: 'directory' in content ? `${path.slice(1)}/` : path.slice(1),
-    mode,
-    uid,
-    gid,
-    size: content instanceof Uint8Array ? content.byteLength : 0,
-    type:
-      'directory' in content
-        ? ('Directory' as const)
-        : link === undefined
-          ? ('File' as const)
-          : ('SymbolicLink' as const),
-    ...(link === undefined ? {} : { linkpath: link }),
-  };
-  const key = JSON.stringify(data);
-  let encoded = recentHeaders.get(key);
-  if (encoded === undefined) {
-    const header = new Header({ ...data, mtime: MODIFIED });
-    header.encode();
-    const { block } = header;
-    if (block === undefined) throw new Error('assertion failed: a header without a buffer makes one');
-    const names = { path: data.path, ...(link === undefined ? {} : { linkpath: link }) };
-    encoded = header.needPax ? Buffer.concat([new Pax(names).encode(), block]) : block;
+function headerOf(file: SystemFile, size: number): Buffer {
+  const { path, content, mode, uid, gid } = file;
+  const name = 'directory' in content ? `${path.slice(1)}/` : path.slice(1);
+  if (!(content instanceof Uint8Array) || !PLAIN_PATH.test(path)) return encodeHeader(file, name, size);
+  const key = [mode, uid, gid, size].join();
+  let recent = recentHeaders.get(key);
+  if (recent === undefined) {
+    const block = encodeHeader(file, 'x', size);
+    const checksum = Number.parseInt(block.toString('latin1', CHECKSUM_AT, CHECKSUM_AT + CHECKSUM_DIGITS), 8);
+    recent = { block, checksum: checksum - 'x'.charCodeAt(0) };
     if (recentHeaders.size >= RECENT_HEADERS_MAX) recentHeaders.clear();
-    recentHeaders.set(key, encoded);
+    recentHeaders.set(key, recent);
   }
-  return encoded;
+  // A large owner needs an extended header, which contains the path.
+  if (recent.block.length > BLOCK_BYTES) return encodeHeader(file, name, size);
+  const block = Buffer.from(recent.block);
+  let { checksum } = recent;
+  for (let at = 0; at < name.length; at += 1) checksum += block[at] = name.charCodeAt(at);
+  block.write(checksum.toString(8).padStart(CHECKSUM_DIGITS, '0'), CHECKSUM_AT, 'latin1');
+  return block;
 }
 
-function padding(sizeBytes: number): Buffer {
-  return Buffer.alloc((BLOCK_BYTES - (sizeBytes % BLOCK_BYTES)) % BLOCK_BYTES);
+function encodeHeader(
+  { content, mode = 0o644, uid = 0, gid = 0 }: SystemFile,
+  path: string,
+  size: number,
+): Buffer {
+  const type = content instanceof Uint8Array ? 'File' : 'link' in content ? 'SymbolicLink' : 'Directory';
+  const names = 'link' in content ? { path, linkpath: content.link } : { path };
+  const header = new Header({ ...names, mode, uid, gid, size, type, mtime: MODIFIED });
+  header.encode();
+  const { block } = header;
+  if (block === undefined) throw new Error('assertion failed: a header without a buffer makes one');
+  return header.needPax ? Buffer.concat([new Pax(names).encode(), block]) : block;
 }
+
+const padding = (sizeBytes: number): Buffer => PADDINGS[sizeBytes % BLOCK_BYTES] ?? ZEROS;

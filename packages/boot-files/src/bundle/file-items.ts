@@ -1,7 +1,7 @@
 /** The items of a manifest that are paths. */
 import { COMMAND_LINE_PATH, commandLineOf } from '../command-line.ts';
 import { cachedSha256 } from '../delivered.ts';
-import type { declaredFiles } from '../kinds/files.ts';
+import { isReadableByAll, type declaredFiles } from '../kinds/files.ts';
 import { HOSTNAME_PATH } from '../kinds/hostname.ts';
 import { unitOf } from '../kinds/services.ts';
 import { fileSpecOf, VERSION_PATH, type ItemsByKey, type SystemFile } from '../system-file.ts';
@@ -31,8 +31,7 @@ function accountOf(name: string): string {
 /** Returns the declared files, and the settings of the kernel that some of them contain. */
 export function fileItems(
   items: ItemsByKey,
-  { files, actions }: ReturnType<typeof declaredFiles>,
-  identity: readonly SystemFile[],
+  { files, actions }: Pick<ReturnType<typeof declaredFiles>, 'files' | 'actions'>,
 ): readonly ManifestItem[] {
   const specOf = (path: string): ReturnType<typeof fileSpecOf> =>
     fileSpecOf(items.get(path) ?? { value: null });
@@ -41,7 +40,7 @@ export function fileItems(
       (specOf(path)[verb] ?? []).map((unit) => `${verb}/${unitOf(unit)}`),
     );
   const secrets = new Set(actions.filter(({ verb }) => verb === 'secret').map(({ path }) => path));
-  const present = [...identity, ...files].flatMap((file) => {
+  const present = files.flatMap((file) => {
     const { mode = file.mode, owner } = specOf(file.path);
     const name = file.path === VERSION_PATH ? '' : `files ${file.path}`;
     const item = generatedItem(
@@ -50,7 +49,8 @@ export function fileItems(
       owner,
       secrets.has(file.path),
     );
-    return [{ ...item, jobs: jobsOf(file.path) }, ...kernelSettingIn(file, name)];
+    const isPrivate = secrets.has(file.path) || !isReadableByAll(file.mode);
+    return [{ ...item, jobs: jobsOf(file.path), isPrivate }, ...kernelSettingIn(file, name)];
   });
   const absent = actions
     .filter(({ verb }) => verb === 'absent')

@@ -22,4 +22,8 @@ export interface ManifestItem {
   /** What follows a change, such as `restart/munge.service`. */
   readonly jobs?: readonly string[];
   readonly file?: SystemFile;
+  /** True for a declared file that the port without TLS does not serve. */
+  readonly isPrivate?: boolean;
+  /** Instead of `file`: the node joins these pieces to the content with this SHA-256. */
+  readonly join?: { readonly sha256: string; readonly runs: readonly Uint8Array[] };
 }

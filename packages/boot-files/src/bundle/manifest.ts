@@ -1,11 +1,14 @@
 /** Translates configuration to the manifest of `pact-node`. docs/internals/node-protocol.md describes the format. */
-import { createHash } from 'node:crypto';
-import { cachedSha256, deliveredRecord } from '../delivered.ts';
+import { createHash, hash } from 'node:crypto';
+import { cachedSha256, deliveredLines } from '../delivered.ts';
+import { isShared, runsOf, type JoinedFile } from '../joined.ts';
 import { declaredFiles, type FileRules } from '../kinds/files.ts';
 import { kernelFiles } from '../kinds/kernel.ts';
+import { mountFiles } from '../kinds/mounts.ts';
 import { PRESET_PATH, serviceFiles } from '../kinds/services.ts';
-import { VERSION_PATH, type OmittedItem, type SystemFile } from '../system-file.ts';
-import { leftOutOf, type PartialConfig } from '../translate.ts';
+import { networkOf } from '../network/links.ts';
+import { VERSION_PATH, type ItemsByKey, type OmittedItem, type SystemFile } from '../system-file.ts';
+import type { PartialConfig } from '../translate.ts';
 import { fileItems, generatedItem } from './file-items.ts';
 import type { ManifestItem } from './item.ts';
 import { interfaceItems, mountItems, sysctlItems, unitItems } from './system-items.ts';
@@ -21,40 +24,96 @@ export interface ManifestRules extends FileRules {
   readonly isDeclared: (path: string) => boolean;
 }
 
-/** Returns the lists and the contents of one part of a bundle. `identity`: the version and the hostname of the node. */
-export function manifestFiles(
+export interface Manifest {
+  /** The lists of items, and the list of the contents that the node joins. */
+  readonly lists: readonly SystemFile[];
+  readonly contents: readonly Uint8Array[];
+}
+
+/** A reference to a smaller piece would save nothing. */
+const SHARED_PIECE_BYTES_MIN = 512;
+const NOTHING: ItemsByKey = new Map();
+
+/** `delivered`: the lines for the record of delivered files. */
+export function itemsOf(
   config: PartialConfig,
   rules: ManifestRules,
-  suffix: string,
-  identity: readonly SystemFile[] = [],
-): readonly SystemFile[] {
-  const { files = new Map(), kernel = new Map(), mounts = new Map() } = config;
-  const { network = new Map(), services = new Map() } = config;
+): {
+  readonly items: readonly ManifestItem[];
+  readonly leftOut: readonly OmittedItem[];
+  readonly delivered: Uint8Array;
+} {
+  const {
+    files = NOTHING,
+    kernel = NOTHING,
+    mounts = NOTHING,
+    network = NOTHING,
+    services = NOTHING,
+  } = config;
   const declared = declaredFiles(files, rules);
-  const presets = serviceFiles(services).files.filter(({ path }) => path === PRESET_PATH);
+  const [sysctls, units, interfaces] = [kernelFiles(kernel), serviceFiles(services), networkOf(network)];
+  const presets = units.files.filter(({ path }) => path === PRESET_PATH);
   const generated = [
-    ...[...kernelFiles(kernel).files, ...presets].map((file) => generatedItem(file, '')),
+    ...[...sysctls.files, ...presets].map((file) => generatedItem(file, '')),
     ...sysctlItems(kernel),
-    ...interfaceItems(network),
+    ...interfaceItems(interfaces, network),
     ...mountItems(mounts),
     ...unitItems(services),
   ].filter(({ file }) => file === undefined || !rules.isDeclared(file.path));
-  const written = [...generated.flatMap(({ file }) => file ?? []), ...declared.files];
-  const items = [
-    ...fileItems(files, declared, identity),
-    ...generated,
-    ...deliveredRecord(written, suffix).map((file) => generatedItem(file, '')),
-    ...(rules.onlyPublic ? [] : leftOutOf(config, rules).flatMap(omittedItem)),
-  ];
-  return [...listsOf(items, suffix), ...contentsOf(items)];
+  return {
+    items: [...fileItems(files, declared), ...generated],
+    leftOut: [sysctls, mountFiles(mounts), units, interfaces, declared].flatMap(({ leftOut }) => leftOut),
+    delivered: deliveredLines([...generated.flatMap(({ file }) => file ?? []), ...declared.files]),
+  };
 }
 
-/** Packages and GPUs describe the image and the hardware, so a node lacks nothing without them. */
-function omittedItem({ kind, key, reason }: OmittedItem): readonly ManifestItem[] {
-  if (kind === 'packages' || kind === 'gpu') return [];
-  const name = oneLine(`${kind} ${key}`);
-  return [{ type: 'omitted', key: name, name, args: [oneLine(reason)] }];
+export function omittedItems(
+  leftOut: readonly OmittedItem[],
+  { onlyPublic }: FileRules,
+): readonly ManifestItem[] {
+  return (onlyPublic ? [] : leftOut).map(({ kind, key, reason }) => {
+    const name = oneLine(`${kind} ${key}`);
+    return { type: 'omitted', key: name, name, args: [oneLine(reason)] };
+  });
 }
+
+export function joinedItem({ path, mode, pieces }: JoinedFile): ManifestItem {
+  const runs = runsOf(pieces, SHARED_PIECE_BYTES_MIN);
+  const [first, second] = runs;
+  if (first !== undefined && second === undefined) return generatedItem({ path, mode, content: first }, '');
+  const sha256 = runs.reduce((sum, run) => sum.update(run), createHash('sha256')).digest('hex');
+  const args = [path, sha256, mode.toString(8), '0:0', 'public'];
+  return { type: 'file', key: path, name: '', args, join: { sha256, runs } };
+}
+
+/** `name`: unique among the manifests of a bundle. `pieces`: the shared pieces that this manifest provides for joins. */
+export function manifestOf(
+  items: readonly ManifestItem[],
+  name: string,
+  pieces: readonly Uint8Array[] = [],
+): Manifest {
+  const contents = pieces.filter((piece) => isShared(piece, SHARED_PIECE_BYTES_MIN));
+  let joins = '';
+  for (const { file, join } of items) {
+    if (file?.content instanceof Uint8Array) contents.push(file.content);
+    if (join === undefined) continue;
+    contents.push(...join.runs.filter((run) => !isShared(run, SHARED_PIECE_BYTES_MIN)));
+    joins += `${[join.sha256, ...join.runs.map(cachedSha256)].join(' ')}\n`;
+  }
+  return {
+    lists: [
+      ...listsOf(items, name),
+      ...(joins === '' ? [] : [{ path: `/joins/${name}`, content: Buffer.from(joins) }]),
+    ],
+    contents: [...new Map(contents.map((content) => [cachedSha256(content), content])).values()],
+  };
+}
+
+export const contentFile = (content: Uint8Array): SystemFile => ({
+  path: `/content/${cachedSha256(content)}`,
+  content,
+  mode: 0o600,
+});
 
 const oneLine = (text: string): string => text.replaceAll(/\p{Cc}/gu, '?');
 
@@ -90,32 +149,16 @@ function jobsOf({ type, key, jobs = [] }: ManifestItem): readonly string[] {
 }
 
 function listsOf(items: readonly ManifestItem[], suffix: string): readonly SystemFile[] {
-  const lists = new Map(LISTS.map((name) => [name, new Map<string, string>()]));
+  const lists = new Map<(typeof LISTS)[number], Map<string, string>>();
   for (const item of items) {
     const { type, key, name, args } = item;
-    const id = `${type}-${createHash('sha256').update(key).digest('hex').slice(0, 24)}`;
-    lists
-      .get(listOf(item))
-      ?.set(id, `${[id, type, name, jobsOf(item).join(' '), ...args].join(SEPARATOR)}\n`);
+    const id = `${type}-${hash('sha256', key).slice(0, 24)}`;
+    const list = listOf(item);
+    const lines = lists.get(list) ?? new Map<string, string>();
+    lists.set(list, lines.set(id, `${[id, type, name, jobsOf(item).join(' '), ...args].join(SEPARATOR)}\n`));
   }
-  return [...lists].flatMap(([name, lines], at) =>
-    lines.size === 0
-      ? []
-      : [
-          {
-            path: `/manifest/${String(at)}-${name}${suffix}`,
-            content: Buffer.from([...lines.values()].join('')),
-          },
-        ],
-  );
-}
-
-function contentsOf(items: readonly ManifestItem[]): readonly SystemFile[] {
-  const contents = new Map<string, SystemFile>();
-  for (const content of items.map(({ file }) => file?.content)) {
-    if (!(content instanceof Uint8Array)) continue;
-    const path = `/content/${cachedSha256(content)}`;
-    contents.set(path, { path, content, mode: 0o600 });
-  }
-  return [...contents.values()];
+  return Array.from(lists, ([name, lines]) => ({
+    path: `/lists/${String(LISTS.indexOf(name))}-${name}.${suffix}`,
+    content: Buffer.from([...lines.values()].join('')),
+  }));
 }

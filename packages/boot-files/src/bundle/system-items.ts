@@ -1,13 +1,14 @@
 /** The items of a manifest that are state of the running system: sysctls, interfaces, mounts and units. */
-import { createHash } from 'node:crypto';
+import { hash } from 'node:crypto';
 import { basename } from 'node:path/posix';
+import { cachedSha256 } from '../delivered.ts';
 import { kernelFiles } from '../kinds/kernel.ts';
 import { mountFiles } from '../kinds/mounts.ts';
 import { linkFiles } from '../kinds/network.ts';
 import { serviceFiles, stateOf, unitOf } from '../kinds/services.ts';
 import { FstabLine } from '../mounts/mount.ts';
 import { isIpv6 } from '../network/attributes.ts';
-import { networkOf } from '../network/links.ts';
+import type { Network } from '../network/links.ts';
 import type { ItemsByKey, SystemFile } from '../system-file.ts';
 import { generatedItem } from './file-items.ts';
 import type { ManifestItem } from './item.ts';
@@ -50,8 +51,8 @@ export function unitItems(items: ItemsByKey): readonly ManifestItem[] {
   });
 }
 
-export function interfaceItems(items: ItemsByKey): readonly ManifestItem[] {
-  return networkOf(items).links.flatMap((link) => {
+export function interfaceItems({ links }: Network, items: ItemsByKey): readonly ManifestItem[] {
+  return links.flatMap((link) => {
     const { name: key, macAddress = NONE, activation } = link;
     const name = `network ${key}`;
     const files = linkFiles(link, items);
@@ -96,8 +97,8 @@ function printedType(type: string): string {
 }
 
 function digestOf(files: readonly SystemFile[]): string {
-  const hash = createHash('sha256');
-  for (const { path, content } of files)
-    hash.update(`${path}\0`).update(content instanceof Uint8Array ? content : '');
-  return hash.digest('hex').slice(0, 16);
+  const described = files.map(
+    ({ path, content }) => `${path}\0${content instanceof Uint8Array ? cachedSha256(content) : ''}`,
+  );
+  return hash('sha256', described.join('')).slice(0, 16);
 }

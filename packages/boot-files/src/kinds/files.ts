@@ -28,6 +28,14 @@ const DIRECTORY_MODE = 0o755;
 /** Stands for a key in a `remove` list. If the node needs the path for something else, that is no omission. */
 export const REMOVED: Item = { value: null, spec: { type: 'absent' } };
 
+export const isReadableByAll = (mode = MODE): boolean => (mode & READABLE_BY_ALL) !== 0;
+
+/** Returns true for a secret, and for a file that only some users of the node can read. */
+export function isPrivateFile(item: Item, { isSecret }: Pick<FileRules, 'isSecret'>): boolean {
+  const { type, mode } = fileSpecOf(item);
+  return type === undefined && (!isReadableByAll(mode) || isSecret(item.value ?? ''));
+}
+
 const SETUID_AND_SETGID = 0o6000;
 
 /**
@@ -88,7 +96,7 @@ function fileOf(
   if (spec.type === 'directory')
     return owned({ path, content: { directory: true }, ...recorded }, spec.mode ?? DIRECTORY_MODE, owner);
   const { mode = isSecret(value ?? '') ? SECRET_MODE : MODE } = spec;
-  if (onlyPublic && ((mode & READABLE_BY_ALL) === 0 || isSecret(value ?? '')))
+  if (onlyPublic && isPrivateFile(item, { isSecret }))
     return 'not everyone may read it: fetch the configuration with the certificate of the node';
   const result = read(path, item);
   if ('problem' in result) return result.problem;

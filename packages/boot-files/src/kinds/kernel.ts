@@ -1,5 +1,6 @@
-import { isOneLine, linkTo, textFile } from '../system-file.ts';
-import type { ItemsByKey, OmittedItem, Translation } from '../system-file.ts';
+import { share, type JoinedFile } from '../joined.ts';
+import { GENERATED_MARK, isOneLine, linkTo, textFile } from '../system-file.ts';
+import type { Item, ItemsByKey, OmittedItem, Translation } from '../system-file.ts';
 
 const PATH = '/etc/sysctl.d/90-pact.conf';
 /** The file with the last name wins, and many images link /etc/sysctl.conf as 99-sysctl.conf. */
@@ -7,6 +8,14 @@ const READ_LAST = linkTo('90-pact.conf', '/etc/sysctl.d/zz-pact.conf');
 
 /** Translates sysctls. */
 export function kernelFiles(items: ItemsByKey): Translation {
+  const { lines, leftOut } = linesOf(items);
+  return { files: lines.length === 0 ? [] : [textFile(PATH, lines), READ_LAST], leftOut };
+}
+
+function linesOf(items: Iterable<readonly [string, Item]>): {
+  readonly lines: readonly string[];
+  readonly leftOut: readonly OmittedItem[];
+} {
   const lines: string[] = [];
   const leftOut: OmittedItem[] = [];
   for (const [key, { value }] of items) {
@@ -16,8 +25,55 @@ export function kernelFiles(items: ItemsByKey): Translation {
     else if (value !== null && isOneLine(value)) lines.push(`-${key} = ${value}`);
     else leftOut.push({ kind: 'kernel', key, reason: 'the value has several lines' });
   }
-  return { files: lines.length === 0 ? [] : [textFile(PATH, lines), READ_LAST], leftOut };
+  return { lines, leftOut };
 }
+
+export interface FilledSysctls extends Translation {
+  readonly joined: readonly JoinedFile[];
+}
+
+const MARK = Buffer.from(`${GENERATED_MARK}\n`);
+
+/** The same file as from `kernelFiles`, with gaps for the keys whose values differ between nodes. */
+export class SysctlTemplate {
+  /** The text before each gap, and after the last one. */
+  readonly pieces: readonly Uint8Array[];
+  readonly #gaps: string[] = [];
+  readonly #leftOut: readonly OmittedItem[];
+
+  constructor(items: ItemsByKey, gaps: Pick<ItemsByKey, 'has'>) {
+    const stretches: (readonly [string, Item])[][] = [[]];
+    for (const entry of items) {
+      if (gaps.has(entry[0])) {
+        this.#gaps.push(entry[0]);
+        stretches.push([]);
+      } else stretches.at(-1)?.push(entry);
+    }
+    const translated = stretches.map(linesOf);
+    this.pieces = translated.map(({ lines }) => share(bytesOf(lines)));
+    this.#leftOut = translated.flatMap(({ leftOut }) => leftOut);
+  }
+
+  fill(own: ItemsByKey): FilledSysctls {
+    const leftOut = [...this.#leftOut];
+    const pieces = this.pieces.flatMap((piece, at) => {
+      const key = this.#gaps[at];
+      if (key === undefined) return [piece];
+      const gap = linesOf([[key, own.get(key) ?? { value: null }]]);
+      leftOut.push(...gap.leftOut);
+      return [piece, bytesOf(gap.lines)];
+    });
+    if (pieces.every(({ length }) => length === 0)) return { joined: [], files: [], leftOut };
+    return { joined: [{ path: PATH, mode: 0o644, pieces: [MARK, ...pieces] }], files: [READ_LAST], leftOut };
+  }
+
+  get sizeBytes(): number {
+    return this.pieces.reduce((size, { length }) => size + length, 0);
+  }
+}
+
+const bytesOf = (lines: readonly string[]): Uint8Array =>
+  Buffer.from(lines.map((line) => `${line}\n`).join(''));
 
 /** Returns why a key is not the name of a sysctl, or undefined. */
 export function problemOfSysctl(key: string): string | undefined {

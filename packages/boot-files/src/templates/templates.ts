@@ -2,6 +2,7 @@
 import { fileOfNode, VARIABLES_FOLDER } from '@pact-journal/journal-state';
 import type { ComputeNodeId, FileResult, InventoryQueries } from '@pact-journal/journal-state';
 import type { Template } from 'liquidjs';
+import { LARGE_BYTES_MIN, share } from '../joined.ts';
 import { fileSpecOf, type Item } from '../system-file.ts';
 import { Rendering, STEPS_PER_NODE } from './engine.ts';
 import { atOnce, type Steps } from './steps.ts';
@@ -41,17 +42,18 @@ const CACHE_BYTES_MAX = 128 * 1024 * 1024;
 /** About the memory of a branch. */
 const BRANCH_BYTES = 400;
 
-const shared = new WeakSet<Uint8Array>();
+/** For each result that other nodes can get too: the paths of the node's variables that the template has read. */
+const variablesRead = new WeakMap<FileResult, readonly string[]>();
 
-/** Returns true if other nodes can get this same content from a template. */
-export const isSharedOutput = (content: Uint8Array): boolean => shared.has(content);
+/** Finds every placeholder of a plain template that has another value on each node. */
+const PERSONAL = /\{\{\s*node\./u;
 
 const newest = new WeakMap<TemplateJournal, { readonly revision: string; readonly templates: Templates }>();
 
 /** Returns the templates for the present state of a journal. Do not keep them while the journal changes. */
 export function templatesOf(journal: TemplateJournal): Templates {
   const inventory = journal.changes?.inventory;
-  const revision = inventory?.revision ?? '';
+  const revision = inventory?.templateRevision ?? '';
   let known = newest.get(journal);
   if (known?.revision !== revision) {
     known = { revision, templates: new Templates(journal, inventory) };
@@ -83,8 +85,48 @@ export class Templates {
   /** Returns a file as a node gets it. `item`: the item for this path in the node's configuration. */
   file(nodeId: ComputeNodeId, path: string, item: Item): FileResult {
     const job = this.#jobOf(nodeId, path, item);
-    if (job === undefined) return fileOfNode(this.#journal, nodeId, item);
+    if (job === undefined) return this.#plainFile(nodeId, item);
     return this.#known(job) ?? atOnce(this.#render(job));
+  }
+
+  /** Returns true if the file is equal for all nodes whose configuration differs only in their networks and these own files. */
+  isCommon(nodeId: ComputeNodeId, path: string, item: Item, ownPaths: ReadonlySet<string>): boolean {
+    if (fileSpecOf(item).template !== true) return true;
+    return variablesRead.get(this.file(nodeId, path, item))?.every((read) => !ownPaths.has(read)) === true;
+  }
+
+  /** Returns a file that is not a Liquid template. */
+  #plainFile(nodeId: ComputeNodeId, item: Item): FileResult {
+    const journal = this.#journal;
+    const { template, syntax } = fileSpecOf(item);
+    if (this.#site === undefined || syntax === 'liquid') return fileOfNode(journal, nodeId, item);
+    const key = `${template === true ? 'plain' : 'content'} ${String(item.value)}`;
+    const known = this.#known({ key, nodeId });
+    if (known !== undefined) return known;
+    const questions = new Map<string, Question>();
+    let source: Uint8Array | undefined;
+    const watched: TemplateJournal = {
+      assignment: (id) => {
+        questions.set('vcluster', (other) => JSON.stringify([journal.assignment(other)]));
+        return journal.assignment(id);
+      },
+      effectiveItem: (scope, kind, path) => {
+        questions.set(path, (Node) =>
+          JSON.stringify([declared(journal.effectiveItem({ Node }, kind, path))]),
+        );
+        return journal.effectiveItem(scope, kind, path);
+      },
+      fileContent: (hash) =>
+        hash === item.value ? (source ??= journal.fileContent(hash)) : journal.fileContent(hash),
+      effectiveConfig: (scope) => journal.effectiveConfig(scope),
+      contentAccess: (hash) => journal.contentAccess(hash),
+    };
+    const result = fileOfNode(watched, nodeId, item);
+    const isWorthKeeping =
+      source !== undefined &&
+      (template === true ? !PERSONAL.test(Buffer.from(source).toString()) : source.length >= LARGE_BYTES_MIN);
+    if (isWorthKeeping) this.#remember(key, nodeId, questions, result);
+    return result;
   }
 
   /** Returns the work after which `file` returns at once, or undefined if there is little to do. */
@@ -120,7 +162,7 @@ export class Templates {
     };
   }
 
-  #known({ key, nodeId }: Job): FileResult | undefined {
+  #known({ key, nodeId }: Pick<Job, 'key' | 'nodeId'>): FileResult | undefined {
     let branch = this.#trees.get(key);
     while (branch?.question !== undefined) branch = branch.answers.get(branch.question(nodeId));
     return branch?.result ?? this.#prepared.get(`${key} ${nodeId}`);
@@ -140,26 +182,39 @@ export class Templates {
     const run = new Run(this.#journal, values, nodeId, job);
     const result = yield* run.render(parsed);
     this.#steps.set(hash, (this.#steps.get(hash) ?? 0) + run.rendering.steps);
-    if (!run.isPersonal) this.#remember(key, nodeId, [...run.questions.values()], result);
+    if (!run.isPersonal) this.#remember(key, nodeId, run.questions, result);
     return result;
   }
 
-  #remember(key: string, nodeId: ComputeNodeId, questions: readonly Question[], result: FileResult): void {
+  #remember(
+    key: string,
+    nodeId: ComputeNodeId,
+    questions: ReadonlyMap<string, Question>,
+    result: FileResult,
+  ): void {
     if (this.#sizeBytes > CACHE_BYTES_MAX) {
       this.#trees.clear();
       this.#sizeBytes = 0;
     }
     let branch = branchIn(this.#trees, key);
-    for (const question of questions) {
+    for (const question of questions.values()) {
       branch.question = question;
       branch = branchIn(branch.answers, question(nodeId));
     }
     branch.result = result;
-    if ('content' in result) shared.add(result.content);
+    variablesRead.set(
+      result,
+      [...questions.keys()].filter((name) => name.startsWith(VARIABLES_FOLDER)),
+    );
+    if ('content' in result) share(result.content);
     this.#sizeBytes +=
-      ('content' in result ? result.content.length : 0) + (questions.length + 1) * BRANCH_BYTES;
+      ('content' in result ? result.content.length : 0) + (questions.size + 1) * BRANCH_BYTES;
   }
 }
+
+/** Drops the entry that has set an item, because it does not affect a template. */
+const declared = (item: Item | undefined): Item | undefined =>
+  item && { value: item.value, ...(item.spec && { spec: item.spec }) };
 
 function branchIn(branches: Map<string, Branch>, key: string): Branch {
   const branch = branches.get(key) ?? { answers: new Map<string, Branch>() };
@@ -252,10 +307,9 @@ class Run {
     const itemOf = (name: string | symbol): Item | undefined =>
       typeof name === 'symbol'
         ? undefined
-        : this.#ask(`variables.${name}`, (Node) => {
-            const item = journal.effectiveItem({ Node }, 'files', VARIABLES_FOLDER + name);
-            return item && { value: item.value, ...(item.spec && { spec: item.spec }) };
-          });
+        : this.#ask(VARIABLES_FOLDER + name, (Node) =>
+            declared(journal.effectiveItem({ Node }, 'files', VARIABLES_FOLDER + name)),
+          );
     return new Proxy(
       {},
       {

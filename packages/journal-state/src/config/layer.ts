@@ -5,6 +5,7 @@ import type { DeltaKind, GroupScope, Scope } from '../types.ts';
 import { KeyCell, UNSET } from './cell.ts';
 import type { ConfigKey, Declared, KeyVersion } from './cell.ts';
 import { compareKeys } from './keys.ts';
+import { VARIABLES_FOLDER } from './template.ts';
 
 /**
  * Up to this number, a search through all cells is as fast as a map and needs much less memory. Most nodes declare only
@@ -16,9 +17,12 @@ const NO_CELLS: readonly KeyCell[] = Object.freeze([]);
 
 export type LayerScope = Scope | GroupScope;
 
-/** The highest number of items that any layer has ever had. */
-export interface LargestLayer {
-  itemCount: number;
+/** Figures about all layers. */
+export interface LayerTotals {
+  /** The highest number of items that any layer has ever had. */
+  largestItemCount: number;
+  /** Increases with each change that a template can see: an interface, a variable, or whether a node has items. */
+  templateInputs: number;
 }
 
 /** The declarations of one scope, by kind and key, with their history. */
@@ -54,15 +58,15 @@ export class Layer {
   #sorted: Map<DeltaKind, readonly KeyCell[]> | undefined = undefined;
   readonly #digest: RecordDigest;
   readonly #tableDigest: TableDigest;
-  readonly #largest: LargestLayer;
+  readonly #totals: LayerTotals;
 
-  constructor(scope: LayerScope, number: number, tableDigest: TableDigest, largest: LargestLayer) {
+  constructor(scope: LayerScope, number: number, tableDigest: TableDigest, totals: LayerTotals) {
     this.scope = scope;
     this.number = number;
     this.sequences = scope === 'Global' || !('Node' in scope) ? new GrowableUint32() : undefined;
     this.#digest = recordDigest(scopeKey(scope));
     this.#tableDigest = tableDigest;
-    this.#largest = largest;
+    this.#totals = totals;
   }
 
   cell(of: ConfigKey): KeyCell | undefined {
@@ -94,6 +98,7 @@ export class Layer {
 
   /** Sets the declaration of a key. */
   set(of: ConfigKey, version: KeyVersion, declared: Declared): void {
+    const wasEmpty = this.itemCount === 0;
     let cell = this.cell(of);
     if (cell === undefined) {
       cell = this.#add(of);
@@ -104,7 +109,11 @@ export class Layer {
     }
     cell.set(version, declared);
     if (cell.hasItem) this.itemCount += 1;
-    if (this.itemCount > this.#largest.itemCount) this.#largest.itemCount = this.itemCount;
+    if (this.itemCount > this.#totals.largestItemCount) this.#totals.largestItemCount = this.itemCount;
+    const isVariable = of.kind === 'files' && of.key.startsWith(VARIABLES_FOLDER);
+    const isNode = this.scope !== 'Global' && 'Node' in this.scope;
+    if (of.kind === 'network' || isVariable || (isNode && wasEmpty !== (this.itemCount === 0)))
+      this.#totals.templateInputs += 1;
     if (cell.isKept) of.kept += 1;
     this.#tableDigest.add(this.#digestOf(cell));
     this.revision += 1;

@@ -3,14 +3,14 @@ import { TableDigest } from '../tables/table-digest.ts';
 import type { ComputeNodeId, EntryScope, VClusterId } from '../types.ts';
 import { KeyTable } from './keys.ts';
 import { Layer } from './layer.ts';
-import type { LargestLayer, LayerScope } from './layer.ts';
+import type { LayerScope, LayerTotals } from './layer.ts';
 
 /** All scopes that an entry has ever used, with their layers. */
 export class ScopeTable {
   /** The digest of the present declarations of all scopes. */
   readonly digest = new TableDigest();
   readonly keys = new KeyTable();
-  readonly largest: LargestLayer = { itemCount: 0 };
+  readonly totals: LayerTotals = { largestItemCount: 0, templateInputs: 0 };
   readonly #layers: Layer[] = [];
   readonly #vclusters = new Map<VClusterId, Layer>();
   readonly #nodes = new Map<ComputeNodeId, Layer>();
@@ -64,7 +64,7 @@ export class ScopeTable {
   }
 
   #create(scope: LayerScope): Layer {
-    const layer = new Layer(scope, this.#layers.length, this.digest, this.largest);
+    const layer = new Layer(scope, this.#layers.length, this.digest, this.totals);
     this.#layers.push(layer);
     if (scope !== 'Global') {
       if ('VCluster' in scope) this.#vclusters.set(scope.VCluster, layer);

@@ -5,6 +5,9 @@ import { FILE_CONTENT_SIZE_BYTES_MAX } from '../limits.ts';
 import { show } from '../parse/fields.ts';
 import type { EffectiveItem } from '../view.ts';
 
+/** Each file in this folder is a variable. Its content is the value, without the newline at the end. */
+export const VARIABLES_FOLDER = '/etc/pact/variables/';
+
 const NAMES = ['node.name', 'node.address', 'vcluster.name'] as const;
 
 /** `{{variables.rack}}` is the content of the file `rack` in the folder for variables. */

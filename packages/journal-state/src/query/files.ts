@@ -1,12 +1,9 @@
 import { decodeUtf8 } from '../canonical.ts';
-import { addressIn, renderTemplate, TemplateError } from '../config/template.ts';
+import { addressIn, renderTemplate, TemplateError, VARIABLES_FOLDER } from '../config/template.ts';
 import type { FileResult } from '../config/template.ts';
 import type { JournalState } from '../journal-state.ts';
 import type { ComputeNodeId } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
-
-/** Each file in this folder is a variable. Its content is the value, without the newline at the end. */
-export const VARIABLES_FOLDER = '/etc/pact/variables/';
 
 type Journal = Pick<
   JournalState,

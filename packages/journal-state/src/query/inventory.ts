@@ -25,6 +25,23 @@ export class InventoryQueries {
     return [scopes.digest, contents.segments.length, groups.revision, nodes.rosterRevision].join(' ');
   }
 
+  /** Like `revision`, but of the values, only interfaces and variables count. Templates read no others. @internal */
+  get templateRevision(): string {
+    const { contents, groups, nodes, scopes } = this.#tables;
+    return [
+      scopes.totals.templateInputs,
+      contents.segments.length,
+      groups.revision,
+      nodes.rosterRevision,
+    ].join(' ');
+  }
+
+  /** Returns the keys that a node sets or removes itself, without those of its groups. @internal */
+  ownKeys(nodeId: ComputeNodeId, kind: DeltaKind): ReadonlySet<string> {
+    const cells = this.#tables.scopes.findNode(nodeId)?.cells(kind) ?? [];
+    return new Set(cells.filter(({ isUnset }) => !isUnset).map(({ of }) => of.key));
+  }
+
   /** Returns the nodes of a virtual cluster, or all nodes that are assigned, registered or have own values. */
   nodes(vclusterId?: VClusterId): readonly ComputeNodeId[] {
     const { nodes, scopes } = this.#tables;

@@ -1,4 +1,4 @@
-# The bundle is the whole configuration of this node: a header, the manifest, and the contents of files.
+# The bundle is the whole configuration of this node: a header, the node's own items, and the parts that other nodes have too.
 
 # Downloads the bundle to a file, unless the stored one is current
 fetch_bundle() {
@@ -32,6 +32,28 @@ open_bundle() {
     esac
   done <"$bundle/header"
   [ "$format" = 1 ] || fail 3 "$1 is not a configuration that this version of $program can read"
+  unpack_parts || fail 3 "cannot unpack $1: $reason"
+}
+
+# Prints the lines "HASH SIZE ACCESS" for the parts of an unpacked bundle
+parts_of() { sed -n 's/^part \([0-9a-f]\{64\} [0-9]* [a-z]*\)$/\1/p' "$1/header"; }
+
+# Completes $bundle/content, and merges the lists of all parts in $bundle/manifest
+unpack_parts() {
+  for hash in $(parts_of "$bundle" | cut -c -64); do
+    [ -e "$bundle/parts/$hash" ] || because "it lacks the part $hash" || return
+    try tar -xmf "$bundle/parts/$hash" --no-same-owner -C "$bundle" || return
+  done
+  rm -rf "$bundle/parts"
+  cat "$bundle"/joins/* 2>/dev/null | while read -r hash pieces; do
+    # shellcheck disable=SC2086
+    (cd "$bundle/content" && cat $pieces >"$hash") || exit
+  done || because 'cannot join the pieces of a file' || return
+  for list in "$bundle"/lists/*; do
+    merged=${list##*/}
+    merged=$bundle/manifest/${merged%.*}
+    [ ! -e "$list" ] || [ -e "$merged" ] || cat "${list%.*}".* >"$merged" || because 'cannot merge its lists' || return
+  done
 }
 
 # Keeps a bundle as the last good configuration
