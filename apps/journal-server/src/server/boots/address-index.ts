@@ -29,6 +29,16 @@ export class AddressIndex {
     return this.#files.addresses(nodeId).some((each) => normal(each) === normal(address));
   }
 
+  /** Returns true if the node is registered with this MAC address, or declares it. It must be in lower case, with colons. */
+  hasMacAddress(nodeId: string, macAddress: string): boolean {
+    const journal = this.#journal();
+    const registered = journal.registry.get(nodeId)?.hardware?.mac_address.replaceAll('-', ':');
+    const declared = journal
+      .nodeDelta(nodeId)
+      .delta.network.flatMap(({ value }) => value?.split(/[ =]/u) ?? []);
+    return [registered, ...declared].some((each) => each?.toLowerCase() === macAddress);
+  }
+
   /** Returns undefined if no node or several nodes declare the address. Reads all nodes again only after a miss. */
   async find(address: string): Promise<string | undefined> {
     const known = this.#nodes.get(normal(address)) ?? undefined;

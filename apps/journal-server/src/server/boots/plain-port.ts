@@ -40,6 +40,9 @@ const BACKLOG = 4_096;
 const LISTENERS_MAX = 20;
 /** A client that reads nothing for this long loses its connection. In milliseconds. */
 const STALL_MS = 30_000;
+const SELF_PATH = /^\/boot\/self(?:\/|\.(?:tar|cpio)\b)/u;
+/** iPXE writes colons, also encoded ones, or hyphens. */
+const MAC_IN_PATH = /(?<=^\/boot\/)[\da-f]{2}(?:(?::|%3a|-)[\da-f]{2}){5}(?=\/|\.(?:tar|cpio)\b)/iu;
 
 /** Starts to listen. Rejects with the system error if it cannot. */
 export async function listenPlain(options: PlainPortOptions): Promise<HttpEndpoint> {
@@ -85,7 +88,7 @@ export async function listenPlain(options: PlainPortOptions): Promise<HttpEndpoi
 }
 
 function serve(
-  exchange: HttpExchange,
+  exchange: PlainExchange,
   method: string | undefined,
   { httpBoots, addresses, security }: PlainPortOptions,
   proven: () => void,
@@ -101,6 +104,7 @@ function serve(
     respondStatus(exchange, { code: status.NOT_FOUND, message: `this port only answers GET ${BOOT_PATHS}` });
     return;
   }
+  const macAddress = MAC_IN_PATH.exec(path)?.[0].toLowerCase().replaceAll(/%3a|-/gu, ':');
   const authorize = (nodeId: string): void => {
     if (addresses.declares(nodeId, address)) {
       proven();
@@ -108,7 +112,11 @@ function serve(
     }
     security.refused({ reason: 'scopeForbidden', method: `(GET ${path})`, address });
     const [name, which] =
-      nodeId === 'self' ? ['NODE', 'exactly one node'] : [nodeId, `node ${JSON.stringify(nodeId)}`];
+      macAddress !== undefined
+        ? ['NODE', `a node with the MAC address ${macAddress}`]
+        : nodeId === 'self'
+          ? ['NODE', 'exactly one node']
+          : [nodeId, `node ${JSON.stringify(nodeId)}`];
     const declare = `pact-journal set network eth0 "ip=ADDRESS/LENGTH" --node ${name}`;
     const message = `${address} is not a declared address of ${which}: see ${declare}`;
     throw new RpcError(status.PERMISSION_DENIED, message);
@@ -116,13 +124,18 @@ function serve(
   const send = (ownNode?: string): void => {
     httpBoots.serve({ exchange, ownNode, share: address, authorize, onlyPublic: true });
   };
-  if (/^\/boot\/self(?:\/|\.(?:tar|cpio)\b)/u.test(path)) void addresses.find(address).then(send);
-  else send();
+  if (macAddress === undefined && !SELF_PATH.test(path)) return send();
+  void addresses.find(address).then((nodeId) => {
+    // Anybody can name a MAC address, so the IP address still identifies the node.
+    if (nodeId !== undefined && macAddress !== undefined && addresses.hasMacAddress(nodeId, macAddress))
+      exchange.path = path.replace(MAC_IN_PATH, 'self');
+    send(nodeId);
+  });
 }
 
 /** A request with HTTP/1.1. */
 class PlainExchange implements HttpExchange {
-  readonly path: string;
+  path: string;
   readonly address: string | undefined;
   readonly #request: IncomingMessage;
   readonly #response: ServerResponse;

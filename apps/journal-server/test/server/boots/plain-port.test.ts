@@ -4,11 +4,12 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { aCommit, node, vcluster } from '@pact-journal/journal-state/testing';
 import { expect, it, onTestFinished } from 'vitest';
+import { runHere } from '../../cli/run-cli.ts';
 import { append, call, stubs } from '../../support/calls.ts';
 import { SecuredCluster } from '../../support/secured-cluster.ts';
 import { freePorts } from '../../support/test-cluster.ts';
 
-it('a client starts only one boot per connection', async () => {
+it('a client starts only one boot per connection, and can name its node by a MAC address', async () => {
   const port = await freePorts(1);
   const flags = { 'listen-boot-http': `127.0.0.1:${String(port)}` };
   const cluster = await SecuredCluster.start({ flags });
@@ -18,7 +19,10 @@ it('a client starts only one boot per connection', async () => {
     client.close();
   });
   await append(client, aCommit(vcluster('gpu'), { kernel: { 'vm.swappiness': '10' } }));
-  await append(client, aCommit(node('node-1'), { network: { eth0: 'ip=127.0.0.1/8' } }));
+  await append(
+    client,
+    aCommit(node('node-1'), { network: { eth0: 'ip=127.0.0.1/8 macaddress=02:00:00:00:00:0A' } }),
+  );
   const { nodes } = client;
   await call(nodes, nodes.assignNode.bind(nodes), { nodeId: 'node-1', vclusterId: 'gpu', author: undefined });
 
@@ -31,4 +35,22 @@ it('a client starts only one boot per connection', async () => {
     ([, count]) => Number(count),
   );
   expect(boots.reduce((sum, count) => sum + count, 0)).toBe(1);
+
+  for (const [name, mac] of [
+    ['node-1', '02:00:00:00:00:0b'],
+    ['node-2', '02:00:00:00:00:0c'],
+  ] as const)
+    await runHere(['--endpoint', cluster.localSocket(1), 'node', 'register', name, '--mac', mac]);
+  const get = async (path: string): Promise<string> =>
+    (await fetch(`http://127.0.0.1:${String(port)}/boot/${path}/meta-data`)).text();
+  for (const own of [
+    'self',
+    '02:00:00:00:00:0a',
+    '02-00-00-00-00-0B',
+    encodeURIComponent('02:00:00:00:00:0b'),
+  ])
+    expect(await get(own)).toContain('node-1');
+  expect(await get('02:00:00:00:00:0c')).toContain(
+    '127.0.0.1 is not a declared address of a node with the MAC address 02:00:00:00:00:0c',
+  );
 });
