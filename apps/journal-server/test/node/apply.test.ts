@@ -198,6 +198,7 @@ it('an item that cannot be applied is reported, and the others arrive', async ()
     'differs: kernel vm.nothing (failed: the kernel has no such setting)',
     'differs: services nothing.service (failed: the node has no such unit)',
   ]);
+  expect((await image.run('diff')).output).toContain('limits.d (the path is a directory)\n');
   expect([code, image.read('/etc/zzz')]).toEqual([1, 'arrives']);
   expect(lstatSync(image.at('/etc/security/limits.d')).isDirectory()).toBe(true);
   expect(await pact('node', 'show', name)).toContain('files /etc/gpu');
@@ -301,14 +302,21 @@ it('after a kill at any step, the next run finishes the job, and a rollback stil
   expect(step).toBeGreaterThan(8);
 }, 120_000);
 
-it('a disk boots with its last good configuration if no member answers', async () => {
+it('a disk boots with its last good configuration if no member answers, and reports that later', async () => {
   await set('files', '/etc/motd', '--content', 'hello');
   await applies();
   image.put('/etc/motd', 'edited');
+  const settings = image.read('/etc/pact/node.conf') ?? '';
   image.put('/etc/pact/node.conf', '\uFEFFMEMBERS="127.0.0.1:1"\r\nFALLBACK_SECONDS=0\r\n');
   const { code, output } = await image.run('boot');
   expect(output).toContain('using the last good configuration');
   expect([code, image.read('/etc/motd')]).toEqual([0, 'hello']);
+
+  image.put('/etc/pact/node.conf', settings);
+  await applies();
+  await applies();
+  expect((await pact('log', '--node', name, '--json')).match(/booted without the journal/gu)).toHaveLength(1);
+  expect(await pact('node', 'show', name)).not.toMatch(/outdated|Drifted/u);
 });
 
 it('wrong arguments and settings have clear errors', async () => {

@@ -38,6 +38,7 @@ command_fetch() {
   if ! patiently "$limit" fetch_bundle "$work/download"; then
     say "using the last good configuration, because the journal does not answer: $reason"
     cp "$(stored_bundle)" "$work/download"
+    note_fallback
   fi
   mv -f "$work/download" "$run/download"
 }

@@ -46,7 +46,7 @@ run_unit_jobs() {
   # Many programs end just after their start if their configuration is wrong
   sleep 0.5
   mkdir -p "$run/started"
-  while read -r unit; do printf '%s\n' "$sequence" >"$run/started/$unit"; done <"$work/ran"
+  while read -r unit; do printf '%s\n' "$sequence" >"$run/started/$unit" && rm -f "$run/restarts/$unit"; done <"$work/ran"
 }
 
 run_verb() {
@@ -77,13 +77,22 @@ run_verb() {
   timeout 60 systemctl ${booting:+--no-block} "$action" -- "$@" </dev/null 9>&-
 }
 
+# A unit with Restart= runs most of the time, even if it fails again and again. run_verb has reset its counter
+state_since_last_look() {
+  restarts=$(unit_property "$1" NRestarts) known=$(cat "$run/restarts/$1" 2>/dev/null)
+  [ "${restarts:-0}" -gt "${known:-0}" ] || { unit_property "$1" SubState; return; }
+  [ "$task" = look ] || { mkdir -p "$run/restarts" && echo "$restarts" >"$run/restarts/$1"; }
+  echo restarted
+}
+
 # A unit that failed after a change is a problem of this change, until it runs again
 find_failed_jobs() {
   has_systemd || return 0
   for job in "$run"/started/*; do
     [ -e "$job" ] || continue
     name="services ${job##*/}"
-    case $(unit_property "${job##*/}" SubState) in
+    case $(state_since_last_look "${job##*/}") in
+      restarted) not_applied 'failed: the unit has ended, and systemd has restarted it' "$(cat "$job")" ;;
       failed | auto-restart*) not_applied 'failed: the unit does not run' "$(cat "$job")" ;;
       # It can still fail, so the node looks again soon
       *) if [ $(($(date +%s) - $(stat -c %Y "$job"))) -lt 30 ]; then pending=yes; else [ "$task" = look ] || rm -f "$job"; fi ;;

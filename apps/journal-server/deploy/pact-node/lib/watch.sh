@@ -9,10 +9,10 @@ command_watch() {
   while :; do
     patiently forever fetch_bundle "$work/download"
     apply_bundle "$work/download" follow
-    if [ "$(sha256sum <"$work/differences")" != "$printed" ]; then
+    if [ "$mode $(sha256sum <"$work/differences")" != "$printed" ]; then
       # systemd reads <4> as a warning
       print_differences | if [ "$mode" = warn ]; then sed 's/^/<4>/'; else cat; fi
-      printed=$(sha256sum <"$work/differences")
+      printed="$mode $(sha256sum <"$work/differences")"
     fi
     send_report || { say "cannot report: $reason" && pending=yes; }
     if [ -n "$pending" ] && [ "$retry" -lt "$CHECK_SECONDS" ]; then

@@ -2,6 +2,7 @@
 
 # Arguments: path, SHA-256, mode, owner, and public or secret
 file_same() {
+  ! is_directory "$1" || because 'the path is a directory' || return
   [ -f "$root$1" ] && [ ! -L "$root$1" ] && [ "$(sha256sum <"$root$1")" = "$2  -" ] && has_attributes "$1" "$3" "$4"
 }
 
