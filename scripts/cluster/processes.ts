@@ -6,6 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 /** After this time, the test takes a condition as failed. It is no measurement, so it suits a very busy machine. */
 export const PATIENCE_MS = 180_000;
+const PAUSE_MS_MAX = 10_000;
 
 /** Starts a program whose output replaces the file `log`. */
 export function startLogged(
@@ -35,11 +36,13 @@ export async function kill(child: ChildProcess | undefined): Promise<void> {
 export async function eventually<T>(attempt: () => T | Promise<T>, patienceMs = PATIENCE_MS): Promise<T> {
   const deadline = performance.now() + patienceMs;
   for (;;) {
+    const started = performance.now();
     try {
       return await attempt();
     } catch (error) {
       if (performance.now() > deadline) throw error;
     }
-    await sleep(500);
+    // Each login takes a slow machine seconds, which it needs for the awaited work.
+    await sleep(Math.min(Math.max(500, 3 * (performance.now() - started)), PAUSE_MS_MAX));
   }
 }

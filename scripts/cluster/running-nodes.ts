@@ -1,5 +1,6 @@
 /** What only a node with a running systemd can show. */
 import assert from 'node:assert/strict';
+import { quoted } from '../lib/workspace.mjs';
 import { assertOn, COMPUTE_NODES, type Checks, type Cluster } from './cluster.ts';
 import { NODE_NAMES, NODES, PREFIX_LENGTH } from './network.ts';
 import { eventually } from './processes.ts';
@@ -49,6 +50,48 @@ export const RUNNING_NODES: Checks = {
     await assertOn(cluster, COMPUTE_NODES, 'cat /sys/class/net/eth0/mtu', '1500');
     await admin.run('pact-journal unset network eth0 --vcluster compute');
     await eventually(() => assertOn(cluster, COMPUTE_NODES, 'pact-node diff', ''));
+  },
+
+  async 'a unit that fails some seconds after its restart is reported, until a commit repairs it'({ admin }) {
+    const set = (path: string, text: string, flags = ''): Promise<string> =>
+      admin.run(`pact-journal set files ${path} --content ${quoted(text)} --node cpu002 ${flags}`);
+    const unit = (restart: string): string =>
+      `[Service]\nExecStart=/bin/sh /etc/late.sh\nRestart=${restart}\n`;
+    const shown = (): Promise<string> => admin.run('pact-journal node show cpu002');
+    await set('/etc/late.sh', 'exec sleep infinity', '--restart late.service');
+    await set('/etc/systemd/system/late.service', unit('no'), '--wait');
+    await admin.on('cpu002', 'systemctl start late');
+    for (const restart of ['no', 'always']) {
+      await set('/etc/systemd/system/late.service', unit(restart));
+      await set('/etc/late.sh', 'sleep 3; exit 1', '--restart late.service');
+      await eventually(async () => assert.match(await shown(), /services late\.service/u));
+      await set('/etc/late.sh', 'exec sleep infinity', '--restart late.service --wait');
+      assert.doesNotMatch(await shown(), /services late\.service/u);
+    }
+  },
+
+  async 'a node with a read-only /etc reports a commit as failed, and applies it when it can write'(cluster) {
+    const { admin } = cluster;
+    await admin.on('cpu002', 'mount --bind -o ro /etc /etc');
+    const { output } = await admin.try(
+      'pact-journal set files /etc/issue --content late --node cpu002 --wait',
+    );
+    assert.match(output, /^applied on 0 of 1\n +cpu002: files \/etc\/issue: failed: cannot write/mu);
+    await admin.on('cpu002', 'umount --lazy /etc');
+    await eventually(() => assertOn(cluster, ['cpu002'], 'cat /etc/issue && pact-node diff', 'late'));
+  },
+
+  async 'in the mode warn, a manual change stays, and is logged as a warning'(cluster) {
+    const { admin } = cluster;
+    const warnings = 'journalctl --unit=pact-node --priority=warning --output=cat | grep ^differs || :';
+    await admin.on('cpu002', 'echo manual >/etc/issue');
+    await admin.run('pact-journal set files /etc/issue.net --content x --node cpu002 --wait');
+    await assertOn(cluster, ['cpu002'], warnings, '');
+    await admin.run('pact-journal policy set compute --set enforcement_mode=warn');
+    await eventually(() =>
+      assertOn(cluster, ['cpu002'], warnings, 'differs: files /etc/issue (changed on the node)'),
+    );
+    await assertOn(cluster, ['cpu002'], 'cat /etc/issue', 'manual');
   },
 
   async 'an upgrade of the package restarts the watcher, and keeps the settings'({ admin }) {

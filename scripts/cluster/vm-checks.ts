@@ -46,8 +46,9 @@ export const vmChecks = (vm: VirtualMachine): Checks => {
       onConsole(/the clock is in the past[^]*enrolled as cpu002/u);
       await assertSelinux(cluster);
       await assertOn(cluster, [VM_NODE], NETWORK, declaredNetwork(1400));
-      const differences = await admin.on(VM_NODE, 'pact-node diff || :');
-      assert.match(differences, /^differs: files \/etc\/default .*$/u);
+      const skipped = 'differs: files /etc/default (the path is a directory)';
+      await assertOn(cluster, [VM_NODE], 'pact-node diff || :', skipped);
+      assert.match(await admin.run(`pact-journal node show ${VM_NODE}`), /files \/etc\/default/u);
       await admin.run(`pact-journal unset files /etc/default --node ${VM_NODE}`);
       await eventually(() => admin.on(VM_NODE, 'pact-node diff && sync'));
     },
@@ -64,6 +65,9 @@ export const vmChecks = (vm: VirtualMachine): Checks => {
       await awaitMembers(cluster);
       await admin.run(`pact-journal set files /etc/motd --content back --node ${VM_NODE}`);
       await eventually(() => assertOn(cluster, [VM_NODE], 'cat /etc/motd', 'back'));
+      await eventually(() =>
+        admin.run(`pact-journal log --node ${VM_NODE} --json | grep 'booted without the journal'`),
+      );
       await assertSelinux(cluster);
     },
   };
