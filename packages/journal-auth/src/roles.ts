@@ -301,6 +301,7 @@ export const ROLES: readonly Row[] = [
   row(registry.inspectNode, 'follow', { on: knownNode }),
 
   row(members.changeRegistry, 'administer', { member: true }),
+  row(members.listIssued, 'administer', { member: true }),
   row(members.listSessions, 'administer', { member: true }),
 
   standard('/grpc.health.v1.Health/Check'),

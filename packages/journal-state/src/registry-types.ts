@@ -43,6 +43,20 @@ export interface EnrollmentProof {
   readonly pin?: EnrollmentPin;
 }
 
+/** A certificate that a member has issued to a known node without waiting for a commit. @internal */
+export interface IssuedCertificate {
+  readonly node_id: ComputeNodeId;
+  /** Identifies the registration that the member knew. */
+  readonly registered_at: Timestamp;
+  readonly issued_at: Timestamp;
+  readonly kind: 'Enrollment' | 'Renewal';
+  /** The serial of the certificate that the node has renewed. For an enrollment, the newest one that the member knew. */
+  readonly replaces: string;
+  readonly certificate: NodeCertificate;
+  /** Without it, the node keeps its pin. */
+  readonly pin?: EnrollmentPin;
+}
+
 /** What the registry contains about a node. */
 export interface Enrollment {
   readonly state: EnrollmentState;

@@ -8,6 +8,7 @@ import type { GroupScope, NodeGroup, NodesMove } from './change-types.ts';
 import type {
   EnrollmentProof,
   HardwareIdentity,
+  IssuedCertificate,
   NodeAuthority,
   NodeCertificate,
   SeenNode,
@@ -420,6 +421,12 @@ export type JournalCommand =
       /** The serial of the present certificate. */
       readonly replaces: string;
       readonly certificate: NodeCertificate;
+    }
+  | {
+      /** Records certificates that nodes already have. One that is outdated by now only enters the audit log. */
+      readonly type: 'RecordCertificates';
+      /** @internal */
+      readonly issued: readonly IssuedCertificate[];
     }
   | {
       /** Records which enrolled nodes have connected again, or have been away for some minutes. */

@@ -10,6 +10,7 @@ import type {
   CommandResult,
   EnrollmentProof,
   HardwareIdentity,
+  IssuedCertificate,
   JournalCommand,
 } from '@pact-journal/journal-state';
 import { JournalFixture, anEnvelope, anIdentity, at, restoreFrom } from '@pact-journal/journal-state/testing';
@@ -267,6 +268,84 @@ describe('the registry', () => {
     expect(reasonOf(result)).toBe(
       'malformed: rules: must be at least 3 to store the registry of nodes, not 2',
     );
+  });
+});
+
+describe('certificates that members have issued alone', () => {
+  /** The number in a serial is the second of its issue. */
+  const issue = (
+    fixture: JournalFixture,
+    serial: string,
+    replaces: string,
+    more: Partial<IssuedCertificate> = {},
+  ): IssuedCertificate => ({
+    node_id: 'n1',
+    registered_at: fixture.journal.registry.get('n1')?.registered_at ?? '',
+    issued_at: at(Number(serial.slice(1))),
+    kind: 'Enrollment',
+    replaces,
+    certificate: { serial, expires_at: at(259_200 + Number(serial.slice(1))), key_hash: serial },
+    ...more,
+  });
+  const record = (...issued: readonly IssuedCertificate[]): JournalCommand => ({
+    type: 'RecordCertificates',
+    issued,
+  });
+
+  it('end with the newest one, in any order and with repeats', () => {
+    for (const order of [
+      ['c2', 'c3'],
+      ['c3', 'c2'],
+      ['c2', 'c3', 'c2', 'c3'],
+    ]) {
+      const fixture = enrolled();
+      const issued = order.map((serial) => issue(fixture, serial, 'c1'));
+      const expected = fixture.journal.registry.after('n1', issued)?.certificates;
+      fixture.try(record(...issued));
+      expect(serialsOf(fixture, 'n1')).toEqual(['c3']);
+      expect(fixture.journal.registry.get('n1')?.certificates).toEqual(expected);
+    }
+  });
+
+  it('replace the one that the member knew, also if its clock is behind', () => {
+    const fixture = enrolled();
+    fixture.try(record(issue(fixture, 'c9', 'c1'), issue(fixture, 'c2', 'c9')));
+    expect(serialsOf(fixture, 'n1')).toEqual(['c2']);
+  });
+
+  it('are renewed only while they are valid', () => {
+    const fixture = enrolled();
+    fixture.try(record(issue(fixture, 'c2', 'c1', { kind: 'Renewal' })));
+    expect(serialsOf(fixture, 'n1')).toEqual(['c2', 'c1']);
+    fixture.try(record(issue(fixture, 'c3', 'c2'), issue(fixture, 'c4', 'c2', { kind: 'Renewal' })));
+    expect(serialsOf(fixture, 'n1')).toEqual(['c3']);
+  });
+
+  it('do not replace a TPM key that the member did not know', () => {
+    const fixture = enrolled();
+    fixture.try(record(issue(fixture, 'c2', 'c1', { pin: { kind: 'TpmKey', value: 'own' } })));
+    const late = issue(fixture, 'c3', 'c1', { pin: { kind: 'Address', value: '10.0.0.5' } });
+    expect(fixture.try(record(late)).changes.operation).toMatchObject({
+      detail: 'enrolled, certificate c3, address 10.0.0.5, invalid by now',
+      occurred_at: at(3),
+    });
+    expect(serialsOf(fixture, 'n1')).toEqual(['c2']);
+  });
+
+  it('stay invalid after a decommission and a new registration', () => {
+    const fixture = enrolled();
+    const late = record(issue(fixture, 'c9', 'c1'));
+    fixture.try(revoke('n1'));
+    fixture.try(late);
+    expect(stateOf(fixture, 'n1')).toBe('Revoked');
+    fixture.advance(1);
+    for (const command of [register('n1', MAC), enroll('n1', MAC, 'c2'), late]) fixture.try(command);
+    expect(serialsOf(fixture, 'n1')).toEqual(['c2']);
+  });
+
+  it('need level 6', () => {
+    const { result } = new JournalState().apply({ ...anEnvelope(record()), rules: 5 });
+    expect(reasonOf(result)).toContain('must be at least 6');
   });
 });
 

@@ -66,7 +66,7 @@ const plainListener = (address: Address): Listener => ({
 });
 
 const EVERYBODY = 'everyone who can connect to this member can read and change everything';
-/** Maximum time to record refused attempts to enroll, in milliseconds. Without a leader, it is not possible. */
+/** Maximum time to record certificates and refused attempts to enroll, in milliseconds. Without a leader, it is not possible. */
 const RECORD_MS_MAX = 1_000;
 /** Minimum time for running responses when connections close, in milliseconds. */
 const CLOSE_MS_MIN = 250;
@@ -299,7 +299,7 @@ export class RunningServer {
     const boots = parts?.bootServer.drain();
     parts?.waits.close();
     await Promise.race([
-      parts?.enrollment.attempts.close(),
+      parts?.enrollment.close(),
       new Promise((resolve) => setTimeout(resolve, RECORD_MS_MAX).unref()),
     ]);
     // First transfer leadership, so that clients find the new leader while this member still responds.

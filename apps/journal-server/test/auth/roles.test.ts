@@ -234,6 +234,7 @@ const CALLS: Readonly<Record<string, readonly [request: (place: Place) => unknow
     { ...within(FOLLOW, isNode), node: [] },
   ],
   'MemberService/ChangeRegistry': [() => ({ command: Buffer.from('{}') }), ADMIN],
+  'MemberService/ListIssued': [() => ({}), ADMIN],
   'MemberService/ListSessions': [() => ({}), ADMIN],
   'BootConfigService/StreamBootConfig': [(place) => ({ nodeId: node(place), vclusterId: '' }), OF_NODES],
   'BootConfigService/SubscribeConfigUpdates': [

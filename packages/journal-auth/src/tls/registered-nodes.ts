@@ -7,9 +7,9 @@ import { isIssuedBy, verificationError } from './certificates.ts';
 
 export interface RegisteredNodesOptions {
   /** Returns the present registry of this member. */
-  readonly registry: () => NodeRegistry;
-  /** Resolves when this member has applied everything that was committed before the call. */
-  readonly catchUp: () => Promise<unknown>;
+  readonly registry: () => Pick<NodeRegistry, 'authorities' | 'get'>;
+  /** Resolves when the registry can decide about a certificate that it does not contain. */
+  readonly catchUp: (nodeId: string, serial: string) => Promise<unknown>;
 }
 
 export class RegisteredNodes {
@@ -51,7 +51,7 @@ export class RegisteredNodes {
   check(node: ComputeNode): ComputeNode | Promise<ComputeNode> {
     if (this.isRevoked(node.nodeId)) throw revokedNode(node.nodeId);
     if (this.#isValid(node)) return node;
-    return this.#options.catchUp().then(
+    return this.#options.catchUp(node.nodeId, node.issued?.serial ?? '').then(
       () => {
         if (this.isRevoked(node.nodeId)) throw revokedNode(node.nodeId);
         if (this.#isValid(node)) return node;

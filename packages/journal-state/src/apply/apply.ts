@@ -41,6 +41,7 @@ import {
   enrollNode,
   markNodes,
   publishAuthority,
+  recordCertificates,
   registerNode,
   renewCertificate,
   revokeNode,
@@ -133,6 +134,8 @@ function commandOf(json: unknown, rules: number): JournalCommand {
   if (newer !== undefined) refuse('rules', `at least ${String(RULES_FOR_SITES)} to ${newer}`, rules);
   if (rules < RULES_FOR_LARGE_SITES && command.type === 'EnrollNode' && command.proof !== undefined)
     refuse('rules', `at least ${String(RULES_FOR_LARGE_SITES)} to enroll a node with a proof`, rules);
+  if (rules < RULES_FOR_LARGE_SITES && command.type === 'RecordCertificates')
+    refuse('rules', `at least ${String(RULES_FOR_LARGE_SITES)} to record issued certificates`, rules);
   return command;
 }
 
@@ -207,6 +210,8 @@ function applyCommand(tables: Tables, command: JournalCommand): ApplyOutcome {
       return done(enrollNode(tables, command));
     case 'RenewCertificate':
       return done(renewCertificate(tables, command));
+    case 'RecordCertificates':
+      return done(recordCertificates(tables, command));
     case 'MarkNodes':
       return done(markNodes(tables, command));
     case 'PublishAuthority':
@@ -371,6 +376,7 @@ export function checkCommand(tables: Tables, json: unknown): CommandResult | und
       case 'MarkNodes':
       case 'PublishAuthority':
       case 'RaiseFeatureLevel':
+      case 'RecordCertificates':
       case 'ReportNodes':
         break;
       case 'SetOverlay':

@@ -9,8 +9,11 @@ import type {
   Enrollment,
   HardwareIdentity,
   Identity,
+  IssuedCertificate,
   JournalCommand,
   NodeAuthority,
+  NodeCertificate,
+  Timestamp,
   ValidationCode,
 } from '../types.ts';
 import { NO_CHANGES, NO_VCLUSTERS } from './outcome.ts';
@@ -118,10 +121,20 @@ export function checkEnrollment(
   const { certificates, pin } = found.enrollment;
   if (proof !== undefined && proof.replaces !== (certificates[0]?.serial ?? ''))
     refuse('certificateReplaced', `node ${node_id} has got another certificate in the meantime: try again`);
-  if (pin?.kind === 'TpmKey' && (proof?.pin?.kind !== pin.kind || proof.pin.value !== pin.value))
+  if (!keepsTpmKey(pin, proof?.pin))
     refuse('hardwareUnknown', `WRONG_TPM: node ${node_id} enrolls only with the key in its TPM`);
-  checkHistory(tables, identityOf(node_id));
+  checkOwnHistory(tables, node_id);
   return found.enrollment;
+}
+
+type Pin = Enrollment['pin'];
+
+const keepsTpmKey = (present: Pin, next: Pin): boolean =>
+  present?.kind !== 'TpmKey' || (next?.kind === present.kind && next.value === present.value);
+
+/** @throws JournalStateError `historyQuotaExceeded` */
+export function checkOwnHistory(tables: Tables, nodeId: ComputeNodeId): void {
+  checkHistory(tables, identityOf(nodeId));
 }
 
 /** Makes a node active. Its earlier certificates become invalid. */
@@ -135,10 +148,13 @@ export function enrollNode(tables: Tables, command: CommandOf<'EnrollNode'>): St
     last_seen: tables.clock,
     state: 'Active',
   });
-  const by = pin === undefined ? '' : `, ${pin.kind === 'TpmKey' ? 'TPM key' : 'address'} ${pin.value}`;
-  const detail = `enrolled, certificate ${certificate.serial}${by}`;
-  const operation = record(tables, node_id, identityOf(node_id), detail);
+  const operation = record(tables, node_id, identityOf(node_id), enrolledText(certificate, pin));
   return { staleOverlays: NO_VCLUSTERS, operation };
+}
+
+function enrolledText({ serial }: NodeCertificate, pin: Pin): string {
+  const by = pin === undefined ? '' : `, ${pin.kind === 'TpmKey' ? 'TPM key' : 'address'} ${pin.value}`;
+  return `enrolled, certificate ${serial}${by}`;
 }
 
 /** @throws JournalStateError `nodeNotEnrolled`, `nodeRevoked` or `certificateReplaced` */
@@ -149,12 +165,20 @@ export function checkRenewal(
   const enrollment = tables.nodes.get(node_id)?.enrollment;
   if (enrollment?.state === 'Revoked')
     refuse('nodeRevoked', `NODE_REVOKED: node ${node_id} was decommissioned: register it again`);
-  const [present, previous] = enrollment?.certificates ?? [];
-  if (enrollment !== undefined && present?.serial === replaces) return enrollment;
-  // The node has lost the response, and repeats the request for the same key.
-  if (enrollment !== undefined && previous?.serial === replaces && present?.key_hash === certificate.key_hash)
-    return { ...enrollment, certificates: [previous] };
+  const renewed = renewedOf(enrollment?.certificates ?? [], replaces, certificate);
+  if (enrollment !== undefined && renewed !== undefined) return { ...enrollment, certificates: [renewed] };
   return refuse('certificateReplaced', `the present certificate of node ${node_id} has another serial`);
+}
+
+/** Returns the certificate with the serial `replaces`, or undefined if `next` cannot follow it. */
+function renewedOf(
+  [present, previous]: readonly NodeCertificate[],
+  replaces: string,
+  next: NodeCertificate,
+): NodeCertificate | undefined {
+  if (present?.serial === replaces) return present;
+  // The node has lost the response, and repeats the request for the same key.
+  return previous?.serial === replaces && present?.key_hash === next.key_hash ? previous : undefined;
 }
 
 /** Records a new certificate. The one before stays valid, because the node can lose the response. */
@@ -167,6 +191,51 @@ export function renewCertificate(tables: Tables, command: CommandOf<'RenewCertif
     last_seen: tables.clock,
   });
   return NO_CHANGES;
+}
+
+/**
+ * Returns the record of a node with a certificate that it already has: the same object if it contains the certificate, and
+ * undefined if the certificate is outdated. Members decide alone, so their certificates can arrive late, twice and in any order.
+ */
+export function withIssued(enrollment: Enrollment, issued: IssuedCertificate): Enrollment | undefined {
+  const { certificate, kind, pin, replaces } = issued;
+  const { certificates, registered_at, state } = enrollment;
+  if (certificates.some(({ serial }) => serial === certificate.serial)) return enrollment;
+  const [present] = certificates;
+  if (present === undefined || state === 'Revoked' || registered_at !== issued.registered_at)
+    return undefined;
+  if (kind === 'Renewal') {
+    const renewed = renewedOf(certificates, replaces, certificate);
+    return renewed && { ...enrollment, certificates: [certificate, renewed] };
+  }
+  // All certificates last equally long. The clocks decide only if the member did not know the present one.
+  const isNewest = present.serial === replaces || certificate.expires_at >= present.expires_at;
+  if (!isNewest || !keepsTpmKey(enrollment.pin, pin)) return undefined;
+  return {
+    ...enrollment,
+    ...(pin === undefined ? {} : { pin }),
+    certificates: [certificate],
+    state: 'Active',
+  };
+}
+
+/** The audit log gets each enrollment with its own time, and each certificate that is outdated. */
+export function recordCertificates(tables: Tables, command: CommandOf<'RecordCertificates'>): StateChanges {
+  let operation: AdminOperation | undefined;
+  for (const issued of command.issued) {
+    const { certificate, issued_at, kind, node_id, pin } = issued;
+    const before = tables.nodes.get(node_id)?.enrollment;
+    const after = before && withIssued(before, issued);
+    // The node is unknown, or the journal already has the certificate.
+    if (after === before) continue;
+    if (after !== undefined) tables.nodes.enroll(node_id, { ...after, last_seen: tables.clock });
+    if (after !== undefined && kind === 'Renewal') continue;
+    const what =
+      kind === 'Renewal' ? `renewed, certificate ${certificate.serial}` : enrolledText(certificate, pin);
+    const detail = after === undefined ? `${what}, invalid by now` : what;
+    operation = record(tables, node_id, identityOf(node_id), detail, issued_at);
+  }
+  return operation === undefined ? NO_CHANGES : { staleOverlays: NO_VCLUSTERS, operation };
 }
 
 /** Changes the state of nodes that have a certificate. Ignores all others. */
@@ -198,14 +267,20 @@ const identityOf = (nodeId: ComputeNodeId): Identity => ({
 });
 
 /** Adds a change of the registry to the audit log. */
-function record(tables: Tables, Node: ComputeNodeId, author: Identity, detail: string): AdminOperation {
+function record(
+  tables: Tables,
+  Node: ComputeNodeId,
+  author: Identity,
+  detail: string,
+  occurred_at: Timestamp = tables.clock,
+): AdminOperation {
   const { clock, history, operations } = tables;
   const operation = operations.append(
     {
       author,
       detail,
       exit_code: null,
-      occurred_at: clock,
+      occurred_at,
       operation_id: `enrollment:${String(operations.length)}`,
       operation_type: 'Enrollment',
       scope: { Node },

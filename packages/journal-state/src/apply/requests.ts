@@ -82,6 +82,7 @@ export function authorOf(command: JournalCommand): Author | undefined {
     case 'MoveCursor':
     case 'PublishAuthority':
     case 'RaiseFeatureLevel':
+    case 'RecordCertificates':
     case 'RenewCertificate':
     case 'ReportNodes':
     case 'SetOverlay':

@@ -15,7 +15,7 @@
  * - 5: one entry can change several scopes. Groups have values, and a change of their nodes is such an entry. An interface
  *   can inherit attributes. A file can be a link, a directory or absent, and can have a syntax and units to reload.
  * - 6: entries and the contents of files can be large enough for 100,000 nodes.
- *   An enrollment can have a proof, which pins an address or a TPM key.
+ *   An enrollment can have a proof, which pins an address or a TPM key. One command can record many certificates.
  */
 export const RULES_NEWEST = 6;
 

@@ -30,7 +30,14 @@ import type {
   NewAdminOperation,
 } from '../types.ts';
 import { parseChange, parseGroupName, parseMembers } from './change.ts';
-import { parseAuthority, parseCertificate, parseHardware, parseProof, parseSeenNodes } from './enrollment.ts';
+import {
+  parseAuthority,
+  parseCertificate,
+  parseHardware,
+  parseIssued,
+  parseProof,
+  parseSeenNodes,
+} from './enrollment.ts';
 import { parseAuthor, parseIdentity, parseNewEntry } from './entry.ts';
 import {
   entrySeqOrNull,
@@ -199,6 +206,10 @@ const COMMANDS: {
     replaces: id,
     type: () => 'RenewCertificate',
   }),
+  RecordCertificates: objectOf<CommandOf<'RecordCertificates'>>({
+    issued: parseIssued,
+    type: () => 'RecordCertificates',
+  }),
   MarkNodes: objectOf<CommandOf<'MarkNodes'>>({
     nodes: parseSeenNodes,
     state: (json, path) => oneOf(json, path, ['Active', 'Inactive']),
@@ -284,6 +295,7 @@ export function parseEnvelope(json: unknown): CommandEnvelope {
 /** Returns the version of the rules for a new command that contains none. */
 export function rulesFor(command: JournalCommand): number {
   if (command.type === 'EnrollNode' && command.proof !== undefined) return RULES_FOR_LARGE_SITES;
+  if (command.type === 'RecordCertificates') return RULES_FOR_LARGE_SITES;
   if (exceedsSmallLimits(command) !== undefined) return RULES_FOR_LARGE_SITES;
   if (addedInVersion5(command) !== undefined) return RULES_FOR_SITES;
   if (command.type === 'RaiseFeatureLevel') return RULES_WITH_LEVELS;

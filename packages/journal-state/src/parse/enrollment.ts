@@ -12,6 +12,7 @@ import type {
   EnrollmentPin,
   EnrollmentProof,
   HardwareIdentity,
+  IssuedCertificate,
   NodeAuthority,
   NodeCertificate,
   SeenNode,
@@ -60,6 +61,24 @@ const proof = objectOf<EnrollmentProof>({ pin: parsePin, replaces: textOf(SERIAL
 
 export const parseProof = (json: unknown, path: string): EnrollmentProof | undefined =>
   json === undefined ? undefined : proof(json, path);
+
+const issued = arrayOf(
+  objectOf<IssuedCertificate>({
+    certificate: parseCertificate,
+    issued_at: timestamp,
+    kind: (json, path) => oneOf(json, path, ['Enrollment', 'Renewal']),
+    node_id: id,
+    pin: parsePin,
+    registered_at: timestamp,
+    replaces: textOf(SERIAL_SIZE_BYTES_MAX),
+  }),
+  'an array of certificates',
+);
+
+export function parseIssued(json: unknown, path: string): readonly IssuedCertificate[] {
+  const all = issued(json, path);
+  return all.length > LISTED_NODES_MAX ? refuseSize(path, `${String(LISTED_NODES_MAX)} certificates`) : all;
+}
 
 export const parseAuthority = objectOf<NodeAuthority>({
   certificate: textOf(NODE_AUTHORITY_SIZE_BYTES_MAX),

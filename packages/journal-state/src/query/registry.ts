@@ -1,7 +1,13 @@
 /** The registry of nodes that can get certificates from the journal. */
-import { nodeToEnroll, nodeWithHardware } from '../apply/enrollment.ts';
+import { checkOwnHistory, nodeToEnroll, nodeWithHardware, withIssued } from '../apply/enrollment.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { ComputeNodeId, Enrollment, HardwareIdentity, NodeAuthority } from '../types.ts';
+import type {
+  ComputeNodeId,
+  Enrollment,
+  HardwareIdentity,
+  IssuedCertificate,
+  NodeAuthority,
+} from '../types.ts';
 
 /** A node of the registry. */
 export interface RegisteredNode extends Enrollment {
@@ -39,6 +45,17 @@ export class NodeRegistry {
   withHardware(hardware: HardwareIdentity): RegisteredNode {
     const { enrollment, node_id } = nodeWithHardware(this.#tables, hardware);
     return { node_id, ...enrollment };
+  }
+
+  /** Returns what `get` will return after `RecordCertificates` with these certificates of the node. @internal */
+  after(nodeId: ComputeNodeId, issued: readonly IssuedCertificate[]): Enrollment | undefined {
+    const known = this.get(nodeId);
+    return known && issued.reduce((before, next) => withIssued(before, next) ?? before, known);
+  }
+
+  /** @throws JournalStateError `historyQuotaExceeded` if the node cannot add to the audit log. @internal */
+  checkQuota(nodeId: ComputeNodeId): void {
+    checkOwnHistory(this.#tables, nodeId);
   }
 
   /** The trusted authorities for certificates of nodes. They can have expired. */

@@ -32,7 +32,7 @@ export class HttpReports {
     this.#options = options;
   }
 
-  /** Answers the request when the journal contains the report. */
+  /** Answers the request when the journal contains the report, or with 202 if it must wait for a majority. */
   serve(request: GetRequest<Caller>): void {
     answerAs(path, request, this.#store(request), this.#options);
   }
@@ -46,8 +46,8 @@ export class HttpReports {
     access.authorize(caller, path, { nodes: [{ nodeId }], differences: [] }, request);
     if (caller.kind === 'user')
       throw new RpcError(status.PERMISSION_DENIED, 'only the node can report: use its certificate');
-    await queue.store(parseReport(nodeId, String(await request.body(BODY_BYTES_MAX))));
-    return [204, {}, []];
+    const outcome = await queue.store(parseReport(nodeId, String(await request.body(BODY_BYTES_MAX))));
+    return [outcome === 'committed' ? 204 : 202, {}, []];
   }
 }
 

@@ -1,4 +1,5 @@
 /** Writes the reports of nodes. After a power cut, all nodes report at the same time. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { RETRY_AFTER_KEY } from '@pact-journal/boot-stream';
 import {
@@ -9,8 +10,10 @@ import {
   type JournalState,
   type NodeReport,
 } from '@pact-journal/journal-state';
-import { isNotLeaderError, type NotLeaderError } from '@pact-journal/raft-core';
+import { isNotLeaderError, isRaftError, type NotLeaderError } from '@pact-journal/raft-core';
 import { RpcError } from '@pact-journal/rpc-server';
+import type { Logger } from '../lifecycle/log.ts';
+import { statusOf } from '../rpc/grpc-status.ts';
 import type { ClientWriter } from '../rpc/node-names.ts';
 
 export type ReportNodes = Extract<JournalCommand, { readonly type: 'ReportNodes' }>;
@@ -21,13 +24,19 @@ export interface ReportQueueOptions {
   readonly forward: (command: ReportNodes, reason: NotLeaderError) => Promise<unknown>;
   /** Returns the present state of this member. */
   readonly journal: () => Pick<JournalState, 'reports'>;
+  /** Resolves when this member has applied everything that was committed before the call. */
+  readonly catchUp: () => Promise<unknown>;
+  readonly log: Pick<Logger, 'warn'>;
 }
+
+/** `held`: this member keeps the report in memory until there is a majority. */
+export type ReportOutcome = 'committed' | 'held';
 
 interface WaitingReport {
   readonly report: NodeReport;
   /** Reports with the same text share a command. */
   readonly differences: string;
-  readonly resolve: () => void;
+  readonly resolve: (outcome: ReportOutcome | Promise<ReportOutcome>) => void;
   readonly reject: (error: unknown) => void;
 }
 
@@ -37,7 +46,7 @@ const COLLECT_MS = 250;
 const NODES_PER_COMMAND = 500;
 /** Commands that wait for a majority at the same time. */
 const COMMANDS_AT_ONCE = 4;
-const WAITING_REPORTS_MAX = 100_000;
+const WAITING_REPORTS_MAX = 200_000;
 /** Code units of all waiting differences. */
 const WAITING_LENGTH_MAX = 64 * 1024 * 1024;
 const RETRY_AFTER_MS = 5_000;
@@ -48,78 +57,109 @@ const RETRY_AFTER_MS = 5_000;
  */
 export class ReportQueue {
   readonly #options: ReportQueueOptions;
-  #waiting: WaitingReport[] = [];
-  /** Reports that wait or are being written. */
-  #count = 0;
+  /** The newest report of each node, until it is committed. */
+  readonly #waiting = new Map<ComputeNodeId, WaitingReport>();
   #length = 0;
   #isWriting = false;
+  #lacksMajority = false;
 
   constructor(options: ReportQueueOptions) {
     this.#options = options;
   }
 
   /**
-   * Resolves when the journal contains the report. Rejects with the error of the writer, or with RESOURCE_EXHAUSTED if
-   * too many reports wait.
+   * Resolves when the journal contains the report, or when it is clear that there is no majority. Rejects with other errors
+   * of the writer, or with RESOURCE_EXHAUSTED if too many reports wait.
    */
-  async store(report: NodeReport): Promise<void> {
-    if (!this.#options.journal().reports.isNews(report)) return;
+  async store(report: NodeReport): Promise<ReportOutcome> {
+    const earlier = this.#waiting.get(report.node_id);
+    if (!this.#options.journal().reports.isNews(report) && earlier === undefined) return 'committed';
     const differences = canonicalJson(report.differences);
-    if (this.#count >= WAITING_REPORTS_MAX || this.#length + differences.length > WAITING_LENGTH_MAX)
+    const isFull = earlier === undefined && this.#waiting.size >= WAITING_REPORTS_MAX;
+    if (isFull || this.#length + differences.length > WAITING_LENGTH_MAX)
       throw new RpcError(status.RESOURCE_EXHAUSTED, 'too many nodes report at the same time: try again', {
         [RETRY_AFTER_KEY]: String(RETRY_AFTER_MS),
       });
-    this.#count += 1;
+    if (earlier !== undefined) this.#forget(earlier);
+    const outcome = new Promise<ReportOutcome>((resolve, reject) => {
+      this.#waiting.set(report.node_id, { report, differences, resolve, reject });
+      if (this.#lacksMajority) resolve('held');
+    });
     this.#length += differences.length;
-    try {
-      await new Promise<void>((resolve, reject) => {
-        this.#waiting.push({ report, differences, resolve, reject });
-        if (!this.#isWriting) void this.#writeAll();
-      });
-    } finally {
-      this.#count -= 1;
-      this.#length -= differences.length;
-    }
+    earlier?.resolve(outcome);
+    if (!this.#isWriting) void this.#writeAll();
+    return outcome;
+  }
+
+  #forget(waiting: WaitingReport): void {
+    if (this.#waiting.get(waiting.report.node_id) !== waiting) return;
+    this.#waiting.delete(waiting.report.node_id);
+    this.#length -= waiting.differences.length;
   }
 
   /** Writes until no report waits. Meanwhile, the next reports collect. */
   async #writeAll(): Promise<void> {
     this.#isWriting = true;
-    while (this.#waiting.length > 0) {
-      await new Promise((resolve) => setTimeout(resolve, COLLECT_MS));
-      const groups = groupsOf(this.#waiting);
-      this.#waiting = [];
+    while (this.#waiting.size > 0) {
+      await sleep(COLLECT_MS, undefined, { ref: false });
+      if (this.#lacksMajority && !(await this.#resume())) continue;
+      const groups = groupsOf([...this.#waiting.values()]);
       const writeNext = async (): Promise<void> => {
-        for (let next = groups.pop(); next !== undefined; next = groups.pop()) await this.#write(next);
+        for (let next = groups.pop(); next !== undefined && !this.#lacksMajority; next = groups.pop())
+          await this.#write(next);
       };
       await Promise.all(Array.from({ length: COMMANDS_AT_ONCE }, writeNext));
     }
     this.#isWriting = false;
   }
 
+  /** Returns true if there is a majority again. A node can have sent a newer report to another member in the meantime. */
+  async #resume(): Promise<boolean> {
+    const { catchUp, journal } = this.#options;
+    try {
+      await catchUp();
+    } catch (error) {
+      // The server has stopped, so the reports are lost.
+      if (isRaftError(error) && error.code === 'stopped') this.#waiting.clear();
+      return false;
+    }
+    this.#lacksMajority = false;
+    for (const waiting of this.#waiting.values()) {
+      const { node_id, booted_version } = waiting.report;
+      if ((journal().reports.of(node_id).booted_version ?? -1) > (booted_version ?? Infinity))
+        this.#forget(waiting);
+    }
+    return true;
+  }
+
   async #write(reports: readonly WaitingReport[]): Promise<void> {
-    const { writer, forward } = this.#options;
+    const { writer, forward, log } = this.#options;
     const command = commandFor(reports.map(({ report }) => report));
     try {
       await writer.submit(command, undefined).catch((error: unknown) => {
         if (isNotLeaderError(error)) return forward(command, error);
         throw error;
       });
-      for (const { resolve } of reports) resolve();
+      for (const { resolve } of reports) resolve('committed');
     } catch (error) {
+      if (statusOf(error)?.code === status.UNAVAILABLE) return this.#hold();
+      log.warn({ err: error }, `cannot store the reports of ${String(reports.length)} nodes`);
       for (const { reject } of reports) reject(error);
     }
+    for (const waiting of reports) this.#forget(waiting);
+  }
+
+  #hold(): void {
+    this.#lacksMajority = true;
+    for (const { resolve } of this.#waiting.values()) resolve('held');
   }
 }
 
-/** If a node has reported twice, the newer report counts. */
 function commandFor(reports: readonly NodeReport[]): ReportNodes {
-  const nodes = new Map<ComputeNodeId, BootedNode>(
-    reports.map(({ node_id, booted_version }) => [node_id, { node_id, booted_version }]),
-  );
+  const nodes = reports.map(({ node_id, booted_version }): BootedNode => ({ node_id, booted_version }));
   return {
     type: 'ReportNodes',
-    nodes: [...nodes.values()].sort((a, b) => (a.node_id < b.node_id ? -1 : 1)),
+    nodes: nodes.sort((a, b) => (a.node_id < b.node_id ? -1 : 1)),
     differences: reports[0]?.differences ?? null,
   };
 }

@@ -1,13 +1,17 @@
-/** Issues certificates to the nodes of the registry. */
+/**
+ * Issues certificates to the nodes of the registry. A known node that proves its identity gets one at once, and the record
+ * follows. Every other request waits for its commit, because only the whole cluster knows whether the identity is free.
+ */
 import { status } from '@grpc/grpc-js';
 import type { enrollment } from '@pact-journal/journal-proto';
 import {
   isJournalStateError,
   type HardwareIdentity,
-  type JournalCommand,
+  type IssuedCertificate,
   type NodeCertificate,
   type NodeRegistry,
   type RegisteredNode,
+  type Timestamp,
 } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
 import { nodeUri } from '@pact-journal/journal-auth/internal/auth';
@@ -19,10 +23,12 @@ import {
 } from '@pact-journal/journal-auth/internal/certs';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import { invalid } from '../services/context.ts';
-import { weighEvidence, WRONG_ADDRESS, type Applicant } from './evidence.ts';
+import { TPM_CHALLENGE, weighEvidence, WRONG_ADDRESS, type Applicant, type Verdict } from './evidence.ts';
 import type { FailedAttempts } from './failed-attempts.ts';
+import type { IssuedCertificates } from './issued-certificates.ts';
 import type { OwnAuthority } from './own-authority.ts';
 import type { RegistryWriter } from './registry-writer.ts';
+import type { Sessions } from './sessions.ts';
 
 export interface NodeCertificatesOptions {
   readonly clusterId: string;
@@ -36,16 +42,32 @@ export interface NodeCertificatesOptions {
   readonly addresses: (nodeId: string) => readonly string[];
   /** Returns true if the feature level allows to pin addresses and TPM keys. */
   readonly hasProofs: () => boolean;
-  /** Returns true if the node is connected to a member, or was a short time ago. */
-  readonly isConnected: (nodeId: string) => Promise<boolean>;
+  /** Returns true if this member can issue certificates before their commit. */
+  readonly canDecideAlone: () => boolean;
+  readonly issued: IssuedCertificates;
+  readonly sessions: Pick<Sessions, 'all' | 'requested'>;
+  readonly now: () => Timestamp;
 }
 
 const VALID_MS = 3 * 86_400_000;
 /** New certificates are valid from a short time ago, because clocks of nodes are often wrong at boot. */
 const BACKDATE_MS = 300_000;
 
-type Admitted = Omit<Extract<JournalCommand, { readonly type: 'EnrollNode' }>, 'type' | 'certificate'>;
 type Issued = enrollment.RenewCertResponse;
+
+/** A certificate that is not signed yet. */
+interface Draft {
+  readonly certificate: NodeCertificate;
+  readonly sign: () => Issued;
+}
+
+interface Admitted extends Verdict {
+  readonly hardware: HardwareIdentity;
+  /** Includes the certificates that wait for their commit. */
+  readonly node: RegisteredNode;
+  /** The newest serial that was committed at the time of the check, or an empty text. */
+  readonly committed: string;
+}
 
 export class NodeCertificates {
   readonly #options: NodeCertificatesOptions;
@@ -56,13 +78,14 @@ export class NodeCertificates {
 
   /** Issues a certificate to the node with this hardware. */
   async enroll(applicant: Applicant): Promise<Issued & { readonly nodeId: string }> {
-    const { attempts, writer } = this.#options;
+    const { attempts } = this.#options;
     const { address, csr } = applicant;
     try {
       const admitted = await this.#admit(applicant);
-      const issue = await this.#prepare(admitted.node_id, csr);
-      await writer.submit({ type: 'EnrollNode', ...admitted, certificate: issue.certificate });
-      return { nodeId: admitted.node_id, ...issue.sign() };
+      const nodeId = admitted.node.node_id;
+      const { certificate, sign } = await this.#prepare(nodeId, csr);
+      await this.#recordEnrollment(admitted, certificate);
+      return { nodeId, ...sign() };
     } catch (error) {
       const reason = refusalOf(error);
       if (reason === undefined) throw error;
@@ -77,12 +100,49 @@ export class NodeCertificates {
     }
   }
 
-  /** Issues the certificate that follows the one with the serial `replaces`. */
-  async renew(node_id: string, replaces: string, csr: Uint8Array): Promise<Issued> {
-    const issue = await this.#prepare(node_id, csr);
-    const { certificate } = issue;
-    await this.#options.writer.submit({ type: 'RenewCertificate', node_id, replaces, certificate });
-    return issue.sign();
+  /**
+   * Issues the certificate that follows the one with the serial `replaces`. `canProve`: the protocol of the client can carry
+   * a proof, so the node can enroll again at once if this member loses the record.
+   */
+  async renew(
+    node_id: string,
+    replaces: string,
+    csr: Uint8Array,
+    { canProve }: { readonly canProve: boolean },
+  ): Promise<Issued> {
+    const { canDecideAlone, issued, writer } = this.#options;
+    const { certificate, sign } = await this.#prepare(node_id, csr);
+    const node = issued.get(node_id);
+    if (node?.pin !== undefined && canDecideAlone() && (canProve || issued.has(node_id)))
+      this.#recordLater({ ...node, node_id }, { kind: 'Renewal', replaces, certificate });
+    else await writer.submit({ type: 'RenewCertificate', node_id, replaces, certificate });
+    return sign();
+  }
+
+  async #recordEnrollment(admitted: Admitted, certificate: NodeCertificate): Promise<void> {
+    const { canDecideAlone, hasProofs, writer } = this.#options;
+    const { committed, hardware, isProven, node, pin } = admitted;
+    const [present] = node.certificates;
+    const pinned = pin === undefined ? {} : { pin };
+    if (isProven && present !== undefined && canDecideAlone())
+      return this.#recordLater(node, {
+        kind: 'Enrollment',
+        replaces: present.serial,
+        certificate,
+        ...pinned,
+      });
+    const proof = hasProofs() ? { proof: { replaces: committed, ...pinned } } : {};
+    return writer.submit({ type: 'EnrollNode', node_id: node.node_id, hardware, certificate, ...proof });
+  }
+
+  #recordLater(
+    { node_id, registered_at }: RegisteredNode,
+    facts: Pick<IssuedCertificate, 'certificate' | 'kind' | 'pin' | 'replaces'>,
+  ): void {
+    const { issued, now, sessions } = this.#options;
+    issued.add({ node_id, registered_at, issued_at: now(), ...facts });
+    // The other members may still see an inactive node, but they ask for its connections.
+    sessions.requested(node_id);
   }
 
   /** A member can be behind, so it reads again before it refuses a node. */
@@ -91,45 +151,37 @@ export class NodeCertificates {
     try {
       return await this.#check(applicant);
     } catch (error) {
-      if (attempts.isLimited(applicant.address)) throw error;
+      if (isStepOfBoot(error) || attempts.isLimited(applicant.address)) throw error;
       await catchUp();
       return this.#check(applicant);
     }
   }
 
   async #check(applicant: Applicant): Promise<Admitted> {
-    const { addresses, clusterId, hasProofs, isConnected, registry } = this.#options;
-    const { hardware, node } = findNode(registry(), applicant.hardware);
-    const {
-      node_id,
-      state,
-      certificates: [present],
-    } = node;
-    const { isProven, pin } = hasProofs()
+    const { addresses, clusterId, hasProofs, issued, registry, sessions } = this.#options;
+    const { hardware, node: stored } = findNode(registry(), applicant.hardware);
+    const { node_id } = stored;
+    const node = { ...stored, ...issued.get(node_id) };
+    const verdict = hasProofs()
       ? weighEvidence(applicant, { clusterId, node, declared: addresses(node_id) })
       : { isProven: false, pin: undefined };
-    if (!isProven && state !== 'Registered') {
-      const hasExpired = hasProofs() && Date.parse(present?.expires_at ?? '') <= Date.now();
+    if (!verdict.isProven && node.state !== 'Registered') {
+      const hasExpired = hasProofs() && Date.parse(node.certificates[0]?.expires_at ?? '') <= Date.now();
       if (!hasExpired) registry().toEnroll(hardware);
       // The registry learns of connections only after some seconds.
-      if (await isConnected(node_id))
+      if ((await sessions.all(node_id)).has(node_id))
         throw new RpcError(status.ALREADY_EXISTS, `ALREADY_ACTIVE: node ${node_id} is connected`);
     }
-    const proof = { replaces: present?.serial ?? '', ...(pin === undefined ? {} : { pin }) };
-    return { node_id, hardware, ...(hasProofs() ? { proof } : {}) };
+    return { ...verdict, hardware, node, committed: stored.certificates[0]?.serial ?? '' };
   }
 
-  /** The journal must know a certificate before it exists. So a certificate is signed only after its commit. */
-  async #prepare(
-    nodeId: string,
-    csr: Uint8Array,
-  ): Promise<{ readonly certificate: NodeCertificate; readonly sign: () => Issued }> {
-    const { authority, clusterId } = this.#options;
+  /** No certificate may exist without its record, so the signature is a separate step. */
+  async #prepare(nodeId: string, csr: Uint8Array): Promise<Draft> {
+    const { authority, clusterId, issued } = this.#options;
     const publicKey = keyIn(csr);
     const issuer = await authority.get();
     const serial = serialNumber();
-    // Certificates contain whole seconds.
-    const notAfterMs = Math.floor((Date.now() + VALID_MS) / 1_000) * 1_000;
+    const notAfterMs = endAfter(issued.get(nodeId)?.certificates[0]);
     const expires_at = new Date(notAfterMs).toISOString();
     const sign = (): Issued => ({
       signedCert: Buffer.from(
@@ -148,6 +200,16 @@ export class NodeCertificates {
     });
     return { certificate: { serial, expires_at, key_hash: keyHashOf(publicKey) }, sign };
   }
+}
+
+/**
+ * Returns the end of a new certificate, in whole seconds. The ends order the records that arrive late, so a certificate
+ * ends later than the one before it. An end that is far ahead comes from a wrong clock, and does not count.
+ */
+function endAfter(present: NodeCertificate | undefined): number {
+  const usualMs = Math.floor((Date.now() + VALID_MS) / 1_000) * 1_000;
+  const laterMs = Date.parse(present?.expires_at ?? '') + 1_000;
+  return laterMs > usualMs && laterMs <= usualMs + BACKDATE_MS ? laterMs : usualMs;
 }
 
 /** Returns the node for the first interface that is registered. Otherwise throws the most specific refusal. */
@@ -171,6 +233,10 @@ function refusalOf(error: unknown): string | undefined {
   const isRefusal = isJournalStateError(error) || (error instanceof RpcError && CAUSED.has(error.code));
   return isRefusal ? (/^[A-Z_]+(?=:)/.exec(error.message)?.[0] ?? 'INVALID_REQUEST') : undefined;
 }
+
+/** Returns true for the answers that tell a node how to prove its identity. They must not need a majority. */
+const isStepOfBoot = (error: unknown): boolean =>
+  error instanceof RpcError && [WRONG_ADDRESS, TPM_CHALLENGE].some((code) => error.message.startsWith(code));
 
 const CAUSED: ReadonlySet<status> = new Set([
   status.ALREADY_EXISTS,

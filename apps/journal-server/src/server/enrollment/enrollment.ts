@@ -1,5 +1,6 @@
 /** Creates and connects the parts that register compute nodes and issue their certificates. */
 import { randomUUID } from 'node:crypto';
+import { journal as journalProto } from '@pact-journal/journal-proto';
 import {
   RULES_FOR_LARGE_SITES,
   timestampToMs,
@@ -14,7 +15,9 @@ import type { LeaderHold } from '../rpc/leader-hold.ts';
 import type { ClientWriter } from '../rpc/node-names.ts';
 import { NodeCertificates } from './certificates.ts';
 import { FailedAttempts } from './failed-attempts.ts';
+import { IssuedCertificates } from './issued-certificates.ts';
 import { OwnAuthority } from './own-authority.ts';
+import { otherMembers } from './other-members.ts';
 import { Presence } from './presence.ts';
 import { RegistryWriter } from './registry-writer.ts';
 import { Sessions } from './sessions.ts';
@@ -30,18 +33,23 @@ export interface EnrollmentOptions {
   /** Returns the addresses that a node itself declares, in the form `10.0.0.5/24`. */
   readonly addresses: (nodeId: string) => readonly string[];
   readonly featureLevel: () => number;
+  /** Returns why this member must not boot compute nodes, or undefined. */
+  readonly refusal: () => string | undefined;
   readonly now: () => Timestamp;
   readonly log: Logger;
 }
 
 export interface EnrollmentParts {
   readonly certificates: NodeCertificates;
+  readonly issued: IssuedCertificates;
+  readonly authority: OwnAuthority;
   readonly sessions: Sessions;
   readonly writer: RegistryWriter;
   readonly presence: Presence;
-  readonly attempts: FailedAttempts;
   /** Resolves when this member has applied everything that was committed before the call. */
   readonly catchUp: () => Promise<unknown>;
+  /** Tries once to commit the records that wait, and ends the work in the background. Never rejects. */
+  readonly close: () => Promise<unknown>;
 }
 
 export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
@@ -50,6 +58,8 @@ export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
   const registry = (): JournalState['registry'] => journal().registry;
   const sessions = new Sessions({ facts, leaderClient });
   const [clusterId, memberId] = [config.cluster.id, config.node.id];
+  const hasProofs = (): boolean => options.featureLevel() >= RULES_FOR_LARGE_SITES;
+  const canDecideAlone = (): boolean => hasProofs() && options.refusal() === undefined;
   const attempts = new FailedAttempts({
     record: (detail) => {
       const principal = `member:${String(memberId)}`;
@@ -73,7 +83,18 @@ export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
     clusterId,
     memberId,
     published: () => registry().authorities,
-    publish: (own) => writer.submit({ type: 'PublishAuthority', authority: own }),
+    publish: (own) => writer.submit({ type: 'PublishAuthority', authority: own }).then(catchUp),
+    // Without a majority, it is too late to publish an authority.
+    isNeeded: () => canDecideAlone() && registry().authorities.length > 0,
+    log,
+  });
+  const issued = new IssuedCertificates({
+    registry,
+    submit: (command) => writer.submit(command),
+    catchUp,
+    askOthers: (nodeId) =>
+      otherMembers({ facts, leaderClient }, journalProto.MemberServiceDefinition.listIssued, { nodeId }),
+    log,
   });
   return {
     certificates: new NodeCertificates({
@@ -84,9 +105,14 @@ export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
       attempts,
       catchUp,
       addresses: options.addresses,
-      hasProofs: () => options.featureLevel() >= RULES_FOR_LARGE_SITES,
-      isConnected: async (nodeId) => (await sessions.all(nodeId)).has(nodeId),
+      hasProofs,
+      canDecideAlone,
+      issued,
+      sessions,
+      now,
     }),
+    issued,
+    authority,
     sessions,
     writer,
     presence: new Presence({
@@ -96,7 +122,10 @@ export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
       nowMs: () => timestampToMs(now()) ?? 0,
       log,
     }),
-    attempts,
     catchUp,
+    close: () => {
+      authority.close();
+      return Promise.all([issued.close(), attempts.close()]);
+    },
   };
 }

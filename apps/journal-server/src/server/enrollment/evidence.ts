@@ -36,6 +36,7 @@ export interface Verdict {
 }
 
 export const WRONG_ADDRESS = 'WRONG_ADDRESS';
+export const TPM_CHALLENGE = 'TPM_CHALLENGE';
 
 /** @throws RpcError `WRONG_TPM`, `WRONG_ADDRESS`, or `TPM_CHALLENGE` with the text to sign */
 export function weighEvidence(applicant: Applicant, claimed: Claimed): Verdict {
@@ -91,7 +92,7 @@ function checkSignature({ key, signature }: NonNullable<Applicant['tpm']>, chall
       'the header tpm-key must be an ECDSA public key, as DER in Base64',
     );
   }
-  if (!isValid) throw new RpcError(status.FAILED_PRECONDITION, `TPM_CHALLENGE: sign ${challenge}`);
+  if (!isValid) throw new RpcError(status.FAILED_PRECONDITION, `${TPM_CHALLENGE}: sign ${challenge}`);
 }
 
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4');

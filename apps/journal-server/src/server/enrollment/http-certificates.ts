@@ -48,7 +48,8 @@ export class HttpCertificates {
         status.UNAUTHENTICATED,
         'use the certificate that the journal has issued to the node',
       );
-    return certificates.renew(caller.nodeId, caller.issued.serial, derOf(await request.body(BODY_BYTES_MAX)));
+    const csr = derOf(await request.body(BODY_BYTES_MAX));
+    return certificates.renew(caller.nodeId, caller.issued.serial, csr, { canProve: true });
   }
 }
 

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import type { NodeAuthority } from '@pact-journal/journal-state';
 import { openIssuer, type NodeIssuer } from '@pact-journal/journal-auth/internal/certs';
 import { replaceFileDurably } from '@pact-journal/rpc-server/internal/host';
+import type { Logger } from '../lifecycle/log.ts';
 
 export interface OwnAuthorityOptions {
   readonly dataDir: string;
@@ -14,7 +15,11 @@ export interface OwnAuthorityOptions {
   readonly memberId: number;
   /** Returns the authorities that all members trust. */
   readonly published: () => readonly NodeAuthority[];
-  readonly publish: (authority: NodeAuthority) => Promise<void>;
+  /** Resolves when `published` contains the authority. */
+  readonly publish: (authority: NodeAuthority) => Promise<unknown>;
+  /** Returns true if this member must have an authority before a node asks for a certificate. */
+  readonly isNeeded: () => boolean;
+  readonly log: Pick<Logger, 'debug'>;
 }
 
 const FILE = 'node-authority.pem';
@@ -23,52 +28,92 @@ const DAY_MS = 86_400_000;
 const VALID_DAYS = 30;
 /** The authority is replaced when it is valid for less than this. It must be longer than certificates of nodes are valid. */
 const REPLACED_BEFORE_END_MS = 7 * DAY_MS;
+const CHECK_INTERVAL_MS = 5_000;
 
 export class OwnAuthority {
   readonly #options: OwnAuthorityOptions;
+  readonly #path: string;
+  readonly #timer: NodeJS.Timeout;
+  /** The one in the file. */
   #present: NodeIssuer | undefined;
-  #opening: Promise<NodeIssuer> | undefined;
+  #reading: Promise<void> | undefined;
+  /** It replaces the file only when it is published, because the old one must last through a time without a majority. */
+  #next: { readonly cert: string; readonly key: string } | undefined;
+  #publishing: Promise<NodeIssuer> | undefined;
 
   constructor(options: OwnAuthorityOptions) {
     this.#options = options;
+    this.#path = join(options.dataDir, FILE);
+    this.#timer = setInterval(() => this.prepare(), CHECK_INTERVAL_MS).unref();
   }
 
-  /** Returns the authority when all members can trust it. Creates it when it is first needed. */
+  /** Returns an authority that all members trust. This needs a majority only if the member has none. */
   async get(): Promise<NodeIssuer> {
-    if (this.#present !== undefined && this.#isUsable(this.#present)) return this.#present;
-    this.#opening ??= this.#open().finally(() => {
-      this.#opening = undefined;
-    });
-    this.#present = await this.#opening;
-    return this.#present;
+    await this.#read();
+    const present = this.#present;
+    if (present === undefined || !this.#isPublished(present) || present.expiresAtMs <= Date.now())
+      return this.#publish();
+    if (!isLasting(present)) this.#publishInBackground();
+    return present;
   }
 
-  #isUsable({ cert, expiresAtMs }: NodeIssuer): boolean {
-    const isPublished = this.#options.published().some(({ certificate }) => certificate === cert);
-    return isPublished && expiresAtMs - Date.now() > REPLACED_BEFORE_END_MS;
+  /** Publishes an authority in the background, if this member needs a new one. */
+  prepare(): void {
+    if (this.#options.isNeeded()) this.get().catch(this.#failed);
   }
 
-  async #open(): Promise<NodeIssuer> {
-    const { dataDir, publish } = this.#options;
-    const path = join(dataDir, FILE);
-    const stored = await readIssuer(path);
-    if (stored !== undefined && this.#isUsable(stored)) return stored;
-    const isLasting = stored !== undefined && stored.expiresAtMs - Date.now() > REPLACED_BEFORE_END_MS;
-    const issuer = isLasting ? stored : await this.#create(path);
-    await publish({ certificate: issuer.cert, expires_at: new Date(issuer.expiresAtMs).toISOString() });
-    return issuer;
+  close(): void {
+    clearInterval(this.#timer);
   }
 
-  async #create(path: string): Promise<NodeIssuer> {
+  readonly #failed = (error: unknown): void => {
+    this.#options.log.debug({ err: error }, 'cannot publish an authority for compute nodes; trying again');
+  };
+
+  #read(): Promise<void> {
+    return (this.#reading ??= readIssuer(this.#path).then((stored) => {
+      this.#present = stored;
+    }));
+  }
+
+  #isPublished({ cert }: NodeIssuer): boolean {
+    return this.#options.published().some(({ certificate }) => certificate === cert);
+  }
+
+  #publishInBackground(): void {
+    if (this.#publishing === undefined) this.#publish().catch(this.#failed);
+  }
+
+  #publish(): Promise<NodeIssuer> {
+    return (this.#publishing ??= this.#publishLasting().finally(() => {
+      this.#publishing = undefined;
+    }));
+  }
+
+  async #publishLasting(): Promise<NodeIssuer> {
+    const announce = async (issuer: NodeIssuer): Promise<NodeIssuer> => {
+      const expires_at = new Date(issuer.expiresAtMs).toISOString();
+      if (!this.#isPublished(issuer)) await this.#options.publish({ certificate: issuer.cert, expires_at });
+      return issuer;
+    };
+    // A restored journal can lack the authority in the file.
+    if (this.#present !== undefined && isLasting(this.#present)) return announce(this.#present);
+    const next = (this.#next ??= await this.#create());
+    const issuer = await announce(openIssuer(next));
+    await replaceFileDurably(this.#path, `${next.cert}${next.key}`);
+    this.#next = undefined;
+    return (this.#present = issuer);
+  }
+
+  async #create(): Promise<{ readonly cert: string; readonly key: string }> {
     const { clusterId, memberId } = this.#options;
-    // Most members never need this module, and it takes long to load.
+    // A cluster without enrolled nodes never needs this module, and it takes long to load.
     const { Authority } = await import('@pact-journal/journal-auth/internal/certs');
-    const name = `${clusterId} member ${String(memberId)} compute node authority`;
-    const { cert, key } = await Authority.create(name, VALID_DAYS);
-    await replaceFileDurably(path, `${cert}${key}`);
-    return openIssuer({ cert, key });
+    return Authority.create(`${clusterId} member ${String(memberId)} compute node authority`, VALID_DAYS);
   }
 }
+
+const isLasting = ({ expiresAtMs }: NodeIssuer): boolean => expiresAtMs - Date.now() > REPLACED_BEFORE_END_MS;
 
 /** Returns undefined if the file is missing or damaged. Then a new authority replaces it. */
 async function readIssuer(path: string): Promise<NodeIssuer | undefined> {

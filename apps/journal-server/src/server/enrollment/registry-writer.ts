@@ -9,7 +9,13 @@ import type { LeaderHold } from '../rpc/leader-hold.ts';
 import type { ClientWriter } from '../rpc/node-names.ts';
 import { invalid } from '../services/context.ts';
 
-const TYPES = ['EnrollNode', 'RenewCertificate', 'PublishAuthority', 'RecordOperation'] as const;
+const TYPES = [
+  'EnrollNode',
+  'RenewCertificate',
+  'RecordCertificates',
+  'PublishAuthority',
+  'RecordOperation',
+] as const;
 
 /** The changes that members can make for themselves. */
 export type MemberChange = Extract<JournalCommand, { readonly type: (typeof TYPES)[number] }>;
@@ -60,7 +66,7 @@ export class RegistryWriter {
   }
 }
 
-function parseChange(bytes: Uint8Array): MemberChange {
+export function parseChange(bytes: Uint8Array): MemberChange {
   const command = parseCommand(JSON.parse(Buffer.from(bytes).toString()) as unknown);
   if (isMemberChange(command)) return command;
   throw invalid(`command: members cannot send ${command.type}`);

@@ -1,7 +1,6 @@
 /** The connections of compute nodes. */
 import { journal } from '@pact-journal/journal-proto';
-import type { ClusterFacts } from '../facts.ts';
-import type { LeaderClient } from '../rpc/leader-client.ts';
+import { otherMembers, type OtherMembersOptions } from './other-members.ts';
 
 /** The number of open subscriptions per node. A node that was connected a short time ago can have 0. */
 export type SessionCounts = ReadonlyMap<string, number>;
@@ -9,21 +8,13 @@ export type SessionCounts = ReadonlyMap<string, number>;
 /** A node counts as connected until this time after its last request or subscription. With the leader's next check, that is 5 minutes. */
 export const RECENT_MS = 290_000;
 
-/** How long another member may take to answer, in milliseconds. */
-const ASK_TIMEOUT_MS = 2_000;
-
-export interface SessionsOptions {
-  readonly facts: () => Pick<ClusterFacts, 'members' | 'nodeId'>;
-  readonly leaderClient: Pick<LeaderClient, 'ask'>;
-}
-
 export class Sessions {
-  readonly #options: SessionsOptions;
+  readonly #options: OtherMembersOptions;
   readonly #counts = new Map<string, number>();
   /** When each node sent its last request, in the order of these times. */
   readonly #requestMs = new Map<string, number>();
 
-  constructor(options: SessionsOptions) {
+  constructor(options: OtherMembersOptions) {
     this.#options = options;
   }
 
@@ -63,15 +54,8 @@ export class Sessions {
 
   /** Returns the connections of all members. With a node, returns only its connections. Members that do not answer are left out. */
   async all(onlyNode = ''): Promise<SessionCounts> {
-    const { facts, leaderClient } = this.#options;
-    const { members, nodeId } = facts();
-    const others = members.filter(({ grpc, id }) => id !== nodeId && grpc !== '');
     const method = journal.MemberServiceDefinition.listSessions;
-    const answers = await Promise.all(
-      others.map((member) =>
-        leaderClient.ask(member, method, { nodeId: onlyNode }, ASK_TIMEOUT_MS).catch(() => undefined),
-      ),
-    );
+    const answers = await Promise.all(otherMembers(this.#options, method, { nodeId: onlyNode }));
     const counts = new Map(this.own(onlyNode));
     for (const { nodeId: name, count } of answers.flatMap((answer) => answer?.nodes ?? []))
       counts.set(name, (counts.get(name) ?? 0) + count);

@@ -81,8 +81,8 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
   const { access, rpc } = context;
   const { waits } = options;
   const places = options.maxConnections;
-  const { sessions, catchUp } = options.enrollment;
-  const registry = { registry: () => context.journal().registry, catchUp };
+  const { sessions, catchUp, issued } = options.enrollment;
+  const registry = { registry: () => issued, catchUp: issued.find };
   const admitted = security.admit(() => context.journal().formerClusters, registry);
   const noted = (admission: Admission<Caller>): Admission<Caller> => {
     if (admission.type === 'admitted' && admission.identity.kind === 'node')
@@ -108,6 +108,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
   const { leaderClient, observer } = options.append;
   const queue = new ReportQueue({
     ...context,
+    catchUp,
     forward: (command, reason) =>
       leaderClient.tell(reason, journal.NodeServiceDefinition.reportNodes, reportToWire(command)),
   });

@@ -103,7 +103,7 @@ export function enrollmentService(
     renewCert: rpc.unary(methods.renewCert, async ({ currentCertSerial, csr }, { caller }) => {
       const serial = requiredId(currentCertSerial, 'current_cert_serial');
       const nodeId = caller.kind === 'node' ? caller.nodeId : await ownerOf(serial);
-      return certificates.renew(nodeId, serial, csr);
+      return certificates.renew(nodeId, serial, csr, { canProve: false });
     }),
     registerNode: rpc.write(methods.registerNode, (request, call) => register(request, call, call.requestId)),
     batchRegisterNodes: rpc.writeOnce(methods.batchRegisterNodes, async ({ nodes }, call) => {

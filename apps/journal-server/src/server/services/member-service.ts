@@ -8,10 +8,11 @@ const methods = journal.MemberServiceDefinition;
 
 export function memberService(
   { rpc }: Pick<ServiceContext, 'rpc'>,
-  { sessions, writer }: Pick<EnrollmentParts, 'sessions' | 'writer'>,
+  { issued, sessions, writer }: Pick<EnrollmentParts, 'issued' | 'sessions' | 'writer'>,
 ): ServiceMethods<typeof methods> {
   return {
     changeRegistry: rpc.unary(methods.changeRegistry, (request) => writer.receive(request)),
+    listIssued: rpc.unary(methods.listIssued, ({ nodeId }) => issued.list(nodeId)),
     listSessions: rpc.unary(methods.listSessions, ({ nodeId: onlyNode }) => ({
       nodes: Array.from(sessions.own(onlyNode), ([nodeId, count]) => ({ nodeId, count })),
     })),

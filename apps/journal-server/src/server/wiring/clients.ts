@@ -57,6 +57,7 @@ export function createClients(options: PartsOptions, served: Served): Clients {
     catchUp: () => group.node.linearizableRead(),
     addresses: (nodeId) => served.boots.bootFiles.addressesWithPrefixes(nodeId),
     featureLevel: () => group.level.levels.current,
+    refusal: served.boots.refusal,
     now,
     log,
   });
@@ -93,7 +94,10 @@ export function createClients(options: PartsOptions, served: Served): Clients {
   });
   machine.onChanges((changes) => {
     if (changes.some(({ revoked }) => revoked !== undefined)) security.endRevoked();
-    if (changes.some(({ authority }) => authority === true)) security.nameAuthorities();
+    if (changes.some(({ authority }) => authority === true)) {
+      security.nameAuthorities();
+      enrollment.authority.prepare();
+    }
   });
   machine.onReplaced(() => {
     security.endRevoked();

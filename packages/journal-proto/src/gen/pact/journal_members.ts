@@ -51,6 +51,18 @@ export interface NodeSessions {
   count: number;
 }
 
+/** The certificates of one node. */
+export interface ListIssuedRequest {
+  /** The name of the node. */
+  nodeId: string;
+}
+
+/** The certificates that wait for their commit. */
+export interface ListIssuedResponse {
+  /** The command of the state machine that records them, as JSON. */
+  command: Uint8Array;
+}
+
 function createBaseChangeRegistryRequest(): ChangeRegistryRequest {
   return { command: new Uint8Array(0) };
 }
@@ -350,6 +362,116 @@ export const NodeSessions: MessageFns<NodeSessions> = {
   },
 };
 
+function createBaseListIssuedRequest(): ListIssuedRequest {
+  return { nodeId: "" };
+}
+
+export const ListIssuedRequest: MessageFns<ListIssuedRequest> = {
+  encode(message: ListIssuedRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.nodeId !== "") {
+      writer.uint32(10).string(message.nodeId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListIssuedRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListIssuedRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.nodeId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListIssuedRequest>): ListIssuedRequest {
+    return ListIssuedRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListIssuedRequest>): ListIssuedRequest {
+    const message = createBaseListIssuedRequest();
+    message.nodeId = object.nodeId ?? "";
+    return message;
+  },
+};
+
+function createBaseListIssuedResponse(): ListIssuedResponse {
+  return { command: new Uint8Array(0) };
+}
+
+export const ListIssuedResponse: MessageFns<ListIssuedResponse> = {
+  encode(message: ListIssuedResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.command.length !== 0) {
+      writer.uint32(10).bytes(message.command);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListIssuedResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListIssuedResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.command = reader.bytes();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListIssuedResponse>): ListIssuedResponse {
+    return ListIssuedResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListIssuedResponse>): ListIssuedResponse {
+    const message = createBaseListIssuedResponse();
+    message.command = object.command ?? new Uint8Array(0);
+    return message;
+  },
+};
+
 /** Only members can call this service. */
 export type MemberServiceDefinition = typeof MemberServiceDefinition;
 export const MemberServiceDefinition = {
@@ -376,6 +498,16 @@ export const MemberServiceDefinition = {
       asBuffer(ListSessionsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListSessionsResponse => ListSessionsResponse.decode(value),
   },
+  /** Lists the certificates of a compute node that this member has issued, but that are not committed yet. */
+  listIssued: {
+    path: "/pact.journal.MemberService/ListIssued" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListIssuedRequest): Buffer => asBuffer(ListIssuedRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListIssuedRequest => ListIssuedRequest.decode(value),
+    responseSerialize: (value: ListIssuedResponse): Buffer => asBuffer(ListIssuedResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListIssuedResponse => ListIssuedResponse.decode(value),
+  },
 } as const;
 
 export interface MemberServiceServer extends UntypedServiceImplementation {
@@ -383,6 +515,8 @@ export interface MemberServiceServer extends UntypedServiceImplementation {
   changeRegistry: handleUnaryCall<ChangeRegistryRequest, ChangeRegistryResponse>;
   /** Lists the open subscriptions of compute nodes on this member. */
   listSessions: handleUnaryCall<ListSessionsRequest, ListSessionsResponse>;
+  /** Lists the certificates of a compute node that this member has issued, but that are not committed yet. */
+  listIssued: handleUnaryCall<ListIssuedRequest, ListIssuedResponse>;
 }
 
 export interface MemberServiceClient extends Client {
@@ -417,6 +551,22 @@ export interface MemberServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListSessionsResponse) => void,
+  ): ClientUnaryCall;
+  /** Lists the certificates of a compute node that this member has issued, but that are not committed yet. */
+  listIssued(
+    request: ListIssuedRequest,
+    callback: (error: ServiceError | null, response: ListIssuedResponse) => void,
+  ): ClientUnaryCall;
+  listIssued(
+    request: ListIssuedRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ListIssuedResponse) => void,
+  ): ClientUnaryCall;
+  listIssued(
+    request: ListIssuedRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ListIssuedResponse) => void,
   ): ClientUnaryCall;
 }
 
