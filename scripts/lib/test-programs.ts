@@ -13,6 +13,7 @@ const PACKAGES = {
   'dpkg-query': 'dpkg',
   faketime: 'faketime',
   findmnt: 'util-linux',
+  nginx: 'nginx-light',
   nmcli: 'network-manager',
   nodeset: 'clustershell',
   openssl: 'openssl',

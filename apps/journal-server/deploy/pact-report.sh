@@ -71,9 +71,14 @@ request_as_node() {
   fail 3 "$reason"
 }
 
+# The last download stays in memory, so that a member sends only what has changed
+stored_bundle() { echo "$run/report-bundle"; }
+
 prepare
-request_as_node "$work/download" "/boot/$node_path/bundle"
+fetch_bundle "$work/download" || fail 3 "$reason"
 open_bundle "$work/download"
+[ -n "$root" ] || [ "$status" = 304 ] ||
+  { mkdir -p "$run" && cp "$work/download" "$work/kept" && mv -f "$work/kept" "$(stored_bundle)"; } 2>/dev/null
 if [ "$task" = correct ] && [ "$mode" = emergency ]; then
   task=look
   say 'this node has an emergency, so nothing is corrected'

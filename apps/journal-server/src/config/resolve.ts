@@ -43,6 +43,7 @@ export function resolveConfig(given: readonly EffectiveSetting[]): Resolution {
     ...coLocationConflicts(config, origin),
     ...timingConflicts(config, origin),
     ...backupConflicts(config, origin),
+    ...cacheConflicts(config, origin),
     ...lokiConflicts(config, origin),
     ...securityConflicts(config, origin),
   ].map((problem) => (problem.where === 'default' ? { ...problem, where: 'configuration' } : problem));
@@ -184,6 +185,12 @@ function backupConflicts({ backup }: ServerConfig, origin: OriginOf): readonly C
   if (!url.includes('://') || url.startsWith('file:///') || /^s3:\/\/[^/?@]+(?:[/?]|$)/.test(url)) return [];
   const message = `backup.url is ${JSON.stringify(url)}: use s3://BUCKET/PREFIX without credentials, or file:///DIRECTORY`;
   return [{ code: 'conflict', where: origin('backup.url'), message }];
+}
+
+function cacheConflicts({ listen }: ServerConfig, origin: OriginOf): readonly ConfigProblem[] {
+  if (listen.bootCaches.length === 0 || listen.bootHttp !== undefined) return [];
+  const message = 'listen.boot_caches needs the port without TLS: set listen.boot_http';
+  return [{ code: 'conflict', where: origin('listen.boot_caches'), message }];
 }
 
 function timingConflicts(config: ServerConfig, origin: OriginOf): readonly ConfigProblem[] {

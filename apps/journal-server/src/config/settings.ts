@@ -15,6 +15,7 @@ import {
   duration,
   flag,
   integer,
+  networkList,
   oneOf,
   optionalAddress,
   optionalText,
@@ -119,6 +120,12 @@ export const settings = {
       'listen-boot-http',
       undefined,
       'address for boots without TLS (iPXE, cloud-init); it identifies nodes by their IP addresses; empty: off',
+    ),
+    bootCaches: setting(
+      networkList(),
+      'boot-cache',
+      [],
+      'addresses or networks of HTTP caches that may fetch the public parts of bundles from listen.boot_http',
     ),
   },
   advertise: {

@@ -1,4 +1,5 @@
 /** The types of setting values. Each has a schema for TOML values, and a parser for variables and flags. */
+import { isIP } from 'node:net';
 import { z } from 'zod';
 import { formatAddress, parseAddress, type Address } from '@pact-journal/rpc-server/internal/network';
 
@@ -187,6 +188,22 @@ export function optionalUrl(): ValueType<string> {
       value === '' || (/^https?:\/\/[^\s?#]+$/.test(value) && URL.canParse(value)) ? value : undefined,
   );
   return { schema, fromText: asIs, format: same, placeholder: 'URL', list: false };
+}
+
+/** A list of IP addresses, each with an optional prefix length. */
+export function networkList(): ValueType<readonly string[]> {
+  const expected = 'an IP address or a network, for example "10.0.0.9" or "10.0.9.0/24"';
+  const network = fromString(expected, (value) => {
+    const [, base = '', length = '0'] = /^([^/%]+)(?:\/(\d{1,3}))?$/.exec(value) ?? [];
+    return isIP(base) !== 0 && Number(length) <= (isIP(base) === 4 ? 32 : 128) ? value : undefined;
+  });
+  return {
+    schema: z.array(network, `expected a list, each ${expected}`),
+    fromText: asIs,
+    format: same,
+    placeholder: 'NETWORK',
+    list: true,
+  };
 }
 
 /** A list of TCP addresses. */

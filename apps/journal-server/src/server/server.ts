@@ -229,6 +229,7 @@ export class RunningServer {
       address,
       httpBoots,
       addresses,
+      caches: this.#config.listen.bootCaches,
       security,
       maxConnections: plainPlaces(this.#config),
       maxDurationMs: bootServer.limits.bootDurationMsMax,

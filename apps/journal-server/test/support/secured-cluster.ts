@@ -22,6 +22,10 @@ export interface SecuredOptions {
   /** Names of compute nodes that need certificates. */
   readonly computeNodes?: readonly string[];
   readonly flags?: Readonly<Record<string, string>>;
+  /** How long the certificates last. With the default, `pact-node` tries to renew its own. */
+  readonly days?: number;
+  /** Returns more flags for one member. */
+  readonly flagsOf?: (id: number) => Readonly<Record<string, string>>;
 }
 
 /** A server and its log. */
@@ -60,12 +64,12 @@ export class SecuredCluster {
   }
 
   static async start(options: SecuredOptions = {}): Promise<SecuredCluster> {
-    const { nodes: count = 1, computeNodes = ['node-1', 'node-2'], flags = {} } = options;
+    const { nodes: count = 1, computeNodes = ['node-1', 'node-2'], flags = {}, days = 2 } = options;
     const directory = await mkdtemp(join(tmpdir(), 'pact-secured-'));
     const provider = await OpenIdProvider.start();
     const ids = Array.from({ length: count }, (_, index) => index + 1);
     const folder = join(directory, 'certs');
-    await initCerts({ folder, clusterId: CLUSTER_ID, members: ids, hosts: [], nodes: computeNodes, days: 2 });
+    await initCerts({ folder, clusterId: CLUSTER_ID, members: ids, hosts: [], nodes: computeNodes, days });
     const first = await freePorts(3 * count);
     const addressOf = (id: number, port: number): string =>
       `127.0.0.1:${String(first + 3 * (id - 1) + port)}`;
@@ -78,7 +82,7 @@ export class SecuredCluster {
         addresses: [addressOf(id, 0), addressOf(id, 1), addressOf(id, 2)],
         directory,
         issuer: provider.issuer,
-        flags: { ...(count === 1 ? {} : { member: members }), ...flags },
+        flags: { ...(count === 1 ? {} : { member: members }), ...flags, ...options.flagsOf?.(id) },
       });
     const nodes = await Promise.all(ids.map(start));
     await Promise.all(nodes.map(ready));

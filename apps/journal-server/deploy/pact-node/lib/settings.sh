@@ -1,7 +1,7 @@
-# Reads /etc/pact/node.conf and the kernel parameter pact.members.
+# Reads /etc/pact/node.conf and the kernel parameters pact.members and pact.caches.
 
 read_settings() {
-  MEMBERS='' CA=$root/etc/pact/server-ca.pem FALLBACK_SECONDS=60
+  MEMBERS='' CACHES='' CA=$root/etc/pact/server-ca.pem FALLBACK_SECONDS=60
   [ -z "$config" ] || [ -r "$config" ] || fail 2 "cannot read $config"
   config=${config:-$root/etc/pact/node.conf}
   if [ -r "$config" ]; then
@@ -13,8 +13,15 @@ read_settings() {
     . "$work/settings"
   fi
   case $FALLBACK_SECONDS in '' | *[!0-9]*) fail 2 "$config: FALLBACK_SECONDS must be a number, such as 60" ;; esac
-  given=$(grep -os '\(^\| \)pact\.members=[^ ]*' "$root/proc/cmdline" | sed 's/[^=]*=//' | tail -n 1)
-  urls=$(printf '%s\n' "${given:-$MEMBERS}" | tr -s ', \t' '\n' | while read -r member; do url_of "$member"; done | shuf)
+  urls=$(list_of members "$MEMBERS" | while read -r member; do url_of "$member"; done | shuf)
+  caches=$(list_of caches "$CACHES" | sed '/^$/d; s,/$,,' | shuf)
+  ! printf %s "$caches" | grep -Evq '^https?://.' || fail 2 "$config: CACHES and pact.caches must have addresses such as http://10.0.0.9:9481"
+}
+
+# Prints one element per line. Arguments: the name of a kernel parameter, and the setting that it overrides
+list_of() {
+  given=$(grep -os "\(^\| \)pact\.$1=[^ ]*" "$root/proc/cmdline" | sed 's/[^=]*=//' | tail -n 1)
+  printf '%s\n' "${given:-$2}" | tr -s ', \t' '\n'
 }
 
 # Completes a name or an address with the protocol and the client port

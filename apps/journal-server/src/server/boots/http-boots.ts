@@ -57,6 +57,9 @@ const CONTENT_TYPES: Readonly<Record<ArchiveFormat, string>> = {
   'cpio.gz': 'application/gzip',
 };
 
+/** The public parts of bundles are below this path, by their hashes. */
+export const PART_PATHS = '/parts/';
+
 export class HttpBoots {
   readonly #options: HttpBootsOptions;
 
@@ -74,23 +77,13 @@ export class HttpBoots {
       onEnd({ method: 'StreamBootConfig', durationMs: performance.now() - startedMs, ...end });
     });
     const fail = (error: unknown): void => {
-      const known = statusOf(isBootFilesError(error) ? new RpcError(status.NOT_FOUND, error.message) : error);
-      end = { statusCode: known.code, defect: known.defect };
-      const retryAfterMs = known.trailers[RETRY_AFTER_KEY];
-      respondStatus(exchange, known, retryAfterMs === undefined ? undefined : Number(retryAfterMs));
+      end = respondError(exchange, error);
     };
     try {
       const target = parsePath(exchange.path, ownNode);
       authorize(target.nodeId);
       if (isRevoked(target.nodeId)) throw revokedNode(target.nodeId);
-      const boot = {
-        share,
-        get closed() {
-          return exchange.closed;
-        },
-        onceClosed: exchange.onceClosed.bind(exchange),
-      };
-      bootServer.admit(boot, () => {
+      bootServer.admit(waiting(exchange, share), () => {
         this.#send(exchange, target, { onlyPublic }).then(() => {
           end = { statusCode: OK.code, defect: undefined };
         }, fail);
@@ -98,6 +91,52 @@ export class HttpBoots {
     } catch (error) {
       fail(error);
     }
+  }
+
+  /**
+   * Answers a cache. The request names a node that has the part, so that any member can build it. It does not count as a boot.
+   */
+  servePart(exchange: HttpExchange): void {
+    const { bootServer, onEnd } = this.#options;
+    const fail = (error: unknown): void => {
+      const end = respondError(exchange, error);
+      if (end.defect !== undefined) onEnd({ method: 'StreamBootConfig', durationMs: 0, ...end });
+    };
+    try {
+      bootServer.admit(waiting(exchange, exchange.address), () => void this.#sendPart(exchange).catch(fail));
+    } catch (error) {
+      fail(error);
+    }
+  }
+
+  async #sendPart(exchange: HttpExchange): Promise<void> {
+    const { view, isRevoked } = this.#options;
+    const hash = exchange.path.slice(PART_PATHS.length);
+    const nodeId = decoded(exchange.header('pact-node') ?? '');
+    if (nodeId === undefined || nodeId === '')
+      throw new RpcError(
+        status.INVALID_ARGUMENT,
+        'missing header pact-node: the cache must pass on the headers of the node',
+      );
+    // Everybody who reaches a cache can ask, so the answer does not tell which nodes exist.
+    const pieces = await view
+      .prepare(nodeId, appliedBy(exchange))
+      .then(() => (isRevoked(nodeId) ? undefined : view.publicPart(nodeId, hash)))
+      .catch((error: unknown) => {
+        if (!isBootFilesError(error)) throw error;
+      });
+    if (pieces === undefined)
+      throw new RpcError(
+        status.NOT_FOUND,
+        'the bundle of this node has no such public part: fetch the bundle again',
+      );
+    // Members can compress the same part differently, so the tag is weak.
+    sendArchive(
+      exchange,
+      { etag: `W/"${hash}"`, 'cache-control': 'public, max-age=31536000, immutable' },
+      'tar.gz',
+      pieces,
+    );
   }
 
   async #send(exchange: HttpExchange, { nodeId, file }: Target, options: ArchiveOptions): Promise<void> {
@@ -136,7 +175,7 @@ export class HttpBoots {
     if (applied <= view.sequence && hasTag(exchange.header('if-none-match'), headers.etag))
       return exchange.respond(304, headers, []);
     waits.fetched(nodeId);
-    sendArchive(exchange, headers, 'tar.gz', await bundle.read());
+    sendArchive(exchange, headers, 'tar.gz', await bundle.read(exchange));
   }
 
   async #sendCloudInit(
@@ -156,6 +195,21 @@ export class HttpBoots {
       throw new RpcError(status.NOT_FOUND, `node ${JSON.stringify(nodeId)} has no interface with an ip`);
     sendText(exchange, 'text/yaml', text);
   }
+}
+
+const waiting = (exchange: HttpExchange, share: unknown): Parameters<BootServer['admit']>[0] => ({
+  share,
+  get closed() {
+    return exchange.closed;
+  },
+  onceClosed: exchange.onceClosed.bind(exchange),
+});
+
+function respondError(exchange: HttpExchange, error: unknown): Pick<BootCallEnd, 'statusCode' | 'defect'> {
+  const known = statusOf(isBootFilesError(error) ? new RpcError(status.NOT_FOUND, error.message) : error);
+  const retryAfterMs = known.trailers[RETRY_AFTER_KEY];
+  respondStatus(exchange, known, retryAfterMs === undefined ? undefined : Number(retryAfterMs));
+  return { statusCode: known.code, defect: known.defect };
 }
 
 function sendArchive(

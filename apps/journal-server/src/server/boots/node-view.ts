@@ -13,7 +13,8 @@ export interface NodeViewOptions {
 
 export interface Bundle {
   readonly tag: string;
-  read(): Promise<readonly Uint8Array[]>;
+  /** Leaves out the parts that the request says the node has, or gets from a cache. */
+  read(exchange: HttpExchange): Promise<readonly Uint8Array[]>;
 }
 
 /** Returns the entry that a node has applied, or -1. */
@@ -64,7 +65,20 @@ export class NodeView {
     const header = Object.entries({ ...fields, ...partial }).map(
       ([name, value]) => `${name} ${String(value)}\n`,
     );
-    return { tag, read: () => bundle.read(header.join('')) };
+    const read = (exchange: HttpExchange): Promise<readonly Uint8Array[]> => {
+      const known = new Set(exchange.header('pact-parts')?.split(' '));
+      const hasCache = exchange.header('pact-cache') === 'yes';
+      return bundle.read(
+        header.join(''),
+        ({ hash, access }) => known.has(hash) || (hasCache && access === 'public'),
+      );
+    };
+    return { tag, read };
+  }
+
+  /** Returns a public part of the node's present bundle, or undefined. Call `prepare` first. */
+  publicPart(nodeId: string, hash: string): Promise<readonly Uint8Array[]> | undefined {
+    return this.#options.files.bundle(nodeId).publicPart(hash);
   }
 
   #mode(nodeId: string): EnforcementMode | 'emergency' {

@@ -15,6 +15,7 @@ import {
 } from '@pact-journal/rpc-server';
 import { BOOT_PATHS, type Security } from '@pact-journal/journal-auth/internal/auth';
 import type { Address } from '../../config/index.ts';
+import { isInNetwork } from '../enrollment/evidence.ts';
 import {
   CONNECTION_REQUESTS_MAX,
   REQUEST_HEADERS_BYTES_MAX,
@@ -23,12 +24,14 @@ import {
 } from '../health/http.ts';
 import { limitsOf } from '../rpc/port-limits.ts';
 import type { AddressIndex } from './address-index.ts';
-import type { HttpBoots } from './http-boots.ts';
+import { PART_PATHS, type HttpBoots } from './http-boots.ts';
 
 export interface PlainPortOptions {
   readonly address: Address;
   readonly httpBoots: HttpBoots;
   readonly addresses: AddressIndex;
+  /** The addresses and networks of the caches that may fetch public parts. */
+  readonly caches: readonly string[];
   readonly security: Pick<Security, 'refused' | 'tooManyConnections'>;
   readonly maxConnections: number;
   /** How long a boot may take, in milliseconds. */
@@ -47,8 +50,10 @@ const MAC_IN_PATH = /(?<=^\/boot\/)[\da-f]{2}(?:(?::|%3a|-)[\da-f]{2}){5}(?=\/|\
 /** Starts to listen. Rejects with the system error if it cannot. */
 export async function listenPlain(options: PlainPortOptions): Promise<HttpEndpoint> {
   const { address, maxConnections, security, maxDurationMs } = options;
+  const limits = limitsOf(maxConnections);
   const acceptor = new ConnectionAcceptor({
-    ...limitsOf(maxConnections),
+    ...limits,
+    isExempt: (peer) => limits.isExempt?.(peer) === true || isCache(peer, options),
     handshakeTimeoutMs: REQUEST_TIMEOUT_MS,
     onRefused: security.tooManyConnections('boot port'),
   });
@@ -64,7 +69,9 @@ export async function listenPlain(options: PlainPortOptions): Promise<HttpEndpoi
       response.once('close', () => {
         clearTimeout(late);
       });
-      serve(new PlainExchange(request, response), request.method, options, () => {
+      const exchange = new PlainExchange(request, response);
+      const isPart = options.caches.length > 0 && exchange.path.startsWith(PART_PATHS);
+      (isPart ? servePart : serve)(exchange, request.method, options, () => {
         acceptor.proven(peerName(request.socket));
       });
     },
@@ -131,6 +138,28 @@ function serve(
       exchange.path = path.replace(MAC_IN_PATH, 'self');
     send(nodeId);
   });
+}
+
+const isCache = (address: string, { caches }: PlainPortOptions): boolean =>
+  caches.some((network) => isInNetwork(network, address));
+
+function servePart(
+  exchange: HttpExchange,
+  method: string | undefined,
+  options: PlainPortOptions,
+  proven: () => void,
+): void {
+  const { httpBoots, security } = options;
+  const { address = '', path } = exchange;
+  if (method !== 'GET' && method !== 'HEAD')
+    return respondStatus(exchange, { code: status.NOT_FOUND, message: `use GET for ${PART_PATHS}` });
+  if (!isCache(address, options)) {
+    security.refused({ reason: 'scopeForbidden', method: `(GET ${path})`, address });
+    const message = `${address} is not a cache: add it to listen.boot_caches`;
+    return respondStatus(exchange, { code: status.PERMISSION_DENIED, message });
+  }
+  proven();
+  httpBoots.servePart(exchange);
 }
 
 /** A request with HTTP/1.1. */

@@ -98,7 +98,7 @@ function checkSignature({ key, signature }: NonNullable<Applicant['tpm']>, chall
 const familyOf = (address: string): 'ipv4' | 'ipv6' => (isIPv6(address) ? 'ipv6' : 'ipv4');
 
 /** `network`: an address with an optional prefix length. */
-function isInNetwork(network: string, address: string): boolean {
+export function isInNetwork(network: string, address: string): boolean {
   const [base = '', length] = network.split('/');
   if (isIP(base) === 0 || isIP(address) === 0) return false;
   const list = new BlockList();

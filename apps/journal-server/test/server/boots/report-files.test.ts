@@ -17,15 +17,17 @@ import { dirname, join } from 'node:path';
 import { BootFiles } from '@pact-journal/boot-files';
 import type { FileSpec } from '@pact-journal/journal-state';
 import { aCommit, anIdentity, JournalFixture, node } from '@pact-journal/journal-state/testing';
-import { afterEach, beforeEach, expect, it } from 'vitest';
+import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { reportScript } from '../../../src/server/boots/report-script.ts';
 
 const PROGRAMS =
   'sh cat chmod chown comm cp cut grep gzip head id ln mkdir mktemp mv readlink realpath rm rmdir sed sha256sum sleep sort stat sync tar timeout touch tr';
 const CURL = `#!/bin/sh
+case "$*" in *'if-none-match: "same"'*) printf 304 && exit ;; esac
 while [ "$1" != --output ]; do shift; done
 cp /bundle "$2" && printf 200`;
 
+let tagLine = '';
 let root: string;
 let fixture: JournalFixture;
 
@@ -68,7 +70,7 @@ function inChroot(...command: readonly string[]): readonly string[] {
 
 async function report(...options: readonly string[]): Promise<readonly string[]> {
   const bundle = new BootFiles({ view: () => fixture.journal }).bundle('n1');
-  put('/bundle', Buffer.concat(await bundle.read('format 1\nnode n1\nsequence 1\nmode observe\n')));
+  put('/bundle', Buffer.concat(await bundle.read('format 1\nnode n1\nsequence 1\nmode observe\n' + tagLine)));
   put('/jobs', '');
   return inChroot('/pact-report', '--no-report', ...options, 'http://127.0.0.1');
 }
@@ -145,4 +147,15 @@ it('--apply reloads or restarts each unit of a changed file once, but not for an
   declare('/etc/b', { type: 'absent', reload: ['sshd.service'] });
   await report('--apply');
   expect(jobs()).toEqual(['restart -- munge.service', 'reload-or-restart -- slurmd.service sshd.service']);
+});
+
+it('a later run compares the node with the last download if its tag is still valid', async () => {
+  onTestFinished(() => void (tagLine = ''));
+  tagLine = 'tag same\n';
+  declare('/etc/first', {}, 'one');
+  expect(await report()).toContain('differs: files /etc/first');
+  declare('/etc/second', {}, 'two');
+  expect((await report()).filter((line) => /first|second/u.test(line))).toEqual([
+    'differs: files /etc/first',
+  ]);
 });
