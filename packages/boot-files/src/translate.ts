@@ -107,15 +107,16 @@ function translateKinds(
   rules: FileRules,
 ): { readonly declared: ReturnType<typeof declaredFiles>; readonly all: readonly Translation[] } {
   const declared = declaredFiles(config.files ?? NOTHING, rules);
-  const all: readonly Translation[] = [
-    kernelFiles(config.kernel ?? NOTHING),
-    mountFiles(config.mounts ?? NOTHING),
-    serviceFiles(config.services ?? NOTHING),
-    networkFiles(config.network ?? NOTHING),
-    withoutFiles('packages', config.packages, 'install it in the image, or with cloud-init'),
-    withoutFiles('gpu', config.gpu, 'describes hardware'),
+  const { kernel, mounts, services, network, packages, gpu } = config;
+  const all = [
+    kernel && kernelFiles(kernel),
+    mounts && mountFiles(mounts),
+    services && serviceFiles(services),
+    network && networkFiles(network),
+    packages && withoutFiles('packages', packages, 'install it in the image, or with cloud-init'),
+    gpu && withoutFiles('gpu', gpu, 'describes hardware'),
     declared,
-  ];
+  ].filter((each) => each !== undefined);
   return { declared, all };
 }
 
@@ -123,6 +124,6 @@ function listFile(path: string, lines: readonly string[]): readonly SystemFile[]
   return lines.length === 0 ? [] : [textFile(path, lines)];
 }
 
-function withoutFiles(kind: DeltaKind, items: ItemsByKey = NOTHING, reason: string): Translation {
+function withoutFiles(kind: DeltaKind, items: ItemsByKey, reason: string): Translation {
   return { files: [], leftOut: [...items.keys()].map((key) => ({ kind, key, reason })) };
 }

@@ -71,10 +71,25 @@ it('a commit renders a template again only if the template can see it', async ()
   const before = templatesOf(site.journal).file('n1', '/f', item);
   site.append(aCommit(vcluster('a'), { kernel: { 'vm.swappiness': '1' } }));
   site.append(aCommit(node('n1'), { services: { sshd: 'enabled' } }));
+  site.declare('Global', '/etc/motd', 'hello');
   expect(templatesOf(site.journal).file('n1', '/f', item)).toBe(before);
   site.append(aCommit(node('n4'), { kernel: { 'vm.swappiness': '1' } }));
   expect(await textOf('n1', 'f')).toBe('n1 n2 n3 n4 ');
 });
+
+it.each([LIQUID, { template: true }] as const)(
+  'a template follows the content of its variable: %j',
+  (spec) => {
+    site.declare('Global', '/f', '{{ variables.late }}', spec);
+    const value = `sha256:${hash('sha256', 'here')}`;
+    site.append(aCommit('Global', { files: { [`${VARIABLES_FOLDER}late`]: { value } } }));
+    expect(site.text('n1')).toContain('no value');
+    site.store('here');
+    expect(site.text('n1')).toBe('here');
+    site.store('here', true);
+    expect(site.text('n1')).toContain('the variable late is secret');
+  },
+);
 
 it('the public parts of a bundle are equal for all callers and members, and name no private file', async () => {
   const state_delta = aDelta({ files: { '/group': { value: site.store(`hidden 1${LARGE}`, true) } } });

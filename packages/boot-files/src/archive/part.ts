@@ -25,7 +25,7 @@ const DEFLATE_AT_ONCE_BYTES_MAX = 32 * 1024;
 /** Each part ends at a byte, and without the last block. */
 const DEFLATE = { finishFlush: constants.Z_SYNC_FLUSH };
 /** For the small part of a node, setting up zlib costs more than compressing. */
-const DEFLATE_SMALL = { ...DEFLATE, level: 2, memLevel: 4, windowBits: 13, chunkSize: 4000 };
+const DEFLATE_SMALL = { ...DEFLATE, level: 1, memLevel: 4, windowBits: 13, chunkSize: 4000 };
 
 const deflate = promisify(deflateRaw);
 

@@ -29,17 +29,18 @@ export const TAR: Container = {
 
 /** The library needs 10 µs for a header, so a path that fits in the name field is written into a copy of a recent one. */
 const PLAIN_PATH = /^[ -~]{2,99}$/u;
+const MODES = 0o10000;
 const CHECKSUM_AT = 148;
 const CHECKSUM_DIGITS = 6;
 
-const recentHeaders = new Map<string, { readonly block: Buffer; readonly checksum: number }>();
+const recentHeaders = new Map<string | number, { readonly block: Buffer; readonly checksum: number }>();
 const RECENT_HEADERS_MAX = 1_000;
 
 function headerOf(file: SystemFile, size: number): Buffer {
-  const { path, content, mode, uid, gid } = file;
+  const { path, content, mode = 0o644, uid = 0, gid = 0 } = file;
   const name = 'directory' in content ? `${path.slice(1)}/` : path.slice(1);
   if (!(content instanceof Uint8Array) || !PLAIN_PATH.test(path)) return encodeHeader(file, name, size);
-  const key = [mode, uid, gid, size].join();
+  const key = uid === 0 && gid === 0 ? size * MODES + mode : [mode, uid, gid, size].join();
   let recent = recentHeaders.get(key);
   if (recent === undefined) {
     const block = encodeHeader(file, 'x', size);

@@ -148,11 +148,25 @@ function jobsOf({ type, key, jobs = [] }: ManifestItem): readonly string[] {
     : jobs;
 }
 
+/** Nodes have own values for the same few keys. */
+const recentIds = new Map<string, string>();
+const RECENT_IDS_MAX = 1_000;
+
+function idOf(key: string): string {
+  let id = recentIds.get(key);
+  if (id === undefined) {
+    if (recentIds.size >= RECENT_IDS_MAX) recentIds.clear();
+    id = hash('sha256', key).slice(0, 24);
+    recentIds.set(key, id);
+  }
+  return id;
+}
+
 function listsOf(items: readonly ManifestItem[], suffix: string): readonly SystemFile[] {
   const lists = new Map<(typeof LISTS)[number], Map<string, string>>();
   for (const item of items) {
     const { type, key, name, args } = item;
-    const id = `${type}-${hash('sha256', key).slice(0, 24)}`;
+    const id = `${type}-${idOf(key)}`;
     const list = listOf(item);
     const lines = lists.get(list) ?? new Map<string, string>();
     lists.set(list, lines.set(id, `${[id, type, name, jobsOf(item).join(' '), ...args].join(SEPARATOR)}\n`));

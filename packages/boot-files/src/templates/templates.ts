@@ -55,7 +55,7 @@ export function templatesOf(journal: TemplateJournal): Templates {
   const inventory = journal.changes?.inventory;
   const revision = inventory?.templateRevision ?? '';
   let known = newest.get(journal);
-  if (known?.revision !== revision) {
+  if (known?.revision !== revision || known.templates.hasMissedContent) {
     known = { revision, templates: new Templates(journal, inventory) };
     newest.set(journal, known);
   }
@@ -70,11 +70,19 @@ export class Templates {
   readonly #prepared = new Map<string, FileResult>();
   readonly #trees = new Map<string, Branch>();
   readonly #steps = new Map<string, number>();
+  /** Contents that the journal lacked when a template needed them. */
+  readonly #missing = new Set<string>();
   #sizeBytes = 0;
 
   constructor(journal: TemplateJournal, inventory: InventoryQueries | undefined) {
     this.#journal = journal;
-    this.#site = inventory && { inventory, values: new Values(journal, inventory) };
+    this.#site = inventory && { inventory, values: new Values(journal, inventory, this.#missing) };
+  }
+
+  /** True if the journal now has a content that a template has missed. */
+  get hasMissedContent(): boolean {
+    for (const hash of this.#missing) if (this.#journal.contentAccess(hash) !== undefined) return true;
+    return false;
   }
 
   /** Returns the steps of all runs of a template so far. */
@@ -103,6 +111,7 @@ export class Templates {
     const key = `${template === true ? 'plain' : 'content'} ${String(item.value)}`;
     const known = this.#known({ key, nodeId });
     if (known !== undefined) return known;
+    const { values } = this.#site;
     const questions = new Map<string, Question>();
     let source: Uint8Array | undefined;
     const watched: TemplateJournal = {
@@ -114,7 +123,9 @@ export class Templates {
         questions.set(path, (Node) =>
           JSON.stringify([declared(journal.effectiveItem({ Node }, kind, path))]),
         );
-        return journal.effectiveItem(scope, kind, path);
+        const variable = journal.effectiveItem(scope, kind, path);
+        if (variable !== undefined) values.accessOf(variable);
+        return variable;
       },
       fileContent: (hash) =>
         hash === item.value ? (source ??= journal.fileContent(hash)) : journal.fileContent(hash),

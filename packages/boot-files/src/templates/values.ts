@@ -63,8 +63,11 @@ export class Values {
   readonly #rosters = new Map<VClusterId | undefined, Roster>();
   /** By syntax and hash. */
   readonly #variables = new Map<string, unknown>();
+  readonly #missing: Set<string>;
 
-  constructor(journal: TemplateJournal, inventory: InventoryQueries) {
+  /** `missing`: collects the hashes of variables whose contents the journal lacks. */
+  constructor(journal: TemplateJournal, inventory: InventoryQueries, missing: Set<string>) {
+    this.#missing = missing;
     this.#journal = journal;
     this.#inventory = inventory;
   }
@@ -103,7 +106,7 @@ export class Values {
   publicVariables(name: ComputeNodeId): Table {
     const items = [...this.#inventory.items(name, 'files', VARIABLES_FOLDER)].filter(([, item]) => {
       const { mode = READABLE_BY_ALL, template } = fileSpecOf(item);
-      const isPublic = this.#journal.contentAccess(item.value ?? '') === 'public';
+      const isPublic = this.accessOf(item) === 'public';
       return isPublic && (mode & READABLE_BY_ALL) !== 0 && template === undefined;
     });
     return Object.fromEntries(
@@ -116,9 +119,17 @@ export class Values {
     if (item === undefined) return undefined;
     if (fileSpecOf(item).template === true)
       throw new TemplateError(`the variable ${name} is a template itself: write its value`);
-    if (this.#journal.contentAccess(item.value ?? '') === 'secret' && !isSecretTemplate)
+    if (this.accessOf(item) === 'secret' && !isSecretTemplate)
       throw new TemplateError(`the variable ${name} is secret: mark this template as secret too`);
     return this.#valueOf(item);
+  }
+
+  /** Returns who can read a variable, and notes if its content is missing. */
+  accessOf({ value }: Item): 'public' | 'secret' | undefined {
+    if (value === null) return undefined;
+    const access = this.#journal.contentAccess(value);
+    if (access === undefined) this.#missing.add(value);
+    return access;
   }
 
   #valueOf(item: Item): unknown {

@@ -25,15 +25,12 @@ export class InventoryQueries {
     return [scopes.digest, contents.segments.length, groups.revision, nodes.rosterRevision].join(' ');
   }
 
-  /** Like `revision`, but of the values, only interfaces and variables count. Templates read no others. @internal */
+  /** Like `revision`, but only for what templates read. It ignores most values, and new public contents. @internal */
   get templateRevision(): string {
     const { contents, groups, nodes, scopes } = this.#tables;
-    return [
-      scopes.totals.templateInputs,
-      contents.segments.length,
-      groups.revision,
-      nodes.rosterRevision,
-    ].join(' ');
+    return [scopes.totals.templateInputs, contents.secretCount, groups.revision, nodes.rosterRevision].join(
+      ' ',
+    );
   }
 
   /** Returns the keys that a node sets or removes itself, without those of its groups. @internal */

@@ -51,6 +51,11 @@ export class ContentTable {
     return this.#secret.has(hash) ? 'secret' : 'public';
   }
 
+  /** The number of secret contents. It never falls. */
+  get secretCount(): number {
+    return this.#secret.size;
+  }
+
   /** Returns true if this principal has stored the content, and not only its hash. */
   isKnownTo(hash: string, principal: string): boolean {
     return this.#knownTo.get(hash)?.has(principal) === true;
