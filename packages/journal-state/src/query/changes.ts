@@ -28,6 +28,7 @@ import type {
 import type { EffectiveItem, NodeDelta } from '../view.ts';
 import { declarations, itemDeclaring, type Declaration } from './declarations.ts';
 import { InventoryQueries } from './inventory.ts';
+import { wayBack } from './way-back.ts';
 
 /**
  * Returns the scopes on which a change has an effect, for rights and approvals. A group counts as its nodes, before and after the
@@ -145,6 +146,15 @@ export class ChangeQueries {
 
   get inventory(): InventoryQueries {
     return new InventoryQueries(this.#tables);
+  }
+
+  /**
+   * Returns a function for the items that turn the present configuration of a scope into the one right after an entry. It
+   * keeps the entries that it has read, so use it for one query. @throws JournalStateError `unknownSequence`
+   * @internal
+   */
+  wayBack(sequence: EntrySeq): (scope: Scope) => StateDelta {
+    return wayBack(this.#tables, sequence);
   }
 
   /** True if an entry names several nodes, or there has been a group. */

@@ -85,8 +85,9 @@ function* changesOfNodes(
   { Nodes }: NodeList,
 ): Generator<void, readonly NodesChange[], undefined> {
   const changes = new Map<string, NodesChange>();
+  const changeOf = changesBy(state, entry);
   for (const id of Nodes) {
-    const delta = changeBy(state, entry, { Node: id });
+    const delta = changeOf({ Node: id });
     yield;
     if (deltaSize(delta) === 0) continue;
     const what = JSON.stringify(delta);
@@ -104,12 +105,18 @@ function refusalOf(state: JournalState, entry: NewConfigEntry): string {
 
 /** Returns how an entry would change the configuration of its scope, or of one of its nodes. */
 export function changeBy(state: JournalState, entry: NewConfigEntry, scope: Scope): StateDelta {
-  if (entry.entry_type === 'Rollback') {
-    if (entry.parent === null) return emptyDelta();
-    const all = diffConfigs(state.effectiveConfig(scope), state.effectiveConfigAt(scope, entry.parent));
-    const only = restoredKeys(entry.state_delta);
-    return only === undefined ? all : selectKeys(all, only);
-  }
+  return changesBy(state, entry)(scope);
+}
+
+/** Like `changeBy`. The nodes of a rollback share the entries that it reads. */
+function changesBy(state: JournalState, entry: NewConfigEntry): (scope: Scope) => StateDelta {
+  if (entry.entry_type !== 'Rollback') return (scope) => changeByDelta(state, entry, scope);
+  if (entry.parent === null) return emptyDelta;
+  const [wayBack, only] = [state.changes.wayBack(entry.parent), restoredKeys(entry.state_delta)];
+  return only === undefined ? wayBack : (scope) => selectKeys(wayBack(scope), only);
+}
+
+function changeByDelta(state: JournalState, entry: NewConfigEntry, scope: Scope): StateDelta {
   const { state_delta } = state.wholeEntry({ ...entry, scope });
   if (state_delta === null) return emptyDelta();
   const changed = presentItems(state, scope, state_delta);
