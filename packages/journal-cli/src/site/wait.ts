@@ -32,6 +32,9 @@ interface Progress {
 const TIMEOUT_S = 300;
 /** A node needs this long to move to another member, and a mount to appear. */
 const SETTLE_MS = 10_000;
+/** A node that goes silent during the wait is more often busy than off, or its member has lost power. */
+const RETURN_MS = 90_000;
+const NOT_CONNECTED = 'not connected';
 const PAUSE_MS_MAX = 1_000;
 
 export function addWaitOptions(command: Command): Command {
@@ -83,6 +86,7 @@ async function settled(
 ): Promise<Progress> {
   const startedMs = performance.now();
   let last = { text: '', sinceMs: startedMs };
+  let absentAtFirst: ReadonlySet<string> | undefined;
   let bar: ProgressBar | undefined;
   try {
     for (let pauseMs = 100; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
@@ -93,7 +97,10 @@ async function settled(
       const isFinal = [...others.keys()].every((reason) =>
         /needs reboot$|emergency$|left out: /u.test(reason),
       );
-      const isSettled = timeoutS === undefined && !isApplying && nowMs - last.sinceMs >= SETTLE_MS;
+      const absent = others.get(NOT_CONNECTED) ?? [];
+      const known = (absentAtFirst ??= new Set(absent));
+      const settleMs = absent.every((node) => known.has(node)) ? SETTLE_MS : RETURN_MS;
+      const isSettled = timeoutS === undefined && !isApplying && nowMs - last.sinceMs >= settleMs;
       if (isFinal || isSettled || nowMs - startedMs >= (timeoutS ?? TIMEOUT_S) * 1_000) return progress;
       bar ??= startProgress(
         context,
@@ -114,8 +121,7 @@ function progressIn(groups: readonly wire.NodesInProgress[]): Progress {
   let [applied, total] = [0, 0];
   for (const { progress, problem, nodeIds } of groups) {
     total += nodeIds.length;
-    const reason =
-      progress === PROBLEM ? problem : progress === APPLYING ? 'still applying' : 'not connected';
+    const reason = progress === PROBLEM ? problem : progress === APPLYING ? 'still applying' : NOT_CONNECTED;
     if (progress === APPLIED) applied += nodeIds.length;
     else others.set(reason, [...(others.get(reason) ?? []), ...nodeIds].sort());
   }
