@@ -121,7 +121,7 @@ describe('a registered node', () => {
         serial: response.certSerial,
         notBeforeMs: Date.now() - 60_000,
         notAfterMs: Date.now() + 60_000,
-        publicKey: requestedKey(request.csr),
+        publicKey: await requestedKey(request.csr),
       },
     );
     expect(await boot(3, 'e7', identity)).toBe('OK');

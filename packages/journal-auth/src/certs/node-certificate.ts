@@ -2,16 +2,9 @@
  * Issues certificates to compute nodes. After a power cut, thousands of nodes need one at the same time. With
  * @peculiar/x509, each takes 12 ms of processor time, and here 0.5 ms. So this file writes the DER itself.
  */
-import {
-  createHash,
-  createPrivateKey,
-  createPublicKey,
-  randomBytes,
-  sign,
-  verify,
-  X509Certificate,
-} from 'node:crypto';
+import { createHash, createPrivateKey, randomBytes, sign, verify, X509Certificate } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
+import { promisify } from 'node:util';
 import { der, readDer, TAG, type DerValue } from './der.ts';
 
 /** An authority that can sign. */
@@ -36,11 +29,14 @@ export interface NodeSubject {
   readonly publicKey: Buffer;
 }
 
+const verifyInPool = promisify(verify);
+
 const hex = (text: string): Buffer => Buffer.from(text, 'hex');
 const oid = (text: string): Buffer => der(0x06, hex(text));
 
 const COMMON_NAME = oid('550403');
 const ECDSA_WITH_SHA256 = der(TAG.sequence, oid('2a8648ce3d040302'));
+const P_256 = der(TAG.sequence, oid('2a8648ce3d0201'), oid('2a8648ce3d030107'));
 const YES = der(TAG.boolean, hex('ff'));
 const VERSION_3 = der(0xa0, der(TAG.integer, hex('02')));
 
@@ -99,16 +95,17 @@ export function issueNodeCertificate(issuer: NodeIssuer, subject: NodeSubject): 
 }
 
 /**
- * Returns the public key of a PKCS#10 request, as SPKI in DER. @throws Error if the request is invalid, is not signed with
- * its own key, or has another key than ECDSA P-256
+ * Returns the public key of a PKCS#10 request, as SPKI in DER. Rejects if the request is invalid, is not signed with its own
+ * key, or has another key than ECDSA P-256. The signature is half of the work of an enrollment, so another thread checks it.
  */
-export function requestedKey(request: Buffer): Buffer {
-  const { info, algorithm, signature, publicKey } = parseRequest(request);
-  const key = ecKeyOf(publicKey);
-  if (key?.asymmetricKeyDetails?.namedCurve !== 'prime256v1')
-    throw new Error('must have an ECDSA key with the curve P-256');
+export async function requestedKey(request: Buffer): Promise<Buffer> {
+  const { info, algorithm, signature, publicKey, keyAlgorithm } = parseRequest(request);
+  if (keyAlgorithm?.equals(P_256) !== true) throw new Error('must have an ECDSA key with the curve P-256');
   if (!algorithm.equals(ECDSA_WITH_SHA256)) throw new Error('must be signed with ECDSA and SHA-256');
-  if (!verify('sha256', info, key, signature)) throw new Error('is not signed with its own key');
+  const key = { key: publicKey, format: 'der', type: 'spki' } as const;
+  // OpenSSL throws if the key is not a point of the curve.
+  const isSigned = await verifyInPool('sha256', info, key, signature).catch(() => false);
+  if (!isSigned) throw new Error('is not signed with its own key');
   return publicKey;
 }
 
@@ -121,6 +118,7 @@ interface ParsedRequest {
   readonly algorithm: Buffer;
   readonly signature: Buffer;
   readonly publicKey: Buffer;
+  readonly keyAlgorithm: Buffer | undefined;
 }
 
 function parseRequest(request: Buffer): ParsedRequest {
@@ -137,18 +135,10 @@ function parseRequest(request: Buffer): ParsedRequest {
       algorithm: algorithm.bytes,
       signature: signature.content.subarray(1),
       publicKey: publicKey.bytes,
+      keyAlgorithm: childrenOf(publicKey)[0]?.bytes,
     };
   } catch (cause) {
     throw new Error('must be a PKCS#10 request in DER', { cause });
-  }
-}
-
-function ecKeyOf(spki: Buffer): KeyObject | undefined {
-  try {
-    const key = createPublicKey({ key: spki, format: 'der', type: 'spki' });
-    return key.asymmetricKeyType === 'ec' ? key : undefined;
-  } catch {
-    return undefined;
   }
 }
 

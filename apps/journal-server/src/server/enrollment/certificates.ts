@@ -178,7 +178,7 @@ export class NodeCertificates {
   /** No certificate may exist without its record, so the signature is a separate step. */
   async #prepare(nodeId: string, csr: Uint8Array): Promise<Draft> {
     const { authority, clusterId, issued } = this.#options;
-    const publicKey = keyIn(csr);
+    const publicKey = await keyIn(csr);
     const issuer = await authority.get();
     const serial = serialNumber();
     const notAfterMs = endAfter(issued.get(nodeId)?.certificates[0]);
@@ -245,9 +245,9 @@ const CAUSED: ReadonlySet<status> = new Set([
   status.PERMISSION_DENIED,
 ]);
 
-function keyIn(csr: Uint8Array): Buffer {
+async function keyIn(csr: Uint8Array): Promise<Buffer> {
   try {
-    return requestedKey(Buffer.from(csr));
+    return await requestedKey(Buffer.from(csr));
   } catch (error) {
     throw invalid(`csr: ${reasonOf(error)}`);
   }

@@ -93,7 +93,9 @@ export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
     submit: (command) => writer.submit(command),
     catchUp,
     askOthers: (nodeId) =>
-      otherMembers({ facts, leaderClient }, journalProto.MemberServiceDefinition.listIssued, { nodeId }),
+      otherMembers({ facts, leaderClient }).map((ask) =>
+        ask(journalProto.MemberServiceDefinition.listIssued, { nodeId }),
+      ),
     log,
   });
   return {

@@ -2,7 +2,7 @@
  * Decides whether a request for a certificate comes from the node whose hardware values it has. Those values are not
  * secret, so the evidence is a key in the node's TPM, or its source address.
  */
-import { createHash, createPublicKey, verify } from 'node:crypto';
+import { createHash, verify } from 'node:crypto';
 import { BlockList, isIP, isIPv6 } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import type { Enrollment, HardwareIdentity, RegisteredNode } from '@pact-journal/journal-state';
@@ -84,8 +84,8 @@ function challengeFor({ csr }: Applicant, { clusterId, node }: Claimed): string 
 function checkSignature({ key, signature }: NonNullable<Applicant['tpm']>, challenge: string): void {
   let isValid: boolean;
   try {
-    const publicKey = createPublicKey({ key, format: 'der', type: 'spki' });
-    isValid = verify('sha256', Buffer.from(challenge), publicKey, signature);
+    const publicKey = { key, format: 'der', type: 'spki' } as const;
+    isValid = signature.length > 0 && verify('sha256', Buffer.from(challenge), publicKey, signature);
   } catch {
     throw new RpcError(
       status.INVALID_ARGUMENT,
@@ -108,5 +108,7 @@ export function isInNetwork(network: string, address: string): boolean {
 }
 
 /** Compares addresses, not their texts, because an IPv6 address has several. Ignores a prefix length. */
-const isSame = (declared: string, address: string): boolean =>
-  isInNetwork(declared.replace(/\/.*/u, ''), address);
+function isSame(declared: string, address: string): boolean {
+  const plain = declared.replace(/\/.*/u, '');
+  return plain === address ? isIP(address) !== 0 : isInNetwork(plain, address);
+}

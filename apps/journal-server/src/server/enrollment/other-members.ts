@@ -11,14 +11,19 @@ export interface OtherMembersOptions {
   readonly leaderClient: Pick<LeaderClient, 'ask'>;
 }
 
-/** Returns one promise per member. It resolves with undefined if the member does not answer. */
-export function otherMembers<Request, Response>(
-  { facts, leaderClient }: OtherMembersOptions,
+/** Calls one member. Resolves with undefined if it does not answer. */
+type AskMember = <Request, Response>(
   method: MethodDefinition<Request, Response>,
   request: Request,
-): readonly Promise<Response | undefined>[] {
+) => Promise<Response | undefined>;
+
+export function otherMembers({ facts, leaderClient }: OtherMembersOptions): readonly AskMember[] {
   const { members, nodeId } = facts();
   return members
     .filter(({ grpc, id }) => id !== nodeId && grpc !== '')
-    .map((member) => leaderClient.ask(member, method, request, ASK_TIMEOUT_MS).catch(() => undefined));
+    .map(
+      (member): AskMember =>
+        (method, request) =>
+          leaderClient.ask(member, method, request, ASK_TIMEOUT_MS).catch(() => undefined),
+    );
 }

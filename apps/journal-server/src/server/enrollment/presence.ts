@@ -1,4 +1,5 @@
 /** Records which enrolled nodes are connected. Only the leader does this. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import {
   msToTimestamp,
   timestampToMs,
@@ -7,12 +8,12 @@ import {
   type SeenNode,
 } from '@pact-journal/journal-state';
 import type { Logger } from '../lifecycle/log.ts';
-import { RECENT_MS, type SessionCounts } from './sessions.ts';
+import { NODES_PER_PAGE, RECENT_MS, type SessionCounts } from './sessions.ts';
 
 /** A node without a subscription for this long becomes inactive, and can enroll again. */
 export const INACTIVE_AFTER_MS = RECENT_MS;
 const CHECK_INTERVAL_MS = 10_000;
-const NODES_PER_COMMAND = 1_000;
+const NODES_PER_COMMAND = 250;
 
 type MarkNodes = Extract<JournalCommand, { readonly type: 'MarkNodes' }>;
 
@@ -60,7 +61,7 @@ export class Presence {
     this.#isBusy = true;
     try {
       const connected = await sessions();
-      for (const command of this.#changes(connected)) await submit(command);
+      for (const command of await this.#changes(connected)) await submit(command);
     } catch (error) {
       log.debug({ err: error }, 'cannot record which nodes are connected; trying again');
     } finally {
@@ -68,19 +69,22 @@ export class Presence {
     }
   }
 
-  #changes(connected: SessionCounts): readonly MarkNodes[] {
+  async #changes(connected: SessionCounts): Promise<readonly MarkNodes[]> {
     const nowMs = this.#options.nowMs();
-    for (const [nodeId, count] of connected) {
-      // A node without a subscription has sent a request at some time in this period.
-      const seenMs = count > 0 ? nowMs : nowMs - RECENT_MS;
-      this.#seenMs.set(nodeId, Math.max(seenMs, this.#seenMs.get(nodeId) ?? 0));
-    }
     const active: SeenNode[] = [];
     const inactive: SeenNode[] = [];
+    let checked = 0;
     for (const { last_seen, node_id, state } of this.#options.registry().all()) {
-      if (state === 'Inactive' && connected.has(node_id))
+      if ((checked += 1) % NODES_PER_PAGE === 0) await nextTurn();
+      const count = connected.get(node_id);
+      if (count !== undefined) {
+        // A node without a subscription has sent a request at some time in this period.
+        const seenMs = count > 0 ? nowMs : nowMs - RECENT_MS;
+        this.#seenMs.set(node_id, Math.max(seenMs, this.#seenMs.get(node_id) ?? 0));
+      }
+      if (state === 'Inactive' && count !== undefined)
         active.push({ node_id, last_seen: msToTimestamp(nowMs) });
-      if (state !== 'Active' || connected.has(node_id)) continue;
+      if (state !== 'Active' || count !== undefined) continue;
       const recordedMs = timestampToMs(last_seen ?? '') ?? 0;
       const seenMs = Math.max(recordedMs, this.#seenMs.get(node_id) ?? this.#sinceMs);
       if (nowMs - seenMs >= INACTIVE_AFTER_MS) inactive.push({ node_id, last_seen: msToTimestamp(seenMs) });

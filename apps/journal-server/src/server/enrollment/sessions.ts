@@ -1,4 +1,5 @@
 /** The connections of compute nodes. */
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { journal } from '@pact-journal/journal-proto';
 import { otherMembers, type OtherMembersOptions } from './other-members.ts';
 
@@ -8,57 +9,89 @@ export type SessionCounts = ReadonlyMap<string, number>;
 /** A node counts as connected until this time after its last request or subscription. With the leader's next check, that is 5 minutes. */
 export const RECENT_MS = 290_000;
 
+/** More nodes in one step would delay commits. */
+export const NODES_PER_PAGE = 1_000;
+
+interface NodeActivity {
+  readonly nodeId: string;
+  subscriptions: number;
+  /** A time of performance.now. */
+  requestMs: number;
+}
+
 export class Sessions {
   readonly #options: OtherMembersOptions;
-  readonly #counts = new Map<string, number>();
-  /** When each node sent its last request, in the order of these times. */
-  readonly #requestMs = new Map<string, number>();
+  readonly #byName = new Map<string, NodeActivity>();
+  /** Only grows, so that a node keeps its page. */
+  readonly #nodes: NodeActivity[] = [];
 
   constructor(options: OtherMembersOptions) {
     this.#options = options;
   }
 
-  /** Returns the connections of this member. With a node, returns only its connections, at the same cost for any number of nodes. */
-  own(onlyNode = ''): SessionCounts {
-    if (onlyNode !== '') {
-      const isRecent = (this.#requestMs.get(onlyNode) ?? -Infinity) >= performance.now() - RECENT_MS;
-      const count = this.#counts.get(onlyNode) ?? (isRecent ? 0 : undefined);
-      return new Map(count === undefined ? [] : [[onlyNode, count]]);
-    }
-    const recentMs = performance.now() - RECENT_MS;
-    const counts = new Map<string, number>();
-    for (const [nodeId, sentMs] of this.#requestMs) {
-      if (sentMs < recentMs) this.#requestMs.delete(nodeId);
-      else counts.set(nodeId, 0);
-    }
-    for (const [nodeId, count] of this.#counts) counts.set(nodeId, count);
-    return counts;
+  /** Returns the connections of this member. With a node or a page, the cost does not depend on the number of nodes. */
+  list({ nodeId, page }: journal.ListSessionsRequest): journal.ListSessionsResponse {
+    if (nodeId !== '') return { nodes: connectedOf([this.#byName.get(nodeId)]) };
+    if (page === undefined) return { nodes: connectedOf(this.#nodes) };
+    const end = (page + 1) * NODES_PER_PAGE;
+    return {
+      nodes: connectedOf(this.#nodes.slice(end - NODES_PER_PAGE, end)),
+      hasMore: end < this.#nodes.length,
+    };
   }
 
   /** Call it for each request of a node that has proven its identity. */
   requested(nodeId: string): void {
-    this.#requestMs.delete(nodeId);
-    this.#requestMs.set(nodeId, performance.now());
+    this.#activityOf(nodeId).requestMs = performance.now();
   }
 
   /** Counts a subscription until the returned function is called. */
   open(nodeId: string): () => void {
-    this.#counts.set(nodeId, (this.#counts.get(nodeId) ?? 0) + 1);
+    const activity = this.#activityOf(nodeId);
+    activity.subscriptions += 1;
     return () => {
       this.requested(nodeId);
-      const left = (this.#counts.get(nodeId) ?? 0) - 1;
-      if (left > 0) this.#counts.set(nodeId, left);
-      else this.#counts.delete(nodeId);
+      activity.subscriptions -= 1;
     };
   }
 
   /** Returns the connections of all members. With a node, returns only its connections. Members that do not answer are left out. */
-  async all(onlyNode = ''): Promise<SessionCounts> {
+  async all(nodeId = ''): Promise<SessionCounts> {
+    const counts = new Map<string, number>();
+    const collect = async (
+      list: (request: journal.ListSessionsRequest) => Promise<journal.ListSessionsResponse | undefined>,
+    ): Promise<void> => {
+      for (let page = 0; ; page += 1) {
+        const answer = await list({ nodeId, page });
+        for (const { nodeId: name, count } of answer?.nodes ?? [])
+          counts.set(name, (counts.get(name) ?? 0) + count);
+        if (answer?.hasMore !== true) return;
+        await nextTurn();
+      }
+    };
     const method = journal.MemberServiceDefinition.listSessions;
-    const answers = await Promise.all(otherMembers(this.#options, method, { nodeId: onlyNode }));
-    const counts = new Map(this.own(onlyNode));
-    for (const { nodeId: name, count } of answers.flatMap((answer) => answer?.nodes ?? []))
-      counts.set(name, (counts.get(name) ?? 0) + count);
+    await Promise.all([
+      collect((request) => Promise.resolve(this.list(request))),
+      ...otherMembers(this.#options).map((ask) => collect((request) => ask(method, request))),
+    ]);
     return counts;
   }
+
+  #activityOf(nodeId: string): NodeActivity {
+    const known = this.#byName.get(nodeId);
+    if (known !== undefined) return known;
+    const activity = { nodeId, subscriptions: 0, requestMs: -Infinity };
+    this.#byName.set(nodeId, activity);
+    this.#nodes.push(activity);
+    return activity;
+  }
+}
+
+function connectedOf(nodes: readonly (NodeActivity | undefined)[]): journal.NodeSessions[] {
+  const recentMs = performance.now() - RECENT_MS;
+  return nodes.flatMap((node) =>
+    node !== undefined && (node.subscriptions > 0 || node.requestMs >= recentMs)
+      ? [{ nodeId: node.nodeId, count: node.subscriptions }]
+      : [],
+  );
 }

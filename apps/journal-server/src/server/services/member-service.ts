@@ -13,8 +13,6 @@ export function memberService(
   return {
     changeRegistry: rpc.unary(methods.changeRegistry, (request) => writer.receive(request)),
     listIssued: rpc.unary(methods.listIssued, ({ nodeId }) => issued.list(nodeId)),
-    listSessions: rpc.unary(methods.listSessions, ({ nodeId: onlyNode }) => ({
-      nodes: Array.from(sessions.own(onlyNode), ([nodeId, count]) => ({ nodeId, count })),
-    })),
+    listSessions: rpc.unary(methods.listSessions, (request) => sessions.list(request)),
   };
 }

@@ -1,5 +1,6 @@
+import type { journal } from '@pact-journal/journal-proto';
 import { afterEach, expect, it, vi } from 'vitest';
-import { Sessions } from '../../../src/server/enrollment/sessions.ts';
+import { NODES_PER_PAGE, Sessions } from '../../../src/server/enrollment/sessions.ts';
 
 afterEach(() => {
   vi.useRealTimers();
@@ -13,6 +14,8 @@ it('a node counts as connected for five minutes after a request to any member', 
     facts: () => ({ nodeId: 1, members }) as never,
     leaderClient: { ask: ask as never },
   });
+  const own = (nodeId: string): Map<string, number> =>
+    new Map(sessions.list({ nodeId }).nodes.map((node) => [node.nodeId, node.count]));
   sessions.requested('n1');
   const close = sessions.open('n3');
   vi.advanceTimersByTime(289_000);
@@ -23,15 +26,33 @@ it('a node counts as connected for five minutes after a request to any member', 
       ['n3', 1],
     ]),
   );
-  expect(['n1', 'n3', 'n4'].map((nodeId) => [...sessions.own(nodeId)])).toEqual([
-    [['n1', 0]],
-    [['n3', 1]],
-    [],
-  ]);
+  expect(['n1', 'n3', 'n4'].map((nodeId) => [...own(nodeId)])).toEqual([[['n1', 0]], [['n3', 1]], []]);
   vi.advanceTimersByTime(2_000);
-  expect(sessions.own('n1').size).toBe(0);
+  expect(own('n1').size).toBe(0);
   close();
-  expect(sessions.own('n3')).toEqual(new Map([['n3', 0]]));
+  expect(own('n3')).toEqual(new Map([['n3', 0]]));
   vi.advanceTimersByTime(291_000);
   expect([...(await sessions.all()).keys()]).toEqual(['n2']);
+});
+
+it('many nodes arrive in pages, and an older leader gets them at once', async () => {
+  const members = [1, 2].map((id) => ({ id, grpc: `10.0.0.${String(id)}:9443` }));
+  const sizes: number[] = [];
+  const ask = (
+    _member: unknown,
+    _method: unknown,
+    request: journal.ListSessionsRequest,
+  ): Promise<unknown> => {
+    const answer = other.list(request);
+    sizes.push(answer.nodes.length);
+    return Promise.resolve(answer);
+  };
+  const member = (nodeId: number): Sessions =>
+    new Sessions({ facts: () => ({ nodeId, members }) as never, leaderClient: { ask: ask as never } });
+  const other = member(2);
+  const count = 2 * NODES_PER_PAGE + 1;
+  for (let at = 0; at < count; at += 1) other.requested(`n${String(at)}`);
+  expect((await member(1).all()).size).toBe(count);
+  expect(sizes).toEqual([NODES_PER_PAGE, NODES_PER_PAGE, 1]);
+  expect(other.list({ nodeId: '' }).nodes).toHaveLength(count);
 });

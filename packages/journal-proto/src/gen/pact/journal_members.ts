@@ -35,12 +35,16 @@ export interface ChangeRegistryResponse {
 export interface ListSessionsRequest {
   /** Only this node. Empty: all. */
   nodeId: string;
+  /** Only a part of all nodes. The first page is 0. Without it, and from older members: all at once. */
+  page?: number | undefined;
 }
 
 /** The nodes that are connected, or were a short time ago. */
 export interface ListSessionsResponse {
   /** The nodes, in any order. */
   nodes: NodeSessions[];
+  /** True if another page follows. */
+  hasMore?: boolean | undefined;
 }
 
 /** The subscriptions of a node. */
@@ -186,13 +190,16 @@ export const ChangeRegistryResponse: MessageFns<ChangeRegistryResponse> = {
 };
 
 function createBaseListSessionsRequest(): ListSessionsRequest {
-  return { nodeId: "" };
+  return { nodeId: "", page: undefined };
 }
 
 export const ListSessionsRequest: MessageFns<ListSessionsRequest> = {
   encode(message: ListSessionsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.nodeId !== "") {
       writer.uint32(10).string(message.nodeId);
+    }
+    if (message.page !== undefined) {
+      writer.uint32(16).uint32(message.page);
     }
     return writer;
   },
@@ -218,6 +225,14 @@ export const ListSessionsRequest: MessageFns<ListSessionsRequest> = {
             message.nodeId = reader.string();
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.page = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -236,18 +251,22 @@ export const ListSessionsRequest: MessageFns<ListSessionsRequest> = {
   fromPartial(object: DeepPartial<ListSessionsRequest>): ListSessionsRequest {
     const message = createBaseListSessionsRequest();
     message.nodeId = object.nodeId ?? "";
+    message.page = object.page ?? undefined;
     return message;
   },
 };
 
 function createBaseListSessionsResponse(): ListSessionsResponse {
-  return { nodes: [] };
+  return { nodes: [], hasMore: undefined };
 }
 
 export const ListSessionsResponse: MessageFns<ListSessionsResponse> = {
   encode(message: ListSessionsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.nodes ?? []) {
       NodeSessions.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.hasMore !== undefined) {
+      writer.uint32(16).bool(message.hasMore);
     }
     return writer;
   },
@@ -273,6 +292,14 @@ export const ListSessionsResponse: MessageFns<ListSessionsResponse> = {
             message.nodes.push(NodeSessions.decode(reader, reader.uint32()));
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.hasMore = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -291,6 +318,7 @@ export const ListSessionsResponse: MessageFns<ListSessionsResponse> = {
   fromPartial(object: DeepPartial<ListSessionsResponse>): ListSessionsResponse {
     const message = createBaseListSessionsResponse();
     message.nodes = object.nodes?.map((e) => NodeSessions.fromPartial(e)) || [];
+    message.hasMore = object.hasMore ?? undefined;
     return message;
   },
 };
