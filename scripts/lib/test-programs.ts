@@ -14,6 +14,7 @@ const PACKAGES = {
   faketime: 'faketime',
   findmnt: 'util-linux',
   nginx: 'nginx-light',
+  wget: 'wget',
   nmcli: 'network-manager',
   nodeset: 'clustershell',
   openssl: 'openssl',

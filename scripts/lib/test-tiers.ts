@@ -38,6 +38,7 @@ const SYSTEM_ELSEWHERE = [
   'packages/journal-cli/test/{forms,promote,queries,quick,site,storm,terminal}',
   'packages/raft/test/{readme,start-raft}',
   'packages/raft-core/test/sim/mutants',
+  'packages/rpc-server/test/through-workers',
   'packages/site-config/test/random-sites',
   'packages/wal-storage/test/kill',
   'scripts/test/contributing',

@@ -1,17 +1,17 @@
 /** Authenticates every call of the client port, and checks whether the caller can use the method at all. */
 import type { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
 import type { Admission, CallHead } from '@pact-journal/rpc-server';
+import { readPeer, type TlsPeer } from '@pact-journal/rpc-server/internal/network';
 import { authorizeMethod, rowOf } from './authorizer.ts';
 import { callerName, decodeCaller, type Caller, type ComputeNode, type MemberNode } from './caller.ts';
 import { keyHashOf } from './certs/node-certificate.ts';
 import {
   certificateName,
   computeNodeOf,
-  isIssuedBy,
   MEMBER_SERVER_NAME,
   memberOf,
+  publicKeyOf,
   verificationError,
 } from './tls/certificates.ts';
 import { AuthError, isAuthError } from './errors.ts';
@@ -72,6 +72,8 @@ type ByCertificate = ComputeNode | MemberNode | undefined;
 /** What the certificate of a connection says. */
 interface CertificateRecord {
   readonly caller: ByCertificate | AuthError;
+  /** The names in a refused certificate, for the log. */
+  readonly refusedName: string | undefined;
   /** The authorities of members at that time. With new ones, an unknown certificate can become valid. */
   readonly authorities: readonly X509Certificate[];
 }
@@ -129,11 +131,12 @@ export class Authenticator {
     }
   }
 
-  #identify({ headers, path, socket }: CallHead): Caller | Promise<Caller> {
+  #identify(request: CallHead): Caller | Promise<Caller> {
+    const { headers, path, socket } = request;
     const accepted = rowOf(path)?.credentials;
     if (accepted === 'none')
       return { kind: 'stranger', address: socket.remoteAddress ?? '', expiresAtMs: Infinity };
-    const byCertificate = this.#byCertificate(socket);
+    const byCertificate = this.#byCertificate(request);
     const onBehalf = headers[ON_BEHALF_KEY];
     if (onBehalf !== undefined) {
       if (byCertificate?.kind !== 'member' || typeof onBehalf !== 'string')
@@ -188,11 +191,13 @@ export class Authenticator {
     return caller instanceof Promise ? caller.then(agreeing) : agreeing(caller);
   }
 
-  #byCertificate(socket: Socket): ByCertificate {
+  #byCertificate({ socket, peer }: CallHead): ByCertificate {
     const { authorities } = this.#options.registeredNodes;
     let known = this.#certificates.get(socket);
     if (known === undefined || (isAuthError(known.caller) && known.authorities !== authorities)) {
-      known = { caller: this.#readCertificate(socket), authorities };
+      const client = peer ?? readPeer(socket);
+      const caller = client && this.#callerOf(client);
+      known = { caller, refusedName: isAuthError(caller) ? certificateName(client) : undefined, authorities };
       this.#certificates.set(socket, known);
     }
     const { caller } = known;
@@ -201,20 +206,18 @@ export class Authenticator {
     return caller;
   }
 
-  #readCertificate(socket: Socket): ByCertificate | AuthError {
-    if (!(socket instanceof TLSSocket)) return undefined;
-    const certificate = socket.getPeerX509Certificate();
-    if (certificate === undefined) return undefined;
+  #callerOf(peer: TlsPeer): ByCertificate | AuthError {
+    const { certificate } = peer;
     const { clusterId, formerClusters, memberAuthorities, nodeCertificates, registeredNodes, spiffePath } =
       this.#options;
     const names = { clusterIds: [clusterId, ...formerClusters()], spiffePath };
     try {
-      if (registeredNodes.hasIssued(certificate))
+      if (registeredNodes.hasIssued(peer))
         return { ...computeNodeOf(certificate, names), issued: issuedOf(certificate) };
-      if (!socket.authorized) throw verificationError(String(socket.authorizationError));
-      if (isIssuedBy(certificate, memberAuthorities())) return memberOf(certificate, clusterId);
+      if (peer.verificationError !== undefined) throw verificationError(peer.verificationError);
+      if (memberAuthorities().some((each) => peer.isIssuedBy(each))) return memberOf(certificate, clusterId);
       // Certificates that were checked against the authority of members must not identify compute nodes.
-      if (!nodeCertificates || servernameOf(socket) === MEMBER_SERVER_NAME)
+      if (!nodeCertificates || peer.serverName === MEMBER_SERVER_NAME)
         throw verificationError('UNABLE_TO_GET_ISSUER_CERT');
       return computeNodeOf(certificate, names);
     } catch (error) {
@@ -262,25 +265,20 @@ export class Authenticator {
       this.#options.onDefect(error);
       return { type: 'refused', status: { code: 13, message: 'internal error', trailers: {} } };
     }
-    const known = caller ?? this.#certificates.get(socket)?.caller;
+    const record = this.#certificates.get(socket);
+    const known = caller ?? record?.caller;
     const isRefused = isAuthError(known);
     this.#options.onRefusal({
       reason: error.reason,
       method: path,
       address: socket.remoteAddress,
       caller: error.caller ?? (known === undefined || isRefused ? undefined : callerName(known)),
-      certificate: isRefused ? certificateName(socket) : undefined,
+      certificate: isRefused ? record?.refusedName : undefined,
     });
     return { type: 'refused', status: error };
   }
 }
 
-function issuedOf({ publicKey, serialNumber }: X509Certificate): NonNullable<ComputeNode['issued']> {
-  const key = publicKey.export({ format: 'der', type: 'spki' });
-  return { serial: serialNumber.toLowerCase(), keyHash: keyHashOf(key) };
-}
-
-/** Returns the server name that the client sent in the handshake. */
-function servernameOf(socket: TLSSocket): unknown {
-  return 'servername' in socket ? socket.servername : undefined;
+function issuedOf({ raw, serialNumber }: TlsPeer['certificate']): NonNullable<ComputeNode['issued']> {
+  return { serial: serialNumber.toLowerCase(), keyHash: keyHashOf(publicKeyOf(raw)) };
 }

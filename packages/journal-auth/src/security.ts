@@ -1,11 +1,11 @@
 /** Protects the ports of a server, as configured: TLS, authentication and the renewal of certificates. */
 import { join } from 'node:path';
 import type { Socket } from 'node:net';
-import { createSecureContext, type SecureContext } from 'node:tls';
 import { credentials, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
 import type { GrpcTransport, GrpcTransportOptions } from '@pact-journal/raft-grpc';
 import { addressOf, type Admit, type RpcServer, type TlsOptions } from '@pact-journal/rpc-server';
 import { systemCode } from '@pact-journal/rpc-server/internal/host';
+import { readPeer, type TlsExtras } from '@pact-journal/rpc-server/internal/network';
 import { authenticates, type SecurityConfig, type SecurityLog } from './options.ts';
 import { RepeatLog } from './repeat-log.ts';
 import { certificateName, MEMBER_SERVER_NAME } from './tls/certificates.ts';
@@ -59,8 +59,7 @@ export class Security {
   readonly #refusalLog: RefusalLog;
   readonly #log: SecurityLog;
   readonly #keyFile: KeyFile;
-  #memberContext: SecureContext | undefined;
-  #clientPort: Pick<RpcServer, 'closeConnections' | 'renewTls'> | undefined;
+  #clientPort: Pick<RpcServer, 'closeConnections' | 'renewAllTls'> | undefined;
   #registeredNodes: RegisteredNodes | undefined;
   #isRevoked: ((socket: Socket) => boolean) | undefined;
   #peerTransport: Pick<GrpcTransport, 'renewTls'> | undefined;
@@ -75,8 +74,6 @@ export class Security {
     this.#materials = materials;
     this.#refusalLog = new RefusalLog(log);
     this.#problems = new RepeatLog(log);
-    const { peer } = materials.files;
-    this.#memberContext = contextFor(peer);
   }
 
   /** Throws `MaterialsError` if certificates or keys are invalid. */
@@ -117,7 +114,7 @@ export class Security {
       ...peerTransportTls({ clusterId: this.#config.cluster.id, identity: () => this.#peer() }),
       onHandshakeFailure: (error, socket) => {
         const reason = peerHandshakeFailure(error, socket);
-        const [address, certificate] = [addressOf(socket), certificateName(socket)];
+        const [address, certificate] = [addressOf(socket), certificateName(readPeer(socket))];
         const code = systemCode(error);
         this.refused({ reason, method: '(handshake on the Raft port)', address, certificate, code });
       },
@@ -142,18 +139,12 @@ export class Security {
   }
 
   /** Returns the TLS options of the client port, or undefined without TLS. */
-  clientTls(): TlsOptions | undefined {
+  clientTls(): { readonly tls: TlsOptions; readonly tlsExtras: TlsExtras } | undefined {
     const { client, peer } = this.#materials.files;
     if (client === undefined) return undefined;
-    return {
-      ...this.#clientContext({ client, peer }),
-      // Each call checks the certificate, so that clients get an error message.
-      requestCert: true,
-      rejectUnauthorized: false,
-      SNICallback: (serverName, done) => {
-        done(null, serverName === MEMBER_SERVER_NAME ? this.#memberContext : undefined);
-      },
-    };
+    // Each call checks the certificate, so that clients get an error message.
+    const tls = { ...this.#clientContext({ client, peer }), requestCert: true, rejectUnauthorized: false };
+    return { tls, tlsExtras: this.#clientExtras(peer) };
   }
 
   /** Returns the certificate of the client port, for browsers. They are not asked for a certificate. */
@@ -190,7 +181,7 @@ export class Security {
   }
 
   /** Renews the certificates of this server from now on. */
-  renews(clientPort: Pick<RpcServer, 'closeConnections' | 'renewTls'>): void {
+  renews(clientPort: Pick<RpcServer, 'closeConnections' | 'renewAllTls'>): void {
     this.#clientPort = clientPort;
   }
 
@@ -202,7 +193,8 @@ export class Security {
   /** Names new authorities of members in handshakes, because some clients send their certificate only then. */
   nameAuthorities(): void {
     const { client, peer } = this.#materials.files;
-    if (client !== undefined) this.#clientPort?.renewTls(this.#clientContext({ client, peer }));
+    if (client !== undefined)
+      this.#clientPort?.renewAllTls(this.#clientContext({ client, peer }), this.#clientExtras(peer));
   }
 
   /** Calls back when new certificates are in use. */
@@ -240,7 +232,6 @@ export class Security {
 
   renew({ peer }: TlsFiles): void {
     if (peer !== undefined) this.#peerTransport?.renewTls(peerContext(peer));
-    this.#memberContext = contextFor(peer);
     this.nameAuthorities();
     for (const listener of this.#listeners) listener();
     this.#log.info('using the new certificates for new connections');
@@ -277,6 +268,13 @@ export class Security {
     return { cert: client.cert, key: client.key, minVersion: 'TLSv1.3', ...(ca.length === 0 ? {} : { ca }) };
   }
 
+  #clientExtras(peer: TlsIdentity | undefined): TlsExtras {
+    const issuers = [...(this.#registeredNodes?.authorities ?? []), ...(peer?.authorities ?? [])].map(String);
+    if (peer === undefined) return { byServerName: {}, issuers };
+    const { cert, key, ca } = peer;
+    return { byServerName: { [MEMBER_SERVER_NAME]: { cert, key, ca, minVersion: 'TLSv1.3' } }, issuers };
+  }
+
   #tokens(): TokenVerifier | undefined {
     const { auth } = this.#config;
     if (auth.issuer === '') return undefined;
@@ -304,12 +302,6 @@ export class Security {
     this.#stopKeys = keys.keepFresh();
     return verifier;
   }
-}
-
-function contextFor(identity: TlsIdentity | undefined): SecureContext | undefined {
-  if (identity === undefined) return undefined;
-  const { cert, key, ca } = identity;
-  return createSecureContext({ cert, key, minVersion: 'TLSv1.3', ...(ca === undefined ? {} : { ca }) });
 }
 
 /** Describes the certificates in the files that the configuration names. */

@@ -1,5 +1,6 @@
 import type { IncomingHttpHeaders } from 'node:http2';
 import type { Socket } from 'node:net';
+import type { TlsPeer } from './connections/tls-peer.ts';
 import type { CallStatus } from './status.ts';
 
 /** A call before its request is read. */
@@ -9,6 +10,8 @@ export interface CallHead {
   readonly headers: IncomingHttpHeaders;
   /** This is the same object for every call of a connection. */
   readonly socket: Socket;
+  /** The client's certificate if a worker has the connection. `socket` is then no TLS socket. @internal */
+  readonly peer?: TlsPeer | undefined;
 }
 
 /** The server continues with the call. */

@@ -19,12 +19,16 @@ export type RpcMethods<Identity = unknown> = Readonly<Record<string, RpcMethod<I
 
 export interface RpcServerOptions<Identity = unknown> {
   readonly methods: RpcMethods<Identity>;
-  /** Answers some GET, HEAD and POST requests. `admit` decides about them too. Default: all end with status 405. */
+  /** Answers some GET, HEAD and POST requests, also with HTTP/1.1. `admit` decides about them too. Default: none. */
   readonly get?: GetOptions<Identity>;
   /** Pages for everyone, also for clients with HTTP/1.1. `admit` does not decide about them. Default: none. */
   readonly publicPages?: PublicPages;
   /** Uses TLS (h2 by ALPN) instead of plain HTTP/2 with prior knowledge. */
   readonly tls?: TlsOptions;
+  /** @internal */
+  readonly tlsExtras?: TlsExtras;
+  /** Passes waves of connections to other processes. `tls` must then contain no function. @internal */
+  readonly workers?: WorkerOptions;
   /** Decides about every call before its request is read. Default: accepts all calls. */
   readonly admit?: Admit<Identity>;
   /**
@@ -101,6 +105,28 @@ export type TlsOptions = Pick<
   | 'ciphers'
   | 'SNICallback'
 >;
+
+export type TlsContext = Pick<TlsOptions, 'key' | 'cert' | 'ca' | 'minVersion'>;
+
+export interface TlsExtras {
+  /** Other certificates and authorities, for clients that send one of these server names. */
+  readonly byServerName: Readonly<Record<string, TlsContext>>;
+  /** The authorities that `admit` passes to `isIssuedBy`, as PEM. Workers check their signatures in advance. */
+  readonly issuers: readonly string[];
+}
+
+export interface WorkerOptions {
+  /** Workers start when they are needed, up to this number. */
+  readonly maxWorkers: number;
+  /** How many connections can wait for a worker without counting as open. Each needs a file descriptor. */
+  readonly maxWaiting: number;
+  /** Returns true if the connections of an address should stay in this process during a wave of other connections. */
+  readonly isPreferred?: (address: string) => boolean;
+  /** How many connections at once are a wave. Default 64. */
+  readonly waveSize?: number;
+  /** Called when a worker has ended unexpectedly, or cannot start. Must not throw. */
+  readonly onFailure: (reason: string) => void;
+}
 
 export interface RpcServerStats {
   readonly connections: number;

@@ -78,6 +78,13 @@ describe('a new connection', () => {
     expect(taken).toEqual([]);
   });
 
+  it('waits for its turn longer than it may be silent', async () => {
+    const { taken, accepted, knock } = await start({ patienceMs: 1_000, workMs: 60 });
+    const sockets = await Promise.all(Array.from({ length: 25 }, async () => (await knock()).write('hello')));
+    await expect.poll(() => taken.length, { timeout: 30_000 }).toBe(sockets.length);
+    expect(accepted()).toBe(sockets.length);
+  });
+
   it('is dropped when the server closes, even if it waits for its turn', async () => {
     const { acceptQueue, taken, accepted, knock } = await start({ workMs: 3 });
     const sockets = await Promise.all(Array.from({ length: 10 }, knock));

@@ -395,7 +395,7 @@ describe('a method with streams in both directions', () => {
     const one = await echo();
     await new Promise((resolve) => opened.once('close', resolve));
     await expect.poll(() => one.over).toEqual([status.CANCELLED]);
-    expect(replica.server.stats()).toMatchObject({ stalls: 1, connections: 0 });
+    await expect.poll(() => replica.server.stats()).toMatchObject({ stalls: 1, connections: 0 });
   });
 
   it('ends when the credentials of the call expire', async () => {

@@ -172,7 +172,7 @@ describe('a connection', () => {
       }
       expect(await goaway).toBe(constants.NGHTTP2_ENHANCE_YOUR_CALM);
       expect(opened).toBeLessThan(400);
-      expect(server.stats().floods).toBe(1);
+      await expect.poll(() => server.stats().floods).toBe(1);
       expect(await knock(address)).toBe(false);
       await served(bystander);
     },
@@ -207,10 +207,10 @@ describe('a connection', () => {
     const flooder = connect(Number(address.split(':')[1]), '127.0.0.1').resume();
     flooder.on('error', () => undefined).write(Buffer.concat([PREFACE, openedAndReset(20_000, code)]));
     await new Promise((resolve) => flooder.once('close', resolve));
-    expect(server.stats().floods).toBe(1);
+    await expect.poll(() => server.stats().floods).toBe(1);
     // These are the call of the other client, and the first few of the flood.
     expect(target.begun).toBeLessThan(50);
-    expect(target.open).toBe(0);
+    await expect.poll(() => target.open).toBe(0);
     expect(await knock(address)).toBe(false);
     await served(bystander);
   });
@@ -248,7 +248,7 @@ describe('a connection', () => {
     for (let count = 0; count < calls; count += 1)
       opened.request({ ...CALL, ...big }).on('error', () => undefined);
     expect(await goaway).toBe(constants.NGHTTP2_ENHANCE_YOUR_CALM);
-    expect(server.stats().floods).toBe(floods);
+    await expect.poll(() => server.stats().floods).toBe(floods);
     expect(await knock(address)).toBe(floods === 0);
     await served(bystander);
   });
@@ -288,7 +288,7 @@ describe('a connection', () => {
     });
     await expect.poll(() => target.open).toBe(4);
     await served(bystander);
-    expect(target.open).toBe(4);
+    await expect.poll(() => target.open).toBe(4);
     expect(process.memoryUsage().arrayBuffers - before).toBeLessThan(16 * 1024 * 1024);
     reader.destroy();
     await Promise.allSettled(ends);
@@ -321,9 +321,9 @@ describe('a connection', () => {
       .on('error', () => undefined)
       .end(REQUEST);
     await closed;
-    expect(server.stats().stalls).toBe(1);
+    await expect.poll(() => server.stats().stalls).toBe(1);
     await expect.poll(() => received).toBeGreaterThan(500_000);
-    expect(server.stats()).toMatchObject({ stalls: 1, connections: 2 });
+    await expect.poll(() => server.stats()).toMatchObject({ stalls: 1, connections: 2 });
     expect(subscriber.destroyed).toBe(false);
     expect(target.open).toBeLessThanOrEqual(1);
   });

@@ -222,7 +222,7 @@ describe('the listener', () => {
     await expect.poll(() => server.stats().connections).toBe(2);
     await new Promise((resolve) => mute.once('close', resolve));
     expect((await post(alive, REQUEST)).trailers['grpc-status']).toBe('0');
-    expect(server.stats().connections).toBe(1);
+    await expect.poll(() => server.stats().connections).toBe(1);
     expect(alive.destroyed).toBe(false);
   });
 

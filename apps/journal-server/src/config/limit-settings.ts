@@ -41,6 +41,12 @@ export const limitsSettings = {
     32_768,
     'client connections at the same time',
   ),
+  maxWorkers: setting(
+    integer(0, 256),
+    'max-workers',
+    16,
+    'processes for the TLS connections of many booting nodes; at most one per core, or per two cores if co-located',
+  ),
   maxConnectionsPerAddress: setting(
     integer(1, 1_000_000),
     'max-connections-per-address',

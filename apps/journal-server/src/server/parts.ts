@@ -41,7 +41,7 @@ export function createParts(options: PartsOptions): Parts {
     refusal: () => dataProtection.refusal,
     presence: clients.enrollment.presence,
   });
-  const routes = monitor(options, { metrics, writes, dataProtection, boots, loki, alarms });
+  const routes = monitor(options, { ...clients, metrics, writes, dataProtection, boots, loki, alarms });
   return {
     ...boots,
     ...clients,

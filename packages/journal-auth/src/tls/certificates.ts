@@ -1,8 +1,8 @@
 /** Reads the names in certificates. */
 import { X509Certificate } from 'node:crypto';
-import type { Socket } from 'node:net';
-import { TLSSocket } from 'node:tls';
+import type { TlsPeer } from '@pact-journal/rpc-server/internal/network';
 import type { ComputeNode, MemberNode } from '../caller.ts';
+import { readDer, TAG, type DerValue } from '../certs/der.ts';
 import { AuthError } from '../errors.ts';
 
 /** The server name in connections between members. The client port then requests the certificate of a member. */
@@ -45,9 +45,20 @@ const CERTIFICATE_NAME_LENGTH_MAX = 256;
  * Returns the names in the certificate of a client, for the log. The certificate can be invalid, so the names are only what the
  * client claims.
  */
-export function certificateName(socket: Socket): string | undefined {
-  const certificate = socket instanceof TLSSocket ? socket.getPeerX509Certificate() : undefined;
+export function certificateName(peer: TlsPeer | undefined): string | undefined {
+  const certificate = peer?.certificate;
   return (certificate?.subjectAltName ?? certificate?.subject)?.slice(0, CERTIFICATE_NAME_LENGTH_MAX);
+}
+
+/** Returns the public key of a certificate in DER. Node would have to parse the whole certificate. */
+export function publicKeyOf(certificate: Buffer): Buffer {
+  const inside = (value: DerValue | undefined): readonly DerValue[] =>
+    readDer(value?.content ?? Buffer.alloc(0));
+  const fields = inside(inside(readDer(certificate)[0])[0]);
+  // RFC 5280, 4.1: an optional version, the serial number, the algorithm, the issuer, the validity and the subject.
+  const key = fields[fields[0]?.tag === TAG.integer ? 5 : 6];
+  if (key === undefined) throw new Error('assertion failed: a certificate has a public key');
+  return key.bytes;
 }
 
 export interface NodeNames {
@@ -62,7 +73,7 @@ export interface NodeNames {
  * name counts only if there is no alternative name. Throws {@link AuthError}.
  */
 export function computeNodeOf(
-  certificate: X509Certificate,
+  certificate: TlsPeer['certificate'],
   { clusterIds, spiffePath }: NodeNames,
 ): ComputeNode {
   const names = alternativeNames(certificate.subjectAltName);
@@ -92,7 +103,10 @@ function fromSpiffe(id: string, path: string): string {
 }
 
 /** The common name is the name of the node, or `pact-service-agent/NODE@CLUSTER`. */
-function fromSubject({ subject }: X509Certificate): { readonly clusterId?: string; readonly id: string } {
+function fromSubject({ subject }: TlsPeer['certificate']): {
+  readonly clusterId?: string;
+  readonly id: string;
+} {
   const names = subject.split('\n').filter((line) => line.startsWith('CN='));
   const name = only(names.map((line) => ({ type: 'CN', value: line.slice('CN='.length) })));
   const [, id, clusterId] = /^pact-service-agent\/([^@]+)@(.+)$/.exec(name) ?? [];
@@ -119,7 +133,7 @@ export function namedMember(subjectAltName: string | undefined): {
   return { clusterId, memberId: Number(id) };
 }
 
-export function memberOf(certificate: X509Certificate, clusterId: string): MemberNode {
+export function memberOf(certificate: TlsPeer['certificate'], clusterId: string): MemberNode {
   const memberId = memberIdOf(certificate.subjectAltName, clusterId);
   return { kind: 'member', memberId, expiresAtMs: certificate.validToDate.getTime() };
 }

@@ -1,9 +1,10 @@
 /** Decides which compute nodes are valid callers, with the registry of this member. */
 import { X509Certificate } from 'node:crypto';
 import type { NodeRegistry } from '@pact-journal/journal-state';
+import type { TlsPeer } from '@pact-journal/rpc-server/internal/network';
 import type { ComputeNode } from '../caller.ts';
 import { AuthError, revokedNode } from '../errors.ts';
-import { isIssuedBy, verificationError } from './certificates.ts';
+import { verificationError } from './certificates.ts';
 
 export interface RegisteredNodesOptions {
   /** Returns the present registry of this member. */
@@ -32,8 +33,9 @@ export class RegisteredNodes {
   }
 
   /** Returns true if a member has issued the certificate. @throws AuthError if the certificate has expired */
-  hasIssued(certificate: X509Certificate): boolean {
-    if (!isIssuedBy(certificate, this.authorities)) return false;
+  hasIssued(peer: TlsPeer): boolean {
+    if (!this.authorities.some((each) => peer.isIssuedBy(each))) return false;
+    const { certificate } = peer;
     const now = Date.now();
     if (certificate.validToDate.getTime() <= now) throw verificationError('CERT_HAS_EXPIRED');
     if (certificate.validFromDate.getTime() > now) throw verificationError('CERT_NOT_YET_VALID');

@@ -1,7 +1,7 @@
 import { constants } from 'node:http2';
-import type { ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import { CODES } from '../status.ts';
 import type { CallStatus, RpcError } from '../status.ts';
+import { widen, type CallStream } from './call-stream.ts';
 import type { Expiring } from './deadlines.ts';
 import { framed } from './frames.ts';
 import type { CallHost } from './host.ts';
@@ -60,7 +60,7 @@ export interface DuplexMethod<Identity = unknown> {
 
 /** Serves the call. Returns an object that can end it early. */
 export function serveDuplex<Identity>(
-  stream: ServerHttp2Stream,
+  stream: CallStream,
   method: DuplexMethod<Identity>,
   call: IncomingCall<Identity>,
   response: ResponseStream,
@@ -71,7 +71,7 @@ export function serveDuplex<Identity>(
   const toStatus = (error: unknown): CallStatus => statusOf(error, call.path);
   const served = new ServedDuplex(stream, response, reader, limits, toStatus);
   deadlines.setUntilClosed(response, served, call.deadlineMs);
-  widen(stream.session as ServerHttp2Session | undefined, method.windowBytes);
+  widen(stream.session, method.windowBytes);
   try {
     served.listen(method.open(call, served));
   } catch (error) {
@@ -80,24 +80,13 @@ export function serveDuplex<Identity>(
   return served;
 }
 
-/**
- * Enlarges the receive window of the connection. A message that is larger than the window costs one more round trip per
- * window.
- */
-function widen(session: ServerHttp2Session | undefined, sizeBytes = 0): void {
-  if (session === undefined || session.destroyed) return;
-  if (sizeBytes <= (session.state.effectiveLocalWindowSize ?? 0)) return;
-  session.setLocalWindowSize(sizeBytes);
-  session.settings({ initialWindowSize: sizeBytes });
-}
-
 interface DuplexLimits {
   readonly memory: CallMemory;
   readonly incomplete: IncompleteRequests;
 }
 
 class ServedDuplex implements DuplexStream, Expiring {
-  readonly #stream: ServerHttp2Stream;
+  readonly #stream: CallStream;
   readonly #response: ResponseStream;
   readonly #reader: MessageReader;
   readonly #memory: CallMemory;
@@ -113,7 +102,7 @@ class ServedDuplex implements DuplexStream, Expiring {
   #over = false;
 
   constructor(
-    stream: ServerHttp2Stream,
+    stream: CallStream,
     response: ResponseStream,
     reader: MessageReader,
     { memory, incomplete }: DuplexLimits,

@@ -1,9 +1,10 @@
 import { constants } from 'node:http2';
-import type { IncomingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
+import type { IncomingHttpHeaders } from 'node:http2';
 import type { Writable } from 'node:stream';
 import { FairQueue } from '../fair-queue.ts';
 import type { CallStatus } from '../status.ts';
 import { breakOff } from './break-off.ts';
+import type { CallStream } from './call-stream.ts';
 import { readRequest } from './request.ts';
 import type { IncompleteRequests } from './request.ts';
 
@@ -49,13 +50,13 @@ export class GetRequest<Identity = unknown> implements HttpExchange {
   readonly identity: Identity | undefined;
   /** If requests must wait, requests with different shares take turns. */
   readonly share: unknown;
-  readonly #stream: ServerHttp2Stream;
+  readonly #stream: CallStream;
   readonly #headers: IncomingHttpHeaders;
   readonly #incomplete: IncompleteRequests;
   readonly #closeListeners: (() => void)[] = [];
 
   constructor(
-    stream: ServerHttp2Stream,
+    stream: CallStream,
     headers: IncomingHttpHeaders,
     { identity, share, incomplete }: GetContext<Identity>,
   ) {
@@ -78,14 +79,12 @@ export class GetRequest<Identity = unknown> implements HttpExchange {
   }
 
   get address(): string | undefined {
-    const session = this.#stream.session as ServerHttp2Session | undefined;
-    return session?.socket.remoteAddress;
+    return this.#stream.session?.socket.remoteAddress;
   }
 
   /** The source port of the client. Undefined after its connection is closed. @internal */
   get port(): number | undefined {
-    const session = this.#stream.session as ServerHttp2Session | undefined;
-    return session?.socket.remotePort;
+    return this.#stream.session?.socket.remotePort;
   }
 
   get closed(): boolean {
@@ -114,7 +113,12 @@ export class GetRequest<Identity = unknown> implements HttpExchange {
     const hasBody = pieces.length > 0 && this.#headers[':method'] !== 'HEAD';
     this.#stream.respond({ ':status': status, ...headers }, { endStream: !hasBody });
     this.#stream.resume(); // an unread body of the request would keep the stream open
-    if (hasBody) sendPieces(pieces, this.#stream);
+    if (!hasBody) return;
+    if (this.#stream.isRelayed !== true) return sendPieces(pieces, this.#stream);
+    this.#stream.sharePieces?.();
+    this.#stream.cork(); // until `end`, so that everything is one message to the worker
+    for (const piece of pieces) this.#stream.write(piece);
+    this.#stream.end();
   }
 
   /** Resets the stream of a client that takes too long. */

@@ -1,5 +1,6 @@
-import type { Http2Session, IncomingHttpHeaders } from 'node:http2';
+import type { IncomingHttpHeaders } from 'node:http2';
 import { CODES, RpcError } from '../status.ts';
+import type { CallConnection } from './call-stream.ts';
 import type { ResponseStream } from './response-stream.ts';
 
 /** The part of a response that {@link IncomingCall} uses. */
@@ -42,7 +43,7 @@ export class IncomingCall<Identity = unknown> {
   }
 
   /** @internal The connection of the call. Undefined after it is closed. */
-  get connection(): Http2Session | undefined {
+  get connection(): CallConnection | undefined {
     return this.#response.connection;
   }
 

@@ -1,5 +1,5 @@
-import type { ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
 import { CODES, RpcError } from '../status.ts';
+import type { CallConnection, CallStream } from './call-stream.ts';
 
 /** The default limit for all connections of one caller together, in bytes. */
 export const CALLER_MEMORY_BYTES = 256 * 1024 * 1024;
@@ -17,7 +17,7 @@ export interface MemoryLimits {
  */
 export class RequestMemory {
   readonly #limits: MemoryLimits;
-  readonly #connections = new Map<ServerHttp2Session, number>();
+  readonly #connections = new Map<CallConnection, number>();
   readonly #callers = new Map<unknown, number>();
 
   constructor(limits: MemoryLimits) {
@@ -25,11 +25,11 @@ export class RequestMemory {
   }
 
   /** Returns the counter of one call. */
-  open(stream: ServerHttp2Stream, caller: unknown): CallMemory {
+  open(stream: CallStream, caller: unknown): CallMemory {
     return new CallMemory(stream, (session, bytes) => this.#add(session, caller, bytes));
   }
 
-  #add(session: ServerHttp2Session, caller: unknown, bytes: number): boolean {
+  #add(session: CallConnection, caller: unknown, bytes: number): boolean {
     const ofConnection = (this.#connections.get(session) ?? 0) + bytes;
     const ofCaller = (this.#callers.get(caller) ?? 0) + bytes;
     const { maxConnectionBytes, maxCallerBytes } = this.#limits;
@@ -53,12 +53,12 @@ export function noRoom(): RpcError {
 
 /** Counts the memory of one call. */
 export class CallMemory {
-  readonly #stream: ServerHttp2Stream;
-  readonly #add: (session: ServerHttp2Session, bytes: number) => boolean;
-  #session: ServerHttp2Session | undefined;
+  readonly #stream: CallStream;
+  readonly #add: (session: CallConnection, bytes: number) => boolean;
+  #session: CallConnection | undefined;
   #bytes = 0;
 
-  constructor(stream: ServerHttp2Stream, add: (session: ServerHttp2Session, bytes: number) => boolean) {
+  constructor(stream: CallStream, add: (session: CallConnection, bytes: number) => boolean) {
     this.#stream = stream;
     this.#add = add;
   }
@@ -69,7 +69,7 @@ export class CallMemory {
     if (this.#session === undefined) {
       // A closed stream keeps no data.
       if (this.#stream.destroyed) return true;
-      this.#session = this.#stream.session as ServerHttp2Session | undefined;
+      this.#session = this.#stream.session;
       if (this.#session === undefined) return true;
       this.#stream.once('close', () => {
         this.hold(0);

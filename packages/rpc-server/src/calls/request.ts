@@ -1,7 +1,7 @@
 import { constants } from 'node:http2';
-import type { ServerHttp2Stream } from 'node:http2';
 import { CODES, isRpcError, RpcError } from '../status.ts';
 import { breakOff } from './break-off.ts';
+import type { CallStream } from './call-stream.ts';
 import { decompress, tooLarge } from './compression.ts';
 import { Deadlines } from './deadlines.ts';
 import { FRAME_PREFIX_BYTES } from './frames.ts';
@@ -56,7 +56,7 @@ export interface RequestLimits {
  * called.
  */
 export function readRequest(
-  stream: ServerHttp2Stream,
+  stream: CallStream,
   { maxMessageBytes, memory, incomplete }: RequestLimits,
   onRequest: (request: Buffer) => void,
   onError: (error: RpcError) => void,

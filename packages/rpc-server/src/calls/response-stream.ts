@@ -1,8 +1,9 @@
 import { constants } from 'node:http2';
-import type { Http2Session, OutgoingHttpHeaders, ServerHttp2Session, ServerHttp2Stream } from 'node:http2';
+import type { OutgoingHttpHeaders } from 'node:http2';
 import { CODES, trailersOf } from '../status.ts';
 import type { CallStatus } from '../status.ts';
 import { breakOff } from './break-off.ts';
+import type { CallConnection, CallStream } from './call-stream.ts';
 import { ACCEPTED_ENCODINGS } from './compression.ts';
 import type { Frame } from './frames.ts';
 import { noRoom } from './request-memory.ts';
@@ -28,13 +29,13 @@ export class ResponseStream {
   statusCode: number | undefined;
   /** See {@link CallStatus}. */
   defect: unknown;
-  readonly #stream: ServerHttp2Stream;
+  readonly #stream: CallStream;
   #trailers: OutgoingHttpHeaders = OK_TRAILERS;
   #memory: CallMemory | undefined;
   #headersSent = false;
   #listensToDrain = false;
 
-  constructor(stream: ServerHttp2Stream, share: unknown = stream.session) {
+  constructor(stream: CallStream, share: unknown = stream.session) {
     this.#stream = stream;
     this.share = share;
   }
@@ -45,12 +46,11 @@ export class ResponseStream {
 
   /** The address of the client. Undefined after its connection is closed. */
   get address(): string | undefined {
-    const session = this.#stream.session as ServerHttp2Session | undefined;
-    return session?.socket.remoteAddress;
+    return this.#stream.session?.socket.remoteAddress;
   }
 
   /** @internal The connection of the call. Undefined after it is closed. */
-  get connection(): Http2Session | undefined {
+  get connection(): CallConnection | undefined {
     return this.#stream.session;
   }
 

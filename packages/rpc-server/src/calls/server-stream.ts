@@ -1,4 +1,4 @@
-import type { ServerHttp2Stream } from 'node:http2';
+import type { CallStream } from './call-stream.ts';
 import type { CallHost } from './host.ts';
 import type { IncomingCall } from './incoming-call.ts';
 import { onlyMessage, readRequest } from './request.ts';
@@ -29,7 +29,7 @@ export interface ServerStreamMethod<Identity = unknown> {
 }
 
 export function serveStream<Identity>(
-  stream: ServerHttp2Stream,
+  stream: CallStream,
   method: ServerStreamMethod<Identity>,
   call: IncomingCall<Identity>,
   response: ResponseStream,
@@ -37,7 +37,8 @@ export function serveStream<Identity>(
 ): void {
   const { maxMessageBytes, maxDurationMs = Infinity } = method;
   const memory = method.sharesMessages === true ? undefined : requests.open(stream, call.share);
-  if (memory !== undefined) response.countIn(memory);
+  if (memory === undefined) stream.sharePieces?.();
+  else response.countIn(memory);
   deadlines.setUntilClosed(response, response, Math.min(call.deadlineMs, response.startedMs + maxDurationMs));
   const { path } = call;
   const fail = (error: unknown): void => response.end(statusOf(error, path));

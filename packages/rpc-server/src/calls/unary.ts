@@ -1,5 +1,5 @@
-import type { ServerHttp2Stream } from 'node:http2';
 import { OK } from '../status.ts';
+import type { CallStream } from './call-stream.ts';
 import { framed } from './frames.ts';
 import type { CallHost } from './host.ts';
 import type { IncomingCall } from './incoming-call.ts';
@@ -17,7 +17,7 @@ export interface UnaryMethod<Identity = unknown> {
 }
 
 export function serveUnary<Identity>(
-  stream: ServerHttp2Stream,
+  stream: CallStream,
   method: UnaryMethod<Identity>,
   call: IncomingCall<Identity>,
   response: ResponseStream,

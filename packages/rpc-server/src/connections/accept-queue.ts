@@ -25,9 +25,10 @@ export class AcceptQueue {
     socket.once('error', drop).once('close', forget).setTimeout(this.#patienceMs, drop);
     socket.once('readable', () => {
       if (socket.readableLength === 0) return drop(); // the client has closed its side
+      socket.setTimeout(0, drop); // from now on, the client waits for the server
       this.#queue.run(socket.remoteAddress, () => {
         if (!this.#waiting.delete(socket) || socket.destroyed) return;
-        socket.off('error', drop).off('close', forget).setTimeout(0, drop);
+        socket.off('error', drop).off('close', forget);
         return this.#accept(socket);
       });
     });

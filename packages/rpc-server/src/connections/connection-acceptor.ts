@@ -24,13 +24,32 @@ export interface ConnectionAcceptorOptions {
   readonly isExempt?: (address: string) => boolean;
   /** Called with the address of each connection that is refused or replaced. Must not throw. */
   readonly onRefused?: ((address: string | undefined) => void) | undefined;
+  /** Default 1. @internal */
+  readonly handshakesPerTurn?: number;
+  /** @internal */
+  readonly elsewhere?: Elsewhere | undefined;
+}
+
+/** Serves some connections in another process. They still count here, and destroying their socket closes them. */
+export interface Elsewhere {
+  /** Returns false if this process must serve the connection. Nothing has been read from it. */
+  offer(socket: Socket, acceptor: Arrival): boolean;
+}
+
+export interface Arrival {
+  /** Returns true if `admit` would replace another connection, or refuse. */
+  isFull(): boolean;
+  /** Counts the connection as open. Returns false if there is no room, and refuses it then. */
+  admit(socket: Socket): boolean;
+  /** Serves an admitted connection in this process. */
+  serve(socket: Socket): void;
 }
 
 /**
- * A TLS handshake takes about a millisecond, so only one begins per turn of the event loop. The other limits protect
+ * A TLS handshake takes about a millisecond, so by default only one begins per turn of the event loop. These limits protect
  * the memory from clients that leave handshakes unfinished.
  */
-const HANDSHAKES = { maxPerTurn: 1, maxUnderWay: 512, maxUnderWayPerCaller: 128 };
+const HANDSHAKES = { sliceMs: Infinity, maxUnderWay: 512, maxUnderWayPerCaller: 128 };
 
 /** A connection that was not refused. */
 interface OpenConnection {
@@ -72,14 +91,16 @@ export class ConnectionAcceptor {
    * listeners.
    */
   receive(server: Server): void {
-    const { handshakeTimeoutMs } = this.#options;
+    const { handshakeTimeoutMs, handshakesPerTurn: maxPerTurn = 1 } = this.#options;
     const isTls = server instanceof TlsServer;
     const listeners = server.listeners('connection');
     const accept = (socket: Socket): void => {
       for (const listener of listeners) Reflect.apply(listener, server, [socket]);
     };
     this.#acceptQueue = isTls
-      ? new AcceptQueue(new FairQueue(HANDSHAKES), handshakeTimeoutMs, (socket) => {
+      ? new AcceptQueue(new FairQueue({ ...HANDSHAKES, maxPerTurn }), handshakeTimeoutMs, (socket) => {
+          // In a long queue, many clients have given up. Their handshakes would delay the others.
+          if (hasLeft(socket)) return void socket.destroy();
           const end = this.#handshake(socket);
           accept(socket);
           return end;
@@ -92,6 +113,7 @@ export class ConnectionAcceptor {
       return refuses;
     };
     Object.assign(server, { blockList: Object.assign(new BlockList(), { check }) });
+    if (this.#options.elsewhere !== undefined) Object.assign(server, { pauseOnConnect: true });
     server.removeAllListeners('connection');
     server.on('connection', (socket: Socket) => this.#onConnection(socket));
     if (isTls)
@@ -134,13 +156,26 @@ export class ConnectionAcceptor {
 
   #onConnection(socket: Socket): void {
     const { remoteAddress } = socket;
-    if (this.#rates(remoteAddress)?.admits(remoteAddress) === false || !this.#limiter.admits(socket)) {
-      this.#options.onRefused?.(remoteAddress);
-      this.#tarpit.add(socket);
-      return;
-    }
-    this.#register(socket);
-    this.#acceptQueue?.add(socket);
+    if (this.#rates(remoteAddress)?.admits(remoteAddress) === false) return this.#refuse(socket);
+    if (this.#options.elsewhere?.offer(socket, this.#arrival) === true) return;
+    if (this.#arrival.admit(socket)) this.#arrival.serve(socket);
+  }
+
+  readonly #arrival: Arrival = {
+    isFull: () => this.#limiter.isFull,
+    admit: (socket) => {
+      const hasRoom = this.#limiter.admits(socket);
+      if (hasRoom) this.#register(socket);
+      else this.#refuse(socket);
+      return hasRoom;
+    },
+    serve: (socket) => this.#acceptQueue?.add(socket),
+  };
+
+  #refuse(socket: Socket): void {
+    this.#options.onRefused?.(socket.remoteAddress);
+    socket.read(0); // a paused socket would not notice that its client leaves
+    this.#tarpit.add(socket);
   }
 
   #rates(address = ''): AddressRateLimiter | undefined {
@@ -173,14 +208,25 @@ export class ConnectionAcceptor {
   }
 }
 
+/** Returns true if the client has closed its side. `readableEnded` only shows this after all data is read. */
+function hasLeft(socket: Socket): boolean {
+  const state = Reflect.get(socket, '_readableState') as { readonly ended?: boolean } | undefined;
+  return state?.ended === true;
+}
+
 /**
  * Returns the address of a client whose TLS handshake has failed. If the client has closed the connection, only the TCP
  * connection below still has the address.
  */
 export function addressOf(socket: Socket): string | undefined {
-  if (socket.remoteAddress !== undefined || !('_parent' in socket)) return socket.remoteAddress;
-  const { _parent: below } = socket;
-  return below instanceof Socket ? below.remoteAddress : undefined;
+  return socket.remoteAddress ?? tcpSocketOf(socket).remoteAddress;
+}
+
+/** Returns the TCP connection below a TLS connection, or else the socket itself. */
+export function tcpSocketOf(socket: Socket): Socket {
+  // The socket of a session is a proxy, for which `in` does not work.
+  const below: unknown = Reflect.get(socket, '_parent');
+  return below instanceof Socket ? below : socket;
 }
 
 /** Returns `host:port` of the client. A TCP connection and the TLS connection on top of it have the same name. */

@@ -38,6 +38,10 @@ export class ConnectionLimiter {
     return this.#refused;
   }
 
+  get isFull(): boolean {
+    return this.#open.size >= this.#limits.maxConnections;
+  }
+
   /** Returns false if there is no room. Otherwise counts the connection until it is closed. */
   admits(socket: Socket): boolean {
     const name = socket.remoteAddress ?? '';

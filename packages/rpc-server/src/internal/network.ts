@@ -3,3 +3,6 @@ export { isLoopback } from '../host/address.ts';
 export { innermostReason, UNKNOWN_AUTHORITY } from '../host/reason.ts';
 export { formatAddress, isWildcard, parseAddress, sameAddress, type Address } from '../host/address.ts';
 export { noAnswerReason } from '../host/no-answer.ts';
+export { readPeer, type TlsPeer } from '../connections/tls-peer.ts';
+export type { TlsExtras, WorkerOptions } from '../options.ts';
+export type { CallConnection } from '../calls/call-stream.ts';

@@ -1,6 +1,7 @@
-import { afterEach } from 'vitest';
+import { afterEach, expect } from 'vitest';
 import { OK, RpcServer } from '../../src/index.ts';
 import type { RpcMethods, RpcServerOptions, ServerStreamMethod, UnaryMethod } from '../../src/index.ts';
+import type { WorkerOptions } from '../../src/options.ts';
 import { framed } from '../../src/calls/frames.ts';
 
 /** Functions that run after each test, in reverse order. */
@@ -36,6 +37,12 @@ export function unary(
   return { type: 'unary', maxMessageBytes, handle: answer };
 }
 
+/** A worker gets every connection. */
+export const IN_WORKER = { maxWorkers: 1, maxWaiting: 0, waveSize: 0, onFailure: expect.unreachable };
+
+/** Options for all servers of a test file. */
+export const defaults: { workers?: WorkerOptions } = {};
+
 /** Starts a server on its own port. */
 export async function start(
   { methods = {}, ...options }: Partial<RpcServerOptions> = {},
@@ -70,7 +77,7 @@ export async function start(
       },
     },
   };
-  const server = new RpcServer({ ...options, methods: { ...own, ...methods } });
+  const server = new RpcServer({ ...defaults, ...options, methods: { ...own, ...methods } });
   const { port } = await server.listen('127.0.0.1', 0);
   cleanups.push(() => server.close(0));
   const served: Served = {

@@ -23,11 +23,12 @@ END
   because "${refusal:-$reason}"
 }
 
+# The time to connect includes the wait in a busy member's queue, so it grows with the pause of patiently
 send_to_url() {
   : >"$response"
   # shellcheck disable=SC2086
-  status=$(curl --silent --show-error --globoff --noproxy '*' --connect-timeout 3 --speed-time 60 --speed-limit 1 \
-    --cacert "$CA" $trust --output "$response" --write-out '%{http_code}' "$@" "$url$route" 2>"$work/errors")
+  status=$(curl --silent --show-error --globoff --noproxy '*' --connect-timeout $((1 + 2 * ${pause:-1})) \
+    --speed-time 60 --speed-limit 1 --cacert "$CA" $trust --output "$response" --write-out '%{http_code}' "$@" "$url$route" 2>"$work/errors")
 }
 
 # Like request, with the certificate of this node

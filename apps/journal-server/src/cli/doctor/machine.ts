@@ -165,6 +165,6 @@ export async function checkOpenFiles({ limits, listen }: ServerConfig): Promise<
   if (places >= limits.maxConnections) return [{ check: 'open files', status: 'ok', message: files }];
   const message =
     `${files}, which is enough for ${formatCount(places)} of ${formatCount(limits.maxConnections)} client connections: ` +
-    'set LimitNOFILE=65536 in its service, or lower limits.max_connections';
+    'set LimitNOFILE=262144 in its service, or lower limits.max_connections';
   return [{ check: 'open files', status: 'warning', message }];
 }

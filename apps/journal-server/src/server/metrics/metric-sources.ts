@@ -13,6 +13,7 @@ export interface MetricSources {
   readonly journal: () => JournalView;
   readonly overlays: () => OverlayStats;
   readonly boots: () => BootCounts;
+  readonly workers: () => { readonly running: number; readonly waiting: number };
   /** Returns the number of emergencies that have lasted longer than planned. */
   readonly staleEmergencies: () => number;
   /** Returns undefined if Loki is not configured. */

@@ -6,6 +6,7 @@ import type { MetricSources } from './metric-sources.ts';
 export function registerOperatorMetrics(registry: Registry, sources: MetricSources): void {
   registerFollowers(registry, sources);
   registerPending(registry, sources);
+  registerWorkers(registry, sources);
   registerLag(registry, sources);
   const raised: Gauge<'code'> = new Gauge({
     name: 'pact_alarms_raised',
@@ -104,6 +105,21 @@ function registerPending(registry: Registry, { raft, boots, pendingSizeBytesMax 
     (counter) => {
       counter.inc(boots().updatesSent);
     },
+  );
+}
+
+function registerWorkers(registry: Registry, { workers }: MetricSources): void {
+  watched(
+    registry,
+    'pact_journal_workers',
+    'Worker processes for connections. They start with the first wave of connections.',
+    () => workers().running,
+  );
+  watched(
+    registry,
+    'pact_journal_waiting_connections',
+    'Connections to the client port that wait for a worker.',
+    () => workers().waiting,
   );
 }
 

@@ -6,6 +6,7 @@ import {
   type AddressLimits,
   type Admission,
   type Admit,
+  type CallHead,
   type GetOptions,
   type PublicPages,
   type RpcMethod,
@@ -26,6 +27,7 @@ import { healthAndReflection, type HealthService } from '../health/health.ts';
 import { ClientForms } from './client-forms.ts';
 import { limitPerAddress } from './port-limits.ts';
 import type { ServiceMethods } from './rpc.ts';
+import type { Workers } from './workers.ts';
 import { AppendService, type AppendServiceOptions } from '../services/append-service.ts';
 import type { DataProtection } from '../data-protection/data-protection.ts';
 import { changeService } from '../services/change-service.ts';
@@ -56,6 +58,7 @@ export interface ClientPortOptions {
   readonly plainMounts: () => boolean;
   readonly limits: ServerConfig['limits'];
   readonly maxConnections: number;
+  readonly workers: Workers;
   readonly security: Pick<
     Security,
     'clientTls' | 'admit' | 'renews' | 'handshakeFailed' | 'flooded' | 'notGrpc' | 'tooManyConnections'
@@ -79,21 +82,22 @@ const EVERYTHING = [{ kind: 'everything' }] as const;
 export function createClientPort(options: ClientPortOptions): ClientPort {
   const { context, control, bootServer, httpBoots, limits, security, dataProtection, onBootEnd } = options;
   const { access, rpc } = context;
-  const { waits } = options;
+  const { waits, workers } = options;
   const places = options.maxConnections;
   const { sessions, catchUp, issued } = options.enrollment;
   const registry = { registry: () => issued, catchUp: issued.find };
   const admitted = security.admit(() => context.journal().formerClusters, registry);
-  const noted = (admission: Admission<Caller>): Admission<Caller> => {
-    if (admission.type === 'admitted' && admission.identity.kind === 'node')
-      sessions.requested(admission.identity.nodeId);
+  const noted = ({ socket }: CallHead, admission: Admission<Caller>): Admission<Caller> => {
+    const caller = admission.type === 'admitted' ? admission.identity : undefined;
+    if (caller?.kind === 'node') sessions.requested(caller.nodeId);
+    else if (caller?.kind === 'user' || caller?.kind === 'member') workers.prefer(socket.remoteAddress);
     return admission;
   };
   const admit: Admit<Caller> | undefined =
     admitted &&
     ((call) => {
       const admission = admitted(call);
-      return admission instanceof Promise ? admission.then(noted) : noted(admission);
+      return admission instanceof Promise ? admission.then((it) => noted(call, it)) : noted(call, admission);
     });
   const tls = security.clientTls();
   const forms = new ClientForms(options.plainMounts);
@@ -180,7 +184,9 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     ...served,
     get,
     publicPages: options.publicPages,
-    ...(tls === undefined ? {} : { tls }),
+    ...tls,
+    // A connection without a handshake costs less here than its way to a worker.
+    ...(tls === undefined || workers.options === undefined ? {} : { workers: workers.options }),
     // Without authentication, all users of this machine are trusted.
     ...(admit === undefined ? {} : { admit, perAddress: addressLimits(limits, places) }),
     onHandshakeFailure: security.handshakeFailed,

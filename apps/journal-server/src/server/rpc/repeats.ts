@@ -2,7 +2,7 @@
  * Recognizes a journal-client that cannot decode a response. It cancels the call at the first message, and repeats the
  * request after 50, 100, 200 and 400 ms. A program that leaves a list early cancels too, but does not back off like this.
  */
-import type { Http2Session } from 'node:http2';
+import type { CallConnection } from '@pact-journal/rpc-server/internal/network';
 
 /** A later request is not a repeat. The client pauses for at most 1,250 ms. */
 const PAUSE_MAX_MS = 3_000;
@@ -66,7 +66,7 @@ const ROUND_TRIPS = 3;
 const ROUND_TRIPS_TIMEOUT_MS = 1_000;
 
 /** Resolves when the client has had the time to cancel a call whose messages were sent. */
-export function roundTrips(connection: Http2Session | undefined): Promise<void> {
+export function roundTrips(connection: CallConnection | undefined): Promise<void> {
   return new Promise((resolve) => {
     const timer = setTimeout(resolve, ROUND_TRIPS_TIMEOUT_MS);
     const ping = (left: number): void => {

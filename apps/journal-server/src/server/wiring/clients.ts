@@ -11,6 +11,7 @@ import { createClientPort, type ClientPort } from '../rpc/client-port.ts';
 import type { JournalMachine } from '../raft/journal-machine.ts';
 import type { ServerMetrics } from '../metrics/metrics.ts';
 import { RpcHost } from '../rpc/rpc.ts';
+import { Workers } from '../rpc/workers.ts';
 import type { DataProtection } from '../data-protection/data-protection.ts';
 import type { ClusterControl } from '../services/cluster-service.ts';
 import { checkNodes } from '../rpc/node-names.ts';
@@ -89,6 +90,7 @@ export function createClients(options: PartsOptions, served: Served): Clients {
     publicPages: new Map([[AUTH_DISCOVERY_PATH, () => authDiscovery(config)]]),
     limits: config.limits,
     maxConnections: clientPlaces(config),
+    workers: new Workers(config, log, () => group.facts().members.map(({ grpc }) => grpc)),
     security,
     onBootEnd,
   });

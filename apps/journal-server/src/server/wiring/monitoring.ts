@@ -5,7 +5,7 @@ import type { HttpRoute } from '../health/http.ts';
 import { readiness } from '../health/readiness.ts';
 import { registerDataProtection } from '../data-protection/metrics.ts';
 import type { PartsOptions } from './options.ts';
-import type { Served } from './clients.ts';
+import type { Clients, Served } from './clients.ts';
 
 /** Returns the routes of the metrics port. */
 export function monitor(
@@ -17,7 +17,8 @@ export function monitor(
     boots,
     loki,
     alarms,
-  }: Served & { readonly loki: LokiShipper | undefined },
+    clientPort,
+  }: Served & Pick<Clients, 'clientPort'> & { readonly loki: LokiShipper | undefined },
 ): ReadonlyMap<string, HttpRoute> {
   const { config, group, machine, clock, security, version } = options;
   const { node } = group;
@@ -27,6 +28,7 @@ export function monitor(
     journal: () => machine.state,
     overlays: () => boots.overlays.manager.stats(),
     boots: () => boots.bootServer.stats(),
+    workers: () => clientPort.server.workerStats(),
     staleEmergencies: () => machine.state.emergencies(clock.timestamp()).filter(({ stale }) => stale).length,
     refusedCallers: () => group.refusedCallers,
     authFailures: () => security.refusalCounts,

@@ -1,0 +1,163 @@
+/** In a wave of connections, workers have the connections of a secured member. Its rules must still hold. */
+import { execFile } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync } from 'node:fs';
+import { connect, type ClientHttp2Session } from 'node:http2';
+import { connect as connectTcp } from 'node:net';
+import { text } from 'node:stream/consumers';
+import { promisify } from 'node:util';
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { loadConfig } from '../../src/config/index.ts';
+import { workerCount } from '../../src/server/rpc/workers.ts';
+import { runHere } from '../cli/run-cli.ts';
+import { needs } from '../support/programs.ts';
+import { SecuredCluster } from '../support/secured-cluster.ts';
+
+let cluster: SecuredCluster;
+let lastAddress = 0;
+
+beforeAll(async () => {
+  cluster = await SecuredCluster.start({ flags: { 'max-workers': '1' } });
+  await admin('node', 'register', 'node-2', '--mac', '02:00:00:00:00:02');
+  await admin('set', 'kernel', 'vm.swappiness', '1', '--vcluster', 'ml', '--create');
+  await admin('node', 'assign', 'node-[1-2]', 'ml', '--create');
+});
+afterAll(() => cluster.stop());
+
+async function admin(...args: string[]): Promise<void> {
+  const result = await runHere([`--endpoint=${cluster.localSocket(1)}`, ...args]);
+  expect(result, result.stderr).toMatchObject({ code: 0 });
+}
+
+/** The file is large enough for a worker to keep it. */
+const declare = (word: string) =>
+  admin('set', 'files', '/etc/motd', '--content', `${word}\n`.repeat(5_000), '--vcluster', 'ml');
+
+const port = () => Number(cluster.only.grpc.split(':')[1]);
+const newAddress = () => `127.0.8.${(lastAddress += 1)}`;
+
+/** Opens enough connections that the next one is a part of a wave. Returns an address for it. */
+async function wave(): Promise<string> {
+  const from = { host: '127.0.0.1', port: port(), localAddress: newAddress() };
+  await Promise.all(
+    Array.from({ length: 150 }, async () => {
+      const socket = connectTcp(from);
+      await once(socket, 'connect');
+      socket.destroy();
+    }),
+  );
+  return newAddress();
+}
+
+async function inWave(identity: object): Promise<ClientHttp2Session> {
+  const options = { ...cluster.tls(identity), localAddress: await wave() };
+  const session = connect(`https://${cluster.only.grpc}`, options).on('error', () => undefined);
+  await once(session, 'connect');
+  return session;
+}
+
+async function get(session: ClientHttp2Session, path: string): Promise<[number, string]> {
+  const stream = session.request({ ':path': path });
+  const [headers] = await once(stream, 'response');
+  return [headers[':status'], await text(stream)];
+}
+
+const workerIds = (): number[] =>
+  readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8')
+    .split(' ')
+    .filter((pid) => pid !== '' && readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('worker-main'))
+    .map(Number);
+
+it('a node gets each commit at once, and only its own configuration, until its worker dies', async () => {
+  const session = await inWave(cluster.identity('node-node-1/client'));
+  for (const word of ['second', 'latest']) {
+    await declare(word);
+    for (let boot = 0; boot < 3; boot += 1)
+      expect(await get(session, '/boot/self.tar')).toEqual([200, expect.stringContaining(word)]);
+  }
+  expect((await get(session, '/boot/node-2.tar'))[0]).toBe(403);
+  expect(await (await fetch(`http://${cluster.only.metrics}/metrics`)).text()).toMatch(
+    /^pact_journal_workers 1$/mu,
+  );
+
+  for (const pid of workerIds()) process.kill(pid, 'SIGKILL');
+  await expect.poll(() => session.destroyed).toBe(true);
+  const next = await inWave(cluster.identity('node-node-1/client'));
+  expect((await get(next, '/boot/self.tar'))[0]).toBe(200);
+  expect(workerIds()).toHaveLength(1);
+  expect(cluster.only.log.join()).toContain('a worker for connections has ended');
+  next.close();
+});
+
+it('certificates of other authorities are refused, and do not make a client a member', async () => {
+  const issue = async (authority: 'server-ca' | 'client-ca', uri: string) =>
+    (await cluster.authority(authority)).issue({ commonName: 'x', uris: [uri], usages: ['client'] });
+  const refused = [
+    [{}, 'requires authentication'],
+    [await issue('server-ca', 'pact://secured/node/node-1'), 'unknown authority'],
+    [await issue('client-ca', 'pact://secured/member/1'), 'does not identify a node'],
+  ] as const;
+  for (const [identity, reason] of refused) {
+    const session = await inWave(identity);
+    expect(await get(session, '/boot/node-1.tar')).toEqual([401, expect.stringContaining(reason)]);
+    session.close();
+  }
+});
+
+it('a decommissioned node loses its connection', async () => {
+  const identity = cluster.identity('node-node-2/client');
+  const session = await inWave(identity);
+  expect((await get(session, '/boot/self.tar'))[0]).toBe(200);
+  await admin('node', 'decommission', 'node-2', '--force');
+  await expect.poll(() => session.destroyed).toBe(true);
+  const next = await inWave(identity);
+  expect((await get(next, '/boot/self.tar'))[0]).toBe(403);
+  next.close();
+});
+
+it('wget and curl boot with HTTP/1.1, also in a wave', async (context) => {
+  needs(context, 'curl', 'wget');
+  await declare('plain');
+  const [ca, client] = [cluster.file('server-ca.pem'), cluster.file('node-node-1/client')];
+  const commands = (from: string) => [
+    [
+      'wget',
+      '-qO-',
+      '--no-proxy',
+      `--bind-address=${from}`,
+      `--ca-certificate=${ca}`,
+      `--certificate=${client}.pem`,
+      `--private-key=${client}.key`,
+    ],
+    [
+      'curl',
+      '-fsS',
+      '--http1.1',
+      '--noproxy',
+      '*',
+      '--interface',
+      from,
+      '--cacert',
+      ca,
+      '--cert',
+      `${client}.pem`,
+      '--key',
+      `${client}.key`,
+    ],
+  ];
+  for (const address of [() => Promise.resolve('127.0.0.1'), wave])
+    for (const [program = '', ...args] of commands(await address())) {
+      const { stdout } = await promisify(execFile)(program, [
+        ...args,
+        `https://localhost:${port()}/boot/self.tar`,
+      ]);
+      expect(stdout).toContain('plain\n'.repeat(5_000));
+    }
+});
+
+it('a member uses all cores up to its limit, and half of them next to lattice-server', async () => {
+  const count = async (cores: number, flags = {}) =>
+    workerCount((await loadConfig({ environment: {}, flags })).config, cores);
+  const counts = [count(8), count(128), count(8, { mode: 'co-located' }), count(8, { 'max-workers': '0' })];
+  expect(await Promise.all(counts)).toEqual([8, 16, 4, 0]);
+});

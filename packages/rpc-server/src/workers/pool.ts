@@ -1,0 +1,181 @@
+/** Passes waves of connections to worker processes, so that their handshakes and responses use all cores. */
+import type { Socket } from 'node:net';
+import { AddressRateLimiter } from '../connections/address-rate-limiter.ts';
+import type { Arrival, Elsewhere } from '../connections/connection-acceptor.ts';
+import type { FrontListener, FrontSettings } from '../connections/front.ts';
+import { reasonOf } from '../host/reason.ts';
+import type { TlsContext, TlsExtras, WorkerOptions } from '../options.ts';
+import { WaitingRoom } from './waiting-room.ts';
+import { Worker } from './worker.ts';
+
+/** Fewer connections than this are no wave: at once, and per second. They stay here, where their calls are faster. */
+const CALM = { burst: 64, perSecond: 16 };
+/** A wave lasts this much longer than its last excess, in ms. */
+const WAVE_END_MS = 1_000;
+/** The pause after a worker could not start, in ms. */
+const RETRY_MS = 10_000;
+
+/** How long the queue waits for a place in a full port, and how often it checks, in ms. Silent clients never free one. */
+const FULL = { patienceMs: 5_000, checkMs: 10 };
+
+interface Waiting {
+  readonly socket: Socket;
+  /** True if it already counts as open, because too many connections wait. */
+  readonly isAdmitted: boolean;
+}
+
+export class WorkerPool implements Elsewhere {
+  readonly #options: WorkerOptions;
+  readonly #listener: FrontListener;
+  readonly #workers = new Set<Worker>();
+  readonly #room = new WaitingRoom<Waiting>();
+  readonly #calm: AddressRateLimiter;
+  #settings: FrontSettings;
+  #acceptor: Arrival | undefined;
+  #fullSinceMs: number | undefined;
+  #willCheck = false;
+  #waveEndMs = 0;
+  #retryMs = 0;
+  #isClosed = false;
+
+  constructor(options: WorkerOptions, settings: FrontSettings, listener: FrontListener) {
+    this.#options = options;
+    this.#settings = settings;
+    this.#listener = listener;
+    const connectionsBurst = options.waveSize ?? CALM.burst;
+    this.#calm = new AddressRateLimiter({
+      connectionsBurst,
+      connectionsPerSecond: CALM.perSecond,
+      penaltyMs: 0,
+    });
+  }
+
+  get running(): number {
+    return this.#workers.size;
+  }
+
+  get waiting(): number {
+    return this.#room.size;
+  }
+
+  get connections(): number {
+    return [...this.#workers].reduce((sum, { connections }) => sum + connections.size, 0);
+  }
+
+  /** The connections that workers have. */
+  sockets(): readonly Socket[] {
+    return [...this.#workers].flatMap(({ connections }) => [...connections.values()].map((it) => it.socket));
+  }
+
+  offer(socket: Socket, acceptor: Arrival): boolean {
+    const address = socket.remoteAddress ?? '';
+    if (!this.#isWave(address)) return false;
+    const isAdmitted = this.#room.size >= this.#options.maxWaiting;
+    if (isAdmitted && !acceptor.admit(socket)) return true;
+    this.#acceptor = acceptor;
+    const waiting = { socket, isAdmitted };
+    this.#room.add(address, waiting);
+    if (isAdmitted) socket.once('close', () => this.#room.delete(address, waiting));
+    this.#pass();
+    return true;
+  }
+
+  renewTls(tls: TlsContext, extras: TlsExtras | undefined): void {
+    const settings = this.#settings;
+    this.#settings = {
+      ...settings,
+      tls: settings.tls && { ...settings.tls, ca: undefined, ...tls },
+      tlsExtras: extras ?? settings.tlsExtras,
+    };
+    for (const worker of this.#workers) worker.tell({ type: 'renew', tls, extras });
+  }
+
+  /** Drops the waiting connections, and lets the others end with their open calls. */
+  close(): void {
+    this.#isClosed = true;
+    while (this.#room.size > 0) this.#room.next()?.socket.destroy();
+    for (const worker of this.#workers) worker.tell({ type: 'close' });
+  }
+
+  /** Ends the workers. Call it after `close`. */
+  async stop(): Promise<void> {
+    for (const worker of this.#workers) worker.kill();
+    await Promise.all([...this.#workers].map(({ exited }) => exited));
+  }
+
+  #isWave(address: string): boolean {
+    if (this.#options.isPreferred?.(address) === true && this.#calm.admits('preferred')) return false;
+    const nowMs = performance.now();
+    if (!this.#calm.admits('others', nowMs)) this.#waveEndMs = nowMs + WAVE_END_MS;
+    return nowMs < this.#waveEndMs;
+  }
+
+  /** A busy worker takes sockets slowly, so the others get more of them. */
+  #pass(): void {
+    const acceptor = this.#acceptor;
+    while (acceptor !== undefined && this.#room.size > 0 && !this.#awaitsPlace(acceptor)) {
+      const worker = this.#freest();
+      if (worker === undefined) this.#startWorker();
+      if (worker === undefined && this.#workers.size > 0) return;
+      const next = this.#room.next();
+      if (next === undefined || next.socket.destroyed) continue;
+      const { socket, isAdmitted } = next;
+      if (!isAdmitted && !acceptor.admit(socket)) continue;
+      if (worker === undefined) acceptor.serve(socket);
+      else worker.take(socket);
+    }
+  }
+
+  /** An overfull queue never waits, because its own connections take places. */
+  #awaitsPlace(acceptor: Arrival): boolean {
+    if (!acceptor.isFull() || this.#room.size > this.#options.maxWaiting) {
+      this.#fullSinceMs = undefined;
+      return false;
+    }
+    this.#fullSinceMs ??= performance.now();
+    if (performance.now() - this.#fullSinceMs > FULL.patienceMs) return false;
+    if (this.#willCheck) return true;
+    this.#willCheck = true;
+    setTimeout(() => {
+      this.#willCheck = false;
+      this.#pass();
+    }, FULL.checkMs).unref();
+    return true;
+  }
+
+  /** Among equals, returns the worker with the fewest connections. */
+  #freest(): Worker | undefined {
+    let best: Worker | undefined;
+    for (const worker of this.#workers) {
+      const lead = worker.room - (best?.room ?? 0);
+      const hasFewer = best !== undefined && worker.connections.size < best.connections.size;
+      if (lead > 0 || (lead === 0 && hasFewer)) best = worker;
+    }
+    return best;
+  }
+
+  /** Starts one worker at a time, because a short wave may be over before it is ready. */
+  #startWorker(): void {
+    const workers = this.#workers;
+    if (workers.size >= this.#options.maxWorkers || performance.now() < this.#retryMs) return;
+    if ([...workers].some(({ isReady }) => !isReady)) return;
+    const failed = (reason: string, hasStarted: boolean): void => {
+      if (!hasStarted) this.#retryMs = performance.now() + RETRY_MS;
+      if (!this.#isClosed) this.#options.onFailure(reason);
+    };
+    try {
+      const worker: Worker = new Worker(this.#settings, {
+        ...this.#listener,
+        onRoom: () => this.#pass(),
+        onExit: (reason) => {
+          workers.delete(worker);
+          failed(reason, worker.isReady);
+          this.#pass();
+        },
+      });
+      workers.add(worker);
+    } catch (error) {
+      failed(reasonOf(error), false);
+    }
+  }
+}

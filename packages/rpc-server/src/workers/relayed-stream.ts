@@ -1,0 +1,146 @@
+/** Stands in the server for a stream and a connection that a worker has. */
+import type { OutgoingHttpHeaders } from 'node:http2';
+import type { Socket } from 'node:net';
+import { Duplex } from 'node:stream';
+import type { CallConnection, CallStream, RespondOptions } from '../calls/call-stream.ts';
+import type { TlsPeer } from '../connections/tls-peer.ts';
+import type { Channel, Take } from './channel.ts';
+import type { Notice, Order, StreamNotice } from './messages.ts';
+import type { StoredPieces } from './stored-pieces.ts';
+
+/** How much a stream writes before it waits for the client. Stored pieces need no memory, and have the larger limit. */
+const UNSENT_BYTES_MAX = { attached: 16 * 1024, all: 1024 * 1024 };
+
+export class RelayedConnection implements CallConnection {
+  readonly socket: Socket;
+  readonly streams = new Set<RelayedStream>();
+  isHttp1 = false;
+  peer: TlsPeer | undefined;
+  readonly #id: number;
+  readonly #channel: Channel<Order, Notice>;
+  readonly #pings: ((error: Error | null) => void)[] = [];
+
+  constructor(id: number, socket: Socket, channel: Channel<Order, Notice>) {
+    this.#id = id;
+    this.socket = socket;
+    this.#channel = channel;
+  }
+
+  get destroyed(): boolean {
+    return this.socket.destroyed;
+  }
+
+  ping(callback: (error: Error | null) => void): boolean {
+    this.#pings.push(callback);
+    this.#channel.send({ type: 'ping', connection: this.#id });
+    return true;
+  }
+
+  pong(failed: boolean): void {
+    this.#pings.shift()?.(failed ? new Error('the ping has failed') : null);
+  }
+
+  widen(sizeBytes: number): void {
+    this.#channel.send({ type: 'widen', connection: this.#id, sizeBytes });
+  }
+}
+
+export class RelayedStream extends Duplex implements CallStream {
+  readonly isRelayed = true;
+  headersSent = false;
+  readonly #id: number;
+  readonly #connection: RelayedConnection;
+  readonly #channel: Channel<Order, Notice>;
+  readonly #pieces: StoredPieces;
+  #wantsTrailers = false;
+  #trailers: OutgoingHttpHeaders | undefined;
+  #unsent = { attached: 0, all: 0 };
+  #onSent: (() => void) | undefined;
+  #owesRead = false;
+  #sharesPieces = false;
+
+  constructor(
+    id: number,
+    connection: RelayedConnection,
+    channel: Channel<Order, Notice>,
+    pieces: StoredPieces,
+  ) {
+    super({ autoDestroy: false, highWaterMark: UNSENT_BYTES_MAX.attached });
+    this.#id = id;
+    this.#connection = connection;
+    this.#channel = channel;
+    this.#pieces = pieces;
+    connection.streams.add(this);
+    this.on('error', () => undefined); // A write after the end has no effect.
+  }
+
+  get session(): CallConnection | undefined {
+    return this.destroyed ? undefined : this.#connection;
+  }
+
+  receive(notice: StreamNotice, take: Take): void {
+    if (notice.type === 'data') {
+      this.#owesRead = notice.wantsRead;
+      if (this.push(take())) this._read();
+    } else if (notice.type === 'ended') this.push(null);
+    else if (notice.type === 'sent') this.#onSent?.();
+    else this.destroy();
+  }
+
+  sharePieces(): void {
+    this.#sharesPieces = true;
+  }
+
+  respond(headers: OutgoingHttpHeaders, options: RespondOptions = {}): void {
+    this.headersSent = true;
+    this.#wantsTrailers = options.waitForTrailers === true;
+    this.#channel.send({ type: 'respond', stream: this.#id, headers, options });
+    if (options.endStream === true) this.end();
+  }
+
+  sendTrailers(trailers: OutgoingHttpHeaders): void {
+    this.#trailers = trailers;
+  }
+
+  close(code: number): void {
+    if (this.destroyed) return;
+    this.#channel.send({ type: 'reset', stream: this.#id, code });
+    // With the code 0, the worker first sends the rest of the response.
+    if (code !== 0) this.destroy();
+  }
+
+  override _read(): void {
+    if (this.#owesRead) this.#channel.send({ type: 'read', stream: this.#id });
+    this.#owesRead = false;
+  }
+
+  override _writev(chunks: readonly { readonly chunk: Buffer }[], done: () => void): void {
+    const attachments: Buffer[] = [];
+    const unsent = this.#unsent;
+    const pieces = chunks.map(({ chunk }) => {
+      const number = this.#sharesPieces ? this.#pieces.numberOf(chunk) : 0;
+      unsent.all += chunk.length;
+      if (number !== 0) return number;
+      unsent.attached += chunk.length;
+      attachments.push(chunk);
+      return 0;
+    });
+    const wantsSent = unsent.attached >= UNSENT_BYTES_MAX.attached || unsent.all >= UNSENT_BYTES_MAX.all;
+    this.#channel.send({ type: 'write', stream: this.#id, pieces, wantsSent }, attachments);
+    this.#pieces.trim();
+    if (!wantsSent) return done();
+    this.#unsent = { attached: 0, all: 0 };
+    this.#onSent = done;
+  }
+
+  override _final(done: () => void): void {
+    if (this.#wantsTrailers) this.emit('wantTrailers');
+    this.#channel.send({ type: 'end', stream: this.#id, trailers: this.#trailers });
+    done();
+  }
+
+  override _destroy(error: Error | null, done: (error: Error | null) => void): void {
+    this.#connection.streams.delete(this);
+    done(error);
+  }
+}

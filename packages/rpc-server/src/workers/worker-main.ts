@@ -1,0 +1,21 @@
+/** The program of a worker process. It ends with its server. */
+import { Socket } from 'node:net';
+import { getPriority } from 'node:os';
+import { lowerPriority } from '../host/priority.ts';
+import { CHANNEL_FD, type Control } from './messages.ts';
+import { Relay } from './relay.ts';
+
+/** If the cores are busy, the server's own work comes first. */
+const NICER_BY = 10;
+const NICENESS_MAX = 19;
+
+let relay: Relay | undefined;
+
+process.on('disconnect', () => process.exit());
+// A terminal sends these to the workers too, but the server must first finish its calls.
+for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
+process.on('message', (control: Control, socket) => {
+  if (control.type !== 'start') return relay?.control(control, socket instanceof Socket ? socket : undefined);
+  relay = new Relay(control.settings, new Socket({ fd: CHANNEL_FD }));
+  lowerPriority(Math.min(NICENESS_MAX, getPriority() + NICER_BY));
+});

@@ -1,0 +1,144 @@
+/** Stands in the server for one worker process. */
+import { fork, type ChildProcess } from 'node:child_process';
+import type { Socket } from 'node:net';
+import { extname } from 'node:path';
+import { Duplex } from 'node:stream';
+import { fileURLToPath } from 'node:url';
+import type { FrontListener, FrontSettings } from '../connections/front.ts';
+import { peerOf } from '../connections/tls-peer.ts';
+import { Channel, type Take } from './channel.ts';
+import { CHANNEL_FD, type ConnectionNotice, type Control, type Notice, type Order } from './messages.ts';
+import { RelayedConnection, RelayedStream } from './relayed-stream.ts';
+import { StoredPieces } from './stored-pieces.ts';
+
+/** A worker that neither starts nor takes a connection for this long is killed, in ms. */
+const PATIENCE_MS = 30_000;
+/** Node passes one socket at a time, and holds back the next one until the worker has confirmed it. */
+const PASSING_MAX = 2;
+const STDERR_LENGTH_MAX = 1_000;
+
+export interface WorkerListener extends FrontListener {
+  /** The worker can take another connection. */
+  onRoom(): void;
+  onExit(reason: string): void;
+}
+
+export class Worker {
+  /** By their numbers. */
+  readonly connections = new Map<number, RelayedConnection>();
+  readonly exited: Promise<void>;
+  isReady = false;
+  readonly #listener: WorkerListener;
+  readonly #child: ChildProcess;
+  readonly #channel: Channel<Order, Notice>;
+  readonly #pieces: StoredPieces;
+  readonly #streams = new Map<number, RelayedStream>();
+  readonly #watchdog: NodeJS.Timeout;
+  #lastConnection = 0;
+  #passing = 0;
+
+  /** Throws if the process cannot be created. */
+  constructor(settings: FrontSettings, listener: WorkerListener) {
+    this.#listener = listener;
+    // The entry point is next to this file, both in the sources and in a build.
+    const main = new URL(`./worker-main${extname(fileURLToPath(import.meta.url))}`, import.meta.url);
+    const child = fork(main, {
+      execArgv: ['--max-semi-space-size=16'],
+      stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
+    });
+    this.#child = child.on('error', () => undefined); // `close` follows.
+    const pipe = (child.stdio as ChildProcess['stdio'] | undefined)?.[CHANNEL_FD];
+    if (!(pipe instanceof Duplex)) throw new Error('no file descriptors are left');
+    this.#channel = new Channel(pipe, (notice, take) => this.#receive(notice, take));
+    this.#pieces = new StoredPieces(this.#channel);
+    let stderr = '';
+    child.stderr?.on('data', (data) => (stderr = `${stderr}${String(data)}`.slice(-STDERR_LENGTH_MAX)));
+    this.#watchdog = setTimeout(() => {
+      if (!this.isReady || this.#passing > 0) this.kill();
+    }, PATIENCE_MS).unref();
+    this.exited = new Promise((resolve) => {
+      child.once('close', (code, signal) => {
+        clearTimeout(this.#watchdog);
+        for (const { socket } of this.connections.values()) socket.destroy();
+        listener.onExit(`${signal ?? `exit status ${String(code)}`} ${stderr}`.trim());
+        resolve();
+      });
+    });
+    this.tell({ type: 'start', settings });
+  }
+
+  /** The number of further connections that the worker can take now. */
+  get room(): number {
+    return this.isReady && this.#child.connected ? PASSING_MAX - this.#passing : 0;
+  }
+
+  tell(control: Control): void {
+    if (this.#child.connected) this.#child.send(control, () => undefined);
+  }
+
+  /** The socket stays open in this process too, so that it counts for the limits. Destroying it ends the connection. */
+  take(socket: Socket): void {
+    const id = (this.#lastConnection += 1);
+    const connection = new RelayedConnection(id, socket, this.#channel);
+    this.connections.set(id, connection);
+    socket.once('close', () => {
+      for (const stream of connection.streams) stream.destroy();
+      if (this.connections.delete(id)) this.tell({ type: 'drop', connection: id });
+    });
+    // Otherwise the server would wait for all of its workers when it closes, even for dead ones.
+    Object.assign(socket, { server: undefined });
+    if (this.#passing === 0) this.#watchdog.refresh();
+    this.#passing += 1;
+    this.#child.send({ type: 'accept', connection: id } satisfies Control, socket, { keepOpen: true }, () => {
+      this.#watchdog.refresh();
+      this.#passing -= 1;
+      this.#listener.onRoom();
+    });
+  }
+
+  kill(): void {
+    this.#child.kill('SIGKILL');
+  }
+
+  #receive(notice: Notice, take: Take): void {
+    if (notice.type === 'ready') {
+      this.isReady = true;
+      this.#listener.onRoom();
+    } else if ('connection' in notice) {
+      const connection = this.connections.get(notice.connection);
+      if (connection?.destroyed === false) this.#ofConnection(connection, notice);
+    } else {
+      const stream = this.#streams.get(notice.stream);
+      if (stream !== undefined) stream.receive(notice, take);
+      else if (notice.type === 'data') take();
+    }
+  }
+
+  #ofConnection(connection: RelayedConnection, notice: ConnectionNotice): void {
+    const { socket } = connection;
+    switch (notice.type) {
+      case 'greeted':
+        connection.isHttp1 = notice.isHttp1;
+        connection.peer = notice.peer && peerOf(notice.peer);
+        return;
+      case 'call': {
+        const id = notice.stream;
+        const stream = new RelayedStream(id, connection, this.#channel, this.#pieces);
+        this.#streams.set(id, stream);
+        stream.once('close', () => this.#streams.delete(id));
+        return this.#listener.onCall(stream, notice.headers);
+      }
+      case 'pong':
+        return connection.pong(notice.failed);
+      case 'flood':
+        return this.#listener.onFlood(socket, notice.reason);
+      case 'handshakeFailed': {
+        const error = Object.assign(new Error(notice.message), { code: notice.code });
+        return this.#listener.onHandshakeFailure(error, socket);
+      }
+      case 'gone':
+        this.connections.delete(notice.connection);
+        socket.destroy();
+    }
+  }
+}

@@ -1,0 +1,96 @@
+/** What only happens with workers. through-workers.test.ts has the behavior that stays the same. */
+import { readFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { expect, it, vi } from 'vitest';
+import type { GetRequest } from '../src/index.ts';
+import { WaitingRoom } from '../src/workers/waiting-room.ts';
+import { cleanups, FOLLOW_PATH, IN_WORKER, start } from './support/server.ts';
+import { answerOf, framed, post, session } from './support/wire-client.ts';
+
+const REQUEST = framed(Buffer.from('x'));
+
+const statusOf = async (address: string) => (await post(session(address), REQUEST)).trailers['grpc-status'];
+
+/** The processes that this one has started. */
+const children = (): number[] =>
+  readFileSync(`/proc/self/task/${process.pid}/children`, 'utf8').split(' ').filter(Boolean).map(Number);
+
+const onLinux = it.runIf(process.platform === 'linux');
+
+it('a few connections stay in the server, and a wave starts workers', async () => {
+  const { address, server } = await start({ workers: { ...IN_WORKER, waveSize: 4, maxWorkers: 2 } });
+  expect([await statusOf(address), await statusOf(address)]).toEqual(['0', '0']);
+  expect(server.workerStats().running).toBe(0);
+  const statuses = await Promise.all(Array.from({ length: 200 }, () => statusOf(address)));
+  expect(new Set(statuses)).toEqual(new Set(['0']));
+  expect(server.workerStats()).toEqual({ running: 2, waiting: 0 });
+});
+
+onLinux('connections beyond the limit wait for a worker, and a preferred address passes them', async () => {
+  const isPreferred = (address: string) => address === '127.0.0.2';
+  const workers = { ...IN_WORKER, waveSize: 1, maxWaiting: 100, isPreferred };
+  const { address, server } = await start({ workers, maxConnections: 15 });
+  const once = async (): Promise<unknown> => {
+    const opened = session(address);
+    return (await post(opened, REQUEST).finally(() => opened.destroy())).trailers['grpc-status'];
+  };
+  await Promise.all([once(), once(), once()]);
+  const [worker = 0] = children();
+  process.kill(worker, 'SIGSTOP');
+  const statuses = Promise.all(Array.from({ length: 60 }, once));
+  await expect.poll(() => server.workerStats().waiting).toBeGreaterThan(50);
+  const from = { port: Number(address.split(':')[1]), host: '127.0.0.1', localAddress: '127.0.0.2' };
+  const preferred = session(address, { createConnection: () => connect(from) });
+  expect((await post(preferred, REQUEST)).trailers['grpc-status']).toBe('0');
+  process.kill(worker, 'SIGCONT');
+  expect(new Set(await statuses)).toEqual(new Set(['0']));
+  expect(server.stats().connectionsRefused).toBe(0);
+});
+
+onLinux('a dead worker ends its calls, and is replaced', async () => {
+  const failures: string[] = [];
+  const served = await start({ workers: { ...IN_WORKER, onFailure: (why) => failures.push(why) } });
+  const following = post(session(served.address), REQUEST, { ':path': FOLLOW_PATH });
+  await expect.poll(() => served.open).toBe(1);
+  for (const pid of children()) process.kill(pid, 'SIGKILL');
+  expect((await following).trailers).toEqual({});
+  expect(await statusOf(served.address)).toBe('0');
+  expect([failures, served.server.workerStats().running]).toEqual([['SIGKILL'], 1]);
+  await expect.poll(() => served.open).toBe(0);
+  await served.server.close(0);
+  expect(children()).toEqual([]);
+});
+
+it('the server serves a wave itself if no worker can start', async () => {
+  vi.stubEnv('NODE_OPTIONS', '--no-such-option');
+  cleanups.push(() => vi.unstubAllEnvs());
+  const failures: string[] = [];
+  const { address } = await start({ workers: { ...IN_WORKER, onFailure: (why) => failures.push(why) } });
+  expect([await statusOf(address), await statusOf(address)]).toEqual(['0', '0']);
+  expect(failures).toEqual([expect.stringContaining('--no-such-option')]);
+});
+
+it('a worker sends the pieces that the server names, although it has stored others', async () => {
+  const memory = Buffer.concat(['a', 'b', 'c'].map((letter) => Buffer.alloc(50_000, letter)));
+  const pieceAt = (at: number) => memory.subarray(at * 50_000, (at + 1) * 50_000);
+  const order = [0, 0, 0, 1, 1, 0, 2, 1, 2, 2];
+  const handle = (request: GetRequest) => request.respond(200, {}, [pieceAt(Number(request.path.slice(1)))]);
+  const { address } = await start({
+    workers: IN_WORKER,
+    get: { prefix: '/', maxDurationMs: 30_000, handle },
+  });
+  const opened = session(address);
+  for (const at of order) {
+    const { body } = await answerOf(opened.request({ ':path': `/${at}` }));
+    expect(body.equals(pieceAt(at))).toBe(true);
+  }
+});
+
+it('waiting addresses take turns', () => {
+  const room = new WaitingRoom<string>();
+  for (const item of ['a1', 'a2', 'a3', 'b1', 'c1', 'b2']) room.add(item.slice(0, 1), item);
+  room.delete('c', 'c1');
+  expect(Array.from({ length: 6 }, () => room.next())).toEqual(['a1', 'b1', 'a2', 'b2', 'a3', undefined]);
+  room.add('d', 'd1');
+  expect([room.size, room.next(), room.size]).toEqual([1, 'd1', 0]);
+});
