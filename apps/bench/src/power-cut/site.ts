@@ -44,7 +44,8 @@ ${numbers.map((number) => `[nodes.${nodeName(number)}.network]\neth0.addresses =
 /** Gives all compute nodes one more file, which does not compress. */
 export async function declareRandomFile(members: Members, folder: string, bytes: number): Promise<void> {
   writeFileSync(join(folder, 'random'), randomBytes(bytes));
-  const site = 'name = "random-file"\n[vclusters.compute.files]\n"/etc/random" = { source = "random" }\n';
+  const site =
+    'name = "random-file"\n[vclusters.compute.files]\n"/etc/random" = { source = "random", secret = false }\n';
   writeFileSync(join(folder, 'random.toml'), site);
   await members.command('apply', join(folder, 'random.toml'));
 }
