@@ -3,7 +3,7 @@
  * serves the same bytes in turns with it. docs/performance.md describes the method.
  *
  * - `--nodes 3000`, `--concurrency 200`, `--rounds 3`, `--members 1`
- * - `--only grpc,archive,sequence,large`: the measurements. `enroll` is the first step of `sequence` alone
+ * - `--only grpc,archive,cached,sequence,large`: the measurements. `enroll` is the first step of `sequence` alone
  * - `--large-bytes 169000`: the size of the archive in `large`
  * - `--commit-ms 50`: the time between two commits
  * - `--skip-nginx`
@@ -32,6 +32,7 @@ import { printFigures, ratiosOf, summarize } from './summary.ts';
 const MEASUREMENTS: ReadonlyMap<string, BootKind> = new Map([
   ['grpc', 'grpc'],
   ['archive', 'archive'],
+  ['cached', 'cached'],
   ['enroll', 'enroll'],
   ['sequence', 'sequence'],
   ['large', 'archive'],
@@ -42,7 +43,7 @@ const DEFAULTS = {
   concurrency: 200,
   rounds: 3,
   members: 1,
-  only: 'grpc,archive,sequence,large',
+  only: 'grpc,archive,cached,sequence,large',
   'large-bytes': 169_000,
   'commit-ms': 50,
   'skip-nginx': false,
@@ -90,7 +91,7 @@ async function checkedOptions(args: readonly string[]): Promise<Bench['options']
       throw new Error(`--only ${name}: use some of ${[...MEASUREMENTS.keys()].join(',')}`);
     if (enrolls(MEASUREMENTS.get(name)) && process.getuid?.() !== 0)
       throw new Error(
-        `${name} needs source ports below 1024: run as root, or pass --only grpc,archive,large`,
+        `${name} needs source ports below 1024: run as root, or pass --only grpc,archive,cached,large`,
       );
   }
   await requireGo();

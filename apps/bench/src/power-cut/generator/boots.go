@@ -19,6 +19,7 @@ import (
 var boots = map[string]func(*boot) error{
 	"grpc":    (*boot).streamConfig,
 	"archive": (*boot).fetchArchive,
+	"cached":  (*boot).fetchOwnParts,
 	"enroll": func(b *boot) error {
 		_, err := b.enroll()
 		return err
@@ -58,6 +59,12 @@ func (b *boot) fetchArchive() error {
 	return err
 }
 
+// fetchOwnParts is the member's share of a boot if a cache serves the public parts.
+func (b *boot) fetchOwnParts() error {
+	_, err := b.expect(200, b.certificate, request{path: bundlePath, headers: http.Header{"Pact-Cache": {"yes"}}})
+	return err
+}
+
 func (b *boot) enroll() (*tls.Certificate, error) {
 	received, err := b.expect(200, nil, request{
 		path:      "/boot/enroll",
@@ -93,7 +100,7 @@ func (b *boot) runPactNode() error {
 	if err != nil {
 		return err
 	}
-	current := http.Header{"If-None-Match": {bundle.field("etag")}, "Pact-Applied": {header["sequence"]}}
+	current := http.Header{"If-None-Match": {bundle.field("etag")}, "Pact-Applied": {header["sequence"]}, "Pact-Parts": {header["part"]}}
 	if _, err = b.expect(304, certificate, request{path: bundlePath, headers: current}); err != nil {
 		return err
 	}
@@ -104,7 +111,7 @@ func (b *boot) runPactNode() error {
 
 var unzippers = sync.Pool{New: func() any { return new(gzip.Reader) }}
 
-// headerOf returns the fields in the file `header` of a bundle.
+// headerOf returns the fields in the file `header` of a bundle. The field `part` has the hashes of all parts.
 func headerOf(bundle []byte) (map[string]string, error) {
 	unzipper := unzippers.Get().(*gzip.Reader)
 	defer unzippers.Put(unzipper)
@@ -123,6 +130,10 @@ func headerOf(bundle []byte) (map[string]string, error) {
 		fields := map[string]string{}
 		for _, line := range strings.Split(string(text), "\n") {
 			name, value, _ := strings.Cut(line, " ")
+			if name == "part" {
+				hash, _, _ := strings.Cut(value, " ")
+				value = strings.TrimSpace(fields[name] + " " + hash)
+			}
 			fields[name] = value
 		}
 		return fields, err

@@ -28,6 +28,7 @@ type node struct {
 	// Only for the action "wait".
 	watch *connection
 	tag   string
+	parts string
 }
 
 func (n *node) name() string { return fmt.Sprintf("n%06d", n.number) }

@@ -88,10 +88,15 @@ func (n *node) follow(traced context.Context) waitOutcome {
 }
 
 func (n *node) download() error {
-	received, err := n.watch.send(context.Background(), request{path: bundlePath})
+	known := http.Header{"Pact-Parts": {n.parts}}
+	received, err := n.watch.send(context.Background(), request{path: bundlePath, headers: known, keepsBody: true})
+	if err == nil {
+		err = received.expect(200)
+	}
 	if err != nil {
 		return err
 	}
-	n.tag = received.field("etag")
-	return received.expect(200)
+	header, err := headerOf(received.body)
+	n.tag, n.parts = received.field("etag"), header["part"]
+	return err
 }
