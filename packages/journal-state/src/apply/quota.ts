@@ -113,10 +113,7 @@ export function checkItems(tables: Tables, scope: LayerScope, delta: StateDelta)
   const used = own?.allCells().length ?? 0;
   // This fast check is almost always enough. Without groups, a scope has at most three layers.
   const layers = tables.scopes.groups.size === 0 ? 3 : layersOf(tables, scope).length + 1;
-  if (
-    layers * tables.scopes.totals.largestItemCount + size <= SCOPE_ITEMS_MAX &&
-    used + size <= SCOPE_KEYS_MAX
-  )
+  if (layers * tables.scopes.largest.itemCount + size <= SCOPE_ITEMS_MAX && used + size <= SCOPE_KEYS_MAX)
     return;
   const keys = declaredKeys(layersOf(tables, scope));
   let [items, names] = [0, 0];

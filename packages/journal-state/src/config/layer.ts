@@ -17,10 +17,14 @@ const NO_CELLS: readonly KeyCell[] = Object.freeze([]);
 
 export type LayerScope = Scope | GroupScope;
 
+/** The highest number of items that any layer has ever had. */
+export interface LargestLayer {
+  itemCount: number;
+}
+
 /** Figures about all layers. */
 export interface LayerTotals {
-  /** The highest number of items that any layer has ever had. */
-  largestItemCount: number;
+  readonly largest: LargestLayer;
   /** Increases with each change that a template can see: an interface, a variable, or whether a node has items. */
   templateInputs: number;
 }
@@ -109,7 +113,7 @@ export class Layer {
     }
     cell.set(version, declared);
     if (cell.hasItem) this.itemCount += 1;
-    if (this.itemCount > this.#totals.largestItemCount) this.#totals.largestItemCount = this.itemCount;
+    if (this.itemCount > this.#totals.largest.itemCount) this.#totals.largest.itemCount = this.itemCount;
     const isVariable = of.kind === 'files' && of.key.startsWith(VARIABLES_FOLDER);
     const isNode = this.scope !== 'Global' && 'Node' in this.scope;
     if (of.kind === 'network' || isVariable || (isNode && wasEmpty !== (this.itemCount === 0)))

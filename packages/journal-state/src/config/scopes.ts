@@ -3,14 +3,16 @@ import { TableDigest } from '../tables/table-digest.ts';
 import type { ComputeNodeId, EntryScope, VClusterId } from '../types.ts';
 import { KeyTable } from './keys.ts';
 import { Layer } from './layer.ts';
-import type { LayerScope, LayerTotals } from './layer.ts';
+import type { LayerScope, LargestLayer, LayerTotals } from './layer.ts';
 
 /** All scopes that an entry has ever used, with their layers. */
 export class ScopeTable {
   /** The digest of the present declarations of all scopes. */
   readonly digest = new TableDigest();
   readonly keys = new KeyTable();
-  readonly totals: LayerTotals = { largestItemCount: 0, templateInputs: 0 };
+  readonly largest: LargestLayer = { itemCount: 0 };
+  /** @internal */
+  readonly totals: LayerTotals = { largest: this.largest, templateInputs: 0 };
   readonly #layers: Layer[] = [];
   readonly #vclusters = new Map<VClusterId, Layer>();
   readonly #nodes = new Map<ComputeNodeId, Layer>();

@@ -1,5 +1,5 @@
 import { constants } from 'node:http2';
-import type { IncomingHttpHeaders } from 'node:http2';
+import type { IncomingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import type { Writable } from 'node:stream';
 import { FairQueue } from '../fair-queue.ts';
 import type { CallStatus } from '../status.ts';
@@ -56,7 +56,7 @@ export class GetRequest<Identity = unknown> implements HttpExchange {
   readonly #closeListeners: (() => void)[] = [];
 
   constructor(
-    stream: CallStream,
+    stream: ServerHttp2Stream | CallStream,
     headers: IncomingHttpHeaders,
     { identity, share, incomplete }: GetContext<Identity>,
   ) {

@@ -1,5 +1,5 @@
 import { constants } from 'node:http2';
-import type { OutgoingHttpHeaders } from 'node:http2';
+import type { OutgoingHttpHeaders, ServerHttp2Stream } from 'node:http2';
 import { CODES, trailersOf } from '../status.ts';
 import type { CallStatus } from '../status.ts';
 import { breakOff } from './break-off.ts';
@@ -35,7 +35,7 @@ export class ResponseStream {
   #headersSent = false;
   #listensToDrain = false;
 
-  constructor(stream: CallStream, share: unknown = stream.session) {
+  constructor(stream: ServerHttp2Stream | CallStream, share: unknown = stream.session) {
     this.#stream = stream;
     this.share = share;
   }
