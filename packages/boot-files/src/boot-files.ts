@@ -4,7 +4,7 @@ import { archiveOf } from './archive/node-archive.ts';
 import { joinParts, type ArchiveFormat } from './archive/part.ts';
 import { bundleOf, type BootBundle } from './bundle/node-bundle.ts';
 import { cloudInit } from './cloud-init.ts';
-import type { CloudInit } from './cloud-init.ts';
+import type { CloudInit, CloudInitFiles } from './cloud-init.ts';
 import { COMMAND_LINE_PATH, commandLineOf } from './command-line.ts';
 import { cachedSha256 } from './delivered.ts';
 import { declaredFiles } from './kinds/files.ts';
@@ -71,11 +71,21 @@ export class BootFiles {
   }
 
   /** Returns the same configuration for cloud-init, with the packages. */
-  async cloudInit(nodeId: ComputeNodeId, { onlyPublic = false }: ArchiveOptions = {}): Promise<CloudInit> {
+  async cloudInit(nodeId: ComputeNodeId, options: ArchiveOptions = {}): Promise<CloudInit> {
+    const files = this.cloudInitFiles(nodeId, options);
+    return { ...files, userData: Buffer.concat(await files.userData()).toString() };
+  }
+
+  /** Like `cloudInit`, for a server. Call `userData` at once, or not at all. @internal */
+  cloudInitFiles(nodeId: ComputeNodeId, options: ArchiveOptions): CloudInitFiles {
     const config = this.#configOf(nodeId);
     const [packages, network] = [config.items('packages'), config.items('network')];
-    const archive = Buffer.concat(await this.archive(nodeId, { onlyPublic }).read('tar.gz'));
-    return cloudInit({ nodeId, archive, packages, network });
+    return cloudInit({
+      nodeId,
+      packages,
+      network,
+      archive: () => this.archive(nodeId, options).read('tar.gz'),
+    });
   }
 
   /**

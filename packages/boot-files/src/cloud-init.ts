@@ -1,3 +1,4 @@
+import { base64Lines } from './archive/base64.ts';
 import { DELETE_ABSENT } from './kinds/actions.ts';
 import { HOSTNAME_PATH } from './kinds/hostname.ts';
 import { PRESET_PATH } from './kinds/services.ts';
@@ -13,10 +14,15 @@ export interface CloudInit {
   readonly networkConfig: string | undefined;
 }
 
+/** Only `userData` takes time, so it is computed when it is needed. Other nodes share most of its pieces. */
+export interface CloudInitFiles extends Omit<CloudInit, 'userData'> {
+  userData(): Promise<readonly Uint8Array[]>;
+}
+
 export interface CloudInitInput {
   readonly nodeId: string;
-  /** A tar, compressed with gzip. */
-  readonly archive: Buffer;
+  /** Returns a tar, compressed with gzip. */
+  readonly archive: () => Promise<readonly Uint8Array[]>;
   readonly packages: ItemsByKey;
   readonly network: ItemsByKey;
 }
@@ -89,13 +95,15 @@ const AFTER_PACKAGES = [
   `sed -n "s/^enable //p" ${PRESET_PATH} 2>/dev/null | while read -r unit; do systemctl enable "$unit"; systemctl --no-block start "$unit"; done`,
 ];
 
+/** The place of the archive. No declared text comes before it. */
+const ARCHIVE_MARK = '<archive>';
+
 /** Writes the files for cloud-init: see its documentation of NoCloud, and of network configuration version 2. */
-export function cloudInit({ nodeId, archive, packages, network }: CloudInitInput): CloudInit {
+export function cloudInit({ nodeId, archive, packages, network }: CloudInitInput): CloudInitFiles {
   const unpack = [
     'unpacked=$(mktemp)',
     `base64 -d <<'END' | tar -x -v -z -C / >"$unpacked"`,
-    ...lines(archive.toString('base64')),
-    'END',
+    `${ARCHIVE_MARK}END`,
   ];
   const interfaces = networkOf(network).links;
   const apply = [...(interfaces.length === 0 ? [] : APPLY_NETWORK), ...APPLY];
@@ -112,7 +120,12 @@ export function cloudInit({ nodeId, archive, packages, network }: CloudInitInput
   };
   return {
     metaData: json({ 'instance-id': nodeId, 'local-hostname': nodeId }),
-    userData: `#cloud-config\n${json(user)}`,
+    userData: async () => {
+      const text = `#cloud-config\n${json(user)}`;
+      const at = text.indexOf(ARCHIVE_MARK);
+      const [before, after] = [text.slice(0, at), text.slice(at + ARCHIVE_MARK.length)];
+      return [Buffer.from(before), ...base64Lines(await archive()), Buffer.from(after)];
+    },
     networkConfig: interfaces.length === 0 ? undefined : json(networkConfig(interfaces)),
   };
 }
@@ -120,9 +133,3 @@ export function cloudInit({ nodeId, archive, packages, network }: CloudInitInput
 const json = (value: unknown): string => `${JSON.stringify(value, null, 2)}\n`;
 
 const script = (commands: readonly string[]): string => `${commands.join('\n')}\n`;
-
-const LINE_LENGTH = 4_000;
-
-function lines(text: string): readonly string[] {
-  return text.match(new RegExp(`.{1,${String(LINE_LENGTH)}}`, 'gu')) ?? [];
-}

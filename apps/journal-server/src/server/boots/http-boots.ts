@@ -183,12 +183,12 @@ export class HttpBoots {
     { nodeId, file }: Target,
     options: ArchiveOptions,
   ): Promise<void> {
-    const { metaData, userData, networkConfig } = await this.#options.files.cloudInit(nodeId, options);
+    const files = this.#options.files.cloudInitFiles(nodeId, options);
+    if (file === 'user-data') return sendText(exchange, 'text/yaml', await files.userData());
     const texts = new Map<Target['file'], string | undefined>([
-      ['meta-data', metaData],
-      ['user-data', userData],
+      ['meta-data', files.metaData],
       ['vendor-data', '#cloud-config\n{}\n'],
-      ['network-config', networkConfig],
+      ['network-config', files.networkConfig],
     ]);
     const text = texts.get(file);
     if (text === undefined)
@@ -223,11 +223,11 @@ function sendArchive(
   exchange.respond(200, { ...headers, ...own }, pieces);
 }
 
-function sendText(exchange: HttpExchange, type: string, text: string): void {
-  const body = Buffer.from(text);
-  exchange.respond(200, { 'content-type': `${type}; charset=utf-8`, 'content-length': String(body.length) }, [
-    body,
-  ]);
+function sendText(exchange: HttpExchange, type: string, text: string | readonly Uint8Array[]): void {
+  const pieces = typeof text === 'string' ? [Buffer.from(text)] : text;
+  const sizeBytes = pieces.reduce((size, piece) => size + piece.byteLength, 0);
+  const headers = { 'content-type': `${type}; charset=utf-8`, 'content-length': String(sizeBytes) };
+  exchange.respond(200, headers, pieces);
 }
 
 function isFormat(file: Target['file']): file is ArchiveFormat {
