@@ -8,6 +8,8 @@ import { WorkerPool } from './workers/pool.ts';
 
 /** The kernel lowers this to net.core.somaxconn. */
 const BACKLOG = 65_535;
+/** How long a client without a place has to read its refusal, in ms. */
+const FAREWELL_MS = 1_000;
 
 /**
  * A gRPC server on node:http2. It decides about each call before it reads the request, and limits what each connection
@@ -17,16 +19,14 @@ export class RpcServer<Identity = unknown> {
   readonly #acceptor: ConnectionAcceptor;
   readonly #front: Front;
   readonly #workers: WorkerPool | undefined;
+  /** For the connections with an admitted call: true if it has a place. */
+  readonly #kept = new WeakMap<CallConnection, boolean>();
   #floods = 0;
   #stalls = 0;
 
   constructor(options: RpcServerOptions<Identity>) {
     const settings = settingsOf(options);
-    const proven = new WeakSet<CallConnection>();
-    const dispatcher = new Dispatcher(options, settings.maxSessionMemoryBytes, (connection) => {
-      if (!proven.has(connection)) this.#acceptor.proven(peerName(connection.socket));
-      proven.add(connection);
-    });
+    const dispatcher = new Dispatcher(options, settings.maxSessionMemoryBytes, (each) => this.#keeps(each));
     const listener: FrontListener = {
       onCall: (stream, headers) => dispatcher.begin(stream, headers),
       onHandshakeFailure: (error, socket) => options.onHandshakeFailure?.(error, socket),
@@ -115,6 +115,16 @@ export class RpcServer<Identity = unknown> {
   /** The running workers, and the connections that wait for one. @internal */
   workerStats(): { readonly running: number; readonly waiting: number } {
     return { running: this.#workers?.running ?? 0, waiting: this.#workers?.waiting ?? 0 };
+  }
+
+  #keeps(connection: CallConnection): boolean {
+    const known = this.#kept.get(connection);
+    if (known !== undefined) return known;
+    const [name, hasPlace] = [peerName(connection.socket), !this.#acceptor.isReserveReached];
+    this.#kept.set(connection, hasPlace);
+    if (hasPlace) this.#acceptor.proven(name);
+    else setTimeout(() => connection.destroyed || this.#acceptor.drop(name), FAREWELL_MS).unref();
+    return hasPlace;
   }
 
   async #listen(where: { readonly host: string; readonly port: number } | { readonly path: string }) {

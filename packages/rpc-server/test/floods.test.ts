@@ -418,3 +418,17 @@ describe('a connection', () => {
     await expect.poll(() => server.stats().connections).toBe(0);
   });
 });
+
+it('a full server tells new clients when to return, and serves them when a place is free', async () => {
+  const get = { prefix: '/files/', maxDurationMs: 10_000, handle: () => undefined };
+  const { address, server } = await start({ maxConnections: 32, get });
+  const kept = Array.from({ length: 28 }, () => session(address));
+  await Promise.all(kept.map(served));
+  const { headers } = await post(session(address), REQUEST);
+  expect([headers['grpc-status'], Number(headers['retry-after-ms']) > 0]).toEqual(['8', true]);
+  const response = await fetch(`http://${address}/files/a`);
+  expect([response.status, Number(response.headers.get('retry-after')) > 0]).toEqual([503, true]);
+  kept.pop()?.destroy();
+  await expect.poll(() => server.stats().connections).toBe(27);
+  await served(session(address));
+});

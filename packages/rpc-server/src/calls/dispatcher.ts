@@ -34,24 +34,37 @@ const CALLS_SLICE_MS = 1;
  */
 const CALLS_PER_CALLER = 128;
 
+const RETRY_AFTER_KEY = 'retry-after-ms';
+/** The average time after which a client should return to a full server, in ms. */
+const RETRY_AFTER_MS = 5_000;
+
+const noPlace = (): RpcError =>
+  new RpcError(
+    CODES.resourceExhausted,
+    'this server has too many connections: try another one, or again later',
+    {
+      [RETRY_AFTER_KEY]: String(Math.round(RETRY_AFTER_MS * (0.5 + Math.random()))),
+    },
+  );
+
 const ANYBODY = { type: 'admitted', identity: undefined, expiresAtMs: Infinity } as const;
 
 export class Dispatcher<Identity> {
   readonly #options: RpcServerOptions<Identity>;
   readonly #methods: ReadonlyMap<string, RpcMethod<Identity>>;
-  readonly #onProven: (connection: CallConnection) => void;
+  readonly #keeps: (connection: CallConnection) => boolean;
   readonly #calls: CallHost;
   readonly #expiries = new Deadlines<Expiring>((call) => call.expire(EXPIRED), EXPIRY_SWEEP_MS);
 
-  /** `onProven` is called for each admitted call. */
+  /** `keeps` is called for each admitted call, and returns false if its connection has no place. */
   constructor(
     options: RpcServerOptions<Identity>,
     maxSessionMemoryBytes: number,
-    onProven: (connection: CallConnection) => void,
+    keeps: (connection: CallConnection) => boolean,
   ) {
     this.#options = options;
     this.#methods = new Map(Object.entries(options.methods));
-    this.#onProven = onProven;
+    this.#keeps = keeps;
     this.#calls = {
       deadlines: new Deadlines<Expiring>((call) => call.expire(DEADLINE_PASSED)),
       queue: new FairQueue({
@@ -106,7 +119,7 @@ export class Dispatcher<Identity> {
     { identity, share, expiresAtMs }: Admitted<Identity | undefined>,
   ): void {
     const session = stream.session;
-    if (session !== undefined) this.#onProven(session);
+    if (session !== undefined && !this.#keeps(session)) return this.#refuse(stream, headers, noPlace());
     if (this.#isGet(headers))
       return this.#serveGet(
         new GetRequest(stream, headers, { identity, share, incomplete: this.#calls.incomplete }),
@@ -162,6 +175,7 @@ export class Dispatcher<Identity> {
           incomplete: this.#calls.incomplete,
         }),
         status,
+        Number(status.trailers[RETRY_AFTER_KEY]) || undefined,
       );
     else new ResponseStream(stream).end(status);
   }

@@ -135,6 +135,15 @@ export class ConnectionAcceptor {
     this.#limiter.proven(connection.socket);
   }
 
+  /**
+   * Returns true if no further connection should become proven. The last places stay free, so that a full server can still
+   * tell clients when to return.
+   * @internal
+   */
+  get isReserveReached(): boolean {
+    return this.#limiter.placesForUnproven <= this.#tarpit.waitingMax;
+  }
+
   /** Reports that a connection of this address flooded and was closed. */
   flooded(address: string | undefined): void {
     this.#rateLimiter?.flooded(address);

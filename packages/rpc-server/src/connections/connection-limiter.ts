@@ -38,6 +38,11 @@ export class ConnectionLimiter {
     return this.#refused;
   }
 
+  /** The number of places that proven connections have not taken. */
+  get placesForUnproven(): number {
+    return this.#limits.maxConnections - this.#open.size + this.#unproven.size;
+  }
+
   get isFull(): boolean {
     return this.#open.size >= this.#limits.maxConnections;
   }

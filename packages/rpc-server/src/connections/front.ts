@@ -188,7 +188,7 @@ function contextsOf(extras: TlsExtras | undefined): ReadonlyMap<string, SecureCo
 
 /** Selects the protocol during the TLS handshake. Without a common one, the handshake fails. */
 function protocolOf({ protocols }: { readonly protocols: readonly string[] }): string | undefined {
-  return ['h2', 'http/1.1'].find((protocol) => protocols.includes(protocol));
+  return ['h2', 'http/1.1', 'http/1.0'].find((protocol) => protocols.includes(protocol));
 }
 
 function ignore(): void {

@@ -76,7 +76,7 @@ export class ChangeWaits {
     const refusal = this.#refusal();
     if (refusal !== undefined) return respondStatus(exchange, refusal);
     if (this.#open >= waitsMax && earlier?.exchange === undefined) {
-      const message = `${String(waitsMax)} nodes already wait for this member: raise limits.max_subscribers`;
+      const message = `${String(waitsMax)} nodes already wait for this member: raise limits.max_subscribers and max_connections`;
       return respondStatus(exchange, { code: status.RESOURCE_EXHAUSTED, message });
     }
     if (exchange.closed) return;

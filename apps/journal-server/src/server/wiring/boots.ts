@@ -13,6 +13,7 @@ import { FIRST_LEVEL } from '../levels/feature-levels.ts';
 import type { ServerMetrics } from '../metrics/metrics.ts';
 import { createOverlays, type Overlays } from '../boots/overlays.ts';
 import { ReplicaSource } from '../boots/replica-source.ts';
+import { clientPlaces } from '../rpc/port-limits.ts';
 import type { DataProtection } from '../data-protection/data-protection.ts';
 import type { Tracing } from '../metrics/tracing.ts';
 import type { JournalWriter } from '../raft/writer.ts';
@@ -65,7 +66,9 @@ export function createBoots(
   });
   const bootFiles = new BootFiles({ view: () => machine.state });
   const view = new NodeView({ files: bootFiles, journal: () => machine.state, catchUp });
-  const waits = new ChangeWaits({ view, refusal, waitsMax: maxSubscribers });
+  // Each waiting node has a connection, and booting nodes need some too.
+  const waitsMax = Math.min(maxSubscribers, Math.ceil((clientPlaces(config) * 7) / 8));
+  const waits = new ChangeWaits({ view, refusal, waitsMax });
   tellChanges(machine, waits);
   for (const event of ['participationChange', 'leaderChange'] as const)
     node.on(event, () => {
