@@ -88,6 +88,12 @@ it('a node follows a template when only another node changes', async () => {
     '--wait',
   ]);
   expect(stdout).toBe('nothing to change\napplied on 2 of 2\n');
+
+  // A node that lags does not hold up a change that its template cannot see.
+  await image.stop();
+  await pact('set', 'files', '/etc/motd', '--content', 'late', '--node', 'b1');
+  const unrelated = ['set', 'files', '/etc/motd', '--content', 'x', '--node', 'b2', '--wait-timeout', '10s'];
+  expect(await pact(...unrelated)).toContain('applied on 1 of 1');
 }, 90_000);
 
 it('manual changes stay until the policy enforces, and an emergency holds commits back', async () => {

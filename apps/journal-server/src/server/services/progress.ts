@@ -1,6 +1,13 @@
 /** `GetProgress`: which nodes have applied a change. Each member knows the nodes that wait for it, so this asks all. */
 import { journal } from '@pact-journal/journal-proto';
-import { DELTA_KINDS, entrySeq, scopesIn, type JournalState, type Scope } from '@pact-journal/journal-state';
+import {
+  DELTA_KINDS,
+  entrySeq,
+  scopesIn,
+  VARIABLES_FOLDER,
+  type JournalState,
+  type Scope,
+} from '@pact-journal/journal-state';
 import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { ChangeWaits, Follower } from '../boots/change-waits.ts';
 import type { ClusterControl } from './cluster-service.ts';
@@ -17,6 +24,16 @@ export interface ProgressOptions {
 }
 
 type Progress = Omit<journal.NodesInProgress, 'nodeIds'>;
+
+/** The entries that a caller waits for. */
+interface AwaitedEntries {
+  readonly first: number;
+  readonly last: number;
+  /** Their kinds and keys, as a node names them. */
+  readonly names: ReadonlySet<string>;
+  /** True if they change what templates know about other nodes. */
+  readonly reachesTemplates: boolean;
+}
 
 const ASK_TIMEOUT_MS = 2_000;
 const SEQUENCES_MAX = 10_000;
@@ -39,7 +56,7 @@ export async function progressOf(
   if (!onlyThisMember && (sequences.length === 0 || Math.max(...sequences) >= context.journal().entryCount))
     await catchUp();
   const last = sequences.length === 0 ? context.journal().entryCount - 1 : Math.max(...sequences);
-  const change = { first, last, names: namesIn(context.journal(), sequences) };
+  const change = { first, last, ...effectOf(context.journal(), sequences) };
   const found = new Map<string, Progress>();
   for (const [nodeId, follower] of waits.followers()) found.set(nodeId, progressOfFollower(follower, change));
 
@@ -63,27 +80,30 @@ export async function progressOf(
   return { groups: [...groups.values()] };
 }
 
-/** Returns the kinds and keys of the entries, as a node names them. */
-function namesIn(state: JournalState, sequences: readonly number[]): ReadonlySet<string> {
-  const deltas = sequences.flatMap((sequence) => {
-    const entry = state.entry(entrySeq(sequence));
-    return (entry?.change?.values ?? [entry]).flatMap((each) => each?.state_delta ?? []);
-  });
-  return new Set(
-    deltas.flatMap((delta) => DELTA_KINDS.flatMap((kind) => delta[kind].map(({ key }) => `${kind} ${key}`))),
+function effectOf(state: JournalState, sequences: readonly number[]): Omit<AwaitedEntries, 'first' | 'last'> {
+  const entries = sequences.flatMap((sequence) => state.entry(entrySeq(sequence)) ?? []);
+  const deltas = entries.flatMap((entry) =>
+    (entry.change?.values ?? [entry]).flatMap((each) => each.state_delta ?? []),
   );
+  const names = deltas.flatMap((delta) =>
+    DELTA_KINDS.flatMap((kind) => delta[kind].map(({ key }) => `${kind} ${key}`)),
+  );
+  const isInput = (name: string): boolean =>
+    name.startsWith('network ') || name.startsWith(`files ${VARIABLES_FOLDER}`);
+  const movesNodes = entries.some(({ change, state_delta }) =>
+    change === undefined ? state_delta === null : change.groups.length + change.moves.length > 0,
+  );
+  return { names: new Set(names), reachesTemplates: movesNodes || names.some(isInput) };
 }
 
 /** An older problem counts against the change only if the change has the same key. */
 function progressOfFollower(
   { applied, current, problems, rendered }: Follower,
-  {
-    first,
-    last,
-    names,
-  }: { readonly first: number; readonly last: number; readonly names: ReadonlySet<string> },
+  { first, last, names, reachesTemplates }: AwaitedEntries,
 ): Progress {
-  const throughTemplate = rendered !== undefined && (current < last || rendered >= first);
+  // A node that already lagged before the change must not hold up a change that its templates cannot see.
+  const mayFollow = current < last && (reachesTemplates || current >= first - 1);
+  const throughTemplate = rendered !== undefined && (mayFollow || rendered >= first);
   const facts = { entryCount: applied + 1, problem: '', throughTemplate };
   if (current < last) return { ...facts, progress: NodeProgress.APPLYING };
   const problem = problems.find(({ since, text }) => since >= first || names.has(text.split(': ', 1).join()));
