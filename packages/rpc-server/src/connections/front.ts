@@ -10,7 +10,7 @@ import type {
   ServerOptions,
 } from 'node:http2';
 import type { Socket } from 'node:net';
-import { createSecureContext, type SecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext, type SecureContextOptions } from 'node:tls';
 import type { CallStream } from '../calls/call-stream.ts';
 import type { TlsContext, TlsExtras, TlsOptions } from '../options.ts';
 import { peerName, type ConnectionAcceptor } from './connection-acceptor.ts';
@@ -43,8 +43,6 @@ const MIB = 1024 * 1024;
 const RESETS_PER_SECOND = 33;
 /** More resets than any client sends, so that node:http2 never acts on them. */
 const RESETS_UNCOUNTED = 2 ** 31;
-/** Session tickets cost a quarter of a handshake, and a machine that boots has none to present. */
-const NO_TICKETS = { secureOptions: constants.SSL_OP_NO_TICKET };
 
 export class Front {
   readonly server: Http2Server | Http2SecureServer;
@@ -94,7 +92,7 @@ export class Front {
   }
 
   renewTls(tls: TlsContext, extras: TlsExtras | undefined): void {
-    if ('setSecureContext' in this.server) this.server.setSecureContext({ ...tls, ...NO_TICKETS });
+    if ('setSecureContext' in this.server) this.server.setSecureContext({ ...tls, ...cheapHandshakes(tls) });
     if (extras !== undefined) this.#contexts = contextsOf(extras);
   }
 
@@ -127,7 +125,7 @@ export class Front {
     const byName: TlsOptions = { SNICallback: (name, done) => done(null, this.#contexts.get(name)) };
     return createSecureServer({
       ...options,
-      ...NO_TICKETS,
+      ...cheapHandshakes(tls),
       ...(settings.tlsExtras === undefined ? {} : byName),
       ...tls,
       allowHTTP1: false,
@@ -179,6 +177,14 @@ export class Front {
       this.#listener.onCall(stream, headers);
     });
   }
+}
+
+/**
+ * Session tickets cost a fifth of a connection, and a machine that boots has none to present. All ciphers of TLS 1.3 are
+ * safe, so the client can choose its fastest one.
+ */
+function cheapHandshakes({ minVersion }: TlsContext): SecureContextOptions {
+  return { secureOptions: constants.SSL_OP_NO_TICKET, honorCipherOrder: minVersion !== 'TLSv1.3' };
 }
 
 function contextsOf(extras: TlsExtras | undefined): ReadonlyMap<string, SecureContext> {
