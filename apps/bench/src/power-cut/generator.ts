@@ -57,7 +57,10 @@ export async function startGenerator(folder: string, certs: string, count: numbe
   await promisify(execFile)('go', ['build', '-buildvcs=false', '-o', program], {
     cwd: join(import.meta.dirname, 'generator'),
   });
-  const child = spawn(program, [certs, String(count)], { stdio: ['pipe', 'pipe', 'inherit'] });
+  // Real nodes have their own processors, so the generator must not take them from the thread that commits.
+  const child = spawn('nice', ['-n', '10', program, certs, String(count)], {
+    stdio: ['pipe', 'pipe', 'inherit'],
+  });
   process.once('exit', () => child.kill());
   const exited = once(child, 'exit');
   const lines = createInterface(child.stdout)[Symbol.asyncIterator]();
