@@ -1,5 +1,6 @@
 /** The parts of the running cluster, and the steps that many checks share. */
 import assert from 'node:assert/strict';
+import type { ChildProcess } from 'node:child_process';
 import type { Admin } from './admin.ts';
 import type { Machine } from './machine.ts';
 import type { Members } from './members.ts';
@@ -8,6 +9,7 @@ import { eventually } from './processes.ts';
 
 export interface Cluster {
   readonly admin: Admin;
+  readonly dhcp: ChildProcess;
   readonly members: Members;
   readonly machines: Readonly<Record<NodeName, Machine>>;
 }

@@ -1,4 +1,5 @@
 /** The private bridge, the addresses on it, and its DHCP server. */
+import type { ChildProcess } from 'node:child_process';
 import { join } from 'node:path';
 import { command } from '../lib/workspace.mjs';
 import { startLogged } from './processes.ts';
@@ -23,14 +24,17 @@ export function ip(words: string): void {
   command('ip', words.split(' '));
 }
 
-/** The DHCP server tells a node its address, but not its name. `leases` has other addresses than the declared ones. */
-export function startNetwork(directory: string, leases: Partial<Record<NodeName, string>>): void {
+export function startNetwork(): void {
   ip('link set lo up');
   // Without a fixed address, a bridge changes it when a port comes or goes.
   ip(`link add ${BRIDGE} address 52:54:00:00:03:64 type bridge`);
   ip(`address add ${ADMIN_ADDRESS}/${PREFIX_LENGTH} dev ${BRIDGE}`);
   ip(`link set ${BRIDGE} up`);
-  startLogged(join(directory, 'dhcp.log'), 'dnsmasq', [
+}
+
+/** The DHCP server tells a node its address, but not its name. `leases` has other addresses than the declared ones. */
+export function startDhcp(directory: string, leases: Partial<Record<NodeName, string>>): ChildProcess {
+  return startLogged(join(directory, 'dhcp.log'), 'dnsmasq', [
     ...['--no-daemon', '--conf-file=/dev/null', '--port=0', '--leasefile-ro', '--dhcp-authoritative'],
     ...[
       `--interface=${BRIDGE}`,

@@ -6,7 +6,7 @@ import { Admin } from './admin.ts';
 import type { Cluster } from './cluster.ts';
 import { container } from './container.ts';
 import { Members } from './members.ts';
-import { NODE_NAMES, startNetwork } from './network.ts';
+import { NODE_NAMES, startDhcp, startNetwork } from './network.ts';
 import { readOptions } from './options.ts';
 import { RUNNING_NODES } from './running-nodes.ts';
 import { CHANGES, FIRST_START, POWER_CUT } from './scenarios.ts';
@@ -36,9 +36,11 @@ const CHECKS = Object.entries({
   ...(vm && vmChecks(vm)),
 });
 
-startNetwork(directory, vm ? VM_LEASE : {});
+startNetwork();
+const dhcp = startDhcp(directory, vm ? VM_LEASE : {});
 const members = new Members(directory);
 const cluster: Cluster = {
+  dhcp,
   members,
   admin: new Admin(directory),
   machines: {

@@ -70,5 +70,16 @@ export const vmChecks = (vm: VirtualMachine): Checks => {
       );
       await assertSelinux(cluster);
     },
+
+    async 'it waits for a DHCP server that answers only after NetworkManager has given up'(cluster) {
+      await vm.powerOff();
+      cluster.dhcp.kill('SIGSTOP');
+      await vm.powerOn();
+      await eventually(() => onConsole(/waiting for the network/u), vm.bootPatienceMs);
+      cluster.dhcp.kill('SIGCONT');
+      await awaitBoot(cluster, [VM_NODE]);
+      onConsole(/dracut.*enrolled as cpu002/u);
+      await assertOn(cluster, [VM_NODE], NETWORK, declaredNetwork(1400));
+    },
   };
 };
