@@ -70,6 +70,48 @@ export const RUNNING_NODES: Checks = {
     }
   },
 
+  async 'a commit that restarts pact-node itself restarts each unit once'({ admin }) {
+    const starts = async (): Promise<number[]> => {
+      const count = 'journalctl --output=cat --unit=$unit | grep -c ^Started';
+      return (await admin.on('cpu001', `for unit in pact-node cron; do ${count}; done`))
+        .split('\n')
+        .map(Number);
+    };
+    const expected = (await starts()).map((count) => count + 1);
+    await admin.run(
+      'pact-journal set files /etc/own --content x --restart pact-node,cron --node cpu001 --wait',
+    );
+    await eventually(async () => assert.deepEqual(await starts(), expected));
+    await admin.run('pact-journal set files /etc/next --content x --node cpu001 --wait');
+    assert.deepEqual(await starts(), expected);
+  },
+
+  async 'a failed reload is reported until one succeeds, and a failed unit until it is off'(cluster) {
+    const { admin } = cluster;
+    const set = (words: string): string => `pact-journal set ${words} --node cpu003 --wait`;
+    const unit = '[Service]\nExecStart=/bin/sh /etc/picky.sh\nExecReload=/bin/grep -q sleep /etc/picky.sh\n';
+    const script = (text: string, verb: string): string =>
+      set(`files /etc/picky.sh --content ${quoted(text)} --${verb} picky`);
+    await admin.run(script('exec sleep infinity', 'reload'));
+    await admin.run(set(`files /etc/systemd/system/picky.service --content ${quoted(unit)}`));
+    await admin.run(set('services picky enabled'));
+    assert.match((await admin.try(script('exit 1', 'reload'))).output, /picky\.service: failed: .* reload/u);
+    assert.match(await admin.on('cpu003', 'pact-node diff || :'), /did not reload/u);
+    await admin.run(script('exec sleep 1d', 'reload'));
+    await assertOn(cluster, ['cpu003'], 'pact-node diff', '');
+    await admin.run(set('services picky masked'));
+    await assertOn(
+      cluster,
+      ['cpu003'],
+      'systemctl is-enabled picky; systemctl is-active picky || :',
+      'masked\ninactive',
+    );
+    await admin.run(script('exit 1', 'reload'));
+    assert.match((await admin.try(set('services picky enabled'))).output, /does not run/u);
+    await admin.run(set('services picky disabled'));
+    await assertOn(cluster, ['cpu003'], 'pact-node diff && systemctl is-active picky || :', 'inactive');
+  },
+
   async 'a node with a read-only /etc reports a commit as failed, and applies it when it can write'(cluster) {
     const { admin } = cluster;
     await admin.on('cpu002', 'mount --bind -o ro /etc /etc');

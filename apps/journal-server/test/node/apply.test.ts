@@ -8,13 +8,14 @@ import {
   readlinkSync,
   statSync,
   symlinkSync,
+  truncateSync,
 } from 'node:fs';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 import { admin, Image, PACT_NODE, run } from './image.ts';
 
-const NODES = Array.from({ length: 18 }, (_, at) => `n${String(at)}`);
+const NODES = Array.from({ length: 22 }, (_, at) => `n${String(at)}`);
 const unused = [...NODES];
 
 let cluster: SecuredCluster;
@@ -168,6 +169,60 @@ it('units are enabled, disabled and masked, and return to the state of the image
   await unset('services', 'ssh', 'cupsd', 'cron');
   await applies();
   expect(await states()).toBe('disabled\nenabled\nenabled\n');
+});
+
+it('a mask replaces a delivered unit file, and leaves nothing behind', async () => {
+  const path = '/etc/systemd/system/ok.service';
+  await set(
+    'files',
+    path,
+    '--content',
+    '[Service]\nExecStart=/bin/true\n[Install]\nWantedBy=multi-user.target',
+  );
+  await set('services', 'ok', 'enabled');
+  await applies();
+  await set('services', 'ok', 'masked');
+  await applies();
+  expect(readlinkSync(image.at(path))).toBe('/dev/null');
+  await set('services', 'ok', 'enabled');
+  await applies();
+  expect(image.read(path)).toContain('ExecStart');
+  await unset('services', 'ok');
+  await unset('files', path);
+  await applies();
+  expect(existsSync(image.at(path))).toBe(false);
+});
+
+it('a damaged bundle is downloaded again, and no boot leaves its download', async () => {
+  await set('files', '/etc/motd', '--content', 'hello');
+  await applies();
+  const bundle = image.at('/etc/pact/state/bundle');
+  truncateSync(bundle, statSync(bundle).size - 4);
+  expect((await image.run('diff')).output).toContain('damaged');
+  image.put('/run/pact-node/download', 'damaged too');
+  expect(await image.run('boot')).toEqual({ code: 0, output: '' });
+  expect(await image.run('diff')).toEqual({ code: 0, output: '' });
+  expect(image.read('/run/pact-node/download')).toBeUndefined();
+});
+
+it('diff takes folders, refuses undeclared paths, and hides a file that has become private', async () => {
+  await set('files', '/etc/site/hosts', '--content', 'old');
+  await applies();
+  image.put('/etc/site/hosts', 'edited\n');
+  for (const path of ['/', '/etc/', '/etc//site/./hosts'])
+    expect((await image.run('diff', [path])).output).toContain('+edited');
+  expect(await image.run('diff', ['/etc/sit'])).toEqual({
+    code: 2,
+    output: 'pact-node: nothing is declared at or below /etc/sit\n',
+  });
+  for (const [folder, file] of [
+    [0o755, 0o600],
+    [0o700, 0o644],
+  ] as const) {
+    chmodSync(image.at('/etc/site'), folder);
+    chmodSync(image.at('/etc/site/hosts'), file);
+    expect((await image.run('diff')).output).toBe('differs: files /etc/site/hosts (changed on the node)\n');
+  }
 });
 
 it('paths can contain any character', async () => {

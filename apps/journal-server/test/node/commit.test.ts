@@ -1,7 +1,7 @@
 /** `pact-node commit`: a manual change is on the node again after a boot from the clean image. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
+import { chmodSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { runHere } from '../cli/run-cli.ts';
@@ -17,7 +17,7 @@ beforeEach((context) => {
 });
 
 beforeAll(async () => {
-  cluster = await SecuredCluster.start({ nodes: 3, computeNodes: ['a1', 'b1', 'c1', 'd1', 'e1'] });
+  cluster = await SecuredCluster.start({ nodes: 3, computeNodes: ['a1', 'b1', 'c1', 'd1', 'e1', 'f1'] });
 }, 90_000);
 
 afterAll(() => cluster.stop());
@@ -104,6 +104,23 @@ it('a rollback deletes a committed addition, and reports what has no known forme
   expect(image.read('/etc/sudoers.d/hand')).toBeUndefined();
   for (const path of paths.slice(1)) image.put(path, '60\n');
   expect(await differences()).toEqual([]);
+}, 60_000);
+
+it('a file in a closed folder is a secret, and a file that has become a secret ends like one', async () => {
+  await pact('node', 'assign', 'f1', 'f', '--create');
+  const image = await boot('f1', 1);
+  const paths = ['/etc/closed/inner/file', '/etc/s3'];
+  for (const path of paths) image.put(path, `text of ${path}`);
+  chmodSync(image.at('/etc/closed'), 0o700);
+  const { output } = await image.run('commit', [...paths, '-m', 'why'], await tokenOf('pact-ops-f'));
+  expect(output).toMatch(/^\/etc\/closed\/inner\/file is stored as a secret\ncommitted/u);
+  expect((await image.run('apply')).code).toBe(0);
+  await pact('set', 'files', '/etc/s3', '--content', 'hidden', '--secret', '--node', 'f1');
+  expect((await image.run('apply')).code).toBe(0);
+  expect(image.read('/etc/s3')).toBe('hidden');
+  await pact('unset', 'files', '/etc/s3', '--node', 'f1');
+  expect((await image.run('apply')).code).toBe(0);
+  expect(image.read('/etc/s3')).toBeUndefined();
 }, 60_000);
 
 it('a certificate alone, another virtual cluster and unusable paths are refused', async () => {

@@ -52,6 +52,8 @@ export function declaredFiles(
   const owners: string[] = [];
   const actions: FileAction[] = [];
   for (const [path, item] of items) {
+    // The mask takes the place of the file, as declared. A node would keep a file that is left out.
+    if (rules.isMasked(path)) continue;
     const made = fileOf(path, item, rules);
     if (typeof made === 'string') {
       if (item !== REMOVED) leftOut.push({ kind: 'files', key: path, reason: made });
@@ -81,14 +83,13 @@ function actionsOf(path: string, item: Item): readonly FileAction[] {
 function fileOf(
   path: string,
   item: Item,
-  { read, isSecret, isFolder, isMasked, onlyPublic }: FileRules,
+  { read, isSecret, isFolder, onlyPublic }: FileRules,
 ): { readonly file?: SystemFile; readonly owner?: string } | string {
   const { value } = item;
   const spec = fileSpecOf(item);
   const problem = problemOfDeclaredPath(path);
   if (problem !== undefined) return problem;
   if (spec.type !== 'directory' && isFolder(path)) return 'other declared files are below this path';
-  if (isMasked(path)) return 'the unit is masked';
   if (spec.type === 'absent') return path === HOSTNAME_PATH ? 'every node needs this file' : {};
   const recorded = { declared: declaredItem('files', path, item) };
   if (spec.type === 'link') return { file: { ...linkTo(spec.target ?? '', path), ...recorded } };

@@ -18,8 +18,10 @@ fetch_bundle() {
 
 # Arguments: the file, and yes if the member should leave out the public parts
 download_bundle() {
+  stored_tag=''
+  ! has_stored_bundle || stored_tag=$(stored_header tag)
   request_as_node "$1" "/boot/${node_path:-self}/bundle" \
-    --header "if-none-match: \"$(stored_header tag)\"" --header "pact-applied: $(stored_header sequence)" \
+    --header "if-none-match: \"$stored_tag\"" --header "pact-applied: $(stored_header sequence)" \
     --header "pact-parts: $(known_parts)" --header "pact-cache: $2"
 }
 
@@ -32,7 +34,7 @@ known_parts() {
 # Adds the parts that the member has left out. Arguments: the file, and the addresses of caches
 complete_bundle() {
   [ "$status" != 304 ] || cp "$(stored_bundle)" "$1"
-  gzip -t <"$1" 2>/dev/null || because 'the download is damaged' || return
+  is_intact "$1" || because 'the download is damaged' || return
   [ "$status" != 304 ] || return 0
   fresh=$work/fresh
   rm -rf "$fresh" && mkdir -p "$fresh/parts" && try tar -xzmf "$1" --no-same-owner -C "$fresh" || return
@@ -86,7 +88,10 @@ stored_bundle() { if [ -e "$run/bundle" ]; then echo "$run/bundle"; else echo "$
 
 stored_header() { tar -xzOf "$(stored_bundle)" header 2>/dev/null | sed -n "s/^$1 //p"; }
 
-has_stored_bundle() { [ -n "$(stored_header tag)" ]; }
+is_intact() { gzip -t 2>/dev/null <"$1"; }
+
+# The header of a damaged bundle can still be readable
+has_stored_bundle() { is_intact "$(stored_bundle)" && [ -n "$(stored_header tag)" ]; }
 
 # Unpacks a bundle, and sets the variables of its header
 open_bundle() {

@@ -46,30 +46,52 @@ command_fetch() {
 # Differences must not keep the services from starting
 command_boot() {
   booting=yes
-  [ -e "$run/download" ] || command_fetch
-  apply_bundle "$run/download" correct
-  rm -f "$run/download"
+  is_intact "$run/download" || command_fetch
+  # A later boot must not find it, even if this one fails
+  try mv -f "$run/download" "$work/download" || fail 3 "$reason"
+  apply_bundle "$work/download" correct
   print_differences || :
 }
 
 command_diff() {
-  has_stored_bundle || fail 3 'this node has no configuration yet: run pact-node apply'
+  [ -e "$(stored_bundle)" ] || fail 3 'this node has no configuration yet: run pact-node apply'
+  has_stored_bundle || fail 3 'the stored configuration is damaged: run pact-node apply'
   lock
   open_bundle "$(stored_bundle)"
   converge look
   unlock
-  if [ -n "$paths" ]; then
-    printf %s "$paths" | while IFS= read -r path; do grep -F -e "files $path$SEPARATOR" "$work/differences"; done >"$work/chosen"
-    mv "$work/chosen" "$work/differences"
-  fi
+  [ -z "$paths" ] || choose_differences
   print_differences && return
   ! has diff || for_each_item "$work/items" print_changed_lines
   return 1
 }
 
+# Keeps the differences at and below the given paths
+choose_differences() {
+  printf %s "$paths" >"$work/paths"
+  while IFS= read -r path; do
+    names_below "$path" | grep . || fail 2 "nothing is declared at or below $path"
+  done <"$work/paths" >"$work/names"
+  grep -F -f "$work/names" "$work/differences" >"$work/chosen"
+  mv "$work/chosen" "$work/differences"
+}
+
+# An item that has ended is only among the differences
+names_below() {
+  { cut -d "$SEPARATOR" -f 3,5 "$work/items" && cut -d "$SEPARATOR" -f 1 "$work/differences"; } |
+    while IFS=$SEPARATOR read -r name place; do
+      case $name in
+        '') continue ;;
+        'files /'* | 'mounts /'*) place=${name#* } ;;
+        'kernel '*.*) place=/proc/sys/$(printf %s "${name#* }" | tr ./ /.) ;;
+      esac
+      case $place in "$1" | "${1%/}"/*) printf '%s%s\n' "$name" "$SEPARATOR" ;; esac
+    done
+}
+
 # A file that not everyone can read stays off the screen
 print_changed_lines() {
-  [ "$type" = file ] && [ $((0$3 & 4)) != 0 ] && [ -f "$root$1" ] || return 0
-  grep -Fq -e "files $1$SEPARATOR" "$work/differences" || return 0
+  [ "$type" = file ] && [ $((0$3 & 4)) != 0 ] && [ "${5-}" != secret ] && [ -f "$root$1" ] || return 0
+  grep -Fq -e "files $1$SEPARATOR" "$work/differences" && is_readable_by_all "$1" || return 0
   diff -u --label "$1 (declared)" --label "$1" "$bundle/content/$2" "$root$1"
 }

@@ -36,6 +36,7 @@ describe_path() {
     file) base64 -w 0 <"$root$1" || fail 2 "cannot read $1" ;;
     link) readlink -n "$root$1" | base64 -w 0 ;;
   esac
+  [ "$type" != file ] || is_readable_by_all "$1" || printf ' private'
   echo
 }
 

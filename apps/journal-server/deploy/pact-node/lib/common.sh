@@ -23,7 +23,7 @@ because() {
 
 # Runs a command. If it fails, the first line of its output is the reason
 try() {
-  output=$("$@" 2>&1 </dev/null 9>&-) || because "failed: $(printf '%s\n' "${output:-$1}" | head -n 1)"
+  output=$("$@" 2>&1 </dev/null 9>&-) || because "failed: $(printf '%s\n' "${output:-$1}" | sed -n '/./{p;q;}')"
 }
 
 has() { command -v "$1" >/dev/null; }
@@ -40,7 +40,7 @@ exists() { [ -e "$1" ] || [ -L "$1" ]; }
 # Arguments: a line and a file
 has_line() { grep -Fxqs -e "$1" "$2"; }
 
-absolute() { case $1 in /*) printf %s "$1" ;; *) realpath -ms -- "$1" ;; esac; }
+absolute() { realpath -ms -- "$1"; }
 
 use_root() {
   [ -d "$1/" ] || fail 2 "$1 is not a directory"

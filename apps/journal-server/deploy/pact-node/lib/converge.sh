@@ -44,6 +44,7 @@ converge() {
   for_each_item "$work/unhidden" converge_item last
   [ "$task" = look ] || { run_system_jobs; run_sysctl_job; run_unit_jobs; label_touched; }
   find_failed_jobs
+  [ "$task" = look ] || run_own_jobs
 }
 
 # Calls a function with the arguments of each item in a file

@@ -1,4 +1,5 @@
 # What must follow a change, such as restart/munge.service. A job is an empty file, written before the change.
+# A job that has failed stays for the next run, and contains the entry that has caused it.
 
 queue_jobs() {
   for job in $1; do
@@ -30,17 +31,28 @@ run_sysctl_job() {
   rm -f "$state/sysctls-of-image"
 }
 
-# Each verb is one transaction, so systemd keeps the order of the units. A unit that is off stays off
+# A unit that is off stays off
 run_unit_jobs() {
   : >"$work/ran"
+  : >"$work/own-jobs"
   for verb in stop restart reload start; do
     set --
-    for job in "$state/jobs/$verb"/*; do [ ! -e "$job" ] || set -- "$@" "${job##*/}"; done
-    [ $# -gt 0 ] || continue
-    ! has_systemd || run_verb "$verb" "$@"
-    # A restart includes a reload
-    [ "$verb" != restart ] || for unit; do rm -f "$state/jobs/reload/$unit"; done
-    rm -rf "${state:?}/jobs/$verb"
+    for job in "$state/jobs/$verb"/*; do
+      [ -e "$job" ] || continue
+      case ${job##*/} in
+        pact-node.service | pact-node-boot.service) rm "$job" && echo "$verb ${job##*/}" >>"$work/own-jobs" ;;
+        *) set -- "$@" "${job##*/}" ;;
+      esac
+    done
+    : >"$work/refused"
+    ! has_systemd || run_verb "$@"
+    for unit; do
+      # A restart includes a reload
+      [ "$verb" != restart ] || rm -f "$state/jobs/reload/$unit"
+      job=$state/jobs/$verb/$unit
+      if has_line "$unit" "$work/refused"; then [ -s "$job" ] || echo "$sequence" >"$job"; else rm -f "$job"; fi
+    done
+    rmdir "$state/jobs/$verb" 2>/dev/null
   done
   [ -s "$work/ran" ] && [ -z "$booting" ] || return 0
   # Many programs end just after their start if their configuration is wrong
@@ -49,14 +61,21 @@ run_unit_jobs() {
   while read -r unit; do printf '%s\n' "$sequence" >"$run/started/$unit" && rm -f "$run/restarts/$unit"; done <"$work/ran"
 }
 
+# These jobs end this process or wait for its lock, so they come after all other work
+run_own_jobs() {
+  has_systemd || return 0
+  sed 's/^re[a-z]*/try-restart/' "$work/own-jobs" | uniq | while read -r own_verb own_unit; do
+    systemctl --no-block "$own_verb" -- "$own_unit" </dev/null 9>&-
+  done
+}
+
+# Runs $verb for the given units
 run_verb() {
-  action=$1
-  shift
   for unit; do
     shift
-    case $action:$(unit_property "$unit" ActiveState) in
+    case $verb:$(unit_property "$unit" ActiveState) in
       # During a boot, its start can be waiting
-      stop:inactive) [ -n "$(unit_property "$unit" Job)" ] || continue ;;
+      stop:inactive) [ -n "$(unit_property "$unit" Job)" ] || { forget_failure "$unit"; continue; } ;;
       restart:inactive | reload:inactive) continue ;;
       # The change can be the repair
       restart:failed | reload:failed)
@@ -64,17 +83,65 @@ run_verb() {
         queue_jobs "start/$unit"
         continue
         ;;
-      start:failed) systemctl reset-failed -- "$unit" ;;
     esac
     set -- "$@" "$unit"
   done
   [ $# -gt 0 ] || return 0
-  [ "$action" = stop ] || printf '%s\n' "$@" >>"$work/ran"
-  [ "$action" != reload ] || action=reload-or-restart
   # Quick commits must not use up the starts that systemd allows
-  [ "$action" = stop ] || systemctl reset-failed -- "$@" 2>/dev/null
-  # During a boot, these units wait for this program
+  [ "$verb" = stop ] || systemctl reset-failed -- "$@" 2>/dev/null
+  case $verb in
+    stop)
+      transact stop "$@"
+      for unit; do forget_failure "$unit"; done
+      ;;
+    restart) restart_units "$@" ;;
+    # Only the exit status tells that a reload has failed
+    reload) for unit; do if transact reload-or-restart "$unit"; then note_ran "$unit"; else note_refused "$unit"; fi; done ;;
+    start)
+      transact start "$@"
+      note_ran "$@"
+      ;;
+  esac
+}
+
+# In one transaction, systemd keeps the order of the units. During a boot, they wait for this program
+transact() {
+  action=$1
+  shift
   timeout 60 systemctl ${booting:+--no-block} "$action" -- "$@" </dev/null 9>&-
+}
+
+restart_units() {
+  for unit; do last_start "$unit"; done >"$work/starts"
+  if transact restart "$@"; then note_ran "$@" && return; fi
+  for unit; do
+    if has_line "$(last_start "$unit")" "$work/starts" && [ -z "$(unit_property "$unit" Job)" ]; then
+      note_refused "$unit"
+    else
+      note_ran "$unit"
+    fi
+  done
+}
+
+last_start() { printf '%s %s\n' "$1" "$(unit_property "$1" InvocationID)"; }
+
+note_ran() { printf '%s\n' "$@" >>"$work/ran"; }
+
+# A unit that has ended is reported as such
+note_refused() {
+  if [ "$(unit_property "$1" ActiveState)" = failed ]; then note_ran "$1"; else printf '%s\n' "$1" >>"$work/refused"; fi
+}
+
+forget_failure() {
+  rm -f "$run/started/$1" "$run/restarts/$1"
+  systemctl reset-failed -- "$1" 2>/dev/null
+}
+
+# Returns 0 for a failed unit that is gone, masked, or declared as disabled
+is_given_up() {
+  [ "$(unit_property "$1" ActiveState)" = failed ] || return
+  case $(unit_property "$1" LoadState) in not-found | masked) return 0 ;; esac
+  grep -Fq -e "$SEPARATOR$1${SEPARATOR}disabled" "$work/items"
 }
 
 # A unit with Restart= runs most of the time, even if it fails again and again. run_verb has reset its counter
@@ -85,11 +152,21 @@ state_since_last_look() {
   echo restarted
 }
 
-# A unit that failed after a change is a problem of this change, until it runs again
+# A unit that failed after a change is a problem of this change, until it runs again or should no longer run
 find_failed_jobs() {
   has_systemd || return 0
+  for verb in restart reload; do
+    for job in "$state/jobs/$verb"/*; do
+      name="services ${job##*/}"
+      [ ! -s "$job" ] || not_applied "failed: the unit did not $verb" "$(cat "$job")"
+    done
+  done
   for job in "$run"/started/*; do
     [ -e "$job" ] || continue
+    if is_given_up "${job##*/}"; then
+      [ "$task" = look ] || forget_failure "${job##*/}"
+      continue
+    fi
     name="services ${job##*/}"
     case $(state_since_last_look "${job##*/}") in
       restarted) not_applied 'failed: the unit has ended, and systemd has restarted it' "$(cat "$job")" ;;

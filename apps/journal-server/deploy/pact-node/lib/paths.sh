@@ -58,6 +58,14 @@ remove_parents() {
 
 is_directory() { [ -d "$root$1" ] && [ ! -L "$root$1" ]; }
 
+# Returns 0 if every user can read a file, and enter all folders above it
+is_readable_by_all() {
+  step=$(realpath -- "$root$1") && [ $((0$(stat -c %a "$step") & 4)) != 0 ] || return
+  while step=${step%/*} && [ ${#step} -gt ${#root} ]; do
+    [ $((0$(stat -c %a "$step") & 1)) != 0 ] || return
+  done
+}
+
 # Sets $temporary to a free name beside a path. Programs that read whole folders skip names with a dot
 begin_replacement() {
   ! is_directory "$1" || because 'failed: the path is a directory' || return

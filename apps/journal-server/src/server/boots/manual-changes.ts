@@ -44,8 +44,9 @@ export async function manualChangesIn(body: string, Node: string, journal: Journ
   const [files, kernel] = [new Map<string, object>(), new Map<string, object>()];
   const [contents, notes]: [NewContent[], string[]] = [[], []];
   for (const [at, line] of lines.entries()) {
-    const [, type, encodedPath = '', octal = '', owner = '', data = ''] =
-      /^(file|link|directory|absent) ([\w+/=]+) ([0-7]{1,4}) (\S+:\S+) ([\w+/=]*)$/u.exec(line) ?? [];
+    const [, type, encodedPath = '', octal = '', owner = '', data = '', privateMark] =
+      /^(file|link|directory|absent) ([\w+/=]+) ([0-7]{1,4}) (\S+:\S+) ([\w+/=]*)( private)?$/u.exec(line) ??
+      [];
     if (type === undefined)
       throw invalid(`line ${String(at + 2)}: expected a type, a path, a mode, an owner and data`);
     const path = decoded(encodedPath);
@@ -74,7 +75,9 @@ export async function manualChangesIn(body: string, Node: string, journal: Journ
       const content = Buffer.from(data, 'base64');
       const hash = `sha256:${String(nativeSha256(content))}`;
       const isPrivate =
-        journal.contentAccess(present?.value ?? '') === 'secret' || (attributes.mode & READABLE_BY_ALL) === 0;
+        journal.contentAccess(present?.value ?? '') === 'secret' ||
+        (attributes.mode & READABLE_BY_ALL) === 0 ||
+        privateMark !== undefined;
       // A content is public or secret in all files that have it, so only the administrator changes that.
       const secret =
         access === 'secret' || (access === 'auto' && isPrivate && journal.contentAccess(hash) !== 'public');

@@ -31,7 +31,7 @@ is_former() { exists "$record/former" && [ "$(fingerprint "$root$1")" = "$(finge
 
 # What an archive has brought, or an administrator has committed on the node, is no former state
 file_save() {
-  exists "$root$1" && ! is_directory "$1" && ! is_generated "$1" && ! has_line "$1" "$work/secrets" || return 0
+  exists "$root$1" && ! is_directory "$1" && ! is_generated "$1" && ! is_own_mask "$1" && ! has_line "$1" "$work/secrets" || return 0
   if is_delivered "$1" || is_committed_here "$@"; then
     [ "${5-}" != secret ] && ! is_addition "$1" || return 0
     true >"$record/unknown"
@@ -41,7 +41,15 @@ file_save() {
 
 is_committed_here() { has_line "$1" "$state/committed" && "${type}_same" "$@"; }
 
+# The mask of a declaration that has just changed
+is_own_mask() {
+  [ "${1%/*}" = /etc/systemd/system ] && [ "$(readlink "$root$1")" = /dev/null ] &&
+    grep -Fqs -e "$SEPARATOR${1##*/}${SEPARATOR}masked" "$state"/items/unit-*/line
+}
+
 file_restore() {
+  # The file can have become a secret after its record was made
+  [ "${5-}" != secret ] || [ ! -e "$record/unknown" ] || try rm -f "$record/former" "$record/unknown" || return
   if [ -e "$record/unknown" ]; then
     exists "$root$1" && ! is_directory "$1" || return 0
     ! { is_former "$1" || grep -Fq -e "$(fingerprint "$root$1")" "$record/line"; } ||
