@@ -28,7 +28,7 @@ const idOf = (socket: Socket): number => Number(Reflect.get(tcpSocketOf(socket),
  * Connections begin in groups, and then take each step together. That saves processor time in both processes, because the
  * code of a step stays in the caches, and one batch of messages serves the whole group.
  */
-const GATHERING = { connectionsMax: 32, durationMs: 30 };
+const GATHERING = { connectionsMax: 64, durationMs: 50 };
 
 export class Relay {
   readonly #channel: Channel<Notice, Order>;
