@@ -146,7 +146,11 @@ it('--apply reloads or restarts each unit of a changed file once, but not for an
   expect(jobs()).toEqual([]);
   declare('/etc/b', { type: 'absent', reload: ['sshd.service'] });
   await report('--apply');
-  expect(jobs()).toEqual(['restart -- munge.service', 'reload-or-restart -- slurmd.service sshd.service']);
+  expect(jobs()).toEqual([
+    'restart -- munge.service',
+    'reload-or-restart -- slurmd.service',
+    'reload-or-restart -- sshd.service',
+  ]);
 });
 
 it('a later run compares the node with the last download if its tag is still valid', async () => {
