@@ -1,6 +1,6 @@
 import { foldersOf } from '../paths.ts';
 import type { SystemFile } from '../system-file.ts';
-import type { Container } from './part.ts';
+import type { Container } from './container.ts';
 
 /** The types in the mode of a file: see inode(7). */
 const TYPES = { directory: 0o040000, file: 0o100000, link: 0o120000 };

@@ -15,7 +15,8 @@ import {
   type Translated,
 } from '../translate.ts';
 import { isResetFolder } from './cpio.ts';
-import { ArchivePart, type Container } from './part.ts';
+import type { Container } from './container.ts';
+import { ArchivePart } from './part.ts';
 
 /** Smaller pieces of a file are cheaper to compress with the node's own part. */
 const SHARED_PIECE_BYTES_MIN = 4 * 1024;

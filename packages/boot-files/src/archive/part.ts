@@ -3,20 +3,13 @@ import { promisify } from 'node:util';
 import { constants, crc32, deflateRaw, deflateRawSync } from 'node:zlib';
 import { loadZstd } from '@pact-journal/zstd';
 import type { SystemFile } from '../system-file.ts';
+import type { Container } from './container.ts';
 import { CPIO } from './cpio.ts';
 import { crcFactor, crcOfBoth } from './crc.ts';
 import { TAR } from './tar.ts';
 
 export const ARCHIVE_FORMATS = ['tar', 'tar.zst', 'tar.gz', 'cpio.gz'] as const;
 export type ArchiveFormat = (typeof ARCHIVE_FORMATS)[number];
-
-/** Encodes files as tar or cpio. Equal files give equal bytes. */
-export interface Container {
-  entries(files: readonly SystemFile[]): readonly Uint8Array[];
-  /** What precedes and follows the content of a regular file that belongs to root. */
-  frame(path: string, mode: number, sizeBytes: number): readonly [Uint8Array, Uint8Array];
-  readonly end: Uint8Array;
-}
 
 /** Compresses more than this in steps, so that it does not block the event loop. */
 const ZSTD_AT_ONCE_BYTES_MAX = 256 * 1024;

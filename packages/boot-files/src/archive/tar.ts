@@ -1,7 +1,7 @@
 import { Header } from 'tar/header';
 import { Pax } from 'tar/pax';
 import type { SystemFile } from '../system-file.ts';
-import type { Container } from './part.ts';
+import type { Container } from './container.ts';
 
 const BLOCK_BYTES = 512;
 /** The same time for all files, so that the bytes depend only on the content. tar warns about times close to 1970. */
