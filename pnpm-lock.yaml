@@ -57,6 +57,9 @@ catalogs:
     '@peculiar/x509':
       specifier: 2.2.0
       version: 2.2.0
+    '@tanstack/preact-query':
+      specifier: 5.107.1
+      version: 5.107.1
     '@types/cli-progress':
       specifier: ^3.11.6
       version: 3.11.6
@@ -339,6 +342,9 @@ importers:
 
   apps/console:
     devDependencies:
+      '@tanstack/preact-query':
+        specifier: 'catalog:'
+        version: 5.107.1(preact@11.3.0)
       axe-core:
         specifier: 'catalog:'
         version: 4.14.1
@@ -1901,6 +1907,14 @@ packages:
   '@smithy/types@4.20.0':
     resolution: {integrity: sha512-lCA6QG22dPk9ecHbv91jDQZsmtPUjdS1aE2Il6NNPqe7DrYc0dZQi6DhcESk2KYXH2sp5xbAcGdYMZDFnuzA2A==}
     engines: {node: '>=18.0.0'}
+
+  '@tanstack/preact-query@5.107.1':
+    resolution: {integrity: sha512-dIZZS9ArKZ3qgiXWD501ab9apWALyUs1ftnmA5b/SJ7eyDSkTQPVXamGZFH1sLMTrLdl7KEvQA29Ks09PYanFg==}
+    peerDependencies:
+      preact: ^10.0.0 || ^11.0.0-0
+
+  '@tanstack/query-core@5.107.1':
+    resolution: {integrity: sha512-PSyAik11oQBEVOiVy5hjZWHmoUqOXqK1WYy4v55mcxozEfKaQgpUMsgnXhWjuESzSht8JfzqMS1m6M/9CpNgvg==}
 
   '@turbo/darwin-64@2.11.11':
     resolution: {integrity: sha512-HMMeUIEAsmyIbSYn1ySvF/4gGMa0joiTMq4dQDuloIAnOpbtFT3JEiVsYnASdTWDXvplbRbZlqjU1EBeSR9G1A==}
@@ -5189,6 +5203,13 @@ snapshots:
   '@smithy/types@4.20.0':
     dependencies:
       tslib: 2.9.1
+
+  '@tanstack/preact-query@5.107.1(preact@11.3.0)':
+    dependencies:
+      '@tanstack/query-core': 5.107.1
+      preact: 11.3.0
+
+  '@tanstack/query-core@5.107.1': {}
 
   '@turbo/darwin-64@2.11.11':
     optional: true

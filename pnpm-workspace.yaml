@@ -21,6 +21,7 @@ catalog:
   '@opentelemetry/resources': 3.1.0
   '@opentelemetry/sdk-trace': 3.1.0
   '@peculiar/x509': 2.2.0
+  '@tanstack/preact-query': 5.107.1
   '@types/node': 24.19.2
   '@types/oidc-provider': 9.12.1
   axe-core: 4.14.1
