@@ -87,6 +87,9 @@ catalogs:
     dependency-cruiser:
       specifier: 18.7.2
       version: 18.7.2
+    diff:
+      specifier: 10.0.1
+      version: 10.0.1
     esbuild:
       specifier: 0.28.2
       version: 0.28.2
@@ -448,6 +451,9 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
+      diff:
+        specifier: 'catalog:'
+        version: 10.0.1
       fast-json-stable-stringify:
         specifier: 'catalog:'
         version: 2.1.0
@@ -2479,6 +2485,9 @@ packages:
   detect-libc@2.1.2:
     resolution: {integrity: sha512-Btj2BOOO83o3WyH59e8MgXsxEQVcarkUOpEYrubB0urwnN10yQ364rsiByU11nZlqWYZm05i/of7io4mzihBtQ==}
     engines: {node: '>=8'}
+
+  diff@10.0.1:
+    resolution: {integrity: sha512-fWUzbsVHDNoW/++dd0s3nrRiidk2uU12VJYV+km5D1KrDmYeBytG2aNcdHQqB/M2dHGBtrKAV2/sFVCvk1392w==}
 
   dprint-node@1.0.8:
     resolution: {integrity: sha512-iVKnUtYfGrYcW1ZAlfR/F59cUVL8QIhWoBJoSjkkdua/dkWIgjZfiLMeTjiB06X0ZLkQ0M2C1VbUj/CxkIf1zg==}
@@ -5784,6 +5793,8 @@ snapshots:
   detect-libc@1.0.3: {}
 
   detect-libc@2.1.2: {}
+
+  diff@10.0.1: {}
 
   dprint-node@1.0.8:
     dependencies:

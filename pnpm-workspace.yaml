@@ -36,6 +36,7 @@ catalog:
   fast-check: 4.10.2
   fast-json-stable-stringify: ^2.1.0
   csv-parse: 7.0.3
+  diff: 10.0.1
   fastest-levenshtein: ^1.0.16
   jsonc-parser: 3.3.1
   fauxqs: 2.4.1
