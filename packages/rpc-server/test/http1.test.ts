@@ -75,6 +75,19 @@ it('a connection has one request at a time', async () => {
   expect(begun).toBeLessThanOrEqual(1);
 });
 
+it('the next request may arrive before the server has seen the end of its response', async () => {
+  const large = Buffer.alloc(32 * 1024 * 1024);
+  const { raw } = await startFiles((request) => {
+    const body = request.path === '/files/large' ? large : Buffer.from('the second body');
+    request.respond(200, { 'content-length': String(body.length) }, [body]);
+  });
+  const socket = raw('GET /files/large HTTP/1.1\r\nhost: x\r\n\r\n');
+  await once(socket, 'readable');
+  socket.write('GET /files/small HTTP/1.1\r\nhost: x\r\nconnection: close\r\n\r\n');
+  const received = await buffer(socket);
+  expect([received.length > large.length, String(received.subarray(-15))]).toEqual([true, 'the second body']);
+});
+
 it('a request ends when its client leaves, stops reading, or is closed by the server', async () => {
   const large = Buffer.alloc(32 * 1024 * 1024);
   let open = 0;

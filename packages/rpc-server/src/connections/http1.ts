@@ -27,7 +27,10 @@ export function usesHttp1(socket: Socket): boolean {
 class Http1Connection implements CallConnection {
   readonly isHttp1 = true;
   readonly socket: Socket;
-  /** Undefined while a request is open. */
+  /** The response that has not ended yet. */
+  open: ServerResponse | undefined;
+  /** Begins the request that waits for `open`. */
+  next: (() => void) | undefined;
   idle: NodeJS.Timeout | undefined;
   isClosing = false;
 
@@ -80,21 +83,32 @@ export class Http1Server {
   close(): void {
     for (const connection of this.#connections.values()) {
       connection.isClosing = true;
-      if (connection.idle !== undefined) connection.socket.destroySoon();
+      if (connection.open === undefined) connection.socket.destroySoon();
     }
   }
 
   #onRequest(request: IncomingMessage, response: ServerResponse): void {
-    const { socket, method = '', url = '/' } = request;
-    const connection = this.#connections.get(socket);
+    const connection = this.#connections.get(request.socket);
+    if (connection === undefined) return void request.socket.destroy();
+    const begin = (): void => this.#begin(connection, request, response);
+    if (connection.open === undefined) begin();
+    // A client can have its whole response before the server sees the end of it.
+    else if (connection.open.headersSent && connection.next === undefined) connection.next = begin;
     // node:http would accept any number of pipelined requests.
-    if (connection?.idle === undefined) return void socket.destroy();
+    else request.socket.destroy();
+  }
+
+  #begin(connection: Http1Connection, request: IncomingMessage, response: ServerResponse): void {
+    const { socket, method = '', url = '/' } = request;
     clearTimeout(connection.idle);
-    connection.idle = undefined;
+    connection.open = response;
     response.once('finish', () => {
+      const { next } = connection;
+      connection.open = connection.next = undefined;
       socket.setTimeout(0);
       connection.awaitRequest();
       if (connection.isClosing) socket.destroySoon();
+      else if (socket.writable) next?.();
     });
     const stream = new Http1Stream(connection, request, response, this.#options.stallTimeoutMs);
     this.#options.onCall(stream, { ...request.headers, ':method': method, ':path': url });
