@@ -1,5 +1,6 @@
 /** Reads the data of the page from the server. */
-import { useEffect, useState } from 'preact/hooks';
+import { keepPreviousData, QueryClient, useQuery } from '@tanstack/preact-query';
+import { useRef } from 'preact/hooks';
 import { storedToken } from './login.ts';
 
 /** A response with an error. */
@@ -11,6 +12,9 @@ export class ApiError extends Error {
     this.status = status;
   }
 }
+
+/** The member is off, hangs, or cannot be reached from this browser. */
+export class NoAnswerError extends Error {}
 
 export type Parameters = Readonly<Record<string, string | number | readonly string[] | undefined>>;
 
@@ -24,13 +28,30 @@ export function pathWith(path: string, parameters: Parameters): string {
   return search.size === 0 ? path : `${path}?${search.toString()}`;
 }
 
-export async function read<Answer>(path: string, signal?: AbortSignal): Promise<Answer> {
+/** A member needs up to 5 s if other members do not answer. */
+const TIMEOUT_MS = 8_000;
+/** How soon a failed read without an interval is repeated. */
+const RETRY_MS = 5_000;
+
+async function read<Answer>(path: string, signal: AbortSignal): Promise<Answer> {
   const token = storedToken();
+  const timeout = AbortSignal.timeout(TIMEOUT_MS);
+  const noAnswer = (cause: unknown): never => {
+    const reason = timeout.aborted
+      ? `It has not responded within ${String(TIMEOUT_MS / 1_000)} s.`
+      : 'The connection failed: the member is stopped, or the network is down.';
+    throw new NoAnswerError(reason, { cause });
+  };
   const response = await fetch(path, {
-    ...(signal === undefined ? {} : { signal }),
+    signal: AbortSignal.any([signal, timeout]),
     headers: token === undefined ? {} : { authorization: `Bearer ${token}` },
-  });
-  const answer: unknown = await response.json();
+  }).catch(noAnswer);
+  const text = await response.text().catch(noAnswer);
+  if (response.status === 401) onLoginNeeded();
+  // A proxy can answer instead of the member.
+  if (response.headers.get('content-type') !== 'application/json')
+    throw new NoAnswerError(`Another server answered with status ${String(response.status)}.`);
+  const answer: unknown = JSON.parse(text);
   if (response.ok) return answer as Answer;
   const { error } = answer as { readonly error?: string };
   throw new ApiError(response.status, error ?? `the server answered ${String(response.status)}`);
@@ -40,6 +61,10 @@ export interface Reading<Answer> {
   /** The newest data. It stays during later requests and errors. */
   readonly data: Answer | undefined;
   readonly error: Error | undefined;
+  /** When the data arrived, in ms since 1970. Undefined if there is none for this path. */
+  readonly arrivedMs: number | undefined;
+  /** Undefined for data that never changes. */
+  readonly everyMs: number | undefined;
 }
 
 /** Called when the server needs a login. */
@@ -49,38 +74,37 @@ export function listenForLogin(listener: () => void): void {
   onLoginNeeded = listener;
 }
 
-/** Reads a path, and again after each interval while the page is visible. */
+/** No data outlives its view, so that the next person who logs in sees none of it. */
+const client = new QueryClient({
+  defaultOptions: { queries: { gcTime: 0, retry: false, networkMode: 'always' } },
+});
+client.mount();
+
+/**
+ * Reads a path, and again after each interval while the page is visible, and when it becomes visible. Leave out the interval
+ * only for data that never changes. The data of the previous path stays until the first answer.
+ */
 export function useApi<Answer>(path: string, everyMs?: number): Reading<Answer> {
-  const [reading, setReading] = useState<Reading<Answer> & { readonly path: string }>({
-    path,
-    data: undefined,
-    error: undefined,
-  });
-  useEffect(() => {
-    const ended = new AbortController();
-    let timer: ReturnType<typeof setTimeout> | undefined;
-    const run = async (): Promise<void> => {
-      if (!document.hidden) {
-        try {
-          const data = await read<Answer>(path, ended.signal);
-          setReading({ path, data, error: undefined });
-        } catch (error) {
-          if (ended.signal.aborted) return;
-          if (error instanceof ApiError && error.status === 401) onLoginNeeded();
-          setReading((last) => ({
-            path,
-            data: last.path === path ? last.data : undefined,
-            error: error instanceof Error ? error : new Error(String(error)),
-          }));
-        }
-      }
-      if (everyMs !== undefined && !ended.signal.aborted) timer = setTimeout(() => void run(), everyMs);
-    };
-    void run();
-    return () => {
-      ended.abort();
-      clearTimeout(timer);
-    };
-  }, [path, everyMs]);
-  return reading;
+  const { data, error, dataUpdatedAt } = useQuery<Answer>(
+    {
+      queryKey: [path],
+      queryFn: ({ signal }) => read<Answer>(path, signal),
+      refetchInterval: ({ state }) => everyMs ?? (state.error === null ? false : RETRY_MS),
+      staleTime: everyMs === undefined ? Infinity : 0,
+      placeholderData: keepPreviousData,
+    },
+    client,
+  );
+  // The library forgets an error while it tries again without data.
+  const failure = useRef<{ readonly path: string; readonly error: Error } | undefined>(undefined);
+  if (error !== null) failure.current = { path, error };
+  else if (dataUpdatedAt > 0 || failure.current?.path !== path) failure.current = undefined;
+  const arrivedMs = dataUpdatedAt === 0 ? undefined : dataUpdatedAt;
+  const hasFailed = failure.current !== undefined;
+  return {
+    data: hasFailed && arrivedMs === undefined ? undefined : data,
+    error: failure.current?.error,
+    arrivedMs,
+    everyMs,
+  };
 }

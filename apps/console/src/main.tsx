@@ -4,6 +4,7 @@ import { useEffect, useRef, useState } from 'preact/hooks';
 import 'uplot/dist/uPlot.min.css';
 import { listenForLogin } from './api.ts';
 import { finishLogin, forgetToken, keepToken, startLogin, userName } from './login.ts';
+import { MemberState } from './member-state.tsx';
 import { linkTo, useRoute, type Route } from './route.ts';
 import './style.css';
 import { Audit } from './views/audit.tsx';
@@ -14,6 +15,7 @@ import { Log } from './views/log.tsx';
 import { Nodes } from './views/nodes.tsx';
 import { RunbookPage } from './views/runbook.tsx';
 import { VClusters } from './views/vclusters.tsx';
+import { showUnseenCharacters } from './visible.ts';
 
 interface View {
   /** Undefined for views that other views link to. */
@@ -44,7 +46,7 @@ function App({ problem }: { readonly problem: string | undefined }): JSX.Element
     document.title = `${title} · pact-journal`;
     scrollTo(0, 0);
   }, [view, needsLogin]);
-  const { Page } = VIEWS[view] ?? { Page: Cluster };
+  const { Page } = (Object.hasOwn(VIEWS, view) ? VIEWS[view] : undefined) ?? { Page: Cluster };
   const user = userName();
   return (
     <>
@@ -96,7 +98,9 @@ function App({ problem }: { readonly problem: string | undefined }): JSX.Element
             }}
           />
         ) : (
-          <Page parameters={parameters} />
+          <MemberState>
+            <Page parameters={parameters} />
+          </MemberState>
         )}
       </main>
     </>
@@ -155,6 +159,7 @@ if (place !== null) {
     () => undefined,
     (error: unknown) => (error instanceof Error ? error.message : String(error)),
   );
+  showUnseenCharacters();
   place.replaceChildren();
   render(<App problem={problem} />, place);
 }

@@ -1,11 +1,13 @@
 /** The elements that several views use. */
 import type { ConfigEntry, EntryScope, StateDelta } from './answers.ts';
 import type { ComponentChildren, JSX } from 'preact';
-import type { Reading } from './api.ts';
+import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
+import { useIsOld, useNow } from './age.ts';
+import { NoAnswerError, type Reading } from './api.ts';
 import { ago, clock, scopeKind, scopeName } from './format.ts';
-import { linkTo, setFilters } from './route.ts';
+import { linkTo, searchOf, setFilters } from './route.ts';
 
-/** Shows the data, or why there is none. */
+/** Shows the data, or why there is none. Old data loses its colors, and shows its age. */
 export function Loaded<Answer>({
   reading,
   children,
@@ -13,15 +15,29 @@ export function Loaded<Answer>({
   readonly reading: Reading<Answer>;
   readonly children: (data: Answer) => ComponentChildren;
 }): JSX.Element {
-  const { data, error } = reading;
+  const { data, error, arrivedMs } = reading;
+  const isOld = useIsOld(reading);
   return (
     <>
-      {error !== undefined && (
+      {error !== undefined && !(error instanceof NoAnswerError) && (
         <p class="problem" role="alert">
           {error.message}
         </p>
       )}
-      {data === undefined ? error === undefined && <p class="loading">Loading…</p> : children(data)}
+      {isOld && arrivedMs !== undefined && (
+        <p class="age">
+          Old data: the last answer came <Time at={new Date(arrivedMs).toISOString()} />.
+        </p>
+      )}
+      {data !== undefined ? (
+        <div class={isOld ? 'old' : undefined} aria-busy={arrivedMs === undefined}>
+          {children(data)}
+        </div>
+      ) : error === undefined ? (
+        <p class="loading">Loading…</p>
+      ) : (
+        error instanceof NoAnswerError && <p class="age">No data. {error.message}</p>
+      )}
     </>
   );
 }
@@ -60,9 +76,14 @@ export function Table({
 export function Time({ at, full = false }: { readonly at: string; readonly full?: boolean }): JSX.Element {
   return (
     <time dateTime={at} title={at}>
-      {full ? clock(at) : ago(at)}
+      {full ? clock(at) : <Ago at={at} />}
     </time>
   );
+}
+
+function Ago({ at }: { readonly at: string }): JSX.Element {
+  useNow();
+  return <>{ago(at)}</>;
 }
 
 export function ScopeLink({ scope }: { readonly scope: EntryScope }): JSX.Element {
@@ -97,9 +118,11 @@ export interface Field {
 }
 
 const TYPING_MS = 250;
-let typing: ReturnType<typeof setTimeout> | undefined;
 
-/** Filters that are part of the address. Takes effect while the person types. */
+/**
+ * Filters that are part of the address. They take effect while the person types. The fields own their text, because the
+ * address lags behind. Only an address from elsewhere, such as a link, overwrites them.
+ */
 export function Filters({
   view,
   fields,
@@ -114,25 +137,49 @@ export function Filters({
   readonly keep?: readonly string[];
   readonly children?: ComponentChildren;
 }): JSX.Element {
-  const change = (form: HTMLFormElement): void => {
+  const form = useRef<HTMLFormElement>(null);
+  const typing = useRef<ReturnType<typeof setTimeout> | undefined>(undefined);
+  /** The parameters that the fields already show. */
+  const shown = useRef<string | undefined>(undefined);
+  const address = parameters.toString();
+  useLayoutEffect(() => {
+    if (address === shown.current) return;
+    shown.current = address;
+    clearTimeout(typing.current);
+    for (const field of form.current?.querySelectorAll<HTMLInputElement>('input, select') ?? [])
+      if (fields.some(({ name }) => name === field.name)) field.value = parameters.get(field.name) ?? '';
+  }, [address]);
+  // Choices can arrive after the address.
+  useLayoutEffect(() => {
+    for (const field of form.current?.querySelectorAll('select') ?? [])
+      field.value = parameters.get(field.name) ?? '';
+  }, [fields.map(({ choices }) => choices?.length).join()]);
+  useEffect(() => () => clearTimeout(typing.current), []);
+  const change = (): void => {
+    clearTimeout(typing.current);
+    if (form.current === null) return;
     const values = Object.fromEntries(
-      [...new FormData(form)].map(([name, value]) => [name, typeof value === 'string' ? value.trim() : '']),
+      [...new FormData(form.current)].map(([name, value]) => [
+        name,
+        typeof value === 'string' ? value.trim() : '',
+      ]),
     );
     const kept = Object.fromEntries(keep.map((name) => [name, parameters.get(name) ?? undefined]));
+    shown.current = searchOf({ ...kept, ...values });
     setFilters(view, { ...kept, ...values });
   };
   return (
     <form
+      ref={form}
       class="filters"
       role="search"
       onSubmit={(event) => {
         event.preventDefault();
+        change();
       }}
-      onInput={({ currentTarget }) => {
-        clearTimeout(typing);
-        typing = setTimeout(() => {
-          change(currentTarget);
-        }, TYPING_MS);
+      onInput={() => {
+        clearTimeout(typing.current);
+        typing.current = setTimeout(change, TYPING_MS);
       }}
     >
       {fields.map(({ name, label, choices, placeholder }) => (
@@ -142,13 +189,12 @@ export function Filters({
             <input
               type="search"
               name={name}
-              value={parameters.get(name) ?? ''}
               placeholder={placeholder}
               autocomplete="off"
               spellcheck={false}
             />
           ) : (
-            <select name={name} value={parameters.get(name) ?? ''}>
+            <select name={name}>
               {choices.map(([value, text]) => (
                 <option key={value} value={value}>
                   {text}

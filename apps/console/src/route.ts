@@ -7,7 +7,7 @@ export interface Route {
 }
 
 function current(): Route {
-  const [path = '', search = ''] = location.hash.replace(/^#\/?/u, '').split('?', 2);
+  const [, path = '', search = ''] = /^#?\/?([^?]*)\??(.*)$/su.exec(location.hash) ?? [];
   return { view: path === '' ? 'cluster' : path, parameters: new URLSearchParams(search) };
 }
 
@@ -25,14 +25,18 @@ export function useRoute(): Route {
   return route;
 }
 
-/** Returns the link to a view. Leaves out empty parameters. */
-export function linkTo(
-  view: string,
-  parameters: Readonly<Record<string, string | number | undefined>> = {},
-): string {
+type LinkParameters = Readonly<Record<string, string | number | undefined>>;
+
+/** Encodes parameters, and leaves out empty ones. */
+export function searchOf(parameters: LinkParameters): string {
   const given = Object.entries(parameters).filter(([, value]) => value !== undefined && value !== '');
-  const search = new URLSearchParams(given.map(([name, value]) => [name, String(value)]));
-  return `#/${view}${search.size === 0 ? '' : `?${search.toString()}`}`;
+  return new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
+}
+
+/** Returns the link to a view. */
+export function linkTo(view: string, parameters: LinkParameters = {}): string {
+  const search = searchOf(parameters);
+  return `#/${view}${search === '' ? '' : `?${search}`}`;
 }
 
 /** Changes the filters of the present view without a new step in the history of the browser. */

@@ -5,6 +5,7 @@ import { pathWith, useApi } from '../api.ts';
 import { count } from '../format.ts';
 import { Author, Badge, Loaded, ScopeLink, Table, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { visibleText } from '../visible.ts';
 
 const EVERY_MS = 5_000;
 const COLUMNS = ['Number', 'Time', 'Who', 'What', 'Where', 'Command', 'Exit'];
@@ -45,7 +46,7 @@ export function Audit({ parameters }: { readonly parameters: URLSearchParams }):
                       <ScopeLink scope={operation.scope} />
                     </td>
                     <td class="value">
-                      <code>{operation.detail}</code>
+                      <code>{visibleText(operation.detail)}</code>
                     </td>
                     <td class="number">
                       {operation.exit_code === null || operation.exit_code === 0 ? (

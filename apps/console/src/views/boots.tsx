@@ -63,6 +63,9 @@ function Charts({ boots }: { readonly boots: BootsAnswer }): JSX.Element {
           <dd>{count(sum('subscribers'))}</dd>
         </div>
       </dl>
+      {boots.members.some(({ reachable }) => !reachable) && (
+        <p class="age">These figures lack the members that do not answer.</p>
+      )}
       {last === undefined && <p class="quiet">No compute node has booted in the last 15 minutes.</p>}
       <Chart
         title="Boots per second, and active streams"
@@ -96,13 +99,17 @@ function Members({ boots }: { readonly boots: BootsAnswer }): JSX.Element {
             <th scope="row">
               Member {id} {!reachable && <Badge level="bad">no answer</Badge>}
             </th>
-            <td class="number">{count(active)}</td>
-            <td class="number">{count(periods.reduce((sum, period) => sum + period.boots, 0))}</td>
-            <td class="number">{count(periods.reduce((sum, period) => sum + period.failed, 0))}</td>
+            <td class="number">{reachable ? count(active) : '–'}</td>
+            <td class="number">
+              {reachable ? count(periods.reduce((sum, period) => sum + period.boots, 0)) : '–'}
+            </td>
+            <td class="number">
+              {reachable ? count(periods.reduce((sum, period) => sum + period.failed, 0)) : '–'}
+            </td>
             <td class="number">
               {periods.length === 0 ? '–' : duration(Math.max(...periods.map((period) => period.p99_ms)))}
             </td>
-            <td class="number">{count(refused)}</td>
+            <td class="number">{reachable ? count(refused) : '–'}</td>
           </tr>
         ))}
       </Table>

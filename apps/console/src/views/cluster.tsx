@@ -1,7 +1,6 @@
 /** The members, their alarms, and the states of the compute nodes. */
 import type { JSX } from 'preact';
 import type {
-  AlarmAnswer,
   ApprovalAnswer,
   ClusterAnswer,
   ConfigState,
@@ -9,6 +8,7 @@ import type {
   MemberAnswer,
   StateSummary,
 } from '../answers.ts';
+import { useIsOld } from '../age.ts';
 import { useApi } from '../api.ts';
 import { bytes, count, counted, duration } from '../format.ts';
 import { Author, Badge, Loaded, ScopeLink, Table, Time } from '../parts.tsx';
@@ -25,6 +25,7 @@ const STATES = [
 
 export function Cluster(): JSX.Element {
   const reading = useApi<ClusterAnswer>('/api/cluster', EVERY_MS);
+  const isOld = useIsOld(reading);
   return (
     <>
       <h1>
@@ -33,15 +34,15 @@ export function Cluster(): JSX.Element {
       <Loaded reading={reading}>
         {(cluster) => (
           <>
-            <Summary cluster={cluster} />
-            <Alarms alarms={cluster.alarms} />
+            <Summary cluster={cluster} isOld={isOld} />
+            <Alarms cluster={cluster} isOld={isOld} />
             <Emergencies emergencies={cluster.emergencies} />
             <Approvals approvals={cluster.approvals} />
             <section aria-labelledby="members">
               <h2 id="members">Members</h2>
               <ul class="cards">
                 {cluster.members.map((member) => (
-                  <Member key={member.id} member={member} cluster={cluster} />
+                  <Member key={member.id} member={member} cluster={cluster} isOld={isOld} />
                 ))}
               </ul>
             </section>
@@ -53,7 +54,13 @@ export function Cluster(): JSX.Element {
   );
 }
 
-function Summary({ cluster }: { readonly cluster: ClusterAnswer }): JSX.Element {
+interface Shown {
+  readonly cluster: ClusterAnswer;
+  /** Old data must not claim that all is well. */
+  readonly isOld: boolean;
+}
+
+function Summary({ cluster, isOld }: Shown): JSX.Element {
   const { leader_id: leader, entries, term, nodes, insecure } = cluster;
   const all = nodes.reduce((sum, summary) => sum + summary.nodes, 0);
   return (
@@ -61,7 +68,9 @@ function Summary({ cluster }: { readonly cluster: ClusterAnswer }): JSX.Element 
       <dl class="figures">
         <div>
           <dt>Leader</dt>
-          <dd>{leader === 0 ? <Badge level="bad">none</Badge> : `member ${String(leader)}`}</dd>
+          <dd>
+            {isOld ? 'unknown' : leader === 0 ? <Badge level="bad">none</Badge> : `member ${String(leader)}`}
+          </dd>
         </div>
         <div>
           <dt>Entries</dt>
@@ -83,12 +92,16 @@ function Summary({ cluster }: { readonly cluster: ClusterAnswer }): JSX.Element 
   );
 }
 
-function Alarms({ alarms }: { readonly alarms: readonly AlarmAnswer[] }): JSX.Element {
+function Alarms({ cluster: { alarms, members }, isOld }: Shown): JSX.Element {
+  const silent = members
+    .filter(({ reachable }) => isOld || !reachable)
+    .map(({ id }) => `member ${String(id)}`);
   return (
     <section aria-labelledby="alarms">
       <h2 id="alarms">Alarms {alarms.length > 0 && <Badge level="bad">{alarms.length}</Badge>}</h2>
+      {silent.length > 0 && <p>The present alarms of {silent.join(', ')} are unknown.</p>}
       {alarms.length === 0 ? (
-        <p class="quiet">No alarm is raised.</p>
+        silent.length === 0 && <p class="quiet">No alarm is raised.</p>
       ) : (
         <ul class="alarms">
           {alarms.map(({ code, message, since, member_id: member }) => (
@@ -168,13 +181,7 @@ function Approvals({ approvals }: { readonly approvals: readonly ApprovalAnswer[
   );
 }
 
-function Member({
-  member,
-  cluster,
-}: {
-  readonly member: MemberAnswer;
-  readonly cluster: ClusterAnswer;
-}): JSX.Element {
+function Member({ member, cluster, isOld }: Shown & { readonly member: MemberAnswer }): JSX.Element {
   const { id, role, reachable, version, uptime_ms: uptime, disk, promoting, grpc } = member;
   const { no_answer_reason: reason } = member;
   const alarms = cluster.alarms.filter((alarm) => alarm.member_id === id).length;
@@ -182,7 +189,9 @@ function Member({
     <li class={reachable ? 'card' : 'card silent'}>
       <h3>
         Member {id}
-        {role === 'leader' ? (
+        {isOld ? (
+          <Badge>unknown</Badge>
+        ) : role === 'leader' ? (
           <Badge level="accent">leader</Badge>
         ) : (
           <Badge>{promoting ? 'joining' : role}</Badge>
@@ -193,9 +202,9 @@ function Member({
       {reason !== undefined && <p>{reason}</p>}
       <dl>
         <dt>Lag</dt>
-        <dd>{lagOf(member)}</dd>
+        <dd>{isOld || (!reachable && (member.lag_entries ?? 0) === 0) ? 'unknown' : lagOf(member)}</dd>
         <dt>Up</dt>
-        <dd>{uptime === undefined ? '–' : duration(uptime)}</dd>
+        <dd>{uptime === undefined || isOld ? '–' : duration(uptime)}</dd>
         <dt>Version</dt>
         <dd>{version === '' ? '–' : version}</dd>
         <dt>Address</dt>

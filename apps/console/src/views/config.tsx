@@ -6,6 +6,7 @@ import { clock, count, counted, scopeName } from '../format.ts';
 import { attributes, Author, Badge, Filters, Loaded, Table, Time, type Field } from '../parts.tsx';
 import { linkTo, setFilters } from '../route.ts';
 
+const EVERY_MS = 5_000;
 const PAGE = 200;
 const FIELDS: readonly Field[] = [{ name: 'search', label: 'Search', placeholder: 'part of a key' }];
 const COLUMNS = ['Kind', 'Key', 'Value', 'Set by', 'When', 'Entry'];
@@ -15,8 +16,11 @@ export function Config({ parameters }: { readonly parameters: URLSearchParams })
   const scope = node === undefined && vcluster === undefined ? { global: '1' } : { node, vcluster };
   const [asOf, search] = [parameters.get('as_of') ?? undefined, parameters.get('search') ?? undefined];
   const first = Number(parameters.get('first') ?? 0);
-  const changes = useApi<ChangesAnswer>(pathWith('/api/changes', scope));
-  const reading = useApi<ConfigAnswer>(pathWith('/api/config', { ...scope, search, first, as_of: asOf }));
+  const changes = useApi<ChangesAnswer>(pathWith('/api/changes', scope), EVERY_MS);
+  const reading = useApi<ConfigAnswer>(
+    pathWith('/api/config', { ...scope, search, first, as_of: asOf }),
+    asOf === undefined ? EVERY_MS : undefined,
+  );
   return (
     <>
       <h1>

@@ -41,7 +41,7 @@ export function Log({ parameters }: { readonly parameters: URLSearchParams }): J
   );
   return (
     <>
-      <h1>Log {before === undefined && <Badge level="good">live</Badge>}</h1>
+      <h1>Log</h1>
       <Filters view="log" fields={FIELDS} parameters={parameters} />
       <Loaded reading={reading}>
         {({ entries, more }) => (

@@ -78,6 +78,16 @@ export interface ClusterAnswer {
   readonly nodes: readonly StateSummary[];
 }
 
+/** The member that answers. Every view shows if its data can be old. */
+export interface PulseAnswer {
+  readonly member_id: number;
+  /** 0 if it has no leader. */
+  readonly leader_id: number;
+  /** The age of the oldest entry that it lacks. */
+  readonly lag_ms: number;
+  readonly members: readonly Pick<MemberAnswer, 'id' | 'metrics'>[];
+}
+
 export interface EntriesAnswer {
   /** The newest first. */
   readonly entries: readonly ConfigEntry[];

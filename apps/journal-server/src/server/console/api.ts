@@ -56,6 +56,7 @@ type Route = (calls: ServiceCalls, parameters: URLSearchParams, sources: ApiSour
 
 export const API_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/cluster', clusterAnswer],
+  ['/api/pulse', pulseAnswer],
   ['/api/entries', entriesAnswer],
   ['/api/diff', diffAnswer],
   ['/api/vclusters', vclustersAnswer],
@@ -96,6 +97,16 @@ async function clusterAnswer(
     ),
     ...(await waitingForPeople(calls)),
     nodes: await readableSummaries(calls, sources),
+  };
+}
+
+async function pulseAnswer(calls: ServiceCalls): Promise<answers.PulseAnswer> {
+  const { nodeId, leaderId, members } = await calls.unary(cluster.getStatus, {});
+  return {
+    member_id: nodeId,
+    leader_id: leaderId,
+    lag_ms: members.find(({ id }) => id === nodeId)?.lagMs ?? 0,
+    members: members.map(({ id, metrics }) => ({ id, metrics })),
   };
 }
 
