@@ -55,8 +55,8 @@ it('a body above the limit is refused with the reason', async () => {
   const { ask } = await startFiles((request) => {
     request.body(4).catch((error: RpcError) => respondStatus(request, error));
   });
-  const { body } = await ask('/files/a', { method: 'POST' }, Buffer.from('a long body'));
-  expect(String(body)).toBe('the request message has more than 4 bytes\n');
+  const { body, statusCode } = await ask('/files/a', { method: 'POST' }, Buffer.from('a long body'));
+  expect([statusCode, String(body)]).toEqual([413, 'the request message has more than 4 bytes\n']);
 });
 
 it('gRPC needs HTTP/2', async () => {

@@ -27,6 +27,10 @@ export function decompress(message: Buffer, encoding: string | undefined, maxByt
   }
 }
 
+/** Marks a status. gRPC has one code for this and for a busy server, but a client with HTTP must not try again. */
+export const TOO_LARGE = Symbol('too large');
+
 export function tooLarge(maxBytes: number): RpcError {
-  return new RpcError(CODES.resourceExhausted, `the request message has more than ${maxBytes} bytes`);
+  const error = new RpcError(CODES.resourceExhausted, `the request message has more than ${maxBytes} bytes`);
+  return Object.assign(error, { [TOO_LARGE]: true });
 }

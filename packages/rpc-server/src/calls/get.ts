@@ -5,6 +5,7 @@ import { FairQueue } from '../fair-queue.ts';
 import type { CallStatus } from '../status.ts';
 import { breakOff } from './break-off.ts';
 import type { CallStream } from './call-stream.ts';
+import { TOO_LARGE } from './compression.ts';
 import { readRequest } from './request.ts';
 import type { IncompleteRequests } from './request.ts';
 
@@ -191,14 +192,14 @@ export const httpStatusOf = (code: number): number => HTTP_STATUSES[code] ?? 500
 /** Answers with the HTTP status for a gRPC status. `retryAfterMs`: when the client can try again. */
 export function respondStatus(
   exchange: HttpExchange,
-  { code, message }: Pick<CallStatus, 'code' | 'message'>,
+  status: Pick<CallStatus, 'code' | 'message'>,
   retryAfterMs?: number,
 ): void {
-  const body = Buffer.from(`${message}\n`);
+  const body = Buffer.from(`${status.message}\n`);
   const headers = {
     'content-type': 'text/plain; charset=utf-8',
     'content-length': String(body.length),
     ...(retryAfterMs === undefined ? {} : { 'retry-after': String(Math.ceil(retryAfterMs / 1000)) }),
   };
-  exchange.respond(httpStatusOf(code), headers, [body]);
+  exchange.respond(TOO_LARGE in status ? 413 : httpStatusOf(status.code), headers, [body]);
 }
