@@ -3,8 +3,9 @@ import { setImmediate } from 'node:timers/promises';
 
 export type Steps<Result> = Generator<void, Result, undefined>;
 
-const SLICE_MS = 10;
-const CALLS_PER_PAUSE = 2_000;
+/** A commit needs several turns of the event loop, and waits for one slice in each. */
+const SLICE_MS = 2;
+const CALLS_PER_PAUSE = 400;
 
 export function atOnce<Result>(steps: Steps<Result>): Result {
   for (;;) {
