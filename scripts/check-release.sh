@@ -135,6 +135,22 @@ echo '# edited' >>/etc/pact/journal.toml
 END
 } | in_booted_machine
 
+echo '--- with TLS: a worker serves a wave of connections within the limits of the unit'
+in_booted_machine <<'END'
+pact-journal certs init --dir /etc/pact/certs --cluster-id check --members 1 --host 127.0.0.1 >/dev/null
+chown -R pact /etc/pact/certs
+printf 'PACT_JOURNAL_TLS_%s=/etc/pact/certs/member-1/server.%s\n' CERT pem KEY key >/etc/pact/journal.env
+systemctl restart pact-journal
+NODE_EXTRA_CA_CERTS=/etc/pact/certs/server-ca.pem /usr/lib/pact-journal/runtime/node --eval '
+  for (let count = 0; count < 300; count += 1) {
+    const session = http2.connect("https://127.0.0.1:9443");
+    session.request({ ":path": "/boot/pact-report" }).on("close", () => session.close()).resume();
+  }'
+systemctl status --full --lines=0 pact-journal | grep worker-main
+[ -z "$(journalctl --unit pact-journal --grep 'a worker for' --quiet)" ]
+rm -r /etc/pact/certs /etc/pact/journal.env
+END
+
 echo '--- after a reboot: upgrade the running service, then remove it'
 build_next_version
 in_booted_machine <<'END'
