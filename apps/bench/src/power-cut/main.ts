@@ -3,7 +3,8 @@
  * serves the same bytes in turns with it. docs/performance.md describes the method.
  *
  * - `--nodes 3000`, `--concurrency 200`, `--rounds 3`, `--members 1`
- * - `--only grpc,archive,cached,sequence,large`: the measurements. `enroll` is the first step of `sequence` alone
+ * - `--only grpc,archive,cached,sequence,large`: the measurements. `enroll` is the first step of `sequence` alone, and
+ *   `cached-sequence` is `sequence` with a cache
  * - `--large-bytes 169000`: the size of the archive in `large`
  * - `--commit-ms 50`: the time between two commits
  * - `--skip-nginx`
@@ -35,6 +36,7 @@ const MEASUREMENTS: ReadonlyMap<string, BootKind> = new Map([
   ['cached', 'cached'],
   ['enroll', 'enroll'],
   ['sequence', 'sequence'],
+  ['cached-sequence', 'cached-sequence'],
   ['large', 'archive'],
 ]);
 
@@ -76,7 +78,8 @@ interface Bench {
   readonly committer: Committer;
 }
 
-const enrolls = (boot: BootKind | undefined): boolean => boot === 'enroll' || boot === 'sequence';
+const enrolls = (boot: BootKind | undefined): boolean =>
+  boot === 'enroll' || boot?.endsWith('sequence') === true;
 
 async function checkedOptions(args: readonly string[]): Promise<Bench['options']> {
   const options = readOptions(

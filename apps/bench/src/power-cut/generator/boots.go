@@ -24,10 +24,13 @@ var boots = map[string]func(*boot) error{
 		_, err := b.enroll()
 		return err
 	},
-	"sequence": (*boot).runPactNode,
+	"sequence":        func(b *boot) error { return b.runPactNode(nil) },
+	"cached-sequence": func(b *boot) error { return b.runPactNode(withCache()) },
 }
 
 const bundlePath = "/boot/self/bundle"
+
+func withCache() http.Header { return http.Header{"Pact-Cache": {"yes"}} }
 
 func (b *boot) expect(status int, certificate *tls.Certificate, r request) (response, error) {
 	received, err := b.call(certificate, r)
@@ -61,7 +64,7 @@ func (b *boot) fetchArchive() error {
 
 // fetchOwnParts is the member's share of a boot if a cache serves the public parts.
 func (b *boot) fetchOwnParts() error {
-	_, err := b.expect(200, b.certificate, request{path: bundlePath, headers: http.Header{"Pact-Cache": {"yes"}}})
+	_, err := b.expect(200, b.certificate, request{path: bundlePath, headers: withCache()})
 	return err
 }
 
@@ -87,12 +90,12 @@ func (b *boot) enroll() (*tls.Certificate, error) {
 }
 
 // runPactNode sends the requests of a diskless node: those of `pact-node boot`, and of `pact-node watch` until it waits.
-func (b *boot) runPactNode() error {
+func (b *boot) runPactNode(bundleHeaders http.Header) error {
 	certificate, err := b.enroll()
 	if err != nil {
 		return err
 	}
-	bundle, err := b.expect(200, certificate, request{path: bundlePath, keepsBody: true})
+	bundle, err := b.expect(200, certificate, request{path: bundlePath, headers: bundleHeaders, keepsBody: true})
 	if err != nil {
 		return err
 	}
