@@ -50,8 +50,10 @@ import {
   ofChange,
   ofEntry,
   proposal,
+  rolledOut,
   scope,
   several,
+  steered,
   subscribing,
   vcluster,
   type CallTarget,
@@ -161,6 +163,7 @@ const appends = journal.JournalAppendServiceDefinition;
 const nodes = journal.NodeServiceDefinition;
 const audit = journal.AuditServiceDefinition;
 const changing = journal.ChangeServiceDefinition;
+const rollouts = journal.RolloutServiceDefinition;
 const files = journal.FileServiceDefinition;
 const cluster = journal.ClusterServiceDefinition;
 const backups = journal.BackupServiceDefinition;
@@ -235,6 +238,14 @@ export const ROLES: readonly Row[] = [
   row(changing.getInverse, 'read', { on: entryAt }),
   row(changing.listGroupValues, 'read'),
   row(changing.listSiteGroups, 'read', { on: () => GLOBAL }),
+
+  varying(row(rollouts.startRollout, 'write', { on: rolledOut }), (request: journal.StartRolloutRequest) =>
+    request.change.length === 0 ? 'write' : actionOfChange(changeIn(request)),
+  ),
+  row(rollouts.previewRollout, 'read', { on: rolledOut }),
+  row(rollouts.steerRollout, 'write', { on: steered }),
+  row(rollouts.listRollouts, 'follow'),
+  row(rollouts.listFollowers, 'administer', { member: true }),
 
   row(files.getContents, 'read'),
   row(files.storeContent, 'write'),

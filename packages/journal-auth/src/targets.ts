@@ -169,6 +169,24 @@ export const ofEntry = (
   ];
 };
 
+/** A rollout needs the same rights as its change or its entry. */
+export const rolledOut = (
+  request: { readonly change: Uint8Array; readonly entry: Uint8Array },
+  view: JournalView,
+): readonly CallTarget[] =>
+  request.change.length > 0
+    ? ofChange(changeIn(request), view)
+    : ofEntry(fromJson(request.entry, 'entry'), view);
+
+/** Everyone who could make the change of a rollout can pause, resume and abort it. An entry without a change starts none. */
+export function steered(
+  { sequence }: { readonly sequence: number },
+  view: JournalView,
+): readonly CallTarget[] {
+  const change = view.entry(sequence as EntrySeq)?.change;
+  return change === undefined ? [] : ofChange(change, view);
+}
+
 /** A rollback also restores the values of groups that the nodes have left. These belong to the present nodes of each group. */
 const formerGroups = (
   ids: readonly string[],

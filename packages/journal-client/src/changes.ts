@@ -1,18 +1,11 @@
 import { fromJson, identityToWire, journal, toJson } from '@pact-journal/journal-proto';
-import { entrySeq } from '@pact-journal/journal-state';
 import type { Change, Declaration, EntrySeq, Identity } from '@pact-journal/journal-state';
 import type { Calls } from './calls.ts';
-import { receiptFromWire } from './mapping.ts';
 import type { CallOptions, WriteOptions } from './options.ts';
+import { entryReceiptOf, RolloutCalls, timeoutsFor } from './rollouts.ts';
 import type { EntryReceipt } from './types.ts';
 
 const changes = journal.ChangeServiceDefinition;
-
-const LARGE_CHANGE_BYTES = 1024 * 1024;
-
-/** The members need several seconds for a change of 100,000 nodes. Sending it again would only add to their work. */
-const timeoutsFor = (change: Uint8Array): CallOptions =>
-  change.length > LARGE_CHANGE_BYTES ? { attemptTimeoutMs: 60_000, deadlineMs: 120_000 } : {};
 
 export interface ChangeOptions extends WriteOptions {
   readonly message?: string | undefined;
@@ -21,10 +14,12 @@ export interface ChangeOptions extends WriteOptions {
 
 /** The calls about changes of several scopes. They need feature level 5. */
 export class ChangeCalls {
+  readonly rollouts: RolloutCalls;
   readonly #calls: Calls;
 
   constructor(calls: Calls) {
     this.#calls = calls;
+    this.rollouts = new RolloutCalls(calls);
   }
 
   /** Appends one entry with the whole change, or changes nothing. */
@@ -39,11 +34,7 @@ export class ChangeCalls {
       changes.commitChange,
       request,
       { ...timeoutsFor(request.change), ...options },
-      (answer) => ({
-        ...receiptFromWire(answer.receipt),
-        sequence: entrySeq(answer.sequence),
-        ...(answer.pendingApproval ? { pending_approval: true as const } : {}),
-      }),
+      entryReceiptOf,
     );
   }
 

@@ -56,7 +56,8 @@ export class PolicyCalls extends OverlayCalls {
     options: WriteOptions = {},
   ): Promise<PolicyReceipt> {
     const doing = `replacing the policy of ${vclusterId}`;
-    const request = { vclusterId, policy: policyToWire(policy), author: identityToWire(author), message };
+    const wire = { requiredRollout: '', ...policyToWire(policy) };
+    const request = { vclusterId, policy: wire, author: identityToWire(author), message };
     return await this.#calls.write(
       doing,
       policies.updatePolicy,

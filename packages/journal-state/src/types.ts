@@ -5,6 +5,7 @@
 
 import type { ComputeNodeId, Timestamp, VClusterId } from './basic-types.ts';
 import type { GroupScope, NodeGroup, NodesMove } from './change-types.ts';
+import type { VClusterPolicy } from './policy-types.ts';
 import type {
   EnrollmentProof,
   HardwareIdentity,
@@ -13,11 +14,14 @@ import type {
   NodeCertificate,
   SeenNode,
 } from './registry-types.ts';
+import type { RolloutMark, RolloutPlan, RolloutStep } from './rollout-types.ts';
 import type { ValidationCode } from './validation-codes.ts';
 
 export * from './basic-types.ts';
 export * from './change-types.ts';
+export type * from './policy-types.ts';
 export * from './registry-types.ts';
+export type * from './rollout-types.ts';
 export * from './validation-codes.ts';
 
 declare const brand: unique symbol;
@@ -187,6 +191,8 @@ export interface ConfigEntry extends NewConfigEntry {
   readonly group?: NodeGroup;
   /** For an entry that follows from an approval, or that records why the change was not made. */
   readonly decision?: Decision;
+  /** For the entries of a rollout. The `change` of its start has no effect yet. @internal */
+  readonly rollout?: RolloutMark;
 }
 
 /** New values of one scope, or of several nodes. Items are complete, so there is no `Modify`. */
@@ -239,37 +245,6 @@ export interface Decision {
 }
 
 export type ConfigState = 'ObserveOnly' | 'Committed' | 'Drifted' | 'Converging' | 'Emergency';
-
-export type EnforcementMode = 'observe' | 'warn' | 'enforce';
-
-export interface RoleBinding {
-  readonly role: string;
-  readonly principals: readonly string[];
-  readonly allowed_actions: readonly string[];
-}
-
-/** The policy of a virtual cluster, with the field names of the `.proto` file. */
-export interface VClusterPolicy {
-  readonly vcluster_id: VClusterId;
-  readonly policy_id: string;
-  readonly updated_at: Timestamp | null;
-  readonly drift_sensitivity: number;
-  readonly base_commit_window_seconds: number;
-  readonly emergency_window_seconds: number;
-  readonly auto_converge_categories: readonly string[];
-  readonly require_ack_categories: readonly string[];
-  readonly enforcement_mode: EnforcementMode;
-  readonly role_bindings: readonly RoleBinding[];
-  readonly regulated: boolean;
-  readonly two_person_approval: boolean;
-  readonly audit_retention_days: number;
-  readonly federation_template: string | null;
-  readonly supervisor_backend: string;
-  readonly exec_whitelist: readonly string[];
-  readonly shell_whitelist: readonly string[];
-  readonly emergency_allowed: boolean;
-  readonly ai_exec_allowed: boolean;
-}
 
 /** A boot overlay for `SetOverlay`. */
 export interface BootOverlay {
@@ -335,6 +310,8 @@ export type JournalCommand =
       readonly check_previous?: true;
       /** Unset all other keys that the scope declares for the kinds in the delta. */
       readonly replace?: true;
+      /** Starts a rollout of the values. @internal */
+      readonly rollout?: RolloutPlan;
     }
   | {
       /** Appends one entry with the whole change, or changes nothing. */
@@ -343,6 +320,19 @@ export type JournalCommand =
       readonly author: Identity;
       readonly message?: string;
       readonly policy_ref?: string;
+      /** Starts a rollout of the change. @internal */
+      readonly rollout?: RolloutPlan;
+    }
+  | {
+      /** Continues, pauses or ends a rollout. */
+      readonly type: 'StepRollout';
+      readonly author: Identity;
+      /** @internal */
+      readonly rollout: RolloutStep;
+      /** Refuses the step unless this is the newest entry of the rollout. */
+      readonly after?: number;
+      /** For a wave: its nodes, sorted. */
+      readonly nodes?: readonly ComputeNodeId[];
     }
   | { readonly type: 'UpdateNodeState'; readonly node_id: ComputeNodeId; readonly state: ConfigState }
   | {

@@ -35,5 +35,8 @@ export const VALIDATION_CODES = [
   'nodeActive',
   'nodeRevoked',
   'certificateReplaced',
+  'rolloutActive',
+  'rolloutRequired',
+  'rolloutChanged',
 ] as const;
 export type ValidationCode = (typeof VALIDATION_CODES)[number];

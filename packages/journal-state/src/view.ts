@@ -115,6 +115,12 @@ export interface NodeDrift {
 
 /** What rights and subscriptions need to know about changes of several scopes. See `ChangeQueries`. @internal */
 export interface ChangeView {
+  /** See `RolloutQueries`. */
+  readonly rollouts: {
+    withWave(own: NodeDelta, vclusterId: VClusterId): NodeDelta;
+    wasStaged(sequence: number, nodeId: ComputeNodeId): boolean;
+    effect(sequence: number, nodeId: ComputeNodeId, vclusterId: VClusterId): StateDelta | undefined;
+  };
   reach(change: Change): readonly Scope[];
   nodesOf(group: string): readonly ComputeNodeId[];
   leftSince(sequence: number, nodeIds: readonly ComputeNodeId[]): readonly string[];

@@ -33,13 +33,14 @@ export function createParts(options: PartsOptions): Parts {
   const writes = createWrites(options, metrics);
   const { leaderClient, writer } = writes;
   const dataProtection = new DataProtection({ ...options, leaderClient, writer });
-  const boots = createBoots(options, metrics, writer, dataProtection);
+  const boots = createBoots(options, metrics, writes, dataProtection);
   const loki = createLoki(options, { source: boots.source, writer, observer: metrics.loki });
   const alarms = watchAlarms(options, writes.usage, boots.overlays.manager);
   const clients = createClients(options, { metrics, writes, dataProtection, boots, alarms });
   const jobs = createJobs(options, boots.overlays, writer, loki, {
     refusal: () => dataProtection.refusal,
     presence: clients.enrollment.presence,
+    rollouts: boots.driver,
   });
   const routes = monitor(options, { ...clients, metrics, writes, dataProtection, boots, loki, alarms });
   return {

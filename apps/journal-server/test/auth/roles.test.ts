@@ -25,6 +25,7 @@ const SERVICES: readonly ServiceDefinition[] = [
   journal.AuditServiceDefinition,
   journal.FileServiceDefinition,
   journal.ChangeServiceDefinition,
+  journal.RolloutServiceDefinition,
   journal.ClusterServiceDefinition,
   journal.OverlayServiceDefinition,
   journal.BackupServiceDefinition,
@@ -176,6 +177,20 @@ const CALLS: Readonly<Record<string, readonly [request: (place: Place) => unknow
   'ChangeService/GetInverse': [() => ({ sequence: 1_000_000 }), LIST_ALL],
   'ChangeService/ListGroupValues': [() => ({}), LIST_ALL],
   'ChangeService/ListSiteGroups': [() => ({ site: 'site:a' }), LIST_ALL],
+  'RolloutService/StartRollout': [
+    (place) => journal.StartRolloutRequest.create(changeOf(place)),
+    WRITE_USERS,
+  ],
+  'RolloutService/PreviewRollout': [
+    (place) => journal.StartRolloutRequest.create(changeOf(place)),
+    READ_USERS,
+  ],
+  'RolloutService/SteerRollout': [
+    () => ({ sequence: 1_000_000, action: 'pause' }),
+    { ...ADMIN, ops: PLACES },
+  ],
+  'RolloutService/ListRollouts': [() => ({ ended: 0 }), { ...LIST_ALL, agent: PLACES }],
+  'RolloutService/ListFollowers': [() => ({}), ADMIN],
   'FileService/GetFile': [(place) => ({ scope: scope(place), path: '/f' }), READ],
   'ClusterService/GetStatus': [() => ({}), OBSERVE],
   'ClusterService/GetBootLoad': [() => ({}), OBSERVE],

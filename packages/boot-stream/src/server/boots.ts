@@ -123,7 +123,8 @@ export class Boots {
         `node ${JSON.stringify(request.nodeId)} is assigned to no virtual cluster: name one, or assign the node`,
       );
     }
-    const nodeDelta = view.nodeDelta(request.nodeId);
+    const committed = view.nodeDelta(request.nodeId);
+    const nodeDelta = view.changes?.rollouts.withWave(committed, vclusterId) ?? committed;
     const overlay = this.#source.currentOverlay(vclusterId);
     if (appliesDelta || isEmpty(nodeDelta.delta)) return { nodeDelta, overlay };
     return { nodeDelta, overlay, divided: this.#divided.get(view, vclusterId) };

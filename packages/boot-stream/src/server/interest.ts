@@ -43,11 +43,16 @@ export function changeFor(
   entry: ConfigEntry,
   view: JournalView,
 ): ConfigEntry | undefined {
-  const { change: _all, ...plain } = entry;
+  const { change: _all, rollout: _step, ...plain } = entry;
   if (isWatcherOfAll(interest)) return entry.change && entry;
   if (entry.proposal !== undefined || view.changes === undefined) return undefined;
   const { nodeId, vclusterId } = interest;
   const VCluster = vclusterId === '' ? (view.assignment(nodeId) ?? NO_VCLUSTER) : vclusterId;
+  const staged = view.changes.rollouts.effect(entry.sequence, nodeId, VCluster);
+  if (staged !== undefined)
+    return entry.change !== undefined && deltaSize(staged) === 0
+      ? undefined
+      : { ...plain, scope: { Node: nodeId }, state_delta: staged };
   const shared = view.changes.effect(entry.sequence, { VCluster });
   const own = nodeId === '' ? shared : view.changes.effect(entry.sequence, { Node: nodeId }, VCluster);
   const isShared = JSON.stringify(own) === JSON.stringify(shared);
@@ -63,6 +68,8 @@ export function needsEffect(
 ): boolean {
   const { change, entry_type, scope, state_delta } = entry;
   if (change !== undefined) return true;
+  if (changesConfiguration(entry_type) && view.changes?.rollouts.wasStaged(entry.sequence, nodeId) === true)
+    return true;
   const hasInterfaces =
     entry_type === 'Rollback' || (changesConfiguration(entry_type) && (state_delta?.network.length ?? 0) > 0);
   if (!hasInterfaces || nodesIn(scope).length > 0) return false;

@@ -35,6 +35,7 @@ export function policyToWire(policy: VClusterPolicy): WirePolicy {
     shellWhitelist: [...policy.shell_whitelist],
     emergencyAllowed: policy.emergency_allowed,
     aiExecAllowed: policy.ai_exec_allowed,
+    ...(policy.required_rollout === undefined ? {} : { requiredRollout: policy.required_rollout }),
   };
 }
 
@@ -72,6 +73,7 @@ export function policyFromWire(wire: WirePolicy | undefined, at = 'policy'): VCl
     shell_whitelist: policy.shellWhitelist,
     emergency_allowed: policy.emergencyAllowed,
     ai_exec_allowed: policy.aiExecAllowed,
+    ...(policy.requiredRollout ? { required_rollout: policy.requiredRollout } : {}),
   };
 }
 

@@ -33,7 +33,7 @@ export function ask(
   tables: Tables,
   entry: NewConfigEntry,
   type: EntryType,
-  carried: Pick<EntryExtras, 'assignment' | 'change' | 'policy'> = {},
+  carried: Pick<EntryExtras, 'assignment' | 'change' | 'policy' | 'rollout'> = {},
 ): Appended {
   checkPending(tables, entry.author);
   const extras = { ...carried, proposal: proposalOf(tables, type) };
@@ -59,7 +59,7 @@ function appendChange(tables: Tables, given: NewConfigEntry, extras: EntryExtras
   const entry = tables.entries.append(given, tables.clock, SEVERAL_NODES, extras);
   const { sequence } = entry;
   const layers = tables.layersFor(entry);
-  if (entry.proposal !== undefined) {
+  if (!changesConfiguration(entry.entry_type)) {
     tables.follow(entry, layers);
     return { sequence, changes: { entry, staleOverlays: NO_VCLUSTERS } };
   }

@@ -56,6 +56,8 @@ import { checkHistory, checkName, checkPending } from './quota.ts';
 import { checkRepeat, findRequest, requestOf } from './requests.ts';
 import { replacingEntry } from './replace.ts';
 import { reportNodes } from './report.ts';
+import { checkStep, rolloutOfEntry, stepRollout } from './rollout.ts';
+import { usesRollouts } from '../rollouts/plan.ts';
 import { addedInVersion3, isForSeveralNodes } from './node-list.ts';
 import {
   RULES_FOR_LARGE_SITES,
@@ -136,6 +138,8 @@ function commandOf(json: unknown, rules: number): JournalCommand {
     refuse('rules', `at least ${String(RULES_FOR_LARGE_SITES)} to enroll a node with a proof`, rules);
   if (rules < RULES_FOR_LARGE_SITES && command.type === 'RecordCertificates')
     refuse('rules', `at least ${String(RULES_FOR_LARGE_SITES)} to record issued certificates`, rules);
+  const staged = rules < RULES_FOR_LARGE_SITES ? usesRollouts(command) : undefined;
+  if (staged !== undefined) refuse('rules', `at least ${String(RULES_FOR_LARGE_SITES)} to ${staged}`, rules);
   return command;
 }
 
@@ -182,9 +186,12 @@ function applyCommand(tables: Tables, command: JournalCommand): ApplyOutcome {
     case 'AppendEntry': {
       const entry = withStoredSpellings(tables, command.entry);
       if (command.check_previous === true) checkPrevious(tables, entry);
-      if (command.replace === true) return entryAppended(appendEntry(tables, replacingEntry(tables, entry)));
-      return entryAppended(appendEntry(tables, entry));
+      const whole = command.replace === true ? replacingEntry(tables, entry) : entry;
+      if (command.rollout === undefined) return entryAppended(appendEntry(tables, whole));
+      return entryAppended(commitChange(tables, rolloutOfEntry(tables, whole, command.rollout)));
     }
+    case 'StepRollout':
+      return entryAppended(stepRollout(tables, command));
     case 'CommitChange':
       return entryAppended(commitChange(tables, command));
     case 'SetPolicy':
@@ -336,6 +343,11 @@ export function checkCommand(tables: Tables, json: unknown): CommandResult | und
       case 'AppendEntry': {
         const entry = withStoredSpellings(tables, command.entry);
         if (command.check_previous === true) checkPrevious(tables, entry);
+        if (command.rollout !== undefined) {
+          const whole = command.replace === true ? replacingEntry(tables, entry) : entry;
+          checkCommitChange(tables, rolloutOfEntry(tables, whole, command.rollout));
+          break;
+        }
         checkEntry(tables, entry);
         checkSecretFiles(tables, entry);
         wholeEntry(tables, entry);
@@ -344,6 +356,9 @@ export function checkCommand(tables: Tables, json: unknown): CommandResult | und
       }
       case 'CommitChange':
         checkCommitChange(tables, command);
+        break;
+      case 'StepRollout':
+        checkStep(tables, command);
         break;
       case 'SetPolicy':
         checkPolicyCommand(tables, command.vcluster_id, command.policy, command.author);

@@ -87,7 +87,7 @@ export function decisionEntry(tables: Tables, command: DecideApproval): DecidedE
  */
 function approvedEntry(tables: Tables, pending: PendingApproval, decision: Decision): DecidedEntry {
   const asked = tables.entries.get(pending.sequence);
-  const { assignment, change, policy } = asked;
+  const { assignment, change, policy, rollout } = asked;
   const again = tables.rules >= 1 && !isPerson(pending.requester) && pending.approved_by === undefined;
   return {
     entry: { ...asNewEntry(asked), entry_type: again ? 'PendingApproval' : pending.entry_type },
@@ -96,6 +96,7 @@ function approvedEntry(tables: Tables, pending: PendingApproval, decision: Decis
       ...(change === undefined ? {} : { change }),
       decision,
       ...(policy === undefined ? {} : { policy }),
+      ...(rollout === undefined ? {} : { rollout }),
       ...(again ? { proposal: proposalOf(tables, pending.entry_type) } : {}),
     },
   };

@@ -6,6 +6,7 @@ import { JournalStateError } from '../errors.ts';
 import { parseStateDelta } from '../parse/delta.ts';
 import { refuse } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
+import { checkMovedAgainstRollouts } from '../rollouts/guards.ts';
 import type { Tables } from '../tables/tables.ts';
 import type {
   ComputeNodeId,
@@ -146,6 +147,7 @@ export function checkLasting(tables: Tables, nodeId: ComputeNodeId): void {
 /** Checks the moves of one command against the present state. @throws JournalStateError with the code of the broken rule */
 export function checkMoves(tables: Tables, command: AssignNodes): void {
   if (command.remove === true) checkRemoval(tables, command);
+  checkMovedAgainstRollouts(tables, nodesIn(scopeOf(command)), command.vcluster_id);
   if (command.type === 'AssignNode') return checkAssignment(tables, command.node_id, command.vcluster_id);
   const { node_ids, vcluster_id } = command;
   checkNames(tables, node_ids);

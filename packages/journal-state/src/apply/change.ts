@@ -3,11 +3,12 @@ import { canonicalJson } from '../canonical.ts';
 import { keysOf, partsWithFiles } from '../config/change-parts.ts';
 import { JournalStateError } from '../errors.ts';
 import { GROUP_SCOPES_MAX, GROUPS_MAX, VCLUSTERS_MAX } from '../limits.ts';
-import { entrySeq } from '../parse/fields.ts';
+import { entrySeq, refuse } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
 import { inverseOf, wantsApproval } from '../query/changes.ts';
+import { checkOverlap, checkRequired } from '../rollouts/guards.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { Change, EntrySeq, Identity, JournalCommand, NewConfigEntry } from '../types.ts';
+import type { Change, EntrySeq, Identity, JournalCommand, NewConfigEntry, RolloutPlan } from '../types.ts';
 import { appendSpecial, ask } from './append.ts';
 import type { Appended } from './append.ts';
 import { checkApprovedMove, checkAssignment, checkLasting } from './assignment.ts';
@@ -19,13 +20,14 @@ export type CommitChange = Extract<JournalCommand, { readonly type: 'CommitChang
 
 /** @throws JournalStateError with the code of the broken rule. Then nothing has changed */
 export function commitChange(tables: Tables, command: CommitChange): Appended {
-  const { author, change, message = summaryOf(change), policy_ref = null } = command;
+  const { author, change, message = summaryOf(change), policy_ref = null, rollout } = command;
   const isWaiting = checkCommitChange(tables, command);
   const { undoes } = change;
   const entry: NewConfigEntry = {
     author,
     emergency_reason: null,
-    entry_type: undoes === undefined ? 'Commit' : 'Rollback',
+    // The Commit of a rollout comes at its end.
+    entry_type: rollout !== undefined ? 'PolicyUpdate' : undoes === undefined ? 'Commit' : 'Rollback',
     message,
     parent: undoes === undefined || undoes === 0 ? null : entrySeq(undoes - 1),
     policy_ref,
@@ -33,14 +35,15 @@ export function commitChange(tables: Tables, command: CommitChange): Appended {
     state_delta: null,
     ttl_seconds: null,
   };
-  return isWaiting
-    ? ask(tables, entry, entry.entry_type, { change })
-    : appendSpecial(tables, entry, { change });
+  const extras = { change, ...(rollout && { rollout: { plan: rollout, step: 'start' as const } }) };
+  return isWaiting ? ask(tables, entry, entry.entry_type, extras) : appendSpecial(tables, entry, extras);
 }
 
 /** Returns true if a second person must approve the change. @throws JournalStateError with the code of the broken rule */
-export function checkCommitChange(tables: Tables, { author, change }: CommitChange): boolean {
-  checkChange(tables, author, change);
+export function checkCommitChange(tables: Tables, { author, change, rollout }: CommitChange): boolean {
+  if (rollout !== undefined && change.undoes !== undefined)
+    refuse('change.undoes', 'left out in a rollout', change.undoes);
+  checkChange(tables, author, change, rollout);
   // An entry that is undone had no other contents than the scope had before.
   if (change.undoes === undefined)
     for (const { delta } of partsWithFiles(change))
@@ -51,9 +54,17 @@ export function checkCommitChange(tables: Tables, { author, change }: CommitChan
 }
 
 /** Checks a change against the present state. `asked`: the request, if the change is being approved. */
-export function checkChange(tables: Tables, author: Identity, change: Change, asked?: EntrySeq): void {
+export function checkChange(
+  tables: Tables,
+  author: Identity,
+  change: Change,
+  plan: RolloutPlan | undefined,
+  asked?: EntrySeq,
+): void {
   checkHistory(tables, author);
   checkSize(tables, change);
+  checkOverlap(tables, change, plan === undefined ? 'keys' : 'rollout');
+  checkRequired(tables, change, plan);
   for (const { scope, delta } of keysOf(change)) checkItems(tables, scope, delta);
   for (const move of change.moves)
     for (const id of move.nodes) {

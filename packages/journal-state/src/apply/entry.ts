@@ -8,6 +8,7 @@ import { formatScope, namesNode, nodesIn, sameScope, singleScope } from '../pars
 import type { EntryExtras } from '../log/entry-log.ts';
 import type { Tables } from '../tables/tables.ts';
 import { enforcedObjection } from '../policy/converging.ts';
+import { checkEntryAgainstRollouts, checkMovedAgainstRollouts } from '../rollouts/guards.ts';
 import { assignedTo } from '../tables/nodes.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type {
@@ -76,11 +77,13 @@ export function checkDecision(tables: Tables, command: DecideApproval): ReturnTy
   if (typeof decided === 'number') return decided;
   const { entry, extras } = decided;
   if (extras.change !== undefined) {
-    checkChange(tables, entry.author, extras.change, command.pending);
+    const plan = extras.rollout?.step === 'start' ? extras.rollout.plan : undefined;
+    checkChange(tables, entry.author, extras.change, plan, command.pending);
     return decided;
   }
-  checkEntry(tables, entry);
   const { assignment } = extras;
+  if (assignment !== undefined) checkMovedAgainstRollouts(tables, nodesIn(entry.scope), assignment.to);
+  checkEntry(tables, entry, assignment !== undefined);
   if (assignment !== undefined)
     for (const id of nodesIn(entry.scope)) checkApprovedMove(tables, id, assignment, command.pending);
   return { entry: wholeEntry(tables, entry), extras };
@@ -90,7 +93,7 @@ export function checkDecision(tables: Tables, command: DecideApproval): ReturnTy
  * Checks an entry in its normal form against the present state. @throws JournalStateError with the code of the broken
  * rule
  */
-export function checkEntry(tables: Tables, entry: NewConfigEntry): void {
+export function checkEntry(tables: Tables, entry: NewConfigEntry, isMove = false): void {
   checkNodeList(tables, entry);
   checkReport(entry);
   checkParent(tables, entry);
@@ -98,6 +101,7 @@ export function checkEntry(tables: Tables, entry: NewConfigEntry): void {
   if (entry.entry_type === 'EmergencyEnd') checkEmergencyEnd(tables, entry);
   if (entry.expires !== undefined) checkExpiry(tables, entry, entry.expires);
   if (entry.entry_type === 'AutoConverge' && tables.rules >= 1) checkConverging(tables, entry);
+  if (!isMove) checkEntryAgainstRollouts(tables, entry);
   checkQuotas(tables, entry);
 }
 

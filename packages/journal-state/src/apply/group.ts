@@ -1,8 +1,10 @@
 /** Changes of groups of nodes (`SetGroup`). */
+import { hasLiquid } from '../config/liquid.ts';
 import { JournalStateError } from '../errors.ts';
 import { GROUPS_MAX } from '../limits.ts';
 import { foldNames } from '../parse/fold-names.ts';
 import { wantsApproval } from '../query/changes.ts';
+import { checkOverlap } from '../rollouts/guards.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { JournalCommand, NodeGroup } from '../types.ts';
 import { appendSpecial } from './append.ts';
@@ -30,7 +32,7 @@ export function setGroup(tables: Tables, command: SetGroup): Appended | { readon
   // The nodes get other values, or other output of a template, so this is a change of their configuration.
   if (
     tables.scopes.groups.get(name)?.allCells().length ||
-    (wantsApproval(tables, change) && hasLiquid(tables))
+    (wantsApproval(tables, change) && hasLiquid(tables.scopes))
   )
     return commitChange(tables, { author, change, message: text, type: 'CommitChange' });
   return appendSpecial(
@@ -50,21 +52,13 @@ export function setGroup(tables: Tables, command: SetGroup): Appended | { readon
   );
 }
 
-/** A Liquid template can read the groups of nodes. */
-const hasLiquid = ({ scopes }: Tables): boolean =>
-  [...scopes.keys.all('files')].some(({ cells }) =>
-    cells.some(
-      ({ declared }) =>
-        declared?.spec !== undefined && 'syntax' in declared.spec && declared.spec.syntax === 'liquid',
-    ),
-  );
-
 const shortened = (text: string): string =>
   text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}...` : text;
 
 /** @throws JournalStateError `quotaExceeded` or `historyQuotaExceeded` */
 export function checkGroup(tables: Tables, { author, name, node_ids }: SetGroup): void {
   checkHistory(tables, author);
+  checkOverlap(tables, { groups: [{ name, nodes: node_ids }], moves: [], values: [] });
   const { groups } = tables;
   if (node_ids === null || groups.size < GROUPS_MAX || groups.get(name) !== undefined) return;
   const limit = `the journal has ${String(GROUPS_MAX)} groups, and cannot have more`;

@@ -67,6 +67,7 @@ export function authorOf(command: JournalCommand): Author | undefined {
       return command.operation.author;
     case 'CommitChange':
     case 'SetPolicy':
+    case 'StepRollout':
     case 'StoreContent':
       return command.author;
     case 'DecideApproval':

@@ -16,6 +16,7 @@
  *   can inherit attributes. A file can be a link, a directory or absent, and can have a syntax and units to reload.
  * - 6: entries and the contents of files can be large enough for 100,000 nodes.
  *   An enrollment can have a proof, which pins an address or a TPM key. One command can record many certificates.
+ *   A change can be rolled out in waves, and a policy can require that.
  */
 export const RULES_NEWEST = 6;
 

@@ -123,8 +123,25 @@ export class Layer {
     this.revision += 1;
   }
 
+  /** Returns a copy for reading, in which these cells replace the cells with the same keys. No table or key refers to the copy. */
+  with(cells: readonly KeyCell[]): Layer {
+    const copy = new Layer(this.scope, this.number, this.#tableDigest, this.#totals);
+    for (const cell of new Map([...this.#cells, ...cells].map((each) => [each.of, each])).values()) {
+      copy.#insert(cell);
+      if (cell.hasItem) copy.itemCount += 1;
+    }
+    return Object.assign(copy, { revision: this.revision, version: this.version });
+  }
+
   #add(of: ConfigKey): KeyCell {
     const cell = new KeyCell(this.scope, of);
+    this.#insert(cell);
+    of.cells.push(cell);
+    return cell;
+  }
+
+  #insert(cell: KeyCell): void {
+    const { of } = cell;
     this.#cells.push(cell);
     this.#sorted = undefined;
     if (this.#byKey !== undefined) {
@@ -133,8 +150,6 @@ export class Layer {
       this.#byKey = new Map(this.#cells.map((known) => [known.of, known]));
       this.#keys.length = 0;
     }
-    of.cells.push(cell);
-    return cell;
   }
 
   #digestOf(cell: KeyCell): RecordDigest {

@@ -39,7 +39,7 @@ export class VersionReader {
     if (version.seq === cell.seq) return cell.declared;
     const kept = version.isKept === true ? keptValues.get(cell)?.get(version.setBy)?.kept : undefined;
     if (kept !== undefined) return kept;
-    const item = indexItems(this.#deltaOf(version.setBy, cell)).get(`${cell.of.kind}/${cell.of.key}`);
+    const item = itemIn(this.#deltaOf(version.setBy, cell), cell.of);
     // If a rollback removes a key that a wider scope declares, there is no item for it.
     return item === undefined ? null : declaredBy(item, entrySeq(version.setBy));
   }
@@ -81,6 +81,10 @@ export function coveredBy(sequence: number, cell: KeyCell): EffectiveItem | unde
 }
 
 const indexes = new WeakMap<StateDelta, ReadonlyMap<string, DeltaItem>>();
+
+/** Returns the item of a delta for a key. */
+export const itemIn = (delta: StateDelta, { kind, key }: ConfigKey): DeltaItem | undefined =>
+  indexItems(delta).get(`${kind}/${key}`);
 
 function indexItems(delta: StateDelta): ReadonlyMap<string, DeltaItem> {
   const known = indexes.get(delta);

@@ -31,7 +31,7 @@ type IndexedEntry = Pick<ConfigEntry, 'sequence' | 'entry_type'>;
 /** Fields of an entry that only the journal sets. */
 export type EntryExtras = Pick<
   ConfigEntry,
-  'assignment' | 'change' | 'group' | 'policy' | 'proposal' | 'decision' | 'keeps_until_changed'
+  'assignment' | 'change' | 'group' | 'policy' | 'proposal' | 'decision' | 'keeps_until_changed' | 'rollout'
 >;
 
 /** The position of an entry that changes several nodes. `linkNodes` stores the position for each node. */
@@ -92,7 +92,8 @@ export class EntryLog {
     const json = JSON.stringify(unhashed);
     const split = json.indexOf(`,"${fieldAfterHash(unhashed)}":`);
     const size = this.#chain.prepare(json, split);
-    const sizeMax = extras?.change === undefined ? ENTRY_SIZE_BYTES_MAX : this.#changeBytesMax();
+    const sizeMax =
+      (extras?.change ?? extras?.rollout) === undefined ? ENTRY_SIZE_BYTES_MAX : this.#changeBytesMax();
     if (size > sizeMax) {
       const limit = String(sizeMax);
       throw new JournalStateError(

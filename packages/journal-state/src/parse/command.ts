@@ -20,6 +20,13 @@ import {
   TEXT_SIZE_BYTES_MAX,
   VALUE_SIZE_BYTES_MAX,
 } from '../limits.ts';
+import {
+  optional,
+  parseRolloutPlan,
+  parseRolloutStep,
+  parseSequence,
+  usesRollouts,
+} from '../rollouts/plan.ts';
 import type {
   AdminOperationType,
   BootOverlay,
@@ -143,6 +150,7 @@ const COMMANDS: {
     check_previous: trueOrNothing,
     entry: parseNewEntry,
     replace: trueOrNothing,
+    rollout: optional(parseRolloutPlan),
     type: () => 'AppendEntry',
   }),
   UpdateNodeState: objectOf<CommandOf<'UpdateNodeState'>>({
@@ -240,7 +248,15 @@ const COMMANDS: {
     change: parseChange,
     message: wordsOrNothing,
     policy_ref: wordsOrNothing,
+    rollout: optional(parseRolloutPlan),
     type: () => 'CommitChange',
+  }),
+  StepRollout: objectOf<CommandOf<'StepRollout'>>({
+    after: optional(parseSequence),
+    author: parseIdentity,
+    nodes: optional(parseMembers),
+    rollout: parseRolloutStep,
+    type: () => 'StepRollout',
   }),
 };
 
@@ -296,7 +312,7 @@ export function parseEnvelope(json: unknown): CommandEnvelope {
 export function rulesFor(command: JournalCommand): number {
   if (command.type === 'EnrollNode' && command.proof !== undefined) return RULES_FOR_LARGE_SITES;
   if (command.type === 'RecordCertificates') return RULES_FOR_LARGE_SITES;
-  if (exceedsSmallLimits(command) !== undefined) return RULES_FOR_LARGE_SITES;
+  if ((usesRollouts(command) ?? exceedsSmallLimits(command)) !== undefined) return RULES_FOR_LARGE_SITES;
   if (addedInVersion5(command) !== undefined) return RULES_FOR_SITES;
   if (command.type === 'RaiseFeatureLevel') return RULES_WITH_LEVELS;
   return isForSeveralNodes(command) || addedInVersion3(command) !== undefined

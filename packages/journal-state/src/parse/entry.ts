@@ -108,6 +108,7 @@ const ADDED_FIELDS: Readonly<Record<Exclude<keyof ConfigEntry, keyof NewConfigEn
   keeps_until_changed: true,
   policy: true,
   proposal: true,
+  rollout: true,
   sequence: true,
   timestamp: true,
 };

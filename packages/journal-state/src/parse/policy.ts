@@ -1,4 +1,5 @@
 import { TEXT_SIZE_BYTES_MAX, UINT32_MAX } from '../limits.ts';
+import { parseWaves } from '../rollouts/waves.ts';
 import type { EnforcementMode, RoleBinding, VClusterId, VClusterPolicy } from '../types.ts';
 import { boolean, id, integer, isRecord, oneOf, refuse, textOrNull, timestamp } from './fields.ts';
 import { arrayOf, objectOf, orDefault, orNull, textOf } from './object.ts';
@@ -38,6 +39,7 @@ const policy = objectOf<VClusterPolicy>({
   policy_id: (json, path) => textOrNull(json, path, TEXT_SIZE_BYTES_MAX) ?? '',
   regulated: orDefault(false, boolean),
   require_ack_categories: orDefault([], listOfWords),
+  required_rollout: (json, path) => ((json ?? '') === '' ? undefined : parseWaves(json, path)),
   role_bindings: orDefault([], arrayOf(roleBinding, 'an array of role bindings')),
   shell_whitelist: orDefault([], listOfWords),
   supervisor_backend: (json, path) => ((json ?? '') === '' ? 'pact' : words(json, path)),

@@ -13,6 +13,7 @@ import { JournalStateError } from '../errors.ts';
 import { lowerBound } from '../log/growable.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { nodesIn, scopesIn } from '../parse/scope.ts';
+import { RolloutQueries } from '../rollouts/queries.ts';
 import type { Tables } from '../tables/tables.ts';
 import type {
   Change,
@@ -142,6 +143,10 @@ export class ChangeQueries {
 
   constructor(tables: Tables) {
     this.#tables = tables;
+  }
+
+  get rollouts(): RolloutQueries {
+    return new RolloutQueries(this.#tables);
   }
 
   get inventory(): InventoryQueries {

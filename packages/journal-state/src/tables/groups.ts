@@ -113,4 +113,6 @@ export class GroupTable {
   }
 }
 
-const byOrder = (a: GroupVersion, b: GroupVersion): number => a.order - b.order || (a.name < b.name ? -1 : 1);
+type Ordered = Pick<GroupVersion, 'name' | 'order'>;
+
+export const byOrder = (a: Ordered, b: Ordered): number => a.order - b.order || (a.name < b.name ? -1 : 1);

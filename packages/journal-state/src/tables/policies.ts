@@ -13,6 +13,8 @@ export class PolicyTable {
   readonly #history = new Map<VClusterId, LargeList<EntrySeq>>();
   /** Virtual clusters whose policy requires a second person, in the order in which they started to. */
   readonly #twoPersons = new Set<VClusterId>();
+  /** The waves that virtual clusters require. */
+  readonly requiredRollouts = new Map<VClusterId, string>();
   readonly #defaults = new Map<VClusterId, VClusterPolicy>();
 
   /** Returns the present policy. */
@@ -52,6 +54,8 @@ export class PolicyTable {
     this.#records.set(policy.vcluster_id, { policy, sequence });
     if (!policy.two_person_approval) this.#twoPersons.delete(policy.vcluster_id);
     else this.#twoPersons.add(policy.vcluster_id);
+    if (policy.required_rollout === undefined) this.requiredRollouts.delete(policy.vcluster_id);
+    else this.requiredRollouts.set(policy.vcluster_id, policy.required_rollout);
     const history = this.#history.get(policy.vcluster_id);
     if (history === undefined) this.#history.set(policy.vcluster_id, new LargeList([sequence]));
     else history.push(sequence);

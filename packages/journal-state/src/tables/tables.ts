@@ -15,8 +15,9 @@ import type { Allocate } from '../log/segment-log.ts';
 import { deltaSize } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { isNodeList, nodesIn, singleScope } from '../parse/scope.ts';
+import { RolloutTable } from '../rollouts/table.ts';
 import { msToTimestamp, timestampToMs } from '../timestamp.ts';
-import { NO_VCLUSTER } from '../types.ts';
+import { DELTA_KINDS, NO_VCLUSTER } from '../types.ts';
 import type {
   Change,
   ConfigEntry,
@@ -55,6 +56,7 @@ export class Tables {
   readonly groups = new GroupTable();
   readonly overlays = new OverlayTable();
   readonly approvals = new ApprovalTable();
+  readonly rollouts = new RolloutTable();
   readonly moves = new MoveTable();
   readonly emergencies = new EmergencyTable();
   readonly expirations = new ExpirationQueue();
@@ -111,6 +113,7 @@ export class Tables {
     const move = entry.assignment ?? this.approvals.get(entry.decision?.pending ?? -1)?.assignment;
     if (move !== undefined) this.moves.add(move, entry.sequence);
     if (entry.proposal !== undefined) this.approvals.ask(entry, entry.proposal);
+    else this.rollouts.follow(entry);
     if (entry.decision !== undefined) this.approvals.decide(entry.decision, entry.sequence);
     if (entry.ttl_seconds !== null && runsOut(entry)) {
       this.expirations.add(entry.sequence, (timestampToMs(entry.timestamp) ?? 0) + entry.ttl_seconds * 1000);
@@ -139,7 +142,11 @@ export class Tables {
     ];
   }
 
-  #followChange({ proposal, sequence }: ConfigEntry, change: Change, layers: readonly Layer[]): void {
+  #followChange(
+    { proposal, rollout, sequence }: ConfigEntry,
+    change: Change,
+    layers: readonly Layer[],
+  ): void {
     this.entries.changes.push(sequence);
     this.entries.linkNodes(sequence, layers);
     for (const layer of layers) {
@@ -147,6 +154,13 @@ export class Tables {
       layer.newest = sequence;
     }
     if (proposal !== undefined) return;
+    if (rollout?.step === 'start') {
+      // The waves look up the keys of the change before a layer has them.
+      for (const { state_delta } of change.values)
+        for (const kind of DELTA_KINDS)
+          for (const { key } of state_delta[kind]) this.scopes.keys.intern(kind, key);
+      return;
+    }
     for (const Node of this.#rearrangedBy(change)) this.scopes.layer({ Node }).version = sequence;
     for (const group of change.groups) this.groups.set(group, sequence);
     this.fold.applyChange(change, sequence);

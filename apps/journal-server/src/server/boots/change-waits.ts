@@ -27,8 +27,23 @@ export interface Follower {
   readonly rendered: number | undefined;
 }
 
+/** The last contact of a node with this member. */
+export interface Contact {
+  readonly nodeId: string;
+  /** 0 while its request is open. */
+  readonly unseenMs: number;
+  /** The time since its last request began. */
+  readonly ageMs: number;
+  /** What that request said about a rollout. */
+  readonly check: string;
+}
+
 interface Waiting extends Follower {
   readonly stamp: string;
+  readonly check: string;
+  readonly askedMs: number;
+  /** The last contact after the request. */
+  seenMs: number;
   current: number;
   rendered: number | undefined;
   /** The number of changes of the journal at the last comparison. */
@@ -45,6 +60,7 @@ const APPLYING_MS_MAX = 180_000;
 const TURN_MS = 5;
 const REST_MS_MAX = 1_000;
 const PROBLEMS_MAX = 6;
+const CHECK_LENGTH_MAX = 1_400;
 
 const outputsIn = (stamp: string): string => stamp.split('.')[1] ?? '';
 
@@ -86,6 +102,9 @@ export class ChangeWaits {
     const stamp = exchange.header('if-match')?.replaceAll('"', '') ?? '';
     const waiting: Waiting = {
       stamp,
+      check: (exchange.header('pact-rollout') ?? '').slice(0, CHECK_LENGTH_MAX),
+      askedMs: performance.now(),
+      seenMs: 0,
       applied,
       current: applied <= view.sequence ? applied : -1,
       problems: problemsIn(exchange.header('pact-problems') ?? ''),
@@ -108,7 +127,8 @@ export class ChangeWaits {
     exchange.onceClosed(() => {
       clearTimeout(timer);
       this.#open -= 1;
-      Object.assign(waiting, { exchange: undefined, connectedUntilMs: performance.now() + SILENT_MS_MAX });
+      const seenMs = performance.now();
+      Object.assign(waiting, { exchange: undefined, seenMs, connectedUntilMs: seenMs + SILENT_MS_MAX });
     });
     await this.#compare(nodeId, waiting);
   }
@@ -116,8 +136,9 @@ export class ChangeWaits {
   /** Call this when a node has fetched a new bundle. */
   fetched(nodeId: string): void {
     const waiting = this.#nodes.get(nodeId);
-    if (waiting !== undefined && waiting.exchange === undefined)
-      waiting.connectedUntilMs = performance.now() + APPLYING_MS_MAX;
+    if (waiting === undefined || waiting.exchange !== undefined) return;
+    waiting.seenMs = performance.now();
+    waiting.connectedUntilMs = waiting.seenMs + APPLYING_MS_MAX;
   }
 
   /** Call this when the configuration, the policy or the emergency of any node can have changed. */
@@ -136,6 +157,14 @@ export class ChangeWaits {
           nodeId,
           { applied, problems, rendered, current: compared === this.#changes ? sequence : current },
         ];
+  }
+
+  /** Returns the same nodes as `followers`, with their last contacts. */
+  *contacts(): Generator<Contact, void, undefined> {
+    const nowMs = performance.now();
+    for (const [nodeId, { askedMs, check, connectedUntilMs, exchange, seenMs }] of this.#nodes)
+      if (connectedUntilMs >= nowMs)
+        yield { nodeId, unseenMs: exchange ? 0 : nowMs - seenMs, ageMs: nowMs - askedMs, check };
   }
 
   /** Sends the waiting nodes to other members if this one refuses to serve nodes. */

@@ -5,18 +5,18 @@ import {
   isBootFilesError,
   type ArchiveFormat,
   type ArchiveOptions,
-  type BootFiles,
 } from '@pact-journal/boot-files';
 import { OK, respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import { status } from '@grpc/grpc-js';
 import { BOOT_PATHS, revokedNode } from '@pact-journal/journal-auth/internal/auth';
+import type { WaveFiles } from '../rollouts/wave-files.ts';
 import type { ChangeWaits } from './change-waits.ts';
 import { appliedBy, type NodeView } from './node-view.ts';
 import { REPORT_SCRIPT_PATH, sendReportScript } from './report-script.ts';
 
 export interface HttpBootsOptions {
   readonly bootServer: BootServer;
-  readonly files: BootFiles;
+  readonly files: Pick<WaveFiles, 'of'>;
   readonly view: NodeView;
   readonly waits: Pick<ChangeWaits, 'fetched'>;
   /** Returns true if a node was decommissioned. */
@@ -141,9 +141,9 @@ export class HttpBoots {
 
   async #send(exchange: HttpExchange, { nodeId, file }: Target, options: ArchiveOptions): Promise<void> {
     if (file === 'bundle') return this.#sendBundle(exchange, nodeId, options);
-    await this.#options.files.prepare(nodeId);
+    await this.#options.files.of(nodeId).prepare(nodeId);
     if (file === 'cmdline' || file === 'cmdline.ipxe') {
-      const line = this.#options.files.commandLine(nodeId, options);
+      const line = this.#options.files.of(nodeId).commandLine(nodeId, options);
       return sendText(
         exchange,
         'text/plain',
@@ -151,7 +151,7 @@ export class HttpBoots {
       );
     }
     if (!isFormat(file)) return this.#sendCloudInit(exchange, { nodeId, file }, options);
-    const archive = this.#options.files.archive(nodeId, options);
+    const archive = this.#options.files.of(nodeId).archive(nodeId, options);
     const tag = `"${archive.tag}.${file}"`;
     const headers = {
       etag: tag,
@@ -183,7 +183,7 @@ export class HttpBoots {
     { nodeId, file }: Target,
     options: ArchiveOptions,
   ): Promise<void> {
-    const files = this.#options.files.cloudInitFiles(nodeId, options);
+    const files = this.#options.files.of(nodeId).cloudInitFiles(nodeId, options);
     if (file === 'user-data') return sendText(exchange, 'text/yaml', await files.userData());
     const texts = new Map<Target['file'], string | undefined>([
       ['meta-data', files.metaData],

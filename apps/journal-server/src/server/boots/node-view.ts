@@ -1,11 +1,12 @@
 /** What `pact-node` gets from this member: its bundle, and the stamp that tells when it needs another one. */
 import { status } from '@grpc/grpc-js';
-import type { ArchiveOptions, BootFiles } from '@pact-journal/boot-files';
+import type { ArchiveOptions } from '@pact-journal/boot-files';
 import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
+import type { WaveFiles } from '../rollouts/wave-files.ts';
 
 export interface NodeViewOptions {
-  readonly files: BootFiles;
+  readonly files: Pick<WaveFiles, 'of'>;
   readonly journal: () => JournalState;
   /** Resolves when this member has applied everything that was committed before the call. */
   readonly catchUp: () => Promise<unknown>;
@@ -48,21 +49,25 @@ export class NodeView {
           `this member lacks entry ${String(applied)}: try another member`,
         );
       });
-    await files.prepare(nodeId);
+    await files.of(nodeId).prepare(nodeId);
   }
 
   stamp(nodeId: string): string {
-    return `${this.#options.files.stamp(nodeId)}.${this.#mode(nodeId)}`;
+    const { files, journal } = this.#options;
+    const rollout = journal().changes.rollouts.of(nodeId);
+    return [files.of(nodeId).stamp(nodeId), this.#mode(nodeId), ...(rollout ? [rollout.id] : [])].join('.');
   }
 
   bundle(nodeId: string, options: ArchiveOptions): Bundle {
-    const bundle = this.#options.files.bundle(nodeId, options);
+    const bundle = this.#options.files.of(nodeId).bundle(nodeId, options);
     const stamp = this.stamp(nodeId);
     const tag = `${bundle.tag}.${stamp}`;
     const node = encodeURIComponent(nodeId);
     const fields = { format: 1, node, sequence: this.sequence, stamp, tag, mode: this.#mode(nodeId) };
     const partial = options.onlyPublic === true ? { partial: 'yes' } : {};
-    const header = Object.entries({ ...fields, ...partial }).map(
+    const rollout = this.#options.journal().changes.rollouts.of(nodeId);
+    const wave = rollout && { rollout: [rollout.id, rollout.plan.healthy_seconds].join(' ') };
+    const header = Object.entries({ ...fields, ...partial, ...wave }).map(
       ([name, value]) => `${name} ${String(value)}\n`,
     );
     const read = (exchange: HttpExchange): Promise<readonly Uint8Array[]> => {
@@ -78,7 +83,7 @@ export class NodeView {
 
   /** Returns a public part of the node's present bundle, or undefined. Call `prepare` first. */
   publicPart(nodeId: string, hash: string): Promise<readonly Uint8Array[]> | undefined {
-    return this.#options.files.bundle(nodeId).publicPart(hash);
+    return this.#options.files.of(nodeId).bundle(nodeId).publicPart(hash);
   }
 
   #mode(nodeId: string): EnforcementMode | 'emergency' {

@@ -11,6 +11,7 @@ import {
   RULES_FOR_LARGE_SITES,
   RULES_FOR_SITES,
   RULES_NEWEST,
+  usesRollouts,
   type CommandEnvelope,
   type DeltaItem,
   type JournalCommand,
@@ -57,11 +58,14 @@ export function checkForFirstLeader(command: JournalCommand, members: () => read
 /** Returns true if `commandAtLevel` refuses the command because of this level. */
 export function needsHigherLevel(command: JournalCommand, level: number): boolean {
   return (
-    (level < RULES_FOR_LARGE_SITES && exceedsSmallLimits(command) !== undefined) ||
+    (level < RULES_FOR_LARGE_SITES && addedInVersion6(command) !== undefined) ||
     (level < RULES_FOR_SITES && addedInVersion5(command) !== undefined) ||
     (level < SECOND_LEVEL && featureOfSecondLevel(byNode(command)) !== undefined)
   );
 }
+
+const addedInVersion6 = (command: JournalCommand): string | undefined =>
+  usesRollouts(command) ?? exceedsSmallLimits(command);
 
 export function checkSiteLevel(
   command: JournalCommand,
@@ -69,7 +73,7 @@ export function checkSiteLevel(
   members: () => readonly MemberLevel[],
 ): void {
   if (level < RULES_FOR_LARGE_SITES)
-    requireLevel(RULES_FOR_LARGE_SITES, level, exceedsSmallLimits(command), members);
+    requireLevel(RULES_FOR_LARGE_SITES, level, addedInVersion6(command), members);
   requireLevel(RULES_FOR_SITES, level, addedInVersion5(command), members);
 }
 

@@ -5,6 +5,7 @@ import type { LokiShipper } from '../../loki/index.ts';
 import type { Presence } from '../enrollment/presence.ts';
 import type { Expirer } from '../clock/expirer.ts';
 import type { LevelRaiser } from '../levels/level-raiser.ts';
+import type { RolloutDriver } from '../rollouts/rollout-driver.ts';
 import type { Logger } from './log.ts';
 
 export interface LeaderJobsOptions {
@@ -12,6 +13,7 @@ export interface LeaderJobsOptions {
   readonly expirer: Expirer;
   readonly raiser: LevelRaiser;
   readonly presence: Presence;
+  readonly rollouts: RolloutDriver;
   /** Returns the reason why this member must not be the leader, or undefined. */
   readonly refusal: () => string | undefined;
   /** Missing if Loki is not configured. */
@@ -44,6 +46,7 @@ export class LeaderJobs {
     this.#options.rebuilder.stop();
     this.#options.expirer.stop();
     this.#options.presence.stop();
+    this.#options.rollouts.stop();
     this.#options.loki?.stop();
   }
 
@@ -70,6 +73,7 @@ export class LeaderJobs {
       rebuilder.start();
       expirer.start();
       presence.start();
+      this.#options.rollouts.start();
       loki?.start();
       await persistAddresses();
     } catch (error) {

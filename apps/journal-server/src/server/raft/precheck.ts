@@ -46,7 +46,7 @@ export function precheck(
   if (command.type === 'SetOverlay' || command.type === 'MoveCursor') return undefined;
   const sizeBytes = encoded.length + ADDED_SIZE_BYTES;
   // Below feature level 6, `commandAtLevel` has already refused the larger changes and contents.
-  const isLarge = command.type === 'CommitChange' || command.type === 'StoreContent';
+  const isLarge = ['CommitChange', 'StepRollout', 'StoreContent'].includes(command.type);
   const sizeMax = isLarge ? SIZE_LIMITS.changeBytes : ENTRY_SIZE_BYTES_MAX;
   if (sizeBytes > sizeMax) return tooLarge(sizeBytes, sizeMax);
   const reason = leads ? unrecorded.refusal(envelope) : undefined;

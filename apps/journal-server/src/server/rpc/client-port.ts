@@ -43,6 +43,7 @@ import { nodeService } from '../services/node-service.ts';
 import { overlayService } from '../services/overlay-service.ts';
 import { policyService } from '../services/policy-service.ts';
 import { queryService } from '../services/query-service.ts';
+import { rolloutService, type RolloutServiceOptions } from '../services/rollout-service.ts';
 
 export interface ClientPortOptions {
   readonly context: ServiceContext;
@@ -53,6 +54,7 @@ export interface ClientPortOptions {
   readonly bootServer: BootServer;
   readonly httpBoots: HttpBoots;
   readonly waits: ChangeWaits;
+  readonly driver: RolloutServiceOptions['driver'];
   readonly publicPages: PublicPages;
   /** Returns true while the cluster needs the overlays of the first feature level. */
   readonly plainMounts: () => boolean;
@@ -82,7 +84,7 @@ const EVERYTHING = [{ kind: 'everything' }] as const;
 export function createClientPort(options: ClientPortOptions): ClientPort {
   const { context, control, bootServer, httpBoots, limits, security, dataProtection, onBootEnd } = options;
   const { access, rpc } = context;
-  const { waits, workers } = options;
+  const { driver, waits, workers } = options;
   const places = options.maxConnections;
   const { sessions, catchUp, issued } = options.enrollment;
   const registry = { registry: () => issued, catchUp: issued.find };
@@ -125,6 +127,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     ...byPath(journal.NodeServiceDefinition, nodeService(context, { waits, control, catchUp })),
     ...byPath(journal.AuditServiceDefinition, auditService(context)),
     ...byPath(journal.ChangeServiceDefinition, changeService(context)),
+    ...byPath(journal.RolloutServiceDefinition, rolloutService(context, { driver, waits, control })),
     ...byPath(journal.FileServiceDefinition, fileService(context)),
     ...byPath(journal.ClusterServiceDefinition, clusterService(context, control)),
     ...byPath(journal.BackupServiceDefinition, backups),

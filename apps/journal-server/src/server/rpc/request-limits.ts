@@ -47,6 +47,8 @@ const LARGEST_REQUESTS: ReadonlySet<string> = new Set(
     journal.ChangeServiceDefinition.previewChange,
     journal.ConfigServiceDefinition.appendEntry,
     journal.FileServiceDefinition.storeContent,
+    journal.RolloutServiceDefinition.previewRollout,
+    journal.RolloutServiceDefinition.startRollout,
   ].map(({ path }) => path),
 );
 

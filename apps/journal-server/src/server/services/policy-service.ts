@@ -23,6 +23,7 @@ import {
   type EvaluationRequest,
   type Identity,
   type JournalState,
+  type VClusterPolicy,
 } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
 import {
@@ -49,7 +50,7 @@ export function policyService({
       policyToWire(state().policy(requiredId(request.vclusterId, 'vcluster_id'))),
     ),
     updatePolicy: rpc.write(methods.updatePolicy, async (request, { requestId, author }) => {
-      const command = setPolicyOf(request, author);
+      const command = setPolicyOf(request, author, state().policy(request.vclusterId));
       const { sequence, pendingApproval } = await writer.append(command, requestId);
       if (pendingApproval) {
         return { success: false, policyRef: '', error: pendingPolicyError(String(sequence)) };
@@ -103,7 +104,11 @@ function noSecondPerson(): RpcError {
 }
 const isAgent = (claimed: config.Identity | undefined): boolean => claimed?.role === NODE_ROLE;
 
-function setPolicyOf(request: policy.UpdatePolicyRequest, author: Identity | undefined) {
+function setPolicyOf(
+  request: policy.UpdatePolicyRequest,
+  author: Identity | undefined,
+  present: VClusterPolicy,
+) {
   const vcluster_id = requiredId(request.vclusterId, 'vcluster_id');
   const named = request.policy?.vclusterId ?? '';
   if (named !== '' && named !== vcluster_id) {
@@ -111,7 +116,9 @@ function setPolicyOf(request: policy.UpdatePolicyRequest, author: Identity | und
       `policy.vcluster_id: is ${named}, but the request is for ${vcluster_id}: use the same name`,
     );
   }
-  const given = request.policy === undefined ? undefined : { ...request.policy, vclusterId: vcluster_id };
+  // An older client does not know this field, and must not end the requirement by accident.
+  const requiredRollout = request.policy?.requiredRollout ?? present.required_rollout;
+  const given = request.policy && { ...request.policy, requiredRollout, vclusterId: vcluster_id };
   return {
     type: 'SetPolicy' as const,
     vcluster_id,

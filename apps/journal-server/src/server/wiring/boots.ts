@@ -1,6 +1,6 @@
 /** Creates the parts that boot compute nodes. */
 import { status } from '@grpc/grpc-js';
-import { BootFiles } from '@pact-journal/boot-files';
+import type { BootFiles } from '@pact-journal/boot-files';
 import { BootServer, type BootCallEnd } from '@pact-journal/boot-stream';
 import { AddressIndex } from '../boots/address-index.ts';
 import { BootFailureLog } from '../boots/boot-failures.ts';
@@ -16,8 +16,10 @@ import { ReplicaSource } from '../boots/replica-source.ts';
 import { clientPlaces } from '../rpc/port-limits.ts';
 import type { DataProtection } from '../data-protection/data-protection.ts';
 import type { Tracing } from '../metrics/tracing.ts';
-import type { JournalWriter } from '../raft/writer.ts';
+import { RolloutDriver } from '../rollouts/rollout-driver.ts';
+import { WaveFiles } from '../rollouts/wave-files.ts';
 import type { PartsOptions } from './options.ts';
+import type { Writes } from './writes.ts';
 
 export interface BootParts {
   readonly overlays: Overlays;
@@ -27,6 +29,7 @@ export interface BootParts {
   readonly addresses: AddressIndex;
   readonly httpBoots: HttpBoots;
   readonly waits: ChangeWaits;
+  readonly driver: RolloutDriver;
   readonly load: BootLoad;
   /** Returns why this member must not boot compute nodes, or undefined. */
   readonly refusal: () => string | undefined;
@@ -36,9 +39,9 @@ export interface BootParts {
 }
 
 export function createBoots(
-  { config, group, machine, membership, log, tracing }: PartsOptions,
+  { clock, config, group, machine, membership, log, tracing }: PartsOptions,
   metrics: ServerMetrics,
-  writer: JournalWriter,
+  { leaderClient, writer }: Pick<Writes, 'leaderClient' | 'writer'>,
   dataProtection: DataProtection,
 ): BootParts {
   const { node } = group;
@@ -64,8 +67,10 @@ export function createBoots(
     source,
     limits: { bootStreamsMax: maxConcurrentBootStreams, subscribersMax: maxSubscribers },
   });
-  const bootFiles = new BootFiles({ view: () => machine.state });
-  const view = new NodeView({ files: bootFiles, journal: () => machine.state, catchUp });
+  const journal = (): PartsOptions['machine']['state'] => machine.state;
+  const files = new WaveFiles(journal);
+  const bootFiles = files.committed;
+  const view = new NodeView({ files, journal, catchUp });
   // Each waiting node has a connection, and booting nodes need some too.
   const waitsMax = Math.min(maxSubscribers, Math.ceil((clientPlaces(config) * 7) / 8));
   const waits = new ChangeWaits({ view, refusal, waitsMax });
@@ -83,7 +88,7 @@ export function createBoots(
   };
   const httpBoots = new HttpBoots({
     bootServer,
-    files: bootFiles,
+    files,
     view,
     waits,
     isRevoked,
@@ -98,6 +103,16 @@ export function createBoots(
     addresses: new AddressIndex(() => machine.state, bootFiles),
     httpBoots,
     waits,
+    driver: new RolloutDriver({
+      journal,
+      files,
+      waits,
+      writer,
+      clock,
+      log,
+      leaderClient,
+      facts: () => group.facts(),
+    }),
     load,
     refusal,
     isRevoked,

@@ -86,6 +86,7 @@ export function createClients(options: PartsOptions, served: Served): Clients {
     bootServer,
     httpBoots,
     waits: served.boots.waits,
+    driver: served.boots.driver,
     plainMounts,
     publicPages: new Map([[AUTH_DISCOVERY_PATH, () => authDiscovery(config)]]),
     limits: config.limits,

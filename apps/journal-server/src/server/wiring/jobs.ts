@@ -13,7 +13,7 @@ export function createJobs(
   { rebuilder }: Overlays,
   writer: JournalWriter,
   loki: LokiShipper | undefined,
-  { refusal, presence }: Pick<LeaderJobsOptions, 'refusal' | 'presence'>,
+  { refusal, presence, rollouts }: Pick<LeaderJobsOptions, 'refusal' | 'presence' | 'rollouts'>,
 ): LeaderJobs {
   const { node } = group;
   const jobs = new LeaderJobs({
@@ -34,6 +34,7 @@ export function createJobs(
     }),
     refusal,
     presence,
+    rollouts,
     ...(loki === undefined ? {} : { loki }),
     persistAddresses: () => group.persistAddresses(),
     caughtUp: async () => {

@@ -97,6 +97,7 @@ describe('server reflection', () => {
       'pact.journal.MemberService',
       'pact.journal.NodeService',
       'pact.journal.OverlayService',
+      'pact.journal.RolloutService',
       'pact.policy.PolicyService',
       'pact.stream.BootConfigService',
     ]);

@@ -114,6 +114,8 @@ export interface VClusterPolicy {
   emergencyAllowed: boolean;
   /** AI agents may run commands. */
   aiExecAllowed: boolean;
+  /** Changes need a rollout with these waves, such as `1,10%,100%`. Empty: none. If an update lacks it, it stays. */
+  requiredRollout?: string | undefined;
 }
 
 /** A role, its members and its rights. */
@@ -556,6 +558,7 @@ function createBaseVClusterPolicy(): VClusterPolicy {
     shellWhitelist: [],
     emergencyAllowed: false,
     aiExecAllowed: false,
+    requiredRollout: undefined,
   };
 }
 
@@ -617,6 +620,9 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
     }
     if (message.aiExecAllowed !== false) {
       writer.uint32(152).bool(message.aiExecAllowed);
+    }
+    if (message.requiredRollout !== undefined) {
+      writer.uint32(162).string(message.requiredRollout);
     }
     return writer;
   },
@@ -786,6 +792,14 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
             message.aiExecAllowed = reader.bool();
             continue;
           }
+          case 20: {
+            if (tag !== 162) {
+              break;
+            }
+
+            message.requiredRollout = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -824,6 +838,7 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
     message.shellWhitelist = object.shellWhitelist?.map((e) => e) || [];
     message.emergencyAllowed = object.emergencyAllowed ?? false;
     message.aiExecAllowed = object.aiExecAllowed ?? false;
+    message.requiredRollout = object.requiredRollout ?? undefined;
     return message;
   },
 };

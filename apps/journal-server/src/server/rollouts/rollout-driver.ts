@@ -1,0 +1,108 @@
+/** Lets rollouts continue, on the leader only. The journal has their state, so the next leader continues where this one ends. */
+import {
+  decideRollout,
+  rolloutName,
+  type ActiveRollout,
+  type JournalState,
+  type RolloutVerdict,
+  type Sighting,
+} from '@pact-journal/journal-state';
+import type { Logger } from '../lifecycle/log.ts';
+import type { JournalWriter } from '../raft/writer.ts';
+import { updateSightings, type SightingsOptions } from './sightings.ts';
+import type { WaveFiles } from './wave-files.ts';
+
+export interface RolloutDriverOptions extends SightingsOptions {
+  readonly journal: () => JournalState;
+  readonly files: Pick<WaveFiles, 'affectedBy'>;
+  readonly writer: Pick<JournalWriter, 'submit'>;
+  /** The time of the journal. Nothing is decided while it is in doubt. */
+  readonly clock: { now(): number; readonly isDecided: boolean };
+  readonly log: Logger;
+}
+
+/** What this leader has learned about a rollout. */
+interface Watched {
+  readonly affected: readonly string[];
+  readonly watchedSinceMs: number;
+  verdict?: RolloutVerdict;
+}
+
+/** What one leadership knows. */
+interface Memory {
+  readonly watched: WeakMap<ActiveRollout, Watched>;
+  readonly sightings: Map<string, Sighting>;
+  timer?: NodeJS.Timeout;
+}
+
+const REST_MS_MIN = 500;
+/** A large site takes longer, and must leave the leader time for everything else. */
+const REST_MS_MAX = 2_000;
+
+export class RolloutDriver {
+  readonly #options: RolloutDriverOptions;
+  #memory: Memory | undefined;
+
+  constructor(options: RolloutDriverOptions) {
+    this.#options = options;
+  }
+
+  /** Call it when this member becomes the leader. Idempotent. */
+  start(): void {
+    if (this.#memory !== undefined) return;
+    this.#memory = { watched: new WeakMap(), sightings: new Map() };
+    void this.#run(this.#memory);
+  }
+
+  /** Call it when this member is no longer the leader. Idempotent. */
+  stop(): void {
+    clearTimeout(this.#memory?.timer);
+    this.#memory = undefined;
+  }
+
+  /** Returns undefined until this leader has looked at the rollout. */
+  verdictOf(rollout: ActiveRollout): RolloutVerdict | undefined {
+    return this.#memory?.watched.get(rollout)?.verdict;
+  }
+
+  async #run(memory: Memory): Promise<void> {
+    const startedMs = performance.now();
+    await this.#round(memory).catch((error: unknown) => {
+      this.#options.log.warn({ err: error }, 'cannot look at the nodes of a rollout; trying again');
+    });
+    const restMs = Math.min(Math.max(REST_MS_MIN, performance.now() - startedMs), REST_MS_MAX);
+    if (memory === this.#memory) memory.timer = setTimeout(() => void this.#run(memory), restMs).unref();
+  }
+
+  async #round(memory: Memory): Promise<void> {
+    const { clock, files, journal, log, writer } = this.#options;
+    const { sightings, watched } = memory;
+    const { active } = journal().changes.rollouts;
+    if (active.length === 0 || !clock.isDecided) return sightings.clear();
+    for (const rollout of active)
+      if (!watched.has(rollout))
+        watched.set(rollout, { affected: await files.affectedBy(rollout), watchedSinceMs: clock.now() });
+    await updateSightings(sightings, this.#options, () => clock.now());
+    const state = journal();
+    const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';
+    const facts = { nowMs: clock.now(), sightings, isInEmergency };
+    for (const rollout of state.changes.rollouts.active) {
+      const known = watched.get(rollout);
+      if (known === undefined || memory !== this.#memory) continue;
+      known.verdict = decideRollout(rollout, { ...facts, ...known });
+      const { command } = known.verdict;
+      if (command?.type !== 'StepRollout') continue;
+      const fields = { rollout: rolloutName(rollout.id), step: command.rollout.step };
+      await writer.submit(command, undefined).then(
+        ({ sequence }) => {
+          if (fields.step === 'undo')
+            log.warn({ ...fields, sequence }, 'a rollout has failed and was undone');
+          else log.info({ ...fields, sequence }, 'a rollout continues');
+        },
+        (error: unknown) => {
+          log.warn({ ...fields, err: error }, 'a rollout cannot continue yet; trying again');
+        },
+      );
+    }
+  }
+}

@@ -1,0 +1,63 @@
+/** Collects from all members when they have seen each node, and what it says about its rollout. */
+import { journal } from '@pact-journal/journal-proto';
+import { OUTPUT_LENGTH_MAX, type NodeCheck, type Sighting } from '@pact-journal/journal-state';
+import type { ChangeWaits } from '../boots/change-waits.ts';
+import { otherMembers, type OtherMembersOptions } from '../enrollment/other-members.ts';
+
+export interface SightingsOptions extends OtherMembersOptions {
+  readonly waits: Pick<ChangeWaits, 'contacts'>;
+}
+
+/** Returns the answer of this member to `ListFollowers`. */
+export function ownFollowers(waits: SightingsOptions['waits']): journal.ListFollowersResponse {
+  const groups = new Map<string, journal.Followers>();
+  for (const { nodeId, unseenMs, ageMs, check } of waits.contacts()) {
+    const [unseenSeconds, ageSeconds] = [Math.floor(unseenMs / 1000), Math.floor(ageMs / 1000)];
+    const key = [unseenSeconds, ageSeconds, check].join();
+    const group = groups.get(key) ?? { nodeIds: [], unseenSeconds, ageSeconds, check };
+    group.nodeIds.push(nodeId);
+    groups.set(key, group);
+  }
+  return { groups: [...groups.values()] };
+}
+
+/** Parses the header `pact-rollout`: the ID of the rollout, a state, and an output in base64. */
+export function parseCheck(header: string): NodeCheck | undefined {
+  const [, id, state, encoded = ''] =
+    /^(\d{1,15}) (checking|passed|failed)(?: ([\w+/=]*))?$/u.exec(header) ?? [];
+  if (state === undefined) return undefined;
+  // The output gets into an entry and onto terminals.
+  const text = Buffer.from(encoded, 'base64')
+    .toString()
+    .replaceAll('\t', ' ')
+    .replaceAll(/[^ -~\n]/gu, '?');
+  return {
+    rollout: Number(id),
+    state: state as NodeCheck['state'],
+    output: text.trim().slice(0, OUTPUT_LENGTH_MAX),
+  };
+}
+
+/** Adds the present contacts of all members to `known`. A member that does not answer adds none. */
+export async function updateSightings(
+  known: Map<string, Sighting>,
+  options: SightingsOptions,
+  nowMs: () => number,
+): Promise<void> {
+  const { listFollowers } = journal.RolloutServiceDefinition;
+  const answers = await Promise.all(otherMembers(options).map((ask) => ask(listFollowers, {})));
+  const groups = [...answers, ownFollowers(options.waits)].flatMap((answer) => answer?.groups ?? []);
+  const atMs = nowMs();
+  // A node that has moved to another member is still known to the first one, so the newest request comes last.
+  for (const { nodeIds, unseenSeconds, check: header } of groups.sort(
+    (a, b) => b.ageSeconds - a.ageSeconds,
+  )) {
+    const check = parseCheck(header);
+    for (const nodeId of nodeIds) {
+      const earlier = known.get(nodeId);
+      const hasFailed = earlier?.check?.state === 'failed' && earlier.check.rollout >= (check?.rollout ?? -1);
+      const seenMs = Math.max(atMs - unseenSeconds * 1000, earlier?.seenMs ?? -Infinity);
+      known.set(nodeId, { seenMs, check: hasFailed ? earlier.check : check });
+    }
+  }
+}

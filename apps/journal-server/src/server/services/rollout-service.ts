@@ -1,0 +1,116 @@
+/** RolloutService: starts, steers and shows staged rollouts. */
+import { changeIn } from '@pact-journal/journal-auth/internal/auth';
+import { fromJson, identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
+import {
+  appendChecked,
+  entrySeq,
+  parseNewEntry,
+  parseRolloutPlan,
+  rolloutName,
+  type Identity,
+  type JournalCommand,
+  type RolloutStatus,
+} from '@pact-journal/journal-state';
+import type { ChangeWaits } from '../boots/change-waits.ts';
+import type { RolloutDriver } from '../rollouts/rollout-driver.ts';
+import { ownFollowers } from '../rollouts/sightings.ts';
+import type { ServiceMethods } from '../rpc/rpc.ts';
+import type { ClusterControl } from './cluster-service.ts';
+import { invalid, notFound, type ServiceContext } from './context.ts';
+import { readableBy } from './readable.ts';
+
+const methods = journal.RolloutServiceDefinition;
+const ENDED_MAX = 100;
+const STEPS: ReadonlyMap<string, 'pause' | 'resume' | 'undo'> = new Map([
+  ['pause', 'pause'],
+  ['resume', 'resume'],
+  ['abort', 'undo'],
+] as const);
+
+export interface RolloutServiceOptions {
+  readonly driver: Pick<RolloutDriver, 'verdictOf'>;
+  readonly waits: Pick<ChangeWaits, 'contacts'>;
+  readonly control: Pick<ClusterControl, 'whoLeads'>;
+}
+
+export function rolloutService(
+  context: ServiceContext,
+  { driver, waits, control }: RolloutServiceOptions,
+): ServiceMethods<typeof methods> {
+  const { rpc, writer, journal: state } = context;
+  const submit = async (
+    command: JournalCommand,
+    id: string | undefined,
+  ): Promise<journal.CommitChangeResponse> => {
+    const { sequence = 0, pendingApproval, index, term } = await writer.submit(command, id);
+    return { receipt: { index, term }, sequence, pendingApproval };
+  };
+  return {
+    startRollout: rpc.write(methods.startRollout, (request, { requestId, author }) =>
+      submit(startOf(request, author), requestId),
+    ),
+    previewRollout: rpc.unary(methods.previewRollout, async (request) => {
+      const command = startOf(request, undefined);
+      await context.checkLevel(command);
+      const result = state().check(command);
+      if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
+      const wantsApproval =
+        command.type === 'AppendEntry'
+          ? state().wantsApproval(command.entry)
+          : state().changes.wantsApproval(command.change);
+      return { refusal: '', wantsApproval };
+    }),
+    steerRollout: rpc.write(methods.steerRollout, (request, { requestId, author: proven }) => {
+      const { action, message, sequence: id } = request;
+      const step = STEPS.get(action);
+      if (step === undefined) throw invalid('action: must be pause, resume or abort');
+      const author = proven ?? identityFromWire(request.author);
+      const reason = `aborted by ${author.principal}${message ? `: ${message}` : ''}`;
+      const rollout = step === 'undo' ? { id, reason, step } : { id, step };
+      return submit({ author, rollout, type: 'StepRollout' }, requestId);
+    }),
+    listRollouts: rpc.leader(methods.listRollouts, ({ sequence, ended }, { caller }) => {
+      const elsewhere = control.whoLeads();
+      if (elsewhere !== undefined) throw elsewhere;
+      const { rollouts } = state().changes;
+      const isReadable = readableBy(caller, context);
+      const found: RolloutStatus[] = [];
+      let endedLeft = sequence === undefined ? Math.min(ended, ENDED_MAX) : 1;
+      for (const id of rollouts.ids.filter((each) => each === (sequence ?? each)).reverse()) {
+        const active = rollouts.active.find((rollout) => rollout.id === id);
+        const start = active === undefined && endedLeft === 0 ? undefined : state().entry(entrySeq(id));
+        if (start === undefined || isReadable?.(start) === false) continue;
+        const isShown = (Node: string): boolean => isReadable?.({ scope: { Node } }) !== false;
+        const status = rollouts.status(id, active && driver.verdictOf(active), isShown);
+        if (status !== undefined) found.push(status);
+        if (active === undefined) endedLeft -= 1;
+      }
+      if (sequence !== undefined && found.length === 0)
+        throw notFound(`there is no ${rolloutName(sequence)}`);
+      return { rollouts: found.map(toJson) };
+    }),
+    listFollowers: rpc.unary(methods.listFollowers, () => ownFollowers(waits)),
+  };
+}
+
+function startOf(
+  request: journal.StartRolloutRequest,
+  proven: Identity | undefined,
+): Extract<JournalCommand, { readonly type: 'AppendEntry' | 'CommitChange' }> {
+  const { change, entry, message, plan, policyRef, replace } = request;
+  if (change.length > 0 === entry.length > 0) throw invalid('change, entry: set exactly one of them');
+  const author = proven ?? identityFromWire(request.author);
+  const rollout = parseRolloutPlan(fromJson(plan, 'plan'), 'plan');
+  if (entry.length > 0) {
+    const command = appendChecked(parseNewEntry({ ...fromJson<object>(entry, 'entry'), author }, 'entry'));
+    return { ...command, ...(replace && { replace }), rollout };
+  }
+  return {
+    author,
+    change: changeIn(request),
+    ...(message === undefined ? {} : { message }),
+    ...(policyRef === undefined ? {} : { policy_ref: policyRef }),
+    rollout,
+    type: 'CommitChange',
+  };
+}

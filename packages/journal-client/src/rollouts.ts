@@ -1,0 +1,99 @@
+import { fromJson, identityToWire, journal, toJson } from '@pact-journal/journal-proto';
+import { entrySeq } from '@pact-journal/journal-state';
+import type {
+  Change,
+  Identity,
+  NewConfigEntry,
+  RolloutPlan,
+  RolloutStatus,
+} from '@pact-journal/journal-state';
+import type { Calls } from './calls.ts';
+import { receiptFromWire } from './mapping.ts';
+import type { CallOptions } from './options.ts';
+import type { EntryReceipt } from './types.ts';
+
+const rollouts = journal.RolloutServiceDefinition;
+
+/** What a rollout gives to its nodes: a change, or the values of a commit. */
+export type RolledOut =
+  | {
+      readonly change: Change;
+      readonly author: Identity;
+      readonly message?: string | undefined;
+      readonly policyRef?: string | undefined;
+    }
+  | { readonly entry: NewConfigEntry; readonly replace?: boolean | undefined };
+
+const LARGE_REQUEST_BYTES = 1024 * 1024;
+
+/** The members need several seconds for a change of 100,000 nodes. Sending it again would only add to their work. */
+export const timeoutsFor = (change: Uint8Array): CallOptions =>
+  change.length > LARGE_REQUEST_BYTES ? { attemptTimeoutMs: 60_000, deadlineMs: 120_000 } : {};
+
+export const entryReceiptOf = (answer: journal.CommitChangeResponse): EntryReceipt => ({
+  ...receiptFromWire(answer.receipt),
+  sequence: entrySeq(answer.sequence),
+  ...(answer.pendingApproval ? { pending_approval: true as const } : {}),
+});
+
+const requestOf = (what: RolledOut, plan: RolloutPlan): journal.StartRolloutRequest =>
+  journal.StartRolloutRequest.create({
+    plan: toJson(plan),
+    ...('entry' in what
+      ? {
+          entry: toJson(what.entry),
+          replace: what.replace === true,
+          author: identityToWire(what.entry.author),
+        }
+      : { ...what, change: toJson(what.change), author: identityToWire(what.author) }),
+  });
+
+/** The calls about staged rollouts. They need feature level 6. */
+export class RolloutCalls {
+  readonly #calls: Calls;
+
+  constructor(calls: Calls) {
+    this.#calls = calls;
+  }
+
+  /** The sequence in the receipt identifies the rollout, unless it waits for approval. */
+  async start(what: RolledOut, plan: RolloutPlan): Promise<EntryReceipt> {
+    const request = requestOf(what, plan);
+    const options = timeoutsFor(request.change);
+    return await this.#calls.write(
+      'starting a rollout',
+      rollouts.startRollout,
+      request,
+      options,
+      entryReceiptOf,
+    );
+  }
+
+  /** Returns why the journal would refuse the rollout, or an empty text, and whether it needs a second person. */
+  async preview(what: RolledOut, plan: RolloutPlan): Promise<journal.PreviewChangeResponse> {
+    const request = requestOf(what, plan);
+    const call = { ...timeoutsFor(request.change), doing: 'checking a rollout', repeat: 'read' } as const;
+    return await this.#calls.unary(rollouts.previewRollout, request, call, (answer) => answer);
+  }
+
+  async steer(
+    sequence: number,
+    action: 'pause' | 'resume' | 'abort',
+    author: Identity,
+    message?: string,
+  ): Promise<EntryReceipt> {
+    const request = { sequence, action, author: identityToWire(author), message };
+    return await this.#calls.write('steering a rollout', rollouts.steerRollout, request, {}, entryReceiptOf);
+  }
+
+  /** Returns one rollout, or all that have not ended and the `ended` newest others. The newest comes first. */
+  async list({
+    sequence,
+    ended = 0,
+  }: Partial<journal.ListRolloutsRequest>): Promise<readonly RolloutStatus[]> {
+    const call = { doing: 'reading rollouts', repeat: 'read' } as const;
+    return await this.#calls.unary(rollouts.listRollouts, { sequence, ended }, call, (answer) =>
+      answer.rollouts.map((each) => fromJson<RolloutStatus>(each, 'rollouts')),
+    );
+  }
+}

@@ -1,0 +1,125 @@
+/** The steps of a rollout (`StepRollout`). Each one appends an entry. */
+import { mapKinds } from '../config/effective.ts';
+import { JournalStateError } from '../errors.ts';
+import { SIZE_LIMITS } from '../limits.ts';
+import { parseChange } from '../parse/change.ts';
+import { entrySeq, refuse } from '../parse/fields.ts';
+import { foldNames } from '../parse/fold-names.ts';
+import { namesNode, scopeOfNodes } from '../parse/scope.ts';
+import { rolloutName, type ActiveRollout } from '../rollouts/table.ts';
+import type { Tables } from '../tables/tables.ts';
+import type { JournalCommand, NewConfigEntry, RolloutPlan } from '../types.ts';
+import { appendSpecial, type Appended } from './append.ts';
+import { checkAssignment } from './assignment.ts';
+import type { CommitChange } from './change.ts';
+import { checkParent } from './entry.ts';
+import { wholeEntry } from './modify.ts';
+import { checkHistory } from './quota.ts';
+import { isSystem } from './system.ts';
+
+export type StepRollout = Extract<JournalCommand, { readonly type: 'StepRollout' }>;
+
+/** Longer lists of nodes and outputs in messages are cut. */
+const SHOWN_LENGTH_MAX = 200;
+
+const shortened = (text: string): string =>
+  text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}...` : text;
+
+/** Returns the command that rolls out the values of an ordinary commit. @throws JournalStateError */
+export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: RolloutPlan): CommitChange {
+  const { author, entry_type, message, parent, policy_ref, scope, ttl_seconds } = entry;
+  if (entry_type !== 'Commit' || ttl_seconds !== null || parent !== null || author.reported_by !== undefined)
+    refuse('entry', 'a Commit without a ttl and a parent, because it is rolled out', entry_type);
+  checkParent(tables, entry);
+  const whole = wholeEntry(tables, entry).state_delta;
+  const state_delta = mapKinds((kind) =>
+    (whole?.[kind] ?? []).map(({ action, key, spec, value }) => ({
+      action: action === 'Modify' ? 'Add' : action,
+      key,
+      value,
+      ...(spec === undefined ? {} : { spec }),
+    })),
+  );
+  return {
+    author,
+    change: parseChange({ values: [{ scope, state_delta }] }),
+    ...(message === undefined ? {} : { message }),
+    ...(policy_ref === null ? {} : { policy_ref }),
+    rollout,
+    type: 'CommitChange',
+  };
+}
+
+/** @throws JournalStateError with the code of the broken rule. Then nothing has changed */
+export function stepRollout(tables: Tables, command: StepRollout): Appended {
+  const { change, id, reached, waves } = checkStep(tables, command);
+  const { author, nodes = [], rollout } = command;
+  const name = rolloutName(id);
+  const append = (fields: Partial<NewConfigEntry>, carried = {}): Appended =>
+    appendSpecial(tables, { ...NOTE, author, ...fields }, { ...carried, rollout });
+  switch (rollout.step) {
+    case 'pause':
+    case 'resume':
+      return append({ message: `${name} ${rollout.step}d` });
+    case 'wave': {
+      // The entry gives its nodes a new version, but no values. They get these from the rollout.
+      const message = `${name}: wave ${String(waves.length + 1)}`;
+      return append({ entry_type: 'Commit', message, scope: scopeOfNodes(nodes) });
+    }
+    case 'complete': {
+      const { author: starter, message = name, policy_ref } = tables.entries.get(id);
+      return append({ author: starter, entry_type: 'Commit', message, policy_ref }, { change });
+    }
+    case 'undo': {
+      const failures = (rollout.failures ?? []).map(
+        (failure) =>
+          `; ${shortened(foldNames(failure.nodes))}: ${shortened(failure.output.replaceAll('\n', ' '))}`,
+      );
+      const message = `${name} undone: ${rollout.reason ?? 'aborted'}${failures.join('')}`;
+      if (reached.size === 0) return append({ message });
+      // The change was never committed, so going back to the entry before only ends the rollout for these nodes.
+      const parent = entrySeq(tables.entries.length - 1);
+      return append({ entry_type: 'Rollback', message, parent, scope: scopeOfNodes(reached.keys()) });
+    }
+  }
+}
+
+const NOTE = {
+  emergency_reason: null,
+  entry_type: 'PolicyUpdate',
+  parent: null,
+  policy_ref: null,
+  scope: 'Global',
+  state_delta: null,
+  ttl_seconds: null,
+} as const;
+
+/** @throws JournalStateError with the code of the broken rule */
+export function checkStep(tables: Tables, { after, author, nodes, rollout }: StepRollout): ActiveRollout {
+  const { id, step } = rollout;
+  const wrong = (what: string): never => {
+    throw new JournalStateError('rolloutChanged', `${rolloutName(id)} ${what}`);
+  };
+  const active = tables.rollouts.active.get(id);
+  const end = tables.rollouts.all.get(id)?.end;
+  if (active === undefined)
+    return wrong(end === undefined ? 'does not exist' : `has ended with entry ${String(end)}`);
+  if (step === 'resume' && !active.isPaused) wrong('is not paused');
+  if (step !== 'resume' && step !== 'undo' && active.isPaused) wrong('is paused');
+  if (after !== undefined && after !== active.last) wrong(`has continued with entry ${String(active.last)}`);
+  if (step === 'pause' || step === 'resume') checkHistory(tables, author);
+  if (step !== 'wave' && step !== 'complete') return active;
+  if (!isSystem(author))
+    throw new JournalStateError('principalNotAllowed', 'author: only the journal lets a rollout continue');
+  if (step === 'complete') {
+    for (const move of active.change.moves)
+      for (const name of move.nodes) checkAssignment(tables, name, move.to);
+    return active;
+  }
+  if (nodes === undefined || rollout.off?.every((name) => namesNode({ Nodes: nodes }, name)) === false)
+    return refuse('nodes', 'all nodes of the wave', nodes?.length);
+  if (active.reached.size + nodes.length > SIZE_LIMITS.listedNodes)
+    wrong(`cannot have more than ${String(SIZE_LIMITS.listedNodes)} nodes`);
+  const taken = nodes.find((name) => tables.rollouts.of(name) !== undefined);
+  return taken === undefined ? active : wrong(`cannot add node ${taken}, which is in a rollout already`);
+}

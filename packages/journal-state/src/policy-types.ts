@@ -1,0 +1,35 @@
+/** The policy of a virtual cluster. */
+import type { Timestamp, VClusterId } from './basic-types.ts';
+
+export type EnforcementMode = 'observe' | 'warn' | 'enforce';
+
+export interface RoleBinding {
+  readonly role: string;
+  readonly principals: readonly string[];
+  readonly allowed_actions: readonly string[];
+}
+
+/** The policy of a virtual cluster, with the field names of the `.proto` file. */
+export interface VClusterPolicy {
+  readonly vcluster_id: VClusterId;
+  readonly policy_id: string;
+  readonly updated_at: Timestamp | null;
+  readonly drift_sensitivity: number;
+  readonly base_commit_window_seconds: number;
+  readonly emergency_window_seconds: number;
+  readonly auto_converge_categories: readonly string[];
+  readonly require_ack_categories: readonly string[];
+  readonly enforcement_mode: EnforcementMode;
+  readonly role_bindings: readonly RoleBinding[];
+  readonly regulated: boolean;
+  readonly two_person_approval: boolean;
+  readonly audit_retention_days: number;
+  readonly federation_template: string | null;
+  readonly supervisor_backend: string;
+  readonly exec_whitelist: readonly string[];
+  readonly shell_whitelist: readonly string[];
+  readonly emergency_allowed: boolean;
+  readonly ai_exec_allowed: boolean;
+  /** Changes need a rollout with these waves, such as `1,10%,100%`, or with smaller ones. */
+  readonly required_rollout?: string;
+}

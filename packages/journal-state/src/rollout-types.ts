@@ -1,0 +1,69 @@
+/** The types of staged rollouts. A rollout's change is committed only after all waves have passed. */
+import type { ComputeNodeId } from './basic-types.ts';
+
+/** How a change is given to its nodes. @internal */
+export interface RolloutPlan {
+  /** How long each node must stay healthy. */
+  readonly healthy_seconds: number;
+  /** A node that no member has seen for this long is silent. */
+  readonly silent_seconds: number;
+  /** How long a wave can take, in addition to `healthy_seconds`. */
+  readonly timeout_seconds: number;
+  /** How many nodes have the change after each wave, such as `1,10%,100%`. The last wave has all other nodes. */
+  readonly waves: string;
+}
+
+/** Nodes that have failed with the same output. @internal */
+export interface RolloutFailure {
+  readonly nodes: readonly ComputeNodeId[];
+  readonly output: string;
+}
+
+/** What happens to a rollout after its start. @internal */
+export interface RolloutStep {
+  /** For `undo`. */
+  readonly failures?: readonly RolloutFailure[];
+  /** The entry that has started the rollout. */
+  readonly id: number;
+  /** For `wave`: its nodes that were not connected. Their silence is no failure. Sorted. */
+  readonly off?: readonly ComputeNodeId[];
+  /** For `undo`. */
+  readonly reason?: string;
+  readonly step: 'wave' | 'pause' | 'resume' | 'complete' | 'undo';
+}
+
+/** The part of an entry that belongs to a rollout. @internal */
+export type RolloutMark = RolloutStep | { readonly plan: RolloutPlan; readonly step: 'start' };
+
+/** `pending`: the node belongs to a later wave. `checking`: it has not passed or failed yet. @internal */
+export type RolloutNodeState = 'pending' | 'checking' | 'passed' | 'failed' | 'silent' | 'off';
+
+/** A rollout as `rollout status --json` prints it. @internal */
+export interface RolloutStatus {
+  readonly name: string;
+  /** The entry that has started it. */
+  readonly sequence: number;
+  readonly state: 'running' | 'paused' | 'complete' | 'undone';
+  readonly author: string;
+  readonly message: string;
+  /** The scopes of the change, as text. */
+  readonly scopes: string;
+  readonly started_at: string;
+  readonly plan: RolloutPlan;
+  /** The number of waves that have begun. */
+  readonly wave: number;
+  /** The expected number of waves. */
+  readonly wave_count: number;
+  /** What a running rollout waits for, or why it was undone. Can be empty. */
+  readonly reason: string;
+  /** The Commit or the Rollback at its end. */
+  readonly ended_by?: number;
+  /** The affected nodes, by state and output. After the end: those that have failed, or all of a complete rollout. */
+  readonly nodes: readonly {
+    readonly state: RolloutNodeState;
+    readonly count: number;
+    /** A host list, such as `cpu[001-512]`. */
+    readonly names: string;
+    readonly output: string;
+  }[];
+}

@@ -1,0 +1,163 @@
+/** Decides how far the nodes of a rollout are, and what its next step is. The leader calls this about once a second. */
+import { foldNames } from '../parse/fold-names.ts';
+import { timestampToMs } from '../timestamp.ts';
+import type {
+  ComputeNodeId,
+  JournalCommand,
+  RolloutFailure,
+  RolloutNodeState,
+  RolloutStep,
+} from '../types.ts';
+import { SYSTEM_IDENTITY } from '../apply/system.ts';
+import { FAILURES_MAX } from './plan.ts';
+import type { ActiveRollout } from './table.ts';
+import { waveSizes } from './waves.ts';
+
+/** What a node says about the change of a rollout. */
+export interface NodeCheck {
+  readonly rollout: number;
+  readonly state: 'checking' | 'passed' | 'failed';
+  readonly output: string;
+}
+
+/** The last contact of a node with any member. */
+export interface Sighting {
+  readonly seenMs: number;
+  readonly check?: NodeCheck | undefined;
+}
+
+/** What the leader knows besides the journal. Times come from the clock of the journal, in ms since 1970. */
+export interface RolloutFacts {
+  readonly nowMs: number;
+  /** Since when this leader has watched the nodes. It cannot know about earlier contacts. */
+  readonly watchedSinceMs: number;
+  /** The nodes whose files the change alters, in the order in which they should get it. */
+  readonly affected: readonly ComputeNodeId[];
+  readonly sightings: ReadonlyMap<ComputeNodeId, Sighting>;
+  readonly isInEmergency: (nodeId: ComputeNodeId) => boolean;
+}
+
+export interface NodeVerdict {
+  readonly state: RolloutNodeState;
+  readonly output: string;
+}
+
+export interface RolloutVerdict {
+  /** All affected nodes, and all that have the change. */
+  readonly nodes: ReadonlyMap<ComputeNodeId, NodeVerdict>;
+  /** Missing if the rollout waits. */
+  readonly command?: JournalCommand;
+  readonly waitsFor: string;
+}
+
+/** A node that follows the journal has an open request nearly all the time. */
+const CONNECTED_MS = 2_000;
+/** In a large site, some node is always between two requests. The last wave does not wait for this share of its nodes. */
+const UNSURE_SHARE = 0.01;
+
+const PENDING: NodeVerdict = { state: 'pending', output: '' };
+const OFF: NodeVerdict = { state: 'off', output: '' };
+
+/** Pure: the same rollout and facts give the same verdict. */
+export function decideRollout(rollout: ActiveRollout, facts: RolloutFacts): RolloutVerdict {
+  const { id, isPaused, last, plan, reached } = rollout;
+  const nodes = new Map<ComputeNodeId, NodeVerdict>();
+  for (const [nodeId, wasOff] of reached) nodes.set(nodeId, judge(rollout, facts, nodeId, wasOff));
+  const failures = failuresIn(nodes, ['failed', 'silent']);
+  const isChecking = [...nodes.values()].some(({ state }) => state === 'checking');
+  const remaining = facts.affected.filter((nodeId) => !reached.has(nodeId));
+  for (const nodeId of remaining) nodes.set(nodeId, PENDING);
+
+  const wait = (waitsFor: string): RolloutVerdict => ({ nodes, waitsFor });
+  const take = (step: Omit<RolloutStep, 'id'>, wave?: readonly ComputeNodeId[]): RolloutVerdict => {
+    const fields = {
+      after: last,
+      author: SYSTEM_IDENTITY,
+      ...(wave && { nodes: wave }),
+      rollout: { ...step, id },
+    };
+    return { nodes, waitsFor: '', command: { ...fields, type: 'StepRollout' } };
+  };
+  const wave = `wave ${String(rollout.waves.length)}`;
+  if (failures.length > 0) return take({ failures, reason: `${wave} failed`, step: 'undo' });
+  if (isPaused) return wait('');
+  const next = isChecking || remaining.length === 0 ? undefined : nextWave(rollout, facts, remaining);
+  const waitsFor = typeof next === 'string' ? next : isChecking ? `the nodes of ${wave}` : 'its last step';
+  const limitS = plan.healthy_seconds + plan.timeout_seconds;
+  if (facts.nowMs - (timestampToMs(rollout.since) ?? 0) >= limitS * 1000) {
+    const reason = `it has waited ${String(limitS)} s for ${waitsFor}`;
+    return take({ failures: failuresIn(nodes, ['checking']), reason, step: 'undo' });
+  }
+  if (isChecking || typeof next === 'string') return wait(waitsFor);
+  if (next === undefined) return take({ step: 'complete' });
+  const { connected, off } = next;
+  return take(
+    { ...(off.length > 0 && { off: [...off].sort() }), step: 'wave' },
+    [...connected, ...off].sort(),
+  );
+}
+
+/** Returns how long the leader has not seen a node, in ms. */
+const unseenMs = ({ nowMs, sightings, watchedSinceMs }: RolloutFacts, nodeId: ComputeNodeId): number =>
+  nowMs - Math.max(watchedSinceMs, sightings.get(nodeId)?.seenMs ?? -Infinity);
+
+function judge(
+  { id, plan }: ActiveRollout,
+  facts: RolloutFacts,
+  nodeId: ComputeNodeId,
+  wasOff: boolean,
+): NodeVerdict {
+  const sighting = facts.sightings.get(nodeId);
+  const check = sighting?.check?.rollout === id ? sighting.check : undefined;
+  if (check?.state === 'failed') return { state: 'failed', output: check.output };
+  if (facts.isInEmergency(nodeId))
+    return wasOff ? OFF : { state: 'checking', output: 'the node has an emergency' };
+  const [unseen, silentMs] = [unseenMs(facts, nodeId), plan.silent_seconds * 1000];
+  if (wasOff && check === undefined && (sighting === undefined || unseen >= silentMs)) return OFF;
+  if (unseen >= silentMs) return { state: 'silent', output: `silent for ${String(plan.silent_seconds)} s` };
+  // An earlier success does not count while the node may be about to go silent.
+  if (sighting === undefined || facts.nowMs - sighting.seenMs >= silentMs / 2)
+    return { state: 'checking', output: 'not connected' };
+  return check === undefined ? { state: 'checking', output: 'applies the change' } : check;
+}
+
+/** Returns the nodes of the next wave, or what it waits for. Nodes that are off come last, because they test nothing. */
+function nextWave(
+  { plan, reached }: ActiveRollout,
+  facts: RolloutFacts,
+  remaining: readonly ComputeNodeId[],
+): string | { readonly connected: readonly ComputeNodeId[]; readonly off: readonly ComputeNodeId[] } {
+  const [connected, unsure, off]: [ComputeNodeId[], ComputeNodeId[], ComputeNodeId[]] = [[], [], []];
+  for (const nodeId of remaining) {
+    if (facts.isInEmergency(nodeId)) off.push(nodeId);
+    else if (facts.nowMs - (facts.sightings.get(nodeId)?.seenMs ?? -Infinity) <= CONNECTED_MS)
+      connected.push(nodeId);
+    else (unseenMs(facts, nodeId) < plan.silent_seconds * 1000 ? unsure : off).push(nodeId);
+  }
+  const total = reached.size + remaining.length;
+  const size = waveSizes(plan.waves, total).find((each) => each > reached.size) ?? total;
+  const wanted = size - reached.size;
+  if (size < total && connected.length >= wanted) return { connected: connected.slice(0, wanted), off: [] };
+  if (unsure.length > (size < total ? 0 : UNSURE_SHARE * remaining.length))
+    return `nodes that are not connected, until they count as off: ${foldNames(unsure).slice(0, 200)}`;
+  if (connected.length === 0 && reached.size === 0) return 'a connected node that can try the change';
+  return size < total && connected.length > 0
+    ? { connected, off: [] }
+    : { connected, off: [...unsure, ...off] };
+}
+
+/** Groups the nodes in these states by their output. If there are too many outputs, the last group has all other nodes. */
+function failuresIn(
+  nodes: ReadonlyMap<ComputeNodeId, NodeVerdict>,
+  states: readonly RolloutNodeState[],
+): readonly RolloutFailure[] {
+  const byOutput = new Map<string, ComputeNodeId[]>();
+  for (const [nodeId, { state, output }] of nodes) {
+    if (!states.includes(state)) continue;
+    const key = byOutput.has(output) || byOutput.size < FAILURES_MAX - 1 ? output : 'other output';
+    const alike = byOutput.get(key) ?? [];
+    alike.push(nodeId);
+    byOutput.set(key, alike);
+  }
+  return Array.from(byOutput, ([output, alike]) => ({ nodes: alike.sort(), output }));
+}

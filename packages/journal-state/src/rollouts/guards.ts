@@ -1,0 +1,158 @@
+/** Refuses changes that overlap a rollout, and changes that lack the rollout which a policy requires. */
+import { hasLiquid } from '../config/liquid.ts';
+import { scopeKey, type LayerScope } from '../config/layer.ts';
+import { VARIABLES_FOLDER } from '../config/template.ts';
+import { JournalStateError } from '../errors.ts';
+import { canonicalKey } from '../parse/canonical-key.ts';
+import { EMPTY_DELTA, restoredKeys } from '../parse/delta.ts';
+import { changesConfiguration } from '../parse/entry.ts';
+import { nodesIn, scopesIn } from '../parse/scope.ts';
+import type { Tables } from '../tables/tables.ts';
+import { DELTA_KINDS } from '../types.ts';
+import type { Change, ComputeNodeId, NewConfigEntry, RolloutPlan, VClusterId } from '../types.ts';
+import { rolloutName } from './table.ts';
+import { waveSizes } from './waves.ts';
+
+/** The scopes of a change with their nodes. */
+interface Footprint {
+  readonly isGlobal: boolean;
+  readonly scopes: ReadonlySet<string>;
+  readonly nodes: ReadonlySet<ComputeNodeId>;
+}
+
+function footprintOf({ groups, nodes }: Tables, change: Change): Footprint {
+  const scopes = [
+    ...change.values.flatMap(({ scope }): readonly LayerScope[] =>
+      scope !== 'Global' && 'Group' in scope ? [scope] : scopesIn(scope),
+    ),
+    ...change.groups.map(({ name }) => ({ Group: name })),
+  ];
+  const members = scopes.flatMap((scope) => {
+    if (scope === 'Global') return [];
+    if ('VCluster' in scope) return Array.from(nodes.membersOf(scope.VCluster), ({ node_id }) => node_id);
+    if ('Node' in scope) return scope.Node;
+    const group = change.groups.find(({ name }) => name === scope.Group);
+    const hasValues = change.values.some((part) => part.scope === scope);
+    return group === undefined || hasValues ? (groups.get(scope.Group) ?? []) : groups.changedBy(group);
+  });
+  return {
+    isGlobal: scopes.includes('Global'),
+    scopes: new Set(scopes.map(scopeKey)),
+    nodes: new Set([...members, ...change.moves.flatMap((move) => move.nodes)]),
+  };
+}
+
+const meet = (a: ReadonlySet<string>, b: ReadonlySet<string>): boolean =>
+  a.size > b.size ? meet(b, a) : [...a].some((each) => b.has(each));
+
+const rearranges = ({ groups, moves }: Change): boolean => groups.length + moves.length > 0;
+
+const knownKeys = new WeakMap<Change, ReadonlySet<string>>();
+
+function keysOf(change: Change): ReadonlySet<string> {
+  const keys =
+    knownKeys.get(change) ??
+    new Set(
+      change.values.flatMap(({ state_delta }) =>
+        DELTA_KINDS.flatMap((kind) =>
+          state_delta[kind].map(({ key }) => `${kind} ${canonicalKey(kind, key)}`),
+        ),
+      ),
+    );
+  knownKeys.set(change, keys);
+  return keys;
+}
+
+/** Returns true if a change can alter the output of templates on nodes outside of its scopes. */
+export function reachesTemplates(tables: Tables, change: Change): boolean {
+  const isInput = (key: string): boolean =>
+    key.startsWith('network ') || key.startsWith(`files ${VARIABLES_FOLDER}`);
+  return (rearranges(change) || [...keysOf(change)].some(isInput)) && hasLiquid(tables.scopes);
+}
+
+/**
+ * `keys`: the change overlaps if it has a node and a key of a rollout. `nodes`: a common node is enough. `rollout`: it is
+ * a rollout too, and a node can be in only one. @throws JournalStateError `rolloutActive`
+ */
+export function checkOverlap(
+  tables: Tables,
+  change: Change,
+  by: 'keys' | 'nodes' | 'rollout' = 'keys',
+): void {
+  for (const { id, change: other } of tables.rollouts.active.values()) {
+    if (by === 'keys' && !rearranges(change) && !rearranges(other) && !meet(keysOf(change), keysOf(other)))
+      continue;
+    const [a, b] = [footprintOf(tables, change), footprintOf(tables, other)];
+    const isApart =
+      !a.isGlobal &&
+      !b.isGlobal &&
+      !meet(a.scopes, b.scopes) &&
+      !meet(a.nodes, b.nodes) &&
+      !(by === 'rollout' && (reachesTemplates(tables, change) || reachesTemplates(tables, other)));
+    if (isApart) continue;
+    const name = rolloutName(id);
+    throw new JournalStateError(
+      'rolloutActive',
+      `this change overlaps ${name}: wait for its end, or undo it with "pact-journal rollout abort ${name}"`,
+    );
+  }
+}
+
+/** Nodes in an emergency need no rollout, and neither does an undoing. @throws JournalStateError `rolloutRequired` */
+export function checkRequired(tables: Tables, change: Change, plan: RolloutPlan | undefined): void {
+  const { requiredRollouts } = tables.policies;
+  if (requiredRollouts.size === 0 || change.undoes !== undefined) return;
+  if (change.values.length + change.groups.length === 0) return;
+  const { isGlobal, nodes } = footprintOf(tables, change);
+  const moved = new Map(change.moves.flatMap((move) => move.nodes.map((name) => [name, move.to] as const)));
+  const all = isGlobal
+    ? new Set([...Array.from(tables.nodes.all(), ({ node_id }) => node_id), ...nodes])
+    : nodes;
+  const counts = new Map<VClusterId, number>();
+  for (const nodeId of all) {
+    const present = tables.nodes.assignment(nodeId);
+    if (tables.inEmergency(nodeId, present)) continue;
+    for (const id of new Set([present, present && moved.get(nodeId)]))
+      if (typeof id === 'string') counts.set(id, (counts.get(id) ?? 0) + 1);
+  }
+  for (const [vclusterId, waves] of requiredRollouts) {
+    const count = counts.get(vclusterId);
+    if (count === undefined || (plan !== undefined && isAsCareful(plan.waves, all.size, waves, count)))
+      continue;
+    throw new JournalStateError(
+      'rolloutRequired',
+      `the policy of vcluster ${vclusterId} requires a rollout with the waves ${waves}, or smaller ones: use "set", "commit" or "apply" with --rollout`,
+    );
+  }
+}
+
+/** All nodes of a wave can belong to the virtual cluster, so the comparison is in nodes. */
+function isAsCareful(given: string, total: number, required: string, count: number): boolean {
+  const sizes = waveSizes(given, total);
+  return waveSizes(required, count).every((limit, at) => limit === count || (sizes[at] ?? total) <= limit);
+}
+
+/** Checks an ordinary entry. The end of a TTL is never refused. */
+export function checkEntryAgainstRollouts(tables: Tables, entry: NewConfigEntry): void {
+  if (tables.rollouts.active.size + tables.policies.requiredRollouts.size === 0) return;
+  const { entry_type, expires, scope, state_delta } = entry;
+  // A PendingApproval is checked when it is approved.
+  if (!changesConfiguration(entry_type) || expires !== undefined) return;
+  const change = { groups: [], moves: [], values: [{ scope, state_delta: state_delta ?? EMPTY_DELTA }] };
+  const isRollback = entry_type === 'Rollback';
+  checkOverlap(tables, change, isRollback && restoredKeys(state_delta) === undefined ? 'nodes' : 'keys');
+  // With AutoConverge, a node declares what it already has.
+  const isFromNode = entry_type === 'AutoConverge' && nodesIn(scope).length > 0;
+  if (!isRollback && !isFromNode && keysOf(change).size > 0) checkRequired(tables, change, undefined);
+}
+
+/** Checks nodes that move to a virtual cluster, or are removed. */
+export function checkMovedAgainstRollouts(
+  tables: Tables,
+  names: readonly ComputeNodeId[],
+  to: VClusterId | null,
+): void {
+  if (tables.rollouts.active.size === 0) return;
+  const nodes = names.filter((name) => to === null || tables.nodes.assignment(name) !== to);
+  if (nodes.length > 0) checkOverlap(tables, { groups: [], moves: [{ from: null, nodes, to }], values: [] });
+}

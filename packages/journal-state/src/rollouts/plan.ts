@@ -1,0 +1,59 @@
+/** Parses the plan of a rollout and its steps, and computes the sizes of its waves. */
+import { parseMembers } from '../parse/change.ts';
+import { integer, oneOf, refuse } from '../parse/fields.ts';
+import { arrayOf, objectOf, textOf, type Parser } from '../parse/object.ts';
+import type { JournalCommand, RolloutFailure, RolloutPlan, RolloutStep } from '../types.ts';
+import { parseWaves } from './waves.ts';
+
+/** The output of a node has at most this many characters of ASCII. */
+export const OUTPUT_LENGTH_MAX = 1_000;
+/** An entry contains at most this many different outputs. */
+export const FAILURES_MAX = 20;
+
+const SECONDS_MAX = 30 * 86_400;
+/** A healthy node pauses between its requests, and needs some seconds to move to another member. */
+const SILENT_SECONDS_MIN = 5;
+
+const seconds =
+  (least: number): Parser<number> =>
+  (json, path) =>
+    integer(json, path, least, SECONDS_MAX);
+
+export const optional =
+  <Value>(parse: Parser<Value>): Parser<Value | undefined> =>
+  (json, path) =>
+    json === undefined ? undefined : parse(json, path);
+
+export const parseSequence: Parser<number> = (json, path) => integer(json, path, 0, Number.MAX_SAFE_INTEGER);
+
+/** @throws JournalStateError `malformed`, with the field */
+export const parseRolloutPlan: Parser<RolloutPlan> = objectOf<RolloutPlan>({
+  healthy_seconds: seconds(0),
+  silent_seconds: seconds(SILENT_SECONDS_MIN),
+  timeout_seconds: seconds(1),
+  waves: parseWaves,
+});
+
+const failures = arrayOf(
+  objectOf<RolloutFailure>({ nodes: parseMembers, output: textOf(OUTPUT_LENGTH_MAX) }),
+  'an array',
+);
+
+export const parseRolloutStep: Parser<RolloutStep> = objectOf<RolloutStep>({
+  failures: optional((json, path) =>
+    Array.isArray(json) && json.length > FAILURES_MAX
+      ? refuse(path, `at most ${String(FAILURES_MAX)} outputs`, json.length)
+      : failures(json, path),
+  ),
+  id: parseSequence,
+  off: optional(parseMembers),
+  reason: optional(textOf(4_096)),
+  step: (json, path) => oneOf(json, path, ['wave', 'pause', 'resume', 'complete', 'undo']),
+});
+
+/** Returns what a command does with rollouts, which need version 6 of the rules, or undefined. */
+export function usesRollouts(command: JournalCommand): string | undefined {
+  if (command.type === 'SetPolicy')
+    return command.policy.required_rollout === undefined ? undefined : 'require rollouts';
+  return 'rollout' in command ? 'roll out a change' : undefined;
+}
