@@ -290,6 +290,10 @@ export const ROLES: readonly Row[] = [
     on: ({ entry }, view) => ofEntry(fromJson(entry, 'entry'), view),
   }),
   row(query.listEmergencies, 'read'),
+  row(query.searchEntries, 'follow', { on: (request) => listed(request.filter?.scope) }),
+  row(query.searchOperations, 'audit'),
+  row(query.getValueHistory, 'read', { on: (request, view) => configAt(request.scope, request.asOf, view) }),
+  row(query.listVirtualClusters, 'read'),
 
   row(policies.evaluate, 'read', { on: (request) => scope(request.scope), node: true }),
   row(policies.getEffectivePolicy, 'read', { on: ({ vclusterId }) => vcluster(vclusterId), node: true }),

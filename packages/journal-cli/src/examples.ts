@@ -52,6 +52,8 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   log: ['log --vcluster ml-training --since 7d', 'log --author alice --kind kernel -n 20', 'log --follow'],
   show: ['show 42 --full'],
   diff: ['diff 10 42 --vcluster ml-training', 'diff --node n0001 --with-node n0002'],
+  get: ['get kernel vm.swappiness --node n0001'],
+  'vcluster list': ['vcluster list'],
   history: ['history kernel vm.swappiness --node n0001'],
   blame: ['blame --node n0001 --kind kernel'],
   export: [

@@ -4,6 +4,7 @@ import type { Calls } from './calls.ts';
 import { ChangeCalls } from './changes.ts';
 import { ClusterCalls } from './cluster.ts';
 import type { CallOptions, StoreContentOptions } from './options.ts';
+import { SearchCalls } from './searches.ts';
 import type { StoredFile } from './types.ts';
 
 const files = journal.FileServiceDefinition;
@@ -16,9 +17,12 @@ export class FileCalls extends ClusterCalls {
   readonly #calls: Calls;
   /** @internal */
   readonly changes: ChangeCalls;
+  /** @internal */
+  readonly search: SearchCalls;
 
   protected constructor(calls: Calls) {
     super(calls);
+    this.search = new SearchCalls(calls);
     this.#calls = calls;
     this.changes = new ChangeCalls(calls);
   }

@@ -94,6 +94,10 @@ export { parseChange } from './parse/change.ts';
 /** @internal */
 export type { InventoryQueries } from './query/inventory.ts';
 /** @internal */
+export type { EntrySearch, OperationSearch } from './query/search.ts';
+/** @internal */
+export type { ValueChange, ValueInEffect, ValueSearch } from './query/value-history.ts';
+/** @internal */
 export { addressIn, TemplateError } from './config/template.ts';
 /** @internal */
 export { VARIABLES_FOLDER } from './config/template.ts';

@@ -3,12 +3,20 @@ import type { JSX } from 'preact';
 import type { OperationsAnswer } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
 import { count } from '../format.ts';
-import { Author, Badge, Loaded, ScopeLink, Table, Time } from '../parts.tsx';
+import { Author, Badge, Filters, Loaded, ScopeLink, Table, Time, type Field } from '../parts.tsx';
+import { PERIOD_FIELDS, periodIn, PeriodProblem } from '../period.tsx';
 import { linkTo } from '../route.ts';
 import { visibleText } from '../visible.ts';
 
 const EVERY_MS = 5_000;
 const COLUMNS = ['Number', 'Time', 'Who', 'What', 'Where', 'Command', 'Exit'];
+const FIELDS: readonly Field[] = [
+  { name: 'vcluster', label: 'Virtual cluster', placeholder: 'exact name' },
+  { name: 'node', label: 'Node', placeholder: 'exact name' },
+  { name: 'author', label: 'Author', placeholder: 'exact name' },
+  { name: 'text', label: 'Text', placeholder: 'part of a command' },
+  ...PERIOD_FIELDS,
+];
 const WORDS = {
   Exec: 'command',
   ShellStart: 'shell started',
@@ -18,25 +26,28 @@ const WORDS = {
 
 export function Audit({ parameters }: { readonly parameters: URLSearchParams }): JSX.Element {
   const before = parameters.get('before') ?? undefined;
+  const filters = Object.fromEntries(FIELDS.map(({ name }) => [name, parameters.get(name) ?? undefined]));
   const reading = useApi<OperationsAnswer>(
-    pathWith('/api/operations', { before }),
+    pathWith('/api/operations', { ...filters, ...periodIn(parameters), before }),
     before === undefined ? EVERY_MS : undefined,
   );
   return (
     <>
       <h1>Audit log</h1>
+      <Filters view="audit" fields={FIELDS} parameters={parameters} />
+      <PeriodProblem parameters={parameters} />
       <Loaded reading={reading}>
         {({ operations, more }) => (
           <>
             {operations.length === 0 ? (
-              <p class="quiet">No operation is recorded.</p>
+              <p class="quiet">No operation matches.</p>
             ) : (
               <Table label="Operations" columns={COLUMNS} numbers={['Number', 'Exit']}>
                 {operations.map((operation) => (
                   <tr key={operation.audit_sequence}>
                     <td class="number">{count(operation.audit_sequence)}</td>
                     <td>
-                      <Time at={operation.timestamp} full />
+                      <Time at={operation.occurred_at} full />
                     </td>
                     <td>
                       <Author author={operation.author} />
@@ -60,8 +71,10 @@ export function Audit({ parameters }: { readonly parameters: URLSearchParams }):
               </Table>
             )}
             <nav class="pages" aria-label="Pages of the audit log">
-              {before !== undefined && <a href={linkTo('audit')}>Newest</a>}
-              {more && <a href={linkTo('audit', { before: operations.at(-1)?.audit_sequence })}>Older</a>}
+              {before !== undefined && <a href={linkTo('audit', filters)}>Newest</a>}
+              {more && (
+                <a href={linkTo('audit', { ...filters, before: operations.at(-1)?.audit_sequence })}>Older</a>
+              )}
             </nav>
           </>
         )}

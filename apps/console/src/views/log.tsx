@@ -5,6 +5,7 @@ import type { ConfigEntry, DiffAnswer, EntriesAnswer, EntryType } from '../answe
 import { pathWith, useApi } from '../api.ts';
 import { count, counted } from '../format.ts';
 import { Author, Badge, Difference, Filters, Loaded, ScopeLink, Time, type Field } from '../parts.tsx';
+import { PERIOD_FIELDS, periodIn, PeriodProblem } from '../period.tsx';
 import { linkTo } from '../route.ts';
 import { ChangeDetails, formatChange } from './change.tsx';
 
@@ -29,31 +30,39 @@ const FIELDS: readonly Field[] = [
   { name: 'vcluster', label: 'Virtual cluster', placeholder: 'exact name' },
   { name: 'node', label: 'Node', placeholder: 'exact name' },
   { name: 'author', label: 'Author', placeholder: 'exact name' },
+  { name: 'text', label: 'Text', placeholder: 'message, key or value' },
+  ...PERIOD_FIELDS,
 ];
 
 export function Log({ parameters }: { readonly parameters: URLSearchParams }): JSX.Element {
   const before = parameters.get('before') ?? undefined;
   const filters = Object.fromEntries(FIELDS.map(({ name }) => [name, parameters.get(name) ?? undefined]));
+  const linked = parameters.get('entry') ?? undefined;
   // Older entries never change.
   const reading = useApi<EntriesAnswer>(
-    pathWith('/api/entries', { ...filters, before }),
+    pathWith('/api/entries', { ...filters, ...periodIn(parameters), before, entry: linked }),
     before === undefined ? EVERY_MS : undefined,
   );
   return (
     <>
       <h1>Log</h1>
       <Filters view="log" fields={FIELDS} parameters={parameters} />
+      <PeriodProblem parameters={parameters} />
       <Loaded reading={reading}>
         {({ entries, more }) => (
           <>
             {entries.length === 0 && <p class="quiet">No entry matches.</p>}
             <ol class="entries">
               {entries.map((entry) => (
-                <Entry key={entry.sequence} entry={entry} />
+                <Entry
+                  key={`${String(entry.sequence)} ${linked ?? ''}`}
+                  entry={entry}
+                  isLinked={linked !== undefined}
+                />
               ))}
             </ol>
             <nav class="pages" aria-label="Pages of the log">
-              {before !== undefined && <a href={linkTo('log', filters)}>Newest</a>}
+              {(before ?? linked) !== undefined && <a href={linkTo('log', filters)}>Newest</a>}
               {more && <a href={linkTo('log', { ...filters, before: entries.at(-1)?.sequence })}>Older</a>}
             </nav>
           </>
@@ -71,12 +80,19 @@ const LEVELS: Readonly<Partial<Record<EntryType, 'warning' | 'bad' | 'accent'>>>
   EmergencyStart: 'bad',
 };
 
-function Entry({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
-  const [isOpen, setOpen] = useState(false);
+function Entry({
+  entry,
+  isLinked,
+}: {
+  readonly entry: ConfigEntry;
+  readonly isLinked: boolean;
+}): JSX.Element {
+  const [isOpen, setOpen] = useState(isLinked);
   const { sequence, timestamp, entry_type: type, scope, author, message } = entry;
   return (
     <li>
       <details
+        open={isOpen}
         onToggle={({ currentTarget }) => {
           setOpen(currentTarget.open);
         }}
@@ -147,6 +163,10 @@ function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
             <dd>{counted(ttl / 60, 'minutes')}</dd>
           </>
         )}
+        <dt>Link</dt>
+        <dd>
+          <a href={linkTo('log', { entry: sequence })}>entry {count(sequence)}</a>
+        </dd>
         <dt>Role</dt>
         <dd>{entry.author.role}</dd>
         <dt>Hash</dt>

@@ -54,6 +54,9 @@ it.each([
   [['node', 'list'], 'n1'],
   [['op', 'list'], 'of-ml'],
   [['op', 'list', '-n', '1'], 'of-ml'],
+  [['op', 'list', '--since', '1h'], 'of-ml'],
+  [['log', '--kind', 'kernel'], 'n1'],
+  [['vcluster', 'list'], 'ml'],
   [['emergency', 'list'], 'of-ml'],
   [['overlay', 'list'], 'ml'],
 ])('%j lists only what the caller can read', async (args, own) => {
@@ -76,6 +79,17 @@ it('--limit counts only the entries that the caller can read', async () => {
   const all = (await people.done('olga', 'log')).trimEnd().split('\n');
   expect(all.length).toBeGreaterThan(3);
   expect((await people.done('olga', 'log', '-n', '2')).trimEnd().split('\n')).toEqual(all.slice(-2));
+});
+
+it('the history of a node leaves out the values of a former virtual cluster that the caller cannot read', async () => {
+  await people.done('admin', 'node', 'assign', 'moved', 'hpc', '--create');
+  await people.done('admin', 'node', 'assign', 'moved', 'ml');
+  for (const read of ['history kernel vm.key', 'log --inherited --kind kernel']) {
+    const args = [...read.split(' '), '--node', 'moved', '--json'];
+    expect(await people.done('admin', ...args)).toContain('of-hpc');
+    expect(await people.done('vera', ...args)).not.toContain('of-hpc');
+  }
+  expect((await people.as('vera', 'get', 'kernel', 'vm.key', '--node', 'moved')).stdout).toBe('of-ml\n');
 });
 
 describe('node import', () => {

@@ -17,6 +17,25 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { authorize, rowOf, ROLES } from '@pact-journal/journal-auth/internal/auth';
 import { callPath, clientOf } from '../support/raw-call.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
+import {
+  type Place,
+  PLACES,
+  inMl,
+  own,
+  type Expected,
+  READ,
+  FOLLOW,
+  READ_USERS,
+  WRITE,
+  WRITE_USERS,
+  ADMIN,
+  OBSERVE,
+  LIST,
+  LOG,
+  LIST_ALL,
+  OF_NODES,
+  MOVE,
+} from './role-places.ts';
 
 const SERVICES: readonly ServiceDefinition[] = [
   journal.ConfigServiceDefinition,
@@ -36,14 +55,7 @@ const SERVICES: readonly ServiceDefinition[] = [
   journal.MemberServiceDefinition,
 ];
 
-/** The tested scopes. `ml` has node-1, `hpc` has node-2, and node-9 is not assigned. */
-type Place = 'ml' | 'hpc' | 'node-1' | 'node-2' | 'node-9' | 'global' | 'nowhere';
 type Who = 'admin' | 'opsMl' | 'viewerMl' | 'ai' | 'agent' | 'node1' | 'anonymous' | 'roleless';
-const PLACES: readonly Place[] = ['ml', 'hpc', 'node-1', 'node-2', 'node-9', 'global', 'nowhere'];
-
-const inMl: readonly Place[] = ['ml', 'node-1'];
-const own: readonly Place[] = ['node-1'];
-const ownAndAround: readonly Place[] = ['ml', 'node-1', 'global'];
 
 /** A change that the journal refuses, because it undoes an entry that does not exist. `nowhere` is a group without nodes. */
 function changeOf(place: Place): journal.CommitChangeRequest {
@@ -52,51 +64,6 @@ function changeOf(place: Place): journal.CommitChangeRequest {
   const change = { undoes: 1_000_000, values: [{ scope, state_delta: {} }] };
   return journal.CommitChangeRequest.create({ change: Buffer.from(JSON.stringify(change)) });
 }
-
-/** The scopes in which each role may make a call. */
-interface Expected {
-  readonly ops: readonly Place[];
-  readonly viewer: readonly Place[];
-  readonly node: readonly Place[];
-  /** The role of AI agents. */
-  readonly ai: readonly Place[];
-  /** The role of other programs that watch the journal. */
-  readonly agent: readonly Place[];
-}
-const ofAnyVCluster: readonly Place[] = ['ml', 'hpc', 'node-1', 'node-2', 'global'];
-const READ: Expected = {
-  ops: [...inMl, 'global'],
-  viewer: [...inMl, 'global'],
-  node: ownAndAround,
-  ai: ofAnyVCluster,
-  agent: [],
-};
-/** Entries and the states of nodes. */
-const FOLLOW: Expected = { ...READ, agent: [...ofAnyVCluster, 'node-9'] };
-const READ_USERS: Expected = { ...READ, node: [] };
-const WRITE: Expected = { ops: inMl, viewer: [], node: own, ai: [], agent: [] };
-const WRITE_USERS: Expected = { ...WRITE, node: [] };
-const ADMIN: Expected = { ops: [], viewer: [], node: [], ai: [], agent: [] };
-const OBSERVE: Expected = { ops: PLACES, viewer: PLACES, node: [], ai: PLACES, agent: PLACES };
-/** Without a scope, a listing contains only what the caller can read. */
-const LIST: Expected = {
-  ops: [...READ.ops, 'nowhere'],
-  viewer: [...READ.viewer, 'nowhere'],
-  node: [...READ.node, 'nowhere'],
-  ai: [...READ.ai, 'nowhere'],
-  agent: [],
-};
-const LOG: Expected = { ...LIST, agent: PLACES };
-const LIST_ALL: Expected = { ops: PLACES, viewer: PLACES, node: [], ai: PLACES, agent: [] };
-const OF_NODES: Expected = {
-  ops: ['node-1'],
-  viewer: ['node-1'],
-  node: own,
-  ai: ['node-1', 'node-2'],
-  agent: [],
-};
-/** A node without a virtual cluster can be added to any, but node-2 belongs to `hpc`. */
-const MOVE: Expected = { ...ADMIN, ops: PLACES.filter((place) => place !== 'node-2') };
 
 const scope = (place: Place): config.Scope | undefined => {
   if (place === 'nowhere') return undefined;
@@ -212,6 +179,16 @@ const CALLS: Readonly<Record<string, readonly [request: (place: Place) => unknow
   ],
   'OverlayService/ListOverlays': [() => ({}), LIST_ALL],
   'JournalQueryService/ListJournalEntries': [(place) => ({ scope: scope(place), entryTypes: [] }), LOG],
+  'JournalQueryService/SearchEntries': [
+    (place) => journal.SearchEntriesRequest.create({ filter: { scope: scope(place) } }),
+    { ...LOG, node: [] },
+  ],
+  'JournalQueryService/SearchOperations': [() => ({ nodeIds: [] }), { ...LIST_ALL, ai: [] }],
+  'JournalQueryService/GetValueHistory': [
+    (place) => ({ scope: scope(place), kind: 'kernel', key: 'k' }),
+    READ_USERS,
+  ],
+  'JournalQueryService/ListVirtualClusters': [() => ({}), LIST_ALL],
   'JournalQueryService/GetEffectiveConfig': [(place) => ({ scope: scope(place) }), READ],
   'JournalQueryService/ListDeclarations': [(place) => ({ scope: scope(place) }), LIST],
   'JournalQueryService/Diff': [(place) => ({ leftScope: scope(place), rightScope: scope(place) }), READ],

@@ -15,7 +15,7 @@ const VIEWS = {
   nodes: 'node-1',
   'config?node=node-1': 'vm.swappiness',
   boots: 'Boots per second',
-  audit: 'No operation is recorded',
+  audit: 'No operation matches',
   'runbook?alarm=noLeader': 'A member is cut off',
 };
 

@@ -16,6 +16,7 @@ import { nodesIn, scopesIn } from '../parse/scope.ts';
 import { RolloutQueries } from '../rollouts/queries.ts';
 import type { Tables } from '../tables/tables.ts';
 import type {
+  AdminOperation,
   Change,
   ComputeNodeId,
   ConfigEntry,
@@ -29,6 +30,9 @@ import type {
 import type { EffectiveItem, NodeDelta } from '../view.ts';
 import { declarations, itemDeclaring, type Declaration } from './declarations.ts';
 import { InventoryQueries } from './inventory.ts';
+import { searchEntries, searchOperations } from './search.ts';
+import type { EntrySearch, EntrySearchHost, Matches, OperationSearch } from './search.ts';
+import { valueChanges, type ValueChange, type ValueSearch } from './value-history.ts';
 import { wayBack } from './way-back.ts';
 
 /**
@@ -190,6 +194,24 @@ export class ChangeQueries {
     const { entries } = this.#tables;
     for (let at = lowerBound(entries.changes, from); at < entries.changes.length; at += 1)
       yield entries.get(entries.changes.at(at));
+  }
+
+  /** @internal */
+  searchEntries(search: EntrySearch, isAllowed: EntrySearchHost['isAllowed']): Matches<ConfigEntry> {
+    return searchEntries(this.#tables, search, { effect: (at, scope) => this.effect(at, scope), isAllowed });
+  }
+
+  /** @internal */
+  searchOperations(
+    search: OperationSearch,
+    isAllowed: (found: AdminOperation) => boolean,
+  ): Matches<AdminOperation> {
+    return searchOperations(this.#tables, search, isAllowed);
+  }
+
+  /** @internal */
+  valueChanges(search: ValueSearch): Matches<ValueChange> {
+    return valueChanges(this.#tables, search);
   }
 
   /** Returns the groups of a node. The one whose values win comes last. */

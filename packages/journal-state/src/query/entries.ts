@@ -30,7 +30,7 @@ export function findEntries(tables: Tables, given: EntryFilterWithMoves): Iterab
 }
 
 /** Returns the lowest sequence that the filter allows. The times of entries never go back. */
-function firstOf({ entries }: Tables, { from_sequence, since }: EntryFilter): EntrySeq {
+export function firstOf({ entries }: Tables, { from_sequence, since }: EntryFilter): EntrySeq {
   if (since === undefined) return from_sequence ?? entrySeq(0);
   const wanted = timestamp(since, 'since');
   let [low, high] = [Number(from_sequence ?? 0), entries.length];
@@ -130,7 +130,10 @@ function newestOfNode(
  * Returns a function that checks a sequence against the filter, except for the bounds. Returns undefined if no entry
  * can match.
  */
-function conditionOf(tables: Tables, filter: EntryFilter): ((sequence: number) => boolean) | undefined {
+export function conditionOf(
+  tables: Tables,
+  filter: EntryFilter,
+): ((sequence: number) => boolean) | undefined {
   const { entries } = tables;
   const scope = filter.scope === undefined ? undefined : tables.scopes.find(filter.scope)?.number;
   if (filter.scope !== undefined && scope === undefined) return undefined;

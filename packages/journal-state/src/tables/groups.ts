@@ -57,6 +57,16 @@ export class GroupTable {
     return [...this.#versions.keys()].filter((name) => this.at(name, sequence).sequence === sequence).sort();
   }
 
+  /** Returns the entries that have set a group which contained the node before or afterward. */
+  historyOf(nodeId: ComputeNodeId): readonly number[] {
+    return [...this.#versions.values()].flatMap((versions) => {
+      const isIn = versions.map(({ nodes }) => namesNode({ Nodes: nodes }, nodeId));
+      return versions.flatMap(({ sequence }, at) =>
+        isIn[at] === true || isIn[at - 1] === true ? sequence : [],
+      );
+    });
+  }
+
   /** Returns all groups, sorted by name. */
   all(): readonly (NodeGroup & { readonly nodes: readonly ComputeNodeId[] })[] {
     return Array.from(this.#present.values(), ({ name, nodes, order }) =>

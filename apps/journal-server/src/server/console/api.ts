@@ -39,10 +39,10 @@ const MEMBER_TIMEOUT_MS = 1_000;
 const PAGE = 50;
 /** Keys of one configuration on a page. */
 const ITEMS_PER_PAGE = 200;
-/** Changes of a node, its virtual cluster and the global scope, each. */
 const CHANGES_MAX = 200;
 /** The entries that change configurations. */
 const CHANGING: readonly EntryType[] = ['Commit', 'Rollback', 'AutoConverge', 'BootConfig'];
+const WITH_INHERITED = { kinds: [], inherited: true, onlyInherited: false };
 
 export interface ApiSources {
   readonly context: Pick<ServiceContext, 'access' | 'journal'>;
@@ -197,15 +197,18 @@ async function entriesAnswer(
   const before = numberIn(parameters, 'before');
   if (before === 0) return { entries: [], more: false };
   const scope = scopeIn(parameters);
-  const found = await calls.list(query.listJournalEntries, {
+  const entry = numberIn(parameters, 'entry');
+  const filter = {
     scope: scope && scopeToWire(scope),
     entryTypes: parameters.getAll('type').map((type) => entryTypeToWire(type as EntryType)),
     author: parameters.get('author') ?? undefined,
     since: parameters.get('since') ?? undefined,
-    toSequence: before === undefined ? undefined : before - 1,
-    fromSequence: numberIn(parameters, 'from'),
+    toSequence: entry ?? (before === undefined ? undefined : before - 1),
+    fromSequence: entry ?? numberIn(parameters, 'from'),
     limit: PAGE + 1,
-  });
+  };
+  const [text, until] = [parameters.get('text') ?? undefined, parameters.get('until') ?? undefined];
+  const found = await calls.list(query.searchEntries, { ...WITH_INHERITED, filter, text, until });
   const entries = found.flatMap((page) => page.entries.map((json) => fromJson<ConfigEntry>(json, 'entries')));
   return { entries: entries.reverse().slice(0, PAGE), more: entries.length > PAGE };
 }
@@ -277,33 +280,17 @@ async function configAnswer(calls: ServiceCalls, parameters: URLSearchParams): P
   return { items: items.slice(first, first + ITEMS_PER_PAGE), total: items.length };
 }
 
-/** Returns the entries that changed the configuration of a node: its own, its virtual cluster's and the global ones. */
+/** Returns the entries that changed the configuration of a scope, also in wider scopes. */
 async function changesAnswer(
   calls: ServiceCalls,
   parameters: URLSearchParams,
 ): Promise<answers.ChangesAnswer> {
   const scope = scopeIn(parameters) ?? 'Global';
-  const scopes: Scope[] = scope === 'Global' ? ['Global'] : ['Global', scope];
-  if (typeof scope === 'object' && 'Node' in scope) {
-    const { node } = await calls.unary(nodes.getNode, { nodeId: scope.Node });
-    if (node?.vclusterId !== undefined) scopes.push({ VCluster: node.vclusterId });
-  }
-  const found = await Promise.all(
-    scopes.map((each) =>
-      calls.list(query.listJournalEntries, {
-        scope: scopeToWire(each),
-        entryTypes: CHANGING.map(entryTypeToWire),
-        limit: CHANGES_MAX,
-      }),
-    ),
-  );
-  const entries = found
-    .flat()
-    .flatMap((page) => page.entries.map((json) => fromJson<ConfigEntry>(json, 'entries')));
-  const bySequence = new Map(entries.map((entry) => [entry.sequence, entry]));
+  const filter = { scope: scopeToWire(scope), entryTypes: CHANGING.map(entryTypeToWire), limit: CHANGES_MAX };
+  const found = await calls.list(query.searchEntries, { ...WITH_INHERITED, filter });
   return {
-    changes: [...bySequence.values()]
-      .sort((a, b) => a.sequence - b.sequence)
+    changes: found
+      .flatMap((page) => page.entries.map((json) => fromJson<ConfigEntry>(json, 'entries')))
       .map(({ author, entry_type, message, scope: of, sequence, timestamp }) => ({
         author,
         entry_type,
@@ -352,13 +339,19 @@ async function operationsAnswer(
   parameters: URLSearchParams,
 ): Promise<answers.OperationsAnswer> {
   const before = numberIn(parameters, 'before');
-  const from = before === undefined ? undefined : Math.max(0, before - PAGE);
-  const found = await calls.list(journal.AuditServiceDefinition.listOperations, { from, limit: PAGE });
+  if (before === 0) return { operations: [], more: false };
+  const scope = scopeIn(parameters);
+  const [author, since, until, text] = ['author', 'since', 'until', 'text'].map(
+    (name) => parameters.get(name) ?? undefined,
+  );
+  const found = await calls.list(query.searchOperations, {
+    ...{ author, since, until, text, scope: scope && scopeToWire(scope), nodeIds: [] },
+    ...{ to: before === undefined ? undefined : before - 1, limit: PAGE + 1 },
+  });
   const operations = found
-    .flatMap((page) => page.operations.map((operation) => operationFromWire(operation)))
-    .filter(({ audit_sequence: at }) => before === undefined || at < before)
+    .flatMap((page) => page.operations.map((each) => operationFromWire(each)))
     .reverse();
-  return { operations, more: (operations.at(-1)?.audit_sequence ?? 0) > 0 };
+  return { operations: operations.slice(0, PAGE), more: operations.length > PAGE };
 }
 
 function scopeIn(parameters: URLSearchParams): Scope | undefined {

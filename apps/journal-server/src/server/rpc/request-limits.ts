@@ -35,6 +35,7 @@ const LARGE_REQUESTS: ReadonlySet<string> = new Set(
     journal.NodeServiceDefinition.assignNodes,
     journal.NodeServiceDefinition.setGroup,
     journal.NodeServiceDefinition.reportNodes,
+    journal.JournalQueryServiceDefinition.searchOperations,
     policy.PolicyServiceDefinition.evaluate,
     policy.PolicyServiceDefinition.updatePolicy,
   ].map(({ path }) => path),

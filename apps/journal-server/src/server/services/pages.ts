@@ -89,6 +89,17 @@ export function* take<Item>(
   }
 }
 
+/** Pauses at some of the places where a search yields undefined. */
+export function* withPauses<Item>(items: Iterable<Item | undefined>): Generator<Item | Pause> {
+  const slicer = new TimeSlicer(TURN_MS);
+  for (const item of items) {
+    if (item !== undefined) yield item;
+    if (!slicer.isUsedUp) continue;
+    yield PAUSE;
+    slicer.restart();
+  }
+}
+
 /** Runs the steps with pauses between them. */
 export function* pausing<Result>(steps: Generator<void, Result, undefined>): Generator<Pause, Result> {
   const slicer = new TimeSlicer(TURN_MS);

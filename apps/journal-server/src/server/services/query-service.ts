@@ -1,6 +1,5 @@
 /** JournalQueryService: queries to the state of this member. */
 import {
-  entryTypeFromWire,
   firstRelease,
   journal,
   deltaKindFromWire,
@@ -21,7 +20,6 @@ import {
   type ConfigEntry,
   type Declaration,
   type EffectiveConfig,
-  type EntryFilterWithMoves,
   type EntrySeq,
   type JournalState,
   type KeyChange,
@@ -29,11 +27,12 @@ import {
   type StateDelta,
 } from '@pact-journal/journal-state';
 import type { Caller } from '@pact-journal/journal-auth/internal/auth';
-import { bounds, noEntry } from './config-service.ts';
+import { noEntry } from './config-service.ts';
 import { notFound, requiredId, unknownNode, unknownVCluster, type ServiceContext } from './context.ts';
 import { map, PAUSE, pages, pausing, runWithPauses, take, type Pause } from './pages.ts';
 import { previewSteps } from './preview.ts';
 import { groupsReadableBy, newest, readableBy, readableEntries, readableScopes } from './readable.ts';
+import { filterOf, searchMethods } from './search-methods.ts';
 import { listMethod } from './query-lists.ts';
 import { withBothForms, type ClientForms } from '../rpc/client-forms.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
@@ -56,6 +55,7 @@ export function queryService(context: ServiceContext, forms: ClientForms): Servi
   const { rpc, journal: state, now } = context;
   const host = { rpc, forms };
   return {
+    ...searchMethods(context),
     getJournalEntry: rpc.unary(withBothForms(methods.getJournalEntry), ({ sequence }, { caller, call }) => {
       const entry = state().entry(sequence as EntrySeq);
       if (entry === undefined) throw notFound(noEntry(sequence, state().entryCount));
@@ -182,18 +182,6 @@ function valuesThatMove(
   const readable = to !== null && access.canRead(caller, [{ kind: 'vcluster', id: to }]) ? to : null;
   const values = nodes.map((id) => [id, state.nodeDifferences(id, readable)] as const);
   return Object.fromEntries(values.filter(([, delta]) => deltaSize(delta) > 0));
-}
-
-function filterOf(request: journal.ListJournalEntriesRequest): EntryFilterWithMoves {
-  const scope = optionalScopeFromWire(request.scope);
-  const types = request.entryTypes.map((type) => entryTypeFromWire(type, 'entry_types'));
-  return {
-    ...(scope === undefined ? {} : { scope, with_moves: true }),
-    ...(types.length === 0 ? {} : { entry_types: types }),
-    ...(request.author === undefined ? {} : { author: request.author }),
-    ...(request.since === undefined ? {} : { since: request.since }),
-    ...bounds(request.fromSequence, request.toSequence, request.limit),
-  };
 }
 
 /** Returns true for the request of `verify`, which computes the hash of each entry. */

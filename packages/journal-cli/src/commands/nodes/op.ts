@@ -6,6 +6,7 @@ import {
   type AdminOperation,
   type AdminOperationType,
 } from '@pact-journal/journal-state';
+import type { JournalClient } from '@pact-journal/journal-client';
 import { type Command, Option } from 'commander';
 import type { CliContext } from '../../context.ts';
 import { changeEach } from '../../input/each-node.ts';
@@ -14,12 +15,14 @@ import { withJournal } from '../../connection/journal.ts';
 import {
   addAuthorOptions,
   addNodesOptions,
+  addScopeOptions,
   authorOf,
   requireScope,
   type AuthorFlags,
   type NodesFlags,
+  type ScopeFlags,
 } from '../../options.ts';
-import { parseChoice, parseCount } from '../../input/parse.ts';
+import { parseChoice, parseCount, parseSince } from '../../input/parse.ts';
 import { CliError } from '../../errors.ts';
 import { authorName, formatTime } from '../../output/render.ts';
 import { shorten } from '../../output/tables.ts';
@@ -33,7 +36,11 @@ interface RecordFlags extends NodesFlags, AuthorFlags {
   readonly id?: string;
 }
 
-interface ListFlags {
+interface ListFlags extends ScopeFlags {
+  readonly author?: string;
+  readonly since?: Date;
+  readonly until?: Date;
+  readonly grep?: string;
   readonly from?: number;
   readonly limit?: number;
 }
@@ -84,18 +91,42 @@ export function register(program: Command, context: CliContext): void {
     });
   });
 
-  op.command('list')
+  addScopeOptions(op.command('list'), 'only what has reached')
     .description('List operations, oldest first.')
+    .option('--author <principal>', 'only operations of this author')
+    .option('--since <time>', 'only operations since then: 7d, 2h or 2026-12-31', parseSince('--since'))
+    .option('--until <time>', 'only operations before then', parseSince('--until'))
+    .option('--grep <text>', 'only command lines with this text')
     .option('--from <n>', 'lowest position in the audit log', parseCount('--from', 0))
     .option('-n, --limit <n>', 'only the newest n', parseCount('--limit', 1, 0xffff_ffff))
     .action((flags: ListFlags) =>
       withJournal(context, async (journal) => {
-        for await (const operation of journal.operations(flags)) {
+        for await (const operation of await operationsOf(context, journal, flags)) {
           if (context.globals.json) context.out.json(operation);
           else context.out.line(operationLine(context, operation));
         }
       }),
     );
+}
+
+async function operationsOf(
+  context: CliContext,
+  journal: JournalClient,
+  flags: ListFlags,
+): Promise<AsyncIterable<AdminOperation>> {
+  const { author, from, grep: text, limit } = flags;
+  const scope = await selectScope(context, journal, flags);
+  const [since, until] = [flags.since?.toISOString(), flags.until?.toISOString()];
+  if ((scope ?? author ?? text ?? since ?? until) === undefined) return journal.operations(flags);
+  return journal.search.operations({
+    scopes: scope && scopesIn(scope),
+    author,
+    from,
+    limit,
+    since,
+    text,
+    until,
+  });
 }
 
 function operationLine(context: CliContext, operation: AdminOperation): string {

@@ -3,9 +3,9 @@ import { setTimeout as delay } from 'node:timers/promises';
 import {
   DELTA_KINDS,
   ENTRY_TYPES,
-  type ConfigEntry,
+  formatScope,
   type DeltaKind,
-  type EntryFilter,
+  type EntrySearch,
   type EntrySeq,
   type EntryType,
   type Scope,
@@ -27,6 +27,9 @@ interface LogFlags extends ScopeFlags {
   readonly author?: string;
   readonly kind?: readonly DeltaKind[];
   readonly since?: Date;
+  readonly until?: Date;
+  readonly grep?: string;
+  readonly inherited?: boolean;
   readonly from?: EntrySeq;
   readonly to?: EntrySeq;
   readonly limit?: number;
@@ -46,14 +49,19 @@ export function register(program: Command, context: CliContext): void {
     .option('--author <principal>', 'only entries of this author')
     .option('--kind <kinds>', `only changes of these kinds: ${DELTA_KINDS.join(', ')}`, parseKinds('--kind'))
     .option('--since <time>', 'only entries since then: 7d, 2h or 2026-12-31', parseSince('--since'))
+    .option('--until <time>', 'only entries before then', parseSince('--until'))
+    .option('--grep <text>', 'only entries with this text in their message, keys or values')
+    .option('--inherited', 'also the entries of wider scopes that have reached the node or virtual cluster')
     .option('--from <sequence>', 'lowest sequence', parseSequence('--from'))
     .option('--to <sequence>', 'highest sequence', parseSequence('--to'))
     .option('-n, --limit <n>', 'only the newest n matches', parseCount('--limit', 1, 0xffff_ffff))
     .option('--follow', 'print new entries until you press Ctrl-C');
-  addScopeOptions(command, 'only entries about');
+  addScopeOptions(command, 'only entries written to');
   command.action(async (flags: LogFlags) => {
     const scope = scopeOf(flags);
-    const filter: EntryFilter = {
+    const filter: EntrySearch = {
+      ...{ kinds: flags.kind, text: flags.grep, until: flags.until?.toISOString() },
+      inherited: flags.inherited === true ? 'also' : undefined,
       ...(scope === undefined ? {} : { scope }),
       ...(flags.type === undefined ? {} : { entry_types: flags.type }),
       ...(flags.author === undefined ? {} : { author: flags.author }),
@@ -65,12 +73,11 @@ export function register(program: Command, context: CliContext): void {
     await withJournal(context, async (journal) => {
       // Reads the end of the journal before the listing. `--follow` then starts after it.
       const known = flags.follow === true ? (await journal.status()).entries : 0;
-      const last = await print(context, journal, filter, flags.kind);
+      const last = await print(context, journal, filter);
       if (last < 0 && !context.globals.json) await remarkUnknown(context, journal, scope);
+      if (!context.globals.json) await remarkInherited(context, journal, filter);
       if (flags.follow !== true) return;
-      await untilInterrupted((signal) =>
-        follow(context, journal, filter, flags.kind, Math.max(known, last + 1), signal),
-      );
+      await untilInterrupted((signal) => follow(context, journal, filter, Math.max(known, last + 1), signal));
     });
   });
 }
@@ -81,27 +88,32 @@ function parseTypes(text: string): readonly EntryType[] {
 }
 
 /** Prints matching entries. Returns the sequence of the last one, or -1 if there is none. */
-async function print(
-  context: CliContext,
-  journal: JournalClient,
-  filter: EntryFilter,
-  kinds?: readonly DeltaKind[],
-): Promise<number> {
+async function print(context: CliContext, journal: JournalClient, filter: EntrySearch): Promise<number> {
   let last = -1;
-  const show = (entry: ConfigEntry): void => {
+  const { inherited, kinds, text, until } = filter;
+  // Servers of all versions can list entries without these conditions.
+  const isSearch = (inherited ?? kinds ?? text ?? until) !== undefined;
+  for await (const entry of isSearch ? journal.search.entries(filter) : journal.entries(filter)) {
+    last = entry.sequence;
     if (context.globals.json) context.out.json(entry);
     else printEntryLine(context.out, entry);
-  };
-  const { limit, ...unlimited } = filter;
-  const changed: ConfigEntry[] = [];
-  for await (const entry of journal.entries(kinds === undefined ? filter : unlimited)) {
-    last = entry.sequence;
-    if (kinds === undefined) show(entry);
-    else if (kinds.some((kind) => (entry.state_delta?.[kind].length ?? 0) > 0)) changed.push(entry);
-    if (limit !== undefined && changed.length > limit) changed.shift();
   }
-  changed.forEach(show);
   return last;
+}
+
+async function remarkInherited(
+  context: CliContext,
+  journal: JournalClient,
+  filter: EntrySearch,
+): Promise<void> {
+  const { inherited, scope = 'Global' } = filter;
+  if (scope === 'Global' || inherited !== undefined) return;
+  // This is only a hint. The listing itself has succeeded.
+  const found = journal.search.entries({ ...filter, inherited: 'only', limit: 1 });
+  const first = await found.next().catch(() => undefined);
+  await found.return();
+  if (first?.done === false)
+    context.out.note(`entries of wider scopes have also reached ${formatScope(scope)}: add --inherited`);
 }
 
 /** If the list is empty and the name of the scope is unknown, it is probably misspelled. */
@@ -125,15 +137,14 @@ async function remarkUnknown(
 async function follow(
   context: CliContext,
   journal: JournalClient,
-  filter: EntryFilter,
-  kinds: readonly DeltaKind[] | undefined,
+  filter: EntrySearch,
   from: number,
   signal: AbortSignal,
 ): Promise<void> {
   const { limit: _limit, ...matching } = filter;
   let next = from;
   while (!signal.aborted && (filter.to_sequence === undefined || next <= filter.to_sequence)) {
-    const last = await print(context, journal, { ...matching, from_sequence: next as EntrySeq }, kinds);
+    const last = await print(context, journal, { ...matching, from_sequence: next as EntrySeq });
     if (last >= next) next = last + 1;
     else await delay(FOLLOW_INTERVAL_MS, undefined, { signal });
   }

@@ -19,6 +19,7 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { EntryType, Scope } from "./config.ts";
+import { Operation } from "./journal_audit.ts";
 
 /** The entry to read. */
 export interface GetJournalEntryRequest {
@@ -199,6 +200,125 @@ export interface ListEmergenciesRequest {
 export interface ListEmergenciesResponse {
   /** As JSON, the oldest first. */
   emergencies: Uint8Array[];
+}
+
+/** The entries to search for. */
+export interface SearchEntriesRequest {
+  /** The conditions of ListJournalEntries. */
+  filter:
+    | ListJournalEntriesRequest
+    | undefined;
+  /** Returns only entries before this time, in the form of `since`. */
+  until?:
+    | string
+    | undefined;
+  /** A part of the message, the reason, a key or a value, in upper or lower case. */
+  text?:
+    | string
+    | undefined;
+  /** Returns only changes of these kinds. */
+  kinds: string[];
+  /** Adds the entries of wider scopes that have reached the scope. Their deltas contain their effect on it. */
+  inherited: boolean;
+  /** Returns only those entries. */
+  onlyInherited: boolean;
+}
+
+/** Some of the entries. */
+export interface SearchEntriesResponse {
+  /** JSON, in ascending order. */
+  entries: Uint8Array[];
+}
+
+/** The operations to search for. */
+export interface SearchOperationsRequest {
+  /** Returns the operations that have reached this scope. A virtual cluster includes its nodes of that time. */
+  scope:
+    | Scope
+    | undefined;
+  /** Returns the operations that have reached one of these nodes. */
+  nodeIds: string[];
+  /** Returns only operations of this author. */
+  author?:
+    | string
+    | undefined;
+  /** Returns only operations that happened at this time or later, in RFC 3339 in UTC with milliseconds. */
+  since?:
+    | string
+    | undefined;
+  /** Returns only operations that happened before this time. */
+  until?:
+    | string
+    | undefined;
+  /** A part of the command line, in upper or lower case. */
+  text?:
+    | string
+    | undefined;
+  /** The lowest position in the audit log, inclusive. */
+  from?:
+    | number
+    | undefined;
+  /** The highest position, inclusive. */
+  to?:
+    | number
+    | undefined;
+  /** Returns only the newest n matches, the oldest of them first. */
+  limit?: number | undefined;
+}
+
+/** Some of the operations. */
+export interface SearchOperationsResponse {
+  /** In ascending order. */
+  operations: Operation[];
+}
+
+/** The key to follow. */
+export interface GetValueHistoryRequest {
+  /** As in GetHistory. */
+  kind: string;
+  /** As in GetHistory. */
+  key: string;
+  /** The scope in which the value is in effect. */
+  scope:
+    | Scope
+    | undefined;
+  /** Ignores the entries after this one. */
+  asOf?:
+    | number
+    | undefined;
+  /** Returns only the newest n entries, the oldest of them first. */
+  limit?: number | undefined;
+}
+
+/** Some of the entries. */
+export interface GetValueHistoryResponse {
+  /**
+   * JSON, the oldest first. Each delta has only the change of the value in effect. The field `in_effect` has the value
+   * afterward, with `scope` and `set_by`, or null.
+   */
+  entries: Uint8Array[];
+}
+
+/** Lists all virtual clusters that the caller can read. */
+export interface ListVirtualClustersRequest {
+}
+
+/** Some of the virtual clusters. */
+export interface ListVirtualClustersResponse {
+  /** Sorted by name. */
+  virtualClusters: VirtualCluster[];
+}
+
+/** A virtual cluster. */
+export interface VirtualCluster {
+  /** Its name. */
+  name: string;
+  /** The number of its nodes. */
+  nodes: number;
+  /** From its policy. */
+  enforcementMode: string;
+  /** From its policy. */
+  twoPersonApproval: boolean;
 }
 
 function createBaseGetJournalEntryRequest(): GetJournalEntryRequest {
@@ -1433,6 +1553,741 @@ export const ListEmergenciesResponse: MessageFns<ListEmergenciesResponse> = {
   },
 };
 
+function createBaseSearchEntriesRequest(): SearchEntriesRequest {
+  return { filter: undefined, until: undefined, text: undefined, kinds: [], inherited: false, onlyInherited: false };
+}
+
+export const SearchEntriesRequest: MessageFns<SearchEntriesRequest> = {
+  encode(message: SearchEntriesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.filter !== undefined) {
+      ListJournalEntriesRequest.encode(message.filter, writer.uint32(10).fork()).join();
+    }
+    if (message.until !== undefined) {
+      writer.uint32(18).string(message.until);
+    }
+    if (message.text !== undefined) {
+      writer.uint32(26).string(message.text);
+    }
+    for (const v of message.kinds ?? []) {
+      writer.uint32(34).string(v!);
+    }
+    if (message.inherited !== false) {
+      writer.uint32(40).bool(message.inherited);
+    }
+    if (message.onlyInherited !== false) {
+      writer.uint32(48).bool(message.onlyInherited);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SearchEntriesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSearchEntriesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.filter = ListJournalEntriesRequest.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.until = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.text = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.kinds.push(reader.string());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.inherited = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.onlyInherited = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SearchEntriesRequest>): SearchEntriesRequest {
+    return SearchEntriesRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SearchEntriesRequest>): SearchEntriesRequest {
+    const message = createBaseSearchEntriesRequest();
+    message.filter = (object.filter !== undefined && object.filter !== null)
+      ? ListJournalEntriesRequest.fromPartial(object.filter)
+      : undefined;
+    message.until = object.until ?? undefined;
+    message.text = object.text ?? undefined;
+    message.kinds = object.kinds?.map((e) => e) || [];
+    message.inherited = object.inherited ?? false;
+    message.onlyInherited = object.onlyInherited ?? false;
+    return message;
+  },
+};
+
+function createBaseSearchEntriesResponse(): SearchEntriesResponse {
+  return { entries: [] };
+}
+
+export const SearchEntriesResponse: MessageFns<SearchEntriesResponse> = {
+  encode(message: SearchEntriesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.entries ?? []) {
+      writer.uint32(10).bytes(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SearchEntriesResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSearchEntriesResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.entries.push(reader.bytes());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SearchEntriesResponse>): SearchEntriesResponse {
+    return SearchEntriesResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SearchEntriesResponse>): SearchEntriesResponse {
+    const message = createBaseSearchEntriesResponse();
+    message.entries = object.entries?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseSearchOperationsRequest(): SearchOperationsRequest {
+  return {
+    scope: undefined,
+    nodeIds: [],
+    author: undefined,
+    since: undefined,
+    until: undefined,
+    text: undefined,
+    from: undefined,
+    to: undefined,
+    limit: undefined,
+  };
+}
+
+export const SearchOperationsRequest: MessageFns<SearchOperationsRequest> = {
+  encode(message: SearchOperationsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.scope !== undefined) {
+      Scope.encode(message.scope, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.nodeIds ?? []) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.author !== undefined) {
+      writer.uint32(26).string(message.author);
+    }
+    if (message.since !== undefined) {
+      writer.uint32(34).string(message.since);
+    }
+    if (message.until !== undefined) {
+      writer.uint32(42).string(message.until);
+    }
+    if (message.text !== undefined) {
+      writer.uint32(50).string(message.text);
+    }
+    if (message.from !== undefined) {
+      writeUint64(writer.uint32(56), message.from);
+    }
+    if (message.to !== undefined) {
+      writeUint64(writer.uint32(64), message.to);
+    }
+    if (message.limit !== undefined) {
+      writer.uint32(72).uint32(message.limit);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SearchOperationsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSearchOperationsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.scope = Scope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.nodeIds.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.author = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.since = reader.string();
+            continue;
+          }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.until = reader.string();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.text = reader.string();
+            continue;
+          }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.from = readUint64(reader);
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.to = readUint64(reader);
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.limit = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SearchOperationsRequest>): SearchOperationsRequest {
+    return SearchOperationsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SearchOperationsRequest>): SearchOperationsRequest {
+    const message = createBaseSearchOperationsRequest();
+    message.scope = (object.scope !== undefined && object.scope !== null) ? Scope.fromPartial(object.scope) : undefined;
+    message.nodeIds = object.nodeIds?.map((e) => e) || [];
+    message.author = object.author ?? undefined;
+    message.since = object.since ?? undefined;
+    message.until = object.until ?? undefined;
+    message.text = object.text ?? undefined;
+    message.from = object.from ?? undefined;
+    message.to = object.to ?? undefined;
+    message.limit = object.limit ?? undefined;
+    return message;
+  },
+};
+
+function createBaseSearchOperationsResponse(): SearchOperationsResponse {
+  return { operations: [] };
+}
+
+export const SearchOperationsResponse: MessageFns<SearchOperationsResponse> = {
+  encode(message: SearchOperationsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.operations ?? []) {
+      Operation.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SearchOperationsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSearchOperationsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.operations.push(Operation.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SearchOperationsResponse>): SearchOperationsResponse {
+    return SearchOperationsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SearchOperationsResponse>): SearchOperationsResponse {
+    const message = createBaseSearchOperationsResponse();
+    message.operations = object.operations?.map((e) => Operation.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseGetValueHistoryRequest(): GetValueHistoryRequest {
+  return { kind: "", key: "", scope: undefined, asOf: undefined, limit: undefined };
+}
+
+export const GetValueHistoryRequest: MessageFns<GetValueHistoryRequest> = {
+  encode(message: GetValueHistoryRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.kind !== "") {
+      writer.uint32(10).string(message.kind);
+    }
+    if (message.key !== "") {
+      writer.uint32(18).string(message.key);
+    }
+    if (message.scope !== undefined) {
+      Scope.encode(message.scope, writer.uint32(26).fork()).join();
+    }
+    if (message.asOf !== undefined) {
+      writeUint64(writer.uint32(32), message.asOf);
+    }
+    if (message.limit !== undefined) {
+      writer.uint32(40).uint32(message.limit);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetValueHistoryRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetValueHistoryRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.kind = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.key = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.scope = Scope.decode(reader, reader.uint32());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.asOf = readUint64(reader);
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.limit = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetValueHistoryRequest>): GetValueHistoryRequest {
+    return GetValueHistoryRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetValueHistoryRequest>): GetValueHistoryRequest {
+    const message = createBaseGetValueHistoryRequest();
+    message.kind = object.kind ?? "";
+    message.key = object.key ?? "";
+    message.scope = (object.scope !== undefined && object.scope !== null) ? Scope.fromPartial(object.scope) : undefined;
+    message.asOf = object.asOf ?? undefined;
+    message.limit = object.limit ?? undefined;
+    return message;
+  },
+};
+
+function createBaseGetValueHistoryResponse(): GetValueHistoryResponse {
+  return { entries: [] };
+}
+
+export const GetValueHistoryResponse: MessageFns<GetValueHistoryResponse> = {
+  encode(message: GetValueHistoryResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.entries ?? []) {
+      writer.uint32(10).bytes(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetValueHistoryResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetValueHistoryResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.entries.push(reader.bytes());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetValueHistoryResponse>): GetValueHistoryResponse {
+    return GetValueHistoryResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetValueHistoryResponse>): GetValueHistoryResponse {
+    const message = createBaseGetValueHistoryResponse();
+    message.entries = object.entries?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseListVirtualClustersRequest(): ListVirtualClustersRequest {
+  return {};
+}
+
+export const ListVirtualClustersRequest: MessageFns<ListVirtualClustersRequest> = {
+  encode(_: ListVirtualClustersRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListVirtualClustersRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListVirtualClustersRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListVirtualClustersRequest>): ListVirtualClustersRequest {
+    return ListVirtualClustersRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<ListVirtualClustersRequest>): ListVirtualClustersRequest {
+    const message = createBaseListVirtualClustersRequest();
+    return message;
+  },
+};
+
+function createBaseListVirtualClustersResponse(): ListVirtualClustersResponse {
+  return { virtualClusters: [] };
+}
+
+export const ListVirtualClustersResponse: MessageFns<ListVirtualClustersResponse> = {
+  encode(message: ListVirtualClustersResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.virtualClusters ?? []) {
+      VirtualCluster.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListVirtualClustersResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListVirtualClustersResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.virtualClusters.push(VirtualCluster.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListVirtualClustersResponse>): ListVirtualClustersResponse {
+    return ListVirtualClustersResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListVirtualClustersResponse>): ListVirtualClustersResponse {
+    const message = createBaseListVirtualClustersResponse();
+    message.virtualClusters = object.virtualClusters?.map((e) => VirtualCluster.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseVirtualCluster(): VirtualCluster {
+  return { name: "", nodes: 0, enforcementMode: "", twoPersonApproval: false };
+}
+
+export const VirtualCluster: MessageFns<VirtualCluster> = {
+  encode(message: VirtualCluster, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.name !== "") {
+      writer.uint32(10).string(message.name);
+    }
+    if (message.nodes !== 0) {
+      writer.uint32(16).uint32(message.nodes);
+    }
+    if (message.enforcementMode !== "") {
+      writer.uint32(26).string(message.enforcementMode);
+    }
+    if (message.twoPersonApproval !== false) {
+      writer.uint32(32).bool(message.twoPersonApproval);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): VirtualCluster {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseVirtualCluster();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.name = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.nodes = reader.uint32();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.enforcementMode = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.twoPersonApproval = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<VirtualCluster>): VirtualCluster {
+    return VirtualCluster.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<VirtualCluster>): VirtualCluster {
+    const message = createBaseVirtualCluster();
+    message.name = object.name ?? "";
+    message.nodes = object.nodes ?? 0;
+    message.enforcementMode = object.enforcementMode ?? "";
+    message.twoPersonApproval = object.twoPersonApproval ?? false;
+    return message;
+  },
+};
+
 /** Queries about the state of this member. */
 export type JournalQueryServiceDefinition = typeof JournalQueryServiceDefinition;
 export const JournalQueryServiceDefinition = {
@@ -1530,6 +2385,53 @@ export const JournalQueryServiceDefinition = {
       asBuffer(ListEmergenciesResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListEmergenciesResponse => ListEmergenciesResponse.decode(value),
   },
+  /** Like ListJournalEntries, with more conditions. */
+  searchEntries: {
+    path: "/pact.journal.JournalQueryService/SearchEntries" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: SearchEntriesRequest): Buffer => asBuffer(SearchEntriesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SearchEntriesRequest => SearchEntriesRequest.decode(value),
+    responseSerialize: (value: SearchEntriesResponse): Buffer =>
+      asBuffer(SearchEntriesResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SearchEntriesResponse => SearchEntriesResponse.decode(value),
+  },
+  /** Streams the matching operations of the audit log in ascending order. */
+  searchOperations: {
+    path: "/pact.journal.JournalQueryService/SearchOperations" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: SearchOperationsRequest): Buffer =>
+      asBuffer(SearchOperationsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): SearchOperationsRequest => SearchOperationsRequest.decode(value),
+    responseSerialize: (value: SearchOperationsResponse): Buffer =>
+      asBuffer(SearchOperationsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SearchOperationsResponse => SearchOperationsResponse.decode(value),
+  },
+  /** Returns the entries that changed the value in effect for a key, the oldest first. */
+  getValueHistory: {
+    path: "/pact.journal.JournalQueryService/GetValueHistory" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: GetValueHistoryRequest): Buffer =>
+      asBuffer(GetValueHistoryRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetValueHistoryRequest => GetValueHistoryRequest.decode(value),
+    responseSerialize: (value: GetValueHistoryResponse): Buffer =>
+      asBuffer(GetValueHistoryResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetValueHistoryResponse => GetValueHistoryResponse.decode(value),
+  },
+  /** Lists the virtual clusters by name. */
+  listVirtualClusters: {
+    path: "/pact.journal.JournalQueryService/ListVirtualClusters" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: ListVirtualClustersRequest): Buffer =>
+      asBuffer(ListVirtualClustersRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListVirtualClustersRequest => ListVirtualClustersRequest.decode(value),
+    responseSerialize: (value: ListVirtualClustersResponse): Buffer =>
+      asBuffer(ListVirtualClustersResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListVirtualClustersResponse => ListVirtualClustersResponse.decode(value),
+  },
 } as const;
 
 export interface JournalQueryServiceServer extends UntypedServiceImplementation {
@@ -1552,6 +2454,14 @@ export interface JournalQueryServiceServer extends UntypedServiceImplementation 
   previewEntry: handleUnaryCall<PreviewEntryRequest, PreviewEntryResponse>;
   /** Lists the active emergencies. */
   listEmergencies: handleUnaryCall<ListEmergenciesRequest, ListEmergenciesResponse>;
+  /** Like ListJournalEntries, with more conditions. */
+  searchEntries: handleServerStreamingCall<SearchEntriesRequest, SearchEntriesResponse>;
+  /** Streams the matching operations of the audit log in ascending order. */
+  searchOperations: handleServerStreamingCall<SearchOperationsRequest, SearchOperationsResponse>;
+  /** Returns the entries that changed the value in effect for a key, the oldest first. */
+  getValueHistory: handleServerStreamingCall<GetValueHistoryRequest, GetValueHistoryResponse>;
+  /** Lists the virtual clusters by name. */
+  listVirtualClusters: handleServerStreamingCall<ListVirtualClustersRequest, ListVirtualClustersResponse>;
 }
 
 export interface JournalQueryServiceClient extends Client {
@@ -1656,6 +2566,46 @@ export interface JournalQueryServiceClient extends Client {
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListEmergenciesResponse) => void,
   ): ClientUnaryCall;
+  /** Like ListJournalEntries, with more conditions. */
+  searchEntries(
+    request: SearchEntriesRequest,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<SearchEntriesResponse>;
+  searchEntries(
+    request: SearchEntriesRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<SearchEntriesResponse>;
+  /** Streams the matching operations of the audit log in ascending order. */
+  searchOperations(
+    request: SearchOperationsRequest,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<SearchOperationsResponse>;
+  searchOperations(
+    request: SearchOperationsRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<SearchOperationsResponse>;
+  /** Returns the entries that changed the value in effect for a key, the oldest first. */
+  getValueHistory(
+    request: GetValueHistoryRequest,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<GetValueHistoryResponse>;
+  getValueHistory(
+    request: GetValueHistoryRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<GetValueHistoryResponse>;
+  /** Lists the virtual clusters by name. */
+  listVirtualClusters(
+    request: ListVirtualClustersRequest,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ListVirtualClustersResponse>;
+  listVirtualClusters(
+    request: ListVirtualClustersRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ListVirtualClustersResponse>;
 }
 
 export const JournalQueryServiceClient = makeGenericClientConstructor(

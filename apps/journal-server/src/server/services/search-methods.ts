@@ -1,0 +1,152 @@
+/** The queries of JournalQueryService that search the history. They pause, because they can read all of it. */
+import {
+  deltaKindFromWire,
+  entryTypeFromWire,
+  journal,
+  operationToWire,
+  optionalScopeFromWire,
+  scopeFromWire,
+  toJson,
+} from '@pact-journal/journal-proto';
+import {
+  emptyDelta,
+  entrySeq,
+  type ConfigEntry,
+  type DeltaItem,
+  type EntryFilterWithMoves,
+  type JournalState,
+  type Scope,
+  type ValueChange,
+  type ValueSearch,
+} from '@pact-journal/journal-state';
+import type { Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { ServiceMethods } from '../rpc/rpc.ts';
+import { bounds } from './config-service.ts';
+import { requiredId, type ServiceContext } from './context.ts';
+import { map, pages, withPauses } from './pages.ts';
+import { readableBy } from './readable.ts';
+
+const methods = journal.JournalQueryServiceDefinition;
+const ITEMS_PER_MESSAGE = 256;
+
+type Searches = 'searchEntries' | 'searchOperations' | 'getValueHistory' | 'listVirtualClusters';
+
+export function searchMethods(context: ServiceContext): Pick<ServiceMethods<typeof methods>, Searches> {
+  const { rpc, journal: state } = context;
+  return {
+    searchEntries: rpc.stream(methods.searchEntries, (request, caller) => {
+      const { filter, kinds, text, until } = request;
+      const given = filterOf(filter ?? journal.ListJournalEntriesRequest.create());
+      const { scope } = given;
+      if (scope !== undefined && !hasExisted(state(), scope)) return [];
+      const isReadable = readableBy(caller, context) ?? (() => true);
+      const mayReadAt = pastReadableBy(caller, scope, context);
+      const found = state().changes.searchEntries(
+        {
+          ...given,
+          ...{
+            text,
+            until,
+            inherited: request.onlyInherited ? 'only' : request.inherited ? 'also' : undefined,
+          },
+          kinds: kinds.length === 0 ? undefined : kinds.map((kind) => deltaKindFromWire(kind)),
+        },
+        (entry, isInherited) => {
+          if (scope === undefined) return isReadable(entry);
+          return !isInherited || (mayReadAt(entry.sequence - 1) && mayReadAt(entry.sequence));
+        },
+      );
+      return map(pages(map(withPauses(found), toJson), ITEMS_PER_MESSAGE), (entries) => ({ entries }));
+    }),
+    searchOperations: rpc.stream(methods.searchOperations, ({ nodeIds, scope, ...search }, caller) => {
+      const named = optionalScopeFromWire(scope);
+      const scopes = [...(named === undefined ? [] : [named]), ...nodeIds.map((Node) => ({ Node }))];
+      const found = state().changes.searchOperations(
+        { ...search, scopes: scopes.length === 0 ? undefined : scopes },
+        readableBy(caller, context, 'audit') ?? (() => true),
+      );
+      const operations = map(withPauses(found), operationToWire);
+      return map(pages(operations, ITEMS_PER_MESSAGE), (page) => ({ operations: page }));
+    }),
+    getValueHistory: rpc.stream(methods.getValueHistory, (request, caller) => {
+      const search = {
+        ...{ kind: deltaKindFromWire(request.kind), key: requiredId(request.key, 'key') },
+        ...{ scope: scopeFromWire(request.scope), to_sequence: request.asOf, limit: request.limit },
+      };
+      if (!hasExisted(state(), search.scope)) return [];
+      const mayReadAt = pastReadableBy(caller, search.scope, context);
+      const found = map(withPauses(state().changes.valueChanges(search)), (change) => {
+        const [before, after] = [change.sequence - 1, change.sequence].map(mayReadAt);
+        if (after !== true) return [];
+        return [
+          toJson(entryOfValue(state(), search, before === true ? change : { ...change, before: null })),
+        ];
+      });
+      return map(pages(found, ITEMS_PER_MESSAGE), (page) => ({ entries: page.flat() }));
+    }),
+    listVirtualClusters: rpc.stream(methods.listVirtualClusters, (_request, caller) => {
+      const isReadable = readableBy(caller, context) ?? (() => true);
+      const names = [...state().vclusters()].filter((VCluster) => isReadable({ scope: { VCluster } })).sort();
+      const found = map(names, (name) => {
+        const { enforcement_mode, two_person_approval } = state().policy(name);
+        const nodes = [...state().nodesOf(name)].length;
+        return { name, nodes, enforcementMode: enforcement_mode, twoPersonApproval: two_person_approval };
+      });
+      return map(pages(found, ITEMS_PER_MESSAGE), (virtualClusters) => ({ virtualClusters }));
+    }),
+  };
+}
+
+export function filterOf(request: journal.ListJournalEntriesRequest): EntryFilterWithMoves {
+  const scope = optionalScopeFromWire(request.scope);
+  const types = request.entryTypes.map((type) => entryTypeFromWire(type, 'entry_types'));
+  return {
+    ...(scope === undefined ? {} : { scope, with_moves: true }),
+    ...(types.length === 0 ? {} : { entry_types: types }),
+    ...(request.author === undefined ? {} : { author: request.author }),
+    ...(request.since === undefined ? {} : { since: request.since }),
+    ...bounds(request.fromSequence, request.toSequence, request.limit),
+  };
+}
+
+/** A misspelled name must not get the global values. */
+function hasExisted(state: JournalState, scope: Scope): boolean {
+  if (scope === 'Global' || [...state.entries({ scope, limit: 1 })].length > 0) return true;
+  return 'Node' in scope ? state.nodeState(scope.Node) !== undefined : state.knowsVCluster(scope.VCluster);
+}
+
+/** The past of a node contains the values of its former virtual clusters. */
+function pastReadableBy(
+  caller: Caller,
+  scope: Scope | undefined,
+  { access, journal: state }: ServiceContext,
+): (sequence: number) => boolean {
+  if (scope === undefined || scope === 'Global' || !('Node' in scope)) return () => true;
+  const assignments = state().assignments(scope.Node);
+  return (sequence) => {
+    const id = assignments.findLast(({ at }) => at <= sequence)?.vcluster_id ?? null;
+    return id === null || access.canRead(caller, [{ kind: 'vcluster', id }]);
+  };
+}
+
+/** Returns the entry with only this key in its delta, and without the other scopes that it has changed. */
+function entryOfValue(state: JournalState, { key, kind, scope }: ValueSearch, change: ValueChange): object {
+  const { after, before, sequence, written = scope } = change;
+  const entry = state.entry(entrySeq(sequence));
+  if (entry === undefined) throw new Error(`assertion failed: entry ${String(sequence)} exists`);
+  const item: DeltaItem = {
+    action: after === null ? 'Remove' : before === null ? 'Add' : 'Modify',
+    key,
+    previous: before?.value ?? null,
+    ...(before?.spec && { previous_spec: before.spec }),
+    ...(after?.spec && { spec: after.spec }),
+    value: after?.value ?? null,
+  };
+  const state_delta = { ...emptyDelta(), [kind]: [item] };
+  const { change: _change, group: _group, ...plain } = entry;
+  const place: Pick<ConfigEntry, 'change' | 'scope'> =
+    written !== 'Global' && 'Group' in written
+      ? { scope: 'Global', change: { groups: [], moves: [], values: [{ scope: written, state_delta }] } }
+      : { scope: written };
+  return { ...plain, ...place, state_delta, in_effect: after };
+}

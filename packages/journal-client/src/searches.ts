@@ -1,0 +1,72 @@
+import {
+  entryTypeToWire,
+  fromJson,
+  journal,
+  operationFromWire,
+  scopeToWire,
+} from '@pact-journal/journal-proto';
+import type {
+  AdminOperation,
+  ConfigEntry,
+  EntrySearch,
+  OperationSearch,
+  ValueInEffect,
+  ValueSearch,
+} from '@pact-journal/journal-state';
+import type { Calls } from './calls.ts';
+
+const query = journal.JournalQueryServiceDefinition;
+
+/** An entry with only its effect on one key. `in_effect` is null if the key is absent afterward. */
+export type ValueEntry = ConfigEntry & { readonly in_effect: ValueInEffect | null };
+
+/** Queries with filters that run on the server. They need a server of version 0.4.0. */
+export class SearchCalls {
+  readonly #calls: Calls;
+
+  constructor(calls: Calls) {
+    this.#calls = calls;
+  }
+
+  entries(search: EntrySearch): AsyncGenerator<ConfigEntry, void> {
+    const { author, entry_types = [], inherited, kinds = [], limit, scope, since, text, until } = search;
+    const filter = {
+      ...{
+        author,
+        limit,
+        since,
+        scope: scope && scopeToWire(scope),
+        entryTypes: entry_types.map(entryTypeToWire),
+      },
+      ...{ fromSequence: search.from_sequence, toSequence: search.to_sequence },
+    };
+    const modes = { inherited: inherited === 'also', onlyInherited: inherited === 'only' };
+    const request = { filter, kinds: [...kinds], text, until, ...modes };
+    return this.#calls.list('searching entries', query.searchEntries, request, {}, ({ entries }) =>
+      entries.map((entry) => fromJson<ConfigEntry>(entry, 'entries')),
+    );
+  }
+
+  /** `scopes` has nodes, or one other scope. */
+  operations({ scopes = [], ...search }: OperationSearch): AsyncGenerator<AdminOperation, void> {
+    const nodeIds = scopes.flatMap((scope) => (scope !== 'Global' && 'Node' in scope ? scope.Node : []));
+    const [wide] = nodeIds.length === 0 ? scopes : [];
+    const request = { ...search, nodeIds, scope: wide && scopeToWire(wide) };
+    return this.#calls.list('searching operations', query.searchOperations, request, {}, ({ operations }) =>
+      operations.map((operation) => operationFromWire(operation)),
+    );
+  }
+
+  /** Returns the entries that changed the value in effect, the oldest first. */
+  values({ key, kind, limit, scope, to_sequence }: ValueSearch): AsyncGenerator<ValueEntry, void> {
+    const request = { key, kind, limit, scope: scopeToWire(scope), asOf: to_sequence };
+    return this.#calls.list(`reading ${kind} ${key}`, query.getValueHistory, request, {}, ({ entries }) =>
+      entries.map((entry) => fromJson<ValueEntry>(entry, 'entries')),
+    );
+  }
+
+  vclusters(): AsyncGenerator<journal.VirtualCluster, void> {
+    const doing = 'listing virtual clusters';
+    return this.#calls.list(doing, query.listVirtualClusters, {}, {}, (page) => page.virtualClusters);
+  }
+}

@@ -1,0 +1,237 @@
+/** Searches the log and the audit log with conditions that no index answers. */
+import { entryIn, partsOf } from '../config/change-parts.ts';
+import { layersOf } from '../config/layers-of.ts';
+import { lowerBound } from '../log/growable.ts';
+import { LargeList } from '../log/large.ts';
+import { hashOfScope } from '../log/operation-log.ts';
+import { deltaSize } from '../parse/delta.ts';
+import { changesConfiguration } from '../parse/entry.ts';
+import { entrySeq, timestamp } from '../parse/fields.ts';
+import type { Assignment } from '../tables/nodes.ts';
+import type { Tables } from '../tables/tables.ts';
+import { DELTA_KINDS } from '../types.ts';
+import type {
+  AdminOperation,
+  ConfigEntry,
+  DeltaKind,
+  EntrySeq,
+  Scope,
+  StateDelta,
+  Timestamp,
+} from '../types.ts';
+import type { EntryFilter } from '../view.ts';
+import { conditionOf, firstOf } from './entries.ts';
+
+/** The matches in ascending order. At each undefined, the caller can let other work run. */
+export type Matches<Item> = Generator<Item | undefined, void, undefined>;
+
+interface Conditions {
+  /** Exclusive. */
+  readonly until?: Timestamp | undefined;
+  /** A part of a text, in upper or lower case. */
+  readonly text?: string | undefined;
+}
+
+export interface EntrySearch extends Omit<EntryFilter, 'scopes'>, Conditions {
+  readonly kinds?: readonly DeltaKind[] | undefined;
+  /** Adds the entries of wider scopes that have reached `scope`, or returns only these. */
+  readonly inherited?: 'also' | 'only' | undefined;
+}
+
+export interface OperationSearch extends Conditions {
+  /** Operations in a wider scope have reached these too. A virtual cluster includes its nodes of that time. */
+  readonly scopes?: readonly Scope[] | undefined;
+  readonly author?: string | undefined;
+  readonly since?: Timestamp | undefined;
+  /** Positions in the audit log, inclusive. */
+  readonly from?: number | undefined;
+  readonly to?: number | undefined;
+  /** The newest n matches. */
+  readonly limit?: number | undefined;
+}
+
+/** The positions that a search skips between two pauses, if it reads none of them. */
+const SKIPS_PER_PAUSE = 4_096;
+
+interface Scan<Item> {
+  readonly start: number;
+  readonly end: number;
+  readonly limit: number | undefined;
+  /** Must not parse anything. */
+  readonly isCandidate: (position: number) => boolean;
+  readonly read: (position: number) => Item | undefined;
+}
+
+/** With a limit, it searches backward, and keeps only the positions. */
+function* scan<Item>({ start, end, limit, isCandidate, read }: Scan<Item>): Matches<Item> {
+  const newest = new LargeList<number>();
+  for (let step = 0; step < end - start && newest.length < (limit ?? Infinity); step += 1) {
+    const position = limit === undefined ? start + step : end - 1 - step;
+    if (step % SKIPS_PER_PAUSE === 0) yield undefined;
+    if (!isCandidate(position)) continue;
+    const item = read(position);
+    if (limit !== undefined && item !== undefined) newest.push(position);
+    yield limit === undefined ? item : undefined;
+  }
+  for (const position of newest.reversed()) yield read(position);
+}
+
+export interface EntrySearchHost {
+  /** See `ChangeQueries.effect`. */
+  readonly effect: (sequence: EntrySeq, scope: Scope) => StateDelta;
+  /** Gets the entry as the search would return it. */
+  readonly isAllowed: (entry: ConfigEntry, isInherited: boolean) => boolean;
+}
+
+export function searchEntries(
+  tables: Tables,
+  search: EntrySearch,
+  host: EntrySearchHost,
+): Matches<ConfigEntry> {
+  const { entries } = tables;
+  const { author, entry_types, inherited, kinds, limit, scope, text, to_sequence = Infinity, until } = search;
+  const isWanted = conditionOf(tables, {
+    ...(entry_types && { entry_types }),
+    ...(author === undefined ? {} : { author }),
+  });
+  const isOwn = scope === undefined ? (): boolean => true : ownEntries(tables, scope);
+  const isWider = (sequence: number): boolean =>
+    scope !== undefined &&
+    inherited !== undefined &&
+    (entries.isChange(sequence) ||
+      layersOf(tables, scope, sequence).some(({ number }) => entries.isOfScope(sequence, number)));
+  const matching = (entry: ConfigEntry | undefined, isInherited: boolean): ConfigEntry | undefined =>
+    entry && hasKind(entry, kinds) && hasText(textsOf(entry), text) && host.isAllowed(entry, isInherited)
+      ? entry
+      : undefined;
+  const read = (sequence: number): ConfigEntry | undefined => {
+    const stored = entries.get(sequence);
+    if (scope === undefined) return matching(stored, false);
+    const own = isOwn(sequence) ? matching(entryIn(stored, scope), false) : undefined;
+    if (inherited === undefined) return own;
+    if (inherited === 'only' && own !== undefined) return undefined;
+    // The own entry of a node can also bring values of wider scopes, if it moves the node.
+    const isPlain = own !== undefined && (stored.assignment ?? stored.group ?? stored.change) === undefined;
+    return isPlain ? own : (matching(asInherited(stored, scope, host), true) ?? own);
+  };
+  const after = until === undefined ? entries.length : firstOf(tables, { since: timestamp(until, 'until') });
+  return scan({
+    start: firstOf(tables, search),
+    end: isWanted === undefined ? 0 : Math.min(after, to_sequence + 1),
+    limit,
+    isCandidate: (at) => isWanted?.(at) === true && (isOwn(at) || isWider(at)),
+    read,
+  });
+}
+
+/** The moves of nodes count as entries of both virtual clusters. */
+function ownEntries({ entries, moves, scopes }: Tables, scope: Scope): (sequence: number) => boolean {
+  const number = scopes.find(scope)?.number;
+  const moved = scope !== 'Global' && 'VCluster' in scope ? moves.of(scope.VCluster) : [];
+  return (at) =>
+    (number !== undefined && entries.isOfScope(at, number)) || moved.at(lowerBound(moved, at)) === at;
+}
+
+/** Returns only what an entry of another scope has done to this one, or undefined if that is nothing. */
+function asInherited(entry: ConfigEntry, scope: Scope, { effect }: EntrySearchHost): ConfigEntry | undefined {
+  const { change, group, ...plain } = entry;
+  const hasValues = changesConfiguration(entry.entry_type) || group !== undefined;
+  // Policies, emergencies and requests concern the whole scope.
+  if (!hasValues) return change === undefined && entry.assignment === undefined ? entry : undefined;
+  const state_delta = effect(entrySeq(entry.sequence), scope);
+  if (deltaSize(state_delta) === 0) return undefined;
+  if (change === undefined) return { ...plain, state_delta };
+  // A change of several scopes can name those that the caller cannot read.
+  const [part, other] = change.groups.length + change.moves.length === 0 ? change.values : [];
+  const origin = part === undefined || other !== undefined ? scope : part.scope;
+  if (origin === 'Global' || !('Group' in origin)) return { ...plain, scope: origin, state_delta };
+  return {
+    ...plain,
+    change: { groups: [], moves: [], values: [{ scope: origin, state_delta }] },
+    state_delta,
+  };
+}
+
+function hasKind({ change, state_delta }: ConfigEntry, kinds: readonly DeltaKind[] | undefined): boolean {
+  if (kinds === undefined) return true;
+  const deltas = [state_delta, ...(change?.values ?? []).map((part) => part.state_delta)];
+  return deltas.some((delta) => kinds.some((kind) => (delta?.[kind].length ?? 0) > 0));
+}
+
+function* textsOf({
+  change,
+  emergency_reason,
+  message,
+  state_delta,
+}: ConfigEntry): Generator<string | null | undefined> {
+  yield* [message, emergency_reason];
+  const parts = change === undefined ? [] : partsOf(change);
+  for (const source of [[{ delta: state_delta }], parts])
+    for (const { delta } of source)
+      for (const kind of DELTA_KINDS) for (const { key, value } of delta?.[kind] ?? []) yield* [key, value];
+}
+
+function hasText(texts: Iterable<string | null | undefined>, wanted: string | undefined): boolean {
+  if (wanted === undefined) return true;
+  const lower = wanted.toLowerCase();
+  for (const text of texts) if (text?.toLowerCase().includes(lower) === true) return true;
+  return false;
+}
+
+/** The times are those at which the operations happened. Their records can arrive later, and in any order. */
+export function searchOperations(
+  tables: Tables,
+  search: OperationSearch,
+  isAllowed: (operation: AdminOperation) => boolean,
+): Matches<AdminOperation> {
+  const { operations } = tables;
+  const { author, from = 0, limit, scopes, text, to = Infinity } = search;
+  const [since, until] = (['since', 'until'] as const).map(
+    (name) => search[name] && timestamp(search[name], name),
+  );
+  const place = scopes && placeOf(tables, scopes);
+  const read = (position: number): AdminOperation | undefined => {
+    const operation = operations.get(position);
+    const { detail, occurred_at } = operation;
+    const isMatch =
+      (author === undefined || operation.author.principal === author) &&
+      (since === undefined || occurred_at >= since) &&
+      (until === undefined || occurred_at < until) &&
+      hasText([detail], text) &&
+      place?.hasReached(operation) !== false;
+    return isMatch && isAllowed(operation) ? operation : undefined;
+  };
+  const isCandidate = (at: number): boolean => place?.hashes?.has(operations.scopeHashOf(at)) !== false;
+  return scan({ start: from, end: Math.min(operations.length, to + 1), limit, isCandidate, read });
+}
+
+interface Place {
+  /** The hashes of all scopes that can match. Undefined if there are too many. */
+  readonly hashes: ReadonlySet<number> | undefined;
+  hasReached(operation: AdminOperation): boolean;
+}
+
+function placeOf(tables: Tables, scopes: readonly Scope[]): Place {
+  const nodes = new Set(scopes.flatMap((scope) => (scope !== 'Global' && 'Node' in scope ? scope.Node : [])));
+  const vclusters = scopes.flatMap((scope) =>
+    scope !== 'Global' && 'VCluster' in scope ? scope.VCluster : [],
+  );
+  const assignmentsOf = (id: string): readonly Assignment[] => tables.nodes.get(id)?.assignments ?? [];
+  const homes = new Set(
+    [...nodes].flatMap((id) => assignmentsOf(id).flatMap((each) => each.vcluster_id ?? [])),
+  );
+  const homeOf = (id: string, time: Timestamp): string | null | undefined =>
+    assignmentsOf(id).findLast(({ at }) => at < 0 || tables.entries.get(at).timestamp <= time)?.vcluster_id;
+  const possible: readonly Scope[] = ['Global', ...scopes, ...[...homes].map((VCluster) => ({ VCluster }))];
+  return {
+    hashes: vclusters.length > 0 ? undefined : new Set(possible.map(hashOfScope)),
+    hasReached: ({ occurred_at, operation_type, scope }) => {
+      // The registry uses the global scope for attempts of unknown machines.
+      if (scope === 'Global') return operation_type !== 'Enrollment' || scopes.includes('Global');
+      if ('Node' in scope)
+        return nodes.has(scope.Node) || vclusters.includes(homeOf(scope.Node, occurred_at) ?? '');
+      if (vclusters.includes(scope.VCluster)) return true;
+      return homes.has(scope.VCluster) && [...nodes].some((id) => homeOf(id, occurred_at) === scope.VCluster);
+    },
+  };
+}

@@ -1,0 +1,86 @@
+/** Follows the value that is in effect for a key, through all scopes that have declared it. */
+import type { ConfigKey } from '../config/cell.ts';
+import { scopeKey, type Layer, type LayerScope } from '../config/layer.ts';
+import { layersOf } from '../config/layers-of.ts';
+import { resolveKeyAt, sameDeclared, VersionReader } from '../config/resolve.ts';
+import { entrySeq } from '../parse/fields.ts';
+import type { Tables } from '../tables/tables.ts';
+import type { DeltaKind, EntrySeq, Scope } from '../types.ts';
+import type { EffectiveItem } from '../view.ts';
+import { checkSequence } from './history.ts';
+import type { Matches } from './search.ts';
+
+/** A value in effect, and the scope that declares it. */
+export interface ValueInEffect extends EffectiveItem {
+  readonly scope: LayerScope;
+}
+
+export interface ValueChange {
+  readonly sequence: EntrySeq;
+  /** Null if the key is absent. */
+  readonly before: ValueInEffect | null;
+  readonly after: ValueInEffect | null;
+  /** The scope whose declaration has changed. Undefined if a node has got another virtual cluster, or other groups. */
+  readonly written: LayerScope | undefined;
+}
+
+export interface ValueSearch {
+  readonly kind: DeltaKind;
+  readonly key: string;
+  readonly scope: Scope;
+  readonly to_sequence?: number | undefined;
+  /** The newest n changes. */
+  readonly limit?: number | undefined;
+}
+
+/** Returns the changes of the value or of its origin, and all changes of the scope's own declaration. */
+export function* valueChanges(tables: Tables, search: ValueSearch): Matches<ValueChange> {
+  const { kind, key, scope, to_sequence = Infinity, limit = Infinity } = search;
+  if (search.to_sequence !== undefined) checkSequence(tables, to_sequence);
+  const { keys } = tables.scopes;
+  const spellings = [keys.find(kind, key) ?? [], keys.otherSpellings(kind, key)].flat();
+  const newestFirst = spellings
+    .flatMap((of) => [...candidatesOf(tables, scope, of)].map((sequence) => ({ of, sequence })))
+    .filter(({ sequence }) => sequence >= 0 && sequence <= to_sequence)
+    .sort((a, b) => b.sequence - a.sequence);
+  const found: ValueChange[] = [];
+  for (const { of, sequence } of newestFirst) {
+    if (found.length >= limit) break;
+    const change = changeAt(tables, scope, of, sequence);
+    if (change !== undefined) found.push(change);
+    yield undefined;
+  }
+  yield* found.reverse();
+}
+
+/** Returns the entries that have written the key to a layer of the scope, or have changed its layers. */
+function candidatesOf(tables: Tables, scope: Scope, of: ConfigKey): ReadonlySet<number> {
+  const id = scope !== 'Global' && 'Node' in scope ? scope.Node : undefined;
+  const moves =
+    id === undefined
+      ? []
+      : [...(tables.nodes.get(id)?.assignments ?? []).map(({ at }) => at), ...tables.groups.historyOf(id)];
+  const layers = new Set([undefined, ...moves].flatMap((at) => layersOf(tables, scope, at)));
+  const writes = [...layers].flatMap((layer) =>
+    [...(layer.cell(of)?.versions() ?? [])].map(({ seq }) => seq),
+  );
+  return new Set([...moves, ...writes]);
+}
+
+function changeAt(tables: Tables, scope: Scope, of: ConfigKey, sequence: number): ValueChange | undefined {
+  const reader = new VersionReader(tables.entries);
+  const valueAt = (at: number): ValueInEffect | null => {
+    const layers = layersOf(tables, scope, at);
+    const item = resolveKeyAt(layers, of, at, reader);
+    const origin = layers.findLast((layer) => resolveKeyAt([layer], of, at, reader) !== undefined);
+    return item === undefined || item === null || origin === undefined
+      ? null
+      : { ...item, scope: origin.scope };
+  };
+  const [before, after] = [valueAt(sequence - 1), valueAt(sequence)];
+  const isWritten = (layer: Layer): boolean => layer.cell(of)?.versionAt(sequence)?.seq === sequence;
+  const written = layersOf(tables, scope, sequence).findLast(isWritten)?.scope;
+  const isOwn = written !== undefined && scopeKey(written) === scopeKey(scope);
+  const isSame = sameDeclared(before, after) && before?.set_by === after?.set_by;
+  return isSame && !isOwn ? undefined : { sequence: entrySeq(sequence), before, after, written };
+}
