@@ -14,6 +14,7 @@ const QUICK_IN_SERVER = [
   'server/boots/overlay-estimate',
   'server/clock/{expirer,journal-clock}',
   'server/enrollment/*',
+  'server/fleet/*',
   'server/levels/*',
   'server/raft/{leader-client,precheck,removal,writer}',
   'server/rpc/{documented-limits,repeats,request-limits}',

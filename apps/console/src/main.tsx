@@ -7,6 +7,7 @@ import { finishLogin, forgetToken, keepToken, startLogin, userName } from './log
 import { MemberState } from './member-state.tsx';
 import { linkTo, useRoute, type Route } from './route.ts';
 import './style.css';
+import './fleet/fleet.css';
 import { Audit } from './views/audit.tsx';
 import { Boots } from './views/boots.tsx';
 import { Cluster } from './views/cluster.tsx';

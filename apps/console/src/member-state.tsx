@@ -51,7 +51,15 @@ export function MemberState({ children }: { readonly children: ComponentChildren
           )}
         </p>
       )}
-      <div class={isBehind ? 'behind' : undefined}>{children}</div>
+      {data?.is_demo === true && (
+        <p class="demo">
+          <strong>Demo.</strong> All compute nodes are simulated. The journal is real.
+        </p>
+      )}
+      {/* Without a key, Preact takes an alert for this element, and the view loses its state. */}
+      <div key="view" class={isBehind ? 'behind' : undefined}>
+        {children}
+      </div>
     </>
   );
 }

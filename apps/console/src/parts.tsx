@@ -36,7 +36,7 @@ export function Loaded<Answer>({
       ) : error === undefined ? (
         <p class="loading">Loading…</p>
       ) : (
-        error instanceof NoAnswerError && <p class="age">No data. {error.message}</p>
+        error instanceof NoAnswerError && <p class="age">No data: the member does not answer.</p>
       )}
     </>
   );
@@ -115,6 +115,7 @@ export interface Field {
   /** The choices of a list. Without them, the field takes any text. */
   readonly choices?: readonly (readonly [value: string, label: string])[];
   readonly placeholder?: string;
+  readonly isWide?: boolean;
 }
 
 const TYPING_MS = 250;
@@ -153,7 +154,7 @@ export function Filters({
   useLayoutEffect(() => {
     for (const field of form.current?.querySelectorAll('select') ?? [])
       field.value = parameters.get(field.name) ?? '';
-  }, [fields.map(({ choices }) => choices?.length).join()]);
+  }, [JSON.stringify(fields.map(({ choices }) => choices))]);
   useEffect(() => () => clearTimeout(typing.current), []);
   const change = (): void => {
     clearTimeout(typing.current);
@@ -182,8 +183,8 @@ export function Filters({
         typing.current = setTimeout(change, TYPING_MS);
       }}
     >
-      {fields.map(({ name, label, choices, placeholder }) => (
-        <label key={name}>
+      {fields.map(({ name, label, choices, placeholder, isWide }) => (
+        <label key={name} class={isWide === true ? 'wide' : undefined}>
           <span>{label}</span>
           {choices === undefined ? (
             <input

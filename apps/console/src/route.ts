@@ -25,7 +25,7 @@ export function useRoute(): Route {
   return route;
 }
 
-type LinkParameters = Readonly<Record<string, string | number | undefined>>;
+export type LinkParameters = Readonly<Record<string, string | number | undefined>>;
 
 /** Encodes parameters, and leaves out empty ones. */
 export function searchOf(parameters: LinkParameters): string {

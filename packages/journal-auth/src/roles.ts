@@ -315,6 +315,10 @@ export const ROLES: readonly Row[] = [
   row(registry.listNodes, 'follow'),
   row(registry.inspectNode, 'follow', { on: knownNode }),
 
+  row(journal.FleetServiceDefinition.listConditions, 'follow'),
+  row(journal.FleetServiceDefinition.explainNode, 'read', { on: knownNode, node: true }),
+  row(journal.FleetServiceDefinition.listContacts, 'administer', { member: true }),
+
   row(members.changeRegistry, 'administer', { member: true }),
   row(members.listIssued, 'administer', { member: true }),
   row(members.listSessions, 'administer', { member: true }),

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 /** Command lines without `pact-journal`, by the name of the command. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   serve: ['serve --config /etc/pact/journal.toml'],
-  dev: ['dev', 'dev --nodes 3 --data-dir /tmp/pact'],
+  dev: ['dev', 'dev --demo', 'dev --nodes 3 --data-dir /tmp/pact'],
   'config check': ['config check --config /etc/pact/journal.toml'],
   'config reference': ['config reference'],
   'certs init': ['certs init --members 3 --host mgmt1 --host mgmt2 --host mgmt3 --node n[0001-0100]'],
@@ -66,6 +66,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   boot: ['boot n0001', 'boot n0001 --vcluster ml-training --out /tmp/n0001'],
   storm: ['storm --vcluster ml-training --nodes 10000 --concurrency 500'],
   'node list': ['node list --vcluster ml-training', 'node list --state Drifted'],
+  'node status': ['node status', 'node status @rack7', 'node status --since 20m --watch'],
   'node show': ['node show n0001'],
   'node set-state': ['node set-state n[001-016] Committed'],
   'node import': ['node import nodes.conf --plan'],

@@ -2,6 +2,7 @@ import { identityToWire, journal, scopeToWire } from '@pact-journal/journal-prot
 import type { Identity, Scope } from '@pact-journal/journal-state';
 import type { Calls } from './calls.ts';
 import { ChangeCalls } from './changes.ts';
+import { FleetCalls } from './fleet.ts';
 import { ClusterCalls } from './cluster.ts';
 import type { CallOptions, StoreContentOptions } from './options.ts';
 import { SearchCalls } from './searches.ts';
@@ -19,12 +20,15 @@ export class FileCalls extends ClusterCalls {
   readonly changes: ChangeCalls;
   /** @internal */
   readonly search: SearchCalls;
+  /** @internal */
+  readonly fleet: FleetCalls;
 
   protected constructor(calls: Calls) {
     super(calls);
     this.search = new SearchCalls(calls);
     this.#calls = calls;
     this.changes = new ChangeCalls(calls);
+    this.fleet = new FleetCalls(calls);
   }
 
   /**

@@ -4,6 +4,7 @@ import { useEffect, useRef } from 'preact/hooks';
 import UPlot from 'uplot';
 import type { BootsAnswer } from '../answers.ts';
 import { useApi } from '../api.ts';
+import { BootedNodes } from '../fleet/booted.tsx';
 import { count, duration } from '../format.ts';
 import { Badge, Loaded, Table } from '../parts.tsx';
 
@@ -22,11 +23,13 @@ interface Period {
   readonly p99Ms: number | null;
 }
 
-export function Boots(): JSX.Element {
+export function Boots({ parameters }: { readonly parameters: URLSearchParams }): JSX.Element {
   const reading = useApi<BootsAnswer>('/api/boots', EVERY_MS);
   return (
     <>
       <h1>Boots</h1>
+      <BootedNodes parameters={parameters} />
+      <h2>The last 15 minutes</h2>
       <Loaded reading={reading}>{(boots) => <Charts boots={boots} />}</Loaded>
     </>
   );
@@ -59,7 +62,7 @@ function Charts({ boots }: { readonly boots: BootsAnswer }): JSX.Element {
           <dd>{count(sum('refused'))}</dd>
         </div>
         <div>
-          <dt>Nodes that wait for updates</dt>
+          <dt>gRPC subscribers</dt>
           <dd>{count(sum('subscribers'))}</dd>
         </div>
       </dl>

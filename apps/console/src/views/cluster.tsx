@@ -1,27 +1,15 @@
-/** The members, their alarms, and the states of the compute nodes. */
+/** The members, their alarms, and the map of the compute nodes. */
 import type { JSX } from 'preact';
-import type {
-  ApprovalAnswer,
-  ClusterAnswer,
-  ConfigState,
-  EmergencyStatus,
-  MemberAnswer,
-  StateSummary,
-} from '../answers.ts';
+import type { ApprovalAnswer, ClusterAnswer, EmergencyStatus, MemberAnswer } from '../answers.ts';
 import { useIsOld } from '../age.ts';
 import { useApi } from '../api.ts';
+import { Rollouts } from '../fleet/rollouts.tsx';
+import { FleetSection } from '../fleet/section.tsx';
 import { bytes, count, counted, duration } from '../format.ts';
 import { Author, Badge, Loaded, ScopeLink, Table, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 
 const EVERY_MS = 2_000;
-const STATES = [
-  'Committed',
-  'Converging',
-  'ObserveOnly',
-  'Drifted',
-  'Emergency',
-] as const satisfies ConfigState[];
 
 export function Cluster(): JSX.Element {
   const reading = useApi<ClusterAnswer>('/api/cluster', EVERY_MS);
@@ -36,6 +24,8 @@ export function Cluster(): JSX.Element {
           <>
             <Summary cluster={cluster} isOld={isOld} />
             <Alarms cluster={cluster} isOld={isOld} />
+            <FleetSection />
+            <Rollouts />
             <Emergencies emergencies={cluster.emergencies} />
             <Approvals approvals={cluster.approvals} />
             <section aria-labelledby="members">
@@ -46,7 +36,6 @@ export function Cluster(): JSX.Element {
                 ))}
               </ul>
             </section>
-            <States summaries={cluster.nodes} />
           </>
         )}
       </Loaded>
@@ -61,8 +50,7 @@ interface Shown {
 }
 
 function Summary({ cluster, isOld }: Shown): JSX.Element {
-  const { leader_id: leader, entries, term, nodes, insecure } = cluster;
-  const all = nodes.reduce((sum, summary) => sum + summary.nodes, 0);
+  const { leader_id: leader, entries, term, alarms, members, insecure } = cluster;
   return (
     <>
       <dl class="figures">
@@ -77,8 +65,14 @@ function Summary({ cluster, isOld }: Shown): JSX.Element {
           <dd>{count(entries)}</dd>
         </div>
         <div>
-          <dt>Compute nodes</dt>
-          <dd>{count(all)}</dd>
+          <dt>Alarms</dt>
+          <dd>
+            {!isOld && alarms.length > 0
+              ? count(alarms.length)
+              : isOld || members.some(({ reachable }) => !reachable)
+                ? 'unknown'
+                : 'none'}
+          </dd>
         </div>
         <div>
           <dt>Term</dt>
@@ -92,17 +86,16 @@ function Summary({ cluster, isOld }: Shown): JSX.Element {
   );
 }
 
-function Alarms({ cluster: { alarms, members }, isOld }: Shown): JSX.Element {
+function Alarms({ cluster: { alarms, members }, isOld }: Shown): JSX.Element | false {
   const silent = members
     .filter(({ reachable }) => isOld || !reachable)
     .map(({ id }) => `member ${String(id)}`);
+  if (alarms.length + silent.length === 0) return false;
   return (
     <section aria-labelledby="alarms">
       <h2 id="alarms">Alarms {alarms.length > 0 && <Badge level="bad">{alarms.length}</Badge>}</h2>
       {silent.length > 0 && <p>The present alarms of {silent.join(', ')} are unknown.</p>}
-      {alarms.length === 0 ? (
-        silent.length === 0 && <p class="quiet">No alarm is raised.</p>
-      ) : (
+      {alarms.length > 0 && (
         <ul class="alarms">
           {alarms.map(({ code, message, since, member_id: member }) => (
             <li key={`${code} ${String(member)} ${message}`}>
@@ -236,54 +229,4 @@ function lagOf({ role, lag_entries: entries, lag_ms: ms }: MemberAnswer): JSX.El
   if (entries === 0) return 'none';
   const text = `${counted(entries, 'entries')}${ms === undefined ? '' : `, ${duration(ms)}`}`;
   return (ms ?? 0) > 10_000 ? <Badge level="warning">{text}</Badge> : text;
-}
-
-const SHOWN_MAX = 20;
-
-/** Shows the virtual clusters with the most nodes that need attention first. */
-function States({ summaries }: { readonly summaries: readonly StateSummary[] }): JSX.Element {
-  const troubled = ({ states }: StateSummary): number => states.Drifted + states.Emergency;
-  const sorted = [...summaries].sort((a, b) => troubled(b) - troubled(a) || b.nodes - a.nodes);
-  return (
-    <section aria-labelledby="states">
-      <h2 id="states">Compute nodes</h2>
-      {summaries.length === 0 ? (
-        <p class="quiet">No compute node has reported.</p>
-      ) : (
-        <Table
-          label="States of the compute nodes"
-          columns={['Virtual cluster', 'Nodes', ...STATES]}
-          numbers={['Nodes', ...STATES]}
-        >
-          {sorted.slice(0, SHOWN_MAX).map(({ vcluster_id: vcluster, nodes, states }) => (
-            <tr key={vcluster}>
-              <th scope="row">
-                {vcluster === null ? 'none' : <a href={linkTo('nodes', { vcluster })}>{vcluster}</a>}
-              </th>
-              <td class="number">{count(nodes)}</td>
-              {STATES.map((state) => (
-                <td key={state} class="number">
-                  {states[state] === 0 ? (
-                    <span class="quiet">0</span>
-                  ) : (
-                    <a
-                      class={state === 'Drifted' || state === 'Emergency' ? 'troubled' : ''}
-                      href={linkTo('nodes', { vcluster: vcluster ?? undefined, state })}
-                    >
-                      {count(states[state])}
-                    </a>
-                  )}
-                </td>
-              ))}
-            </tr>
-          ))}
-        </Table>
-      )}
-      {sorted.length > SHOWN_MAX && (
-        <p>
-          <a href={linkTo('vclusters')}>All {count(sorted.length)} virtual clusters</a>
-        </p>
-      )}
-    </section>
-  );
 }

@@ -5,20 +5,47 @@ import { pathWith, useApi } from '../api.ts';
 import { clock, count, counted, scopeName } from '../format.ts';
 import { attributes, Author, Badge, Filters, Loaded, Table, Time, type Field } from '../parts.tsx';
 import { linkTo, setFilters } from '../route.ts';
+import { NodeFacts } from './node.tsx';
 
 const EVERY_MS = 5_000;
 const PAGE = 200;
 const FIELDS: readonly Field[] = [{ name: 'search', label: 'Search', placeholder: 'part of a key' }];
-const COLUMNS = ['Kind', 'Key', 'Value', 'Set by', 'When', 'Entry'];
+/** A node inherits thousands of keys, so its page begins with the others. */
+const NODE_FIELDS: readonly Field[] = [
+  { name: 'search', label: 'Search all keys', placeholder: 'part of a key' },
+  {
+    name: 'keys',
+    label: 'Show',
+    choices: [
+      ['', 'special keys'],
+      ['all', 'all keys'],
+    ],
+  },
+];
+const COLUMNS = ['Kind', 'Key', 'Value', 'Scope', 'Until', 'Set by', 'When', 'Entry'];
+/** Only the present configuration has these. */
+const PRESENT_COLUMNS = ['Scope', 'Until'];
 
 export function Config({ parameters }: { readonly parameters: URLSearchParams }): JSX.Element {
+  // The key keeps the data of one scope from appearing below the name of the next.
+  return (
+    <ScopePage
+      key={JSON.stringify([parameters.get('node'), parameters.get('vcluster')])}
+      parameters={parameters}
+    />
+  );
+}
+
+function ScopePage({ parameters }: { readonly parameters: URLSearchParams }): JSX.Element {
   const [node, vcluster] = [parameters.get('node') ?? undefined, parameters.get('vcluster') ?? undefined];
   const scope = node === undefined && vcluster === undefined ? { global: '1' } : { node, vcluster };
   const [asOf, search] = [parameters.get('as_of') ?? undefined, parameters.get('search') ?? undefined];
   const first = Number(parameters.get('first') ?? 0);
+  const keys = parameters.get('keys') ?? undefined;
+  const isSpecial = node !== undefined && [keys, search, asOf].every((each) => each === undefined);
   const changes = useApi<ChangesAnswer>(pathWith('/api/changes', scope), EVERY_MS);
   const reading = useApi<ConfigAnswer>(
-    pathWith('/api/config', { ...scope, search, first, as_of: asOf }),
+    pathWith('/api/config', { ...scope, search, first, as_of: asOf, special: isSpecial ? 1 : undefined }),
     asOf === undefined ? EVERY_MS : undefined,
   );
   return (
@@ -28,9 +55,10 @@ export function Config({ parameters }: { readonly parameters: URLSearchParams })
         {node !== undefined && <span class="quiet">compute node</span>}
         {vcluster !== undefined && <span class="quiet">virtual cluster</span>}
       </h1>
+      {node !== undefined && <NodeFacts node={node} />}
       <Filters
         view="config"
-        fields={FIELDS}
+        fields={node === undefined ? FIELDS : NODE_FIELDS}
         parameters={parameters}
         keep={['node', 'vcluster', 'global', 'as_of']}
       />
@@ -41,7 +69,7 @@ export function Config({ parameters }: { readonly parameters: URLSearchParams })
               changes={all}
               asOf={asOf}
               select={(sequence) => {
-                setFilters('config', { ...scope, search, as_of: sequence });
+                setFilters('config', { ...scope, search, keys, as_of: sequence });
               }}
             />
           )
@@ -50,38 +78,86 @@ export function Config({ parameters }: { readonly parameters: URLSearchParams })
       <Loaded reading={reading}>
         {({ items, total }) => (
           <>
-            <Table label="Effective configuration" columns={COLUMNS} numbers={['Entry']}>
-              {items.map(({ kind, key, value, spec, set_by: by, set_at: at, set_author: author }) => (
-                <tr key={`${kind} ${key}`}>
-                  <td class="quiet">{kind}</td>
-                  <th scope="row">{key}</th>
-                  <td class="value">
-                    {value} {spec !== undefined && <span class="quiet">{attributes(spec)}</span>}
-                  </td>
-                  <td>
-                    <Author author={author} />
-                  </td>
-                  <td>
-                    <Time at={at} full />
-                  </td>
-                  <td class="number">
-                    <a href={linkTo('log', { before: by + 1 })}>{count(by)}</a>
-                  </td>
-                </tr>
-              ))}
+            <Table
+              label="Effective configuration"
+              columns={COLUMNS.filter((name) => asOf === undefined || !PRESENT_COLUMNS.includes(name))}
+              numbers={['Entry']}
+            >
+              {items.map(
+                ({
+                  kind,
+                  key,
+                  value,
+                  spec,
+                  set_by: by,
+                  set_at: at,
+                  set_author: author,
+                  origin,
+                  expires_at: end,
+                }) => (
+                  <tr key={`${kind} ${key}`}>
+                    <td class="quiet">{kind}</td>
+                    <th scope="row">{key}</th>
+                    <td class="value">
+                      <span title={value ?? undefined}>
+                        {kind === 'files'
+                          ? value?.replace(/^(sha256:[\da-f]{12})[\da-f]{52}$/u, '$1…')
+                          : value}
+                      </span>{' '}
+                      {spec !== undefined && <span class="quiet">{attributes(spec)}</span>}
+                    </td>
+                    {asOf === undefined && (
+                      <>
+                        <td class="short">
+                          {origin === 'node' ? <Badge level="accent">this node</Badge> : origin}
+                        </td>
+                        <td>{end === undefined ? <span class="quiet">–</span> : <Time at={end} full />}</td>
+                      </>
+                    )}
+                    <td>
+                      <Author author={author} />
+                    </td>
+                    <td>
+                      <Time at={at} full />
+                    </td>
+                    <td class="number">
+                      <a href={linkTo('log', { before: by + 1 })}>{count(by)}</a>
+                    </td>
+                  </tr>
+                ),
+              )}
             </Table>
-            {total === 0 && <p class="quiet">No key is set.</p>}
+            {total === 0 && (
+              <p class="quiet">
+                {isSpecial
+                  ? 'This node inherits all its keys.'
+                  : search === undefined
+                    ? 'No key is set.'
+                    : 'No key matches.'}
+              </p>
+            )}
             <nav class="pages" aria-label="Pages of the configuration">
-              <span class="quiet">{counted(total, 'keys')}</span>
+              <span class="quiet">
+                {counted(total, 'keys')}
+                {isSpecial && ' from the node or its groups, or with a TTL'}
+              </span>
               {first > 0 && (
                 <a
-                  href={linkTo('config', { ...scope, search, as_of: asOf, first: Math.max(0, first - PAGE) })}
+                  href={linkTo('config', {
+                    ...scope,
+                    search,
+                    keys,
+                    as_of: asOf,
+                    first: Math.max(0, first - PAGE),
+                  })}
                 >
                   Back
                 </a>
               )}
               {first + items.length < total && (
-                <a href={linkTo('config', { ...scope, search, as_of: asOf, first: first + PAGE })}>Next</a>
+                <a href={linkTo('config', { ...scope, search, keys, as_of: asOf, first: first + PAGE })}>
+                  Next
+                </a>
               )}
             </nav>
           </>

@@ -9,8 +9,24 @@ interface Colors {
   readonly green: (text: string) => string;
 }
 
+const EXAMPLES = [
+  'capture > capture.json',
+  'commit --vcluster ml-training -f capture.json -m "baseline"',
+  'boot node-001 --vcluster ml-training',
+];
+const DEMO_EXAMPLES = [
+  'node status @rack7',
+  'node show gpu001',
+  'set kernel vm.swappiness 20 --group rack3 --wait',
+];
+
 /** Returns the text that appears when the cluster is ready, with addresses and examples. */
-export function greeting(nodes: readonly ReadyLine[], plan: DevPlan, colors: Colors): readonly string[] {
+export function greeting(
+  nodes: readonly ReadyLine[],
+  plan: DevPlan,
+  colors: Colors,
+  isDemo = false,
+): readonly string[] {
   const cli = cliName();
   const endpoints = nodes.map(({ grpc }) => grpc).join(',');
   const isDefault = endpoints === `127.0.0.1:${String(DEFAULT_PORTS.grpc)}`;
@@ -30,12 +46,18 @@ export function greeting(nodes: readonly ReadyLine[], plan: DevPlan, colors: Col
     '',
     `  data  ${relative(process.cwd(), plan.dataDir) || '.'}`,
     '',
+    ...(isDemo
+      ? [
+          colors.bold(
+            `This is a demo: all compute nodes are simulated. Open http://${nodes[0]?.metrics ?? ''}`,
+          ),
+          '',
+        ]
+      : []),
     'In another terminal, try:',
     '',
     ...(isDefault ? [] : [`  export PACT_ENDPOINT=${endpoints}`]),
-    `  ${cli} capture > capture.json`,
-    `  ${cli} commit --vcluster ml-training -f capture.json -m "baseline"`,
-    `  ${cli} boot node-001 --vcluster ml-training`,
+    ...(isDemo ? DEMO_EXAMPLES : EXAMPLES).map((example) => `  ${cli} ${example}`),
     '',
     colors.dim('Press Ctrl-C to stop it. The data stays.'),
     '',

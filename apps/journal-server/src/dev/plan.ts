@@ -25,6 +25,8 @@ export interface DevRequest {
   readonly learners?: number | undefined;
   readonly basePort?: number | undefined;
   readonly dataDir?: string | undefined;
+  /** A demo has its own default directory. */
+  readonly demo?: boolean | undefined;
 }
 
 export const DEV_LIMITS = { nodesMax: 9, learnersMax: 9, portsPerNode: 10 } as const;
@@ -45,7 +47,7 @@ export async function planCluster(request: DevRequest): Promise<DevPlan> {
   const known = request.dataDir === undefined ? undefined : await readShape(resolve(request.dataDir));
   const nodes = request.nodes ?? known?.nodes ?? 3;
   const learners = request.learners ?? known?.learners ?? 0;
-  const shapeName = `dev-${String(nodes)}${learners > 0 ? `-${String(learners)}` : ''}`;
+  const shapeName = `${request.demo === true ? 'demo' : 'dev'}-${String(nodes)}${learners > 0 ? `-${String(learners)}` : ''}`;
   const dataDir = resolve(request.dataDir ?? join('.pact-journal', shapeName));
   const held = known ?? (await readShape(dataDir));
   if (held !== undefined && (held.nodes !== nodes || held.learners !== learners)) {

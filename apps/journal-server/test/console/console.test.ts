@@ -13,7 +13,9 @@ const VIEWS = {
   log: 'vm.swappiness',
   vclusters: 'climate',
   nodes: 'node-1',
-  'config?node=node-1': 'vm.swappiness',
+  'nodes?condition=silent': 'no contact since',
+  'config?node=node-1': 'no contact since',
+  'config?node=node-1&keys=all': 'vm.swappiness',
   boots: 'Boots per second',
   audit: 'No operation matches',
   'runbook?alarm=noLeader': 'A member is cut off',
@@ -21,6 +23,7 @@ const VIEWS = {
 
 let cluster: SecuredCluster;
 let browser: Browser;
+let people: People;
 
 beforeEach((context) => {
   needs(context, 'chromium');
@@ -28,10 +31,12 @@ beforeEach((context) => {
 beforeAll(async () => {
   if (!isInstalled('chromium')) return;
   cluster = await SecuredCluster.start();
-  const people = await People.of(cluster, { admin: ['pact-platform-admin'] });
+  people = await People.of(cluster, { admin: ['pact-platform-admin'], viewer: ['pact-viewer-ml'] });
   await people.done('admin', 'set', 'kernel', 'vm.swappiness', '10', '--vcluster', 'ml', '--create');
   await people.done('admin', 'set', 'kernel', 'vm.secret', '1', '--vcluster', 'climate', '--create');
   await people.done('admin', 'node', 'assign', 'node-1', 'ml');
+  await people.done('admin', 'node', 'assign', 'node-2', 'climate', '--create');
+  await people.done('admin', 'group', 'set', 'rack1', 'node-1,node-2', '--create');
   const strict = ['--set', 'two_person_approval=true', '--set', 'emergency_window_seconds=1'];
   await people.done('admin', 'policy', 'set', 'climate', ...strict);
   await people.done('admin', 'set', 'kernel', 'vm.secret', '2', '--vcluster', 'climate');
@@ -94,6 +99,17 @@ it('people see only what their roles allow them to read', async () => {
   expect(await page.getByText('vm.secret').count()).toBe(0);
   await page.goto(`http://${cluster.only.metrics}/#/config?vcluster=climate`);
   await page.getByText('is not allowed to read virtual cluster "climate"').first().waitFor();
+
+  const authorization = `Bearer ${await cluster.provider.token({ pact_role: 'pact-viewer-ml' })}`;
+  const read = async (path: string): Promise<string> =>
+    (await fetch(`http://${cluster.only.metrics}/api/${path}`, { headers: { authorization } })).text();
+  expect(JSON.parse(await read('fleet?by=groups&search=@rack1'))).toMatchObject({
+    counts: { silent: 1 },
+    blocks: [{ name: 'rack1', names: [['node-', '1', '', 1]], conditions: 's' }],
+  });
+  expect(await read('nodes')).not.toContain('node-2');
+  expect(await read('node?node=node-2')).toContain('is not allowed');
+  expect(await people.done('viewer', 'node', 'status')).toMatch(/^0 of 1 booted\n +1 silent +node-1 /u);
 }, 300_000);
 
 it('the data needs a token, and the port also speaks TLS', async () => {

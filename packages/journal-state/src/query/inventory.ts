@@ -78,6 +78,23 @@ export class InventoryQueries {
     return keys;
   }
 
+  /** Returns the groups of a node. The one whose values win comes last. @internal */
+  groupsOf(nodeId: ComputeNodeId): readonly string[] {
+    return this.#tables.groups.of(nodeId);
+  }
+
+  /** Returns a function that names what determines a key now: `global`, `vcluster NAME`, `group NAME` or `node`. @internal */
+  origins(scope: Scope): (kind: DeltaKind, key: string) => string | undefined {
+    const layers = layersOf(this.#tables, scope);
+    return (kind, key) => {
+      const of = this.#tables.scopes.keys.find(kind, key);
+      const found = of && layers.findLast((layer) => layer.cell(of)?.isUnset === false)?.scope;
+      if (found === undefined || found === 'Global') return found && 'global';
+      if ('Node' in found) return 'node';
+      return 'Group' in found ? `group ${found.Group}` : `vcluster ${found.VCluster}`;
+    };
+  }
+
   /** Returns true if the file of a node comes from the global scope. */
   isGlobalFile(nodeId: ComputeNodeId, path: string): boolean {
     const of = this.#tables.scopes.keys.find('files', path);

@@ -149,14 +149,23 @@ export class ChangeWaits {
 
   /** Returns the nodes that wait for this member, or did so a short time ago. */
   *followers(): Generator<readonly [string, Follower], void, undefined> {
-    const { sequence } = this.#options.view;
-    const nowMs = performance.now();
-    for (const [nodeId, { applied, compared, connectedUntilMs, current, problems, rendered }] of this.#nodes)
-      if (connectedUntilMs >= nowMs)
-        yield [
-          nodeId,
-          { applied, problems, rendered, current: compared === this.#changes ? sequence : current },
-        ];
+    for (const nodeId of this.#nodes.keys()) {
+      const follower = this.follower(nodeId);
+      if (follower !== undefined) yield [nodeId, follower];
+    }
+  }
+
+  /** Returns undefined unless the node is one of the {@link followers}. */
+  follower(nodeId: string): Follower | undefined {
+    const waiting = this.#nodes.get(nodeId);
+    if (waiting === undefined || waiting.connectedUntilMs < performance.now()) return undefined;
+    const { applied, compared, current, problems, rendered } = waiting;
+    return {
+      applied,
+      problems,
+      rendered,
+      current: compared === this.#changes ? this.#options.view.sequence : current,
+    };
   }
 
   /** Returns the same nodes as `followers`, with their last contacts. */

@@ -20,6 +20,7 @@ export interface HttpBootsOptions {
   readonly view: NodeView;
   readonly waits: Pick<ChangeWaits, 'fetched'>;
   /** Returns true if a node was decommissioned. */
+  readonly onBooted: (nodeId: string) => void;
   readonly isRevoked: (nodeId: string) => boolean;
   readonly isInEmergency: (nodeId: string) => boolean;
   /** Called for every request that has ended. Must not throw. */
@@ -37,6 +38,8 @@ export interface HttpBoot {
   readonly authorize: (nodeId: string) => void;
   /** Leaves out secret contents, and files that only some users of the node can read. */
   readonly onlyPublic: boolean;
+  /** A person who looks at the files does not boot the node. */
+  readonly isPerson?: boolean;
 }
 
 /** The files of cloud-init's data source NoCloud. */
@@ -68,7 +71,7 @@ export class HttpBoots {
   }
 
   /** Answers the request, now or later. */
-  serve({ exchange, ownNode, share, authorize, onlyPublic }: HttpBoot): void {
+  serve({ exchange, ownNode, share, authorize, onlyPublic, isPerson }: HttpBoot): void {
     if (exchange.path === REPORT_SCRIPT_PATH) return sendReportScript(exchange);
     const { bootServer, isRevoked, onEnd } = this.#options;
     const startedMs = performance.now();
@@ -86,6 +89,7 @@ export class HttpBoots {
       bootServer.admit(waiting(exchange, share), () => {
         this.#send(exchange, target, { onlyPublic }).then(() => {
           end = { statusCode: OK.code, defect: undefined };
+          if (isPerson !== true) this.#options.onBooted(target.nodeId);
         }, fail);
       });
     } catch (error) {

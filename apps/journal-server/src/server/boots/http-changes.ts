@@ -4,6 +4,7 @@ import { statusOf } from '@pact-journal/boot-stream';
 import { respondStatus, RpcError, type GetRequest } from '@pact-journal/rpc-server';
 import type { Access, Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { Sessions } from '../enrollment/sessions.ts';
+import type { Contacts } from '../fleet/contacts.ts';
 import type { ChangeWaits } from './change-waits.ts';
 import { nodeIn } from './http-boots.ts';
 
@@ -11,12 +12,13 @@ export interface HttpChangesOptions {
   readonly access: Access;
   readonly sessions: Pick<Sessions, 'open'>;
   readonly waits: ChangeWaits;
+  readonly contacts: Pick<Contacts, 'polled'>;
 }
 
 /** Returns false if the request is not for `/boot/NODE/changes`. */
 export function serveChanges(
   request: GetRequest<Caller>,
-  { access, sessions, waits }: HttpChangesOptions,
+  { access, sessions, waits, contacts }: HttpChangesOptions,
 ): boolean {
   const { address, identity } = request;
   const nodeId = nodeIn(request.path, '/changes', identity?.kind === 'node' ? identity.nodeId : undefined);
@@ -35,6 +37,8 @@ export function serveChanges(
   }
   if (request.closed) return true;
   request.onceClosed(sessions.open(nodeId));
+  contacts.polled(nodeId);
+  request.onceClosed(() => contacts.polled(nodeId));
   void waits.serve(request, nodeId);
   return true;
 }

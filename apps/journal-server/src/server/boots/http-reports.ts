@@ -10,6 +10,7 @@ import {
 } from '@pact-journal/journal-state';
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
 import { BOOT_PATHS, type Access, type Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Contacts } from '../fleet/contacts.ts';
 import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
 import { nodeIn } from './http-boots.ts';
 import type { ReportQueue } from './report-queue.ts';
@@ -20,6 +21,7 @@ const { path } = journal.NodeServiceDefinition.reportNodes;
 export interface HttpReportsOptions extends HttpResponseContext {
   readonly access: Access;
   readonly queue: ReportQueue;
+  readonly contacts: Pick<Contacts, 'reported'>;
 }
 
 /** The largest report that the journal accepts fits. */
@@ -46,6 +48,7 @@ export class HttpReports {
     access.authorize(caller, path, { nodes: [{ nodeId }], differences: [] }, request);
     if (caller.kind === 'user')
       throw new RpcError(status.PERMISSION_DENIED, 'only the node can report: use its certificate');
+    this.#options.contacts.reported(nodeId);
     const outcome = await queue.store(parseReport(nodeId, String(await request.body(BODY_BYTES_MAX))));
     return [outcome === 'committed' ? 204 : 202, {}, []];
   }

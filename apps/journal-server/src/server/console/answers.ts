@@ -5,11 +5,14 @@ import type {
   ConfigEntry,
   EmergencyStatus,
   NodeSummary,
+  RolloutStatus,
   StateDelta,
   StateSummary,
   VClusterPolicy,
 } from '@pact-journal/journal-state';
+import type { Condition } from '../fleet/condition.ts';
 
+export type { Condition };
 export type {
   ConfigEntry,
   ConfigState,
@@ -17,6 +20,7 @@ export type {
   EmergencyStatus,
   EntryType,
   NodeSummary,
+  RolloutStatus,
   StateDelta,
   StateSummary,
 } from '@pact-journal/journal-state';
@@ -86,6 +90,8 @@ export interface PulseAnswer {
   /** The age of the oldest entry that it lacks. */
   readonly lag_ms: number;
   readonly members: readonly Pick<MemberAnswer, 'id' | 'metrics'>[];
+  /** True if the compute nodes are simulated. */
+  readonly is_demo: boolean;
 }
 
 export interface EntriesAnswer {
@@ -105,13 +111,70 @@ export interface VClustersAnswer {
   readonly total: number;
 }
 
+export interface NodeRow extends NodeSummary {
+  readonly condition: Condition;
+  readonly reason: string;
+  /** 0 while it is connected. Undefined if no running member has heard from it. */
+  readonly heard_ago_ms?: number | undefined;
+}
+
 export interface NodesAnswer {
-  readonly nodes: readonly NodeSummary[];
+  readonly nodes: readonly NodeRow[];
   readonly more: boolean;
 }
 
+export interface NodeAnswer extends NodeRow {
+  /** The members that did not answer. */
+  readonly silent_members: readonly number[];
+  readonly groups: readonly string[];
+  /** The name of the rollout whose wave has reached it. */
+  readonly rollout?: string | undefined;
+  readonly emergencies: readonly {
+    readonly sequence: number;
+    readonly started_at: string;
+    readonly author: string;
+    readonly reason: string;
+  }[];
+}
+
+export interface RolloutsAnswer {
+  /** The newest first. */
+  readonly rollouts: readonly RolloutStatus[];
+}
+
+/** Names with consecutive numbers. `['n', '008', '', 3]` is `n[008-010]`. A name without a number has no digits. */
+export type NameRun = readonly [before: string, digits: string, after: string, count: number];
+
+/** The nodes of a group or virtual cluster on the map. */
+export interface FleetBlock {
+  readonly kind: 'group' | 'vcluster';
+  /** Empty for the nodes without a virtual cluster. */
+  readonly name: string;
+  readonly names: readonly NameRun[];
+  /** The first letter of each node's condition. */
+  readonly conditions: string;
+}
+
+export interface FleetAnswer {
+  /** One of `arrangements`. */
+  readonly by: string;
+  readonly arrangements: readonly string[];
+  /** A node counts once, even if it is in several blocks. */
+  readonly counts: Readonly<Record<Condition, number>>;
+  readonly blocks: readonly FleetBlock[];
+  /** The members that did not answer. Their nodes can seem silent. */
+  readonly silent_members: readonly number[];
+}
+
+/** Only the present configuration has the added fields. */
+export interface ConfigItem extends BlamedItem {
+  /** `global`, `vcluster NAME`, `group NAME` or `node`. */
+  readonly origin?: string | undefined;
+  readonly expires_at?: string | undefined;
+}
+
 export interface ConfigAnswer {
-  readonly items: readonly BlamedItem[];
+  readonly items: readonly ConfigItem[];
   readonly total: number;
 }
 

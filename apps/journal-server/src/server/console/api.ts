@@ -3,7 +3,6 @@ import {
   entryTypeToWire,
   fromJson,
   journal,
-  nodeFromWire,
   operationFromWire,
   overlayInfoFromWire,
   policy,
@@ -24,11 +23,14 @@ import type {
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { noAnswerReason } from '@pact-journal/rpc-server/internal/network';
 import type { ClusterFacts } from '../facts.ts';
+import type { Fleet } from '../fleet/fleet.ts';
 import type { LeaderClient } from '../rpc/leader-client.ts';
 import { invalid, type ServiceContext } from '../services/context.ts';
 import { readableBy } from '../services/readable.ts';
 import type * as answers from './answers.ts';
 import type { ServiceCalls } from './calls.ts';
+import { SIMULATED_GROUP } from './demo.ts';
+import { fleetAnswer, nodeAnswer, nodesAnswer, rolloutsAnswer } from './fleet-api.ts';
 
 const cluster = journal.ClusterServiceDefinition;
 const nodes = journal.NodeServiceDefinition;
@@ -48,6 +50,7 @@ export interface ApiSources {
   readonly context: Pick<ServiceContext, 'access' | 'journal'>;
   readonly leaderClient: Pick<LeaderClient, 'ask'>;
   readonly facts: () => ClusterFacts;
+  readonly fleet: Fleet;
   /** Returns the number of compute nodes per virtual cluster and state. */
   readonly summaries: () => readonly StateSummary[];
 }
@@ -60,7 +63,10 @@ export const API_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/entries', entriesAnswer],
   ['/api/diff', diffAnswer],
   ['/api/vclusters', vclustersAnswer],
+  ['/api/fleet', fleetAnswer],
   ['/api/nodes', nodesAnswer],
+  ['/api/node', nodeAnswer],
+  ['/api/rollouts', rolloutsAnswer],
   ['/api/config', configAnswer],
   ['/api/changes', changesAnswer],
   ['/api/boots', bootsAnswer],
@@ -100,13 +106,18 @@ async function clusterAnswer(
   };
 }
 
-async function pulseAnswer(calls: ServiceCalls): Promise<answers.PulseAnswer> {
+async function pulseAnswer(
+  calls: ServiceCalls,
+  _parameters: URLSearchParams,
+  { context }: ApiSources,
+): Promise<answers.PulseAnswer> {
   const { nodeId, leaderId, members } = await calls.unary(cluster.getStatus, {});
   return {
     member_id: nodeId,
     leader_id: leaderId,
     lag_ms: members.find(({ id }) => id === nodeId)?.lagMs ?? 0,
     members: members.map(({ id, metrics }) => ({ id, metrics })),
+    is_demo: context.journal().changes.nodesOf(SIMULATED_GROUP).length > 0,
   };
 }
 
@@ -253,29 +264,26 @@ async function vclustersAnswer(
   return { vclusters: await Promise.all(vclusters), total: found.length };
 }
 
-async function nodesAnswer(calls: ServiceCalls, parameters: URLSearchParams): Promise<answers.NodesAnswer> {
-  const found = await calls.list(nodes.listNodes, {
-    vclusterId: parameters.get('vcluster') ?? undefined,
-    configState: parameters.get('state') ?? undefined,
-    deviatingOnly: parameters.has('deviating'),
-    outdatedOnly: parameters.has('outdated'),
-    nameContains: parameters.get('search') ?? undefined,
-    after: parameters.get('after') ?? undefined,
-    limit: PAGE + 1,
-  });
-  const all = found.flatMap((page) => page.nodes.map((node) => nodeFromWire(node)));
-  return { nodes: all.slice(0, PAGE), more: all.length > PAGE };
-}
-
-async function configAnswer(calls: ServiceCalls, parameters: URLSearchParams): Promise<answers.ConfigAnswer> {
-  const found = await calls.list(query.getEffectiveConfig, {
-    scope: scopeToWire(scopeIn(parameters) ?? 'Global'),
-    asOf: numberIn(parameters, 'as_of'),
-  });
+async function configAnswer(
+  calls: ServiceCalls,
+  parameters: URLSearchParams,
+  { context }: ApiSources,
+): Promise<answers.ConfigAnswer> {
+  const [scope, asOf] = [scopeIn(parameters) ?? 'Global', numberIn(parameters, 'as_of')];
+  const found = await calls.list(query.getEffectiveConfig, { scope: scopeToWire(scope), asOf });
   const search = (parameters.get('search') ?? '').toLowerCase();
+  const state = context.journal();
+  const originOf = state.changes.inventory.origins(scope);
+  const withOrigin = (item: BlamedItem): answers.ConfigItem =>
+    asOf === undefined
+      ? { ...item, origin: originOf(item.kind, item.key), expires_at: state.expiresAt(item.set_by) }
+      : item;
+  const isSpecial = ({ origin = '', expires_at: end }: answers.ConfigItem): boolean =>
+    end !== undefined || origin === 'node' || origin.startsWith('group ');
   const items = found
-    .flatMap((page) => page.items.map((json) => fromJson<BlamedItem>(json, 'items')))
-    .filter(({ kind, key }) => `${kind} ${key}`.toLowerCase().includes(search));
+    .flatMap((page) => page.items.map((json) => withOrigin(fromJson<BlamedItem>(json, 'items'))))
+    .filter(({ kind, key }) => `${kind} ${key}`.toLowerCase().includes(search))
+    .filter((item) => !parameters.has('special') || isSpecial(item));
   const first = numberIn(parameters, 'first') ?? 0;
   return { items: items.slice(first, first + ITEMS_PER_PAGE), total: items.length };
 }

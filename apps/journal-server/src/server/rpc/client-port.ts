@@ -23,6 +23,9 @@ import { serveChanges } from '../boots/http-changes.ts';
 import { serveCommit } from '../boots/http-commits.ts';
 import { HttpReports } from '../boots/http-reports.ts';
 import { ReportQueue } from '../boots/report-queue.ts';
+import type { Contacts } from '../fleet/contacts.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import { fleetService } from '../fleet/fleet-service.ts';
 import { healthAndReflection, type HealthService } from '../health/health.ts';
 import { ClientForms } from './client-forms.ts';
 import { limitPerAddress } from './port-limits.ts';
@@ -55,6 +58,8 @@ export interface ClientPortOptions {
   readonly httpBoots: HttpBoots;
   readonly waits: ChangeWaits;
   readonly driver: RolloutServiceOptions['driver'];
+  readonly contacts: Contacts;
+  readonly fleet: Fleet;
   readonly publicPages: PublicPages;
   /** Returns true while the cluster needs the overlays of the first feature level. */
   readonly plainMounts: () => boolean;
@@ -84,7 +89,7 @@ const EVERYTHING = [{ kind: 'everything' }] as const;
 export function createClientPort(options: ClientPortOptions): ClientPort {
   const { context, control, bootServer, httpBoots, limits, security, dataProtection, onBootEnd } = options;
   const { access, rpc } = context;
-  const { driver, waits, workers } = options;
+  const { driver, waits, workers, contacts } = options;
   const places = options.maxConnections;
   const { sessions, catchUp, issued } = options.enrollment;
   const registry = { registry: () => issued, catchUp: issued.find };
@@ -118,7 +123,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     forward: (command, reason) =>
       leaderClient.tell(reason, journal.NodeServiceDefinition.reportNodes, reportToWire(command)),
   });
-  const httpReports = new HttpReports({ access, rpc, observer, queue });
+  const httpReports = new HttpReports({ access, rpc, observer, queue, contacts });
   const { certificates } = options.enrollment;
   const httpCertificates = new HttpCertificates({ access, rpc, observer, certificates });
   const services: Record<string, RpcMethod<Caller>> = {
@@ -142,16 +147,20 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
         whoLeads: () => control.whoLeads(),
       }),
     ),
+    ...byPath(journal.FleetServiceDefinition, fleetService(context, options.fleet, contacts)),
     ...byPath(journal.MemberServiceDefinition, memberService(context, options.enrollment)),
     ...bootMethods<Caller>({
       bootServer,
       authorize: (call: BootCall<Caller>) => {
         access.authorizeBoot(call);
+        if (call.method === 'StreamBootConfig' && call.identity?.kind !== 'user')
+          contacts.booted(call.nodeId);
       },
       onSubscribe: ({ identity, nodeId }, response) => {
         // Users can watch a node too.
-        if (nodeId !== '' && (identity === undefined || identity.kind === 'node'))
-          response.onceClosed(sessions.open(nodeId));
+        if (nodeId === '' || (identity !== undefined && identity.kind !== 'node')) return;
+        response.onceClosed(sessions.open(nodeId));
+        response.onceClosed(contacts.subscribed(nodeId));
       },
       onCallEnd: onBootEnd,
     }),
@@ -171,7 +180,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
       )
         return;
       if (request.method === 'POST') return httpReports.serve(request);
-      if (serveChanges(request, { access, sessions, waits })) return;
+      if (serveChanges(request, { access, sessions, waits, contacts })) return;
       const { identity, share } = request;
       const authorize = (nodeId: string): void => {
         const { address } = request;
@@ -180,7 +189,8 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
       // A role for a virtual cluster does not allow to read secret files.
       const readsAll = identity?.kind === 'node' || access.canRead(access.callerOf(identity), EVERYTHING);
       const ownNode = identity?.kind === 'node' ? identity.nodeId : undefined;
-      httpBoots.serve({ exchange: request, ownNode, share, authorize, onlyPublic: !readsAll });
+      const isPerson = identity?.kind === 'user';
+      httpBoots.serve({ exchange: request, ownNode, share, authorize, onlyPublic: !readsAll, isPerson });
     },
   };
   const server = new RpcServer<Caller>({

@@ -18,6 +18,7 @@ import type { DataProtection } from '../data-protection/data-protection.ts';
 import type { Tracing } from '../metrics/tracing.ts';
 import { RolloutDriver } from '../rollouts/rollout-driver.ts';
 import { WaveFiles } from '../rollouts/wave-files.ts';
+import { Contacts } from '../fleet/contacts.ts';
 import type { PartsOptions } from './options.ts';
 import type { Writes } from './writes.ts';
 
@@ -30,6 +31,7 @@ export interface BootParts {
   readonly httpBoots: HttpBoots;
   readonly waits: ChangeWaits;
   readonly driver: RolloutDriver;
+  readonly contacts: Contacts;
   readonly load: BootLoad;
   /** Returns why this member must not boot compute nodes, or undefined. */
   readonly refusal: () => string | undefined;
@@ -86,6 +88,7 @@ export function createBoots(
     bootEnded(metrics, tracing, load, end);
     failures.call(end);
   };
+  const contacts = new Contacts(() => machine.state, waits);
   const httpBoots = new HttpBoots({
     bootServer,
     files,
@@ -93,6 +96,7 @@ export function createBoots(
     waits,
     isRevoked,
     isInEmergency: (nodeId) => machine.state.nodeState(nodeId) === 'Emergency',
+    onBooted: (nodeId) => contacts.booted(nodeId),
     onEnd: onBootEnd,
   });
   return {
@@ -113,6 +117,7 @@ export function createBoots(
       leaderClient,
       facts: () => group.facts(),
     }),
+    contacts,
     load,
     refusal,
     isRevoked,

@@ -2,6 +2,7 @@
 import type { JournalCommand, Timestamp } from '@pact-journal/journal-state';
 import { Access } from '@pact-journal/journal-auth/internal/auth';
 import type { Alarm } from '../alarms/alarms.ts';
+import { Fleet } from '../fleet/fleet.ts';
 import { Console } from '../console/console.ts';
 import { createEnrollment, type EnrollmentParts } from '../enrollment/enrollment.ts';
 import { AUTH_DISCOVERY_PATH, authDiscovery } from '../health/endpoints.ts';
@@ -77,6 +78,8 @@ export function createClients(options: PartsOptions, served: Served): Clients {
     checkSiteLevel(command, group.level.levels.current, () => group.level.members());
   };
   const context = { log, rpc, access, writer, checkLevel, journal, overlays: overlays.manager, now };
+  const { contacts } = served.boots;
+  const fleet = new Fleet({ journal, contacts, leaderClient, facts: () => group.facts() });
   const clientPort = createClientPort({
     context,
     control: createControl(options, served),
@@ -87,6 +90,8 @@ export function createClients(options: PartsOptions, served: Served): Clients {
     httpBoots,
     waits: served.boots.waits,
     driver: served.boots.driver,
+    contacts,
+    fleet,
     plainMounts,
     publicPages: new Map([[AUTH_DISCOVERY_PATH, () => authDiscovery(config)]]),
     limits: config.limits,
@@ -114,6 +119,7 @@ export function createClients(options: PartsOptions, served: Served): Clients {
     rpc,
     methods: clientPort.served.methods,
     admit: clientPort.admit,
+    fleet,
     leaderClient,
   });
   return { enrollment, clientPort, console: page };

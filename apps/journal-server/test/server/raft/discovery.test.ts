@@ -92,6 +92,7 @@ describe('server reflection', () => {
       'pact.journal.ClusterService',
       'pact.journal.ConfigService',
       'pact.journal.FileService',
+      'pact.journal.FleetService',
       'pact.journal.JournalAppendService',
       'pact.journal.JournalQueryService',
       'pact.journal.MemberService',

@@ -28,6 +28,13 @@ import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { parseChoice, parseCount } from '../../input/parse.ts';
 import { printPreview } from '../../output/preview.ts';
 import { printDelta } from '../../output/render.ts';
+import {
+  explain,
+  explanationFields,
+  explanationJson,
+  printSpecialKeys,
+  warnAboutSilentMembers,
+} from '../../output/node-explanation.ts';
 import { REPORT_COLUMNS, reportCells, reportFields } from '../../output/node-reports.ts';
 import { formatCount, printFields, printTable } from '../../output/tables.ts';
 import { addWatchOption, printOrWatch, type WatchFlags } from '../../output/watching.ts';
@@ -36,6 +43,7 @@ import { checkVCluster, createVCluster, remarkVCluster } from '../../input/unkno
 import { registerImport } from './import.ts';
 import { registerRegistry } from './registry.ts';
 import { registerRemove } from './remove.ts';
+import { registerStatus } from './status.ts';
 
 interface ListFlags extends WatchFlags {
   readonly vcluster?: string;
@@ -76,19 +84,26 @@ export function register(program: Command, context: CliContext): void {
     ),
   );
 
+  registerStatus(node, context);
+
   node
     .command('show')
-    .description('Show a compute node and its own configuration.')
+    .description(
+      'Show a compute node: its condition, its own values, the keys of its groups, and their TTLs.',
+    )
     .argument('<node>', 'the node', oneHost('node'))
     .action((name: string) =>
       withJournal(context, async (journal) => {
         const detail = await journal.node(name);
-        if (context.globals.json) return context.out.json(detail);
-        const groups = await groupsOfNode(journal, name);
+        const explanation = await explain(journal, name);
+        if (context.globals.json)
+          return context.out.json({ ...detail, ...(explanation && explanationJson(explanation)) });
+        const groups = explanation?.groups ?? (await groupsOfNode(journal, name));
         printFields(context.out, [
           ['node', detail.node_id],
           ['vcluster', detail.vcluster_id ?? '-'],
           ...(groups.length === 0 ? [] : [['groups', groups.join(', ')] as const]),
+          ...(explanation === undefined ? [] : explanationFields(explanation)),
           ['state', detail.config_state],
           ...(detail.enrollment_state === undefined
             ? []
@@ -99,6 +114,8 @@ export function register(program: Command, context: CliContext): void {
         ]);
         context.out.line('');
         printDelta(context.out, detail.delta);
+        if (explanation !== undefined) printSpecialKeys(context.out, explanation);
+        warnAboutSilentMembers(context, explanation?.silentMembers ?? []);
         await warnAboutNode(context, journal, name);
       }),
     );

@@ -32,6 +32,10 @@ export function register(program: Command, context: CliContext): void {
     .option('--data-dir <DIR>', 'data directory (default .pact-journal/dev-NODES[-LEARNERS])')
     .option('--log-level <LEVEL>', 'lowest level that is logged (default info)')
     .option('--backup-url <URL>', 'export to this store, for example an existing directory')
+    .option(
+      '--demo',
+      'load the example site, and simulate its nodes (default data directory .pact-journal/demo-NODES)',
+    )
     .action(async (options: DevOptions) => {
       const stopRequest = untilAskedToStop();
       const plan = await planCluster(options).catch(planFailure);
@@ -48,7 +52,7 @@ export function register(program: Command, context: CliContext): void {
         ...(options.backupUrl === undefined ? [] : ['--backup-url', options.backupUrl]),
       ];
       if (plan.nodes.length === 1) await runSingle(plan, options, stopRequest, context);
-      else await runCluster(plan, passedOn, stopRequest, context);
+      else await runCluster(plan, options, passedOn, stopRequest, context);
     });
 }
 
@@ -70,14 +74,32 @@ async function runSingle(
   };
   const { config } = await loadConfig({ environment: {}, flags }).catch(asUsageError(context));
   const log = await createLogger(config, 2);
-  const onReady = (line: ReadyLine): void => {
-    show([{ ...line, data_dir: node.dataDir }], plan, context);
-  };
-  await runServer({ config, log, version: readVersion(), stopRequest, onReady }).catch(serverFailure);
+  let announce: (line: ReadyLine) => void = () => undefined;
+  const announced = new Promise<ReadyLine>((resolve) => (announce = resolve)).then((line) =>
+    show([{ ...line, data_dir: node.dataDir }], plan, options, stopRequest, context),
+  );
+  // A demo that cannot start stops the member.
+  let failure: unknown;
+  const stop = announced.then(
+    () => stopRequest,
+    (error: unknown): StopRequest => {
+      failure = error;
+      return { reason: 'the demo has failed' };
+    },
+  );
+  await runServer({
+    config,
+    log,
+    version: readVersion(),
+    stopRequest: Promise.race([stopRequest, stop]),
+    onReady: announce,
+  }).catch(serverFailure);
+  if (failure instanceof Error) throw failure;
 }
 
 async function runCluster(
   plan: DevPlan,
+  options: DevOptions,
   flags: readonly string[],
   stopRequest: Promise<StopRequest>,
   context: CliContext,
@@ -96,16 +118,32 @@ async function runCluster(
   }).catch(childFailure);
   try {
     const lines = await Promise.race([cluster.ready(), stopRequest.then(() => undefined)]);
-    if (lines !== undefined) show(lines, plan, context);
+    if (lines !== undefined)
+      await Promise.race([show(lines, plan, options, stopRequest, context), stopRequest]);
     await Promise.race([stopRequest, cluster.allExited()]);
   } finally {
     await cluster.stop();
   }
 }
 
-function show(nodes: readonly ReadyLine[], plan: DevPlan, context: CliContext): void {
+/** Starts the demo if it is wanted, and prints the addresses. */
+async function show(
+  nodes: readonly ReadyLine[],
+  plan: DevPlan,
+  { demo = false }: DevOptions,
+  stopRequest: Promise<StopRequest>,
+  context: CliContext,
+): Promise<void> {
+  if (demo) {
+    const [{ loadDemo }, { simulateNodes }] = await Promise.all([
+      import('../../../dev/demo/site.ts'),
+      import('../../../dev/demo/nodes.ts'),
+    ]);
+    const endpoints = nodes.map(({ grpc }) => grpc);
+    void stopRequest.then(simulateNodes(await loadDemo(endpoints), endpoints));
+  }
   if (context.globals.json) context.out.json({ ready: true, nodes });
-  else for (const line of greeting(nodes, plan, context.out.colors)) context.out.line(line);
+  else for (const line of greeting(nodes, plan, context.out.colors, demo)) context.out.line(line);
 }
 
 function wholeNumber(min: number, max: number): (text: string) => number {

@@ -1,0 +1,106 @@
+/** The progress of rollouts: those that run, and the last one that has ended. */
+import type { JSX } from 'preact';
+import type { RolloutsAnswer, RolloutStatus } from '../answers.ts';
+import { useApi } from '../api.ts';
+import { count } from '../format.ts';
+import { Badge, Loaded, Time } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+
+const EVERY_MS = 2_000;
+const LEVELS = { running: 'accent', paused: 'warning', complete: 'good', undone: 'bad' } as const;
+const ORDER = ['failed', 'silent', 'passed', 'checking', 'off', 'pending'] as const;
+/** A longer host list would not fit into a request. */
+const LINKED_LENGTH_MAX = 1_000;
+
+export function Rollouts(): JSX.Element {
+  const reading = useApi<RolloutsAnswer>('/api/rollouts', EVERY_MS);
+  return (
+    <section aria-label="Rollouts">
+      {((reading.data?.rollouts.length ?? 0) > 0 || reading.error !== undefined) && (
+        <>
+          <h2>Rollouts</h2>
+          <Loaded reading={reading}>
+            {({ rollouts }) =>
+              rollouts.map((rollout) => <Rollout key={rollout.sequence} rollout={rollout} />)
+            }
+          </Loaded>
+        </>
+      )}
+    </section>
+  );
+}
+
+function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element {
+  const {
+    name,
+    sequence,
+    state,
+    message,
+    author,
+    scopes,
+    wave,
+    wave_count: waves,
+    reason,
+    ended_by: end,
+  } = rollout;
+  const nodes = ORDER.flatMap((each) => rollout.nodes.filter((group) => group.state === each));
+  const sum = (groups: typeof nodes): number => groups.reduce((total, group) => total + group.count, 0);
+  const passed = sum(nodes.filter((group) => group.state === 'passed'));
+  return (
+    <div class="fleet rollout">
+      <p>
+        <a href={linkTo('log', { before: sequence + 1 })}>
+          <strong>{name}</strong>
+        </a>{' '}
+        <Badge level={LEVELS[state]}>{state}</Badge> {message}{' '}
+        <span class="quiet">
+          {scopes}, by {author}, <Time at={rollout.started_at} />
+        </span>
+      </p>
+      {state !== 'undone' && (
+        <div class="waves" aria-hidden="true">
+          {nodes.map((group) => (
+            <span
+              key={`${group.state} ${group.output}`}
+              class={group.state}
+              style={{ flexGrow: String(group.count) }}
+            />
+          ))}
+        </div>
+      )}
+      <p>
+        {end === undefined ? (
+          <strong>
+            Wave {wave} of {waves}.{' '}
+          </strong>
+        ) : (
+          <>
+            Ended by <a href={linkTo('log', { before: end + 1 })}>entry {count(end)}</a>
+            {reason === '' ? '. ' : `: ${reason}.`}
+          </>
+        )}
+        {state !== 'undone' &&
+          nodes.length > 0 &&
+          `${count(passed)} of ${count(sum(nodes))} nodes have passed.`}
+        {end === undefined && reason !== '' && ` It waits for ${reason}.`}
+      </p>
+      <dl class="facts">
+        {nodes.map(({ state: of, count: size, names, output }) => (
+          <>
+            <dt>
+              {count(size)} {of}
+            </dt>
+            <dd>
+              {names.length > LINKED_LENGTH_MAX ? (
+                `${names.slice(0, 200)}…`
+              ) : (
+                <a href={linkTo('nodes', { search: size === 1 ? `=${names}` : names })}>{names}</a>
+              )}
+              {output !== '' && <span class="quiet"> {output}</span>}
+            </dd>
+          </>
+        ))}
+      </dl>
+    </div>
+  );
+}

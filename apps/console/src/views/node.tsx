@@ -1,0 +1,103 @@
+/** What is special about one compute node. It begins the node's page. */
+import type { JSX } from 'preact';
+import type { NodeAnswer, NodeRow } from '../answers.ts';
+import { pathWith, useApi } from '../api.ts';
+import { ConditionMark, LOOKS } from '../fleet/conditions.tsx';
+import { SilentMembers } from '../fleet/section.tsx';
+import { count, counted, duration } from '../format.ts';
+import { Loaded, Time } from '../parts.tsx';
+import { linkTo } from '../route.ts';
+
+const EVERY_MS = 3_000;
+
+export function NodeFacts({ node }: { readonly node: string }): JSX.Element {
+  const reading = useApi<NodeAnswer>(pathWith('/api/node', { node }), EVERY_MS);
+  return (
+    <>
+      <Loaded reading={reading}>{(answer) => <Facts node={answer} />}</Loaded>
+      <h2>Configuration</h2>
+    </>
+  );
+}
+
+export const lastContact = ({ heard_ago_ms: ms }: NodeRow): string =>
+  ms === undefined ? 'none' : ms === 0 ? 'connected' : ms < 1_000 ? 'now' : `${duration(ms)} ago`;
+
+function Facts({ node }: { readonly node: NodeAnswer }): JSX.Element {
+  const { node_id: id, vcluster_id: vcluster, condition, reason, groups, drift } = node;
+  const { booted_version: booted, enrollment_state: enrollment } = node;
+  return (
+    <div class="fleet">
+      <p class="node-condition">
+        <ConditionMark condition={condition} /> {reason === '' ? LOOKS[condition].meaning : reason}
+      </p>
+      <SilentMembers members={node.silent_members} />
+      {node.emergencies.map(({ sequence, started_at: since, author, reason: why }) => (
+        <p key={sequence} class="problem">
+          <strong>Emergency</strong> since <Time at={since} full />, started by {author}: {why}
+        </p>
+      ))}
+      {node.rollout !== undefined && (
+        <p class="age">
+          This node gets the change of <a href={linkTo('cluster')}>{node.rollout}</a>, which is not committed
+          yet.
+        </p>
+      )}
+      <dl class="node-facts">
+        <div>
+          <dt>Virtual cluster</dt>
+          <dd>{vcluster === null ? 'none' : <a href={linkTo('config', { vcluster })}>{vcluster}</a>}</dd>
+        </div>
+        <div>
+          <dt>Groups</dt>
+          <dd>
+            {groups.length === 0 && 'none'}
+            {groups.map((group, at) => (
+              <span key={group}>
+                {at > 0 && ', '}
+                <a href={linkTo('nodes', { search: `@${group}` })}>{group}</a>
+              </span>
+            ))}
+          </dd>
+        </div>
+        <div>
+          <dt>Last contact</dt>
+          <dd>{lastContact(node)}</dd>
+        </div>
+        <div>
+          <dt>Recorded state</dt>
+          <dd>{node.config_state}</dd>
+        </div>
+        <div>
+          <dt>Booted with entry</dt>
+          <dd>{booted === undefined ? 'not reported' : count(booted)}</dd>
+        </div>
+        <div>
+          <dt>Deviations</dt>
+          <dd>
+            {counted(node.deviations, 'keys')}, <a href={linkTo('log', { node: id })}>log</a>
+          </dd>
+        </div>
+        {enrollment !== undefined && (
+          <div>
+            <dt>Enrollment</dt>
+            <dd>{enrollment}</dd>
+          </div>
+        )}
+        {drift !== undefined && (
+          <div class="wide">
+            <dt>
+              Differs since <Time at={drift.since} full />
+            </dt>
+            <dd>
+              {drift.first.join(', ')}
+              {drift.count > drift.first.length &&
+                ` and ${drift.full ? 'at least ' : ''}${count(drift.count - drift.first.length)} more`}{' '}
+              (<a href={linkTo('log', { before: drift.sequence + 1 })}>entry {count(drift.sequence)}</a>)
+            </dd>
+          </div>
+        )}
+      </dl>
+    </div>
+  );
+}

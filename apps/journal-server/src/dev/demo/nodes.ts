@@ -1,0 +1,148 @@
+/** Simulates compute nodes. They speak the protocol of `pact-node`, but apply nothing to this machine. */
+import { createHash } from 'node:crypto';
+import { connect, type ClientHttp2Session, type OutgoingHttpHeaders } from 'node:http2';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { gunzipSync } from 'node:zlib';
+import { parseHostList } from '@pact-journal/site-config/internal/host-list';
+
+interface Trouble {
+  readonly isOff?: boolean;
+  /** The kind and the key of what differs. */
+  readonly differs?: string;
+  /** Why it could not be applied. Without it, the difference is a manual change. */
+  readonly problem?: string;
+}
+
+const TROUBLES: ReadonlyMap<string, Trouble> = new Map(
+  Object.entries({
+    'sim[199-214],sim305': { isOff: true },
+    'sim[070,131,132,340]': { differs: 'files /etc/security/limits.d/90-hpc.conf' },
+    'sim[101,262,263]': { differs: 'mounts /scratch', problem: 'failed: no route to the server (simulated)' },
+    'sim[279-294]': { differs: 'network ib0', problem: 'needs reboot' },
+  }).flatMap(([list, trouble]) => parseHostList('nodes', list).map((node) => [node, trouble] as const)),
+);
+
+/** A member limits the requests per connection. */
+const NODES_PER_CONNECTION = 64;
+const BOOT_SPREAD_MS = 4_000;
+const APPLY_MS = 1_500;
+const RETRY_MS = 2_000;
+
+/** Returns a function that switches the nodes off. */
+export function simulateNodes(nodes: readonly string[], endpoints: readonly string[]): () => void {
+  const stopping = new AbortController();
+  const running = nodes.filter((node) => TROUBLES.get(node)?.isOff !== true);
+  const connections = Array.from({ length: Math.ceil(running.length / NODES_PER_CONNECTION) }, (_, at) => {
+    const connection = new Connection(endpoints, at);
+    for (const node of running.slice(at * NODES_PER_CONNECTION, (at + 1) * NODES_PER_CONNECTION))
+      void follow(node, connection, stopping.signal);
+    return connection;
+  });
+  return () => {
+    stopping.abort();
+    for (const connection of connections) connection.close();
+  };
+}
+
+async function follow(node: string, connection: Connection, signal: AbortSignal): Promise<void> {
+  const pause = (ms: number): Promise<void> =>
+    sleep(ms * (0.5 + Math.random() / 2), undefined, { ref: false });
+  const { differs, problem } = TROUBLES.get(node) ?? {};
+  const path = `/boot/${encodeURIComponent(node)}`;
+  let [parts, since]: [string, string | undefined] = ['', undefined];
+  await pause(BOOT_SPREAD_MS * Math.random());
+  while (!signal.aborted) {
+    try {
+      const { body } = await connection.request({ ':path': `${path}/bundle`, 'pact-parts': parts }, [200]);
+      const bundle = gunzipSync(body).toString('latin1');
+      const [sequence = '', stamp = ''] = ['sequence', 'stamp'].map((name) => fieldsOf(bundle, name)[0]?.[0]);
+      parts = fieldsOf(bundle, 'part')
+        .map(([hash]) => hash)
+        .join(' ');
+      since ??= sequence;
+      await pause(APPLY_MS);
+      const report = [...versionLine(bundle, Number(sequence)), differs ?? ''].join('\n');
+      await connection.request({ ':method': 'POST', ':path': `${path}/report` }, [202, 204], report);
+      const wait = {
+        ':path': `${path}/changes`,
+        'if-match': `"${stamp}"`,
+        'pact-applied': sequence,
+        'pact-problems': problem === undefined ? '' : `${since} ${differs ?? ''}: ${problem}`,
+      };
+      const [rollout, healthyS = '0'] = fieldsOf(bundle, 'rollout')[0] ?? [];
+      const healthyMs = performance.now() + 1_000 * Number(healthyS);
+      for (let status = 204; status === 204;) {
+        const state = performance.now() < healthyMs ? 'checking' : 'passed';
+        const check = rollout === undefined ? {} : { 'pact-rollout': `${rollout} ${state}` };
+        ({ status } = await connection.request({ ...wait, ...check }, [204, 412]));
+      }
+    } catch {
+      // Like a real node, it tries again until a member answers.
+      await pause(RETRY_MS);
+    }
+  }
+}
+
+/** Returns the words of each header line with this name. The header is the first entry of the tar. */
+function fieldsOf(bundle: string, name: string): readonly (readonly string[])[] {
+  const header = /format 1\n[^\0]*/u.exec(bundle)?.[0] ?? '';
+  return header
+    .split('\n')
+    .flatMap((line) => (line.startsWith(`${name} `) ? [line.split(' ').slice(1)] : []));
+}
+
+/** Finds the number in `/etc/pact/version` by the hash of that file, so that the bundle need not be unpacked. */
+function versionLine(bundle: string, sequence: number): readonly string[] {
+  for (let version = sequence; version >= 0; version -= 1) {
+    const hash = createHash('sha256')
+      .update(`${String(version)}\n`)
+      .digest('hex');
+    if (bundle.includes(hash)) return [`version ${String(version)}`];
+  }
+  return [];
+}
+
+/** A connection to one member. It moves to the next one after a failure. */
+class Connection {
+  readonly #endpoints: readonly string[];
+  #turn: number;
+  #session: ClientHttp2Session | undefined;
+  #isClosed = false;
+
+  constructor(endpoints: readonly string[], turn: number) {
+    this.#endpoints = endpoints;
+    this.#turn = turn;
+  }
+
+  /** Rejects if the response has another status than the expected ones. */
+  async request(
+    headers: OutgoingHttpHeaders,
+    expected: readonly number[],
+    text?: string,
+  ): Promise<{ readonly status: number; readonly body: Buffer }> {
+    const session = this.#open();
+    const stream = session.request(headers);
+    let status = 0;
+    stream.once('response', (response) => (status = response[':status'] ?? 0));
+    if (text !== undefined) stream.end(text);
+    const body = Buffer.concat((await stream.toArray()) as Buffer[]);
+    if (expected.includes(status)) return { status, body };
+    if (status === 503) session.destroy();
+    throw new Error(`the member answered ${String(status)}`);
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.#session?.destroy();
+  }
+
+  #open(): ClientHttp2Session {
+    if (this.#isClosed) throw new Error('the demo has ended');
+    if (this.#session !== undefined && !this.#session.closed && !this.#session.destroyed)
+      return this.#session;
+    this.#session = connect(`http://${this.#endpoints[this.#turn % this.#endpoints.length] ?? ''}`);
+    this.#turn += 1;
+    // Its requests get the error too.
+    return this.#session.on('error', () => undefined);
+  }
+}

@@ -1,0 +1,168 @@
+/** The answers about many compute nodes: the map and the list. They work in short steps, within the caller's rights. */
+import { configStateFromWire, fromJson, journal, nodeFromWire } from '@pact-journal/journal-proto';
+import { rolloutName, type JournalState } from '@pact-journal/journal-state';
+import { isSiteConfigError } from '@pact-journal/site-config';
+import { groupsIn, nodesNamed, parseHostList } from '@pact-journal/site-config/internal/host-list';
+import { conditionOf, CONDITIONS, WITHIN_MS, type NodeFacts } from '../fleet/condition.ts';
+import { NODES_PER_STEP, nodesAfter } from '../fleet/fleet.ts';
+import { invalid, notFound } from '../services/context.ts';
+import { runWithPauses } from '../services/pages.ts';
+import { readableBy } from '../services/readable.ts';
+import type * as answers from './answers.ts';
+import type { ApiSources } from './api.ts';
+import type { ServiceCalls } from './calls.ts';
+import { fleetMap } from './fleet-map.ts';
+
+const PAGE = 50;
+const GROUPS_MAX = 100;
+/** The signs of a host list. Other texts are parts of names. */
+const HOST_LIST = /[@[\],!&^\s]|^=/u;
+
+export async function fleetAnswer(
+  calls: ServiceCalls,
+  parameters: URLSearchParams,
+  sources: ApiSources,
+): Promise<answers.FleetAnswer> {
+  const { nodes, silentMembers } = await selected(calls, parameters, sources);
+  const groups = sources.context.journal().groups();
+  const map = fleetMap(nodes, groups, parameters.get('by') ?? '', withinIn(parameters));
+  return { ...(await runWithPauses(map)), silent_members: silentMembers };
+}
+
+export async function nodesAnswer(
+  calls: ServiceCalls,
+  parameters: URLSearchParams,
+  sources: ApiSources,
+): Promise<answers.NodesAnswer> {
+  const [condition, after, withinMs] = [
+    parameters.get('condition'),
+    parameters.get('after'),
+    withinIn(parameters),
+  ];
+  if (condition !== null && !CONDITIONS.some((each) => each === condition))
+    throw invalid(`condition: must be one of ${CONDITIONS.join(', ')}`);
+  const { nodes } = await selected(calls, parameters, sources);
+  function* page(): Generator<void, answers.NodeRow[], undefined> {
+    const rows: answers.NodeRow[] = [];
+    for (const [at, facts] of nodesAfter(nodes, after ?? undefined).entries()) {
+      if (at % NODES_PER_STEP === 0) yield;
+      const verdict = conditionOf(facts, withinMs);
+      if (condition !== null && (verdict.condition !== condition || facts.isDecommissioned)) continue;
+      const enrollment = sources.context.journal().registry.get(facts.summary.node_id);
+      const registered = enrollment === undefined ? {} : { enrollment_state: enrollment.state };
+      if (
+        rows.push({ ...facts.summary, ...registered, ...verdict, heard_ago_ms: facts.contact?.agoMs }) > PAGE
+      )
+        break;
+    }
+    return rows;
+  }
+  const rows = await runWithPauses(page());
+  return { nodes: rows.slice(0, PAGE), more: rows.length > PAGE };
+}
+
+export async function nodeAnswer(
+  calls: ServiceCalls,
+  parameters: URLSearchParams,
+  { context }: ApiSources,
+): Promise<answers.NodeAnswer> {
+  const request = { nodeId: parameters.get('node') ?? '' };
+  const explained = await calls.unary(journal.FleetServiceDefinition.explainNode, request);
+  const { node } = await calls.unary(journal.NodeServiceDefinition.getNode, request);
+  const { reason, heardAgoMs, silentMembers, groups, emergencies } = explained;
+  const rollout = context.journal().changes.rollouts.of(request.nodeId);
+  return {
+    ...nodeFromWire(node),
+    rollout: rollout && rolloutName(rollout.id),
+    condition: CONDITIONS.find((each) => each === explained.condition) ?? 'silent',
+    reason,
+    heard_ago_ms: heardAgoMs,
+    silent_members: silentMembers,
+    groups,
+    emergencies: emergencies.map(({ startedAt, ...rest }) => ({ ...rest, started_at: startedAt })),
+  };
+}
+
+export async function rolloutsAnswer(
+  calls: ServiceCalls,
+  _parameters: URLSearchParams,
+  { context }: ApiSources,
+): Promise<answers.RolloutsAnswer> {
+  const { listRollouts } = journal.RolloutServiceDefinition;
+  const request = { ended: 1 };
+  await calls.authorize(listRollouts, request);
+  // Only the leader knows the progress, and during an upgrade it may not know rollouts at all.
+  if (context.journal().changes.rollouts.ids.length === 0) return { rollouts: [] };
+  const { rollouts } = await calls.unary(listRollouts, request);
+  return { rollouts: rollouts.map((json) => fromJson<answers.RolloutStatus>(json, 'rollouts')) };
+}
+
+/** Returns the nodes that the caller can read and that match the parameters. */
+async function selected(
+  calls: ServiceCalls,
+  parameters: URLSearchParams,
+  { context, fleet }: ApiSources,
+): Promise<{ readonly nodes: readonly NodeFacts[]; readonly silentMembers: readonly number[] }> {
+  const [vclusterId, state] = [parameters.get('vcluster') ?? undefined, parameters.get('state')];
+  const request = { vclusterId, deviatingOnly: false, outdatedOnly: false };
+  const isReadable = readableBy(
+    await calls.authorize(journal.NodeServiceDefinition.listNodes, request),
+    context,
+  );
+  const wantedState = state === null ? undefined : configStateFromWire(state);
+  const [onlyDeviating, onlyOutdated] = [parameters.has('deviating'), parameters.has('outdated')];
+  const hasName = nameFilter(parameters.get('search') ?? '', context.journal(), (VCluster) =>
+    isReadable === undefined ? true : isReadable({ scope: { VCluster } }),
+  );
+  const { nodes, silentMembers } = await fleet.all();
+  function* matching(): Generator<void, NodeFacts[], undefined> {
+    const found: NodeFacts[] = [];
+    for (const [at, facts] of nodes.entries()) {
+      if (at % NODES_PER_STEP === 0) yield;
+      const { node_id: Node, vcluster_id, config_state, deviations, outdated } = facts.summary;
+      const matches =
+        (vclusterId === undefined || vcluster_id === vclusterId) &&
+        (wantedState === undefined || config_state === wantedState) &&
+        (!onlyDeviating || deviations > 0) &&
+        (!onlyOutdated || outdated === true) &&
+        hasName(Node);
+      if (matches && isReadable?.({ scope: { Node } }) !== false) found.push(facts);
+    }
+    return found;
+  }
+  return { nodes: await runWithPauses(matching()), silentMembers };
+}
+
+/** Accepts the host lists of the command line, or a part of a name. */
+function nameFilter(
+  search: string,
+  state: JournalState,
+  canRead: (vcluster: string) => boolean,
+): (nodeId: string) => boolean {
+  const part = search.toLowerCase();
+  if (!HOST_LIST.test(search)) return (nodeId) => nodeId.toLowerCase().includes(part);
+  const nodesOf = (name: string): readonly string[] => {
+    const members = state.changes.nodesOf(name);
+    if (members.length > 0) return members;
+    if (state.knowsVCluster(name) && canRead(name)) return [...state.nodesOf(name)];
+    throw notFound(`@${name}: there is no such group or virtual cluster`);
+  };
+  try {
+    const names = parseHostList('search', search);
+    // Each use of a group can add all nodes again.
+    if (names.flatMap((name) => (name.startsWith('@') ? groupsIn(name) : [])).length > GROUPS_MAX)
+      throw invalid(`search: name at most ${String(GROUPS_MAX)} groups`);
+    const wanted = new Set<string>();
+    for (const name of names) for (const node of nodesNamed('search', name, nodesOf)) wanted.add(node);
+    return (nodeId) => wanted.has(nodeId);
+  } catch (error) {
+    throw isSiteConfigError(error) ? invalid(error.message) : error;
+  }
+}
+
+function withinIn(parameters: URLSearchParams): number {
+  const text = parameters.get('within_s');
+  if (text === null) return WITHIN_MS;
+  if (!/^\d{1,9}$/u.test(text)) throw invalid('within_s: must be a whole number of seconds');
+  return 1_000 * Number(text);
+}

@@ -1,0 +1,70 @@
+/** Decides how a compute node is doing. It is `current` only if a member has recently heard from it. */
+import type { journal } from '@pact-journal/journal-proto';
+import type { NodeSummary } from '@pact-journal/journal-state';
+
+export const CONDITIONS = ['current', 'outdated', 'drifted', 'failed', 'silent'] as const;
+export type Condition = (typeof CONDITIONS)[number];
+
+/** Nodes without an agent report every hour. */
+export const WITHIN_MS = 2 * 3_600_000;
+
+export interface NodeFacts {
+  readonly summary: NodeSummary;
+  /** The newest entry that changed its configuration, or -1. */
+  readonly version: number;
+  readonly isDecommissioned: boolean;
+  /** The newest contact with any member. */
+  readonly contact: journal.NodeContact | undefined;
+}
+
+export interface NodeCondition {
+  readonly condition: Condition;
+  /** It contains no time, so that many nodes share it. */
+  readonly reason: string;
+}
+
+/** Problems of `pact-node` that only postpone a change. */
+const POSTPONED = /needs reboot$|has an emergency$/u;
+
+/** A node without a lasting connection is silent if it has not booted or reported within `withinMs`. */
+export function conditionOf(facts: NodeFacts, withinMs = WITHIN_MS): NodeCondition {
+  const { summary, version, contact } = facts;
+  if (facts.isDecommissioned) return { condition: 'silent', reason: 'decommissioned' };
+  if (contact === undefined) return { condition: 'silent', reason: 'no contact since the members started' };
+  if (contact.hasLeft) return { condition: 'silent', reason: 'its connection has ended' };
+  if (contact.agoMs > withinMs) return { condition: 'silent', reason: 'no recent boot or report' };
+
+  const failure = contact.problems.find((text) => !POSTPONED.test(text));
+  if (failure !== undefined) return { condition: 'failed', reason: failure };
+  // A node also reports each postponed change as a difference.
+  const { drift, config_state: state } = summary;
+  const isPostponed = (name: string): boolean =>
+    contact.problems.some((text) => text.startsWith(`${name}: `));
+  const manual = drift?.first.find((name) => !isPostponed(name));
+  if (manual !== undefined) return { condition: 'drifted', reason: `${manual} differs` };
+  const [postponed] = contact.problems;
+  if (postponed !== undefined) return { condition: 'outdated', reason: postponed };
+  if (state === 'Drifted') return { condition: 'drifted', reason: '' };
+
+  const lacksEntry = (contact.entryCount ?? 0) <= version;
+  if (contact.follows)
+    return lacksEntry || contact.lacksRendering
+      ? { condition: 'outdated', reason: 'still applying' }
+      : { condition: 'current', reason: '' };
+  // A node without an agent also fetches its configuration to compare it, so its report counts more.
+  const isOutdated = summary.booted_version === undefined ? lacksEntry : summary.outdated === true;
+  return isOutdated
+    ? { condition: 'outdated', reason: 'changed since its boot' }
+    : { condition: 'current', reason: '' };
+}
+
+/** Returns the contact that says more about the present. A node that has moved is known to several members. */
+export function newerContact(
+  one: journal.NodeContact,
+  other: journal.NodeContact | undefined,
+): journal.NodeContact {
+  if (other === undefined) return one;
+  const isNewer =
+    one.agoMs === other.agoMs ? (one.entryCount ?? 0) > (other.entryCount ?? 0) : one.agoMs < other.agoMs;
+  return isNewer ? one : other;
+}

@@ -1,0 +1,90 @@
+/** FleetService: how the compute nodes are doing. */
+import { journal } from '@pact-journal/journal-proto';
+import { DELTA_KINDS, type JournalState, type Scope } from '@pact-journal/journal-state';
+import type { ServiceMethods } from '../rpc/rpc.ts';
+import { requiredId, unknownNode, type ServiceContext } from '../services/context.ts';
+import { runWithPauses } from '../services/pages.ts';
+import { readableBy, type Readable } from '../services/readable.ts';
+import { conditionOf } from './condition.ts';
+import type { Contacts } from './contacts.ts';
+import { NODES_PER_STEP, nodesAfter, type Fleet, type FleetFacts } from './fleet.ts';
+
+const methods = journal.FleetServiceDefinition;
+const NODES_PER_MESSAGE = 10_000;
+
+export function fleetService(
+  context: ServiceContext,
+  fleet: Fleet,
+  contacts: Pick<Contacts, 'list'>,
+): ServiceMethods<typeof methods> {
+  const { rpc, journal: state } = context;
+  return {
+    listConditions: rpc.unary(methods.listConditions, async (request, { caller }) =>
+      runWithPauses(conditions(await fleet.all(), request, readableBy(caller, context))),
+    ),
+    explainNode: rpc.unary(methods.explainNode, async (request) => {
+      const nodeId = requiredId(request.nodeId, 'node_id');
+      const config_state = state().nodeState(nodeId);
+      if (config_state === undefined) throw unknownNode(nodeId);
+      const vcluster_id = state().assignment(nodeId) ?? null;
+      const summary = { node_id: nodeId, vcluster_id, config_state, deviations: 0 };
+      const { facts, silentMembers } = await fleet.one({ ...summary, ...state().reports.of(nodeId) });
+      const includesNode = (scope: Scope): boolean =>
+        scope === 'Global' || ('Node' in scope ? scope.Node === nodeId : scope.VCluster === vcluster_id);
+      return {
+        ...conditionOf(facts),
+        heardAgoMs: facts.contact?.agoMs,
+        silentMembers: [...silentMembers],
+        groups: [...state().changes.inventory.groupsOf(nodeId)],
+        emergencies: state()
+          .emergencies(context.now())
+          .filter(({ scope }) => includesNode(scope))
+          .map(({ sequence, started_at, author, reason }) => ({
+            sequence,
+            startedAt: started_at,
+            author: author.principal,
+            reason: reason ?? '',
+          })),
+        keys: [...specialKeys(state(), nodeId)],
+      };
+    }),
+    listContacts: rpc.unary(methods.listContacts, (request) => contacts.list(request)),
+  };
+}
+
+function* conditions(
+  { nodes, silentMembers }: FleetFacts,
+  { nodeIds, withinMs, after }: journal.ListConditionsRequest,
+  isReadable: Readable | undefined,
+): Generator<void, journal.ListConditionsResponse, undefined> {
+  const wanted = nodeIds.length === 0 ? undefined : new Set(nodeIds);
+  const found = new Map<string, journal.NodesInCondition>();
+  let [count, next]: [number, string | undefined] = [0, undefined];
+  for (const [at, facts] of nodesAfter(nodes, after).entries()) {
+    if (at % NODES_PER_STEP === 0) yield;
+    const Node = facts.summary.node_id;
+    if (facts.isDecommissioned || wanted?.has(Node) === false || isReadable?.({ scope: { Node } }) === false)
+      continue;
+    const verdict = conditionOf(facts, withinMs);
+    const key = `${verdict.condition} ${verdict.reason}`;
+    const same = found.get(key) ?? { ...verdict, nodeIds: [] };
+    found.set(key, same);
+    same.nodeIds.push(Node);
+    if ((count += 1) < NODES_PER_MESSAGE) continue;
+    next = Node;
+    break;
+  }
+  return { nodes: [...found.values()], silentMembers: [...silentMembers], next };
+}
+
+function* specialKeys(state: JournalState, nodeId: string): Generator<journal.SpecialKey> {
+  const config = state.effectiveConfig({ Node: nodeId });
+  const originOf = state.changes.inventory.origins({ Node: nodeId });
+  for (const kind of DELTA_KINDS) {
+    for (const [key, { set_by: setBy }] of config[kind]) {
+      const [origin = '', expiresAt] = [originOf(kind, key), state.expiresAt(setBy)];
+      if (expiresAt !== undefined || origin === 'node' || origin.startsWith('group '))
+        yield { kind, key, origin, setBy, expiresAt };
+    }
+  }
+}

@@ -1,0 +1,142 @@
+/** Combines the journal's nodes with what all members have heard from them. */
+import { journal } from '@pact-journal/journal-proto';
+import type { JournalState, NodeSummary } from '@pact-journal/journal-state';
+import type { OtherMembersOptions } from '../enrollment/other-members.ts';
+import { READ_TURNS, runWithPauses } from '../services/pages.ts';
+import { newerContact, type NodeFacts } from './condition.ts';
+import type { Contacts } from './contacts.ts';
+import { naturalKey, naturalOrder } from './natural-order.ts';
+
+export interface FleetOptions extends OtherMembersOptions {
+  readonly journal: () => JournalState;
+  readonly contacts: Pick<Contacts, 'list'>;
+}
+
+export interface FleetFacts {
+  /** In the natural order of their names. */
+  readonly nodes: readonly NodeFacts[];
+  /** The members that did not answer. */
+  readonly silentMembers: readonly number[];
+}
+
+const ASK_TIMEOUT_MS = 1_500;
+/** Callers share the facts for this many times as long as it took to collect them, so that a large fleet costs little. */
+const SHARING_FACTOR = 8;
+const SHARED_MS_MAX = 5_000;
+/** Nodes between two looks at the clock. */
+export const NODES_PER_STEP = 256;
+
+export class Fleet {
+  readonly #options: FleetOptions;
+  #shared: Promise<FleetFacts> | undefined;
+  /** The last sorted names. They rarely change. */
+  #sorted: { readonly names: readonly string[]; readonly order: readonly number[] } = {
+    names: [],
+    order: [],
+  };
+
+  constructor(options: FleetOptions) {
+    this.#options = options;
+  }
+
+  /** Returns all nodes, whatever the caller can read. It works in short steps. */
+  all(): Promise<FleetFacts> {
+    if (this.#shared !== undefined) return this.#shared;
+    const startedMs = performance.now();
+    const forget = (): void => {
+      this.#shared = undefined;
+    };
+    this.#shared = this.#collect();
+    this.#shared.then(() => {
+      const sharedMs = Math.min(SHARING_FACTOR * (performance.now() - startedMs), SHARED_MS_MAX);
+      setTimeout(forget, sharedMs).unref();
+    }, forget);
+    return this.#shared;
+  }
+
+  /** Returns the facts of one node. The cost does not depend on the number of nodes. */
+  async one(summary: NodeSummary): Promise<{ readonly facts: NodeFacts } & Omit<FleetFacts, 'nodes'>> {
+    const { contacts, silentMembers } = await this.#contacts(summary.node_id);
+    return { facts: factsOf(this.#options.journal(), summary, contacts), silentMembers };
+  }
+
+  async #collect(): Promise<FleetFacts> {
+    const { contacts, silentMembers } = await this.#contacts('');
+    return { nodes: await runWithPauses(this.#nodes(contacts)), silentMembers };
+  }
+
+  *#nodes(contacts: ReadonlyMap<string, journal.NodeContact>): Generator<void, NodeFacts[], undefined> {
+    const state = this.#options.journal();
+    const [found, names]: [NodeFacts[], string[]] = [[], []];
+    for (const summary of state.nodes()) {
+      found.push(factsOf(state, summary, contacts));
+      if (names.push(summary.node_id) % NODES_PER_STEP === 0) yield;
+    }
+    const known = this.#sorted.names;
+    if (known.length !== names.length || names.some((name, at) => name !== known[at]))
+      this.#sorted = { names, order: yield* naturalOrder(names) };
+    yield;
+    return this.#sorted.order.map((position) => found[position]).filter((facts) => facts !== undefined);
+  }
+
+  async #contacts(
+    nodeId: string,
+  ): Promise<{ readonly contacts: ReadonlyMap<string, journal.NodeContact> } & Omit<FleetFacts, 'nodes'>> {
+    const { facts, leaderClient } = this.#options;
+    const contacts = new Map<string, journal.NodeContact>();
+    const collect = async (
+      list: (request: journal.ListContactsRequest) => Promise<journal.ListContactsResponse>,
+    ): Promise<void> => {
+      for (let page = 0; ; page += 1) {
+        const answer = await list({ nodeId, page });
+        for (const each of answer.contacts)
+          contacts.set(each.nodeId, newerContact(each, contacts.get(each.nodeId)));
+        if (!answer.hasMore) return;
+        await READ_TURNS.turn(undefined);
+      }
+    };
+    const { members, nodeId: ownId } = facts();
+    const { listContacts } = journal.FleetServiceDefinition;
+    const [silent] = await Promise.all([
+      Promise.all(
+        members
+          .filter(({ id }) => id !== ownId)
+          .map((member) =>
+            collect((request) => leaderClient.ask(member, listContacts, request, ASK_TIMEOUT_MS)).then(
+              () => [],
+              () => [member.id],
+            ),
+          ),
+      ),
+      collect((request) => Promise.resolve(this.#options.contacts.list(request))),
+    ]);
+    return { contacts, silentMembers: silent.flat() };
+  }
+}
+
+/** Returns the nodes that follow a name in the natural order, or all of them. */
+export function nodesAfter(nodes: readonly NodeFacts[], name: string | undefined): readonly NodeFacts[] {
+  if (name === undefined) return nodes;
+  const key = naturalKey(name);
+  let [low, high] = [0, nodes.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if (naturalKey(nodes[middle]?.summary.node_id ?? '') <= key) low = middle + 1;
+    else high = middle;
+  }
+  return nodes.slice(low);
+}
+
+function factsOf(
+  state: JournalState,
+  summary: NodeSummary,
+  contacts: ReadonlyMap<string, journal.NodeContact>,
+): NodeFacts {
+  const { node_id: id } = summary;
+  return {
+    summary,
+    version: state.reports.configVersion(id) ?? -1,
+    isDecommissioned: state.registry.get(id)?.state === 'Revoked',
+    contact: contacts.get(id),
+  };
+}

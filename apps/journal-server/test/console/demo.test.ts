@@ -1,0 +1,160 @@
+/** A newcomer starts `pact-journal dev --demo`, and looks at the fleet in a real browser and on the command line. */
+import { once } from 'node:events';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
+import { findBarriers, launchBrowser, type Browser, type Page } from '../../../console/browser.mjs';
+import { runHere, startCli, type CliProcess } from '../cli/run-cli.ts';
+import { isInstalled, needs } from '../support/programs.ts';
+import { freePorts, type ReadyLine } from '../support/test-cluster.ts';
+
+const SLOW = { timeout: 60_000 };
+
+let folder: string;
+let demo: CliProcess;
+let members: readonly ReadyLine[];
+let browser: Browser;
+
+beforeEach((context) => {
+  needs(context, 'chromium');
+});
+beforeAll(async () => {
+  if (!isInstalled('chromium')) return;
+  folder = await mkdtemp(join(tmpdir(), 'pact-demo-test-'));
+  demo = startCli([
+    'dev',
+    '--demo',
+    '--json',
+    '--data-dir',
+    folder,
+    '--base-port',
+    String(await freePorts(30)),
+  ]);
+  demo.stderr.pipe(process.stderr);
+  const { value: line = '' } = (await createInterface({ input: demo.stdout })
+    [Symbol.asyncIterator]()
+    .next()) as { readonly value?: string };
+  expect(line, 'the ready line').not.toBe('');
+  members = (JSON.parse(line) as { readonly nodes: readonly ReadyLine[] }).nodes;
+  browser = await launchBrowser();
+  const settled = /^369 of 386 booted\n +346 current .*\n +16 outdated .*\n +4 drifted /u;
+  await vi.waitFor(async () => expect(await pact('node', 'status')).toMatch(settled), {
+    ...SLOW,
+    interval: 500,
+  });
+}, 300_000);
+afterAll(async () => {
+  if (!isInstalled('chromium')) return;
+  await browser.close();
+  demo.kill('SIGTERM');
+  await once(demo, 'close');
+  await rm(folder, { recursive: true, force: true });
+}, 60_000);
+
+async function pact(...args: string[]): Promise<string> {
+  const { code, stdout, stderr } = await runHere([
+    '--endpoint',
+    members.map(({ grpc }) => grpc).join(),
+    ...args,
+  ]);
+  expect(code, stderr).toBe(0);
+  return stdout;
+}
+
+async function open(view: string, beforeLoad = ''): Promise<Page> {
+  const page = await (await browser.newContext()).newPage();
+  page.setDefaultTimeout(SLOW.timeout);
+  await page.addInitScript(beforeLoad);
+  await page.goto(`http://${members[0]?.metrics ?? ''}/#/${view}`);
+  return page;
+}
+
+it('the command line says which nodes are missing, how a rack is, and what is special about a node', async () => {
+  expect(JSON.parse(await pact('node', 'status', '--json'))).toMatchObject({
+    missing: 'sim[199-214,305]',
+    silent_members: [],
+  });
+  expect(await pact('node', 'status', '@rack7')).toMatch(
+    /^16 of 32 booted\n.*\n +16 silent +sim\[199-214\]/u,
+  );
+  expect(await pact('node', 'show', 'sim070')).toMatch(
+    /condition +drifted[^]*emergency +since .* replacing a disk/u,
+  );
+  expect(await pact('node', 'show', 'gpu001')).toMatch(
+    /vm.nr_hugepages +group gpu[^]*vm.swappiness +node +1 +\d{4}-/u,
+  );
+});
+
+it('the map has a legend, takes the selectors of the command line, and leads to the node', async () => {
+  const page = await open('cluster');
+  await page.getByText('All compute nodes are simulated').waitFor();
+  await page.getByRole('link', { name: 'silent 17' }).click();
+  await page.getByText('sim[199-214,305]').waitFor();
+  await page.getByLabel('Nodes', { exact: true }).fill('@rack7!sim[183-198],gpu[001-002]');
+  await page.getByText('2 of 18 booted').waitFor();
+  expect(await findBarriers(page)).toEqual([]);
+  await page.locator('canvas').click({ position: { x: 25, y: 25 } });
+  await page.getByRole('heading', { name: 'sim200' }).waitFor();
+  await page.getByText('no contact since').waitFor();
+  await page.close();
+}, 300_000);
+
+it('the page of a node loads in a hidden tab, and follows a commit when the tab returns', async () => {
+  const hide = `for (const [name, value] of [['hidden', true], ['visibilityState', 'hidden']])
+    Object.defineProperty(document, name, { value, configurable: true })`;
+  const page = await open('config?node=gpu002', hide);
+  await page.getByRole('row', { name: /vm.nr_hugepages 4096 group gpu/u }).waitFor();
+  await pact('set', 'kernel', 'vm.nr_hugepages', '77', '--node', 'gpu002', '--ttl', '1h');
+  await page.evaluate(`delete document.hidden; delete document.visibilityState;
+    document.dispatchEvent(new Event('visibilitychange', { bubbles: true }))`);
+  await page.getByRole('row', { name: /vm.nr_hugepages 77 this node \d{4}-/u }).waitFor();
+  await page.close();
+}, 300_000);
+
+it('no text is lost or reversed', async () => {
+  const page = await open('log');
+  const author = 'operations-team@example.org';
+  // Each pause is long enough for the filter to take effect, but the next key comes before its answer.
+  await page.getByLabel('Author').pressSequentially(author.slice(0, 8), { delay: 260 });
+  await page.getByLabel('Author').pressSequentially(author.slice(8), { delay: 100 });
+  await page.waitForURL(/example.org$/u);
+  expect(await page.getByLabel('Author').inputValue()).toBe(author);
+  await page.getByRole('link', { name: 'Log', exact: true }).click();
+  await expect.poll(() => page.getByLabel('Author').inputValue(), SLOW).toBe('');
+
+  await pact('set', 'kernel', 'vm.swappiness', '7', '--node', 'sim001', '-m', 'see /etc/\u202Edtom');
+  await page.getByText(String.raw`see /etc/\u202edtom`).waitFor();
+  await pact('op', 'record', '--type', 'exec', '--node', 'sim001', '--detail', 'cat /etc/\u202Edtom');
+  await page.getByRole('link', { name: 'Audit' }).click();
+  await page.getByText(String.raw`cat /etc/\u202edtom`).waitFor();
+  await page.close();
+}, 300_000);
+
+it('a cluster that hangs, loses its majority or is killed does not look healthy', async () => {
+  const page = await open('cluster');
+  await page.getByText('of 386 booted').waitFor();
+  const alert = page.getByRole('alert');
+  const [own, ...others] = members.map(({ pid }) => pid) as [number, ...number[]];
+  try {
+    for (const pid of [own, ...others]) process.kill(pid, 'SIGSTOP');
+    await alert.getByText('Member 1 does not answer').waitFor();
+    expect(await alert.innerText()).toMatch(/Its last answer came .* ago/u);
+    expect(await alert.getByRole('link', { name: 'member 2' }).getAttribute('href')).toBe(
+      `http://${members[1]?.metrics ?? ''}/#/cluster`,
+    );
+    await page.getByText('Old data').first().waitFor();
+    await expect.poll(() => page.locator('main').innerText(), SLOW).not.toMatch(/\bnone\b|\bleader\b/u);
+    expect(await findBarriers(page)).toEqual([]);
+
+    process.kill(own, 'SIGCONT');
+    await page.getByRole('link', { name: 'Nodes', exact: true }).click();
+    await alert.getByText('Member 1 has no leader').waitFor();
+    await page.getByText('No answer from member 2, 3').waitFor();
+  } finally {
+    for (const pid of [own, ...others]) process.kill(pid, 'SIGCONT');
+  }
+  process.kill(own, 'SIGKILL');
+  await alert.getByText('the member is stopped').waitFor();
+}, 300_000);

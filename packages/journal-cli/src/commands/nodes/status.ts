@@ -1,0 +1,110 @@
+/** `pact-journal node status`: shows how many nodes have booted, and which ones need attention. */
+import type { JournalClient } from '@pact-journal/journal-client';
+import { foldNames } from '@pact-journal/journal-state';
+import type { Command } from 'commander';
+import { withJournal } from '../../connection/journal.ts';
+import type { CliContext } from '../../context.ts';
+import { requireNodes } from '../../input/known-nodes.ts';
+import { expandNodes, NODES_HELP, parseNodes } from '../../input/nodes.ts';
+import { parseSince } from '../../input/parse.ts';
+import { warnAboutSilentMembers } from '../../output/node-explanation.ts';
+import { formatCount } from '../../output/tables.ts';
+import { addWatchOption, printOrWatch, type WatchFlags } from '../../output/watching.ts';
+
+const CONDITIONS = ['current', 'outdated', 'drifted', 'failed', 'silent'];
+
+interface StatusFlags extends WatchFlags {
+  readonly since?: Date;
+}
+
+interface FleetStatus {
+  readonly total: number;
+  readonly booted: number;
+  /** The silent nodes as a host list. */
+  readonly missing: string;
+  readonly conditions: readonly {
+    readonly condition: string;
+    readonly reason: string;
+    readonly count: number;
+    readonly nodes: string;
+  }[];
+  readonly silent_members: readonly number[];
+}
+
+export function registerStatus(node: Command, context: CliContext): void {
+  const status = node
+    .command('status')
+    .description(
+      'Show how many nodes have booted, and which are current, outdated, drifted, failed or silent.',
+    )
+    .argument('[nodes]', `${NODES_HELP} (default all)`, parseNodes)
+    .option(
+      '--since <time>',
+      'a node without pact-node is silent if it has not booted or reported since then (default 2h)',
+      parseSince('--since'),
+    );
+  addWatchOption(status).action((names: readonly string[] | undefined, flags: StatusFlags) =>
+    withJournal(context, async (journal) => {
+      const nodes = names === undefined ? [] : await expandNodes(context, journal, names);
+      if (names?.some((name) => !name.startsWith('@')) === true) await requireNodes(journal, nodes);
+      await printOrWatch(
+        context,
+        flags,
+        () => readStatus(journal, nodes, flags.since),
+        (found) => printStatus(context, found),
+      );
+    }),
+  );
+}
+
+async function readStatus(
+  journal: JournalClient,
+  nodeIds: readonly string[],
+  since: Date | undefined,
+): Promise<FleetStatus> {
+  const withinMs = since && Math.max(0, Date.now() - since.getTime());
+  const found = new Map<string, { readonly condition: string; readonly reason: string; nodeIds: string[] }>();
+  const silent = new Set<number>();
+  for await (const { nodes, silentMembers } of journal.fleet.conditions({
+    nodeIds: [...nodeIds],
+    withinMs,
+  })) {
+    for (const id of silentMembers) silent.add(id);
+    for (const each of nodes) {
+      const key = `${each.condition} ${each.reason}`;
+      const same = found.get(key);
+      if (same === undefined) found.set(key, each);
+      else same.nodeIds.push(...each.nodeIds);
+    }
+  }
+  const all = CONDITIONS.flatMap((name) => [...found.values()].filter(({ condition }) => condition === name));
+  const total = all.reduce((sum, each) => sum + each.nodeIds.length, 0);
+  const missing = all.flatMap((each) => (each.condition === 'silent' ? each.nodeIds : []));
+  return {
+    total,
+    booted: total - missing.length,
+    missing: foldNames(missing),
+    conditions: all.map(({ condition, reason, nodeIds: ids }) => ({
+      condition,
+      reason,
+      count: ids.length,
+      nodes: foldNames(ids),
+    })),
+    silent_members: [...silent],
+  };
+}
+
+/** Host lists stay on one line, so that people can copy them. */
+function printStatus(context: CliContext, status: FleetStatus): void {
+  const { globals, out } = context;
+  if (globals.json) return out.json(status);
+  const { total, booted, conditions } = status;
+  out.line(`${formatCount(booted)} of ${formatCount(total)} booted`);
+  for (const { condition, reason, count, nodes } of conditions) {
+    const number = formatCount(count).padStart(formatCount(total).length);
+    out.line(`  ${number} ${condition.padEnd(8)}  ${nodes}${reason === '' ? '' : `  (${reason})`}`);
+  }
+  if (conditions.filter(({ condition }) => condition === 'silent').length > 1)
+    out.line(`not booted: ${status.missing}`);
+  warnAboutSilentMembers(context, status.silent_members);
+}

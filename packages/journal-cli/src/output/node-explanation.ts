@@ -1,0 +1,66 @@
+/** Shows what is special about one compute node. */
+import type { JournalClient } from '@pact-journal/journal-client';
+import type { journal as wire } from '@pact-journal/journal-proto';
+import type { CliContext } from '../context.ts';
+import { isUnimplemented } from '../connection/endpoint-errors.ts';
+import type { Output } from './output.ts';
+import { formatTime } from './render.ts';
+import { formatSpan, printTable } from './tables.ts';
+
+type Explanation = wire.ExplainNodeResponse;
+
+/** Returns undefined if the server is older. */
+export const explain = (journal: JournalClient, node: string): Promise<Explanation | undefined> =>
+  journal.fleet.explain(node).catch((error: unknown) => {
+    if (error instanceof Error && isUnimplemented(error)) return undefined;
+    throw error;
+  });
+
+/** Returns the fields that `--json` adds to a node. It has no times that change with each call. */
+export function explanationJson({ condition, reason, groups, emergencies, keys }: Explanation): object {
+  return {
+    condition,
+    condition_reason: reason,
+    groups,
+    emergencies: emergencies.map(({ startedAt, ...rest }) => ({ ...rest, started_at: startedAt })),
+    special_keys: keys.map(({ kind, key, origin, setBy, expiresAt }) => ({
+      ...{ kind, key, origin },
+      set_by: setBy,
+      expires_at: expiresAt ?? null,
+    })),
+  };
+}
+
+export function explanationFields(explanation: Explanation): readonly (readonly [string, string])[] {
+  const { condition, reason, heardAgoMs: agoMs, emergencies } = explanation;
+  return [
+    ['condition', reason === '' ? condition : `${condition}: ${reason}`],
+    ...(agoMs === undefined
+      ? []
+      : [['last contact', agoMs === 0 ? 'connected' : `${formatSpan(agoMs)} ago`] as const]),
+    ...emergencies.map(
+      (each) =>
+        ['emergency', `since ${formatTime(each.startedAt)} by ${each.author}: ${each.reason}`] as const,
+    ),
+  ];
+}
+
+/** Prints the keys that the node's own values do not explain: keys from its groups, and keys with a TTL. */
+export function printSpecialKeys(out: Output, { keys }: Explanation): void {
+  const shown = keys.filter(({ origin, expiresAt }) => origin !== 'node' || expiresAt !== undefined);
+  if (shown.length === 0) return;
+  out.line('');
+  printTable(
+    out,
+    ['KIND', 'KEY', 'SCOPE', 'ENTRY', 'UNTIL'],
+    shown.map(({ kind, key, origin, setBy, expiresAt }) => [
+      ...[kind, key, origin, String(setBy)],
+      expiresAt === undefined ? '-' : formatTime(expiresAt),
+    ]),
+  );
+}
+
+export function warnAboutSilentMembers({ out }: CliContext, members: readonly number[]): void {
+  if (members.length > 0)
+    out.warn(`no answer from member ${members.join(', ')}: nodes that use it can seem silent`);
+}

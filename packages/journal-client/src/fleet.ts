@@ -1,0 +1,38 @@
+import { journal } from '@pact-journal/journal-proto';
+import type { Calls } from './calls.ts';
+import type { CallOptions } from './options.ts';
+
+const fleet = journal.FleetServiceDefinition;
+
+/** The calls about the conditions of compute nodes. They need a server of version 0.4.0. */
+export class FleetCalls {
+  readonly #calls: Calls;
+
+  constructor(calls: Calls) {
+    this.#calls = calls;
+  }
+
+  /** Returns one page after the other. */
+  async *conditions(
+    request: journal.ListConditionsRequest,
+    options: CallOptions = {},
+  ): AsyncGenerator<journal.ListConditionsResponse, void> {
+    const call = { ...options, doing: 'asking how the nodes are', repeat: 'read' } as const;
+    let after: string | undefined;
+    do {
+      const page = await this.#calls.unary(
+        fleet.listConditions,
+        { ...request, after },
+        call,
+        (answer) => answer,
+      );
+      yield page;
+      after = page.next;
+    } while (after !== undefined);
+  }
+
+  async explain(nodeId: string, options: CallOptions = {}): Promise<journal.ExplainNodeResponse> {
+    const call = { ...options, doing: `asking how ${nodeId} is`, repeat: 'read' } as const;
+    return await this.#calls.unary(fleet.explainNode, { nodeId }, call, (answer) => answer);
+  }
+}
