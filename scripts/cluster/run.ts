@@ -8,6 +8,7 @@ import { container } from './container.ts';
 import { Members } from './members.ts';
 import { NODE_NAMES, startDhcp, startNetwork } from './network.ts';
 import { readOptions } from './options.ts';
+import { ROLLOUTS } from './rollouts.ts';
 import { RUNNING_NODES } from './running-nodes.ts';
 import { CHANGES, FIRST_START, POWER_CUT } from './scenarios.ts';
 import { VM_LEASE, VM_NODE, vmChecks } from './vm-checks.ts';
@@ -31,7 +32,7 @@ const CHECKS = Object.entries({
   ...FIRST_START,
   ...CHANGES,
   // Without KVM, each commit takes the virtual machine a minute.
-  ...(vm ? {} : RUNNING_NODES),
+  ...(vm ? {} : { ...ROLLOUTS, ...RUNNING_NODES }),
   ...POWER_CUT,
   ...(vm && vmChecks(vm)),
 });

@@ -59,6 +59,7 @@ const GROUPS: Readonly<Record<string, readonly Row[]>> = {
     ['unset', "end a scope's own value", () => import('./commands/change/unset.ts')],
     ['promote', 'give the changes of a node to its virtual cluster', () => import('./commands/change/promote.ts')],
     ['rollback', 'restore an earlier configuration', () => import('./commands/change/rollback.ts')],
+    ['rollout', 'show, pause, resume and abort staged rollouts', () => import('./commands/change/rollout.ts')],
     ['policy', 'show and change policies, approve changes', () => import('./commands/change/policy.ts')],
     ['emergency', 'start and end an emergency', () => import('./commands/change/emergency.ts')],
   ],

@@ -211,7 +211,12 @@ export class JournalClient extends PolicyCalls {
 
   /** Returns what an entry would change, without appending it. */
   async preview(entry: NewConfigEntry, options: PreviewOptions = {}): Promise<EntryPreview> {
-    const request = { entry: toJson(parseNewEntry(entry, 'entry')), replace: options.replace === true };
+    const rollout = options.rollout && toJson(options.rollout);
+    const request = {
+      entry: toJson(parseNewEntry(entry, 'entry')),
+      replace: options.replace === true,
+      rollout,
+    };
     return await this.#calls.read(
       'previewing an entry',
       query.previewEntry,

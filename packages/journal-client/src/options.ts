@@ -1,6 +1,6 @@
 import { credentials } from '@grpc/grpc-js';
 import type { ChannelCredentials, ChannelOptions } from '@grpc/grpc-js';
-import type { EntrySeq, Identity } from '@pact-journal/journal-state';
+import type { EntrySeq, Identity, RolloutPlan } from '@pact-journal/journal-state';
 import { JournalClientError } from './errors.ts';
 
 export interface JournalClientOptions {
@@ -98,7 +98,10 @@ export interface WatchOptions {
 }
 
 /** Options of {@link JournalClient.preview}. */
-export interface PreviewOptions extends CallOptions, Replacing {}
+export interface PreviewOptions extends CallOptions, Replacing {
+  /** The entry would be rolled out with this plan. @internal */
+  readonly rollout?: RolloutPlan | undefined;
+}
 
 /** Options of {@link JournalClient.assignNode}. */
 export interface AssignOptions extends WriteOptions {

@@ -108,10 +108,16 @@ export type { ChangeQueries } from './query/changes.ts';
 /** @internal */
 export { delayAfter } from './backoff.ts';
 /** @internal */
-export { decideRollout, type NodeCheck, type RolloutVerdict, type Sighting } from './rollouts/decide.ts';
+export {
+  decideRollout,
+  decisionSteps,
+  type NodeCheck,
+  type RolloutVerdict,
+  type Sighting,
+} from './rollouts/decide.ts';
 /** @internal */
 export { OUTPUT_LENGTH_MAX, parseRolloutPlan, usesRollouts } from './rollouts/plan.ts';
 /** @internal */
-export { stagedJournal } from './rollouts/staged-journal.ts';
+export { journalOfWave, stagedJournal } from './rollouts/staged-journal.ts';
 /** @internal */
 export { rolloutName, type ActiveRollout } from './rollouts/table.ts';

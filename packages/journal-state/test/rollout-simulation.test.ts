@@ -2,10 +2,10 @@
 import { expect, test } from 'vitest';
 import {
   decideRollout,
+  journalOfWave,
   JournalState,
   msToTimestamp,
   nodesIn,
-  stagedJournal,
   type JournalCommand,
   type NodeCheck,
   type Sighting,
@@ -78,9 +78,7 @@ class World {
   }
 
   valueOn(Node: string): string | null | undefined {
-    const rollout = this.journal.changes.rollouts.of(Node);
-    const seen = rollout === undefined ? this.journal : stagedJournal(this.journal, rollout);
-    return seen.effectiveItem({ Node }, 'kernel', 'vm.k')?.value;
+    return journalOfWave(this.journal, Node).effectiveItem({ Node }, 'kernel', 'vm.k')?.value;
   }
 
   tick(): void {

@@ -2,9 +2,9 @@ import { describe, expect, test } from 'vitest';
 import {
   decideRollout,
   DELTA_KINDS,
+  journalOfWave,
   parseChange,
   parsePolicy,
-  stagedJournal,
   SYSTEM_IDENTITY,
   timestampToMs,
   type Change,
@@ -74,8 +74,7 @@ class Site extends JournalFixture {
 
   /** Returns the journal that a node gets its configuration from. */
   viewOf(name: string): JournalState {
-    const rollout = this.journal.changes.rollouts.of(name);
-    return rollout === undefined ? this.journal : stagedJournal(this.journal, rollout);
+    return journalOfWave(this.journal, name);
   }
 }
 
@@ -235,11 +234,16 @@ test('a policy that requires rollouts holds for every scope, but not for rollbac
     site.commit({ ...setting(vcluster('a')), entry_type: 'AutoConverge' }),
     site.change({ groups: [{ name: 'g', nodes: ['a1', 'b1'] }] }),
     ...['100%', '2,3', '1'].map((waves) => site.start(setting(vcluster('a')), waves)),
-    site.start(setting('Global'), '1,50%'),
+    site.start(setting('Global'), '1,4'),
   ];
   for (const outcome of refused)
     expect(outcome).toContain('vcluster a requires a rollout with the waves 1,50%');
   site.append(setting(vcluster('b')));
+  // A global template shows the interfaces and the groups of all nodes.
+  const template = { value: `sha256:${'0'.repeat(64)}`, spec: { template: true, syntax: 'liquid' } } as const;
+  site.step(site.start(aCommit('Global', { files: { '/etc/hosts': template } })), 'complete');
+  expect(site.commit(aCommit(node('b1'), { network: { eth0: 'ip=10.0.0.1/8' } }))).toContain('requires');
+  expect(site.outcome({ type: 'SetGroup', author, name: 'rack', node_ids: ['b2'] })).toContain('requires');
   site.append(aRollback(vcluster('a'), seq(committed - 1)));
   site.append(anEmergencyStart(node('a1')));
   site.append(setting(node('a1'), 'vm.repair'));

@@ -27,18 +27,20 @@ import { checkUnset } from './declared.ts';
 import { appendEach } from './each-node.ts';
 import { checkedEntry } from './new-entry.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from './new-names.ts';
-import { commitSteps, stepsOf } from '../site/commit-plan.ts';
+import { commitSteps, rolloutStep, stepsOf } from '../site/commit-plan.ts';
 import { commitToGroup } from '../site/group-values.ts';
 import { checkRehearsal, reportRehearsal } from '../site/omissions.ts';
 import { levelOf } from '../site/present.ts';
 import { rehearsedEntries } from '../site/rehearsed-entries.ts';
+import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from '../site/rollout.ts';
 import { addWaitOptions, waitForNodes, type WaitFlags } from '../site/wait.ts';
 import { storeContents } from './contents.ts';
 import { selectScope } from './nodes.ts';
 import { parseDuration } from './parse.ts';
 import { readableSecrets } from './secret-modes.ts';
 
-export interface ChangeFlags extends NodesFlags, AuthorFlags, CreateFlags, SecretFlags, WaitFlags {
+export interface ChangeFlags
+  extends NodesFlags, AuthorFlags, CreateFlags, RolloutFlags, SecretFlags, WaitFlags {
   readonly message?: string;
   readonly group?: string;
   readonly ttl?: number;
@@ -67,7 +69,7 @@ export function addChangeOptions(command: Command): Command {
       'bootConfig',
     ]),
   );
-  addWaitOptions(addCreateOption(command));
+  addWaitOptions(addRolloutOptions(addCreateOption(command)));
   return addAuthorOptions(command);
 }
 
@@ -79,6 +81,7 @@ export async function commitChange(
   files = new NewFiles(flags),
 ): Promise<void> {
   if (flags.group === undefined) requireScope(flags);
+  const rollout = rolloutPlanOf(flags);
   const given = await readDelta(files);
   if (flags.force !== true) checkWellFormed(given);
   const delta = flags.force === true ? withoutPrevious(given) : given;
@@ -116,20 +119,26 @@ export async function commitChange(
         `${path}: the file keeps its mode, so every user of the node can read the secret: set the mode 0600`,
       );
     if (flags.dryRun === true) {
-      for (const each of entries) printPreview(context, await journal.preview(each, options));
+      for (const each of entries) printPreview(context, await journal.preview(each, { ...options, rollout }));
       return reportRehearsal(context, rehearsal, flags);
     }
     await storeContents(journal, contents, authorOf(flags));
     const { plan } = rehearsal;
     const isPlain = (flags.ttl ?? flags.parent ?? flags.bootConfig ?? flags.replace) === undefined;
     // Each node has another address, so an ordinary entry cannot hold the change.
-    if (plan !== undefined && isPlain && delta.network.some(hasRange)) {
-      const reason = { author: entry.author, message: flags.message };
-      const receipts = await commitSteps(
-        context,
-        stepsOf(journal, plan, reason, await levelOf(journal)),
-        true,
-      );
+    const needsChange = delta.network.some(hasRange) || (rollout !== undefined && entries.length > 1);
+    const reason = { author: entry.author, message: flags.message, rollout };
+    const steps =
+      plan !== undefined && isPlain && needsChange
+        ? stepsOf(journal, plan, reason, await levelOf(journal))
+        : rollout && entries.map((each) => rolloutStep(journal, { entry: each, ...options }, rollout));
+    if (steps !== undefined) {
+      if (rollout !== undefined && steps.length > 1)
+        throw new CliError(
+          'usage',
+          '--rollout: the nodes would get different interfaces: use "apply" with a site',
+        );
+      const receipts = await commitSteps(context, steps, true);
       reportRehearsal(context, rehearsal, flags);
       return waitForNodes(context, journal, receipts, flags);
     }

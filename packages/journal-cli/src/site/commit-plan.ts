@@ -3,10 +3,12 @@ import {
   formatChange,
   formatScope,
   partsOf,
+  rolloutName,
   scopeOfNodes,
   type Change,
   type Identity,
   type NewConfigEntry,
+  type RolloutPlan,
 } from '@pact-journal/journal-state';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
 import { changesOf, type Plan } from '@pact-journal/site-config/internal/plan';
@@ -24,6 +26,7 @@ export interface Reason {
   readonly message?: string | undefined;
   /** The ID of a site. */
   readonly policyRef?: string | undefined;
+  readonly rollout?: RolloutPlan | undefined;
 }
 
 /** One request that appends one entry. */
@@ -32,7 +35,7 @@ export interface Step {
   readonly where: string;
   /** Returns why the journal would refuse it, and whether it needs a second person. */
   readonly preview: () => Promise<{ readonly refusal: string; readonly wantsApproval: boolean }>;
-  readonly commit: () => Promise<AssignReceipt>;
+  readonly commit: () => Promise<AssignReceipt & Pick<WaitedEntry, 'rollout'>>;
 }
 
 /** Returns one step, unless the plan is too large for an entry or the cluster is too old. In an emergency, an ordinary entry would get a TTL. */
@@ -43,6 +46,13 @@ export function stepsOf(
   level: number,
   isInEmergency = false,
 ): readonly Step[] {
+  const { rollout, ...why } = reason;
+  if (rollout !== undefined) {
+    const changes = changesOf(plan);
+    if (changes.length > 1)
+      throw new CliError('refused', '--rollout: the change is too large for one entry: split it');
+    return changes.map((change) => rolloutStep(journal, { ...why, change }, rollout));
+  }
   return changesOf(plan, level).flatMap((change) => {
     const [only, ...others] = change.values;
     const isOrdinary =
@@ -61,6 +71,23 @@ export function changeStep(journal: JournalClient, change: Change, { author, ...
     where: formatChange(change),
     preview: () => journal.changes.preview(change, author),
     commit: () => journal.changes.commit(change, author, options),
+  };
+}
+
+export function rolloutStep(
+  { changes: { rollouts } }: JournalClient,
+  what: Parameters<JournalClient['changes']['rollouts']['start']>[0],
+  plan: RolloutPlan,
+): Step {
+  return {
+    where: 'entry' in what ? describeScope(what.entry.scope) : formatChange(what.change),
+    preview: () => rollouts.preview(what, plan),
+    commit: async () => {
+      const receipt = await rollouts.start(what, plan);
+      return receipt.pending_approval === true
+        ? receipt
+        : { ...receipt, rollout: rolloutName(receipt.sequence) };
+    },
   };
 }
 
@@ -142,7 +169,8 @@ export async function commitSteps(
   for (const { commit, where } of steps) {
     const receipt = await commit();
     receipts.push(receipt);
-    if (globals.json && printsReceipts) out.json(receipt);
+    if (globals.json && (printsReceipts || receipt.rollout !== undefined)) out.json(receipt);
+    else if (receipt.rollout !== undefined) out.line(`started ${receipt.rollout} for ${where}`);
     else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
     else if (!globals.json)
       out.line(

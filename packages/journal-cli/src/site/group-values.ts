@@ -15,9 +15,10 @@ import { formatCount } from '../output/tables.ts';
 import { checkSteps, commitSteps, stepsOf } from './commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
 import { levelOf, readPresent } from './present.ts';
+import { rolloutPlanOf, type RolloutFlags } from './rollout.ts';
 import { waitForNodes, type WaitFlags } from './wait.ts';
 
-interface GroupFlags extends WaitFlags, AuthorFlags, CreateFlags, RehearsalFlags {
+interface GroupFlags extends WaitFlags, AuthorFlags, CreateFlags, RehearsalFlags, RolloutFlags {
   readonly message?: string;
   readonly replace?: boolean;
 }
@@ -67,7 +68,8 @@ export async function commitToGroup(
   );
   checkRehearsal(rehearsal, flags);
   const author = authorOf(flags);
-  const steps = stepsOf(journal, rehearsal.plan, { author, message: flags.message }, await levelOf(journal));
+  const reason = { author, message: flags.message, rollout: rolloutPlanOf(flags) };
+  const steps = stepsOf(journal, rehearsal.plan, reason, await levelOf(journal));
   const isWaiting = await checkSteps(steps);
   reportRehearsal(context, rehearsal, flags);
   if (flags.dryRun === true) {

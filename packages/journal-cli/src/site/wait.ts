@@ -9,6 +9,7 @@ import { CliError, describeFailure, exitCodeError } from '../errors.ts';
 import { parseDuration } from '../input/parse.ts';
 import { startProgress, type ProgressBar } from '../output/progress.ts';
 import { formatCount } from '../output/tables.ts';
+import { followRollout } from './rollout.ts';
 
 export interface WaitFlags {
   readonly wait?: boolean;
@@ -17,6 +18,8 @@ export interface WaitFlags {
 }
 
 export interface WaitedEntry {
+  /** The name of the rollout that the entry has started. */
+  readonly rollout?: string;
   readonly sequence?: number;
   readonly pending_approval?: boolean;
 }
@@ -57,6 +60,8 @@ export async function waitForNodes(
   if (wait !== true && waitTimeout === undefined) return;
   if (committed.some(({ pending_approval }) => pending_approval === true))
     throw new CliError('failed', '--wait: no node gets the change before a second person has approved it');
+  const started = committed.find(({ rollout }) => rollout !== undefined)?.sequence;
+  if (started !== undefined) return followRollout(context, journal, started, waitTimeout);
   const sequences = committed.flatMap(({ sequence }) => sequence ?? []);
   const { applied, total, others } = await settled(context, journal, sequences, waitTimeout).catch(
     (error: unknown) => {

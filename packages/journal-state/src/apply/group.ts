@@ -4,7 +4,7 @@ import { JournalStateError } from '../errors.ts';
 import { GROUPS_MAX } from '../limits.ts';
 import { foldNames } from '../parse/fold-names.ts';
 import { wantsApproval } from '../query/changes.ts';
-import { checkOverlap } from '../rollouts/guards.ts';
+import { checkOverlap, checkRequired } from '../rollouts/guards.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { JournalCommand, NodeGroup } from '../types.ts';
 import { appendSpecial } from './append.ts';
@@ -58,8 +58,14 @@ const shortened = (text: string): string =>
 /** @throws JournalStateError `quotaExceeded` or `historyQuotaExceeded` */
 export function checkGroup(tables: Tables, { author, name, node_ids }: SetGroup): void {
   checkHistory(tables, author);
-  checkOverlap(tables, { groups: [{ name, nodes: node_ids }], moves: [], values: [] });
-  const { groups } = tables;
+  const { groups, scopes } = tables;
+  const change = { groups: [{ name, nodes: node_ids }], moves: [], values: [] };
+  if (groups.changedBy({ name, nodes: node_ids }).length > 0) {
+    checkOverlap(tables, change);
+    const hasValues = (scopes.groups.get(name)?.allCells().length ?? 0) > 0;
+    if (tables.policies.requiredRollouts.size > 0 && (hasValues || hasLiquid(scopes)))
+      checkRequired(tables, change, undefined);
+  }
   if (node_ids === null || groups.size < GROUPS_MAX || groups.get(name) !== undefined) return;
   const limit = `the journal has ${String(GROUPS_MAX)} groups, and cannot have more`;
   throw new JournalStateError('quotaExceeded', `name: ${limit}; remove one first`);

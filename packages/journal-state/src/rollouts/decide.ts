@@ -1,4 +1,5 @@
 /** Decides how far the nodes of a rollout are, and what its next step is. The leader calls this about once a second. */
+import { toEnd } from '../config/effective.ts';
 import { foldNames } from '../parse/fold-names.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type {
@@ -52,21 +53,33 @@ export interface RolloutVerdict {
 
 /** A node that follows the journal has an open request nearly all the time. */
 const CONNECTED_MS = 2_000;
+/** The first wave waits this long for a node that is between two requests, so that it always begins with the same node. */
+const BUSY_MS_MAX = 15_000;
 /** In a large site, some node is always between two requests. The last wave does not wait for this share of its nodes. */
 const UNSURE_SHARE = 0.01;
 
 const PENDING: NodeVerdict = { state: 'pending', output: '' };
 const OFF: NodeVerdict = { state: 'off', output: '' };
 
+/** A large site must not block the leader, so the work comes in steps of this many nodes. */
+export const NODES_PER_STEP = 2_000;
+
+export type Sliced<Result> = Generator<void, Result, undefined>;
+
 /** Pure: the same rollout and facts give the same verdict. */
-export function decideRollout(rollout: ActiveRollout, facts: RolloutFacts): RolloutVerdict {
+export const decideRollout = (rollout: ActiveRollout, facts: RolloutFacts): RolloutVerdict =>
+  toEnd(decisionSteps(rollout, facts));
+
+/** Like `decideRollout`. If the rollout gets another entry between the steps, the journal refuses the command. */
+export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Sliced<RolloutVerdict> {
   const { id, isPaused, last, plan, reached } = rollout;
   const nodes = new Map<ComputeNodeId, NodeVerdict>();
-  for (const [nodeId, wasOff] of reached) nodes.set(nodeId, judge(rollout, facts, nodeId, wasOff));
+  for (const [nodeId, { wasOff }] of reached)
+    if (nodes.set(nodeId, judge(rollout, facts, nodeId, wasOff)).size % NODES_PER_STEP === 0) yield;
   const failures = failuresIn(nodes, ['failed', 'silent']);
   const isChecking = [...nodes.values()].some(({ state }) => state === 'checking');
   const remaining = facts.affected.filter((nodeId) => !reached.has(nodeId));
-  for (const nodeId of remaining) nodes.set(nodeId, PENDING);
+  for (const nodeId of remaining) if (nodes.set(nodeId, PENDING).size % NODES_PER_STEP === 0) yield;
 
   const wait = (waitsFor: string): RolloutVerdict => ({ nodes, waitsFor });
   const take = (step: Omit<RolloutStep, 'id'>, wave?: readonly ComputeNodeId[]): RolloutVerdict => {
@@ -81,7 +94,7 @@ export function decideRollout(rollout: ActiveRollout, facts: RolloutFacts): Roll
   const wave = `wave ${String(rollout.waves.length)}`;
   if (failures.length > 0) return take({ failures, reason: `${wave} failed`, step: 'undo' });
   if (isPaused) return wait('');
-  const next = isChecking || remaining.length === 0 ? undefined : nextWave(rollout, facts, remaining);
+  const next = isChecking || remaining.length === 0 ? undefined : yield* nextWave(rollout, facts, remaining);
   const waitsFor = typeof next === 'string' ? next : isChecking ? `the nodes of ${wave}` : 'its last step';
   const limitS = plan.healthy_seconds + plan.timeout_seconds;
   if (facts.nowMs - (timestampToMs(rollout.since) ?? 0) >= limitS * 1000) {
@@ -122,18 +135,24 @@ function judge(
 }
 
 /** Returns the nodes of the next wave, or what it waits for. Nodes that are off come last, because they test nothing. */
-function nextWave(
+function* nextWave(
   { plan, reached }: ActiveRollout,
   facts: RolloutFacts,
   remaining: readonly ComputeNodeId[],
-): string | { readonly connected: readonly ComputeNodeId[]; readonly off: readonly ComputeNodeId[] } {
+): Sliced<string | { readonly connected: readonly ComputeNodeId[]; readonly off: readonly ComputeNodeId[] }> {
   const [connected, unsure, off]: [ComputeNodeId[], ComputeNodeId[], ComputeNodeId[]] = [[], [], []];
-  for (const nodeId of remaining) {
+  for (const [at, nodeId] of remaining.entries()) {
+    if (at % NODES_PER_STEP === 0) yield;
     if (facts.isInEmergency(nodeId)) off.push(nodeId);
     else if (facts.nowMs - (facts.sightings.get(nodeId)?.seenMs ?? -Infinity) <= CONNECTED_MS)
       connected.push(nodeId);
     else (unseenMs(facts, nodeId) < plan.silent_seconds * 1000 ? unsure : off).push(nodeId);
   }
+  const isBusy = (nodeId: ComputeNodeId): boolean =>
+    facts.nowMs - (facts.sightings.get(nodeId)?.seenMs ?? -Infinity) < BUSY_MS_MAX;
+  const busy = reached.size === 0 ? unsure.find(isBusy) : undefined;
+  if (busy !== undefined && remaining.indexOf(busy) < remaining.indexOf(connected[0] ?? ''))
+    return `the next request of ${busy}`;
   const total = reached.size + remaining.length;
   const size = waveSizes(plan.waves, total).find((each) => each > reached.size) ?? total;
   const wanted = size - reached.size;

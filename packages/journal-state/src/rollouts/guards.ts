@@ -1,5 +1,5 @@
 /** Refuses changes that overlap a rollout, and changes that lack the rollout which a policy requires. */
-import { hasLiquid } from '../config/liquid.ts';
+import { hasLiquid, isLiquid } from '../config/liquid.ts';
 import { scopeKey, type LayerScope } from '../config/layer.ts';
 import { VARIABLES_FOLDER } from '../config/template.ts';
 import { JournalStateError } from '../errors.ts';
@@ -103,22 +103,20 @@ export function checkRequired(tables: Tables, change: Change, plan: RolloutPlan 
   const { requiredRollouts } = tables.policies;
   if (requiredRollouts.size === 0 || change.undoes !== undefined) return;
   if (change.values.length + change.groups.length === 0) return;
-  const { isGlobal, nodes } = footprintOf(tables, change);
+  const nodes = nodesSeeing(tables, change);
   const moved = new Map(change.moves.flatMap((move) => move.nodes.map((name) => [name, move.to] as const)));
-  const all = isGlobal
-    ? new Set([...Array.from(tables.nodes.all(), ({ node_id }) => node_id), ...nodes])
-    : nodes;
-  const counts = new Map<VClusterId, number>();
-  for (const nodeId of all) {
+  const vclusters = new Set<VClusterId | null | undefined>();
+  for (const nodeId of nodes) {
     const present = tables.nodes.assignment(nodeId);
-    if (tables.inEmergency(nodeId, present)) continue;
-    for (const id of new Set([present, present && moved.get(nodeId)]))
-      if (typeof id === 'string') counts.set(id, (counts.get(id) ?? 0) + 1);
+    if (present !== null && !tables.inEmergency(nodeId, present))
+      vclusters.add(present).add(moved.get(nodeId));
   }
+  const sizes = plan && waveSizes(plan.waves, nodes.length);
   for (const [vclusterId, waves] of requiredRollouts) {
-    const count = counts.get(vclusterId);
-    if (count === undefined || (plan !== undefined && isAsCareful(plan.waves, all.size, waves, count)))
-      continue;
+    const isAsCareful = waveSizes(waves, nodes.length).every(
+      (limit, at) => (sizes?.[at] ?? nodes.length) <= limit,
+    );
+    if (!vclusters.has(vclusterId) || (plan !== undefined && isAsCareful)) continue;
     throw new JournalStateError(
       'rolloutRequired',
       `the policy of vcluster ${vclusterId} requires a rollout with the waves ${waves}, or smaller ones: use "set", "commit" or "apply" with --rollout`,
@@ -126,10 +124,19 @@ export function checkRequired(tables: Tables, change: Change, plan: RolloutPlan 
   }
 }
 
-/** All nodes of a wave can belong to the virtual cluster, so the comparison is in nodes. */
-function isAsCareful(given: string, total: number, required: string, count: number): boolean {
-  const sizes = waveSizes(given, total);
-  return waveSizes(required, count).every((limit, at) => limit === count || (sizes[at] ?? total) <= limit);
+/** Returns the nodes of a change, and the nodes whose templates can read them. A global template reads all nodes. */
+function nodesSeeing(tables: Tables, change: Change): readonly ComputeNodeId[] {
+  const { nodes: table, scopes } = tables;
+  const { isGlobal, nodes } = footprintOf(tables, change);
+  const isRead = reachesTemplates(tables, change);
+  const vclusters = new Set(
+    isRead ? Array.from(nodes, (nodeId) => table.assignment(nodeId) ?? []).flat() : [],
+  );
+  const others =
+    isGlobal || (isRead && scopes.global.cells('files').some(isLiquid))
+      ? [...table.all()]
+      : [...vclusters].flatMap((id) => [...table.membersOf(id)]);
+  return [...new Set([...nodes, ...others.map(({ node_id }) => node_id)])];
 }
 
 /** Checks an ordinary entry. The end of a TTL is never refused. */

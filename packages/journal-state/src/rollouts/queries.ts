@@ -1,15 +1,14 @@
 /** Queries about rollouts, and about the configuration of the nodes in their waves. */
 import { formatChange } from '../config/change-parts.ts';
-import { mapKinds } from '../config/effective.ts';
+import { mapKinds, toEnd } from '../config/effective.ts';
 import { compareKeys } from '../config/keys.ts';
 import { assert } from '../errors.ts';
 import { foldNames } from '../parse/fold-names.ts';
-import { namesNode, nodesIn } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, RolloutStatus, StateDelta, VClusterId } from '../types.ts';
 import type { NodeDelta } from '../view.ts';
-import { differenceOf, type Staged } from './as-if.ts';
-import type { NodeVerdict, RolloutVerdict } from './decide.ts';
+import { differenceOf } from './as-if.ts';
+import { NODES_PER_STEP, type NodeVerdict, type RolloutVerdict, type Sliced } from './decide.ts';
 import { reachesTemplates } from './guards.ts';
 import { stagedTables } from './staged-tables.ts';
 import { rolloutName, type ActiveRollout, type RolloutRecord } from './table.ts';
@@ -76,39 +75,37 @@ export class RolloutQueries {
   effect(sequence: number, nodeId: ComputeNodeId, vclusterId: VClusterId): StateDelta | undefined {
     const found = this.#around(sequence, nodeId);
     if (found === undefined) return undefined;
-    const { id, end, waves } = found;
-    const change = this.#tables.rollouts.active.get(id)?.change ?? this.#tables.entries.get(id).change;
-    const staged: Staged | undefined = change && { id, change };
-    const joins =
-      waves.includes(sequence as typeof id) && namesNode(this.#tables.entries.get(sequence).scope, nodeId);
-    const from = { at: sequence - 1, staged: joins ? undefined : staged };
-    return differenceOf(
-      this.#tables,
-      nodeId,
-      from,
-      { at: sequence, staged: end === sequence ? undefined : staged },
-      vclusterId,
-    );
+    const staged = this.#tables.rollouts.reachOf(found, this.#tables.entries);
+    const from = {
+      at: sequence - 1,
+      staged: staged.reached.get(nodeId)?.wave === sequence ? undefined : staged,
+    };
+    const to = { at: sequence, staged: found.end === sequence ? undefined : staged };
+    return differenceOf(this.#tables, nodeId, from, to, vclusterId);
   }
 
   #around(sequence: number, nodeId: ComputeNodeId): RolloutRecord | undefined {
     const { entries, rollouts } = this.#tables;
     return rollouts
       .before(sequence)
-      .find(({ waves }) =>
-        waves.some((wave) => wave <= sequence && namesNode(entries.get(wave).scope, nodeId)),
+      .find(
+        (record) => (rollouts.reachOf(record, entries).reached.get(nodeId)?.wave ?? Infinity) <= sequence,
       );
+  }
+
+  status(id: number): RolloutStatus | undefined {
+    return toEnd(this.statusSteps(id));
   }
 
   /**
    * Returns undefined if there is no such rollout. `verdict`: the leader's newest one, for a rollout that has not ended.
    * The status lists only the nodes for which `isShown` returns true.
    */
-  status(
+  *statusSteps(
     id: number,
     verdict?: RolloutVerdict,
     isShown: (nodeId: ComputeNodeId) => boolean = () => true,
-  ): RolloutStatus | undefined {
+  ): Sliced<RolloutStatus | undefined> {
     const { entries, rollouts } = this.#tables;
     const record = rollouts.all.get(id);
     if (record === undefined) return undefined;
@@ -118,15 +115,14 @@ export class RolloutQueries {
     const active = rollouts.active.get(id);
     const last = end === undefined ? undefined : entries.get(end).rollout;
     const undo = last?.step === 'undo' ? last : undefined;
-    const nodes = new Map<ComputeNodeId, NodeVerdict>(active && verdict?.nodes);
+    const ended = new Map<ComputeNodeId, NodeVerdict>();
+    const nodes = (active && verdict?.nodes) ?? ended;
     for (const { nodes: failed, output } of undo?.failures ?? [])
-      for (const nodeId of failed) nodes.set(nodeId, { state: 'failed', output });
-    for (const wave of last?.step === 'complete' ? waves : []) {
-      const { rollout, scope } = entries.get(wave);
-      for (const nodeId of nodesIn(scope)) nodes.set(nodeId, { state: 'passed', output: '' });
-      for (const nodeId of (rollout?.step === 'wave' && rollout.off) || [])
-        nodes.set(nodeId, { state: 'off', output: '' });
-    }
+      for (const nodeId of failed) ended.set(nodeId, { state: 'failed', output });
+    for (const [nodeId, { wasOff }] of last?.step === 'complete'
+      ? rollouts.reachOf(record, entries).reached
+      : [])
+      ended.set(nodeId, { state: wasOff ? 'off' : 'passed', output: '' });
     const later = waveSizes(start.plan.waves, nodes.size).filter(
       (size) => size > (active?.reached.size ?? Infinity),
     );
@@ -143,14 +139,20 @@ export class RolloutQueries {
       wave_count: waves.length + later.length,
       reason: active ? (verdict?.waitsFor ?? '') : undo ? (undo.reason ?? 'aborted') : '',
       ...(end === undefined ? {} : { ended_by: end }),
-      nodes: grouped([...nodes].filter(([nodeId]) => isShown(nodeId))),
+      nodes: yield* grouped(nodes, isShown),
     };
   }
 }
 
-function grouped(nodes: readonly (readonly [ComputeNodeId, NodeVerdict])[]): RolloutStatus['nodes'] {
+function* grouped(
+  nodes: RolloutVerdict['nodes'],
+  isShown: (nodeId: ComputeNodeId) => boolean,
+): Sliced<RolloutStatus['nodes']> {
+  let count = 0;
   const groups = new Map<string, NodeVerdict & { readonly alike: ComputeNodeId[] }>();
   for (const [nodeId, { state, output: own }] of nodes) {
+    if ((count += 1) % NODES_PER_STEP === 0) yield;
+    if (!isShown(nodeId)) continue;
     const output = groups.size < OUTPUTS_MAX || groups.has(`${state} ${own}`) ? own : '';
     const group = groups.get(`${state} ${output}`) ?? { state, output, alike: [] };
     group.alike.push(nodeId);

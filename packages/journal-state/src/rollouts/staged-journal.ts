@@ -1,10 +1,20 @@
+/** The journal as the nodes in the waves of a rollout see it. Use it only to read the present configuration. */
 import { journalFrom, type JournalState } from '../journal-state.ts';
+import type { ComputeNodeId } from '../types.ts';
 import type { ActiveRollout } from './table.ts';
 
-/**
- * Returns the journal as the nodes in the waves of a rollout see it: with the change committed. It follows later entries.
- * Use it only to read the present configuration.
- */
+/** A restored journal has other objects for its rollouts, so no view outlives its journal. */
+const views = new WeakMap<ActiveRollout, JournalState>();
+
+/** Returns the journal with the change of a rollout committed. The result stays the same object, and follows later entries. */
 export function stagedJournal(journal: JournalState, rollout: ActiveRollout): JournalState {
-  return journalFrom(journal.changes.rollouts.tablesWith(rollout));
+  const view = views.get(rollout) ?? journalFrom(journal.changes.rollouts.tablesWith(rollout));
+  views.set(rollout, view);
+  return view;
+}
+
+/** Returns the journal from which a node gets its configuration now. */
+export function journalOfWave(journal: JournalState, nodeId: ComputeNodeId): JournalState {
+  const rollout = journal.changes.rollouts.of(nodeId);
+  return rollout === undefined ? journal : stagedJournal(journal, rollout);
 }

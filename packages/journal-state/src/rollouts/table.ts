@@ -1,4 +1,5 @@
 import { assert } from '../errors.ts';
+import type { EntryLog } from '../log/entry-log.ts';
 import { nodesIn } from '../parse/scope.ts';
 import type { Change, ComputeNodeId, ConfigEntry, EntrySeq, RolloutPlan, Timestamp } from '../types.ts';
 
@@ -20,13 +21,36 @@ export interface ActiveRollout extends RolloutRecord {
   readonly last: EntrySeq;
   /** The time of that entry. */
   readonly since: Timestamp;
-  /** The nodes that get the change. True if a node was off when its wave began. */
-  readonly reached: ReadonlyMap<ComputeNodeId, boolean>;
+  /** The nodes that get the change. */
+  readonly reached: ReadonlyMap<ComputeNodeId, Place>;
 }
+
+/** How a node has joined a rollout. */
+export interface Place {
+  readonly wave: EntrySeq;
+  /** The node was not connected when its wave began. */
+  readonly wasOff: boolean;
+}
+
+/** Adds the nodes of the entry of a wave. */
+function addWave(reached: Map<ComputeNodeId, Place>, { rollout, scope, sequence: wave }: ConfigEntry): void {
+  const [connected, off] = [
+    { wave, wasOff: false },
+    { wave, wasOff: true },
+  ];
+  for (const nodeId of nodesIn(scope)) reached.set(nodeId, connected);
+  for (const nodeId of (rollout?.step === 'wave' && rollout.off) || []) reached.set(nodeId, off);
+}
+
+/** The change of a rollout, and the nodes that have got it. */
+export type RolloutReach = Pick<ActiveRollout, 'change' | 'id' | 'reached'>;
+
+/** The subscribers of all nodes read a rollout just after its end. */
+const ENDED_KEPT = 4;
 
 type Mutable = { -readonly [Name in keyof ActiveRollout]: ActiveRollout[Name] } & {
   readonly waves: EntrySeq[];
-  readonly reached: Map<ComputeNodeId, boolean>;
+  readonly reached: Map<ComputeNodeId, Place>;
 };
 
 export const rolloutName = (id: number): string => `rollout-${String(id)}`;
@@ -36,6 +60,7 @@ export class RolloutTable {
   /** The oldest first. */
   readonly #all = new Map<number, RolloutRecord>();
   readonly #active = new Map<number, Mutable>();
+  readonly #ended = new Map<number, RolloutReach>();
   #around: { readonly sequence: number; readonly found: readonly RolloutRecord[] } | undefined;
 
   get active(): ReadonlyMap<number, ActiveRollout> {
@@ -63,7 +88,21 @@ export class RolloutTable {
     return this.#around.found;
   }
 
-  follow({ change, rollout, scope, sequence, timestamp }: ConfigEntry): void {
+  /** Reads the entries of a rollout that has ended. */
+  reachOf({ id, waves }: RolloutRecord, entries: EntryLog): RolloutReach {
+    const known = this.#active.get(id) ?? this.#ended.get(id);
+    if (known !== undefined) return known;
+    const { change } = entries.get(id);
+    assert(change !== undefined, 'a rollout has a change');
+    const reach = { id, change, reached: new Map<ComputeNodeId, Place>() };
+    for (const wave of waves) addWave(reach.reached, entries.get(wave));
+    if (this.#ended.size >= ENDED_KEPT) this.#ended.clear();
+    this.#ended.set(id, reach);
+    return reach;
+  }
+
+  follow(entry: ConfigEntry): void {
+    const { change, rollout, sequence, timestamp } = entry;
     if (rollout === undefined) return;
     this.#around = undefined;
     if (rollout.step === 'start') {
@@ -81,8 +120,7 @@ export class RolloutTable {
     active.isPaused = rollout.step === 'pause';
     if (rollout.step === 'wave') {
       active.waves.push(sequence);
-      for (const nodeId of nodesIn(scope)) active.reached.set(nodeId, false);
-      for (const nodeId of rollout.off ?? []) active.reached.set(nodeId, true);
+      addWave(active.reached, entry);
     } else if (rollout.step === 'complete' || rollout.step === 'undo') {
       this.#active.delete(active.id);
       this.#all.set(active.id, { id: active.id, waves: active.waves, end: sequence });

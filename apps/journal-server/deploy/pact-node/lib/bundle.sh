@@ -98,7 +98,7 @@ open_bundle() {
   bundle=$work/bundle
   rm -rf "$bundle" && mkdir -p "$bundle/manifest" || return
   try tar -xzmf "$1" --no-same-owner -C "$bundle" || fail 3 "cannot unpack $1: $reason"
-  format='' node='' sequence='' stamp='' mode='' partial=''
+  format='' node='' sequence='' stamp='' mode='' partial='' rollout='' healthy_seconds=''
   while read -r field value; do
     case $field in
       format) format=$value ;;
@@ -107,6 +107,7 @@ open_bundle() {
       stamp) stamp=$value ;;
       mode) mode=$value ;;
       partial) partial=$value ;;
+      rollout) rollout=${value% *} healthy_seconds=${value#* } ;;
     esac
   done <"$bundle/header"
   [ "$format" = 1 ] || fail 3 "$1 is not a configuration that this version of $program can read"

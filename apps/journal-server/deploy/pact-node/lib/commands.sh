@@ -12,6 +12,7 @@ apply_bundle() {
     say 'this node has an emergency, so nothing is changed'
   else
     [ -e "$root/etc/pact/version" ] || true >"$run/fresh"
+    if [ -z "$rollout" ]; then rm -f "$state/rollout"; else echo "$rollout" >"$state/rollout"; fi 2>/dev/null
     if [ "$mode" = enforce ]; then converge correct; else converge "$2"; fi
   fi
   unlock

@@ -5,7 +5,7 @@ umask 077
 
 NEWLINE='
 '
-program=pact-node root='' offline='' booting='' reason='' sleeper=''
+program=pact-node root='' offline='' booting='' reason='' sleeper='' idler=''
 
 say() { printf '%s: %s\n' "$program" "$1" >&2; }
 
@@ -73,7 +73,7 @@ prepare() {
     [ -d "/proc/${owner%.*}" ] || rm -rf "$work" 2>/dev/null
   done
   work=$(mktemp -d "$memory/pact-node.$$.XXXXXX") || fail 3 "cannot create a directory in $memory"
-  trap '[ -z "$sleeper" ] || kill "$sleeper" 2>/dev/null; rm -rf "$work"' EXIT
+  trap '[ -z "$sleeper" ] || kill "$sleeper" 2>/dev/null; [ -z "$idler" ] || [ -e "$work/idle-status" ] || kill "$idler"; rm -rf "$work"' EXIT
   trap 'exit 143' HUP INT TERM
 }
 

@@ -8,6 +8,7 @@ command_watch() {
   retry=4 printed=''
   while :; do
     patiently forever fetch_bundle "$work/download"
+    wait_until_idle "$work/download" || continue
     apply_bundle "$work/download" follow
     if [ "$mode $(sha256sum <"$work/differences")" != "$printed" ]; then
       # systemd reads <4> as a warning
@@ -15,7 +16,10 @@ command_watch() {
       printed="$mode $(sha256sum <"$work/differences")"
     fi
     send_report || { say "cannot report: $reason" && pending=yes; }
-    if [ -n "$pending" ] && [ "$retry" -lt "$CHECK_SECONDS" ]; then
+    check_wave
+    if [ -n "$rollout" ]; then
+      wait_for_change "$rest"
+    elif [ -n "$pending" ] && [ "$retry" -lt "$CHECK_SECONDS" ]; then
       wait_for_change "$retry" && retry=2
       retry=$((2 * retry))
     else
@@ -41,7 +45,7 @@ ask_for_changes() {
   interruptible timeout "$left" curl --silent --show-error --fail --fail-early --noproxy '*' --connect-timeout 3 \
     --max-time 55 --cacert "$CA" $trust --cert "$cert" --key "$key" --write-out '%{http_code}\n' \
     --header "if-match: \"$stamp\"" --header "pact-applied: $sequence" \
-    --header "pact-problems: $(newest_problems)" \
+    --header "pact-problems: $(newest_problems)" --header "pact-rollout: $check" \
     "$(printf %s "$url" | sed 's/[][{}]/\\&/g')/boot/self/changes?[1-100]" >"$work/statuses" 2>"$work/errors"
   [ $? != 124 ] || return 0
   status=$(tail -n 1 "$work/statuses")

@@ -44,14 +44,19 @@ export class AddressIndex {
     const known = this.#nodes.get(normal(address)) ?? undefined;
     if (known !== undefined && this.declares(known, address)) return known;
     await this.#building;
-    if (this.#revision !== this.#journal().changes.inventory.revision)
+    if (this.#revision !== this.#presentRevision())
       await (this.#building ??= this.#build().finally(() => (this.#building = undefined)));
     return this.#nodes.get(normal(address)) ?? undefined;
   }
 
+  #presentRevision(): string {
+    const { inventory, rollouts } = this.#journal().changes;
+    return [inventory.revision, ...rollouts.active.map(({ last }) => last)].join();
+  }
+
   async #build(): Promise<void> {
     const { inventory } = this.#journal().changes;
-    const { revision } = inventory;
+    const revision = this.#presentRevision();
     const nodes = new Map<string, string | null>();
     for (const [at, nodeId] of inventory.nodes().entries()) {
       for (const address of new Set(this.#files.addresses(nodeId).map(normal)))

@@ -1,6 +1,6 @@
 /** Lets rollouts continue, on the leader only. The journal has their state, so the next leader continues where this one ends. */
 import {
-  decideRollout,
+  decisionSteps,
   rolloutName,
   type ActiveRollout,
   type JournalState,
@@ -9,6 +9,7 @@ import {
 } from '@pact-journal/journal-state';
 import type { Logger } from '../lifecycle/log.ts';
 import type { JournalWriter } from '../raft/writer.ts';
+import { runWithPauses } from '../services/pages.ts';
 import { updateSightings, type SightingsOptions } from './sightings.ts';
 import type { WaveFiles } from './wave-files.ts';
 
@@ -89,9 +90,9 @@ export class RolloutDriver {
     for (const rollout of state.changes.rollouts.active) {
       const known = watched.get(rollout);
       if (known === undefined || memory !== this.#memory) continue;
-      known.verdict = decideRollout(rollout, { ...facts, ...known });
+      known.verdict = await runWithPauses(decisionSteps(rollout, { ...facts, ...known }));
       const { command } = known.verdict;
-      if (command?.type !== 'StepRollout') continue;
+      if (command?.type !== 'StepRollout' || memory !== this.#memory) continue;
       const fields = { rollout: rolloutName(rollout.id), step: command.rollout.step };
       await writer.submit(command, undefined).then(
         ({ sequence }) => {

@@ -24,13 +24,25 @@ export class WaveFiles {
     return rollout === undefined ? this.committed : this.#filesWith(rollout);
   }
 
-  /** Returns the nodes whose values or templates a rollout changes, sorted by name. Works in short turns. */
+  /** A node in a wave has its committed addresses until it reboots, and the new ones after that. */
+  addresses(nodeId: string): readonly string[] {
+    return [...new Set([this.committed, this.of(nodeId)])].flatMap((files) => files.addresses(nodeId));
+  }
+
+  /** Like `addresses`, in the form `10.0.0.5/24`. */
+  addressesWithPrefixes(nodeId: string): readonly string[] {
+    return [...new Set([this.committed, this.of(nodeId)])].flatMap((files) =>
+      files.addressesWithPrefixes(nodeId),
+    );
+  }
+
+  /** Returns the nodes whose values or templates a rollout changes, in the order of their waves. Works in short turns. */
   async affectedBy(rollout: ActiveRollout): Promise<readonly string[]> {
     const journal = this.#journal();
     const { inventory, rollouts } = journal.changes;
     const reachesTemplates = rollouts.reachesTemplates(rollout);
     const leaving = new Set(rollout.change.moves.flatMap(({ nodes, to }) => (to === null ? nodes : [])));
-    const affected: string[] = [];
+    const byVCluster = new Map<string | undefined, string[]>();
     const slicer = new TimeSlicer(TURN_MS);
     for (const nodeId of inventory.nodes()) {
       if (slicer.isUsedUp) {
@@ -44,10 +56,17 @@ export class WaveFiles {
       if (
         deltaSize(rollouts.changeFor(rollout, nodeId)) > 0 ||
         (reachesTemplates && (await this.#changesOutputs(rollout, nodeId)))
-      )
-        affected.push(nodeId);
+      ) {
+        const alike = byVCluster.get(journal.assignment(nodeId)) ?? [];
+        alike.push(nodeId);
+        byVCluster.set(journal.assignment(nodeId), alike);
+      }
     }
-    return affected.sort();
+    // A change can be wrong in only one virtual cluster, so each wave has its share of all of them.
+    return [...byVCluster.values()]
+      .flatMap((alike) => alike.sort().map((nodeId, at) => ({ nodeId, share: at / alike.length })))
+      .sort((a, b) => a.share - b.share || (a.nodeId < b.nodeId ? -1 : 1))
+      .map(({ nodeId }) => nodeId);
   }
 
   async #changesOutputs(rollout: ActiveRollout, nodeId: string): Promise<boolean> {

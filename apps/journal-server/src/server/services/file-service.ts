@@ -2,7 +2,13 @@
 import { status } from '@grpc/grpc-js';
 import { identityFromWire, journal, scopeFromWire } from '@pact-journal/journal-proto';
 import { Preparer, templatesOf } from '@pact-journal/boot-files/internal/translation';
-import { SIZE_LIMITS, type EffectiveItem, type Scope } from '@pact-journal/journal-state';
+import {
+  journalOfWave,
+  type JournalState,
+  SIZE_LIMITS,
+  type EffectiveItem,
+  type Scope,
+} from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
 import { secretRefusal, secretSteps } from '@pact-journal/host-capture/internal/secrets';
@@ -26,7 +32,8 @@ export function fileService({
     if (state().contentAccess(hash) !== 'secret') return;
     const isAllowed =
       caller.kind === 'node'
-        ? state().effectiveItem({ Node: caller.nodeId }, 'files', path)?.value === hash
+        ? journalOfWave(state(), caller.nodeId).effectiveItem({ Node: caller.nodeId }, 'files', path)
+            ?.value === hash
         : access.canRead(caller, [{ kind: 'everything' }]);
     if (!isAllowed)
       throw new RpcError(
@@ -35,7 +42,12 @@ export function fileService({
       );
   };
 
-  const preparer = new Preparer(state);
+  const preparers = new WeakMap<JournalState, Preparer>();
+  const preparerOf = (seen: JournalState): Preparer => {
+    const preparer = preparers.get(seen) ?? new Preparer(() => seen);
+    preparers.set(seen, preparer);
+    return preparer;
+  };
   return {
     storeContent: rpc.write(methods.storeContent, async (request, { author }) => {
       const { content, path } = request;
@@ -81,9 +93,11 @@ export function fileService({
       const path = requiredId(request.path, 'path');
       const scope = scopeFromWire(request.scope);
       checkKnown(state(), scope);
-      const present = (): EffectiveItem | undefined => state().effectiveItem(scope, 'files', path);
+      // An agent reads the contents for the hashes that its boot has given it.
+      const seen = (): JournalState => (isNode(scope) ? journalOfWave(state(), scope.Node) : state());
+      const present = (): EffectiveItem | undefined => seen().effectiveItem(scope, 'files', path);
       if (isNode(scope))
-        await preparer.prepare(scope.Node, () =>
+        await preparerOf(seen()).prepare(scope.Node, () =>
           [present()].flatMap((each) => (each === undefined ? [] : [[path, each] as const])),
         );
       const item = present();
@@ -93,7 +107,7 @@ export function fileService({
         throw notFound(`the journal has only the hash of ${path}, not its content`);
       checkSecret(hash, path, caller);
       const file = isNode(scope)
-        ? templatesOf(state()).file(scope.Node, path, item)
+        ? templatesOf(seen()).file(scope.Node, path, item)
         : { content: state().fileContent(hash) };
       if ('problem' in file) throw notPossible(`${path}: ${file.problem}`);
       return { content: Buffer.from(file.content ?? []), hash };

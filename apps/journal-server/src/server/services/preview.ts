@@ -19,6 +19,7 @@ import {
   type NamedKey,
   type NewConfigEntry,
   type NodeList,
+  type RolloutPlan,
   type Scope,
   type StateDelta,
 } from '@pact-journal/journal-state';
@@ -51,8 +52,10 @@ export interface Preview {
 export function* previewSteps(
   state: JournalState,
   entry: NewConfigEntry,
+  staged: { readonly rollout?: RolloutPlan } = {},
 ): Generator<void, Preview, undefined> {
-  const refusal = refusalOf(state, entry);
+  const result = state.check({ ...appendChecked(entry), ...staged });
+  const refusal = result?.type === 'ValidationError' ? result.reason : '';
   const wantsApproval = refusal === '' && state.wantsApproval(entry);
   const changes = refusal === '' && changesConfiguration(entry.entry_type);
   if (isNodeList(entry.scope)) {
@@ -96,11 +99,6 @@ function* changesOfNodes(
     else same.nodeIds.push(id);
   }
   return [...changes.values()].sort((a, b) => b.nodeIds.length - a.nodeIds.length);
-}
-
-function refusalOf(state: JournalState, entry: NewConfigEntry): string {
-  const result = state.check(appendChecked(entry));
-  return result?.type === 'ValidationError' ? result.reason : '';
 }
 
 /** Returns how an entry would change the configuration of its scope, or of one of its nodes. */

@@ -15,7 +15,9 @@ import {
   diffConfigs,
   emptyDelta,
   nodesIn,
+  journalOfWave,
   parseNewEntry,
+  parseRolloutPlan,
   type ComputeNodeId,
   type ConfigEntry,
   type Declaration,
@@ -45,9 +47,9 @@ const ITEMS_PER_MESSAGE = 2_000;
 const previewEntry = {
   ...methods.previewEntry,
   requestDeserialize: (bytes: Buffer): journal.PreviewEntryRequest & { readonly isFirstRelease: boolean } => {
-    const { entry, replace } = methods.previewEntry.requestDeserialize(bytes);
+    const { entry, ...rest } = methods.previewEntry.requestDeserialize(bytes);
     const isFirstRelease = firstRelease.isNewEntry(entry);
-    return { entry: isFirstRelease ? firstRelease.newEntryAsJson(entry) : entry, replace, isFirstRelease };
+    return { entry: isFirstRelease ? firstRelease.newEntryAsJson(entry) : entry, ...rest, isFirstRelease };
   },
 };
 
@@ -77,8 +79,9 @@ export function queryService(context: ServiceContext, forms: ClientForms): Servi
       host,
       methods.getEffectiveConfig,
       'items',
-      function* ({ scope, asOf }, { call, encoder }) {
-        const now = state();
+      function* ({ scope, asOf }, { call, caller, encoder }) {
+        const isOwn = caller.kind === 'node' && asOf === undefined && scope?.scope?.$case === 'nodeId';
+        const now = isOwn ? journalOfWave(state(), caller.nodeId) : state();
         const latest = now.entryCount === 0 ? undefined : now.entryCount - 1;
         const config = yield* pausing(configSteps(now, scopeFromWire(scope), asOf));
         const field = forms.hasOverlay(call, asOf) ? firstRelease.overlayItem : firstRelease.item;
@@ -132,9 +135,12 @@ export function queryService(context: ServiceContext, forms: ClientForms): Servi
     previewEntry: rpc.unary(previewEntry, async (request, { call }) => {
       forms.noteEntry(call, request.isFirstRelease);
       const entry = parseNewEntry(fromJson(request.entry, 'entry'), 'entry');
-      await context.checkLevel({ type: 'AppendEntry', entry });
+      const staged = request.rollout && {
+        rollout: parseRolloutPlan(fromJson(request.rollout, 'rollout'), 'rollout'),
+      };
+      await context.checkLevel({ type: 'AppendEntry', entry, ...staged });
       const now = state();
-      const steps = previewSteps(now, request.replace ? now.replacingEntry(entry) : entry);
+      const steps = previewSteps(now, request.replace ? now.replacingEntry(entry) : entry, staged);
       const { delta, nodes, ...preview } = await runWithPauses(steps);
       const changes = nodes.map((change) => ({ ...change, delta: toJson(change.delta) }));
       const encode = request.isFirstRelease ? firstRelease.delta.encode : toJson;

@@ -17,6 +17,7 @@ import { ownFollowers } from '../rollouts/sightings.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import type { ClusterControl } from './cluster-service.ts';
 import { invalid, notFound, type ServiceContext } from './context.ts';
+import { runWithPauses } from './pages.ts';
 import { readableBy } from './readable.ts';
 
 const methods = journal.RolloutServiceDefinition;
@@ -69,7 +70,7 @@ export function rolloutService(
       const rollout = step === 'undo' ? { id, reason, step } : { id, step };
       return submit({ author, rollout, type: 'StepRollout' }, requestId);
     }),
-    listRollouts: rpc.leader(methods.listRollouts, ({ sequence, ended }, { caller }) => {
+    listRollouts: rpc.leader(methods.listRollouts, async ({ sequence, ended }, { caller }) => {
       const elsewhere = control.whoLeads();
       if (elsewhere !== undefined) throw elsewhere;
       const { rollouts } = state().changes;
@@ -81,7 +82,9 @@ export function rolloutService(
         const start = active === undefined && endedLeft === 0 ? undefined : state().entry(entrySeq(id));
         if (start === undefined || isReadable?.(start) === false) continue;
         const isShown = (Node: string): boolean => isReadable?.({ scope: { Node } }) !== false;
-        const status = rollouts.status(id, active && driver.verdictOf(active), isShown);
+        const status = await runWithPauses(
+          rollouts.statusSteps(id, active && driver.verdictOf(active), isShown),
+        );
         if (status !== undefined) found.push(status);
         if (active === undefined) endedLeft -= 1;
       }

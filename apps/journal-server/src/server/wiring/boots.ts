@@ -1,6 +1,5 @@
 /** Creates the parts that boot compute nodes. */
 import { status } from '@grpc/grpc-js';
-import type { BootFiles } from '@pact-journal/boot-files';
 import { BootServer, type BootCallEnd } from '@pact-journal/boot-stream';
 import { AddressIndex } from '../boots/address-index.ts';
 import { BootFailureLog } from '../boots/boot-failures.ts';
@@ -26,7 +25,7 @@ export interface BootParts {
   readonly overlays: Overlays;
   readonly source: ReplicaSource;
   readonly bootServer: BootServer;
-  readonly bootFiles: BootFiles;
+  readonly bootFiles: WaveFiles;
   readonly addresses: AddressIndex;
   readonly httpBoots: HttpBoots;
   readonly waits: ChangeWaits;
@@ -71,7 +70,6 @@ export function createBoots(
   });
   const journal = (): PartsOptions['machine']['state'] => machine.state;
   const files = new WaveFiles(journal);
-  const bootFiles = files.committed;
   const view = new NodeView({ files, journal, catchUp });
   // Each waiting node has a connection, and booting nodes need some too.
   const waitsMax = Math.min(maxSubscribers, Math.ceil((clientPlaces(config) * 7) / 8));
@@ -103,8 +101,8 @@ export function createBoots(
     overlays,
     source,
     bootServer,
-    bootFiles,
-    addresses: new AddressIndex(() => machine.state, bootFiles),
+    bootFiles: files,
+    addresses: new AddressIndex(journal, files),
     httpBoots,
     waits,
     driver: new RolloutDriver({

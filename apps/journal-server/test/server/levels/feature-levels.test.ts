@@ -1,5 +1,12 @@
 import { encodeCommand, JournalState, RULES_NEWEST, type JournalCommand } from '@pact-journal/journal-state';
-import { aCommit, anEnvelope, anIdentity, nodes, vcluster } from '@pact-journal/journal-state/testing';
+import {
+  aCommit,
+  aPolicy,
+  anEnvelope,
+  anIdentity,
+  nodes,
+  vcluster,
+} from '@pact-journal/journal-state/testing';
 import { toLogIndex, toTerm } from '@pact-journal/raft-core';
 import { describe, expect, test } from 'vitest';
 import { commandAtLevel } from '../../../src/server/levels/command-at-level.ts';
@@ -54,6 +61,19 @@ test('a large file needs level 6', () => {
     'needs feature level 6 to store a file of more than 1048576 bytes, but has level 5',
   );
   expect(at(6)).toMatchObject({ rules: 6 });
+});
+
+test('rollouts need level 6, and so does a policy that requires them', () => {
+  const rollout = { healthy_seconds: 1, silent_seconds: 9, timeout_seconds: 9, waves: '1' };
+  const policy = aPolicy('ml', { required_rollout: '1' });
+  for (const command of [
+    { type: 'AppendEntry', entry: aCommit('Global'), rollout },
+    { type: 'SetPolicy', author: anIdentity(), policy, vcluster_id: 'ml' },
+  ] as const)
+    for (const level of [0, 5])
+      expect(() => commandAtLevel(anEnvelope(command), level, new JournalState(), () => [])).toThrow(
+        /needs feature level 6 to (roll out a change|require rollouts)/u,
+      );
 });
 
 describe('a command at level 0', () => {

@@ -18,10 +18,11 @@ import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omission
 import { ownGroups } from '../../site/own-groups.ts';
 import { hasSites, levelOf, readPresent } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
+import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from '../../site/rollout.ts';
 import { touchesEmergency, withTtls } from '../../site/temporary.ts';
 import { addWaitOptions, waitForNodes, type WaitFlags } from '../../site/wait.ts';
 
-interface ApplyFlags extends AuthorFlags, CreateFlags, SiteFlags, WaitFlags {
+interface ApplyFlags extends AuthorFlags, CreateFlags, RolloutFlags, SiteFlags, WaitFlags {
   readonly file?: string;
   readonly message?: string;
   readonly plan?: boolean;
@@ -43,8 +44,9 @@ export function register(program: Command, context: CliContext): void {
       '--prune',
       'also remove what was deleted from the site, and other keys of the kinds that a scope has in it',
     );
-  addWaitOptions(addCreateOption(addSiteOptions(command)));
+  addWaitOptions(addRolloutOptions(addCreateOption(addSiteOptions(command))));
   addAuthorOptions(command).action(async (named: string | undefined, flags: ApplyFlags) => {
+    rolloutPlanOf(flags);
     const files = new NewFiles(flags);
     const site = await siteAt(context, onlyFile(named, flags.file), files, flags);
     await withJournal(context, (journal) => apply(context, journal, site, files, flags));
@@ -79,7 +81,7 @@ async function apply(
   const steps = stepsOf(
     journal,
     rehearsal.plan,
-    { author, message: flags.message, policyRef: site.id },
+    { author, message: flags.message, policyRef: site.id, rollout: rolloutPlanOf(flags) },
     level,
     hasSites(level) && (await touchesEmergency(journal, wanted, present)),
   );

@@ -164,6 +164,8 @@ export interface PreviewEntryRequest {
   entry: Uint8Array;
   /** The entry would replace all that the scope declares for the kinds in its delta. */
   replace: boolean;
+  /** The plan as JSON, if the entry would be rolled out. */
+  rollout?: Uint8Array | undefined;
 }
 
 /** The effect of the entry. */
@@ -1188,7 +1190,7 @@ export const GetHistoryResponse: MessageFns<GetHistoryResponse> = {
 };
 
 function createBasePreviewEntryRequest(): PreviewEntryRequest {
-  return { entry: new Uint8Array(0), replace: false };
+  return { entry: new Uint8Array(0), replace: false, rollout: undefined };
 }
 
 export const PreviewEntryRequest: MessageFns<PreviewEntryRequest> = {
@@ -1198,6 +1200,9 @@ export const PreviewEntryRequest: MessageFns<PreviewEntryRequest> = {
     }
     if (message.replace !== false) {
       writer.uint32(16).bool(message.replace);
+    }
+    if (message.rollout !== undefined) {
+      writer.uint32(26).bytes(message.rollout);
     }
     return writer;
   },
@@ -1231,6 +1236,14 @@ export const PreviewEntryRequest: MessageFns<PreviewEntryRequest> = {
             message.replace = reader.bool();
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.rollout = reader.bytes();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1250,6 +1263,7 @@ export const PreviewEntryRequest: MessageFns<PreviewEntryRequest> = {
     const message = createBasePreviewEntryRequest();
     message.entry = object.entry ?? new Uint8Array(0);
     message.replace = object.replace ?? false;
+    message.rollout = object.rollout ?? undefined;
     return message;
   },
 };

@@ -31,6 +31,8 @@ real_unit() {
   printf '%s\n' "$1"
 }
 
+UNIT_FACTS=ActiveState,Job,Type,ConditionResult,ConditionTimestampMonotonic,InactiveExitTimestampMonotonic
+
 unit_same() {
   [ "$2" = masked ] || set -- "$(real_unit "$1")" "$2"
   present=$(unit_state "$1")
@@ -39,8 +41,7 @@ unit_same() {
     *) because "is $present" || return ;;
   esac
   has_systemd || return 0
-  systemctl show --property=ActiveState,Job,Type,ConditionResult,ConditionTimestampMonotonic,InactiveExitTimestampMonotonic \
-    -- "$1" >"$work/unit" 2>/dev/null
+  systemctl show --property="$UNIT_FACTS" -- "$1" >"$work/unit" 2>/dev/null
   # systemd is about to start or stop it
   ! grep -q '^Job=[1-9]' "$work/unit" || { pending=yes && return; }
   if [ "$2" = enabled ]; then

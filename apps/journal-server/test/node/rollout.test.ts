@@ -1,0 +1,166 @@
+/** Staged rollouts with three secured members, and nodes that run `pact-node watch`. */
+import type { RolloutStatus } from '@pact-journal/journal-state';
+import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
+import { runHere, startCli } from '../cli/run-cli.ts';
+import { needs } from '../support/programs.ts';
+import { SecuredCluster } from '../support/secured-cluster.ts';
+import { admin, Image, run } from './image.ts';
+
+const PATIENCE_MS = 60_000;
+/** A busy machine must not make a node look silent. */
+const QUICK = ['--healthy-for', '0s', '--silent-after', '10m'];
+
+let cluster: SecuredCluster;
+
+beforeEach((context) => {
+  needs(context, 'curl');
+});
+
+beforeAll(async () => {
+  cluster = await SecuredCluster.start({ nodes: 3, computeNodes: ['a1', 'a2', 'b1', 'b2', 'c1', 'c2'] });
+}, 90_000);
+
+afterAll(() => cluster.stop());
+
+const pact = (...args: string[]) => admin(cluster, ...args);
+const attempt = (...args: string[]) => runHere(['--endpoint', cluster.localSocket(1), ...args]);
+const status = async () => JSON.parse(await pact('rollout', 'status', '--json')) as RolloutStatus;
+
+async function access(role: string): Promise<readonly string[]> {
+  const token = String((await cluster.as(role)).get('authorization')[0]).replace('Bearer ', '');
+  return ['--endpoint', cluster.node(2).grpc, '--ca', cluster.file('server-ca.pem'), '--token', token];
+}
+
+const as = async (role: string, ...args: string[]) => runHere([...(await access(role)), ...args]);
+
+/** Starts the two nodes of a virtual cluster, on different members. */
+async function watching(vcluster: string): Promise<readonly [Image, Image]> {
+  await pact('node', 'assign', `${vcluster}[1-2]`, vcluster, '--create');
+  const image = (at: number): Image => new Image(cluster, `${vcluster}${String(at)}`, [cluster.node(at + 1)]);
+  const images = [image(1), image(2)] as const;
+  for (const each of images) each.watch();
+  await pact('set', 'files', '/etc/motd', '--content', 'old', '--vcluster', vcluster, '--wait-timeout', '1m');
+  return images;
+}
+
+/** Returns the text of a node's archive on each member. */
+function archives(node: string, path: string): Promise<readonly string[]> {
+  const script = `curl -sf --cacert "$1" --cert "$2.pem" --key "$2.key" "$3" | tar -xO --wildcards "*$4"`;
+  const files = [cluster.file('server-ca.pem'), cluster.file(`node-${node}/client`)];
+  return Promise.all(
+    cluster.nodes.map(async ({ grpc }) =>
+      (await run('sh', ['-c', script, 'sh', ...files, `https://${grpc}/boot/self.tar`, path])).output.trim(),
+    ),
+  );
+}
+
+it('a failed health hook undoes a required rollout at its first node, and the entry has the output', async () => {
+  const [first, second] = await watching('a');
+  const health =
+    '#!/bin/sh\n! grep bad "${0%/pact/*}/motd" || { printf "\\033[1m$(seq 999)"; echo "NHC: \'no\' $"; exit 3; }\n';
+  first.put('/etc/pact/hooks/health', health, 0o755);
+  await pact('policy', 'set', 'a', '--set', 'required_rollout=1,100%');
+  const set = (text: string) => ['set', 'files', '/etc/motd', '--content', text, '--vcluster', 'a'];
+  expect((await attempt(...set('bad'))).stderr).toContain('requires a rollout with the waves 1,100%');
+  expect(await pact(...set('bad'), '--rollout', '1', '--dry-run')).toContain('dry run');
+  expect((await as('pact-ops-b', ...set('bad'), '--rollout', '1')).code).toBe(4);
+
+  const { code, stdout } = await as('pact-ops-a', ...set('bad'), '--rollout', '1', ...QUICK, '--wait');
+  expect([code, stdout]).toEqual([
+    1,
+    expect.stringContaining('a1: failed: the hook health has ended with status 3\n'),
+  ]);
+  const entry = await pact('show', String((await status()).ended_by), '--json');
+  expect(JSON.parse(entry)).toMatchObject({
+    entry_type: 'Rollback',
+    scope: { Node: 'a1' },
+    rollout: {
+      failures: [
+        { nodes: ['a1'], output: expect.stringMatching(/^[^]{100,900}999NHC: 'no' \$$/u) as string },
+      ],
+    },
+  });
+  expect((await as('pact-ops-b', 'rollout', 'status')).stdout).toBe('no rollouts\n');
+  await vi.waitFor(() => expect(first.read('/etc/motd')).toBe('old'), PATIENCE_MS);
+
+  expect(await pact(...set('good'), '--rollout', '1', ...QUICK, '--wait')).toContain('a[1-2]: passed');
+  expect([first.read('/etc/motd'), second.read('/etc/motd')]).toEqual(['good', 'good']);
+  await pact('rollback', '--change', String((await status()).ended_by));
+  await pact('policy', 'set', 'a', '--set', 'required_rollout=');
+  await pact(...set('plain'));
+}, 180_000);
+
+it('each path gives a node the version of its wave, also for templates that read other nodes', async () => {
+  const [first, second] = await watching('b');
+  const template = '{% for n in nodes %}{{ n.name }}={{ n.variables.rack | default: "none" }};{% endfor %}';
+  await pact('set', 'files', '/etc/racks', '--content', template, '--template', '--vcluster', 'b', '--wait');
+  const idle = '#!/bin/sh\ntouch "$0.began"\nuntil [ -e "$0.over" ]; do sleep 0.1; done\n';
+  first.put('/etc/pact/hooks/idle', idle, 0o755);
+  first.put('/etc/pact/hooks/resume', '#!/bin/sh\ntouch "$0.done"\n', 0o755);
+  const [old, changed] = ['b1=none;b2=none;', 'b1=none;b2=7;'];
+  const variable = ['set', 'files', '/etc/pact/variables/rack', '--content', '7'];
+  await pact(...variable, '--node', 'b2', '--rollout', '1', ...QUICK);
+  await vi.waitFor(() => expect(first.read('/etc/pact/hooks/idle.began')).toBe(''), PATIENCE_MS);
+  const { name } = await status();
+  await pact('rollout', 'pause');
+  expect((await attempt(...variable, '--vcluster', 'b')).stderr).toContain(`overlaps ${name}`);
+  expect((await as('pact-ops-a', 'rollout', 'abort', name)).code).toBe(4);
+  await vi.waitFor(
+    async () => expect(await archives('b1', 'etc/racks')).toEqual([changed, changed, changed]),
+    PATIENCE_MS,
+  );
+  expect(await archives('b2', 'etc/racks')).toEqual([old, old, old]);
+  expect((await pact('file', 'get', '/etc/racks', '--node', 'b1')).trim()).toBe(changed);
+  expect(first.read('/etc/racks')).toBe(old);
+
+  first.put('/etc/pact/hooks/idle.over', '');
+  await vi.waitFor(
+    async () => expect(await pact('rollout', 'status')).toContain('b1: passed\n  b2: pending'),
+    PATIENCE_MS,
+  );
+  expect([
+    first.read('/etc/racks'),
+    first.read('/etc/pact/hooks/resume.done'),
+    second.read('/etc/racks'),
+  ]).toEqual([changed, '', old]);
+  await pact('rollout', 'resume', name);
+  await pact('rollout', 'status', name, '--wait');
+  expect(second.read('/etc/racks')).toBe(changed);
+}, 180_000);
+
+it('boots and subscriptions follow the wave and its undoing, and a silent node fails', async () => {
+  const [first] = await watching('c');
+  first.put('/etc/pact/hooks/idle', '#!/bin/sh\ntouch "$0.began"\nexec sleep 600\n', 0o755);
+  const booted = async (node: string) =>
+    (JSON.parse((await as('pact-ops-c', 'boot', node, '--json')).stdout) as { config: { packages: object } })
+      .config.packages;
+  const start = ['set', 'packages', 'nhc', '1.4', '--rollout', '1'];
+  const { sequence } = JSON.parse(await pact(...start, '--vcluster', 'c', ...QUICK, '--json')) as {
+    sequence: number;
+  };
+  await vi.waitFor(async () => expect(await booted('c1')).toEqual({ nhc: { value: '1.4' } }), PATIENCE_MS);
+  expect(await booted('c2')).toEqual({});
+  expect(await pact('rollout', 'abort', '-m', 'too slow')).toContain('undone');
+  await vi.waitFor(async () => expect(await booted('c1')).toEqual({}), PATIENCE_MS);
+  const watcher = startCli([
+    ...(await access('pact-ops-c')),
+    'watch',
+    '--node',
+    'c1',
+    '--from',
+    String(sequence),
+    '--json',
+  ]);
+  onTestFinished(() => void watcher.kill());
+  let updates = '';
+  watcher.stdout.on('data', (text: Buffer) => (updates += text.toString()));
+  await vi.waitFor(
+    () => expect(updates).toMatch(/^.*"Add","key":"nhc".*\n.*"Remove","key":"nhc".*\n$/u),
+    PATIENCE_MS,
+  );
+
+  await pact(...start, '--node', 'c1', '--silent-after', '5s');
+  await vi.waitFor(async () => expect((await status()).wave).toBe(1), PATIENCE_MS);
+  await first.stop();
+  expect((await attempt('rollout', 'status', '--wait')).stdout).toContain('c1: failed: silent for 5 s');
+}, 180_000);

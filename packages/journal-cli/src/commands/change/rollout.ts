@@ -1,0 +1,86 @@
+/** `pact-journal rollout`: shows, pauses, resumes and aborts staged rollouts. */
+import type { JournalClient } from '@pact-journal/journal-client';
+import { rolloutName } from '@pact-journal/journal-state';
+import type { Command } from 'commander';
+import { withJournal } from '../../connection/journal.ts';
+import type { CliContext } from '../../context.ts';
+import { CliError } from '../../errors.ts';
+import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
+import { printRollout } from '../../output/rollout.ts';
+import { followRollout } from '../../site/rollout.ts';
+
+/** How many ended rollouts `--all` lists. */
+const ENDED_MAX = 100;
+
+const ACTIONS = [
+  ['pause', 'paused', 'Start no further wave. A node that fails still undoes the change.'],
+  ['resume', 'resumed', 'Continue a paused rollout.'],
+  ['abort', 'undone', 'Undo the change on all nodes that have it, and end the rollout.'],
+] as const;
+
+export function register(program: Command, context: CliContext): void {
+  const rollout = program
+    .command('rollout')
+    .description(
+      'Show, pause, resume and abort staged rollouts. "set", "commit" and "apply" start one with --rollout.',
+    );
+
+  rollout
+    .command('status')
+    .description(
+      'Show the rollouts that have not ended, or else the newest one, with the state of each node.',
+    )
+    .argument('[name]', 'only this rollout, such as rollout-131', parseName)
+    .option('--all', `also show the ${String(ENDED_MAX)} newest ones that have ended`)
+    .option('--wait', 'wait for the end; exit with 1 if the change is undone')
+    .action((sequence: number | undefined, flags: { readonly all?: boolean; readonly wait?: boolean }) =>
+      withJournal(context, async (journal) => {
+        const found = await journal.changes.rollouts.list({
+          sequence,
+          ended: flags.all === true ? ENDED_MAX : 1,
+        });
+        const active = found.filter(({ ended_by }) => ended_by === undefined);
+        const shown = flags.all === true || active.length === 0 ? found : active;
+        if (shown.length === 0 && !context.globals.json) context.out.line('no rollouts');
+        for (const status of shown)
+          if (flags.wait === true) await followRollout(context, journal, status.sequence);
+          else printRollout(context, status);
+      }),
+    );
+
+  for (const [action, done, description] of ACTIONS) {
+    const command = rollout
+      .command(action)
+      .description(description)
+      .argument('[name]', 'the rollout (default: the only one that has not ended)', parseName);
+    if (action === 'abort') command.option('-m, --message <text>', 'why');
+    addAuthorOptions(command).action(
+      (named: number | undefined, flags: AuthorFlags & { readonly message?: string }) =>
+        withJournal(context, async (journal) => {
+          const sequence = named ?? (await onlyActive(journal));
+          const receipt = await journal.changes.rollouts.steer(
+            sequence,
+            action,
+            authorOf(flags),
+            flags.message,
+          );
+          if (context.globals.json) context.out.json({ ...receipt, rollout: rolloutName(sequence) });
+          else context.out.line(`${rolloutName(sequence)} ${done} with entry ${String(receipt.sequence)}`);
+        }),
+    );
+  }
+}
+
+function parseName(text: string): number {
+  const digits = /^(?:rollout-)?(\d{1,15})$/u.exec(text)?.[1];
+  if (digits !== undefined) return Number(digits);
+  throw new CliError('usage', `${JSON.stringify(text)} is not the name of a rollout, such as rollout-131`);
+}
+
+async function onlyActive(journal: JournalClient): Promise<number> {
+  const active = await journal.changes.rollouts.list({});
+  const [only, other] = active;
+  if (only === undefined) throw new CliError('refused', 'no rollout is running or paused');
+  if (other === undefined) return only.sequence;
+  throw new CliError('usage', `name one of these rollouts: ${active.map(({ name }) => name).join(', ')}`);
+}

@@ -1,0 +1,35 @@
+/** Prints the status of a rollout. */
+import type { RolloutStatus } from '@pact-journal/journal-state';
+import type { CliContext } from '../context.ts';
+import { formatCount } from './tables.ts';
+
+/** Returns the state and the progress in one line. */
+export function rolloutHeadline({
+  name,
+  state,
+  wave,
+  wave_count,
+  reason,
+  ended_by,
+  nodes,
+}: RolloutStatus): string {
+  if (state === 'complete') return `${name}: complete, committed as entry ${String(ended_by)}`;
+  if (state === 'undone') return `${name}: undone by entry ${String(ended_by)}: ${reason}`;
+  const count = (groups: RolloutStatus['nodes']): string =>
+    formatCount(groups.reduce((sum, each) => sum + each.count, 0));
+  const passed = `${count(nodes.filter((each) => each.state === 'passed'))} of ${count(nodes)} nodes have passed`;
+  const progress = nodes.length === 0 ? '' : `, wave ${String(wave)} of ${String(wave_count)}, ${passed}`;
+  return `${name}: ${state}${progress}${reason === '' ? '' : `; waits for ${reason}`}`;
+}
+
+export function printRollout({ globals, out }: CliContext, status: RolloutStatus): void {
+  if (globals.json) return out.json(status);
+  const { author, message, nodes, scopes } = status;
+  out.line(rolloutHeadline(status));
+  out.line(`  ${scopes}, by ${author}${message === '' ? '' : `: ${message}`}`);
+  for (const { names, output, state } of nodes) {
+    const [first = '', ...more] = output.split('\n');
+    out.line(`  ${names}: ${state}${first === '' ? '' : `: ${first}`}`);
+    for (const line of more) out.line(`    ${line}`);
+  }
+}

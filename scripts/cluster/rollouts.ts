@@ -1,0 +1,89 @@
+/** A slurm.conf that keeps slurmd from starting must stop at the first wave of its rollout. */
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { quoted, root } from '../lib/workspace.mjs';
+import { assertOn, assertRanOn, awaitMembers, COMPUTE_NODES, type Checks, type Cluster } from './cluster.ts';
+import { MEMBERS } from './members.ts';
+import { NODE_NAMES, type NodeName } from './network.ts';
+import { eventually } from './processes.ts';
+
+const OTHERS = ['cpu002', 'cpu003', 'ctl1'] as const;
+/** Changes if slurm.conf is written, or a Slurm daemon starts. */
+const TRACES =
+  'stat -c %i.%Z /etc/slurm/slurm.conf; systemctl show --value --property=InvocationID slurmd slurmctld';
+/** A busy machine must not make a node look silent. */
+const START =
+  'cp -r site broken && echo "SlurmdTimeot=300" >>broken/files/slurm.liquid && ' +
+  'pact-journal apply broken --rollout 1,50%,100% --silent-after 10m -m "a typing error" && rm -r broken';
+
+export const ROLLOUTS: Checks = {
+  'a slurm.conf that keeps slurmd from starting reaches one node, and is undone while jobs run on the others':
+    (cluster) => checkUndone(cluster, () => cluster.admin.run(START)),
+
+  async 'the same happens if the leader is killed during the wave, after Slurm has drained the node'(
+    cluster,
+  ) {
+    const { admin, members } = cluster;
+    const guide = readFileSync(join(root, 'docs/guides/rollouts.md'), 'utf8');
+    const [idle = '', resume = ''] = Array.from(
+      guide.matchAll(/^```sh\n(#![^`]*)```$/gmu),
+      ([, text]) => text,
+    );
+    const files = Object.entries({ idle, resume }).map(
+      ([name, content]) =>
+        `"/etc/pact/hooks/${name}" = { mode = "0755", content = ${JSON.stringify(content)} }`,
+    );
+    const hooks = quoted(['[files]', ...files].join('\n'));
+    await admin.run(`printf '%s\\n' ${hooks} | pact-journal commit -f - --format toml --global --wait`);
+    let leader = '';
+    await checkUndone(cluster, async () => {
+      // This job keeps the wave open until the leader is dead.
+      const job = await startJob(cluster, 'cpu001');
+      await admin.run(START);
+      const status = JSON.parse(await admin.run('pact-journal status --json')) as {
+        readonly leader_id: number;
+      };
+      leader = MEMBERS[status.leader_id - 1] ?? assert.fail('there is no leader');
+      await eventually(() =>
+        assertOn(cluster, ['ctl1'], 'sinfo -h -n cpu001 -o "%T %E"', 'draining pact-rollout'),
+      );
+      await members.crash(leader);
+      await admin.on('ctl1', `scancel ${job}`);
+    });
+    members.start(leader);
+    await awaitMembers(cluster);
+  },
+};
+
+async function startJob(cluster: Cluster, node: NodeName): Promise<string> {
+  const job = await cluster.admin.on('ctl1', `sbatch --parsable -o /dev/null -w ${node} --wrap "sleep 1d"`);
+  await eventually(() => assertOn(cluster, [node], 'pgrep -xfc "sleep 1d"', '1'));
+  return job;
+}
+
+async function checkUndone(cluster: Cluster, start: () => Promise<unknown>): Promise<void> {
+  const { admin } = cluster;
+  const jobs = await Promise.all([startJob(cluster, 'cpu002'), startJob(cluster, 'cpu003')]);
+  const traces = (): Promise<readonly string[]> => Promise.all(OTHERS.map((node) => admin.on(node, TRACES)));
+  const [before, good] = await Promise.all([traces(), admin.on('cpu001', 'sha256sum /etc/slurm/slurm.conf')]);
+
+  await start();
+  const { output, succeeded } = await admin.try('pact-journal rollout status --wait');
+  assert.ok(!succeeded, output);
+  assert.match(output, /^ +cpu001: failed: slurmd\.service does not run\n(?: {4}.*\n)*? {4}.*SlurmdTimeot/mu);
+  const entry = /undone by entry (\d+): wave 1 failed/u.exec(output)?.[1] ?? assert.fail(output);
+  assert.match(
+    await admin.run(`pact-journal show ${entry}`),
+    /Rollback[^]*cpu001: slurmd\.service does not run/u,
+  );
+
+  await eventually(() =>
+    assertOn(cluster, ['cpu001'], 'systemctl is-active slurmd && pact-node diff', 'active'),
+  );
+  await assertOn(cluster, NODE_NAMES, 'sha256sum /etc/slurm/slurm.conf', good);
+  assert.deepEqual(await traces(), before);
+  await assertOn(cluster, ['ctl1'], `squeue -h -j ${jobs.join()} -o %T`, 'RUNNING\nRUNNING');
+  await assertOn(cluster, ['cpu002', 'cpu003'], 'pgrep -xfc "sleep 1d"', '1');
+  assertRanOn(await admin.on('ctl1', `scancel ${jobs.join(' ')} && srun -N3 hostname`), COMPUTE_NODES);
+}
