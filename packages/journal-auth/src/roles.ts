@@ -242,7 +242,7 @@ export const ROLES: readonly Row[] = [
   varying(row(rollouts.startRollout, 'write', { on: rolledOut }), (request: journal.StartRolloutRequest) =>
     request.change.length === 0 ? 'write' : actionOfChange(changeIn(request)),
   ),
-  row(rollouts.previewRollout, 'read', { on: rolledOut }),
+  row(rollouts.previewRollout, 'read', { on: ({ start }, view) => (start ? rolledOut(start, view) : []) }),
   row(rollouts.steerRollout, 'write', { on: steered }),
   row(rollouts.listRollouts, 'follow'),
   row(rollouts.listFollowers, 'administer', { member: true }),

@@ -30,10 +30,10 @@ const LARGE_REQUEST_BYTES = 1024 * 1024;
 export const timeoutsFor = (change: Uint8Array): CallOptions =>
   change.length > LARGE_REQUEST_BYTES ? { attemptTimeoutMs: 60_000, deadlineMs: 120_000 } : {};
 
-export const entryReceiptOf = (answer: journal.CommitChangeResponse): EntryReceipt => ({
+export const entryReceiptOf = (answer: journal.SteerRolloutResponse & { readonly pendingApproval?: boolean }): EntryReceipt => ({
   ...receiptFromWire(answer.receipt),
   sequence: entrySeq(answer.sequence),
-  ...(answer.pendingApproval ? { pending_approval: true as const } : {}),
+  ...(answer.pendingApproval === true ? { pending_approval: true as const } : {}),
 });
 
 const requestOf = (what: RolledOut, plan: RolloutPlan): journal.StartRolloutRequest =>
@@ -70,10 +70,10 @@ export class RolloutCalls {
   }
 
   /** Returns why the journal would refuse the rollout, or an empty text, and whether it needs a second person. */
-  async preview(what: RolledOut, plan: RolloutPlan): Promise<journal.PreviewChangeResponse> {
+  async preview(what: RolledOut, plan: RolloutPlan): Promise<journal.PreviewRolloutResponse> {
     const request = requestOf(what, plan);
     const call = { ...timeoutsFor(request.change), doing: 'checking a rollout', repeat: 'read' } as const;
-    return await this.#calls.unary(rollouts.previewRollout, request, call, (answer) => answer);
+    return await this.#calls.unary(rollouts.previewRollout, { start: request }, call, (answer) => answer);
   }
 
   async steer(

@@ -150,7 +150,7 @@ const CALLS: Readonly<Record<string, readonly [request: (place: Place) => unknow
     WRITE_USERS,
   ],
   'RolloutService/PreviewRollout': [
-    (place) => journal.StartRolloutRequest.create(changeOf(place)),
+    (place) => ({ start: journal.StartRolloutRequest.create(changeOf(place)) }),
     READ_USERS,
   ],
   'RolloutService/SteerRollout': [

@@ -42,7 +42,7 @@ export function rolloutService(
   const submit = async (
     command: JournalCommand,
     id: string | undefined,
-  ): Promise<journal.CommitChangeResponse> => {
+  ): Promise<journal.StartRolloutResponse> => {
     const { sequence = 0, pendingApproval, index, term } = await writer.submit(command, id);
     return { receipt: { index, term }, sequence, pendingApproval };
   };
@@ -50,8 +50,9 @@ export function rolloutService(
     startRollout: rpc.write(methods.startRollout, (request, { requestId, author }) =>
       submit(startOf(request, author), requestId),
     ),
-    previewRollout: rpc.unary(methods.previewRollout, async (request) => {
-      const command = startOf(request, undefined);
+    previewRollout: rpc.unary(methods.previewRollout, async ({ start }) => {
+      if (start === undefined) throw invalid('start: is missing');
+      const command = startOf(start, undefined);
       await context.checkLevel(command);
       const result = state().check(command);
       if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };

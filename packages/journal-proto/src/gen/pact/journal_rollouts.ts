@@ -17,7 +17,7 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { Identity } from "./config.ts";
-import { CommitChangeResponse, PreviewChangeResponse } from "./journal_changes.ts";
+import { CommandReceipt } from "./journal_receipt.ts";
 
 /** A change, and how to roll it out. */
 export interface StartRolloutRequest {
@@ -41,6 +41,32 @@ export interface StartRolloutRequest {
   policyRef?: string | undefined;
 }
 
+/** The appended entry. */
+export interface StartRolloutResponse {
+  /** The position in the Raft log. */
+  receipt:
+    | CommandReceipt
+    | undefined;
+  /** The entry. It identifies the rollout, unless it waits for approval. */
+  sequence: number;
+  /** The entry is a PendingApproval. Its sequence is the ID of the approval. */
+  pendingApproval: boolean;
+}
+
+/** A rollout to check. */
+export interface PreviewRolloutRequest {
+  /** The request that would start it. */
+  start: StartRolloutRequest | undefined;
+}
+
+/** What would happen to the request. */
+export interface PreviewRolloutResponse {
+  /** Why it would be refused. Empty if it would be accepted. */
+  refusal: string;
+  /** It would need approval by a second person. */
+  wantsApproval: boolean;
+}
+
 /** What a person does with a rollout. */
 export interface SteerRolloutRequest {
   /** The entry that has started the rollout. */
@@ -53,6 +79,16 @@ export interface SteerRolloutRequest {
     | undefined;
   /** The reason for an abort. */
   message?: string | undefined;
+}
+
+/** The appended entry. */
+export interface SteerRolloutResponse {
+  /** The position in the Raft log. */
+  receipt:
+    | CommandReceipt
+    | undefined;
+  /** The entry that records the action. */
+  sequence: number;
 }
 
 /** Selects rollouts. */
@@ -230,6 +266,211 @@ export const StartRolloutRequest: MessageFns<StartRolloutRequest> = {
   },
 };
 
+function createBaseStartRolloutResponse(): StartRolloutResponse {
+  return { receipt: undefined, sequence: 0, pendingApproval: false };
+}
+
+export const StartRolloutResponse: MessageFns<StartRolloutResponse> = {
+  encode(message: StartRolloutResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.receipt !== undefined) {
+      CommandReceipt.encode(message.receipt, writer.uint32(10).fork()).join();
+    }
+    if (message.sequence !== 0) {
+      writeUint64(writer.uint32(16), message.sequence);
+    }
+    if (message.pendingApproval !== false) {
+      writer.uint32(24).bool(message.pendingApproval);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): StartRolloutResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseStartRolloutResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.receipt = CommandReceipt.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.sequence = readUint64(reader);
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.pendingApproval = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<StartRolloutResponse>): StartRolloutResponse {
+    return StartRolloutResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<StartRolloutResponse>): StartRolloutResponse {
+    const message = createBaseStartRolloutResponse();
+    message.receipt = (object.receipt !== undefined && object.receipt !== null)
+      ? CommandReceipt.fromPartial(object.receipt)
+      : undefined;
+    message.sequence = object.sequence ?? 0;
+    message.pendingApproval = object.pendingApproval ?? false;
+    return message;
+  },
+};
+
+function createBasePreviewRolloutRequest(): PreviewRolloutRequest {
+  return { start: undefined };
+}
+
+export const PreviewRolloutRequest: MessageFns<PreviewRolloutRequest> = {
+  encode(message: PreviewRolloutRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.start !== undefined) {
+      StartRolloutRequest.encode(message.start, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PreviewRolloutRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePreviewRolloutRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.start = StartRolloutRequest.decode(reader, reader.uint32());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PreviewRolloutRequest>): PreviewRolloutRequest {
+    return PreviewRolloutRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PreviewRolloutRequest>): PreviewRolloutRequest {
+    const message = createBasePreviewRolloutRequest();
+    message.start = (object.start !== undefined && object.start !== null)
+      ? StartRolloutRequest.fromPartial(object.start)
+      : undefined;
+    return message;
+  },
+};
+
+function createBasePreviewRolloutResponse(): PreviewRolloutResponse {
+  return { refusal: "", wantsApproval: false };
+}
+
+export const PreviewRolloutResponse: MessageFns<PreviewRolloutResponse> = {
+  encode(message: PreviewRolloutResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.refusal !== "") {
+      writer.uint32(10).string(message.refusal);
+    }
+    if (message.wantsApproval !== false) {
+      writer.uint32(16).bool(message.wantsApproval);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): PreviewRolloutResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBasePreviewRolloutResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.refusal = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.wantsApproval = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<PreviewRolloutResponse>): PreviewRolloutResponse {
+    return PreviewRolloutResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<PreviewRolloutResponse>): PreviewRolloutResponse {
+    const message = createBasePreviewRolloutResponse();
+    message.refusal = object.refusal ?? "";
+    message.wantsApproval = object.wantsApproval ?? false;
+    return message;
+  },
+};
+
 function createBaseSteerRolloutRequest(): SteerRolloutRequest {
   return { sequence: 0, action: "", author: undefined, message: undefined };
 }
@@ -319,6 +560,75 @@ export const SteerRolloutRequest: MessageFns<SteerRolloutRequest> = {
       ? Identity.fromPartial(object.author)
       : undefined;
     message.message = object.message ?? undefined;
+    return message;
+  },
+};
+
+function createBaseSteerRolloutResponse(): SteerRolloutResponse {
+  return { receipt: undefined, sequence: 0 };
+}
+
+export const SteerRolloutResponse: MessageFns<SteerRolloutResponse> = {
+  encode(message: SteerRolloutResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.receipt !== undefined) {
+      CommandReceipt.encode(message.receipt, writer.uint32(10).fork()).join();
+    }
+    if (message.sequence !== 0) {
+      writeUint64(writer.uint32(16), message.sequence);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): SteerRolloutResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseSteerRolloutResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.receipt = CommandReceipt.decode(reader, reader.uint32());
+            continue;
+          }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.sequence = readUint64(reader);
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<SteerRolloutResponse>): SteerRolloutResponse {
+    return SteerRolloutResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<SteerRolloutResponse>): SteerRolloutResponse {
+    const message = createBaseSteerRolloutResponse();
+    message.receipt = (object.receipt !== undefined && object.receipt !== null)
+      ? CommandReceipt.fromPartial(object.receipt)
+      : undefined;
+    message.sequence = object.sequence ?? 0;
     return message;
   },
 };
@@ -644,20 +954,21 @@ export const RolloutServiceDefinition = {
     responseStream: false as const,
     requestSerialize: (value: StartRolloutRequest): Buffer => asBuffer(StartRolloutRequest.encode(value).finish()),
     requestDeserialize: (value: Buffer): StartRolloutRequest => StartRolloutRequest.decode(value),
-    responseSerialize: (value: CommitChangeResponse): Buffer =>
-      asBuffer(CommitChangeResponse.encode(value).finish()),
-    responseDeserialize: (value: Buffer): CommitChangeResponse => CommitChangeResponse.decode(value),
+    responseSerialize: (value: StartRolloutResponse): Buffer =>
+      asBuffer(StartRolloutResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): StartRolloutResponse => StartRolloutResponse.decode(value),
   },
   /** Returns whether the journal would start the rollout now. Changes nothing. */
   previewRollout: {
     path: "/pact.journal.RolloutService/PreviewRollout" as const,
     requestStream: false as const,
     responseStream: false as const,
-    requestSerialize: (value: StartRolloutRequest): Buffer => asBuffer(StartRolloutRequest.encode(value).finish()),
-    requestDeserialize: (value: Buffer): StartRolloutRequest => StartRolloutRequest.decode(value),
-    responseSerialize: (value: PreviewChangeResponse): Buffer =>
-      asBuffer(PreviewChangeResponse.encode(value).finish()),
-    responseDeserialize: (value: Buffer): PreviewChangeResponse => PreviewChangeResponse.decode(value),
+    requestSerialize: (value: PreviewRolloutRequest): Buffer =>
+      asBuffer(PreviewRolloutRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): PreviewRolloutRequest => PreviewRolloutRequest.decode(value),
+    responseSerialize: (value: PreviewRolloutResponse): Buffer =>
+      asBuffer(PreviewRolloutResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): PreviewRolloutResponse => PreviewRolloutResponse.decode(value),
   },
   /** Pauses, resumes or aborts a rollout. Forwarded to the leader. */
   steerRollout: {
@@ -666,9 +977,9 @@ export const RolloutServiceDefinition = {
     responseStream: false as const,
     requestSerialize: (value: SteerRolloutRequest): Buffer => asBuffer(SteerRolloutRequest.encode(value).finish()),
     requestDeserialize: (value: Buffer): SteerRolloutRequest => SteerRolloutRequest.decode(value),
-    responseSerialize: (value: CommitChangeResponse): Buffer =>
-      asBuffer(CommitChangeResponse.encode(value).finish()),
-    responseDeserialize: (value: Buffer): CommitChangeResponse => CommitChangeResponse.decode(value),
+    responseSerialize: (value: SteerRolloutResponse): Buffer =>
+      asBuffer(SteerRolloutResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): SteerRolloutResponse => SteerRolloutResponse.decode(value),
   },
   /** Returns the rollouts that the caller can read, with their progress. Forwarded to the leader. */
   listRollouts: {
@@ -696,11 +1007,11 @@ export const RolloutServiceDefinition = {
 
 export interface RolloutServiceServer extends UntypedServiceImplementation {
   /** Appends the entry that starts a rollout, or its PendingApproval. Forwarded to the leader. */
-  startRollout: handleUnaryCall<StartRolloutRequest, CommitChangeResponse>;
+  startRollout: handleUnaryCall<StartRolloutRequest, StartRolloutResponse>;
   /** Returns whether the journal would start the rollout now. Changes nothing. */
-  previewRollout: handleUnaryCall<StartRolloutRequest, PreviewChangeResponse>;
+  previewRollout: handleUnaryCall<PreviewRolloutRequest, PreviewRolloutResponse>;
   /** Pauses, resumes or aborts a rollout. Forwarded to the leader. */
-  steerRollout: handleUnaryCall<SteerRolloutRequest, CommitChangeResponse>;
+  steerRollout: handleUnaryCall<SteerRolloutRequest, SteerRolloutResponse>;
   /** Returns the rollouts that the caller can read, with their progress. Forwarded to the leader. */
   listRollouts: handleUnaryCall<ListRolloutsRequest, ListRolloutsResponse>;
   /** Returns the compute nodes that follow this member. The leader asks each member. */
@@ -711,50 +1022,50 @@ export interface RolloutServiceClient extends Client {
   /** Appends the entry that starts a rollout, or its PendingApproval. Forwarded to the leader. */
   startRollout(
     request: StartRolloutRequest,
-    callback: (error: ServiceError | null, response: CommitChangeResponse) => void,
+    callback: (error: ServiceError | null, response: StartRolloutResponse) => void,
   ): ClientUnaryCall;
   startRollout(
     request: StartRolloutRequest,
     metadata: Metadata,
-    callback: (error: ServiceError | null, response: CommitChangeResponse) => void,
+    callback: (error: ServiceError | null, response: StartRolloutResponse) => void,
   ): ClientUnaryCall;
   startRollout(
     request: StartRolloutRequest,
     metadata: Metadata,
     options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: CommitChangeResponse) => void,
+    callback: (error: ServiceError | null, response: StartRolloutResponse) => void,
   ): ClientUnaryCall;
   /** Returns whether the journal would start the rollout now. Changes nothing. */
   previewRollout(
-    request: StartRolloutRequest,
-    callback: (error: ServiceError | null, response: PreviewChangeResponse) => void,
+    request: PreviewRolloutRequest,
+    callback: (error: ServiceError | null, response: PreviewRolloutResponse) => void,
   ): ClientUnaryCall;
   previewRollout(
-    request: StartRolloutRequest,
+    request: PreviewRolloutRequest,
     metadata: Metadata,
-    callback: (error: ServiceError | null, response: PreviewChangeResponse) => void,
+    callback: (error: ServiceError | null, response: PreviewRolloutResponse) => void,
   ): ClientUnaryCall;
   previewRollout(
-    request: StartRolloutRequest,
+    request: PreviewRolloutRequest,
     metadata: Metadata,
     options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: PreviewChangeResponse) => void,
+    callback: (error: ServiceError | null, response: PreviewRolloutResponse) => void,
   ): ClientUnaryCall;
   /** Pauses, resumes or aborts a rollout. Forwarded to the leader. */
   steerRollout(
     request: SteerRolloutRequest,
-    callback: (error: ServiceError | null, response: CommitChangeResponse) => void,
+    callback: (error: ServiceError | null, response: SteerRolloutResponse) => void,
   ): ClientUnaryCall;
   steerRollout(
     request: SteerRolloutRequest,
     metadata: Metadata,
-    callback: (error: ServiceError | null, response: CommitChangeResponse) => void,
+    callback: (error: ServiceError | null, response: SteerRolloutResponse) => void,
   ): ClientUnaryCall;
   steerRollout(
     request: SteerRolloutRequest,
     metadata: Metadata,
     options: Partial<CallOptions>,
-    callback: (error: ServiceError | null, response: CommitChangeResponse) => void,
+    callback: (error: ServiceError | null, response: SteerRolloutResponse) => void,
   ): ClientUnaryCall;
   /** Returns the rollouts that the caller can read, with their progress. Forwarded to the leader. */
   listRollouts(
