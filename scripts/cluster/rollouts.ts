@@ -1,4 +1,4 @@
-/** A slurm.conf that keeps slurmd from starting must stop at the first wave of its rollout. */
+/** Staged rollouts. A slurm.conf that keeps slurmd from starting must stop at the first wave. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -53,6 +53,13 @@ export const ROLLOUTS: Checks = {
     });
     members.start(leader);
     await awaitMembers(cluster);
+  },
+
+  async 'a good change that restarts slurmd passes its waves, and Slurm resumes the nodes'(cluster) {
+    const set = 'pact-journal set files /etc/slurm/note --content good --restart slurmd --vcluster compute';
+    const output = await cluster.admin.run(`${set} --rollout 1 --healthy-for 2s --silent-after 10m --wait`);
+    assert.match(output, /complete[^]*cpu\[001-003\]: passed/u);
+    await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
   },
 };
 

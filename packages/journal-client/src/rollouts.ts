@@ -30,7 +30,9 @@ const LARGE_REQUEST_BYTES = 1024 * 1024;
 export const timeoutsFor = (change: Uint8Array): CallOptions =>
   change.length > LARGE_REQUEST_BYTES ? { attemptTimeoutMs: 60_000, deadlineMs: 120_000 } : {};
 
-export const entryReceiptOf = (answer: journal.SteerRolloutResponse & { readonly pendingApproval?: boolean }): EntryReceipt => ({
+export const entryReceiptOf = (
+  answer: journal.SteerRolloutResponse & { readonly pendingApproval?: boolean },
+): EntryReceipt => ({
   ...receiptFromWire(answer.receipt),
   sequence: entrySeq(answer.sequence),
   ...(answer.pendingApproval === true ? { pending_approval: true as const } : {}),

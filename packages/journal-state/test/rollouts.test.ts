@@ -255,6 +255,7 @@ test('a rollout that needs a second person begins with the approval, and ends wi
   site.setPolicy(aPolicy('a', { two_person_approval: true }));
   const pending = site.start(setting(vcluster('a'))) as EntrySeq;
   expect(site.journal.changes.rollouts.active).toEqual([]);
+  expect(site.journal.approvals(site.time)).toMatchObject([{ action: 'commit' }]);
   const approver = anIdentity({ principal: 'second@example.org' });
   const id = site.outcome({ type: 'DecideApproval', approver, decision: 'approved', pending });
   expect(valuesOf(site.journal, 'a1')).toEqual({});

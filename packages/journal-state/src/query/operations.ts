@@ -55,11 +55,19 @@ export interface ApprovalStatus extends PendingApproval {
   readonly expired: boolean;
 }
 
+function requestedAction({ assignment, change, entry_type }: PendingApproval): PolicyAction {
+  if (assignment !== undefined) return 'node_assign';
+  // A rollout begins with a PolicyUpdate, but it ends with a commit.
+  return change !== undefined && entry_type === 'PolicyUpdate'
+    ? 'commit'
+    : (actionOf(entry_type) ?? 'commit');
+}
+
 /** Returns the changes that wait for a second person, the oldest first. */
 export function pendingApprovals(tables: Tables, now: Timestamp): readonly ApprovalStatus[] {
   return Array.from(tables.approvals.all(), (pending) => ({
     ...pending,
-    action: pending.assignment === undefined ? (actionOf(pending.entry_type) ?? 'commit') : 'node_assign',
+    action: requestedAction(pending),
     expired: now >= pending.expires_at,
   }));
 }
