@@ -13,6 +13,7 @@ const QUICK_IN_SERVER = [
   'server/alarms/{alarm-log,conditions,disk-usage,space-guard}',
   'server/boots/overlay-estimate',
   'server/clock/{expirer,journal-clock}',
+  'server/effect/*',
   'server/enrollment/*',
   'server/fleet/*',
   'server/levels/*',

@@ -1,5 +1,5 @@
 /** Finds the scopes that a request concerns. The table of roles decides who can access them. */
-import { fromJson, type config, type policy, type stream } from '@pact-journal/journal-proto';
+import { fromJson, type config, type journal, type policy, type stream } from '@pact-journal/journal-proto';
 import { moveOf, nodesIn, parseChange, parseEntryScope, scopesIn } from '@pact-journal/journal-state';
 import type {
   Change,
@@ -186,6 +186,29 @@ export function steered(
   const change = view.entry(sequence as EntrySeq)?.change;
   return change === undefined ? [] : ofChange(change, view);
 }
+
+/** Returns the targets of the earlier values that a rollback or an undoing change restores. */
+export function restoringTargets(
+  entry: Pick<ConfigEntry, 'change' | 'entry_type' | 'parent' | 'scope'>,
+  view: JournalView,
+): readonly CallTarget[] {
+  if (entry.change !== undefined)
+    return entry.change.undoes === undefined ? [] : committing(entry.change, view);
+  return entry.entry_type === 'Rollback' ? ofEntry(entry, view) : [];
+}
+
+/** The service also leaves out the nodes that the caller cannot read. */
+export const describing = (
+  { between, changes, entries, policy, sequence, vclusterId }: journal.DescribeEffectRequest,
+  view: JournalView,
+): readonly CallTarget[] => [
+  ...(sequence === undefined ? [] : entryAt({ sequence }, view)),
+  ...(between === undefined ? [] : configAt(between.leftScope, between.leftAsOf, view)),
+  ...(between === undefined ? [] : configAt(between.rightScope, between.rightAsOf, view)),
+  ...changes.flatMap((change) => ofChange(changeIn({ change }), view)),
+  ...entries.flatMap((entry) => ofEntry(fromJson(entry, 'entries'), view)),
+  ...(policy === undefined ? [] : vcluster(vclusterId)),
+];
 
 /** A rollback also restores the values of groups that the nodes have left. These belong to the present nodes of each group. */
 const formerGroups = (

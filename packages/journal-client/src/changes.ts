@@ -1,15 +1,29 @@
-import { fromJson, identityToWire, journal, toJson } from '@pact-journal/journal-proto';
-import type { Change, Declaration, EntrySeq, Identity } from '@pact-journal/journal-state';
+import { fromJson, identityToWire, journal, scopeToWire, toJson } from '@pact-journal/journal-proto';
+import type { Change, Declaration, Effect, EntrySeq, Identity, NewConfigEntry, VClusterPolicy } from '@pact-journal/journal-state';
 import type { Calls } from './calls.ts';
 import type { CallOptions, WriteOptions } from './options.ts';
 import { entryReceiptOf, RolloutCalls, timeoutsFor } from './rollouts.ts';
-import type { EntryReceipt } from './types.ts';
+import type { ConfigPoint, EntryReceipt } from './types.ts';
 
 const changes = journal.ChangeServiceDefinition;
+
+/** A member compares the nodes for up to 20 seconds. */
+const LONG_CALL: CallOptions = { attemptTimeoutMs: 60_000, deadlineMs: 120_000 };
 
 export interface ChangeOptions extends WriteOptions {
   readonly message?: string | undefined;
   readonly policyRef?: string | undefined;
+}
+
+/** What `ChangeCalls.effect` describes: a stored entry, two configurations, or the other fields as one proposed change. */
+export interface EffectSubject {
+  readonly sequence?: number;
+  readonly between?: readonly [ConfigPoint, ConfigPoint];
+  readonly changes?: readonly Change[];
+  readonly entries?: readonly NewConfigEntry[];
+  readonly replace?: boolean;
+  readonly policy?: VClusterPolicy;
+  readonly contents?: readonly journal.ProposedContent[];
 }
 
 /** The calls about changes of several scopes. They need feature level 5. */
@@ -52,6 +66,40 @@ export class ChangeCalls {
       repeat: 'read',
     } as const;
     return await this.#calls.unary(changes.previewChange, request, call, (answer) => answer);
+  }
+
+  /** Returns what a change does. It needs a server of version 0.4.0, and works at every feature level. */
+  async effect(
+    {
+      sequence,
+      between,
+      changes: proposed = [],
+      entries = [],
+      replace = false,
+      policy,
+      contents = [],
+    }: EffectSubject,
+    options: CallOptions = {},
+  ): Promise<Effect> {
+    const request = {
+      sequence,
+      between: between && {
+        leftScope: scopeToWire(between[0].scope),
+        leftAsOf: between[0].as_of,
+        rightScope: scopeToWire(between[1].scope),
+        rightAsOf: between[1].as_of,
+      },
+      changes: proposed.map(toJson),
+      entries: entries.map(toJson),
+      replace,
+      policy: policy && toJson(policy),
+      vclusterId: policy?.vcluster_id ?? '',
+      contents: [...contents],
+    };
+    const call = { ...LONG_CALL, ...options, doing: 'describing a change', repeat: 'read' } as const;
+    return await this.#calls.unary(changes.describeEffect, request, call, ({ effect }) =>
+      fromJson<Effect>(effect, 'effect'),
+    );
   }
 
   /** Returns the change that undoes an entry. */

@@ -121,3 +121,32 @@ export { OUTPUT_LENGTH_MAX, parseRolloutPlan, usesRollouts } from './rollouts/pl
 export { journalOfWave, stagedJournal } from './rollouts/staged-journal.ts';
 /** @internal */
 export { rolloutName, type ActiveRollout } from './rollouts/table.ts';
+/** @internal */
+export type { Effect, EffectPart, GroupEffect, Hosts, ItemEffect, NodeAction } from './effect/types.ts';
+/** @internal */
+export type { ConfigVersion, Proposed } from './effect/version.ts';
+/** @internal */
+export type { LayeredConfig, VersionLayer } from './effect/layers.ts';
+/** @internal */
+export {
+  decisionWords,
+  describeValue,
+  effectSummary,
+  effectWords,
+  entryWords,
+  itemsOfDelta,
+  itemsWords,
+  itemWords,
+  messageOf,
+  policyChanges,
+  policyWords,
+  requestedBy,
+  type EffectLine,
+  type Wording,
+} from './effect/words.ts';
+/** @internal */
+export { foldSteps } from './parse/fold-names.ts';
+/** @internal */
+export { changeItem } from './config/node-delta.ts';
+/** @internal */
+export { sameDeclared } from './config/resolve.ts';

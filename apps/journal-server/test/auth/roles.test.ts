@@ -142,6 +142,10 @@ const CALLS: Readonly<Record<string, readonly [request: (place: Place) => unknow
   'FileService/GetContents': [() => journal.GetContentsRequest.create(), LIST_ALL],
   'ChangeService/CommitChange': [(place) => changeOf(place), WRITE_USERS],
   'ChangeService/PreviewChange': [(place) => changeOf(place), READ_USERS],
+  'ChangeService/DescribeEffect': [
+    (place) => journal.DescribeEffectRequest.create({ changes: [Buffer.from(changeOf(place).change)] }),
+    READ_USERS,
+  ],
   'ChangeService/GetInverse': [() => ({ sequence: 1_000_000 }), LIST_ALL],
   'ChangeService/ListGroupValues': [() => ({}), LIST_ALL],
   'ChangeService/ListSiteGroups': [() => ({ site: 'site:a' }), LIST_ALL],

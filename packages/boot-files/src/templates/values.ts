@@ -11,11 +11,14 @@ import { fileSpecOf, type Item } from '../system-file.ts';
 import type { Steps } from './steps.ts';
 import { parseData } from './syntax.ts';
 
-export type TemplateJournal = Pick<
+export type Inventory = Pick<InventoryQueries, 'isGlobalFile' | 'items' | 'nodes' | 'templateRevision'>;
+
+export interface TemplateJournal extends Pick<
   JournalState,
   'assignment' | 'effectiveConfig' | 'effectiveItem' | 'fileContent' | 'contentAccess'
-> &
-  Partial<Pick<JournalState, 'changes'>>;
+> {
+  readonly changes?: Pick<JournalState['changes'], 'groupsOf'> & { readonly inventory: Inventory };
+}
 
 type Table = Readonly<Record<string, unknown>>;
 
@@ -59,14 +62,14 @@ const NODES_PER_PAUSE = 1_000;
 
 export class Values {
   readonly #journal: TemplateJournal;
-  readonly #inventory: InventoryQueries;
+  readonly #inventory: Inventory;
   readonly #rosters = new Map<VClusterId | undefined, Roster>();
   /** By syntax and hash. */
   readonly #variables = new Map<string, unknown>();
   readonly #missing: Set<string>;
 
   /** `missing`: collects the hashes of variables whose contents the journal lacks. */
-  constructor(journal: TemplateJournal, inventory: InventoryQueries, missing: Set<string>) {
+  constructor(journal: TemplateJournal, inventory: Inventory, missing: Set<string>) {
     this.#missing = missing;
     this.#journal = journal;
     this.#inventory = inventory;

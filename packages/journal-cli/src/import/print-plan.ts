@@ -1,7 +1,15 @@
 /** Prints what an import would change, and what it leaves out. */
-import { deltaSize, emptyDelta, foldNames, formatScope, nodesIn } from '@pact-journal/journal-state';
+import {
+  deltaSize,
+  emptyDelta,
+  foldNames,
+  formatScope,
+  nodesIn,
+  type Effect,
+} from '@pact-journal/journal-state';
 import type { Omissions } from '@pact-journal/site-config/internal/import';
 import type { CliContext } from '../context.ts';
+import { printEffect } from '../output/effect.ts';
 import { combined, printPlan } from '../output/plan.ts';
 import { formatCount, shorten } from '../output/tables.ts';
 import type { ImportPlan } from './plan.ts';
@@ -10,7 +18,12 @@ import type { ImportPlan } from './plan.ts';
 const NODES_WIDTH = 60;
 
 /** `omitted`: what the reader of the file has left out. */
-export function printImport({ globals, out }: CliContext, plan: ImportPlan, omitted: Omissions): void {
+export function printImport(
+  { globals, out }: CliContext,
+  plan: ImportPlan,
+  omitted: Omissions,
+  effect: Effect | undefined,
+): void {
   const lists = [...omitted.lists, ...plan.omitted.lists];
   const { created, rehearsal } = plan;
   const { groups, moves, parts } = rehearsal.plan;
@@ -29,6 +42,7 @@ export function printImport({ globals, out }: CliContext, plan: ImportPlan, omit
       nodes: changes.filter(({ scope }) => nodesIn(scope).length > 0),
       left_out: Object.fromEntries(lists.map(([reason, names]) => [reason, names.length])) as unknown,
       left_out_names: Object.fromEntries(lists) as unknown,
+      effect,
     });
   }
   if (created.length > 0) out.line(`new virtual clusters: ${created.join(', ')}`);
@@ -36,7 +50,9 @@ export function printImport({ globals, out }: CliContext, plan: ImportPlan, omit
     const whom = `${formatCount(nodes.length)} nodes (${shorten(foldNames(nodes), NODES_WIDTH)})`;
     out.line(`assign ${whom} to ${String(to)}${from === null ? '' : `, now in ${from}`}`);
   }
-  printPlan(out, { moves: [], groups, parts: rehearsal.shown.filter(({ delta }) => deltaSize(delta) > 0) });
+  if (effect !== undefined) printEffect(out, { ...effect, moves: [] });
+  else
+    printPlan(out, { moves: [], groups, parts: rehearsal.shown.filter(({ delta }) => deltaSize(delta) > 0) });
   if (lists.length > 0) out.line('not imported:');
   for (const [reason, names] of lists)
     out.line(

@@ -1,9 +1,9 @@
 /** Moves compute nodes to a virtual cluster: with one entry if all of them come from the same one. */
-import { foldNames, type ComputeNodeId, type VClusterId } from '@pact-journal/journal-state';
+import { type ComputeNodeId, type VClusterId } from '@pact-journal/journal-state';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
 import type { CliContext } from '../context.ts';
 import { printPending } from '../policy/approvals.ts';
-import { printDryRun } from '../output/preview.ts';
+import { DRY_RUN, effectOfPlan, previewOfPlan, printPreview, type PreviewFlags } from '../output/preview.ts';
 import { formatCount } from '../output/tables.ts';
 import { knownNodes } from './known-nodes.ts';
 
@@ -95,11 +95,18 @@ export async function previewMoves(
   journal: JournalClient,
   nodes: readonly ComputeNodeId[],
   to: VClusterId | null,
+  flags: PreviewFlags,
 ): Promise<void> {
   const known = await knownNodes(journal, nodes);
   const moves = [...groupByVCluster(nodes, known)]
     .map((node_ids) => ({ node_ids, from: known.get(node_ids[0] ?? '') ?? null, to }))
     .filter(({ from }) => from !== to);
-  const lines = moves.map(({ node_ids, from }) => `${foldNames(node_ids)}: ${from ?? '-'} -> ${to ?? '-'}`);
-  printDryRun(context, { moves }, lines);
+  const plan = {
+    groups: [],
+    parts: [],
+    moves: moves.map(({ node_ids, from }) => ({ from, nodes: node_ids.toSorted(), to })),
+  };
+  const notes = moves.length === 0 ? ['nothing would change', DRY_RUN] : [DRY_RUN];
+  const preview = previewOfPlan(context, plan, await effectOfPlan(journal, plan), notes);
+  printPreview(context, flags, { ...preview, json: [{ dry_run: true, moves }] });
 }

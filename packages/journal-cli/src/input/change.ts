@@ -22,7 +22,7 @@ import {
   type NodesFlags,
 } from '../options.ts';
 import { countDelta, formatCounts } from '../output/render.ts';
-import { printPreview } from '../output/preview.ts';
+import { addMarkdownOption, previewEntries, type PreviewFlags } from '../output/preview.ts';
 import { checkUnset } from './declared.ts';
 import { appendEach } from './each-node.ts';
 import { checkedEntry } from './new-entry.ts';
@@ -40,7 +40,7 @@ import { parseDuration } from './parse.ts';
 import { readableSecrets } from './secret-modes.ts';
 
 export interface ChangeFlags
-  extends NodesFlags, AuthorFlags, CreateFlags, RolloutFlags, SecretFlags, WaitFlags {
+  extends NodesFlags, AuthorFlags, CreateFlags, PreviewFlags, RolloutFlags, SecretFlags, WaitFlags {
   readonly message?: string;
   readonly group?: string;
   readonly ttl?: number;
@@ -57,7 +57,8 @@ export function addChangeOptions(command: Command): Command {
     .option('-m, --message <text>', 'reason for the change')
     .option('--ttl <duration>', 'roll back automatically after this time, 15m to 10d', parseTtl)
     .option('--parent <sequence>', 'earlier entry that this one continues', parseSequence('--parent'))
-    .option('--dry-run', 'show the changes and the number of affected nodes; commit nothing');
+    .option('--dry-run', 'show what would change on which nodes; commit nothing');
+  addMarkdownOption(command);
   addNodesOptions(command, 'commit to').addOption(
     new Option('--group <name>', 'commit to a group: its present and future nodes get the values').conflicts([
       'vcluster',
@@ -119,7 +120,7 @@ export async function commitChange(
         `${path}: the file keeps its mode, so every user of the node can read the secret: set the mode 0600`,
       );
     if (flags.dryRun === true) {
-      for (const each of entries) printPreview(context, await journal.preview(each, { ...options, rollout }));
+      await previewEntries(context, journal, entries, flags, contents, { ...options, rollout });
       return reportRehearsal(context, rehearsal, flags);
     }
     await storeContents(journal, contents, authorOf(flags));

@@ -1,4 +1,4 @@
-/** Prints the moves, groups and values of a change. */
+/** Prints the moves, groups and values that a change declares: before its commit, and if the server does not describe its effect. */
 import {
   foldNames,
   formatScope,
@@ -9,7 +9,6 @@ import {
   type StateDelta,
 } from '@pact-journal/journal-state';
 import type { Plan } from '@pact-journal/site-config/internal/plan';
-import type { CliContext } from '../context.ts';
 import type { Output } from './output.ts';
 import { countDelta, describeScope, formatCounts, printDelta } from './render.ts';
 import { formatCount, shorten } from './tables.ts';
@@ -25,13 +24,12 @@ export interface ScopeDelta {
   readonly delta: StateDelta;
 }
 
-/** With `--json`, prints one line per move, group and scope. */
-export function printPlanOrJson({ globals, out }: CliContext, plan: Plan): void {
-  if (!globals.json) return printPlan(out, plan);
-  for (const move of plan.moves) out.json({ move });
-  for (const group of plan.groups) out.json({ group });
-  for (const { scope, delta } of combined(plan.parts)) out.json({ scope, delta });
-}
+/** Returns one line per move, group and scope. */
+export const jsonOfPlan = ({ groups, moves, parts }: Plan): readonly object[] => [
+  ...moves.map((move) => ({ move })),
+  ...groups.map((group) => ({ group })),
+  ...combined(parts),
+];
 
 /** `maxItems` limits the keys per kind. If it is infinite, all nodes are shown too. */
 export function printPlan(out: Output, { groups, moves, parts }: Plan, maxItems?: number): void {

@@ -1,43 +1,126 @@
-/** Prints the result of `--dry-run`. */
-import { scopeOfNodes } from '@pact-journal/journal-state';
+/** Prints the result of `--plan` and `--dry-run`. */
+import type { EntryPreview, JournalClient } from '@pact-journal/journal-client';
+import { RULES_NEWEST, scopeOfNodes, type Effect, type NewConfigEntry } from '@pact-journal/journal-state';
+import type { MissingFile } from '@pact-journal/site-config/internal/files';
+import { changesOf, type Plan } from '@pact-journal/site-config/internal/plan';
+import { Option, type Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
-import type { EntryPreview } from '@pact-journal/journal-client';
+import { effectOf, printEffect, printMarkdown } from './effect.ts';
+import { jsonOfPlan, printPlan } from './plan.ts';
 import { countDelta, describeScope, formatCounts, printDelta } from './render.ts';
 import { counted } from './tables.ts';
 
-/** Prints the changes of a dry run that are not a state delta, one per line. */
-export function printDryRun({ globals, out }: CliContext, json: object, changes: readonly string[]): void {
-  if (globals.json) return out.json({ dry_run: true, ...json });
-  for (const line of changes.length === 0 ? ['nothing would change'] : changes) out.line(line);
-  out.line('this was a dry run, so nothing was committed');
+export interface PreviewFlags {
+  readonly markdown?: boolean;
 }
 
-/** Prints the preview. Throws if the journal would refuse the entry. */
-export function printPreview(context: CliContext, preview: EntryPreview): void {
-  if (preview.refusal !== '')
-    throw new CliError('refused', `the journal would refuse this: ${preview.refusal}`);
-  if (context.globals.json) {
-    context.out.json({
-      dry_run: true,
-      ...(preview.nodes.length === 0 ? { delta: preview.delta } : { nodes: preview.nodes }),
-      affected_nodes: preview.affected_nodes,
-      affected_vclusters: preview.affected_vclusters,
-      wants_approval: preview.wants_approval,
-    });
-    return;
+export const DRY_RUN = 'this was a dry run, so nothing was committed';
+export const NEEDS_APPROVAL = 'a second person would have to approve it';
+
+/** `flag`: the option of the command that commits nothing. */
+export function addMarkdownOption(command: Command, flag: 'dryRun' | 'plan' = 'dryRun'): Command {
+  const option = new Option('--markdown', 'like --plan, but print Markdown for a pull request');
+  return command.addOption(option.implies({ [flag]: true }));
+}
+
+export interface Preview {
+  /** Undefined if nothing changes, or if the server does not describe it. */
+  readonly effect: Effect | undefined;
+  /** The lines for `--json`. The first one also gets the effect. */
+  readonly json: readonly object[];
+  /** Prints what the change declares, if there is no effect. Leave it out if nothing changes. */
+  readonly declared?: (() => void) | undefined;
+  readonly notes: readonly string[];
+}
+
+export function printPreview(
+  { globals, out }: CliContext,
+  { markdown = false }: PreviewFlags,
+  { effect, json, declared, notes }: Preview,
+): void {
+  if (globals.json && markdown) throw new CliError('usage', 'two formats: pass --json or --markdown');
+  if (globals.json) {
+    for (const [at, line] of json.entries()) out.json(at === 0 ? { ...line, effect } : line);
+  } else if (!markdown) {
+    if (effect === undefined) declared?.();
+    else printEffect(out, effect);
+    for (const note of notes) out.line(note);
+  } else if (effect !== undefined || declared === undefined) printMarkdown(out, effect, notes);
+  else
+    throw new CliError(
+      'refused',
+      '--markdown: the server does not describe this change, because it is older than 0.4.0, the change is too large, or you cannot read all of it; use --plan',
+    );
+}
+
+/** Returns the effect of a plan, or undefined if it is empty. */
+export async function effectOfPlan(
+  journal: JournalClient,
+  plan: Plan,
+  contents?: readonly MissingFile[],
+): Promise<Effect | undefined> {
+  const changes = changesOf(plan, RULES_NEWEST);
+  return changes.length === 0 ? undefined : effectOf(journal, { changes }, contents);
+}
+
+/** Returns the preview of a plan with this effect. */
+export function previewOfPlan(
+  { out }: CliContext,
+  plan: Plan,
+  effect: Effect | undefined,
+  notes: readonly string[],
+): Preview {
+  const json = jsonOfPlan(plan);
+  return { effect, json, declared: json.length === 0 ? undefined : () => printPlan(out, plan), notes };
+}
+
+/** Prints what the entries would do. Throws if the journal would refuse one. */
+export async function previewEntries(
+  context: CliContext,
+  journal: JournalClient,
+  entries: readonly NewConfigEntry[],
+  flags: PreviewFlags,
+  contents?: readonly MissingFile[],
+  options: Parameters<JournalClient['preview']>[1] = {},
+): Promise<void> {
+  const previews: EntryPreview[] = [];
+  for (const entry of entries) {
+    const preview = await journal.preview(entry, options);
+    if (preview.refusal !== '')
+      throw new CliError('refused', `the journal would refuse this: ${preview.refusal}`);
+    previews.push(preview);
   }
-  for (const { node_ids, delta } of preview.nodes) {
-    if (preview.nodes.length > 1) context.out.line(`${describeScope(scopeOfNodes(node_ids))}:`);
-    printDelta(context.out, delta);
-  }
-  printDelta(context.out, preview.delta);
-  const deltas = preview.nodes.length === 0 ? [preview.delta] : preview.nodes.map(({ delta }) => delta);
-  const changes = new Set(deltas.map((delta) => formatCounts(countDelta(delta)) || 'nothing'));
-  const change = [...changes].join(' or ');
-  context.out.line(
-    `would change ${change} on ${counted(preview.affected_nodes, 'nodes')}, ` +
-      `${counted(preview.affected_vclusters, 'overlays')} to rebuild; this was a dry run, so nothing was committed`,
+  const effect = await effectOf(journal, { entries, replace: options.replace === true }, contents);
+  const deltas = previews.flatMap(({ delta, nodes }) =>
+    nodes.length === 0 ? [{ node_ids: [], delta }] : nodes,
   );
-  if (preview.wants_approval) context.out.line('a second person would have to approve it');
+  const change = [...new Set(deltas.map(({ delta }) => formatCounts(countDelta(delta)) || 'nothing'))].join(
+    ' or ',
+  );
+  const sum = (field: 'affected_nodes' | 'affected_vclusters'): number =>
+    previews.reduce((total, each) => total + each[field], 0);
+  const nodeCount =
+    effect === undefined || effect.restricted === true ? sum('affected_nodes') : effect.node_count;
+  printPreview(context, flags, {
+    effect,
+    json: previews.map(({ delta, nodes, affected_nodes, affected_vclusters, wants_approval }) => ({
+      dry_run: true,
+      ...(nodes.length === 0 ? { delta } : { nodes }),
+      affected_nodes,
+      affected_vclusters,
+      wants_approval,
+    })),
+    declared: () => {
+      for (const { node_ids, delta } of deltas) {
+        if (deltas.length > 1 && node_ids.length > 0)
+          context.out.line(`${describeScope(scopeOfNodes(node_ids))}:`);
+        printDelta(context.out, delta);
+      }
+    },
+    notes: [
+      `would change ${change} on ${counted(nodeCount, 'nodes')}, ${counted(sum('affected_vclusters'), 'overlays')} to rebuild; ${DRY_RUN}`,
+      ...(previews.some(({ wants_approval }) => wants_approval) ? [NEEDS_APPROVAL] : []),
+    ],
+  });
 }

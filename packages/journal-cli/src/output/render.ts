@@ -4,8 +4,13 @@ import {
   DELTA_KINDS,
   type ConfigEntry,
   type Decision,
-  type DeltaItem,
-  type DeltaKind,
+  decisionWords,
+  type Effect,
+  entryWords,
+  itemsOfDelta,
+  itemsWords,
+  messageOf,
+  requestedBy,
   type EntryScope,
   formatScope,
   formatChange,
@@ -15,8 +20,11 @@ import {
 } from '@pact-journal/journal-state';
 import type { EntryDetail } from '@pact-journal/journal-client';
 import { markSpaces } from '@pact-journal/site-config/internal/text';
+import { printLines, WHOLE } from './effect.ts';
 import type { Output } from './output.ts';
 import { formatCount, printFields, shorten } from './tables.ts';
+
+export { describeValue } from '@pact-journal/journal-state';
 
 /** Formats `2026-11-24T08:00:00.000Z` as `2026-11-24 08:00:00`. */
 export function formatTime(timestamp: string): string {
@@ -77,7 +85,7 @@ export function printEntryLine(out: Output, entry: ConfigEntry): void {
     entry.change?.values.map(({ state_delta }) => state_delta) ?? (delta === null ? [] : [delta]);
   const change = formatCounts(countDelta(...deltas));
   const author = authorName(entry.author);
-  const words = entryWords(entry);
+  const words = entryWords(entry, WHOLE);
   const columns = [
     colors.yellow(String(entry.sequence).padStart(6)),
     formatTime(entry.timestamp),
@@ -94,33 +102,20 @@ export function printEntryLine(out: Output, entry: ConfigEntry): void {
   }
 }
 
-/** Returns the message, the reason of an emergency, the policy reference of a commit, or what a rollback restores. */
-export function entryWords(entry: ConfigEntry): string {
-  const { emergency_reason, entry_type, message, policy_ref } = entry;
-  if (entry_type === 'Rollback') return message ?? rollbackWords(entry);
-  return message ?? emergency_reason ?? (entry_type === 'Commit' ? (policy_ref ?? '') : '');
-}
-
 /** Returns the name of an author, for example `alice` or `alice (by n17)` if a node reported what she did there. */
 export function authorName({ principal, reported_by }: Author): string {
   return reported_by === undefined ? markSpaces(principal) : `${markSpaces(principal)} (by ${reported_by})`;
 }
 
-/** Returns text such as `kernel vm.swappiness as after entry 7`. */
-function rollbackWords({ expires, parent, state_delta }: ConfigEntry): string {
-  if (expires !== undefined) return `the TTL of entry ${String(expires)} ended`;
-  if (parent === null) return '';
-  const keys = (restoredKeys(state_delta) ?? []).map(({ kind, key }) => `${kind} ${markSpaces(key)}`);
-  return `${keys.join(', ')} as after entry ${String(parent)}`.trimStart();
-}
-
 /** Returns the delta, unless it only names the keys that a rollback restores. */
-function changeOf({ entry_type, state_delta }: ConfigEntry): StateDelta | null {
-  return entry_type === 'Rollback' && restoredKeys(state_delta) !== undefined ? null : state_delta;
+export function changeOf({ entry_type, proposal, state_delta }: ConfigEntry): StateDelta | null {
+  return (proposal?.entry_type ?? entry_type) === 'Rollback' && restoredKeys(state_delta) !== undefined
+    ? null
+    : state_delta;
 }
 
-/** Prints all fields of an entry, its delta, and the values that a moving compute node keeps. */
-export function printEntry(out: Output, entry: EntryDetail, maxItems: number): void {
+/** Prints the fields of an entry. `decision`: the one about a request, or the one in the entry. */
+export function printEntry(out: Output, entry: ConfigEntry, decision: Effect['decision'] | Decision): void {
   const { author } = entry;
   const fields: [string, string][] = [
     ['sequence', String(entry.sequence)],
@@ -132,23 +127,31 @@ export function printEntry(out: Output, entry: EntryDetail, maxItems: number): v
       ? []
       : [['reported by', `node ${author.reported_by}`] as [string, string]]),
   ];
-  const words = entryWords(entry);
+  const words = messageOf(entry, WHOLE);
   if (words !== '') fields.push(['message', words]);
   if (entry.parent !== null) fields.push(['parent', String(entry.parent)]);
   if (entry.policy_ref !== null && entry.policy_ref !== words)
     fields.push([entry.policy_ref.startsWith('site:') ? 'source' : 'policy', entry.policy_ref]);
   if (entry.ttl_seconds !== null) fields.push(['ttl', `${String(entry.ttl_seconds)} s`]);
   if (entry.expires !== undefined) fields.push(['expires', `entry ${String(entry.expires)}`]);
-  if (entry.proposal !== undefined)
-    fields.push(['requests', `${entry.proposal.entry_type}, until ${entry.proposal.expires_at}`]);
-  if (entry.decision !== undefined) fields.push(['approval', decisionWords(entry.decision)]);
+  const { proposal } = entry;
+  // The first approval of a program's request is a decision and a new request.
+  const isDecided = decision !== undefined && decision !== entry.decision;
+  if (proposal !== undefined)
+    fields.push(['requests', requestedBy(entry) + (isDecided ? '' : `, until ${proposal.expires_at}`)]);
+  if (decision !== undefined) {
+    const where =
+      'sequence' in decision && decision.sequence !== entry.sequence
+        ? `; see entry ${String(decision.sequence)}`
+        : '';
+    fields.push(['approval', `entry ${String(decision.pending)} ${decisionWords(decision, true)}${where}`]);
+  }
   fields.push(['hash', entry.hash]);
   printFields(out, fields);
-  const delta = changeOf(entry);
-  if (delta !== null) {
-    out.line('');
-    printDelta(out, delta, maxItems);
-  }
+}
+
+/** Prints the values that a moving compute node keeps. */
+export function printOwnValues(out: Output, entry: EntryDetail, maxItems: number): void {
   if (entry.own_values === undefined) return;
   const nodes = Object.entries(entry.own_values);
   out.line('');
@@ -159,11 +162,6 @@ export function printEntry(out: Output, entry: EntryDetail, maxItems: number): v
   }
 }
 
-function decisionWords({ pending, outcome, by, reason }: Decision): string {
-  const words = reason === null ? '' : `: ${reason}`;
-  return `entry ${String(pending)} ${outcome} by ${by.principal} (${by.principal_type}, ${by.role})${words}`;
-}
-
 /** Prints a delta with one line per key, and at most `maxItems` keys per kind. `before` introduces the previous value. */
 export function printDelta(
   out: Output,
@@ -171,49 +169,6 @@ export function printDelta(
   maxItems: number = Number.POSITIVE_INFINITY,
   before = 'was',
 ): void {
-  for (const kind of DELTA_KINDS) {
-    const items = delta[kind];
-    if (items.length === 0) continue;
-    out.line(out.colors.bold(`${kind} (${String(items.length)})`));
-    for (const item of items.slice(0, maxItems)) out.line(`  ${itemLine(out, kind, item, before)}`);
-    if (items.length > maxItems)
-      out.line(out.colors.dim(`  … ${String(items.length - maxItems)} more (--full)`));
-  }
-}
-
-/** Returns text such as `+ vm.swappiness = 10 (was 60)`. */
-export function itemLine(out: Output, kind: DeltaKind, item: DeltaItem, before = 'was'): string {
-  const { colors } = out;
-  const key = markSpaces(item.key);
-  const value = describeValue(kind, item.value, item.spec);
-  const isKnown = item.previous !== null || item.previous_spec !== undefined;
-  const previous = isKnown ? ` (${before} ${describeValue(kind, item.previous, item.previous_spec)})` : '';
-  if (item.action === 'Unset') return `${colors.yellow(`○ ${key}`)} (not set here)`;
-  if (item.action === 'Remove') return colors.red(`- ${key}${previous}`);
-  const text = `${key} = ${value}`;
-  return item.action === 'Add'
-    ? colors.green(`+ ${text}`)
-    : `${colors.yellow(`~ ${text}`)}${colors.dim(previous)}`;
-}
-
-/** Returns the value of a key and the details in its spec, for example the type and the options of a mount. */
-export function describeValue(kind: DeltaKind, value: string | null, spec: DeltaItem['spec']): string {
-  const text =
-    value === null ? '(none)' : oneLine(kind === 'files' ? value.slice(0, 'sha256:'.length + 12) : value);
-  if (spec === undefined) return text;
-  if ('source' in spec) {
-    const attributes = [spec.fs_type, spec.options, spec.read_only ? 'read-only' : ''];
-    return [text, ...attributes.filter((attribute) => attribute !== '')].join(' ');
-  }
-  const mode = spec.mode === undefined ? '' : ` 0${spec.mode.toString(8)}`;
-  const content = spec.type === 'link' ? `-> ${oneLine(spec.target ?? '')}` : (spec.type ?? text);
-  const units = (['reload', 'restart'] as const).map((verb) =>
-    spec[verb]?.length ? `${verb}=${spec[verb].join(',')}` : undefined,
-  );
-  const details = [spec.owner, spec.syntax, spec.template && 'template', ...units];
-  return [content + mode, ...details.filter((detail) => detail !== undefined)].join(' ');
-}
-
-function oneLine(text: string): string {
-  return shorten(text, 100);
+  const limits = { items: maxItems, lines: 0, hint: '--full' };
+  printLines(out, itemsWords(itemsOfDelta(delta), { ...WHOLE, limits }, before));
 }

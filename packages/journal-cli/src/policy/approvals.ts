@@ -1,15 +1,18 @@
 /** `pact-journal policy approvals|approve|deny`: changes that wait for a second person. */
 import type { DecisionReceipt, JournalClient } from '@pact-journal/journal-client';
+import { effectSummary } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../options.ts';
+import { effectOf, printEffect } from '../output/effect.ts';
 import { formatTime } from '../output/render.ts';
 import { printTable, shorten } from '../output/tables.ts';
 
 /** A change of many nodes has a long scope. */
 const SCOPE_WIDTH = 60;
+const CHANGE_WIDTH = 80;
 
 export function printPending(context: CliContext, id: string): void {
   context.out.line(
@@ -33,16 +36,22 @@ export function registerApprovals(policy: Command, context: CliContext): void {
           for (const each of approvals) context.out.json(each);
           return;
         }
+        const changes: string[] = [];
+        for (const { approval_id } of approvals) {
+          const effect = await effectOf(journal, { sequence: Number(approval_id) });
+          changes.push(effect === undefined ? '' : shorten(effectSummary(effect), CHANGE_WIDTH));
+        }
         printTable(
           context.out,
-          ['APPROVAL', 'ACTION', 'SCOPE', 'BY', 'SINCE', 'UNTIL'],
-          approvals.map((each) => [
+          ['APPROVAL', 'ACTION', 'SCOPE', 'BY', 'SINCE', 'UNTIL', 'CHANGE'],
+          approvals.map((each, at) => [
             each.approval_id,
             each.action,
             shorten(each.scope, SCOPE_WIDTH),
             each.requester,
             formatTime(each.created_at),
             `${formatTime(each.expires_at)}${each.status === 'pending' ? '' : ` (${each.status})`}`,
+            changes[at] ?? '',
           ]),
         );
       }),
@@ -85,7 +94,7 @@ export function registerDecision(
     .command(name)
     .description(
       decision === 'approved'
-        ? 'Approve a change of another person. It takes effect at once.'
+        ? 'Approve a change of another person, and print it. It takes effect at once, so read it with "show" first.'
         : 'Reject a change that waits for approval, or withdraw your own.',
     )
     .argument('<approval>', 'its id from "policy approvals"; "show" prints the change')
@@ -93,8 +102,15 @@ export function registerDecision(
   addAuthorOptions(command);
   command.action((approval: string, flags: DecisionFlags) =>
     withJournal(context, async (journal) => {
+      // If the ID is wrong, the decision has the better message.
+      const isDescribed = decision === 'approved' && /^\d{1,15}$/u.test(approval);
+      const effect = isDescribed
+        ? await effectOf(journal, { sequence: Number(approval) }).catch(() => undefined)
+        : undefined;
       const next = await journal.decideApproval(approval, decision, authorOf(flags), flags.message);
-      if (context.globals.json) return context.out.json({ approval_id: approval, decision, ...nextOf(next) });
+      if (context.globals.json)
+        return context.out.json({ approval_id: approval, decision, ...nextOf(next), effect });
+      if (effect !== undefined) printEffect(context.out, effect);
       context.out.line(`approval ${approval} ${decision}`);
       if (next.approval_id !== undefined) printPending(context, next.approval_id);
     }),

@@ -10,7 +10,14 @@ import { withWholeInterfaces } from '../input/network-attributes.ts';
 import type { CreateFlags } from '../input/new-names.ts';
 import { similar } from '../input/suggestions.ts';
 import { authorOf, type AuthorFlags } from '../options.ts';
-import { printPlanOrJson } from '../output/plan.ts';
+import {
+  DRY_RUN,
+  effectOfPlan,
+  NEEDS_APPROVAL,
+  previewOfPlan,
+  printPreview,
+  type PreviewFlags,
+} from '../output/preview.ts';
 import { formatCount } from '../output/tables.ts';
 import { checkSteps, commitSteps, stepsOf } from './commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
@@ -18,7 +25,7 @@ import { levelOf, readPresent } from './present.ts';
 import { rolloutPlanOf, type RolloutFlags } from './rollout.ts';
 import { waitForNodes, type WaitFlags } from './wait.ts';
 
-interface GroupFlags extends WaitFlags, AuthorFlags, CreateFlags, RehearsalFlags, RolloutFlags {
+interface GroupFlags extends WaitFlags, AuthorFlags, CreateFlags, PreviewFlags, RehearsalFlags, RolloutFlags {
   readonly message?: string;
   readonly replace?: boolean;
 }
@@ -73,11 +80,11 @@ export async function commitToGroup(
   const isWaiting = await checkSteps(steps);
   reportRehearsal(context, rehearsal, flags);
   if (flags.dryRun === true) {
-    printPlanOrJson(context, { ...rehearsal.plan, parts: rehearsal.shown });
-    context.out.note(
-      `nodes in the group: ${formatCount(nodes.length)}; this was a dry run, so nothing was committed`,
-    );
-    if (isWaiting) context.out.note('a second person would have to approve it');
+    const effect = await effectOfPlan(journal, rehearsal.plan, contents);
+    const plan = { ...rehearsal.plan, parts: rehearsal.shown };
+    printPreview(context, flags, previewOfPlan(context, plan, effect, []));
+    context.out.note(`nodes in the group: ${formatCount(nodes.length)}; ${DRY_RUN}`);
+    if (isWaiting) context.out.note(NEEDS_APPROVAL);
     return;
   }
   await storeContents(journal, contents, author);

@@ -4,12 +4,19 @@ import type { JournalClient } from '@pact-journal/journal-client';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { authorOf, type AuthorFlags } from '../options.ts';
-import { printPlanOrJson } from '../output/plan.ts';
+import { effectOf } from '../output/effect.ts';
+import {
+  DRY_RUN,
+  NEEDS_APPROVAL,
+  previewOfPlan,
+  printPreview,
+  type PreviewFlags,
+} from '../output/preview.ts';
 import { warnAboutPlan } from './addresses.ts';
 import { changeStep, checkSteps, commitSteps } from './commit-plan.ts';
 import { waitForNodes, type WaitFlags } from './wait.ts';
 
-interface UndoFlags extends AuthorFlags, WaitFlags {
+interface UndoFlags extends AuthorFlags, PreviewFlags, WaitFlags {
   readonly message?: string;
   readonly dryRun?: boolean;
 }
@@ -29,8 +36,7 @@ export async function undo(
   if (flags.dryRun !== true)
     return waitForNodes(context, journal, await commitSteps(context, steps, true), flags);
   const isWaiting = await checkSteps(steps);
-  printPlanOrJson(context, plan);
-  context.out.note(
-    `this was a dry run, so nothing was committed${isWaiting ? '; a second person would have to approve it' : ''}`,
-  );
+  const effect = await effectOf(journal, { changes: [change] });
+  printPreview(context, flags, previewOfPlan(context, plan, effect, []));
+  context.out.note(isWaiting ? `${DRY_RUN}; ${NEEDS_APPROVAL}` : DRY_RUN);
 }

@@ -68,7 +68,7 @@ function refuseDifference(path: string, { key }: DeltaItem, [one, other]: readon
 }
 
 /** Returns true if no field can be missing. */
-function isWhole(kind: DeltaKind, { action, value }: DeltaItem): boolean {
+export function isWhole(kind: DeltaKind, { action, value }: DeltaItem): boolean {
   return action !== 'Modify' || (value !== null && kind !== 'mounts' && kind !== 'files');
 }
 

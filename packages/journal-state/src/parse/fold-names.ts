@@ -13,8 +13,21 @@ interface Numbered {
  * the same format.
  */
 export function foldNames(names: readonly ComputeNodeId[]): string {
+  const steps = foldSteps(names);
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+const NAMES_PER_STEP = 1_000;
+
+/** Like `foldNames`, in steps. */
+export function* foldSteps(names: Iterable<ComputeNodeId>): Generator<void, string, undefined> {
   const groups = new Map<string, Numbered[]>();
+  let count = 0;
   for (const name of names) {
+    if ((count += 1) % NAMES_PER_STEP === 0) yield;
     const numbered = numberedName(name);
     const key = JSON.stringify([numbered.before, numbered.after]);
     const group = groups.get(key);

@@ -9,6 +9,7 @@ import type { Layer } from '../config/layer.ts';
 import { layersIn, layersOf } from '../config/layers-of.ts';
 import { changeItem, deltaOfLast } from '../config/node-delta.ts';
 import { resolveKey, resolveKeyAt, sameDeclared, VersionReader } from '../config/resolve.ts';
+import { ConfigVersion } from '../effect/version.ts';
 import { JournalStateError } from '../errors.ts';
 import { lowerBound } from '../log/growable.ts';
 import { changesConfiguration } from '../parse/entry.ts';
@@ -29,6 +30,7 @@ import type {
 } from '../types.ts';
 import type { EffectiveItem, NodeDelta } from '../view.ts';
 import { declarations, itemDeclaring, type Declaration } from './declarations.ts';
+import { checkSequence } from './history.ts';
 import { InventoryQueries } from './inventory.ts';
 import { searchEntries, searchOperations } from './search.ts';
 import type { EntrySearch, EntrySearchHost, Matches, OperationSearch } from './search.ts';
@@ -164,6 +166,22 @@ export class ChangeQueries {
    */
   wayBack(sequence: EntrySeq): (scope: Scope) => StateDelta {
     return wayBack(this.#tables, sequence);
+  }
+
+  /** See `ConfigVersion.after`. @throws JournalStateError `unknownSequence` */
+  versionAfter(sequence?: number): Generator<void, ConfigVersion, undefined> {
+    if (sequence !== undefined) checkSequence(this.#tables, sequence);
+    return ConfigVersion.after(this.#tables, sequence);
+  }
+
+  versionBefore(entry: ConfigEntry): Generator<void, ConfigVersion, undefined> {
+    return ConfigVersion.before(this.#tables, entry);
+  }
+
+  /** Returns the entry that has decided on a request. */
+  decisionOn(request: EntrySeq): ConfigEntry | undefined {
+    const sequence = this.#tables.approvals.decidedBy(request);
+    return sequence === undefined ? undefined : this.#tables.entries.get(sequence);
   }
 
   /** True if an entry names several nodes, or there has been a group. */

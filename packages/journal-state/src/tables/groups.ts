@@ -31,6 +31,11 @@ export class GroupTable {
     return this.#present.get(name)?.nodes;
   }
 
+  /** Returns the names of all groups that have ever existed. */
+  names(): Iterable<string> {
+    return this.#versions.keys();
+  }
+
   /** Returns a group right after an entry, or now. */
   at(name: string, sequence = Infinity): GroupVersion {
     return (

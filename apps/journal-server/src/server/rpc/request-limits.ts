@@ -45,6 +45,7 @@ const LARGE_REQUESTS: ReadonlySet<string> = new Set(
 const LARGEST_REQUESTS: ReadonlySet<string> = new Set(
   [
     journal.ChangeServiceDefinition.commitChange,
+    journal.ChangeServiceDefinition.describeEffect,
     journal.ChangeServiceDefinition.previewChange,
     journal.ConfigServiceDefinition.appendEntry,
     journal.FileServiceDefinition.storeContent,

@@ -10,6 +10,7 @@ import {
 import { changeIn } from '@pact-journal/journal-auth/internal/auth';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import type { ServiceContext } from './context.ts';
+import { effectMethod } from './effect-method.ts';
 import { map, pages, runWithPauses, take } from './pages.ts';
 import { groupsReadableBy } from './readable.ts';
 
@@ -33,6 +34,7 @@ export function changeService(context: ServiceContext): ServiceMethods<typeof me
       if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
       return { refusal: '', wantsApproval: state().changes.wantsApproval(command.change) };
     }),
+    describeEffect: effectMethod(context),
     getInverse: rpc.unary(methods.getInverse, async ({ sequence }) => ({
       change: toJson(await runWithPauses(state().changes.inverseSteps(sequence as EntrySeq))),
     })),

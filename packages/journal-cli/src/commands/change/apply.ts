@@ -11,7 +11,14 @@ import { storeContents } from '../../input/contents.ts';
 import { checkPatterns } from '../../input/known-nodes.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
-import { printPlanOrJson } from '../../output/plan.ts';
+import {
+  addMarkdownOption,
+  effectOfPlan,
+  NEEDS_APPROVAL,
+  previewOfPlan,
+  printPreview,
+  type PreviewFlags,
+} from '../../output/preview.ts';
 import { counted } from '../../output/tables.ts';
 import { checkSteps, commitSteps, stepsOf } from '../../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omissions.ts';
@@ -22,7 +29,7 @@ import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from '../../site/
 import { touchesEmergency, withTtls } from '../../site/temporary.ts';
 import { addWaitOptions, waitForNodes, type WaitFlags } from '../../site/wait.ts';
 
-interface ApplyFlags extends AuthorFlags, CreateFlags, RolloutFlags, SiteFlags, WaitFlags {
+interface ApplyFlags extends AuthorFlags, CreateFlags, PreviewFlags, RolloutFlags, SiteFlags, WaitFlags {
   readonly file?: string;
   readonly message?: string;
   readonly plan?: boolean;
@@ -44,6 +51,7 @@ export function register(program: Command, context: CliContext): void {
       '--prune',
       'also remove what was deleted from the site, and other keys of the kinds that a scope has in it',
     );
+  addMarkdownOption(command, 'plan');
   addWaitOptions(addRolloutOptions(addCreateOption(addSiteOptions(command))));
   addAuthorOptions(command).action(async (named: string | undefined, flags: ApplyFlags) => {
     rolloutPlanOf(flags);
@@ -66,7 +74,6 @@ async function apply(
   files: NewFiles,
   flags: ApplyFlags,
 ): Promise<void> {
-  const { globals, out } = context;
   const [stored, level] = await Promise.all([readPresent(journal), levelOf(journal)]);
   const present = { ...stored, declarations: await withTtls(journal, stored.declarations, level) };
   const wanted = planSite(site, present, {
@@ -87,17 +94,21 @@ async function apply(
   );
   const contents = await files.checked(journal);
   const isWaiting = await checkSteps(steps);
-  printPlanOrJson(context, { ...wanted, parts: rehearsal.shown });
-  reportRehearsal(context, rehearsal, flags);
 
   // The journal can have the hash of a file, but not its content. It does not tell everyone which secrets it has.
   const missing = contents.filter(({ secret, isPublic }) => secret !== true || isPublic);
-  if (!globals.json) {
-    for (const { path, isPublic } of missing)
-      out.line(isPublic ? `the content of ${path} becomes secret` : `new content of ${path}`);
-    if (steps.length + missing.length === 0) out.line('nothing to change');
-    if (isWaiting && flags.plan === true) out.line('a second person would have to approve it');
-  }
+  const effect = flags.plan === true ? await effectOfPlan(journal, rehearsal.plan, contents) : undefined;
+  const shown = new Set(effect?.parts.flatMap(({ items }) => items.map(({ key }) => key)));
+  const notes = [
+    ...missing.flatMap(({ path, isPublic }) => {
+      if (isPublic) return [`the content of ${path} becomes secret`];
+      return shown.has(path) ? [] : [`new content of ${path}`];
+    }),
+    ...(steps.length + missing.length === 0 ? ['nothing to change'] : []),
+    ...(isWaiting && flags.plan === true ? [NEEDS_APPROVAL] : []),
+  ];
+  printPreview(context, flags, previewOfPlan(context, { ...wanted, parts: rehearsal.shown }, effect, notes));
+  reportRehearsal(context, rehearsal, flags);
   if (flags.plan === true) {
     const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
     if (scopes > 0) throw new CliError('changes', `${counted(scopes, 'scopes')} would change`);

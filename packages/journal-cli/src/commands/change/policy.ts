@@ -1,6 +1,6 @@
 /** `pact-journal policy`: shows and changes the policy of a virtual cluster, and approves changes. */
-import { isDeepStrictEqual } from 'node:util';
-import { parsePolicy, type VClusterPolicy } from '@pact-journal/journal-state';
+import type { JournalClient } from '@pact-journal/journal-client';
+import { parsePolicy, policyChanges, policyWords, type VClusterPolicy } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import {
   parseAssignment,
@@ -18,10 +18,17 @@ import { withJournal } from '../../connection/journal.ts';
 import { addAuthorOptions, authorOf, collect, type AuthorFlags } from '../../options.ts';
 import { printPending, registerApprovals, registerDecision } from '../../policy/approvals.ts';
 import { registerEvaluate } from '../../policy/evaluate.ts';
-import { printDryRun } from '../../output/preview.ts';
+import { effectOf } from '../../output/effect.ts';
+import {
+  addMarkdownOption,
+  DRY_RUN,
+  NEEDS_APPROVAL,
+  printPreview,
+  type PreviewFlags,
+} from '../../output/preview.ts';
 import { printFields } from '../../output/tables.ts';
 
-interface SetFlags extends AuthorFlags, CreateFlags {
+interface SetFlags extends AuthorFlags, CreateFlags, PreviewFlags {
   readonly file?: string;
   readonly set?: readonly string[];
   readonly message?: string;
@@ -62,7 +69,7 @@ export function register(program: Command, context: CliContext): void {
     .option('--set <field=value>', 'change one field, repeatable; the value is JSON or text', collect)
     .option('--dry-run', 'show the changes; commit nothing')
     .option('-m, --message <text>', 'why');
-  addAuthorOptions(addCreateOption(set));
+  addAuthorOptions(addCreateOption(addMarkdownOption(set)));
   set.action(async (vcluster: string, flags: SetFlags) => {
     const assignments = flags.set ?? [];
     if (flags.file === undefined && assignments.length === 0) {
@@ -76,8 +83,7 @@ export function register(program: Command, context: CliContext): void {
       await checkNewNames(journal, [{ VCluster: vcluster }], flags);
       const base = withoutGivenId(given ?? { ...(await journal.policy(vcluster)) }, vcluster);
       const wanted = checked({ ...base, ...changes }, vcluster, '--set');
-      if (flags.dryRun === true)
-        return printChanges(context, { ...(await journal.policy(vcluster)) }, wanted);
+      if (flags.dryRun === true) return previewPolicy(context, journal, wanted, flags);
       const outcome = await journal.setPolicy(vcluster, wanted, authorOf(flags), flags.message ?? '');
       if (context.globals.json) context.out.json(outcome);
       else if ('pending_approval' in outcome) printPending(context, outcome.approval_id);
@@ -91,17 +97,29 @@ export function register(program: Command, context: CliContext): void {
   registerDecision(policy, context, { name: 'deny', decision: 'rejected' });
 }
 
-function printChanges(context: CliContext, current: Table, wanted: VClusterPolicy): void {
-  const changes = Object.entries(wanted)
-    .filter(
-      ([field, value]) =>
-        (field !== 'policy_id' || value !== '') && !isDeepStrictEqual(current[field], value),
-    )
-    .map(([field, value]: [string, unknown]) => ({ field, from: current[field], to: value }));
-  const lines = changes.map(
-    ({ field, from, to }) => `${field}: ${JSON.stringify(from)} -> ${JSON.stringify(to)}`,
-  );
-  printDryRun(context, { changes }, lines);
+async function previewPolicy(
+  context: CliContext,
+  journal: JournalClient,
+  policy: VClusterPolicy,
+  flags: PreviewFlags,
+): Promise<void> {
+  const [current, effect] = await Promise.all([
+    journal.policy(policy.vcluster_id),
+    effectOf(journal, { policy }),
+  ]);
+  const changes = effect?.policy ?? policyChanges(current, policy);
+  printPreview(context, flags, {
+    effect,
+    json: [{ dry_run: true, changes: changes.map(({ field, from, to }) => ({ field, from, to })) }],
+    declared: () => {
+      for (const change of changes) context.out.line(policyWords(change));
+    },
+    notes: [
+      ...(changes.length === 0 ? ['nothing would change'] : []),
+      DRY_RUN,
+      ...(current.two_person_approval ? [NEEDS_APPROVAL] : []),
+    ],
+  });
 }
 
 /** Removes the id that the journal assigned to this version of the policy. The next version gets a new one. */

@@ -8,7 +8,6 @@ import {
   scopeOfNodes,
   type ComputeNodeId,
   type StateDelta,
-  type VClusterId,
 } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { Option, type Command } from 'commander';
@@ -26,6 +25,8 @@ import { CliError } from '../../errors.ts';
 import { declaredItems, noItems } from '../../input/declared.ts';
 import { commitEntry } from '../../input/new-entry.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
+import { effectOf } from '../../output/effect.ts';
+import { addMarkdownOption, printPreview, type PreviewFlags } from '../../output/preview.ts';
 import { countDelta, describeScope, formatCounts, printDelta } from '../../output/render.ts';
 import { printPending } from '../../policy/approvals.ts';
 import {
@@ -38,7 +39,7 @@ import {
 } from '../../promote/conflicts.ts';
 import { groupKeysOf } from '../../site/present.ts';
 
-interface PromoteFlags extends AuthorFlags {
+interface PromoteFlags extends AuthorFlags, PreviewFlags {
   readonly commit?: boolean;
   readonly conflicts?: ConflictChoice;
   readonly dryRun?: boolean;
@@ -62,7 +63,7 @@ export function register(program: Command, context: CliContext): void {
       ).choices(CONFLICT_CHOICES),
     )
     .option('-m, --message <text>', 'reason for the change');
-  addAuthorOptions(command).action((node: string, flags: PromoteFlags) =>
+  addAuthorOptions(addMarkdownOption(command)).action((node: string, flags: PromoteFlags) =>
     withJournal(context, (journal) => promote(context, journal, node, flags)),
   );
 }
@@ -91,7 +92,18 @@ async function promote(
     own,
   );
 
-  if (flags.dryRun === true) return printPlan(context, vcluster, delta, conflicts);
+  const message = flags.message ?? `promoted from ${node}`;
+  const entry = commitEntry({ scope: { VCluster: vcluster }, delta, author: authorOf(flags), message });
+  if (flags.dryRun === true)
+    return printPreview(context, flags, {
+      effect: await effectOf(journal, { entries: [entry] }),
+      json: [{ dry_run: true, vcluster_id: vcluster, delta, conflicts }],
+      declared: () => printDelta(context.out, delta),
+      notes: [
+        `would commit to vcluster ${vcluster}: ${formatCounts(countDelta(delta))}`,
+        ...conflicts.map(describeConflict),
+      ],
+    });
   if (flags.commit !== true) {
     const site = { vcluster: { [vcluster]: toPactTables(documentOf(delta)) } };
     context.out.raw(writeDocument(site, context.globals.json ? 'json' : 'toml'));
@@ -99,8 +111,6 @@ async function promote(
     return;
   }
   const lost = await overwritten(context, conflicts, flags.conflicts);
-  const message = flags.message ?? `promoted from ${node}`;
-  const entry = commitEntry({ scope: { VCluster: vcluster }, delta, author: authorOf(flags), message });
   if (await isPending(context, journal, entry)) {
     context.out.note(`after the approval, run this again: ${node} keeps its own values until then`);
     return;
@@ -166,15 +176,3 @@ function keysToUnset(
 }
 
 const unset = (key: string) => ({ action: 'Unset', key, value: null, previous: null }) as const;
-
-function printPlan(
-  { globals, out }: CliContext,
-  vcluster: VClusterId,
-  delta: StateDelta,
-  conflicts: readonly Conflict[],
-): void {
-  if (globals.json) return out.json({ dry_run: true, vcluster_id: vcluster, delta, conflicts });
-  out.line(`would commit to vcluster ${vcluster}: ${formatCounts(countDelta(delta))}`);
-  printDelta(out, delta);
-  for (const conflict of conflicts) out.line(describeConflict(conflict));
-}

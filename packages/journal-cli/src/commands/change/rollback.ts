@@ -32,7 +32,7 @@ import {
 } from '../../options.ts';
 import { parseChoice } from '../../input/parse.ts';
 import { checkVCluster } from '../../input/unknown-vcluster.ts';
-import { printPreview } from '../../output/preview.ts';
+import { addMarkdownOption, previewEntries, type PreviewFlags } from '../../output/preview.ts';
 import { undo } from '../../site/undo.ts';
 import { addWaitOptions, waitForNodes, type WaitFlags } from '../../site/wait.ts';
 import { formatCount } from '../../output/tables.ts';
@@ -44,7 +44,7 @@ interface OnlyKey extends NamedKey {
   readonly fallback?: string;
 }
 
-interface RollbackFlags extends NodesFlags, AuthorFlags, WaitFlags {
+interface RollbackFlags extends NodesFlags, AuthorFlags, PreviewFlags, WaitFlags {
   readonly to?: EntrySeq;
   readonly change?: EntrySeq;
   readonly only?: readonly OnlyKey[];
@@ -69,7 +69,8 @@ export function register(program: Command, context: CliContext): void {
     )
     .option('--only <kind/key>', 'restore only this key; repeatable', collectKeys)
     .option('-m, --message <text>', 'why')
-    .option('--dry-run', 'show the changes and the number of affected nodes; commit nothing');
+    .option('--dry-run', 'show what would change on which nodes; commit nothing');
+  addMarkdownOption(command);
   addNodesOptions(command, 'roll back (default: the scope of the entry)');
   addAuthorOptions(addWaitOptions(command));
   command.action(async (flags: RollbackFlags) => {
@@ -100,7 +101,7 @@ export function register(program: Command, context: CliContext): void {
       const scope = (await selectScope(context, journal, flags)) ?? (await scopeOfEntry(journal, to));
       await checkNodes(journal, nodesIn(scope));
       const entry = entryFor(scope, keys);
-      if (flags.dryRun === true) return printPreview(context, await journal.preview(entry));
+      if (flags.dryRun === true) return previewEntries(context, journal, [entry], flags);
       const only = keys?.map(({ kind, key }) => `${kind} ${key}`);
       const after = `after entry ${String(to)}`;
       const [verb, whose] = isNodeList(scope) ? ['are', 'their'] : ['is', 'its'];

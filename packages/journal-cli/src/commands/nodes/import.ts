@@ -10,6 +10,7 @@ import { printImport } from '../../import/print-plan.ts';
 import { confirm } from '../../input/confirm.ts';
 import { storeContents } from '../../input/contents.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
+import { effectOfPlan } from '../../output/preview.ts';
 import { counted, formatCount } from '../../output/tables.ts';
 import { reportRehearsal } from '../../site/omissions.ts';
 
@@ -48,7 +49,11 @@ export function registerImport(node: Command, context: CliContext): void {
     const reason = { author: authorOf(flags), message: flags.message ?? `imported from ${basename(name)}` };
     await withJournal(context, async (journal) => {
       const plan = await planImport(journal, wanted, { name, reason, flags });
-      printImport(context, plan, omitted);
+      const effect =
+        flags.plan === true
+          ? await effectOfPlan(journal, plan.rehearsal.plan, await plan.files.missing(journal))
+          : undefined;
+      printImport(context, plan, omitted, effect);
       if (flags.plan !== true) checkCreated(plan, flags);
       reportRehearsal(context, plan.rehearsal, flags);
       if (plan.steps.length === 0) {

@@ -26,7 +26,7 @@ import { groupsOfNode } from '../../site/present.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { parseChoice, parseCount } from '../../input/parse.ts';
-import { printPreview } from '../../output/preview.ts';
+import { addMarkdownOption, previewEntries, type PreviewFlags } from '../../output/preview.ts';
 import { printDelta } from '../../output/render.ts';
 import {
   explain,
@@ -53,7 +53,7 @@ interface ListFlags extends WatchFlags {
   readonly limit?: number;
 }
 
-interface AssignFlags extends AuthorFlags {
+interface AssignFlags extends PreviewFlags, AuthorFlags {
   readonly create?: boolean;
   readonly none?: boolean;
   readonly dryRun?: boolean;
@@ -141,10 +141,10 @@ export function register(program: Command, context: CliContext): void {
     .argument('<nodes>', NODES_HELP, parseNodes)
     .option('--dry-run', 'show the changes; commit nothing')
     .option('-m, --message <text>', 'why');
-  addAuthorOptions(reset).action((names: readonly string[], flags: AssignFlags) =>
+  addAuthorOptions(addMarkdownOption(reset)).action((names: readonly string[], flags: AssignFlags) =>
     withJournal(context, async (journal) => {
       const entry = await resetEntry(context, journal, names, flags);
-      if (flags.dryRun === true) return printPreview(context, await journal.preview(entry));
+      if (flags.dryRun === true) return previewEntries(context, journal, [entry], flags);
       await appendEach(context, journal, [entry], ({ scopes }) => `reset ${scopes}`);
     }),
   );
@@ -158,7 +158,7 @@ export function register(program: Command, context: CliContext): void {
     .option('--create', 'create the virtual cluster if it does not exist, and accept new nodes')
     .option('--dry-run', 'show the changes; commit nothing')
     .option('-m, --message <text>', 'why');
-  addAuthorOptions(assign).action(
+  addAuthorOptions(addMarkdownOption(assign)).action(
     (names: readonly string[], vcluster: string | undefined, flags: AssignFlags) => {
       if ((vcluster === undefined) === (flags.none !== true)) {
         throw new CliError('usage', 'missing virtual cluster: pass its name, or --none');
@@ -169,7 +169,7 @@ export function register(program: Command, context: CliContext): void {
         const nodes = await expandNodes(context, journal, names);
         await checkNewNames(journal, [scopeOfNodes(nodes)], flags);
         await warnAboutMove(context, journal, nodes, vcluster ?? null);
-        if (flags.dryRun === true) return previewMoves(context, journal, nodes, vcluster ?? null);
+        if (flags.dryRun === true) return previewMoves(context, journal, nodes, vcluster ?? null, flags);
         if (vcluster !== undefined && flags.create === true) await createVCluster(journal, vcluster, author);
         await assignNodes(context, journal, nodes, vcluster ?? null, {
           author,

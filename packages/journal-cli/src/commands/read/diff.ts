@@ -5,11 +5,13 @@ import { oneHost } from '@pact-journal/site-config/internal/host-list';
 import type { CliContext } from '../../context.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { addScopeOptions, parseSequence, requiredScope, type ScopeFlags } from '../../options.ts';
+import { effectOf, printEffect } from '../../output/effect.ts';
 import { countDelta, formatCounts, printDelta } from '../../output/render.ts';
 
 interface DiffFlags extends ScopeFlags {
   readonly withVcluster?: string;
   readonly withNode?: string;
+  readonly effect?: boolean;
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -36,17 +38,24 @@ export function register(program: Command, context: CliContext): void {
         .argParser(oneHost('--with-node'))
         .conflicts(['withVcluster']),
     );
+  command.option('--effect', 'with --json: print the fields "delta" and "effect", not only the delta');
   addScopeOptions(command, 'the configuration of');
   command.action(async (from: EntrySeq | undefined, to: EntrySeq | undefined, flags: DiffFlags) => {
     const left = requiredScope(flags);
     await withJournal(context, async (journal) => {
-      const delta = await journal.diff(
+      const { globals, out } = context;
+      const between = [
         { scope: left, as_of: from },
         { scope: otherScope(flags) ?? left, as_of: to },
-      );
-      if (context.globals.json) return context.out.json(delta);
-      printDelta(context.out, delta);
-      context.out.line(formatCounts(countDelta(delta)) || 'no difference');
+      ] as const;
+      const delta = await journal.diff(...between);
+      if (globals.json && flags.effect !== true) return out.json(delta);
+      const effect = await effectOf(journal, { between });
+      if (globals.json) return out.json({ delta, effect });
+      const counts = formatCounts(countDelta(delta));
+      if (effect === undefined) printDelta(out, delta);
+      const isPrinted = effect !== undefined && printEffect(out, effect);
+      if (counts !== '' || !isPrinted) out.line(counts || 'no difference');
     });
   });
 }

@@ -1,5 +1,5 @@
 /** `pact-journal history`: lists every entry that changed a key. */
-import { canonicalKey, formatScope } from '@pact-journal/journal-state';
+import { canonicalKey, formatScope, itemWords } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { ConfigEntry, DeltaKind, ValueInEffect } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
@@ -9,7 +9,8 @@ import { withJournal } from '../../connection/journal.ts';
 import { addScopeOptions, kindArgument, scopeOf, type ScopeFlags } from '../../options.ts';
 import { parseCount } from '../../input/parse.ts';
 import { similarKey } from '../../input/suggestions.ts';
-import { printEntryLine, itemLine } from '../../output/render.ts';
+import { printLines, WHOLE } from '../../output/effect.ts';
+import { printEntryLine } from '../../output/render.ts';
 
 interface HistoryFlags extends ScopeFlags {
   readonly limit?: number;
@@ -35,8 +36,10 @@ export function register(program: Command, context: CliContext): void {
           continue;
         }
         printEntryLine(context.out, entry);
-        for (const item of entry.state_delta?.[kind] ?? [])
-          context.out.line(`        ${itemLine(context.out, kind, item)}${originOf(entry)}`);
+        for (const item of entry.state_delta?.[kind] ?? []) {
+          const line = itemWords({ ...item, kind }, WHOLE);
+          printLines(context.out, [{ ...line, depth: 4, text: line.text + originOf(entry) }]);
+        }
       }
       if (!isEmpty || context.globals.json) return;
       const hint = await similarKey(journal, kind, key, scopeOf(flags));

@@ -1,30 +1,50 @@
-/** `pact-journal show`: shows one entry with its delta. */
+/** `pact-journal show`: shows one entry and its effect. */
 import { Argument, type Command } from 'commander';
-import { partsOf, type EntrySeq } from '@pact-journal/journal-state';
+import { changesConfiguration, partsOf, type ConfigEntry, type EntrySeq } from '@pact-journal/journal-state';
 import type { CliContext } from '../../context.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { parseSequence } from '../../options.ts';
+import { effectOf, printEffect, SHORT, WHOLE } from '../../output/effect.ts';
 import { printPlan } from '../../output/plan.ts';
-import { printEntry } from '../../output/render.ts';
+import { changeOf, printDelta, printEntry, printOwnValues } from '../../output/render.ts';
 
-/** Number of keys per kind that are shown without `--full`. */
-const SHOWN_ITEMS = 20;
+interface ShowFlags {
+  readonly full?: boolean;
+  readonly effect?: boolean;
+}
 
 export function register(program: Command, context: CliContext): void {
   program
     .command('show')
-    .description('Show one entry with its delta.')
+    .description('Show one entry, and what it has changed or would change after its approval.')
     .addArgument(new Argument('<sequence>', 'the entry').argParser(parseSequence('sequence')))
-    .option('--full', `all keys, not only the first ${String(SHOWN_ITEMS)} of each kind`)
-    .action(async (sequence: EntrySeq, flags: { readonly full?: boolean }) => {
+    .option('--full', 'all keys and lines, not only the first ones')
+    .option('--effect', 'with --json: add the field "effect"')
+    .action(async (sequence: EntrySeq, flags: ShowFlags) => {
       await withJournal(context, async (journal) => {
+        const { globals, out } = context;
         const entry = await journal.entry(sequence);
-        if (context.globals.json) return context.out.json(entry);
-        const maxItems = flags.full === true ? Number.POSITIVE_INFINITY : SHOWN_ITEMS;
-        printEntry(context.out, entry, maxItems);
-        if (entry.change === undefined) return;
-        context.out.line('');
-        printPlan(context.out, { ...entry.change, parts: [...partsOf(entry.change)] }, maxItems);
+        if (globals.json && flags.effect !== true) return out.json(entry);
+        const effect = hasEffect(entry) ? await effectOf(journal, { sequence }) : undefined;
+        if (globals.json) return out.json({ ...entry, effect });
+        const wording = flags.full === true ? WHOLE : SHORT;
+        const maxItems = wording.limits?.items ?? Infinity;
+        printEntry(out, entry, effect?.decision ?? entry.decision);
+        const delta = changeOf(entry);
+        if (effect !== undefined || delta !== null || entry.change !== undefined) out.line('');
+        if (effect !== undefined && !printEffect(out, effect, wording))
+          out.line('no effect on the configuration');
+        // The caller can read the entry itself, even without any of its nodes.
+        if (effect === undefined || (effect.restricted === true && effect.parts.length === 0)) {
+          if (delta !== null) printDelta(out, delta, maxItems);
+          if (entry.change !== undefined)
+            printPlan(out, { ...entry.change, parts: [...partsOf(entry.change)] }, maxItems);
+        }
+        printOwnValues(out, entry, maxItems);
       });
     });
 }
+
+/** The other entries are records, such as a report of drift. */
+const hasEffect = ({ entry_type: type }: ConfigEntry): boolean =>
+  changesConfiguration(type) || type === 'PendingApproval' || type === 'PolicyUpdate';

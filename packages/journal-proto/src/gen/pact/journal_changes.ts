@@ -19,6 +19,7 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { Identity } from "./config.ts";
+import { DiffRequest } from "./journal_query.ts";
 import { CommandReceipt } from "./journal_receipt.ts";
 
 /** A change and its reason. */
@@ -63,6 +64,50 @@ export interface PreviewChangeResponse {
   refusal: string;
   /** It would need approval by a second person. */
   wantsApproval: boolean;
+}
+
+/** What to describe: a stored entry, two configurations, or a proposed change. */
+export interface DescribeEffectRequest {
+  /** A stored entry. A request that waits for approval is compared with the present configuration. */
+  sequence?:
+    | number
+    | undefined;
+  /** Two configurations. */
+  between:
+    | DiffRequest
+    | undefined;
+  /** Proposed changes of several scopes as JSON, in the order of their commits. */
+  changes: Uint8Array[];
+  /** Proposed entries as JSON. They follow the changes. */
+  entries: Uint8Array[];
+  /** The entries unset all other keys that their scopes declare for their kinds. */
+  replace: boolean;
+  /** A proposed policy as JSON. */
+  policy?:
+    | Uint8Array
+    | undefined;
+  /** The virtual cluster of the policy. */
+  vclusterId: string;
+  /** The contents that the proposed change would store. */
+  contents: ProposedContent[];
+}
+
+/** The content of a file in a proposed change. It is not stored. */
+export interface ProposedContent {
+  /** `sha256:<hex>` of the content. */
+  hash: string;
+  /** Leave it out if it is secret or large. */
+  content?:
+    | Uint8Array
+    | undefined;
+  /** The content would be secret. */
+  secret: boolean;
+}
+
+/** What the change does. */
+export interface DescribeEffectResponse {
+  /** The effect as JSON, as `pact-journal show --effect --json` prints it. */
+  effect: Uint8Array;
 }
 
 /** The entry to undo. */
@@ -405,6 +450,290 @@ export const PreviewChangeResponse: MessageFns<PreviewChangeResponse> = {
     const message = createBasePreviewChangeResponse();
     message.refusal = object.refusal ?? "";
     message.wantsApproval = object.wantsApproval ?? false;
+    return message;
+  },
+};
+
+function createBaseDescribeEffectRequest(): DescribeEffectRequest {
+  return {
+    sequence: undefined,
+    between: undefined,
+    changes: [],
+    entries: [],
+    replace: false,
+    policy: undefined,
+    vclusterId: "",
+    contents: [],
+  };
+}
+
+export const DescribeEffectRequest: MessageFns<DescribeEffectRequest> = {
+  encode(message: DescribeEffectRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.sequence !== undefined) {
+      writeUint64(writer.uint32(8), message.sequence);
+    }
+    if (message.between !== undefined) {
+      DiffRequest.encode(message.between, writer.uint32(18).fork()).join();
+    }
+    for (const v of message.changes ?? []) {
+      writer.uint32(26).bytes(v!);
+    }
+    for (const v of message.entries ?? []) {
+      writer.uint32(34).bytes(v!);
+    }
+    if (message.replace !== false) {
+      writer.uint32(40).bool(message.replace);
+    }
+    if (message.policy !== undefined) {
+      writer.uint32(50).bytes(message.policy);
+    }
+    if (message.vclusterId !== "") {
+      writer.uint32(58).string(message.vclusterId);
+    }
+    for (const v of message.contents ?? []) {
+      ProposedContent.encode(v!, writer.uint32(66).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DescribeEffectRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDescribeEffectRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.sequence = readUint64(reader);
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.between = DiffRequest.decode(reader, reader.uint32());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.changes.push(reader.bytes());
+            continue;
+          }
+          case 4: {
+            if (tag !== 34) {
+              break;
+            }
+
+            message.entries.push(reader.bytes());
+            continue;
+          }
+          case 5: {
+            if (tag !== 40) {
+              break;
+            }
+
+            message.replace = reader.bool();
+            continue;
+          }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.policy = reader.bytes();
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.vclusterId = reader.string();
+            continue;
+          }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.contents.push(ProposedContent.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DescribeEffectRequest>): DescribeEffectRequest {
+    return DescribeEffectRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DescribeEffectRequest>): DescribeEffectRequest {
+    const message = createBaseDescribeEffectRequest();
+    message.sequence = object.sequence ?? undefined;
+    message.between = (object.between !== undefined && object.between !== null)
+      ? DiffRequest.fromPartial(object.between)
+      : undefined;
+    message.changes = object.changes?.map((e) => e) || [];
+    message.entries = object.entries?.map((e) => e) || [];
+    message.replace = object.replace ?? false;
+    message.policy = object.policy ?? undefined;
+    message.vclusterId = object.vclusterId ?? "";
+    message.contents = object.contents?.map((e) => ProposedContent.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseProposedContent(): ProposedContent {
+  return { hash: "", content: undefined, secret: false };
+}
+
+export const ProposedContent: MessageFns<ProposedContent> = {
+  encode(message: ProposedContent, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hash !== "") {
+      writer.uint32(10).string(message.hash);
+    }
+    if (message.content !== undefined) {
+      writer.uint32(18).bytes(message.content);
+    }
+    if (message.secret !== false) {
+      writer.uint32(24).bool(message.secret);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ProposedContent {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseProposedContent();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.content = reader.bytes();
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.secret = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ProposedContent>): ProposedContent {
+    return ProposedContent.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ProposedContent>): ProposedContent {
+    const message = createBaseProposedContent();
+    message.hash = object.hash ?? "";
+    message.content = object.content ?? undefined;
+    message.secret = object.secret ?? false;
+    return message;
+  },
+};
+
+function createBaseDescribeEffectResponse(): DescribeEffectResponse {
+  return { effect: new Uint8Array(0) };
+}
+
+export const DescribeEffectResponse: MessageFns<DescribeEffectResponse> = {
+  encode(message: DescribeEffectResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.effect.length !== 0) {
+      writer.uint32(10).bytes(message.effect);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): DescribeEffectResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseDescribeEffectResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.effect = reader.bytes();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<DescribeEffectResponse>): DescribeEffectResponse {
+    return DescribeEffectResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<DescribeEffectResponse>): DescribeEffectResponse {
+    const message = createBaseDescribeEffectResponse();
+    message.effect = object.effect ?? new Uint8Array(0);
     return message;
   },
 };
@@ -752,6 +1081,18 @@ export const ChangeServiceDefinition = {
       asBuffer(PreviewChangeResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): PreviewChangeResponse => PreviewChangeResponse.decode(value),
   },
+  /** Describes what a change does, as far as the caller can read it. Works at every feature level. Servers before 0.4.0 lack it. */
+  describeEffect: {
+    path: "/pact.journal.ChangeService/DescribeEffect" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: DescribeEffectRequest): Buffer =>
+      asBuffer(DescribeEffectRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): DescribeEffectRequest => DescribeEffectRequest.decode(value),
+    responseSerialize: (value: DescribeEffectResponse): Buffer =>
+      asBuffer(DescribeEffectResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): DescribeEffectResponse => DescribeEffectResponse.decode(value),
+  },
   /** Returns the change that undoes an entry. */
   getInverse: {
     path: "/pact.journal.ChangeService/GetInverse" as const,
@@ -793,6 +1134,8 @@ export interface ChangeServiceServer extends UntypedServiceImplementation {
   commitChange: handleUnaryCall<CommitChangeRequest, CommitChangeResponse>;
   /** Returns whether the journal would accept a change now. Changes nothing. */
   previewChange: handleUnaryCall<PreviewChangeRequest, PreviewChangeResponse>;
+  /** Describes what a change does, as far as the caller can read it. Works at every feature level. Servers before 0.4.0 lack it. */
+  describeEffect: handleUnaryCall<DescribeEffectRequest, DescribeEffectResponse>;
   /** Returns the change that undoes an entry. */
   getInverse: handleUnaryCall<GetInverseRequest, GetInverseResponse>;
   /** Lists what the groups declare, for the groups whose nodes the caller can read. */
@@ -833,6 +1176,22 @@ export interface ChangeServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: PreviewChangeResponse) => void,
+  ): ClientUnaryCall;
+  /** Describes what a change does, as far as the caller can read it. Works at every feature level. Servers before 0.4.0 lack it. */
+  describeEffect(
+    request: DescribeEffectRequest,
+    callback: (error: ServiceError | null, response: DescribeEffectResponse) => void,
+  ): ClientUnaryCall;
+  describeEffect(
+    request: DescribeEffectRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: DescribeEffectResponse) => void,
+  ): ClientUnaryCall;
+  describeEffect(
+    request: DescribeEffectRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: DescribeEffectResponse) => void,
   ): ClientUnaryCall;
   /** Returns the change that undoes an entry. */
   getInverse(

@@ -1,0 +1,212 @@
+/** Describes the effect of a proposed change, of a stored entry, or of the step between two configurations. Begin here. */
+import {
+  changesConfiguration,
+  nodesIn,
+  policyChanges,
+  type ConfigEntry,
+  type ConfigVersion,
+  type Effect,
+  type EntrySeq,
+  type GroupEffect,
+  type GroupScope,
+  type JournalState,
+  type Proposed,
+  type Scope,
+} from '@pact-journal/journal-state';
+import { Comparison, type Touched } from './compare.ts';
+import { hostsOf } from './findings.ts';
+import { Side, type NewContent, type Rights, type Steps } from './side.ts';
+
+/** After this time, the remaining nodes are only listed. A template can take quadratic time. */
+const COMPARING_MS_MAX = 20_000;
+/** Of moves, and of groups. */
+const LISTED_MAX = 100;
+
+export interface Reader {
+  readonly state: JournalState;
+  readonly rights: Rights;
+  /** Returns false if the change restores values that the caller cannot read. */
+  readonly readsRestored: (change: Proposed) => boolean;
+  readonly isCancelled: () => boolean;
+}
+
+/** A configuration, now or right after an entry. */
+export interface Point {
+  readonly scope: Scope;
+  readonly asOf: number | undefined;
+}
+
+type Described = Proposed & Pick<ConfigEntry, 'group'>;
+
+const NO_EFFECT: Effect = {
+  nodes: '',
+  node_count: 0,
+  policy: [],
+  moves: [],
+  groups: [],
+  parts: [],
+  actions: [],
+  omitted: [],
+};
+
+/** Describes changes on top of the present configuration, or of the one after the entry `asOf`. */
+export function* proposedEffect(
+  reader: Reader,
+  changes: readonly Proposed[],
+  contents?: ReadonlyMap<string, NewContent>,
+  asOf?: number,
+): Steps<Effect> {
+  const { state, rights } = reader;
+  if (!changes.every(reader.readsRestored)) return { ...NO_EFFECT, restricted: true };
+  // Both sides must begin with the same entry, although commits can arrive between the steps.
+  const [first, second] = [state.changes.versionAfter(asOf), state.changes.versionAfter(asOf)];
+  const [before, after] = [yield* first, yield* second];
+  for (const change of changes) yield* after.propose(change);
+  return yield* effectOf(
+    reader,
+    new Side(state, before, rights),
+    new Side(state, after, rights, contents),
+    changes,
+  );
+}
+
+/**
+ * Describes an entry at its time. A request that waits is compared with the present configuration, and one that was not approved
+ * with the configuration at its time.
+ */
+export function* storedEffect(reader: Reader, entry: ConfigEntry): Steps<Effect> {
+  const { state, rights } = reader;
+  const { decision, proposal, rollout, sequence, timestamp } = entry;
+  if (proposal !== undefined) {
+    const closing = state.changes.decisionOn(sequence);
+    if (closing !== undefined) return yield* storedEffect(reader, closing);
+    return yield* proposedEffect(reader, [{ ...entry, entry_type: proposal.entry_type }]);
+  }
+  const decided = decision === undefined ? {} : { decision: { ...decision, sequence, timestamp } };
+  const request = decision?.outcome === 'approved' ? undefined : decision && state.entry(decision.pending);
+  if (request?.proposal !== undefined) {
+    const change = { ...request, entry_type: request.proposal.entry_type };
+    return { ...(yield* proposedEffect(reader, [change], undefined, request.sequence)), ...decided };
+  }
+  // The change of a rollout is committed only at its end.
+  if (rollout?.step === 'start') return { ...(yield* proposedEffect(reader, [entry], undefined, sequence)), ...decided };
+  if (rollout !== undefined && rollout.step !== 'complete') return yield* stepEffect(reader, entry, rollout.id);
+  if (!changesConfiguration(entry.entry_type) && (entry.policy ?? entry.group) === undefined)
+    return NO_EFFECT;
+  const before = new Side(state, yield* state.changes.versionBefore(entry), rights);
+  const after = new Side(state, yield* state.changes.versionAfter(sequence), rights);
+  return { ...(yield* effectOf(reader, before, after, [entry])), ...decided };
+}
+
+/** A wave gives the change of a rollout to its nodes, and an undoing step takes it from them. */
+function* stepEffect({ state, rights, isCancelled }: Reader, entry: ConfigEntry, id: number): Steps<Effect> {
+  const [start, nodes] = [state.entry(id as EntrySeq), nodesIn(entry.scope)];
+  if (start === undefined || nodes.length === 0) return NO_EFFECT;
+  const plain = new Side(state, yield* state.changes.versionAfter(entry.sequence), rights);
+  const staged = new Side(state, yield* state.changes.versionAfter(entry.sequence), rights);
+  yield* staged.version.propose(start);
+  const [before, after] = entry.entry_type === 'Rollback' ? [staged, plain] : [plain, staged];
+  const comparison = new Comparison(before, after, touchedBy([start]));
+  yield* comparison.ofChange(lateness(isCancelled), nodes);
+  return { ...NO_EFFECT, ...(yield* comparison.findings.arrange()), ...restriction(rights) };
+}
+
+function lateness(isCancelled: () => boolean): () => boolean {
+  const endMs = performance.now() + COMPARING_MS_MAX;
+  return () => performance.now() > endMs || isCancelled();
+}
+
+/** Describes the differences between two configurations. */
+export function* effectBetween({ state, rights }: Reader, left: Point, right: Point): Steps<Effect> {
+  const before = new Side(state, yield* state.changes.versionAfter(left.asOf), rights);
+  const after = new Side(state, yield* state.changes.versionAfter(right.asOf), rights);
+  const comparison = new Comparison(before, after, { scopes: [], nodes: [], rearranges: false });
+  yield* comparison.ofScopes(left.scope, right.scope);
+  const [from, to] = [vclusterOf(left.scope), vclusterOf(right.scope)];
+  const policy =
+    from !== undefined && from === to
+      ? policyChanges(before.version.policy(from), after.version.policy(to))
+      : [];
+  return { ...NO_EFFECT, ...(yield* comparison.findings.arrange()), policy, ...restriction(rights) };
+}
+
+const vclusterOf = (scope: Scope): string | undefined =>
+  scope !== 'Global' && 'VCluster' in scope ? scope.VCluster : undefined;
+
+const restriction = ({ readsEverything }: Rights): Pick<Effect, 'restricted'> =>
+  readsEverything ? {} : { restricted: true };
+
+function* effectOf(
+  { rights, isCancelled }: Reader,
+  before: Side,
+  after: Side,
+  changes: readonly Described[],
+): Steps<Effect> {
+  const touched = touchedBy(changes);
+  const scopes = touched.scopes.filter((scope) =>
+    rights.readsScope(scope !== 'Global' && 'Group' in scope ? 'Global' : scope),
+  );
+  const comparison = new Comparison(before, after, { ...touched, scopes });
+  yield* comparison.ofChange(lateness(isCancelled));
+  const found = yield* comparison.findings.arrange();
+  const policy = changes.flatMap(({ policy: { vcluster_id: id } = { vcluster_id: undefined } }) =>
+    id !== undefined && rights.readsScope({ VCluster: id })
+      ? policyChanges(before.version.policy(id), after.version.policy(id))
+      : [],
+  );
+  const allMoves = changes.flatMap(({ assignment, change, scope }) =>
+    assignment === undefined ? (change?.moves ?? []) : [{ ...assignment, nodes: nodesIn(scope) }],
+  );
+  const moves: Effect['moves'][number][] = [];
+  for (const { nodes, ...move } of allMoves.slice(0, LISTED_MAX))
+    moves.push({ ...move, ...(yield* hostsOf(nodes)) });
+  const allGroups = changes.flatMap(
+    ({ change, group }) => change?.groups ?? (group === undefined ? [] : [group]),
+  );
+  const groups: GroupEffect[] = [];
+  for (const { name } of allGroups.slice(0, LISTED_MAX))
+    groups.push(...(yield* groupEffect(name, before, after)));
+  const more = Object.entries({ moves: allMoves, groups: allGroups })
+    .filter(([, { length }]) => length > LISTED_MAX)
+    .map(([what, { length }]) => ({
+      what: `${String(length - LISTED_MAX)} more ${what}`,
+      nodes: '',
+      node_count: 0,
+    }));
+  return { ...found, omitted: [...found.omitted, ...more], policy, moves, groups, ...restriction(rights) };
+}
+
+function touchedBy(changes: readonly Described[]): Touched {
+  const named = changes.flatMap(({ change, group, policy, scope }) => {
+    if (change !== undefined) return change.values.map((each) => each.scope);
+    return (policy ?? group) === undefined ? [scope] : [];
+  });
+  const moves = changes.flatMap(({ change }) => change?.moves ?? []);
+  const groups = changes.flatMap(({ change, group }) => change?.groups ?? group ?? []);
+  const wide = named.filter((scope): scope is Scope | GroupScope => nodesIn(scope).length === 0);
+  return {
+    scopes: [...new Map(wide.map((scope) => [JSON.stringify(scope), scope])).values()],
+    nodes: ([] as string[]).concat(
+      ...[...moves, ...groups].map(({ nodes }) => nodes ?? []),
+      named.flatMap(nodesIn),
+    ),
+    rearranges:
+      moves.length + groups.length > 0 || changes.some(({ assignment }) => assignment !== undefined),
+  };
+}
+
+function* groupEffect(name: string, before: Side, after: Side): Steps<readonly GroupEffect[]> {
+  const [old, now] = [before.version.group(name), after.version.group(name)];
+  function* onlyIn(side: Side, other: ConfigVersion): Steps<GroupEffect['joining']> {
+    const names: string[] = [];
+    for (const id of side.version.group(name).nodes) {
+      if (!other.groupsOf(id).includes(name) && side.isReadable(id)) names.push(id);
+      yield;
+    }
+    return yield* hostsOf(names);
+  }
+  const [joining, leaving] = [yield* onlyIn(after, before.version), yield* onlyIn(before, after.version)];
+  if (joining.node_count + leaving.node_count === 0 && old.order === now.order) return [];
+  const order = old.order === now.order ? {} : { order: { from: old.order, to: now.order } };
+  return [{ name, joining, leaving, ...order, ...(now.nodes.length === 0 ? { removed: true } : {}) }];
+}

@@ -1,0 +1,234 @@
+/** Collects what changes on which nodes, and arranges it as the parts of an effect. Memory and output are limited. */
+import { hash } from 'node:crypto';
+import { foldSteps } from '@pact-journal/journal-state';
+import type {
+  ComputeNodeId,
+  Effect,
+  EffectPart,
+  Hosts,
+  ItemEffect,
+  NodeAction,
+} from '@pact-journal/journal-state';
+import type { Action } from './files.ts';
+import { nameOf, type Finding } from './keys.ts';
+import type { Steps } from './side.ts';
+
+/** Different changes of one key, such as an address per node. */
+const VARIANTS_KEPT_MAX = 200;
+const VARIANTS_SHOWN_MAX = 20;
+const KEPT_BYTES_MAX = 32 * 1024 * 1024;
+/** With the host lists, the response stays below the 4 MiB that clients accept. */
+const SHOWN_BYTES_MAX = 2 * 1024 * 1024;
+const PARTS_MAX = 200;
+const ACTIONS_MAX = 100;
+const OMISSIONS_MAX = 20;
+const HOST_LIST_LENGTH_MAX = 4_000;
+
+/** Nodes that have many changes in common. A finding refers to all of them at once. */
+export interface Cohort {
+  readonly number: number;
+  readonly nodes: ComputeNodeId[];
+}
+
+export type Whom = Cohort | ComputeNodeId;
+
+/** It can contain a node alone and in its cohort. */
+type NodeSet = Set<Whom>;
+
+interface Variant {
+  item: ItemEffect;
+  readonly whom: NodeSet;
+}
+
+interface KeyFindings {
+  readonly variants: Map<string, Variant>;
+  readonly others: NodeSet;
+}
+
+export function* hostsOf(whom: Iterable<Whom>): Steps<Hosts> {
+  const names = new Set<ComputeNodeId>();
+  for (const each of whom)
+    for (const id of typeof each === 'string' ? [each] : each.nodes)
+      if (names.add(id).size % 1_000 === 0) yield;
+  const list = yield* foldSteps(names);
+  const nodes = list.length > HOST_LIST_LENGTH_MAX ? `${list.slice(0, HOST_LIST_LENGTH_MAX)}…` : list;
+  return { nodes, node_count: names.size };
+}
+
+function sizeOf(whom: NodeSet): number {
+  let size = 0;
+  for (const each of whom) size += typeof each === 'string' ? 1 : each.nodes.length;
+  return size;
+}
+
+const changedLines = (diff: readonly string[]): readonly string[] =>
+  diff.filter((line) => /^[-+\\]/u.test(line));
+
+export class Findings {
+  readonly #keys = new Map<string, KeyFindings>();
+  readonly #actions = new Map<string, Action & { readonly whom: NodeSet }>();
+  readonly #reached: NodeSet = new Set();
+  readonly #unchecked: NodeSet = new Set();
+  readonly #ofScopes = new Map<string, ItemEffect[]>();
+  readonly #digests = new WeakMap<readonly string[], string>();
+  #keptBytes = 0;
+  #shownBytes = 0;
+
+  add({ item, actions }: Finding, whom: Whom): void {
+    if (item.same_value !== true) this.#reached.add(whom);
+    this.#addActions(actions, whom);
+    const found = this.#keys.get(nameOf(item)) ?? { variants: new Map<string, Variant>(), others: new Set() };
+    this.#keys.set(nameOf(item), found);
+    const identity = this.#identityOf(item);
+    const known = found.variants.get(identity);
+    if (known !== undefined) {
+      known.whom.add(whom);
+      const { diff } = known.item;
+      if (
+        diff !== item.diff &&
+        diff?.[0]?.startsWith('@') === true &&
+        diff.join('\n') !== item.diff?.join('\n')
+      )
+        known.item = { ...known.item, diff: changedLines(diff) };
+    } else if (found.variants.size < VARIANTS_KEPT_MAX && this.#keep(item))
+      found.variants.set(identity, { item, whom: new Set([whom]) });
+    else found.others.add(whom);
+  }
+
+  /** Adds a change of a scope, unless nodes have the same one. */
+  addToScope(scope: string, { item, actions }: Finding, hasActions = false): void {
+    if (hasActions) this.#addActions(actions, undefined);
+    const declaration = ({ action, value, previous, spec, previous_spec }: ItemEffect): string =>
+      JSON.stringify([action, value, previous, spec, previous_spec]);
+    const variants = [...(this.#keys.get(nameOf(item))?.variants.values() ?? [])];
+    if (variants.some((each) => declaration(each.item) === declaration(item))) return;
+    const items = this.#ofScopes.get(scope) ?? [];
+    this.#ofScopes.set(scope, items);
+    const { diff: _diff, ...plain } = item;
+    items.push(this.#keep(item) ? item : { ...plain, note: 'the description has no room for the lines' });
+  }
+
+  /** Notes a node for which no time was left. */
+  skip(id: ComputeNodeId): void {
+    this.#unchecked.add(id);
+  }
+
+  *arrange(): Steps<Pick<Effect, 'actions' | 'node_count' | 'nodes' | 'omitted' | 'parts'>> {
+    const hidden = new Map<string, NodeSet>();
+    const hide = (name: string, whom: Iterable<Whom>): void => {
+      const all = hidden.get(name) ?? new Set();
+      for (const each of whom) hidden.set(name, all.add(each));
+    };
+    const alike = new Map<
+      string,
+      { readonly items: ItemEffect[]; readonly whom: NodeSet; readonly size: number }
+    >();
+    for (const [name, { variants, others }] of this.#keys) {
+      hide(name, others);
+      const sized = Array.from(variants.values(), (variant) => ({ ...variant, size: sizeOf(variant.whom) }));
+      for (const [at, { item, whom, size }] of sized.sort((a, b) => b.size - a.size).entries()) {
+        if (at >= VARIANTS_SHOWN_MAX) {
+          hide(name, whom);
+          continue;
+        }
+        const names = JSON.stringify(
+          Array.from(whom, (each) => (typeof each === 'string' ? each : each.number)),
+        );
+        const part = alike.get(names) ?? { items: [], whom, size };
+        alike.set(names, part);
+        part.items.push(item);
+        yield;
+      }
+    }
+    const parts = new Map<string, EffectPart & { readonly items: ItemEffect[] }>();
+    for (const { items, whom } of [...alike.values()].sort((a, b) => b.size - a.size)) {
+      const shown = parts.size < PARTS_MAX ? yield* this.#fitting(items) : new Set();
+      for (const item of items) if (!shown.has(item)) hide(nameOf(item), whom);
+      if (shown.size === 0) continue;
+      const hosts = yield* hostsOf(whom);
+      const name = hosts.nodes.endsWith('…') ? String(parts.size) : hosts.nodes;
+      const earlier = parts.get(name)?.items ?? [];
+      parts.set(name, { ...hosts, items: [...earlier, ...items.filter((item) => shown.has(item))] });
+    }
+    const all: EffectPart[] = [...parts.values()].sort(
+      (a, b) => b.node_count - a.node_count || a.nodes.localeCompare(b.nodes, 'en', { numeric: true }),
+    );
+    const omitted: Effect['omitted'][number][] = [];
+    let lost = 0;
+    for (const [scope, items] of this.#ofScopes) {
+      const shown = yield* this.#fitting(items);
+      lost += items.length - shown.size;
+      if (shown.size > 0) all.push({ scope, nodes: '', node_count: 0, items: [...shown] });
+    }
+    if (lost > 0) omitted.push({ what: `${String(lost)} more keys`, nodes: '', node_count: 0 });
+    const names = [...hidden.keys()];
+    for (const name of names.slice(0, OMISSIONS_MAX))
+      omitted.push({ what: `further changes of ${name}`, ...(yield* hostsOf(hidden.get(name) ?? [])) });
+    if (names.length > OMISSIONS_MAX) {
+      const rest: NodeSet = new Set();
+      for (const name of names.slice(OMISSIONS_MAX)) {
+        for (const each of hidden.get(name) ?? []) rest.add(each);
+        yield;
+      }
+      omitted.push({
+        what: `changes of ${String(names.length - OMISSIONS_MAX)} more keys`,
+        ...(yield* hostsOf(rest)),
+      });
+    }
+    const actions: NodeAction[] = [];
+    const wanted = [...this.#actions].sort(([a], [b]) => (a < b ? -1 : 1));
+    for (const [, { whom, ...action }] of wanted.slice(0, ACTIONS_MAX))
+      actions.push({ ...action, ...(yield* hostsOf(whom)) });
+    if (wanted.length > ACTIONS_MAX)
+      omitted.push({
+        what: `${String(wanted.length - ACTIONS_MAX)} more units or reasons for a reboot`,
+        nodes: '',
+        node_count: 0,
+      });
+    if (this.#unchecked.size > 0)
+      omitted.push({
+        what: 'any change, because the time for the comparison ended,',
+        ...(yield* hostsOf(this.#unchecked)),
+      });
+    const sorted = all.map((part) => ({
+      ...part,
+      items: part.items.toSorted((a, b) => (a.key < b.key ? -1 : 1)),
+    }));
+    return { ...(yield* hostsOf(this.#reached)), parts: sorted, actions, omitted };
+  }
+
+  #addActions(actions: readonly Action[], whom: Whom | undefined): void {
+    for (const action of actions) {
+      const name = `${action.action} ${action.name}`;
+      const known = this.#actions.get(name) ?? { ...action, whom: new Set<Whom>() };
+      this.#actions.set(name, known);
+      if (whom !== undefined) known.whom.add(whom);
+    }
+  }
+
+  /** Nodes have the same change if the same lines change, even if the lines around them differ. */
+  #identityOf({ diff, ...item }: ItemEffect): string {
+    if (diff === undefined) return JSON.stringify(item);
+    const digest = this.#digests.get(diff) ?? hash('sha256', changedLines(diff).join('\n'), 'base64');
+    this.#digests.set(diff, digest);
+    return JSON.stringify(item) + digest;
+  }
+
+  #keep(item: ItemEffect): boolean {
+    if (this.#keptBytes > KEPT_BYTES_MAX) return false;
+    this.#keptBytes += JSON.stringify(item).length;
+    return true;
+  }
+
+  *#fitting(items: readonly ItemEffect[]): Steps<ReadonlySet<ItemEffect>> {
+    const fitting = new Set<ItemEffect>();
+    for (const item of items) {
+      const size = Buffer.byteLength(JSON.stringify(item));
+      yield;
+      if (this.#shownBytes + size > SHOWN_BYTES_MAX) continue;
+      this.#shownBytes += size;
+      fitting.add(item);
+    }
+    return fitting;
+  }
+}

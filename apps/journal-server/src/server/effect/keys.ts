@@ -1,0 +1,96 @@
+/** Compares one key of any kind, and finds what a running node does after its change. */
+import {
+  foldersOf,
+  mountItems,
+  networkOf,
+  UNIT_FOLDER,
+  unitItems,
+  unitOf,
+  type Item,
+  type ManifestItem,
+} from '@pact-journal/boot-files/internal/translation';
+import { changeItem, sameDeclared } from '@pact-journal/journal-state';
+import type { EffectiveItem, EntrySeq, ItemEffect, NamedKey } from '@pact-journal/journal-state';
+import { fileItem, type Action, type FileComparer, type Place } from './files.ts';
+import type { Steps } from './side.ts';
+
+export interface Finding {
+  readonly item: ItemEffect;
+  readonly actions: readonly Action[];
+}
+
+export type Places = readonly [from: Place, to: Place];
+
+export const nameOf = ({ kind, key }: NamedKey): string => `${kind} ${key}`;
+
+/** Returns the key, and the files that it can displace: those in the place of its folders, or of its mask. */
+export function withRelated(named: NamedKey): readonly NamedKey[] {
+  const { kind, key } = named;
+  const paths =
+    kind === 'files' ? [...foldersOf([key])] : kind === 'services' ? [`${UNIT_FOLDER}/${unitOf(key)}`] : [];
+  return [named, ...paths.map((path) => ({ kind: 'files', key: path }) as const)];
+}
+
+/** Returns undefined if the key has the same value and the same result on both sides. */
+export function* compareKey(
+  files: FileComparer,
+  places: Places,
+  { kind, key }: NamedKey,
+): Steps<Finding | undefined> {
+  const [old, now] = places.map(({ config }) => config.item(kind, key));
+  const item = sameDeclared(old, now) ? undefined : changeItem(key, old, now);
+  if (kind !== 'files')
+    return item && { item: { kind, ...item }, actions: actionsOf(places, { kind, key }, old, now) };
+  const [was, is] = places.map(({ config }) => effective(fileItem(config, key)));
+  if (was === undefined && is === undefined) return undefined;
+  const change = yield* files.compare(...places, key);
+  const shown = item ?? (change && changeItem(key, was, is));
+  return shown && { item: { kind, ...shown, ...change?.details }, actions: change?.actions ?? [] };
+}
+
+const effective = (item: Item | undefined): EffectiveItem | undefined =>
+  item && { ...item, set_by: 0 as EntrySeq };
+
+/** Returns the item for a declaration in the narrowest layer that changes while the value in effect stays. */
+export function sameValue([from, to]: Places, { kind, key }: NamedKey): Finding | undefined {
+  const [old, now] = [from.config.layers.at(-1), to.config.layers.at(-1)];
+  if (old === undefined || now?.differs(old, kind, key) !== true) return undefined;
+  const [statement, item] = [now.get(kind, key), to.config.item(kind, key)];
+  const action = statement === undefined ? 'Unset' : item === undefined ? 'Remove' : 'Add';
+  const spec = item?.spec === undefined ? {} : { spec: item.spec };
+  return {
+    item: { kind, action, key, previous: null, ...spec, value: item?.value ?? null, same_value: true },
+    actions: [],
+  };
+}
+
+/** Follows `deploy/pact-node/lib/kinds`. */
+function actionsOf(
+  places: Places,
+  named: NamedKey,
+  ...items: readonly (Item | undefined)[]
+): readonly Action[] {
+  const { kind, key } = named;
+  const reboot = [{ action: 'reboot', name: nameOf(named) }] as const;
+  const translated = (translate: typeof mountItems): readonly (ManifestItem | undefined)[] =>
+    items.map((item) => item && translate(new Map([[key, item]])).at(-1));
+  if (kind === 'network') {
+    const [old, now] = places.map(({ config }) =>
+      networkOf(config.items(kind)).links.find(({ name }) => name === key),
+    );
+    return JSON.stringify(old) === JSON.stringify(now) ? [] : reboot;
+  }
+  if (kind === 'mounts') {
+    const [old, now] = translated(mountItems);
+    if (old === undefined) return [];
+    // Swap stays until a reboot.
+    return (now === undefined ? old.args[2]?.endsWith('.swap') === true : old.args.join() !== now.args.join())
+      ? reboot
+      : [];
+  }
+  if (kind !== 'services') return [];
+  const [old, now] = translated(unitItems).map(
+    (unit) => unit && (unit.args[1] === 'enabled' ? 'start' : 'stop'),
+  );
+  return now === undefined || now === old ? [] : [{ action: now, name: unitOf(key) }];
+}

@@ -1,0 +1,118 @@
+/** `ChangeService.DescribeEffect`: reads the request and the rights of the caller. The folder `effect` does the work. */
+import { status } from '@grpc/grpc-js';
+import { changeIn, restoringTargets, type Caller } from '@pact-journal/journal-auth/internal/auth';
+import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
+import { parseNewEntry, parsePolicy } from '@pact-journal/journal-state';
+import type { Effect, EntrySeq, JournalState, Proposed } from '@pact-journal/journal-state';
+import { nativeSha256 } from '@pact-journal/journal-state/node';
+import { RpcError } from '@pact-journal/rpc-server';
+import { effectBetween, proposedEffect, storedEffect, type Reader } from '../effect/describe.ts';
+import type { NewContent, Rights, Steps } from '../effect/side.ts';
+import type { ServiceMethods } from '../rpc/rpc.ts';
+import { noEntry } from './config-service.ts';
+import { invalid, notFound, type ServiceContext } from './context.ts';
+import { runWithPauses } from './pages.ts';
+
+const methods = journal.ChangeServiceDefinition;
+/** Each one can keep rendered templates in memory. */
+const RUNNING_MAX = 16;
+
+export function effectMethod(context: ServiceContext): ServiceMethods<typeof methods>['describeEffect'] {
+  const { access, rpc } = context;
+  let running = 0;
+  return rpc.unary(methods.describeEffect, async (request, { caller, call }) => {
+    if (running >= RUNNING_MAX)
+      throw new RpcError(
+        status.RESOURCE_EXHAUSTED,
+        'the member describes too many changes at once: try again',
+      );
+    let isCancelled = false;
+    call.onCancel(() => {
+      isCancelled = true;
+    });
+    const state = context.journal();
+    const reader: Reader = {
+      state,
+      rights: rightsOf(caller, context),
+      readsRestored: (change) => access.canRead(caller, restoringTargets(change, state)),
+      isCancelled: () => isCancelled,
+    };
+    running += 1;
+    try {
+      return { effect: toJson(await runWithPauses(stepsOf(reader, request))) };
+    } finally {
+      running -= 1;
+    }
+  });
+}
+
+function* stepsOf(reader: Reader, request: journal.DescribeEffectRequest): Steps<Effect> {
+  const { state } = reader;
+  const { sequence, between } = request;
+  const changes = yield* proposedIn(state, request);
+  if ([sequence, between, changes[0]].filter((each) => each !== undefined).length !== 1)
+    throw invalid('expected one of these: sequence, between, or a proposed change');
+  if (between !== undefined)
+    return yield* effectBetween(
+      reader,
+      { scope: scopeFromWire(between.leftScope, 'left_scope'), asOf: between.leftAsOf },
+      { scope: scopeFromWire(between.rightScope, 'right_scope'), asOf: between.rightAsOf },
+    );
+  if (sequence === undefined)
+    return yield* proposedEffect(reader, changes, new Map(request.contents.map(contentOf)));
+  const entry = state.entry(sequence as EntrySeq);
+  if (entry === undefined) throw notFound(noEntry(sequence, state.entryCount));
+  return yield* storedEffect(reader, entry);
+}
+
+function* proposedIn(
+  state: JournalState,
+  request: journal.DescribeEffectRequest,
+): Steps<readonly Proposed[]> {
+  const { changes, entries, policy, replace, vclusterId } = request;
+  const plain = { entry_type: 'Commit', parent: null, scope: 'Global', state_delta: null } as const;
+  const proposed: Proposed[] = changes.map((change) => ({ ...plain, change: changeIn({ change }) }));
+  for (const json of entries) {
+    yield;
+    const entry = parseNewEntry(fromJson(json, 'entries'), 'entry');
+    proposed.push(state.wholeEntry(replace ? state.replacingEntry(entry) : entry));
+  }
+  if (policy !== undefined)
+    proposed.push({ ...plain, policy: parsePolicy(fromJson(policy, 'policy'), vclusterId) });
+  for (const { change, entry_type, parent } of proposed) {
+    const restored = entry_type === 'Rollback' ? (parent ?? Infinity) : (change?.undoes ?? -1);
+    if (restored >= state.entryCount) throw invalid('the entry to go back to does not exist');
+  }
+  return proposed;
+}
+
+function contentOf({ hash, content, secret }: journal.ProposedContent): readonly [string, NewContent] {
+  if (content !== undefined && `sha256:${String(nativeSha256(content))}` !== hash)
+    throw invalid('contents: a content does not match its hash');
+  return [hash, { content, secret }];
+}
+
+/** A node needs a role for its present virtual cluster, and for the one in the version. */
+function rightsOf(caller: Caller, { access, journal: state }: ServiceContext): Rights {
+  const readsEverything = access.canRead(caller, [{ kind: 'everything' }]);
+  const known = new Map<string, boolean>();
+  const readsVCluster = (id: string): boolean => {
+    if (!known.has(id)) known.set(id, access.canRead(caller, [{ kind: 'vcluster', id }]));
+    return known.get(id) === true;
+  };
+  return {
+    readsEverything,
+    readsScope: (scope) =>
+      scope !== 'Global' && 'VCluster' in scope
+        ? readsVCluster(scope.VCluster)
+        : access.canRead(caller, [{ kind: 'global' }]),
+    readsNode: (id, vcluster) => {
+      if (readsEverything) return true;
+      const present = state().assignment(id);
+      if (caller.kind === 'node' && caller.nodeId !== id) return false;
+      return (
+        present !== undefined && readsVCluster(present) && (vcluster === undefined || readsVCluster(vcluster))
+      );
+    },
+  };
+}

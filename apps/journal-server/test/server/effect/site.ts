@@ -1,0 +1,42 @@
+/** A journal in memory, and the effects of its changes. */
+import { createHash } from 'node:crypto';
+import type { Effect, EntrySeq, Proposed } from '@pact-journal/journal-state';
+import { anIdentity, JournalFixture } from '@pact-journal/journal-state/testing';
+import { proposedEffect, storedEffect, type Reader } from '../../../src/server/effect/describe.ts';
+import type { NewContent, Rights, Steps } from '../../../src/server/effect/side.ts';
+
+export const LIQUID = { syntax: 'liquid', template: true } as const;
+
+const EVERYTHING: Rights = { readsEverything: true, readsScope: () => true, readsNode: () => true };
+
+export const hashOf = (content: string | Uint8Array): string =>
+  `sha256:${createHash('sha256').update(content).digest('hex')}`;
+
+export function toEnd<Result>(steps: Steps<Result>): Result {
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+export class Site extends JournalFixture {
+  get reader(): Reader {
+    return { state: this.journal, rights: EVERYTHING, readsRestored: () => true, isCancelled: () => false };
+  }
+
+  store(content: string | Uint8Array, isSecret = false): string {
+    const data = Buffer.from(content).toString('base64');
+    this.try({ type: 'StoreContent', author: anIdentity(), data, ...(isSecret && { secret: true }) });
+    return hashOf(content);
+  }
+
+  proposed(change: Proposed, contents?: ReadonlyMap<string, NewContent>): Effect {
+    return toEnd(proposedEffect(this.reader, [change], contents));
+  }
+
+  stored(sequence: number): Effect {
+    const entry = this.journal.entry(sequence as EntrySeq);
+    if (entry === undefined) throw new Error(`there is no entry ${String(sequence)}`);
+    return toEnd(storedEffect(this.reader, entry));
+  }
+}

@@ -1,0 +1,85 @@
+/** Asks the server what a change does, and prints it as text or as Markdown. */
+import type { JournalClient } from '@pact-journal/journal-client';
+import { effectWords, type Effect, type EffectLine, type Wording } from '@pact-journal/journal-state';
+import type { MissingFile } from '@pact-journal/site-config/internal/files';
+import { markSpaces, visibleText } from '@pact-journal/site-config/internal/text';
+import { isUnimplemented } from '../connection/endpoint-errors.ts';
+import type { Output } from './output.ts';
+
+export type Subject = Omit<Parameters<JournalClient['changes']['effect']>[0], 'contents'>;
+
+/** The contents in one request. The server names the files whose content is missing. */
+const SENT_BYTES_MAX = 8 * 1024 * 1024;
+/** PERMISSION_DENIED and RESOURCE_EXHAUSTED: some people can commit what they cannot read, and a plan can exceed a request. */
+const NOT_DESCRIBED: readonly unknown[] = [7, 8];
+
+export const WHOLE: Wording = { mark: markSpaces };
+export const SHORT: Wording = { ...WHOLE, limits: { items: 20, lines: 100, hint: '--full' } };
+
+/** Returns undefined if the server does not describe it, for example because it is too old. Never sends a secret. */
+export async function effectOf(
+  journal: JournalClient,
+  subject: Subject,
+  files: readonly MissingFile[] = [],
+): Promise<Effect | undefined> {
+  let room = SENT_BYTES_MAX;
+  const contents = files
+    .toSorted((a, b) => a.content.length - b.content.length)
+    .map(({ hash, content, secret = false }) => {
+      const isSent = !secret && (room -= content.length) >= 0;
+      return { hash, secret, content: isSent ? Buffer.from(content) : undefined };
+    });
+  try {
+    return await journal.changes.effect({ ...subject, contents });
+  } catch (error) {
+    if (!(error instanceof Error)) throw error;
+    if (isUnimplemented(error) || ('grpcCode' in error && NOT_DESCRIBED.includes(error.grpcCode)))
+      return undefined;
+    throw error;
+  }
+}
+
+export function printLines(out: Output, lines: readonly EffectLine[]): void {
+  const { bold, dim, green, red, yellow } = out.colors;
+  const styles = { added: green, changed: yellow, kind: bold, plain: String, quiet: dim, removed: red };
+  for (const { depth, style, text } of lines) out.line('  '.repeat(depth) + styles[style](text));
+}
+
+/** Returns false if there was nothing to print. */
+export function printEffect(out: Output, effect: Effect, wording = WHOLE): boolean {
+  const sections = effectWords(effect, wording);
+  for (const { title, lines } of sections) {
+    if (title !== undefined) out.line(`${title}:`);
+    printLines(out, lines);
+  }
+  return sections.length > 0;
+}
+
+/** Text from users appears only in code, behind more backticks than it contains. So it cannot become a link, a mention or HTML. */
+export function printMarkdown(out: Output, effect: Effect | undefined, notes: readonly string[]): void {
+  const sections = [
+    ...(effect === undefined ? [] : effectWords(effect, WHOLE)),
+    ...(notes.length === 0
+      ? []
+      : [{ lines: notes.map((text) => ({ depth: 0, style: 'plain', text }) as const) }]),
+  ];
+  out.raw('### Planned change\n');
+  for (const section of sections) {
+    const title = 'title' in section ? visibleText(section.title) : undefined;
+    if (title !== undefined) out.raw(`\n${ticksFor(title, 1)} ${title} ${ticksFor(title, 1)}\n`);
+    const text = section.lines.map((line) => out.printable(diffLine(line))).join('\n');
+    out.raw(`\n${ticksFor(text, 3)}diff\n${text}\n${ticksFor(text, 3)}\n`);
+  }
+}
+
+/** The first column decides the color. */
+function diffLine({ depth, style, text }: EffectLine): string {
+  if (depth === 2) return /^[-+]/u.test(text) ? `${text.charAt(0)}   ${text.slice(1)}` : `   ${text}`;
+  return style === 'changed' ? `! ${text.replace(/^~ /u, '')}` : text;
+}
+
+function ticksFor(text: string, least: number): string {
+  let count = least;
+  for (const [run] of text.matchAll(/`+/gu)) count = Math.max(count, run.length + 1);
+  return '`'.repeat(count);
+}
