@@ -1,5 +1,5 @@
 /** The elements that several views use. */
-import type { ConfigEntry, EntryScope, StateDelta } from './answers.ts';
+import type { ConfigEntry, EntryScope } from './answers.ts';
 import type { ComponentChildren, JSX } from 'preact';
 import { useEffect, useLayoutEffect, useRef } from 'preact/hooks';
 import { useIsOld, useNow } from './age.ts';
@@ -207,35 +207,6 @@ export function Filters({
       ))}
       {children}
     </form>
-  );
-}
-
-const SIGNS = { Add: '+', Modify: '~', Remove: '−', Unset: '−' } as const;
-const WORDS = { Add: 'added', Modify: 'changed', Remove: 'removed', Unset: 'no longer set' } as const;
-
-/** Shows what an entry changes, with the values before it. */
-export function Difference({ delta }: { readonly delta: StateDelta }): JSX.Element {
-  const items = Object.entries(delta).flatMap(([kind, of]) => of.map((item) => ({ kind, ...item })));
-  if (items.length === 0) return <p class="quiet">No change of the configuration.</p>;
-  return (
-    <ul class="difference">
-      {items.map(({ kind, key, action, value, previous, spec }) => (
-        <li key={`${kind} ${key}`} class={action.toLowerCase()}>
-          <span class="sign" aria-hidden="true">
-            {SIGNS[action]}
-          </span>
-          <span class="hidden">{WORDS[action]} </span>
-          <span class="quiet">{kind}</span> <strong>{key}</strong>{' '}
-          {previous !== null && (
-            <>
-              <del>{previous}</del> {value !== null && <span aria-hidden="true">→ </span>}
-            </>
-          )}
-          {value !== null && <ins>{value}</ins>}
-          {spec !== undefined && <span class="quiet"> {attributes(spec)}</span>}
-        </li>
-      ))}
-    </ul>
   );
 }
 

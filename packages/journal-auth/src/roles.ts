@@ -236,14 +236,10 @@ export const ROLES: readonly Row[] = [
     (request: journal.CommitChangeRequest) => actionOfChange(changeIn(request)),
   ),
   row(changing.previewChange, 'read', { on: (request, view) => ofChange(changeIn(request), view) }),
-  varying<journal.DescribeEffectRequest>(
-    row(changing.describeEffect, 'read', {
-      on: describing,
-      node: ({ sequence, between }) => (sequence ?? between) !== undefined,
-    }),
-    // Who can only follow gets no values that the entry does not contain.
-    ({ sequence }) => (sequence === undefined ? 'read' : 'follow'),
-  ),
+  row(changing.describeEffect, 'read', {
+    on: describing,
+    node: ({ sequence, between }) => (sequence ?? between) !== undefined,
+  }),
   row(changing.getInverse, 'read', { on: entryAt }),
   row(changing.listGroupValues, 'read'),
   row(changing.listSiteGroups, 'read', { on: () => GLOBAL }),

@@ -120,8 +120,14 @@ test('apply --dry-run is its plan', async () => {
 });
 
 test.each([
-  ['policy set lab --set audit_retention_days=7', /^audit_retention_days: \d+ -> 7\nthis was a dry run/u],
-  ['node assign login[1-2] new --create', /^login\[1-2\]: lab -> new\nthis was a dry run/u],
+  [
+    'policy set lab --set audit_retention_days=7',
+    /^policy of lab:\n {2}audit_retention_days: \d+ -> 7\nthis was a dry run/u,
+  ],
+  [
+    'node assign login[1-2] new --create',
+    /^move login\[1-2\] from lab to new\n.*- vm\.swappiness \(was 10\).*dry run/su,
+  ],
   ['node assign login1 lab', /^nothing would change/u],
   ['node reset login1', /vm\.swappiness.*on 1 node, 0 overlays/su],
   ['set kernel vm.swappiness 5 --vcluster lab', /1 overlay to rebuild/u],

@@ -185,7 +185,7 @@ describe('a host list', () => {
   test('is shown by a dry run in groups of nodes that change alike', async () => {
     const commit = ['commit', '--node', 'd[1-3]', '--create', '-f', '-'];
     expect((await run([...commit, '--dry-run'], delta)).stdout).toBe(
-      'kernel (1)\n  + vm.swappiness = 10\nwould change +1 on 3 nodes, 0 overlays to rebuild; ' +
+      'nodes d[1-3]:\nkernel (1)\n  + vm.swappiness = 10\nreaches 3 nodes: d[1-3]\nwould change +1 on 3 nodes, 0 overlays to rebuild; ' +
         'this was a dry run, so nothing was committed\n',
     );
     await run(['set', 'kernel', 'vm.swappiness', '5', '--node', 'd2', '--create']);

@@ -134,6 +134,7 @@ export {
   effectSummary,
   effectWords,
   entryWords,
+  hasEffect,
   itemsOfDelta,
   itemsWords,
   itemWords,

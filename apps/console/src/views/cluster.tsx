@@ -8,6 +8,7 @@ import { FleetSection } from '../fleet/section.tsx';
 import { bytes, count, counted, duration } from '../format.ts';
 import { Author, Badge, Loaded, ScopeLink, Table, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { RequestSummary } from './effect.tsx';
 
 const EVERY_MS = 2_000;
 
@@ -160,7 +161,10 @@ function Approvals({ approvals }: { readonly approvals: readonly ApprovalAnswer[
               <th scope="row">
                 <a href={linkTo('log', { before: Number(id) + 1 })}>{id}</a>
               </th>
-              <td>{action}</td>
+              <td>
+                {action}
+                <RequestSummary sequence={id} />
+              </td>
               <td>{scope}</td>
               <td>{requester}</td>
               <td>

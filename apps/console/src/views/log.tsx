@@ -1,13 +1,13 @@
 /** The log: the newest entries as they are committed, with filters and the difference of each entry. */
 import type { JSX } from 'preact';
 import { useState } from 'preact/hooks';
-import type { ConfigEntry, DiffAnswer, EntriesAnswer, EntryType } from '../answers.ts';
+import type { ConfigEntry, EntriesAnswer, EntryType } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
 import { count, counted } from '../format.ts';
-import { Author, Badge, Difference, Filters, Loaded, ScopeLink, Time, type Field } from '../parts.tsx';
+import { Author, Badge, Filters, Loaded, ScopeLink, Time, type Field } from '../parts.tsx';
 import { PERIOD_FIELDS, periodIn, PeriodProblem } from '../period.tsx';
 import { linkTo } from '../route.ts';
-import { ChangeDetails, formatChange } from './change.tsx';
+import { EntryEffect, entryKeys, entryWords, formatChange, requestedBy } from './effect.tsx';
 
 const EVERY_MS = 2_000;
 const TYPES: readonly EntryType[] = [
@@ -88,7 +88,7 @@ function Entry({
   readonly isLinked: boolean;
 }): JSX.Element {
   const [isOpen, setOpen] = useState(isLinked);
-  const { sequence, timestamp, entry_type: type, scope, author, message } = entry;
+  const { sequence, timestamp, entry_type: type, scope, author } = entry;
   return (
     <li>
       <details
@@ -101,7 +101,7 @@ function Entry({
           <span class="sequence">{count(sequence)}</span>
           <Time at={timestamp} full />
           <Badge level={LEVELS[type] ?? 'neutral'}>{type}</Badge>
-          <span class="what">{message ?? entry.emergency_reason ?? summaryOf(entry)}</span>
+          <span class="what">{entryWords(entry) || entryKeys(entry)}</span>
         </summary>
         {isOpen && <EntryDetails entry={entry} />}
       </details>
@@ -116,44 +116,21 @@ function Entry({
   );
 }
 
-/** Returns the first changed keys, for entries without a message. */
-function summaryOf({ state_delta: delta, assignment }: ConfigEntry): string {
-  if (assignment !== undefined) return `moved to ${assignment.to ?? 'no virtual cluster'}`;
-  const keys = Object.entries(delta ?? {}).flatMap(([kind, items]) =>
-    items.map(({ key }) => `${kind} ${key}`),
-  );
-  const [first, second] = keys;
-  if (first === undefined) return '';
-  if (second === undefined) return first;
-  return keys.length === 2 ? `${first}, ${second}` : `${first}, ${second} and ${count(keys.length - 2)} more`;
-}
-
-const CHANGING: ReadonlySet<EntryType> = new Set(['Commit', 'Rollback', 'AutoConverge', 'BootConfig']);
-
 function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
-  const {
-    change,
-    entry_type: type,
-    scope,
-    sequence,
-    state_delta: delta,
-    parent,
-    ttl_seconds: ttl,
-    hash,
-  } = entry;
-  const isCompared = CHANGING.has(type) && sequence > 0 && !(typeof scope === 'object' && 'Nodes' in scope);
+  const { parent, proposal, ttl_seconds: ttl, hash } = entry;
   return (
     <div class="details">
-      {change !== undefined && <ChangeDetails change={change} />}
-      {isCompared && change === undefined ? (
-        <Compared entry={entry} />
-      ) : (
-        delta !== null && <Difference delta={delta} />
-      )}
+      <EntryEffect entry={entry} />
       <dl class="facts">
+        {proposal !== undefined && (
+          <>
+            <dt>Requests</dt>
+            <dd>{requestedBy(entry)}</dd>
+          </>
+        )}
         {parent !== null && (
           <>
-            <dt>Follows</dt>
+            <dt>{(proposal ?? entry).entry_type === 'Rollback' ? 'Restores' : 'Follows'}</dt>
             <dd>entry {count(parent)}</dd>
           </>
         )}
@@ -176,18 +153,4 @@ function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
       </dl>
     </div>
   );
-}
-
-/** Compares the configuration before and after the entry. Its own delta does not always contain the old values. */
-function Compared({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
-  const { scope, sequence, state_delta: delta } = entry;
-  const of =
-    typeof scope === 'string'
-      ? { global: 1 }
-      : 'VCluster' in scope
-        ? { vcluster: scope.VCluster }
-        : { node: 'Node' in scope ? scope.Node : '' };
-  const reading = useApi<DiffAnswer>(pathWith('/api/diff', { ...of, sequence }));
-  if (reading.error !== undefined && delta !== null) return <Difference delta={delta} />;
-  return <Loaded reading={reading}>{(answer) => <Difference delta={answer.delta} />}</Loaded>;
 }

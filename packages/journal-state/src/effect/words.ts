@@ -1,5 +1,6 @@
 /** The wording of entries, values and effects. The command line and the console share it, and each makes the text safe to display. */
 import { restoredKeys } from '../parse/delta.ts';
+import { changesConfiguration } from '../parse/entry.ts';
 import { formatScope } from '../parse/scope.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { ConfigEntry, Decision, DeltaItem, DeltaKind, StateDelta, VClusterPolicy } from '../types.ts';
@@ -241,6 +242,10 @@ export function messageOf(entry: ConfigEntry, { mark = String }: Wording = {}): 
   if (type === 'Rollback') return message ?? rollbackWords(entry, mark);
   return message ?? emergency_reason ?? (type === 'Commit' ? (policy_ref ?? '') : '');
 }
+
+/** Returns false for a record, such as a report of drift. Its delta is displayed as it is stored. */
+export const hasEffect = ({ entry_type: type }: ConfigEntry): boolean =>
+  changesConfiguration(type) || type === 'PendingApproval' || type === 'PolicyUpdate';
 
 /** Returns what a request asks for. */
 export const requestedBy = ({ proposal, rollout }: ConfigEntry): string =>

@@ -3,6 +3,7 @@ import type { BlamedItem, OverlayInfo } from '@pact-journal/journal-proto';
 import type {
   AdminOperation,
   ConfigEntry,
+  Effect,
   EmergencyStatus,
   NodeSummary,
   RolloutStatus,
@@ -184,6 +185,10 @@ export interface ChangesAnswer {
     ConfigEntry,
     'author' | 'entry_type' | 'message' | 'scope' | 'sequence' | 'timestamp'
   >[];
+}
+
+export interface EffectAnswer {
+  readonly effect: Effect;
 }
 
 export interface DiffAnswer {

@@ -62,6 +62,7 @@ export const API_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/pulse', pulseAnswer],
   ['/api/entries', entriesAnswer],
   ['/api/diff', diffAnswer],
+  ['/api/effect', effectAnswer],
   ['/api/vclusters', vclustersAnswer],
   ['/api/fleet', fleetAnswer],
   ['/api/nodes', nodesAnswer],
@@ -237,6 +238,14 @@ async function diffAnswer(calls: ServiceCalls, parameters: URLSearchParams): Pro
     rightAsOf: sequence,
   });
   return { delta: fromJson<StateDelta>(delta, 'delta') };
+}
+
+async function effectAnswer(calls: ServiceCalls, parameters: URLSearchParams): Promise<answers.EffectAnswer> {
+  const sequence = numberIn(parameters, 'sequence');
+  if (sequence === undefined) throw invalid('sequence: is missing');
+  const request = journal.DescribeEffectRequest.create({ sequence });
+  const { effect } = await calls.unary(journal.ChangeServiceDefinition.describeEffect, request);
+  return { effect: fromJson<answers.EffectAnswer['effect']>(effect, 'effect') };
 }
 
 async function vclustersAnswer(

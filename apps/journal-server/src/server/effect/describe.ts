@@ -89,8 +89,10 @@ export function* storedEffect(reader: Reader, entry: ConfigEntry): Steps<Effect>
     return { ...(yield* proposedEffect(reader, [change], undefined, request.sequence)), ...decided };
   }
   // The change of a rollout is committed only at its end.
-  if (rollout?.step === 'start') return { ...(yield* proposedEffect(reader, [entry], undefined, sequence)), ...decided };
-  if (rollout !== undefined && rollout.step !== 'complete') return yield* stepEffect(reader, entry, rollout.id);
+  if (rollout?.step === 'start')
+    return { ...(yield* proposedEffect(reader, [entry], undefined, sequence)), ...decided };
+  if (rollout !== undefined && rollout.step !== 'complete')
+    return yield* stepEffect(reader, entry, rollout.id);
   if (!changesConfiguration(entry.entry_type) && (entry.policy ?? entry.group) === undefined)
     return NO_EFFECT;
   const before = new Side(state, yield* state.changes.versionBefore(entry), rights);

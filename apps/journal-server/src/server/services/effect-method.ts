@@ -2,8 +2,15 @@
 import { status } from '@grpc/grpc-js';
 import { changeIn, restoringTargets, type Caller } from '@pact-journal/journal-auth/internal/auth';
 import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
-import { parseNewEntry, parsePolicy } from '@pact-journal/journal-state';
-import type { Effect, EntrySeq, JournalState, Proposed } from '@pact-journal/journal-state';
+import { DELTA_KINDS, parseNewEntry, parsePolicy } from '@pact-journal/journal-state';
+import type {
+  Effect,
+  EntrySeq,
+  JournalState,
+  NewConfigEntry,
+  Proposed,
+  StateDelta,
+} from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
 import { effectBetween, proposedEffect, storedEffect, type Reader } from '../effect/describe.ts';
@@ -75,7 +82,7 @@ function* proposedIn(
   for (const json of entries) {
     yield;
     const entry = parseNewEntry(fromJson(json, 'entries'), 'entry');
-    proposed.push(state.wholeEntry(replace ? state.replacingEntry(entry) : entry));
+    proposed.push(asComplete(state.wholeEntry(replace ? state.replacingEntry(entry) : entry)));
   }
   if (policy !== undefined)
     proposed.push({ ...plain, policy: parsePolicy(fromJson(policy, 'policy'), vclusterId) });
@@ -84,6 +91,17 @@ function* proposedIn(
     if (restored >= state.entryCount) throw invalid('the entry to go back to does not exist');
   }
   return proposed;
+}
+
+/** A whole `Modify` must not be completed again, because its empty attributes would get the present values. */
+function asComplete(entry: NewConfigEntry): NewConfigEntry {
+  const { state_delta: delta } = entry;
+  if (delta === null) return entry;
+  const kinds = DELTA_KINDS.map((kind) => [
+    kind,
+    delta[kind].map((item) => (item.action === 'Modify' ? { ...item, action: 'Add' } : item)),
+  ]);
+  return { ...entry, state_delta: Object.fromEntries(kinds) as StateDelta };
 }
 
 function contentOf({ hash, content, secret }: journal.ProposedContent): readonly [string, NewContent] {

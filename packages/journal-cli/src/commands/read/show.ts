@@ -1,6 +1,6 @@
 /** `pact-journal show`: shows one entry and its effect. */
 import { Argument, type Command } from 'commander';
-import { changesConfiguration, partsOf, type ConfigEntry, type EntrySeq } from '@pact-journal/journal-state';
+import { hasEffect, partsOf, type EntrySeq } from '@pact-journal/journal-state';
 import type { CliContext } from '../../context.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { parseSequence } from '../../options.ts';
@@ -44,7 +44,3 @@ export function register(program: Command, context: CliContext): void {
       });
     });
 }
-
-/** The other entries are records, such as a report of drift. */
-const hasEffect = ({ entry_type: type }: ConfigEntry): boolean =>
-  changesConfiguration(type) || type === 'PendingApproval' || type === 'PolicyUpdate';

@@ -1,0 +1,97 @@
+/** What an entry does, in the words of the command line. */
+import type { JSX } from 'preact';
+import { useState } from 'preact/hooks';
+import {
+  decisionWords,
+  effectSummary,
+  effectWords,
+  hasEffect,
+  itemsOfDelta,
+  itemsWords,
+  type EffectSection,
+} from '../../../../packages/journal-state/src/effect/words.ts';
+import type { ConfigEntry, EffectAnswer } from '../answers.ts';
+import { ApiError, pathWith, useApi } from '../api.ts';
+import { Loaded } from '../parts.tsx';
+
+export { formatChange } from '../../../../packages/journal-state/src/config/change-parts.ts';
+export { entryKeys, entryWords, requestedBy } from '../../../../packages/journal-state/src/effect/words.ts';
+
+/** The effect of a request follows the present configuration, and somebody can decide on it. */
+const REQUEST_EVERY_MS = 30_000;
+const SHORT = { limits: { items: 20, lines: 100, hint: 'use "Show all"' } };
+
+export function EntryEffect({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
+  return hasEffect(entry) ? <Described entry={entry} /> : <Stored entry={entry} />;
+}
+
+function Stored({ entry: { state_delta: delta } }: { readonly entry: ConfigEntry }): JSX.Element | false {
+  return delta !== null && <Sections sections={[{ lines: itemsWords(itemsOfDelta(delta)) }]} />;
+}
+
+function Described({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
+  const [isWhole, setWhole] = useState(false);
+  const { proposal, sequence } = entry;
+  const reading = useApi<EffectAnswer>(pathWith('/api/effect', { sequence }), proposal && REQUEST_EVERY_MS);
+  // Some roles can read entries, but no configurations.
+  if (reading.error instanceof ApiError && reading.error.status === 403) return <Stored entry={entry} />;
+  return (
+    <Loaded reading={reading}>
+      {({ effect }) => {
+        const { decision } = effect;
+        const sections = effectWords(effect, isWhole ? {} : SHORT);
+        const isCut = sections.some(({ lines }) =>
+          lines.some(({ text }) => text.endsWith(`(${SHORT.limits.hint})`)),
+        );
+        return (
+          <>
+            {decision !== undefined && (
+              <p>
+                <strong>
+                  Request {decision.pending}: {decisionWords(decision)}
+                </strong>
+              </p>
+            )}
+            {sections.length === 0 && <p class="quiet">No effect on the configuration.</p>}
+            <Sections sections={sections} />
+            {isCut && (
+              <button
+                type="button"
+                onClick={() => {
+                  setWhole(true);
+                }}
+              >
+                Show all
+              </button>
+            )}
+          </>
+        );
+      }}
+    </Loaded>
+  );
+}
+
+function Sections({ sections }: { readonly sections: readonly EffectSection[] }): JSX.Element {
+  return (
+    <>
+      {sections.map(({ title, lines }, at) => (
+        <div key={at} class="effect">
+          {title !== undefined && <strong>{title}</strong>}
+          <ul>
+            {lines.map(({ depth, style, text }, place) => (
+              <li key={place} class={`${style} depth-${String(depth)}`}>
+                {text}
+              </li>
+            ))}
+          </ul>
+        </div>
+      ))}
+    </>
+  );
+}
+
+/** The first changes of a request, for a table. */
+export function RequestSummary({ sequence }: { readonly sequence: string }): JSX.Element | false {
+  const { data } = useApi<EffectAnswer>(pathWith('/api/effect', { sequence }), REQUEST_EVERY_MS);
+  return data !== undefined && <>: {effectSummary(data.effect)}</>;
+}
