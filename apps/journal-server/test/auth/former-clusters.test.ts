@@ -51,3 +51,31 @@ it('the time in the new virtual cluster can be read, and the rest with a role fo
     'of-old',
   );
 });
+
+it('the effect of a change names no node and no value of another virtual cluster', async () => {
+  const hosts = '{% for node in nodes %}host {{ node.name }}\n{% endfor %}';
+  await people.done('admin', 'node', 'assign', 'stranger', 'old');
+  const set = ['set', 'files', '/etc/hosts', '--template', '--content', hosts, '--global'];
+  const planned = await people.done('ann', ...set, '--dry-run');
+  const { sequence } = JSON.parse(await people.done('admin', ...set, '--json')) as { sequence: number };
+  for (const text of [planned, await people.done('ann', 'show', String(sequence))]) {
+    expect(text).toContain(
+      '+host n1\nreaches 1 node: n1\nthis covers only the nodes and values that you can read',
+    );
+    expect(text).not.toContain('stranger');
+  }
+  expect(await people.done('both', 'show', String(sequence))).toContain('+host n1\n    +host stranger');
+
+  const global = await people.done(
+    'ann',
+    'set',
+    'kernel',
+    'vm.secret',
+    '1',
+    '--global',
+    '--dry-run',
+    '--json',
+  );
+  expect(global + (await people.done('ann', 'show', MOVE))).not.toMatch(/later|of-old|stranger/u);
+  expect(await people.done('both', 'show', MOVE)).toContain('- vm.secret (was later)');
+});

@@ -25,8 +25,12 @@ export interface Touched {
 interface NodeClass {
   /** The keys that can change through the shared layers. */
   readonly keys: Keys;
-  /** The keys whose result can differ between the nodes, even without own values. */
+  /** The keys that can change, and whose result can differ between the nodes even without own values. */
   readonly personal: Keys;
+  /** The other templates. They change only with the values of their node. */
+  readonly templates: Keys;
+  /** True if all of the nodes give other values to their templates. */
+  readonly hasNewInputs: boolean;
   readonly findings: readonly Finding[];
   /** By the keys among `keys` that own values of the nodes affect. */
   readonly cohorts: Map<string, Cohort>;
@@ -129,14 +133,17 @@ export class Comparison {
     const shared = yield* this.#classOf(Node, places);
     const [old, now] = places.map(({ config }) => config.layers.at(-1));
     const own: Keys = new Map();
-    for (const named of now?.allKeys(old) ?? []) {
-      const { kind, key } = named;
-      const isChanged = old !== undefined && now?.differs(old, kind, key) === true;
+    const keys = now?.allKeys(old) ?? [];
+    const changed = new Set(
+      keys.filter(({ kind, key }) => old !== undefined && now?.differs(old, kind, key)),
+    );
+    const hasNewInputs = shared.hasNewInputs || [...changed].some(isTemplateInput);
+    for (const named of keys) {
       addAll(
         own,
-        withRelated(named).filter((each) => isChanged || shared.keys.has(nameOf(each))),
+        withRelated(named).filter((each) => changed.has(named) || shared.keys.has(nameOf(each))),
       );
-      if (this.#hasNewInputs && isTemplate(places, named)) addAll(own, [named]);
+      if (hasNewInputs ? isTemplate(places, named) : this.#followsOthers(places, named)) addAll(own, [named]);
     }
     if (shared.findings.length > 0) {
       const overridden = [...own.keys()].filter((name) => shared.keys.has(name)).sort();
@@ -149,7 +156,7 @@ export class Comparison {
           yield;
         }
     }
-    addAll(own, [...shared.personal.values()]);
+    addAll(own, [...shared.personal.values(), ...(hasNewInputs ? shared.templates.values() : [])]);
     for (const key of own.values()) {
       const found = (yield* compareKey(this.#files, places, key)) ?? sameValue(places, key);
       if (found !== undefined) this.findings.add(found, Node);
@@ -158,9 +165,10 @@ export class Comparison {
   }
 
   *#classOf(id: ComputeNodeId, [from, to]: Places): Steps<NodeClass> {
-    const name = JSON.stringify(
-      [from, to].map(({ side: { version } }) => [version.assignment(id), version.groupsOf(id)]),
+    const position = [from, to].map(({ side: { version } }) =>
+      JSON.stringify([version.assignment(id), version.groupsOf(id)]),
     );
+    const name = position.join();
     const known = this.#classes.get(name);
     if (known !== undefined) return known;
     const places: Places = [
@@ -168,7 +176,7 @@ export class Comparison {
       { side: to.side, config: to.config.inherited },
     ];
     const [old = [], now = []] = places.map(({ config }) => config.layers);
-    const [keys, personal]: [Keys, Keys] = [new Map(), new Map()];
+    const [keys, personal, templates]: [Keys, Keys, Keys] = [new Map(), new Map(), new Map()];
     for (const layers of [old, now])
       for (const [at, layer] of layers.entries()) {
         const isInPlace = [old[at], now[at]].every(
@@ -179,7 +187,9 @@ export class Comparison {
           yield;
         }
         for (const key of this.#hasNewInputs ? layer.keys('files') : []) {
-          if (isTemplate(places, { kind: 'files', key })) addAll(personal, [{ kind: 'files', key }]);
+          const named = { kind: 'files', key } as const;
+          if (isTemplate(places, named))
+            addAll(this.#followsOthers(places, named) ? personal : templates, [named]);
           yield;
         }
       }
@@ -190,9 +200,15 @@ export class Comparison {
       if (found !== undefined) findings.push(found);
       yield;
     }
-    const created = { keys, personal, findings, cohorts: new Map<string, Cohort>() };
+    const hasNewInputs = position[0] !== position[1] || [...keys.values()].some(isTemplateInput);
+    const created = { keys, personal, templates, hasNewInputs, findings, cohorts: new Map<string, Cohort>() };
     this.#classes.set(name, created);
     return created;
+  }
+
+  /** Returns true for a template whose output can change with another node. */
+  #followsOthers([, { side, config }]: Places, { kind, key }: NamedKey): boolean {
+    return this.#hasNewInputs && kind === 'files' && side.canReadOthers(config.item(kind, key));
   }
 
   /** Returns the keys for which a scope declares something else. */

@@ -52,12 +52,17 @@ const bufferOf = ({ buffer, byteOffset, byteLength }: Uint8Array): Buffer =>
 function commonEnds(a: Buffer, b: Buffer): { readonly start: number; readonly tail: number } {
   const shorter = Math.min(a.length, b.length);
   let [start, tail] = [0, 0];
-  for (const step of [CHUNK_BYTES, 1])
-    while (start + step <= shorter && a.compare(b, start, start + step, start, start + step) === 0)
-      start += step;
-  const isSameEnd = (step: number): boolean =>
-    a.compare(b, b.length - tail - step, b.length - tail, a.length - tail - step, a.length - tail) === 0;
-  for (const step of [CHUNK_BYTES, 1]) while (start + tail + step <= shorter && isSameEnd(step)) tail += step;
+  const isSameChunk = (inA: number, inB: number): boolean =>
+    a.compare(b, inB, inB + CHUNK_BYTES, inA, inA + CHUNK_BYTES) === 0;
+  while (start + CHUNK_BYTES <= shorter && isSameChunk(start, start)) start += CHUNK_BYTES;
+  while (start < shorter && a[start] === b[start]) start += 1;
+  for (
+    let next = CHUNK_BYTES;
+    start + next <= shorter && isSameChunk(a.length - next, b.length - next);
+    next += CHUNK_BYTES
+  )
+    tail = next;
+  while (start + tail < shorter && a[a.length - tail - 1] === b[b.length - tail - 1]) tail += 1;
   let [first, last] = [start, a.length - tail];
   for (let line = 0; line <= CONTEXT_LINES; line += 1) {
     first = first <= 0 ? -1 : a.lastIndexOf(NEWLINE, first - 1);

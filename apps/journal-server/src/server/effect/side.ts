@@ -1,5 +1,10 @@
 /** One side of a comparison: a version of the configuration with its contents, as far as the caller can see it. */
-import { templatesOf, type TemplateJournal } from '@pact-journal/boot-files/internal/translation';
+import {
+  fileSpecOf,
+  templatesOf,
+  type Item,
+  type TemplateJournal,
+} from '@pact-journal/boot-files/internal/translation';
 import {
   DELTA_KINDS,
   type ComputeNodeId,
@@ -35,6 +40,7 @@ export class Side {
   readonly #rights: Rights;
   readonly #added: ReadonlyMap<string, NewContent>;
   readonly #decoded = new Map<string, Uint8Array | undefined>();
+  readonly #readingOthers = new Map<string, boolean>();
   #decodedBytes = 0;
   #nodes: readonly ComputeNodeId[] | undefined;
 
@@ -86,6 +92,17 @@ export class Side {
       this.#added.get(hash)?.content === undefined &&
       this.#state.contentAccess(hash) === undefined
     );
+  }
+
+  /** Returns false if a template certainly reads only the values of its own node. Brackets can contain any name. */
+  canReadOthers(item: Item | undefined): boolean {
+    if (item === undefined || fileSpecOf(item).syntax !== 'liquid') return false;
+    const hash = item.value ?? '';
+    const known =
+      this.#readingOthers.get(hash) ??
+      /nodes|groups|\[/u.test(Buffer.from(this.#content(hash) ?? []).toString());
+    this.#readingOthers.set(hash, known);
+    return known;
   }
 
   /** Finds the nodes that Liquid templates see. `named`: the nodes of the change, which can be new. */

@@ -49,6 +49,7 @@ function randomDelta(site: Site, pick: Pick): { [Kind in DeltaKind]?: DeclaredKe
           '{% for n in nodes %}{{ n.name }} {{ n.address | default: "-" }} {{ n.groups | join: "+" }}\n{% endfor %}',
           LIQUID,
         ),
+      () => file('{{ node.address | default: node.name }} {{ node.vcluster }}\n', LIQUID),
       () => file(`${SECRET}${pick('1', '2')}`, {}, true),
       () => file(`${SECRET} {{variables.rack}}`, { template: true }, true),
       () => ({

@@ -1,0 +1,92 @@
+/** Tests that every command that displays a change shows its effect. */
+import type { Effect } from '@pact-journal/journal-state';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { startJournal, type RunningJournal } from './journal-process.ts';
+import { runHere } from './run-cli.ts';
+
+let journal: RunningJournal;
+
+async function printed(line: string, ...more: readonly string[]): Promise<string> {
+  const { code, stdout, stderr } = await runHere([...line.split(' '), ...more], { env: journal.env });
+  expect(code, stderr).toBe(0);
+  return stdout;
+}
+
+const sequenceOf = async (line: string): Promise<string> => {
+  const receipt = JSON.parse(await printed(`${line} --json`)) as { sequence?: number; approval_id?: string };
+  return receipt.approval_id ?? String(receipt.sequence);
+};
+
+const slurm = (seconds: number): string =>
+  `set files /etc/slurm.conf --content SlurmdTimeout=${String(seconds)} --vcluster lab`;
+
+beforeAll(async () => {
+  journal = await startJournal();
+  await printed(`${slurm(300)} --restart slurmd`);
+  await printed(slurm(30));
+  await printed('node assign n[1-3] lab --create');
+  await printed('policy set lab --set two_person_approval=true');
+});
+
+afterAll(() => journal.stop());
+
+test('diff shows the changed lines', async () => {
+  expect(await printed('diff 0 1 --vcluster lab')).toContain(
+    '    -SlurmdTimeout=300\n    +SlurmdTimeout=30\n',
+  );
+});
+
+test('a request for a policy shows its fields, and who has rejected it', async () => {
+  const id = await sequenceOf('policy set lab --set two_person_approval=false -m tidy');
+  for (const line of [`show ${id}`, 'policy approvals'])
+    expect(await printed(line)).toContain('two_person_approval: true -> false');
+  await printed(`policy deny ${id} --author bob -m never`);
+  const shown = await printed(`show ${id}`);
+  expect(shown).toMatch(/rejected by bob.*never.*two_person_approval: true -> false/su);
+  expect(shown).not.toContain('until');
+  expect(await printed('log -n 1')).toContain(`request ${id} rejected by bob: never`);
+});
+
+test.each([
+  ['a rollback', 'rollback --vcluster lab --to 0', '-SlurmdTimeout=30\n    +SlurmdTimeout=300\n'],
+  ['a file', slurm(3), '-SlurmdTimeout=300\n    +SlurmdTimeout=3\n'],
+  [
+    'a rollback of several nodes',
+    'rollback --node n[1-2] --to 2',
+    '-SlurmdTimeout=3\n    +SlurmdTimeout=30\n',
+  ],
+])(
+  '%s has one description in its dry run, its request, its approval and its entry',
+  async (_what, line, lines) => {
+    const effect = (await printed(`${line} --dry-run`)).replace(/^would change.*/msu, '');
+    expect(effect).toContain(lines);
+    expect(effect).toContain('restarts slurmd.service on all of them');
+    const id = await sequenceOf(line);
+    expect(await printed(`show ${id}`)).toContain(effect);
+    expect(await printed(`policy approve ${id} --author bob`)).toBe(`${effect}approval ${id} approved\n`);
+    for (const entry of [id, String(Number(id) + 1)])
+      expect(await printed(`show ${entry}`)).toContain(effect);
+  },
+);
+
+test('a plan comes as JSON and as Markdown, in which the text of users stays text', async () => {
+  const content = '```\n@everyone <b>\u001B[2J\n';
+  const site = JSON.stringify({
+    vclusters: {
+      lab: { files: { '/etc/motd': { content }, '/etc/key': { content: 'swordfish', secret: true } } },
+    },
+  });
+  const plan = (format: string): ReturnType<typeof runHere> =>
+    runHere(['apply', '-', '--plan', format], { env: journal.env, stdin: site });
+  const [json, markdown] = [await plan('--json'), await plan('--markdown')];
+  expect([json.code, markdown.code]).toEqual([6, 6]);
+  const { effect, scope } = JSON.parse(json.stdout) as { effect: Effect; scope: unknown };
+  expect(scope).toEqual({ VCluster: 'lab' });
+  expect(effect).toMatchObject({
+    nodes: 'n[1-3]',
+    parts: [{ items: [{ key: '/etc/key' }, { key: '/etc/motd' }] }],
+  });
+  expect(markdown.stdout).toMatch(/^### Planned change\n\n` nodes n\[1-3\] `\n\n````diff\nfiles \(2\)\n/u);
+  expect(markdown.stdout).toContain('+   ```\n+   @everyone <b>\\u001b[2J\n````\n');
+  expect(json.stdout + markdown.stdout).not.toContain('swordfish');
+});
