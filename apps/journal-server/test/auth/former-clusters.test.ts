@@ -54,13 +54,13 @@ it('the time in the new virtual cluster can be read, and the rest with a role fo
 
 it('the effect of a change names no node and no value of another virtual cluster', async () => {
   const hosts = '{% for node in nodes %}host {{ node.name }}\n{% endfor %}';
-  await people.done('admin', 'node', 'assign', 'stranger', 'old');
+  await people.done('admin', 'node', 'assign', 'stranger', 'old', '--create');
   const set = ['set', 'files', '/etc/hosts', '--template', '--content', hosts, '--global'];
   const planned = await people.done('ann', ...set, '--dry-run');
   const { sequence } = JSON.parse(await people.done('admin', ...set, '--json')) as { sequence: number };
   for (const text of [planned, await people.done('ann', 'show', String(sequence))]) {
     expect(text).toContain(
-      '+host n1\nreaches 1 node: n1\nthis covers only the nodes and values that you can read',
+      '+host n1\n    +\nreaches 1 node: n1\nthis covers only the nodes and values that you can read',
     );
     expect(text).not.toContain('stranger');
   }
