@@ -80,7 +80,8 @@ function Sections({ sections }: { readonly sections: readonly EffectSection[] })
           <ul>
             {lines.map(({ depth, style, text }, place) => (
               <li key={place} class={`${style} depth-${String(depth)}`}>
-                {text}
+                {/* A line break in a value must not look like another change. */}
+                {text.replaceAll('\n', '\\n')}
               </li>
             ))}
           </ul>

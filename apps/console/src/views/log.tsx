@@ -117,7 +117,7 @@ function Entry({
 }
 
 function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
-  const { parent, proposal, ttl_seconds: ttl, hash } = entry;
+  const { parent, proposal, sequence, ttl_seconds: ttl, hash } = entry;
   return (
     <div class="details">
       <EntryEffect entry={entry} />

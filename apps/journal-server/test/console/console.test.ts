@@ -97,10 +97,9 @@ it('a request shows its effect', async () => {
   const page = await loggedIn('pact-platform-admin');
   await page.getByText('requests Commit').click();
   await page.getByText('~ vm.secret = 2 (was 1)').waitFor();
-  await page.getByText('PolicyUpdate', { exact: true }).last().click();
+  await page.locator('summary', { hasText: 'PolicyUpdate' }).first().click();
   await page.getByText('two_person_approval: false -> true').waitFor();
   expect(await findBarriers(page)).toEqual([]);
-  await page.screenshot({ path: '/tmp/effect-shot.png' });
 }, 300_000);
 
 it('people see only what their roles allow them to read', async () => {

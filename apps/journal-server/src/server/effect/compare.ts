@@ -176,7 +176,9 @@ export class Comparison {
       { side: to.side, config: to.config.inherited },
     ];
     const [old = [], now = []] = places.map(({ config }) => config.layers);
-    const [keys, personal, templates]: [Keys, Keys, Keys] = [new Map(), new Map(), new Map()];
+    const keys: Keys = new Map();
+    const personal: Keys = new Map();
+    const templates: Keys = new Map();
     for (const layers of [old, now])
       for (const [at, layer] of layers.entries()) {
         const isInPlace = [old[at], now[at]].every(

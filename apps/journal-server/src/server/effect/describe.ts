@@ -17,8 +17,6 @@ import { Comparison, type Touched } from './compare.ts';
 import { hostsOf } from './findings.ts';
 import { Side, type NewContent, type Rights, type Steps } from './side.ts';
 
-/** After this time, the remaining nodes are only listed. A template can take quadratic time. */
-const COMPARING_MS_MAX = 20_000;
 /** Of moves, and of groups. */
 const LISTED_MAX = 100;
 
@@ -27,7 +25,8 @@ export interface Reader {
   readonly rights: Rights;
   /** Returns false if the change restores values that the caller cannot read. */
   readonly readsRestored: (change: Proposed) => boolean;
-  readonly isCancelled: () => boolean;
+  /** Returns true when the remaining nodes must only be listed. */
+  readonly isLate: () => boolean;
 }
 
 /** A configuration, now or right after an entry. */
@@ -101,7 +100,7 @@ export function* storedEffect(reader: Reader, entry: ConfigEntry): Steps<Effect>
 }
 
 /** A wave gives the change of a rollout to its nodes, and an undoing step takes it from them. */
-function* stepEffect({ state, rights, isCancelled }: Reader, entry: ConfigEntry, id: number): Steps<Effect> {
+function* stepEffect({ state, rights, isLate }: Reader, entry: ConfigEntry, id: number): Steps<Effect> {
   const [start, nodes] = [state.entry(id as EntrySeq), nodesIn(entry.scope)];
   if (start === undefined || nodes.length === 0) return NO_EFFECT;
   const plain = new Side(state, yield* state.changes.versionAfter(entry.sequence), rights);
@@ -109,13 +108,8 @@ function* stepEffect({ state, rights, isCancelled }: Reader, entry: ConfigEntry,
   yield* staged.version.propose(start);
   const [before, after] = entry.entry_type === 'Rollback' ? [staged, plain] : [plain, staged];
   const comparison = new Comparison(before, after, touchedBy([start]));
-  yield* comparison.ofChange(lateness(isCancelled), nodes);
+  yield* comparison.ofChange(isLate, nodes);
   return { ...NO_EFFECT, ...(yield* comparison.findings.arrange()), ...restriction(rights) };
-}
-
-function lateness(isCancelled: () => boolean): () => boolean {
-  const endMs = performance.now() + COMPARING_MS_MAX;
-  return () => performance.now() > endMs || isCancelled();
 }
 
 /** Describes the differences between two configurations. */
@@ -139,7 +133,7 @@ const restriction = ({ readsEverything }: Rights): Pick<Effect, 'restricted'> =>
   readsEverything ? {} : { restricted: true };
 
 function* effectOf(
-  { rights, isCancelled }: Reader,
+  { rights, isLate }: Reader,
   before: Side,
   after: Side,
   changes: readonly Described[],
@@ -149,7 +143,7 @@ function* effectOf(
     rights.readsScope(scope !== 'Global' && 'Group' in scope ? 'Global' : scope),
   );
   const comparison = new Comparison(before, after, { ...touched, scopes });
-  yield* comparison.ofChange(lateness(isCancelled));
+  yield* comparison.ofChange(isLate);
   const found = yield* comparison.findings.arrange();
   const policy = changes.flatMap(({ policy: { vcluster_id: id } = { vcluster_id: undefined } }) =>
     id !== undefined && rights.readsScope({ VCluster: id })

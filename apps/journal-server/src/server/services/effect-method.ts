@@ -23,6 +23,9 @@ import { runWithPauses } from './pages.ts';
 const methods = journal.ChangeServiceDefinition;
 /** Each one can keep rendered templates in memory. */
 const RUNNING_MAX = 16;
+/** A template can take quadratic time. The response must also leave before the deadline of the call. */
+const COMPARING_MS_MAX = 20_000;
+const DEADLINE_SHARE = 0.7;
 
 export function effectMethod(context: ServiceContext): ServiceMethods<typeof methods>['describeEffect'] {
   const { access, rpc } = context;
@@ -37,12 +40,14 @@ export function effectMethod(context: ServiceContext): ServiceMethods<typeof met
     call.onCancel(() => {
       isCancelled = true;
     });
+    const startMs = performance.now();
+    const endMs = startMs + Math.min(COMPARING_MS_MAX, (call.deadlineMs - startMs) * DEADLINE_SHARE);
     const state = context.journal();
     const reader: Reader = {
       state,
       rights: rightsOf(caller, context),
       readsRestored: (change) => access.canRead(caller, restoringTargets(change, state)),
-      isCancelled: () => isCancelled,
+      isLate: () => isCancelled || performance.now() > endMs,
     };
     running += 1;
     try {

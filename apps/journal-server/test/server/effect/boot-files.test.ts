@@ -271,7 +271,7 @@ test('the effect of a random change equals the difference between the boot files
       // A stored entry shows what its preview showed, whatever has happened since.
       for (const [sequence, effect] of effects) expect(site.stored(sequence)).toEqual(effect);
     }),
-    { numRuns: Number(process.env['RUNS'] ?? 8) },
+    { numRuns: 8 },
   );
   expect(differences).toBeGreaterThan(200);
-}, 600_000);
+});

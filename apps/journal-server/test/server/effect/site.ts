@@ -21,7 +21,7 @@ export function toEnd<Result>(steps: Steps<Result>): Result {
 
 export class Site extends JournalFixture {
   get reader(): Reader {
-    return { state: this.journal, rights: EVERYTHING, readsRestored: () => true, isCancelled: () => false };
+    return { state: this.journal, rights: EVERYTHING, readsRestored: () => true, isLate: () => false };
   }
 
   store(content: string | Uint8Array, isSecret = false): string {
