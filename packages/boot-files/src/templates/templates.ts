@@ -7,7 +7,7 @@ import { fileSpecOf, type Item } from '../system-file.ts';
 import { Rendering, STEPS_PER_NODE } from './engine.ts';
 import { atOnce, type Steps } from './steps.ts';
 import { parseLiquid, problemOf } from './syntax.ts';
-import { Roster, Values, type Inventory, type TemplateJournal } from './values.ts';
+import { Roster, Values, type TemplateInventory, type TemplateJournal } from './values.ts';
 
 /** Returns a text that is equal for two nodes if a value is. */
 type Question = (nodeId: ComputeNodeId) => string;
@@ -64,7 +64,7 @@ export function templatesOf(journal: TemplateJournal): Templates {
 
 export class Templates {
   readonly #journal: TemplateJournal;
-  readonly #site: { readonly inventory: Inventory; readonly values: Values } | undefined;
+  readonly #site: { readonly inventory: TemplateInventory; readonly values: Values } | undefined;
   readonly #sources = new Map<string, Source>();
   /** The last results of `preparation`, because the trees lack those that are for one node. */
   readonly #prepared = new Map<string, FileResult>();
@@ -74,7 +74,7 @@ export class Templates {
   readonly #missing = new Set<string>();
   #sizeBytes = 0;
 
-  constructor(journal: TemplateJournal, inventory: Inventory | undefined) {
+  constructor(journal: TemplateJournal, inventory: TemplateInventory | undefined) {
     this.#journal = journal;
     this.#site = inventory && { inventory, values: new Values(journal, inventory, this.#missing) };
   }

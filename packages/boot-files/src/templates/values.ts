@@ -11,13 +11,16 @@ import { fileSpecOf, type Item } from '../system-file.ts';
 import type { Steps } from './steps.ts';
 import { parseData } from './syntax.ts';
 
-export type Inventory = Pick<InventoryQueries, 'isGlobalFile' | 'items' | 'nodes' | 'templateRevision'>;
+export type TemplateInventory = Pick<
+  InventoryQueries,
+  'isGlobalFile' | 'items' | 'nodes' | 'templateRevision'
+>;
 
 export interface TemplateJournal extends Pick<
   JournalState,
   'assignment' | 'effectiveConfig' | 'effectiveItem' | 'fileContent' | 'contentAccess'
 > {
-  readonly changes?: Pick<JournalState['changes'], 'groupsOf'> & { readonly inventory: Inventory };
+  readonly changes?: Pick<JournalState['changes'], 'groupsOf'> & { readonly inventory: TemplateInventory };
 }
 
 type Table = Readonly<Record<string, unknown>>;
@@ -62,14 +65,14 @@ const NODES_PER_PAUSE = 1_000;
 
 export class Values {
   readonly #journal: TemplateJournal;
-  readonly #inventory: Inventory;
+  readonly #inventory: TemplateInventory;
   readonly #rosters = new Map<VClusterId | undefined, Roster>();
   /** By syntax and hash. */
   readonly #variables = new Map<string, unknown>();
   readonly #missing: Set<string>;
 
   /** `missing`: collects the hashes of variables whose contents the journal lacks. */
-  constructor(journal: TemplateJournal, inventory: Inventory, missing: Set<string>) {
+  constructor(journal: TemplateJournal, inventory: TemplateInventory, missing: Set<string>) {
     this.#missing = missing;
     this.#journal = journal;
     this.#inventory = inventory;

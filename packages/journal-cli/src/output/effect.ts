@@ -6,7 +6,7 @@ import { markSpaces, visibleText } from '@pact-journal/site-config/internal/text
 import { isUnimplemented } from '../connection/endpoint-errors.ts';
 import type { Output } from './output.ts';
 
-export type Subject = Omit<Parameters<JournalClient['changes']['effect']>[0], 'contents'>;
+export type DescribedChange = Omit<Parameters<JournalClient['changes']['effect']>[0], 'contents'>;
 
 /** The contents in one request. The server names the files whose content is missing. */
 const SENT_BYTES_MAX = 8 * 1024 * 1024;
@@ -19,7 +19,7 @@ export const SHORT: Wording = { ...WHOLE, limits: { items: 20, lines: 100, hint:
 /** Returns undefined if the server does not describe it, for example because it is too old. Never sends a secret. */
 export async function effectOf(
   journal: JournalClient,
-  subject: Subject,
+  subject: DescribedChange,
   files: readonly MissingFile[] = [],
 ): Promise<Effect | undefined> {
   let room = SENT_BYTES_MAX;

@@ -24,7 +24,7 @@ export function addMarkdownOption(command: Command, flag: 'dryRun' | 'plan' = 'd
   return command.addOption(option.implies({ [flag]: true }));
 }
 
-export interface Preview {
+export interface PrintedPreview {
   /** Undefined if nothing changes, or if the server does not describe it. */
   readonly effect: Effect | undefined;
   /** The lines for `--json`. The first one also gets the effect. */
@@ -37,7 +37,7 @@ export interface Preview {
 export function printPreview(
   { globals, out }: CliContext,
   { markdown = false }: PreviewFlags,
-  { effect, json, declared, notes }: Preview,
+  { effect, json, declared, notes }: PrintedPreview,
 ): void {
   if (globals.json && markdown) throw new CliError('usage', 'two formats: pass --json or --markdown');
   if (globals.json) {
@@ -70,7 +70,7 @@ export function previewOfPlan(
   plan: Plan,
   effect: Effect | undefined,
   notes: readonly string[],
-): Preview {
+): PrintedPreview {
   const json = jsonOfPlan(plan);
   return { effect, json, declared: json.length === 0 ? undefined : () => printPlan(out, plan), notes };
 }

@@ -8,8 +8,8 @@ import { formatScope, VARIABLES_FOLDER } from '@pact-journal/journal-state';
 import type { ComputeNodeId, GroupScope, NamedKey, Scope, VersionLayer } from '@pact-journal/journal-state';
 import { FileComparer } from './files.ts';
 import { Findings, type Cohort } from './findings.ts';
-import { compareKey, nameOf, sameValue, withRelated, type Finding, type Places } from './keys.ts';
-import type { Side, Steps } from './side.ts';
+import { compareKey, nameOf, sameValue, withRelated, type KeyDifference, type Places } from './keys.ts';
+import type { Side, Stepwise } from './side.ts';
 
 type Keys = Map<string, NamedKey>;
 
@@ -31,7 +31,7 @@ interface NodeClass {
   readonly templates: Keys;
   /** True if all of the nodes give other values to their templates. */
   readonly hasNewInputs: boolean;
-  readonly findings: readonly Finding[];
+  readonly findings: readonly KeyDifference[];
   /** By the keys among `keys` that own values of the nodes affect. */
   readonly cohorts: Map<string, Cohort>;
 }
@@ -47,7 +47,7 @@ const isTemplate = (places: Places, { kind, key }: NamedKey): boolean =>
   kind === 'files' &&
   places.some(({ config }) => fileSpecOf(config.item(kind, key) ?? { value: null }).template === true);
 
-export class Comparison {
+export class SideComparison {
   readonly findings = new Findings();
   readonly #before: Side;
   readonly #after: Side;
@@ -68,7 +68,7 @@ export class Comparison {
   }
 
   /** Compares all nodes and scopes that the change can affect. Nodes after `isLate` are only listed. `only`: compares just these nodes. */
-  *ofChange(isLate: () => boolean, only?: readonly ComputeNodeId[]): Steps {
+  *ofChange(isLate: () => boolean, only?: readonly ComputeNodeId[]): Stepwise {
     const { nodes, scopes } = this.#touched;
     const [before, after] = [this.#before.version, this.#after.version];
     for (const scope of scopes) this.#hasNewInputs ||= (yield* this.#changedIn(scope)).some(isTemplateInput);
@@ -79,7 +79,7 @@ export class Comparison {
         (yield* this.#changedIn({ Node })).some(isTemplateInput);
       yield;
     }
-    const visit = (id: ComputeNodeId): Steps | readonly [] => {
+    const visit = (id: ComputeNodeId): Stepwise | readonly [] => {
       if (!this.#before.isReadable(id) || !this.#after.isReadable(id)) return [];
       if (!isLate()) return this.#ofNode(id);
       this.findings.skip(id);
@@ -108,7 +108,7 @@ export class Comparison {
   }
 
   /** Compares the whole configurations of two scopes. */
-  *ofScopes(left: Scope, right: Scope): Steps {
+  *ofScopes(left: Scope, right: Scope): Stepwise {
     const places = this.#placesOf(left, right);
     const keys: Keys = new Map();
     for (const layer of places.flatMap(({ config }) => config.layers)) addAll(keys, layer.allKeys());
@@ -128,7 +128,7 @@ export class Comparison {
     return [placeOf(this.#before, left), placeOf(this.#after, right)];
   }
 
-  *#ofNode(Node: ComputeNodeId): Steps {
+  *#ofNode(Node: ComputeNodeId): Stepwise {
     const places = this.#placesOf({ Node });
     const shared = yield* this.#classOf(Node, places);
     const [old, now] = places.map(({ config }) => config.layers.at(-1));
@@ -164,7 +164,7 @@ export class Comparison {
     }
   }
 
-  *#classOf(id: ComputeNodeId, [from, to]: Places): Steps<NodeClass> {
+  *#classOf(id: ComputeNodeId, [from, to]: Places): Stepwise<NodeClass> {
     const position = [from, to].map(({ side: { version } }) =>
       JSON.stringify([version.assignment(id), version.groupsOf(id)]),
     );
@@ -195,7 +195,7 @@ export class Comparison {
           yield;
         }
       }
-    const findings: Finding[] = [];
+    const findings: KeyDifference[] = [];
     for (const key of keys.values()) {
       if (key.key === HOSTNAME_PATH || isTemplate(places, key)) addAll(personal, [key]);
       const found = personal.has(nameOf(key)) ? undefined : yield* compareKey(this.#files, places, key);
@@ -214,7 +214,7 @@ export class Comparison {
   }
 
   /** Returns the keys for which a scope declares something else. */
-  *#changedIn(scope: Scope | GroupScope): Steps<readonly NamedKey[]> {
+  *#changedIn(scope: Scope | GroupScope): Stepwise<readonly NamedKey[]> {
     const [old, now] = [this.#before.version.layer(scope), this.#after.version.layer(scope)];
     const known = this.#changed.get(now);
     if (known !== undefined) return known;

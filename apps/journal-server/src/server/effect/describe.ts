@@ -13,9 +13,9 @@ import {
   type Proposed,
   type Scope,
 } from '@pact-journal/journal-state';
-import { Comparison, type Touched } from './compare.ts';
+import { SideComparison, type Touched } from './compare.ts';
 import { hostsOf } from './findings.ts';
-import { Side, type NewContent, type Rights, type Steps } from './side.ts';
+import { Side, type ContentToStore, type Rights, type Stepwise } from './side.ts';
 
 /** Of moves, and of groups. */
 const LISTED_MAX = 100;
@@ -52,9 +52,9 @@ const NO_EFFECT: Effect = {
 export function* proposedEffect(
   reader: Reader,
   changes: readonly Proposed[],
-  contents?: ReadonlyMap<string, NewContent>,
+  contents?: ReadonlyMap<string, ContentToStore>,
   asOf?: number,
-): Steps<Effect> {
+): Stepwise<Effect> {
   const { state, rights } = reader;
   if (!changes.every(reader.readsRestored)) return { ...NO_EFFECT, restricted: true };
   // Both sides must begin with the same entry, although commits can arrive between the steps.
@@ -73,7 +73,7 @@ export function* proposedEffect(
  * Describes an entry at its time. A request that waits is compared with the present configuration, and one that was not approved
  * with the configuration at its time.
  */
-export function* storedEffect(reader: Reader, entry: ConfigEntry): Steps<Effect> {
+export function* storedEffect(reader: Reader, entry: ConfigEntry): Stepwise<Effect> {
   const { state, rights } = reader;
   const { decision, proposal, rollout, sequence, timestamp } = entry;
   if (proposal !== undefined) {
@@ -100,23 +100,23 @@ export function* storedEffect(reader: Reader, entry: ConfigEntry): Steps<Effect>
 }
 
 /** A wave gives the change of a rollout to its nodes, and an undoing step takes it from them. */
-function* stepEffect({ state, rights, isLate }: Reader, entry: ConfigEntry, id: number): Steps<Effect> {
+function* stepEffect({ state, rights, isLate }: Reader, entry: ConfigEntry, id: number): Stepwise<Effect> {
   const [start, nodes] = [state.entry(id as EntrySeq), nodesIn(entry.scope)];
   if (start === undefined || nodes.length === 0) return NO_EFFECT;
   const plain = new Side(state, yield* state.changes.versionAfter(entry.sequence), rights);
   const staged = new Side(state, yield* state.changes.versionAfter(entry.sequence), rights);
   yield* staged.version.propose(start);
   const [before, after] = entry.entry_type === 'Rollback' ? [staged, plain] : [plain, staged];
-  const comparison = new Comparison(before, after, touchedBy([start]));
+  const comparison = new SideComparison(before, after, touchedBy([start]));
   yield* comparison.ofChange(isLate, nodes);
   return { ...NO_EFFECT, ...(yield* comparison.findings.arrange()), ...restriction(rights) };
 }
 
 /** Describes the differences between two configurations. */
-export function* effectBetween({ state, rights }: Reader, left: Point, right: Point): Steps<Effect> {
+export function* effectBetween({ state, rights }: Reader, left: Point, right: Point): Stepwise<Effect> {
   const before = new Side(state, yield* state.changes.versionAfter(left.asOf), rights);
   const after = new Side(state, yield* state.changes.versionAfter(right.asOf), rights);
-  const comparison = new Comparison(before, after, { scopes: [], nodes: [], rearranges: false });
+  const comparison = new SideComparison(before, after, { scopes: [], nodes: [], rearranges: false });
   yield* comparison.ofScopes(left.scope, right.scope);
   const [from, to] = [vclusterOf(left.scope), vclusterOf(right.scope)];
   const policy =
@@ -137,12 +137,12 @@ function* effectOf(
   before: Side,
   after: Side,
   changes: readonly Described[],
-): Steps<Effect> {
+): Stepwise<Effect> {
   const touched = touchedBy(changes);
   const scopes = touched.scopes.filter((scope) =>
     rights.readsScope(scope !== 'Global' && 'Group' in scope ? 'Global' : scope),
   );
-  const comparison = new Comparison(before, after, { ...touched, scopes });
+  const comparison = new SideComparison(before, after, { ...touched, scopes });
   yield* comparison.ofChange(isLate);
   const found = yield* comparison.findings.arrange();
   const policy = changes.flatMap(({ policy: { vcluster_id: id } = { vcluster_id: undefined } }) =>
@@ -191,9 +191,9 @@ function touchedBy(changes: readonly Described[]): Touched {
   };
 }
 
-function* groupEffect(name: string, before: Side, after: Side): Steps<readonly GroupEffect[]> {
+function* groupEffect(name: string, before: Side, after: Side): Stepwise<readonly GroupEffect[]> {
   const [old, now] = [before.version.group(name), after.version.group(name)];
-  function* onlyIn(side: Side, other: ConfigVersion): Steps<GroupEffect['joining']> {
+  function* onlyIn(side: Side, other: ConfigVersion): Stepwise<GroupEffect['joining']> {
     const names: string[] = [];
     for (const id of side.version.group(name).nodes) {
       if (!other.groupsOf(id).includes(name) && side.isReadable(id)) names.push(id);

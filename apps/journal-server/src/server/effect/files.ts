@@ -15,20 +15,20 @@ import {
 } from '@pact-journal/boot-files/internal/translation';
 import type { ComputeNodeId, ItemEffect, LayeredConfig, NodeAction } from '@pact-journal/journal-state';
 import { lineDiff } from './line-diff.ts';
-import type { Side, Steps } from './side.ts';
+import type { Side, Stepwise } from './side.ts';
 
 /** A configuration on one side. Without a node, templates are compared as they are written. */
-export interface Place {
+export interface SideConfig {
   readonly side: Side;
   readonly config: LayeredConfig;
   readonly node?: ComputeNodeId;
 }
 
-export type Action = Pick<NodeAction, 'action' | 'name'>;
+export type Reaction = Pick<NodeAction, 'action' | 'name'>;
 
 export interface FileChange {
   readonly details: Pick<ItemEffect, 'diff' | 'left_out' | 'note'>;
-  readonly actions: readonly Action[];
+  readonly actions: readonly Reaction[];
 }
 
 /** What a node gets for a path: the file, and the kernel setting in it. */
@@ -58,9 +58,9 @@ export class FileComparer {
   }
 
   /** Returns undefined if a node gets the same on both sides. */
-  *compare(from: Place, to: Place, path: string): Steps<FileChange | undefined> {
+  *compare(from: SideConfig, to: SideConfig, path: string): Stepwise<FileChange | undefined> {
     const [old, now] = [fileItem(from.config, path), fileItem(to.config, path)];
-    const isSecretOn = ({ side }: Place, item: Item | undefined): boolean =>
+    const isSecretOn = ({ side }: SideConfig, item: Item | undefined): boolean =>
       side.journal.contentAccess(item?.value ?? '') === 'secret';
     const isSecret = isSecretOn(from, old) || isSecretOn(to, old) || isSecretOn(to, now);
     const isUnsent = to.side.isUnsent(now?.value ?? '');
@@ -83,7 +83,7 @@ export class FileComparer {
     const details = isSameContent ? {} : isSecret || isUnsent ? { note: hidden } : this.#diff(source, target);
     const jobs = (was?.type === is?.type ? [is] : [was, is])
       .flatMap((item) => item?.jobs ?? [])
-      .map((job): Action => {
+      .map((job): Reaction => {
         const [verb, name = ''] = job.split(/\/(.*)/su);
         return { action: verb === 'reload' ? 'reload' : 'restart', name };
       });
@@ -93,11 +93,11 @@ export class FileComparer {
   }
 
   *#deliver(
-    { side, config, node }: Place,
+    { side, config, node }: SideConfig,
     path: string,
     item: Item | undefined,
     isOpaque: boolean,
-  ): Steps<Delivery> {
+  ): Stepwise<Delivery> {
     if (item === undefined || (item === REMOVED && path === HOSTNAME_PATH)) {
       const files = path === HOSTNAME_PATH && node !== undefined ? hostnameFile(node, side.journal) : [];
       return { items: fileItems(new Map(), { files, actions: [] }), problem: undefined };

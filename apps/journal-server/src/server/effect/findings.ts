@@ -9,9 +9,9 @@ import type {
   ItemEffect,
   NodeAction,
 } from '@pact-journal/journal-state';
-import type { Action } from './files.ts';
-import { nameOf, type Finding } from './keys.ts';
-import type { Steps } from './side.ts';
+import type { Reaction } from './files.ts';
+import { nameOf, type KeyDifference } from './keys.ts';
+import type { Stepwise } from './side.ts';
 
 /** Different changes of one key, such as an address per node. */
 const VARIANTS_KEPT_MAX = 200;
@@ -45,7 +45,7 @@ interface KeyFindings {
   readonly others: NodeSet;
 }
 
-export function* hostsOf(whom: Iterable<Whom>): Steps<Hosts> {
+export function* hostsOf(whom: Iterable<Whom>): Stepwise<Hosts> {
   const names = new Set<ComputeNodeId>();
   for (const each of whom)
     for (const id of typeof each === 'string' ? [each] : each.nodes)
@@ -66,7 +66,7 @@ const changedLines = (diff: readonly string[]): readonly string[] =>
 
 export class Findings {
   readonly #keys = new Map<string, KeyFindings>();
-  readonly #actions = new Map<string, Action & { readonly whom: NodeSet }>();
+  readonly #actions = new Map<string, Reaction & { readonly whom: NodeSet }>();
   readonly #reached: NodeSet = new Set();
   readonly #unchecked: NodeSet = new Set();
   readonly #ofScopes = new Map<string, ItemEffect[]>();
@@ -74,7 +74,7 @@ export class Findings {
   #keptBytes = 0;
   #shownBytes = 0;
 
-  add({ item, actions }: Finding, whom: Whom): void {
+  add({ item, actions }: KeyDifference, whom: Whom): void {
     if (item.same_value !== true) this.#reached.add(whom);
     this.#addActions(actions, whom);
     const found = this.#keys.get(nameOf(item)) ?? { variants: new Map<string, Variant>(), others: new Set() };
@@ -96,7 +96,7 @@ export class Findings {
   }
 
   /** Adds a change of a scope, unless nodes have the same one. */
-  addToScope(scope: string, { item, actions }: Finding, hasActions = false): void {
+  addToScope(scope: string, { item, actions }: KeyDifference, hasActions = false): void {
     if (hasActions) this.#addActions(actions, undefined);
     const declaration = ({ action, value, previous, spec, previous_spec }: ItemEffect): string =>
       JSON.stringify([action, value, previous, spec, previous_spec]);
@@ -113,7 +113,7 @@ export class Findings {
     this.#unchecked.add(id);
   }
 
-  *arrange(): Steps<Pick<Effect, 'actions' | 'node_count' | 'nodes' | 'omitted' | 'parts'>> {
+  *arrange(): Stepwise<Pick<Effect, 'actions' | 'node_count' | 'nodes' | 'omitted' | 'parts'>> {
     const hidden = new Map<string, NodeSet>();
     const hide = (name: string, whom: Iterable<Whom>): void => {
       const all = hidden.get(name) ?? new Set();
@@ -197,7 +197,7 @@ export class Findings {
     return { ...(yield* hostsOf(this.#reached)), parts: sorted, actions, omitted };
   }
 
-  #addActions(actions: readonly Action[], whom: Whom | undefined): void {
+  #addActions(actions: readonly Reaction[], whom: Whom | undefined): void {
     for (const action of actions) {
       const name = `${action.action} ${action.name}`;
       const known = this.#actions.get(name) ?? { ...action, whom: new Set<Whom>() };
@@ -220,7 +220,7 @@ export class Findings {
     return true;
   }
 
-  *#fitting(items: readonly ItemEffect[]): Steps<ReadonlySet<ItemEffect>> {
+  *#fitting(items: readonly ItemEffect[]): Stepwise<ReadonlySet<ItemEffect>> {
     const fitting = new Set<ItemEffect>();
     for (const item of items) {
       const size = Buffer.byteLength(JSON.stringify(item));

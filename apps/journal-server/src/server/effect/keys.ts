@@ -11,15 +11,15 @@ import {
 } from '@pact-journal/boot-files/internal/translation';
 import { changeItem, sameDeclared } from '@pact-journal/journal-state';
 import type { EffectiveItem, EntrySeq, ItemEffect, NamedKey } from '@pact-journal/journal-state';
-import { fileItem, type Action, type FileComparer, type Place } from './files.ts';
-import type { Steps } from './side.ts';
+import { fileItem, type Reaction, type FileComparer, type SideConfig } from './files.ts';
+import type { Stepwise } from './side.ts';
 
-export interface Finding {
+export interface KeyDifference {
   readonly item: ItemEffect;
-  readonly actions: readonly Action[];
+  readonly actions: readonly Reaction[];
 }
 
-export type Places = readonly [from: Place, to: Place];
+export type Places = readonly [from: SideConfig, to: SideConfig];
 
 export const nameOf = ({ kind, key }: NamedKey): string => `${kind} ${key}`;
 
@@ -36,7 +36,7 @@ export function* compareKey(
   files: FileComparer,
   places: Places,
   { kind, key }: NamedKey,
-): Steps<Finding | undefined> {
+): Stepwise<KeyDifference | undefined> {
   const [old, now] = places.map(({ config }) => config.item(kind, key));
   const item = sameDeclared(old, now) ? undefined : changeItem(key, old, now);
   if (kind !== 'files')
@@ -52,7 +52,7 @@ const effective = (item: Item | undefined): EffectiveItem | undefined =>
   item && { ...item, set_by: 0 as EntrySeq };
 
 /** Returns the item for a declaration in the narrowest layer that changes while the value in effect stays. */
-export function sameValue([from, to]: Places, { kind, key }: NamedKey): Finding | undefined {
+export function sameValue([from, to]: Places, { kind, key }: NamedKey): KeyDifference | undefined {
   const [old, now] = [from.config.layers.at(-1), to.config.layers.at(-1)];
   if (old === undefined || now?.differs(old, kind, key) !== true) return undefined;
   const [statement, item] = [now.get(kind, key), to.config.item(kind, key)];
@@ -69,7 +69,7 @@ function actionsOf(
   places: Places,
   named: NamedKey,
   ...items: readonly (Item | undefined)[]
-): readonly Action[] {
+): readonly Reaction[] {
   const { kind, key } = named;
   const reboot = [{ action: 'reboot', name: nameOf(named) }] as const;
   const translated = (translate: typeof mountItems): readonly (ManifestItem | undefined)[] =>

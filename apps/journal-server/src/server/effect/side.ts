@@ -14,10 +14,10 @@ import {
   type Scope,
 } from '@pact-journal/journal-state';
 
-export type Steps<Result = void> = Generator<void, Result, undefined>;
+export type Stepwise<Result = void> = Generator<void, Result, undefined>;
 
 /** A content that a proposed change would store. It is missing if it is secret, or too large to send. */
-export interface NewContent {
+export interface ContentToStore {
   readonly content: Uint8Array | undefined;
   readonly secret: boolean;
 }
@@ -38,7 +38,7 @@ export class Side {
   readonly journal: TemplateJournal;
   readonly #state: JournalState;
   readonly #rights: Rights;
-  readonly #added: ReadonlyMap<string, NewContent>;
+  readonly #added: ReadonlyMap<string, ContentToStore>;
   readonly #decoded = new Map<string, Uint8Array | undefined>();
   readonly #readingOthers = new Map<string, boolean>();
   #decodedBytes = 0;
@@ -48,7 +48,7 @@ export class Side {
     state: JournalState,
     version: ConfigVersion,
     rights: Rights,
-    added: ReadonlyMap<string, NewContent> = new Map(),
+    added: ReadonlyMap<string, ContentToStore> = new Map(),
   ) {
     this.version = version;
     this.#state = state;
@@ -94,7 +94,7 @@ export class Side {
     );
   }
 
-  /** Returns false if a template certainly reads only the values of its own node. Brackets can contain any name. */
+  /** Returns false if a template certainly reads only the values of one node. Brackets can contain any name. */
   canReadOthers(item: Item | undefined): boolean {
     if (item === undefined || fileSpecOf(item).syntax !== 'liquid') return false;
     const hash = item.value ?? '';
@@ -106,7 +106,7 @@ export class Side {
   }
 
   /** Finds the nodes that Liquid templates see. `named`: the nodes of the change, which can be new. */
-  *listNodes(named: Iterable<ComputeNodeId>): Steps {
+  *listNodes(named: Iterable<ComputeNodeId>): Stepwise {
     if (this.#nodes !== undefined) return;
     const nodes = new Set<ComputeNodeId>();
     for (const names of [this.version.knownNodes(), named])

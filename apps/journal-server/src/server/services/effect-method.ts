@@ -14,7 +14,7 @@ import type {
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
 import { effectBetween, proposedEffect, storedEffect, type Reader } from '../effect/describe.ts';
-import type { NewContent, Rights, Steps } from '../effect/side.ts';
+import type { ContentToStore, Rights, Stepwise } from '../effect/side.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { noEntry } from './config-service.ts';
 import { invalid, notFound, type ServiceContext } from './context.ts';
@@ -58,7 +58,7 @@ export function effectMethod(context: ServiceContext): ServiceMethods<typeof met
   });
 }
 
-function* stepsOf(reader: Reader, request: journal.DescribeEffectRequest): Steps<Effect> {
+function* stepsOf(reader: Reader, request: journal.DescribeEffectRequest): Stepwise<Effect> {
   const { state } = reader;
   const { sequence, between } = request;
   const changes = yield* proposedIn(state, request);
@@ -80,7 +80,7 @@ function* stepsOf(reader: Reader, request: journal.DescribeEffectRequest): Steps
 function* proposedIn(
   state: JournalState,
   request: journal.DescribeEffectRequest,
-): Steps<readonly Proposed[]> {
+): Stepwise<readonly Proposed[]> {
   const { changes, entries, policy, replace, vclusterId } = request;
   const plain = { entry_type: 'Commit', parent: null, scope: 'Global', state_delta: null } as const;
   const proposed: Proposed[] = changes.map((change) => ({ ...plain, change: changeIn({ change }) }));
@@ -109,7 +109,7 @@ function asComplete(entry: NewConfigEntry): NewConfigEntry {
   return { ...entry, state_delta: Object.fromEntries(kinds) as StateDelta };
 }
 
-function contentOf({ hash, content, secret }: journal.ProposedContent): readonly [string, NewContent] {
+function contentOf({ hash, content, secret }: journal.ProposedContent): readonly [string, ContentToStore] {
   if (content !== undefined && `sha256:${String(nativeSha256(content))}` !== hash)
     throw invalid('contents: a content does not match its hash');
   return [hash, { content, secret }];

@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import type { Effect, EntrySeq, Proposed } from '@pact-journal/journal-state';
 import { anIdentity, JournalFixture } from '@pact-journal/journal-state/testing';
 import { proposedEffect, storedEffect, type Reader } from '../../../src/server/effect/describe.ts';
-import type { NewContent, Rights, Steps } from '../../../src/server/effect/side.ts';
+import type { ContentToStore, Rights, Stepwise } from '../../../src/server/effect/side.ts';
 
 export const LIQUID = { syntax: 'liquid', template: true } as const;
 
@@ -12,7 +12,7 @@ const EVERYTHING: Rights = { readsEverything: true, readsScope: () => true, read
 export const hashOf = (content: string | Uint8Array): string =>
   `sha256:${createHash('sha256').update(content).digest('hex')}`;
 
-export function toEnd<Result>(steps: Steps<Result>): Result {
+export function toEnd<Result>(steps: Stepwise<Result>): Result {
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;
@@ -30,7 +30,7 @@ export class Site extends JournalFixture {
     return hashOf(content);
   }
 
-  proposed(change: Proposed, contents?: ReadonlyMap<string, NewContent>): Effect {
+  proposed(change: Proposed, contents?: ReadonlyMap<string, ContentToStore>): Effect {
     return toEnd(proposedEffect(this.reader, [change], contents));
   }
 
