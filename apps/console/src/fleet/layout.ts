@@ -30,7 +30,7 @@ export function layOut(blocks: readonly FleetBlock[], width: number): MapLayout 
   let [x, y, rowHeight] = [0, 0, 0];
   for (const block of blocks) {
     const nodes = block.conditions.length;
-    const wanted = Math.max(Math.ceil(LABEL_WIDTH / pitch), Math.ceil(nodes / 4));
+    const wanted = Math.max(Math.ceil(LABEL_WIDTH / pitch), Math.ceil(nodes / (nodes > 64 ? 5 : 4)));
     const columns = Math.max(1, Math.min(wanted, Math.floor(width / pitch)));
     if (x > 0 && x + columns * pitch > width) [x, y, rowHeight] = [0, y + rowHeight + GAP / 2, 0];
     const height = LABEL_HEIGHT + Math.ceil(nodes / columns) * pitch;

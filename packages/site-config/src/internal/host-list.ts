@@ -1,4 +1,5 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
+export { isSiteConfigError } from '../errors.ts';
 export { NodeBudget } from '../input/name-ranges.ts';
 export {
   collectHosts,

@@ -1,8 +1,7 @@
 /** The answers about many compute nodes: the map and the list. They work in short steps, within the caller's rights. */
 import { configStateFromWire, fromJson, journal, nodeFromWire } from '@pact-journal/journal-proto';
 import { rolloutName, type JournalState } from '@pact-journal/journal-state';
-import { isSiteConfigError } from '@pact-journal/site-config';
-import { groupsIn, nodesNamed, parseHostList } from '@pact-journal/site-config/internal/host-list';
+import { isSiteConfigError, nodesNamed, parseHostList } from '@pact-journal/site-config/internal/host-list';
 import { conditionOf, CONDITIONS, WITHIN_MS, type NodeFacts } from '../fleet/condition.ts';
 import { NODES_PER_STEP, nodesAfter } from '../fleet/fleet.ts';
 import { invalid, notFound } from '../services/context.ts';
@@ -14,7 +13,8 @@ import type { ServiceCalls } from './calls.ts';
 import { fleetMap } from './fleet-map.ts';
 
 const PAGE = 50;
-const GROUPS_MAX = 100;
+/** A search can name a large group again and again. */
+const GROUP_NODES_MAX = 300_000;
 /** The signs of a host list. Other texts are parts of names. */
 const HOST_LIST = /[@[\],!&^\s]|^=/u;
 
@@ -111,9 +111,10 @@ async function selected(
   );
   const wantedState = state === null ? undefined : configStateFromWire(state);
   const [onlyDeviating, onlyOutdated] = [parameters.has('deviating'), parameters.has('outdated')];
-  const hasName = nameFilter(parameters.get('search') ?? '', context.journal(), (VCluster) =>
+  const filter = nameFilter(parameters.get('search') ?? '', context.journal(), (VCluster) =>
     isReadable === undefined ? true : isReadable({ scope: { VCluster } }),
   );
+  const hasName = await runWithPauses(filter);
   const { nodes, silentMembers } = await fleet.all();
   function* matching(): Generator<void, NodeFacts[], undefined> {
     const found: NodeFacts[] = [];
@@ -133,31 +134,39 @@ async function selected(
   return { nodes: await runWithPauses(matching()), silentMembers };
 }
 
+/** A page repeats its search every few seconds, and parsing 100,000 names cannot be done in steps. */
+let parsed: { readonly search: string; readonly names: readonly string[] } | undefined;
+
 /** Accepts the host lists of the command line, or a part of a name. */
-function nameFilter(
+function* nameFilter(
   search: string,
   state: JournalState,
   canRead: (vcluster: string) => boolean,
-): (nodeId: string) => boolean {
+): Generator<void, (nodeId: string) => boolean, undefined> {
   const part = search.toLowerCase();
   if (!HOST_LIST.test(search)) return (nodeId) => nodeId.toLowerCase().includes(part);
+  let left = GROUP_NODES_MAX;
   const nodesOf = (name: string): readonly string[] => {
-    const members = state.changes.nodesOf(name);
-    if (members.length > 0) return members;
-    if (state.knowsVCluster(name) && canRead(name)) return [...state.nodesOf(name)];
-    throw notFound(`@${name}: there is no such group or virtual cluster`);
+    const group = state.changes.nodesOf(name);
+    if (group.length === 0 && !(state.knowsVCluster(name) && canRead(name)))
+      throw notFound(`@${name}: there is no such group or virtual cluster`);
+    const nodes = group.length > 0 ? group : [...state.nodesOf(name)];
+    if ((left -= nodes.length) < 0)
+      throw invalid(
+        `search: its groups have more than ${String(GROUP_NODES_MAX)} nodes together: name fewer groups`,
+      );
+    return nodes;
   };
+  const wanted = new Set<string>();
   try {
-    const names = parseHostList('search', search);
-    // Each use of a group can add all nodes again.
-    if (names.flatMap((name) => (name.startsWith('@') ? groupsIn(name) : [])).length > GROUPS_MAX)
-      throw invalid(`search: name at most ${String(GROUPS_MAX)} groups`);
-    const wanted = new Set<string>();
-    for (const name of names) for (const node of nodesNamed('search', name, nodesOf)) wanted.add(node);
-    return (nodeId) => wanted.has(nodeId);
+    if (parsed?.search !== search) parsed = { search, names: parseHostList('search', search) };
+    for (const name of parsed.names)
+      for (const node of nodesNamed('search', name, nodesOf))
+        if (wanted.add(node).size % NODES_PER_STEP === 0) yield;
   } catch (error) {
     throw isSiteConfigError(error) ? invalid(error.message) : error;
   }
+  return (nodeId) => wanted.has(nodeId);
 }
 
 function withinIn(parameters: URLSearchParams): number {

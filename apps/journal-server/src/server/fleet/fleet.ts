@@ -22,7 +22,7 @@ export interface FleetFacts {
 const ASK_TIMEOUT_MS = 1_500;
 /** Callers share the facts for this many times as long as it took to collect them, so that a large fleet costs little. */
 const SHARING_FACTOR = 8;
-const SHARED_MS_MAX = 5_000;
+const SHARED_MS_MAX = 10_000;
 /** Nodes between two looks at the clock. */
 export const NODES_PER_STEP = 256;
 
