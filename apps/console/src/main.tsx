@@ -98,6 +98,9 @@ function App({ problem }: { readonly problem: string | undefined }): JSX.Element
               setNeedsLogin(false);
             }}
           />
+        ) : view === 'runbook' ? (
+          // Runbooks need no data, and so no login.
+          <Page parameters={parameters} />
         ) : (
           <MemberState>
             <Page parameters={parameters} />
