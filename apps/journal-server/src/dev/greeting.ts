@@ -17,6 +17,7 @@ const EXAMPLES = [
 const DEMO_EXAMPLES = [
   'node status @rack7',
   'node show gpu001',
+  'rollout status',
   'set kernel vm.swappiness 20 --group rack3 --wait',
 ];
 

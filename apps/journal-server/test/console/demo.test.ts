@@ -90,6 +90,10 @@ it('the command line says which nodes are missing, how a rack is, and what is sp
 it('the map has a legend, takes the selectors of the command line, and leads to the node', async () => {
   const page = await open('cluster');
   await page.getByText('All compute nodes are simulated').waitFor();
+  await page
+    .getByRole('region', { name: 'Rollouts' })
+    .getByText(/Wave \d of 5.* of 382 nodes have passed/u)
+    .waitFor();
   await page.getByRole('link', { name: 'silent 17' }).click();
   await page.getByText('sim[199-214,305]').waitFor();
   await page.getByLabel('Nodes', { exact: true }).fill('@rack7!sim[183-198],gpu[001-002]');

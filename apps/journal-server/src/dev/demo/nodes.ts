@@ -24,9 +24,12 @@ const TROUBLES: ReadonlyMap<string, Trouble> = new Map(
 
 /** A member limits the requests per connection. */
 const NODES_PER_CONNECTION = 64;
-const BOOT_SPREAD_MS = 4_000;
+/** The nodes boot one after the other, so that a rollout takes them in order. */
+const BOOT_GAP_MS = 10;
 const APPLY_MS = 1_500;
 const RETRY_MS = 2_000;
+
+const pause = (ms: number): Promise<void> => sleep(ms, undefined, { ref: false });
 
 /** Returns a function that switches the nodes off. */
 export function simulateNodes(nodes: readonly string[], endpoints: readonly string[]): () => void {
@@ -35,7 +38,7 @@ export function simulateNodes(nodes: readonly string[], endpoints: readonly stri
   const connections = Array.from({ length: Math.ceil(running.length / NODES_PER_CONNECTION) }, (_, at) => {
     const connection = new Connection(endpoints, at);
     for (const node of running.slice(at * NODES_PER_CONNECTION, (at + 1) * NODES_PER_CONNECTION))
-      void follow(node, connection, stopping.signal);
+      void pause(BOOT_GAP_MS * running.indexOf(node)).then(() => follow(node, connection, stopping.signal));
     return connection;
   });
   return () => {
@@ -45,12 +48,9 @@ export function simulateNodes(nodes: readonly string[], endpoints: readonly stri
 }
 
 async function follow(node: string, connection: Connection, signal: AbortSignal): Promise<void> {
-  const pause = (ms: number): Promise<void> =>
-    sleep(ms * (0.5 + Math.random() / 2), undefined, { ref: false });
   const { differs, problem } = TROUBLES.get(node) ?? {};
   const path = `/boot/${encodeURIComponent(node)}`;
   let [parts, since]: [string, string | undefined] = ['', undefined];
-  await pause(BOOT_SPREAD_MS * Math.random());
   while (!signal.aborted) {
     try {
       const { body } = await connection.request({ ':path': `${path}/bundle`, 'pact-parts': parts }, [200]);

@@ -83,6 +83,19 @@ async function fill(pact: Command, site: string): Promise<void> {
     'the login node swaps too much',
     ...AUTHOR,
   );
+  const waves = ['--rollout', '5%,25%,50%,75%,100%', '--healthy-for', '40s'];
+  await pact(
+    'set',
+    'kernel',
+    'vm.dirty_ratio',
+    '15',
+    '--group',
+    'cpu',
+    ...waves,
+    '-m',
+    'write back earlier',
+    ...AUTHOR,
+  );
 }
 
 interface Members {
