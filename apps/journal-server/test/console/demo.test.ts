@@ -77,7 +77,7 @@ it('the command line says which nodes are missing, how a rack is, and what is sp
     silent_members: [],
   });
   expect(await pact('node', 'status', '@rack7')).toMatch(
-    /^16 of 32 booted\n.*\n +16 silent +sim\[199-214\]/u,
+    /^16 of 32 booted\n[^]*\n +16 silent +sim\[199-214\]/u,
   );
   expect(await pact('node', 'show', 'sim070')).toMatch(
     /condition +drifted[^]*emergency +since .* replacing a disk/u,
