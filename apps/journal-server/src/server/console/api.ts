@@ -22,12 +22,10 @@ import type {
 } from '@pact-journal/journal-state';
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { noAnswerReason } from '@pact-journal/rpc-server/internal/network';
-import type { ClusterFacts } from '../facts.ts';
-import type { Fleet } from '../fleet/fleet.ts';
-import type { LeaderClient } from '../rpc/leader-client.ts';
-import { invalid, type ServiceContext } from '../services/context.ts';
+import { invalid } from '../services/context.ts';
 import { readableBy } from '../services/readable.ts';
 import type * as answers from './answers.ts';
+import type { ApiSources } from './api-sources.ts';
 import type { ServiceCalls } from './calls.ts';
 import { SIMULATED_GROUP } from './demo.ts';
 import { fleetAnswer, nodeAnswer, nodesAnswer, rolloutsAnswer } from './fleet-api.ts';
@@ -45,15 +43,6 @@ const CHANGES_MAX = 200;
 /** The entries that change configurations. */
 const CHANGING: readonly EntryType[] = ['Commit', 'Rollback', 'AutoConverge', 'BootConfig'];
 const WITH_INHERITED = { kinds: [], inherited: true, onlyInherited: false };
-
-export interface ApiSources {
-  readonly context: Pick<ServiceContext, 'access' | 'journal'>;
-  readonly leaderClient: Pick<LeaderClient, 'ask'>;
-  readonly facts: () => ClusterFacts;
-  readonly fleet: Fleet;
-  /** Returns the number of compute nodes per virtual cluster and state. */
-  readonly summaries: () => readonly StateSummary[];
-}
 
 type Route = (calls: ServiceCalls, parameters: URLSearchParams, sources: ApiSources) => Promise<object>;
 

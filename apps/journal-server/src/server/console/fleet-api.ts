@@ -8,7 +8,7 @@ import { invalid, notFound } from '../services/context.ts';
 import { runWithPauses } from '../services/pages.ts';
 import { readableBy } from '../services/readable.ts';
 import type * as answers from './answers.ts';
-import type { ApiSources } from './api.ts';
+import type { ApiSources } from './api-sources.ts';
 import type { ServiceCalls } from './calls.ts';
 import { fleetMap } from './fleet-map.ts';
 
