@@ -108,5 +108,8 @@ export async function previewMoves(
   };
   const notes = moves.length === 0 ? ['nothing would change', DRY_RUN] : [DRY_RUN];
   const preview = previewOfPlan(context, plan, await effectOfPlan(journal, plan), notes);
-  printPreview(context, flags, { ...preview, json: [{ dry_run: true, moves }] });
+  printPreview(context, flags, {
+    ...preview,
+    json: () => context.out.json({ dry_run: true, moves, effect: preview.effect }),
+  });
 }

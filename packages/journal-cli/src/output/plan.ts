@@ -24,8 +24,13 @@ export interface ScopeDelta {
   readonly delta: StateDelta;
 }
 
+type JsonLine =
+  | { readonly move: Plan['moves'][number] }
+  | { readonly group: Plan['groups'][number] }
+  | ReturnType<typeof combined>[number];
+
 /** Returns one line per move, group and scope. */
-export const jsonOfPlan = ({ groups, moves, parts }: Plan): readonly object[] => [
+export const jsonOfPlan = ({ groups, moves, parts }: Plan): readonly JsonLine[] => [
   ...moves.map((move) => ({ move })),
   ...groups.map((group) => ({ group })),
   ...combined(parts),

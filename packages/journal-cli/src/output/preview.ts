@@ -27,8 +27,8 @@ export function addMarkdownOption(command: Command, flag: 'dryRun' | 'plan' = 'd
 export interface PrintedPreview {
   /** Undefined if nothing changes, or if the server does not describe it. */
   readonly effect: Effect | undefined;
-  /** The lines for `--json`. The first one also gets the effect. */
-  readonly json: readonly object[];
+  /** Prints the lines for `--json`, the first one with the effect. */
+  readonly json: () => void;
   /** Prints what the change declares, if there is no effect. Leave it out if nothing changes. */
   readonly declared?: (() => void) | undefined;
   readonly notes: readonly string[];
@@ -40,9 +40,8 @@ export function printPreview(
   { effect, json, declared, notes }: PrintedPreview,
 ): void {
   if (globals.json && markdown) throw new CliError('usage', 'two formats: pass --json or --markdown');
-  if (globals.json) {
-    for (const [at, line] of json.entries()) out.json(at === 0 ? { ...line, effect } : line);
-  } else if (!markdown) {
+  if (globals.json) json();
+  else if (!markdown) {
     if (effect === undefined) declared?.();
     else printEffect(out, effect);
     for (const note of notes) out.line(note);
@@ -71,8 +70,11 @@ export function previewOfPlan(
   effect: Effect | undefined,
   notes: readonly string[],
 ): PrintedPreview {
-  const json = jsonOfPlan(plan);
-  return { effect, json, declared: json.length === 0 ? undefined : () => printPlan(out, plan), notes };
+  const lines = jsonOfPlan(plan);
+  const json = (): void => {
+    for (const [at, line] of lines.entries()) out.json({ ...line, ...(at === 0 && { effect }) });
+  };
+  return { effect, json, declared: lines.length === 0 ? undefined : () => printPlan(out, plan), notes };
 }
 
 /** Prints what the entries would do. Throws if the journal would refuse one. */
@@ -104,13 +106,20 @@ export async function previewEntries(
     effect === undefined || effect.restricted === true ? sum('affected_nodes') : effect.node_count;
   printPreview(context, flags, {
     effect,
-    json: previews.map(({ delta, nodes, affected_nodes, affected_vclusters, wants_approval }) => ({
-      dry_run: true,
-      ...(nodes.length === 0 ? { delta } : { nodes }),
-      affected_nodes,
-      affected_vclusters,
-      wants_approval,
-    })),
+    json: () => {
+      for (const [
+        at,
+        { delta, nodes, affected_nodes, affected_vclusters, wants_approval },
+      ] of previews.entries())
+        context.out.json({
+          dry_run: true,
+          ...(nodes.length === 0 ? { delta } : { nodes }),
+          affected_nodes,
+          affected_vclusters,
+          wants_approval,
+          ...(at === 0 && { effect }),
+        });
+    },
     declared: () => {
       for (const { node_ids, delta } of deltas) {
         if (deltas.length > 1 && node_ids.length > 0)

@@ -110,7 +110,12 @@ async function previewPolicy(
   const changes = effect?.policy ?? policyChanges(current, policy);
   printPreview(context, flags, {
     effect,
-    json: [{ dry_run: true, changes: changes.map(({ field, from, to }) => ({ field, from, to })) }],
+    json: () =>
+      context.out.json({
+        dry_run: true,
+        changes: changes.map(({ field, from, to }) => ({ field, from, to })),
+        effect,
+      }),
     declared: () => {
       for (const change of changes) context.out.line(policyWords(change));
     },

@@ -94,16 +94,18 @@ async function promote(
 
   const message = flags.message ?? `promoted from ${node}`;
   const entry = commitEntry({ scope: { VCluster: vcluster }, delta, author: authorOf(flags), message });
-  if (flags.dryRun === true)
+  if (flags.dryRun === true) {
+    const effect = await effectOf(journal, { entries: [entry] });
     return printPreview(context, flags, {
-      effect: await effectOf(journal, { entries: [entry] }),
-      json: [{ dry_run: true, vcluster_id: vcluster, delta, conflicts }],
+      effect,
+      json: () => context.out.json({ dry_run: true, vcluster_id: vcluster, delta, conflicts, effect }),
       declared: () => printDelta(context.out, delta),
       notes: [
         `would commit to vcluster ${vcluster}: ${formatCounts(countDelta(delta))}`,
         ...conflicts.map(describeConflict),
       ],
     });
+  }
   if (flags.commit !== true) {
     const site = { vcluster: { [vcluster]: toPactTables(documentOf(delta)) } };
     context.out.raw(writeDocument(site, context.globals.json ? 'json' : 'toml'));
