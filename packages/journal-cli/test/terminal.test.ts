@@ -107,8 +107,8 @@ test.each([
 test('texts are shown completely, and the program still uses colors', async () => {
   const { stdout } = await onTerminal(['show', '0']);
   expect(linesOf(stdout)).toContain(`message   ${VISIBLE}`);
-  expect(linesOf(stdout)).toContain(`  ~ ${VISIBLE} = ${VISIBLE}`);
-  expect(stdout).toContain('\u001B[33m~ x');
+  expect(linesOf(stdout)).toContain(`  + ${VISIBLE} = ${VISIBLE}`);
+  expect(stdout).toContain('\u001B[32m+ x');
 });
 
 test('JSON contains the exact texts, with escaped control characters', async () => {
