@@ -98,6 +98,25 @@ function patched(values: Values, delta: StateDelta): Values {
   return Object.fromEntries(result);
 }
 
+/** Returns the past values of a node from its configuration, from the history of each key, and from its log. */
+function valuesReadAt(journal: JournalState, Node: string, at: number): readonly Values[] {
+  const [{ changes }, scope, to_sequence] = [journal, { Node }, seq(at)];
+  const config = changes.rollouts.configWithWave(journal.effectiveConfigAt(scope, to_sequence), scope, at);
+  const followed = ['vm.x', 'vm.y', 'eth0'].flatMap((key) => {
+    const kind = key === 'eth0' ? 'network' : 'kernel';
+    const last = [...changes.valueChanges({ kind, key, scope, to_sequence, limit: 1 })].at(-1)?.after;
+    return last ? [[key, last.value] as const] : [];
+  });
+  const logged = [
+    ...changes.searchEntries({ scope, inherited: 'also', to_sequence }, (_, isEffect) => isEffect),
+  ].reduce<Values>((values, entry) => patched(values, entry?.state_delta ?? aDelta()), {});
+  return [
+    Object.fromEntries([...config.kernel, ...config.network].map(([key, { value }]) => [key, value])),
+    Object.fromEntries(followed),
+    logged,
+  ];
+}
+
 function randomChange(random: Random, { journal }: Site): Change {
   const some = (): readonly string[] => NODES.filter((_, at) => at === 0 || random.chance(0.4));
   const item = (value: string) =>
@@ -174,6 +193,8 @@ test('a node in a wave sees what a plain commit gives, in its files, its boot an
       const during = patched(before[at] ?? {}, rollouts.effect(wave, name, 'a') ?? aDelta());
       expect(during, where).toEqual(valuesOf(plain, name));
       const after = patched(during, rollouts.effect(end, name, 'a') ?? aDelta());
+      expect(valuesReadAt(journal, name, wave), where).toEqual(Array(3).fill(during));
+      expect(valuesReadAt(journal, name, end), where).toEqual(Array(3).fill(after));
       expect([after, valuesOf(journal, name)], where).toEqual(
         Array(2).fill(step === 'undo' ? before[at] : during),
       );

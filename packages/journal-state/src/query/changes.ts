@@ -216,7 +216,9 @@ export class ChangeQueries {
 
   /** @internal */
   searchEntries(search: EntrySearch, isAllowed: EntrySearchHost['isAllowed']): Matches<ConfigEntry> {
-    return searchEntries(this.#tables, search, { effect: (at, scope) => this.effect(at, scope), isAllowed });
+    const effect = (at: EntrySeq, scope: Scope): StateDelta =>
+      nodesIn(scope).map((id) => this.rollouts.effect(at, id, null))[0] ?? this.effect(at, scope);
+    return searchEntries(this.#tables, search, { effect, isAllowed });
   }
 
   /** @internal */

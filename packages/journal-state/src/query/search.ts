@@ -7,6 +7,7 @@ import { hashOfScope } from '../log/operation-log.ts';
 import { deltaSize } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { entrySeq, timestamp } from '../parse/fields.ts';
+import { nodesIn } from '../parse/scope.ts';
 import type { Assignment } from '../tables/nodes.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
@@ -110,9 +111,8 @@ export function searchEntries(
     const own = isOwn(sequence) ? matching(entryIn(stored, scope), false) : undefined;
     if (inherited === undefined) return own;
     if (inherited === 'only' && own !== undefined) return undefined;
-    // The own entry of a node can also bring values of wider scopes, if it moves the node.
-    const isPlain = own !== undefined && (stored.assignment ?? stored.group ?? stored.change) === undefined;
-    return isPlain ? own : (matching(asInherited(stored, scope, host), true) ?? own);
+    // An own entry can also bring values of wider scopes, if it is a move, a wave or a rollback.
+    return matching(asInherited(stored, scope, host), true) ?? own;
   };
   const after = until === undefined ? entries.length : firstOf(tables, { since: timestamp(until, 'until') });
   return scan({
@@ -143,7 +143,8 @@ function asInherited(entry: ConfigEntry, scope: Scope, { effect }: EntrySearchHo
   if (change === undefined) return { ...plain, state_delta };
   // A change of several scopes can name those that the caller cannot read.
   const [part, other] = change.groups.length + change.moves.length === 0 ? change.values : [];
-  const origin = part === undefined || other !== undefined ? scope : part.scope;
+  const origin =
+    part === undefined || other !== undefined || nodesIn(part.scope).length > 0 ? scope : part.scope;
   if (origin === 'Global' || !('Group' in origin)) return { ...plain, scope: origin, state_delta };
   return {
     ...plain,

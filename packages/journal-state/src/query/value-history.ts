@@ -2,8 +2,9 @@
 import type { ConfigKey } from '../config/cell.ts';
 import { scopeKey, type Layer, type LayerScope } from '../config/layer.ts';
 import { layersOf } from '../config/layers-of.ts';
-import { resolveKeyAt, sameDeclared, VersionReader } from '../config/resolve.ts';
+import { sameDeclared, VersionReader } from '../config/resolve.ts';
 import { entrySeq } from '../parse/fields.ts';
+import { declarationsAt, inEffect, scopesAt, stagedAt } from '../rollouts/as-if.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { DeltaKind, EntrySeq, Scope } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
@@ -20,7 +21,7 @@ export interface ValueChange {
   /** Null if the key is absent. */
   readonly before: ValueInEffect | null;
   readonly after: ValueInEffect | null;
-  /** The scope whose declaration has changed. Undefined if a node has got another virtual cluster, or other groups. */
+  /** The scope whose declaration has changed. Undefined if a node has got another virtual cluster, other groups, or a wave. */
   readonly written: LayerScope | undefined;
 }
 
@@ -53,7 +54,7 @@ export function* valueChanges(tables: Tables, search: ValueSearch): Matches<Valu
   yield* found.reverse();
 }
 
-/** Returns the entries that have written the key to a layer of the scope, or have changed its layers. */
+/** Returns the entries that have written the key to a layer of the scope, have changed its layers, or are its steps of a rollout. */
 function candidatesOf(tables: Tables, scope: Scope, of: ConfigKey): ReadonlySet<number> {
   const id = scope !== 'Global' && 'Node' in scope ? scope.Node : undefined;
   const moves =
@@ -64,18 +65,26 @@ function candidatesOf(tables: Tables, scope: Scope, of: ConfigKey): ReadonlySet<
   const writes = [...layers].flatMap((layer) =>
     [...(layer.cell(of)?.versions() ?? [])].map(({ seq }) => seq),
   );
-  return new Set([...moves, ...writes]);
+  const { entries, rollouts } = tables;
+  const own = tables.scopes.find(scope)?.number ?? -1;
+  const steps = [...(id === undefined ? [] : rollouts.all.values())].flatMap(({ waves, end }) => {
+    const wave = waves.find((at) => entries.isOfScope(at, own));
+    return wave === undefined ? [] : [wave, end ?? -1];
+  });
+  return new Set([...moves, ...writes, ...steps]);
 }
 
 function changeAt(tables: Tables, scope: Scope, of: ConfigKey, sequence: number): ValueChange | undefined {
   const reader = new VersionReader(tables.entries);
   const valueAt = (at: number): ValueInEffect | null => {
-    const layers = layersOf(tables, scope, at);
-    const item = resolveKeyAt(layers, of, at, reader);
-    const origin = layers.findLast((layer) => resolveKeyAt([layer], of, at, reader) !== undefined);
-    return item === undefined || item === null || origin === undefined
-      ? null
-      : { ...item, scope: origin.scope };
+    const moment = { at, staged: stagedAt(tables, scope, at) };
+    const scopes = scopesAt(tables, scope, moment);
+    const declarations = declarationsAt(tables, scopes, of, moment, reader);
+    const [item, origin] = [
+      inEffect(of, declarations),
+      scopes.findLast((_, place) => declarations[place] !== undefined),
+    ];
+    return item === undefined || item === null || origin === undefined ? null : { ...item, scope: origin };
   };
   const [before, after] = [valueAt(sequence - 1), valueAt(sequence)];
   const isWritten = (layer: Layer): boolean => layer.cell(of)?.versionAt(sequence)?.seq === sequence;

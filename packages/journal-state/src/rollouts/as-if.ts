@@ -24,6 +24,22 @@ export interface Moment {
   readonly staged?: Staged | undefined;
 }
 
+/** Returns the change that a wave has given to a node, right after an entry or now. Other scopes have none. */
+export function stagedAt(
+  { entries, rollouts }: Tables,
+  scope: LayerScope,
+  at = Infinity,
+): Staged | undefined {
+  if (scope === 'Global' || !('Node' in scope)) return undefined;
+  for (const record of rollouts.all.values()) {
+    if (record.id >= at || (record.end !== undefined && record.end <= at)) continue;
+    const reach = rollouts.reachOf(record, entries);
+    const wave = reach.reached.get(scope.Node)?.wave;
+    if (wave !== undefined && wave <= at) return reach;
+  }
+  return undefined;
+}
+
 /** Returns the scopes from which a scope gets its values, the widest first. `fallback`: for a node without an assignment. */
 export function scopesAt(
   { groups, nodes }: Tables,
@@ -82,6 +98,13 @@ export function declarationsAt(
   });
 }
 
+/** Returns the value that the result of `declarationsAt` gives. */
+export const inEffect = ({ kind }: ConfigKey, declarations: readonly Declared[]): Declared =>
+  declarations.reduce(
+    kind === 'network' ? overriding : (wider, own) => (own === undefined ? wider : own),
+    undefined,
+  );
+
 /** Returns the keys that a change sets or unsets in a scope. */
 export function keysIn(
   { scopes }: Tables,
@@ -119,10 +142,7 @@ export function differenceOf(
   const sorted = [...keys].sort((a, b) => compareKeys(a.key, b.key));
   const reader = new VersionReader(tables.entries);
   const valueAt = (scopes: readonly LayerScope[], of: ConfigKey, moment: Moment): Declared =>
-    declarationsAt(tables, scopes, of, moment, reader).reduce(
-      of.kind === 'network' ? overriding : (wider, own) => (own === undefined ? wider : own),
-      undefined,
-    );
+    inEffect(of, declarationsAt(tables, scopes, of, moment, reader));
   return mapKinds((kind) =>
     sorted.flatMap((of) => {
       if (of.kind !== kind) return [];

@@ -2,12 +2,13 @@
 import { formatChange } from '../config/change-parts.ts';
 import { mapKinds, toEnd } from '../config/effective.ts';
 import { compareKeys } from '../config/keys.ts';
+import { declaredBy } from '../config/resolve.ts';
 import { assert } from '../errors.ts';
 import { foldNames } from '../parse/fold-names.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { ComputeNodeId, RolloutStatus, StateDelta, VClusterId } from '../types.ts';
-import type { NodeDelta } from '../view.ts';
-import { differenceOf } from './as-if.ts';
+import type { ComputeNodeId, RolloutStatus, Scope, StateDelta, VClusterId } from '../types.ts';
+import type { EffectiveConfig, NodeDelta } from '../view.ts';
+import { differenceOf, stagedAt, type Staged } from './as-if.ts';
 import { NODES_PER_STEP, type NodeVerdict, type RolloutVerdict, type Sliced } from './decide.ts';
 import { reachesTemplates } from './guards.ts';
 import { stagedTables } from './staged-tables.ts';
@@ -66,13 +67,35 @@ export class RolloutQueries {
     return { ...own, delta };
   }
 
+  /** See `stagedAt`. */
+  stagedAt(scope: Scope, at?: number): Staged | undefined {
+    return stagedAt(this.#tables, scope, at);
+  }
+
+  /** Adds the change of a node's wave to its committed configuration, of now or of the time right after an entry. */
+  configWithWave(config: EffectiveConfig, scope: Scope, at?: number): EffectiveConfig {
+    const staged = this.stagedAt(scope, at);
+    if (staged === undefined || scope === 'Global' || !('Node' in scope)) return config;
+    const moment = at === undefined ? {} : { at };
+    const delta = differenceOf(this.#tables, scope.Node, moment, { ...moment, staged }, null);
+    return mapKinds((kind) => {
+      const items = new Map(config[kind]);
+      for (const item of delta[kind]) {
+        const declared = declaredBy(item, staged.id);
+        if (declared === undefined || declared === null) items.delete(item.key);
+        else items.set(item.key, declared);
+      }
+      return new Map([...items].sort(([a], [b]) => compareKeys(a, b)));
+    });
+  }
+
   /** Returns true if a node had the change of a rollout right before or after an entry. */
   wasStaged(sequence: number, nodeId: ComputeNodeId): boolean {
     return this.#around(sequence, nodeId) !== undefined;
   }
 
   /** Returns how an entry changed the configuration of a node for which `wasStaged` is true. Otherwise returns undefined. */
-  effect(sequence: number, nodeId: ComputeNodeId, vclusterId: VClusterId): StateDelta | undefined {
+  effect(sequence: number, nodeId: ComputeNodeId, vclusterId: VClusterId | null): StateDelta | undefined {
     const found = this.#around(sequence, nodeId);
     if (found === undefined) return undefined;
     const staged = this.#tables.rollouts.reachOf(found, this.#tables.entries);

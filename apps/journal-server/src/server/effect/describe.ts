@@ -114,8 +114,8 @@ function* stepEffect({ state, rights, isLate }: Reader, entry: ConfigEntry, id: 
 
 /** Describes the differences between two configurations. */
 export function* effectBetween({ state, rights }: Reader, left: Point, right: Point): Stepwise<Effect> {
-  const before = new Side(state, yield* state.changes.versionAfter(left.asOf), rights);
-  const after = new Side(state, yield* state.changes.versionAfter(right.asOf), rights);
+  const before = new Side(state, yield* versionAt(state, left), rights);
+  const after = new Side(state, yield* versionAt(state, right), rights);
   const comparison = new SideComparison(before, after, { scopes: [], nodes: [], rearranges: false });
   yield* comparison.ofScopes(left.scope, right.scope);
   const [from, to] = [vclusterOf(left.scope), vclusterOf(right.scope)];
@@ -124,6 +124,14 @@ export function* effectBetween({ state, rights }: Reader, left: Point, right: Po
       ? policyChanges(before.version.policy(from), after.version.policy(to))
       : [];
   return { ...NO_EFFECT, ...(yield* comparison.findings.arrange()), policy, ...restriction(rights) };
+}
+
+/** A node has the change of its wave. */
+function* versionAt(state: JournalState, { asOf, scope }: Point): Stepwise<ConfigVersion> {
+  const staged = state.changes.rollouts.stagedAt(scope, asOf);
+  const [version, start] = [yield* state.changes.versionAfter(asOf), staged && state.entry(staged.id)];
+  if (start !== undefined) yield* version.propose(start);
+  return version;
 }
 
 const vclusterOf = (scope: Scope): string | undefined =>

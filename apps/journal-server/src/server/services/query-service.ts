@@ -15,7 +15,6 @@ import {
   diffConfigs,
   emptyDelta,
   nodesIn,
-  journalOfWave,
   parseNewEntry,
   parseRolloutPlan,
   type ComputeNodeId,
@@ -79,9 +78,8 @@ export function queryService(context: ServiceContext, forms: ClientForms): Servi
       host,
       methods.getEffectiveConfig,
       'items',
-      function* ({ scope, asOf }, { call, caller, encoder }) {
-        const isOwn = caller.kind === 'node' && asOf === undefined && scope?.scope?.$case === 'nodeId';
-        const now = isOwn ? journalOfWave(state(), caller.nodeId) : state();
+      function* ({ scope, asOf }, { call, encoder }) {
+        const now = state();
         const latest = now.entryCount === 0 ? undefined : now.entryCount - 1;
         const config = yield* pausing(configSteps(now, scopeFromWire(scope), asOf));
         const field = forms.hasOverlay(call, asOf) ? firstRelease.overlayItem : firstRelease.item;
@@ -215,7 +213,7 @@ export function checkKnown(state: JournalState, scope: Scope): void {
   if ('VCluster' in scope && !state.knowsVCluster(scope.VCluster)) throw unknownVCluster(scope.VCluster);
 }
 
-/** Returns the configuration of a scope, now or after an entry. */
+/** Returns the configuration of a scope, now or after an entry. A node has the change of its wave. */
 function* configSteps(
   state: JournalState,
   scope: Scope,
@@ -224,9 +222,11 @@ function* configSteps(
   // A removed node is unknown now, but not its past.
   const [past] = asOf === undefined ? [] : state.entries({ scope, limit: 1 });
   if (past === undefined) checkKnown(state, scope);
-  return asOf === undefined
-    ? state.effectiveConfig(scope)
-    : yield* state.effectiveConfigSteps(scope, asOf as EntrySeq);
+  const committed =
+    asOf === undefined
+      ? state.effectiveConfig(scope)
+      : yield* state.effectiveConfigSteps(scope, asOf as EntrySeq);
+  return state.changes.rollouts.configWithWave(committed, scope, asOf);
 }
 
 function* effectiveItems(state: JournalState, config: EffectiveConfig): Generator<BlamedItem> {
