@@ -57,6 +57,7 @@ it('history follows the value of a node through groups and moves, and agrees wit
       { value, set_by },
     ]);
   }
+  expect((await run('history packages htop --node n77')).stderr).toContain('there is no node "n77"');
   expect(await sequences('history kernel vm.swappiness --node n1 -n 2')).toEqual([9, 11]);
   expect(await sequences('history kernel vm.swappiness --node n1 --own')).toEqual([6, 8]);
   expect((await run('history kernel vm.swappiness --node n1')).stdout).toContain('from group rack7, entry 5');

@@ -10,6 +10,7 @@ import { addScopeOptions, kindArgument, scopeOf, type ScopeFlags } from '../../o
 import { parseCount } from '../../input/parse.ts';
 import { similarKey } from '../../input/suggestions.ts';
 import { printLines, WHOLE } from '../../output/effect.ts';
+import { remarkUnknown } from '../../input/unknown-scope.ts';
 import { printEntryLine } from '../../output/render.ts';
 
 interface HistoryFlags extends ScopeFlags {
@@ -44,6 +45,7 @@ export function register(program: Command, context: CliContext): void {
       if (!isEmpty || context.globals.json) return;
       const hint = await similarKey(journal, kind, key, scopeOf(flags));
       context.out.note(`no entry has changed ${kind} ${key}${hint}`);
+      await remarkUnknown(context, journal, scopeOf(flags));
     });
   });
 }

@@ -8,7 +8,6 @@ import {
   type EntrySearch,
   type EntrySeq,
   type EntryType,
-  type Scope,
 } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import type { CliContext } from '../../context.ts';
@@ -18,9 +17,7 @@ import { withJournal } from '../../connection/journal.ts';
 import { addScopeOptions, parseSequence, scopeOf, type ScopeFlags } from '../../options.ts';
 import { parseChoice, parseCount, parseKinds, parseSince } from '../../input/parse.ts';
 import { printEntryLine } from '../../output/render.ts';
-import { knownNodes } from '../../input/known-nodes.ts';
-import { similarNode } from '../../input/suggestions.ts';
-import { remarkVCluster } from '../../input/unknown-vcluster.ts';
+import { remarkUnknown } from '../../input/unknown-scope.ts';
 
 interface LogFlags extends ScopeFlags {
   readonly type?: readonly EntryType[];
@@ -114,24 +111,6 @@ async function remarkInherited(
   await found.return();
   if (first?.done === false)
     context.out.note(`entries of wider scopes have also reached ${formatScope(scope)}: add --inherited`);
-}
-
-/** If the list is empty and the name of the scope is unknown, it is probably misspelled. */
-async function remarkUnknown(
-  context: CliContext,
-  journal: JournalClient,
-  scope: Scope | undefined,
-): Promise<void> {
-  // This is only a hint. The listing itself has succeeded.
-  if (scope === undefined || scope === 'Global') return;
-  if ('VCluster' in scope) {
-    await remarkVCluster(context, journal, scope.VCluster);
-  } else {
-    const known = await knownNodes(journal, [scope.Node]).catch(() => new Map([[scope.Node, null]]));
-    if (known.has(scope.Node)) return;
-    const hint = await similarNode(journal, scope.Node);
-    context.out.note(`there is no node ${JSON.stringify(scope.Node)}${hint}`);
-  }
 }
 
 async function follow(
