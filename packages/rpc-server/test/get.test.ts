@@ -58,7 +58,7 @@ it('a POST request has a body, up to a limit', async () => {
     post(session(address), Buffer.from(text), { ':path': '/files/a', 'content-type': 'text/plain' });
   expect(String((await answerTo('body')).body)).toBe('POSTbody');
   const { headers, body } = await answerTo('a long body');
-  expect([headers[':status'], String(body)]).toEqual([503, 'the request message has more than 4 bytes\n']);
+  expect([headers[':status'], String(body)]).toEqual([413, 'the request message has more than 4 bytes\n']);
 });
 
 it('a request that takes too long is reset', async () => {
