@@ -622,7 +622,7 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
       writer.uint32(152).bool(message.aiExecAllowed);
     }
     if (message.requiredRollout !== undefined) {
-      writer.uint32(162).string(message.requiredRollout);
+      writer.uint32(802).string(message.requiredRollout);
     }
     return writer;
   },
@@ -792,8 +792,8 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
             message.aiExecAllowed = reader.bool();
             continue;
           }
-          case 20: {
-            if (tag !== 162) {
+          case 100: {
+            if (tag !== 802) {
               break;
             }
 
