@@ -89,4 +89,10 @@ test('a plan comes as JSON and as Markdown, in which the text of users stays tex
   expect(markdown.stdout).toMatch(/^### Planned change\n\n` nodes n\[1-3\] `\n\n````diff\nfiles \(2\)\n/u);
   expect(markdown.stdout).toContain('+   ```\n+   @everyone <b>\\u001b[2J\n````\n');
   expect(json.stdout + markdown.stdout).not.toContain('swordfish');
+  expect(markdown.stdout).not.toContain('sha256');
+  const changed = await printed(
+    'set files /etc/slurm.conf --content tuna --secret --vcluster lab --markdown',
+  );
+  expect(changed).toContain('(secret, so the content is not shown)');
+  expect(changed).not.toContain('sha256');
 });

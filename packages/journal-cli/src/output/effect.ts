@@ -58,7 +58,7 @@ export function printEffect(out: Output, effect: Effect, wording = WHOLE): boole
 /** Text from users appears only in code, behind more backticks than it contains. So it cannot become a link, a mention or HTML. */
 export function printMarkdown(out: Output, effect: Effect | undefined, notes: readonly string[]): void {
   const sections = [
-    ...(effect === undefined ? [] : effectWords(effect, WHOLE)),
+    ...(effect === undefined ? [] : effectWords(effect, { ...WHOLE, hidesHashes: true })),
     ...(notes.length === 0
       ? []
       : [{ lines: notes.map((text) => ({ depth: 0, style: 'plain', text }) as const) }]),

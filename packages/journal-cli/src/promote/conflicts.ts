@@ -56,7 +56,11 @@ export function findConflicts(
 const textOf = (kind: DeltaKind, { action, value, spec }: DeltaItem): string =>
   action === 'Remove' ? 'removed' : describeValue(kind, value, spec);
 
-export function describeConflict({ key, kind, node_ids, promoted, value }: Conflict): string {
+export function describeConflict(
+  { key, kind, node_ids, promoted, value }: Conflict,
+  hidesHashes = false,
+): string {
+  if (hidesHashes && kind === 'files') return `files ${key}: ${foldNames(node_ids)} declares another file`;
   return `${kind} ${key}: ${foldNames(node_ids)} declares ${value} instead of ${promoted}`;
 }
 

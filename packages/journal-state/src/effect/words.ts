@@ -31,6 +31,8 @@ export interface Wording {
   readonly limits?: { readonly items: number; readonly lines: number; readonly hint: string };
   /** Changes how keys are written. */
   readonly mark?: (key: string) => string;
+  /** Leaves out the hashes of all files, because a reader could use one to guess a short secret. */
+  readonly hidesHashes?: boolean;
 }
 
 const VALUE_LENGTH_MAX = 100;
@@ -70,11 +72,19 @@ export function describeValue(
 }
 
 /** Returns a line such as `~ vm.swappiness = 10 (was 60)`. `before` introduces the previous value. Values are never cut. */
-export function itemWords(item: ItemEffect, { mark = String }: Wording = {}, before = 'was'): EffectLine {
+export function itemWords(item: ItemEffect, wording: Wording = {}, before = 'was'): EffectLine {
+  const { hidesHashes = false, mark = String } = wording;
   const { action, kind } = item;
   const key = mark(item.key);
-  const value = describeValue(kind, item.value, item.spec, Infinity);
-  const old = describeValue(kind, item.previous, item.previous_spec, Infinity);
+  const isHidden = hidesHashes && kind === 'files';
+  const value = describeValue(kind, isHidden ? item.value && 'file' : item.value, item.spec, Infinity);
+  const old = describeValue(
+    kind,
+    isHidden ? item.previous && 'file' : item.previous,
+    item.previous_spec,
+    Infinity,
+  );
+  const hasNewContent = isHidden && item.value !== item.previous && value === old;
   const previous = item.previous !== null || item.previous_spec !== undefined ? ` (${before} ${old})` : '';
   if (action === 'Unset') return line(`○ ${key} (not set here)`, 'changed', 1);
   if (item.same_value === true)
@@ -85,6 +95,7 @@ export function itemWords(item: ItemEffect, { mark = String }: Wording = {}, bef
     );
   if (action === 'Remove') return line(`- ${key}${previous}`, 'removed', 1);
   if (action === 'Add') return line(`+ ${key} = ${value}`, 'added', 1);
+  if (hasNewContent) return line(`~ ${key} = ${value} (other content)`, 'changed', 1);
   const isOutput =
     kind === 'files' && value === old && (item.diff ?? item.note ?? item.left_out) !== undefined;
   return line(

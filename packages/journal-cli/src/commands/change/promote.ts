@@ -102,7 +102,7 @@ async function promote(
       declared: () => printDelta(context.out, delta),
       notes: [
         `would commit to vcluster ${vcluster}: ${formatCounts(countDelta(delta))}`,
-        ...conflicts.map(describeConflict),
+        ...conflicts.map((conflict) => describeConflict(conflict, flags.markdown)),
       ],
     });
   }
