@@ -96,3 +96,16 @@ test('a plan comes as JSON and as Markdown, in which the text of users stays tex
   expect(changed).toContain('(secret, so the content is not shown)');
   expect(changed).not.toContain('sha256');
 });
+
+test('the request for a rollout shows its times, and the log of its scope shows its start and its undoing', async () => {
+  const id = await sequenceOf(`${slurm(7)} --rollout 1 --healthy-for 0s`);
+  expect(await printed(`show ${id}`)).toContain('(healthy for 0 s, silent after 90 s');
+  await printed(`policy approve ${id} --author bob`);
+  const start = String(Number(id) + 1);
+  expect(await printed(`show ${start}`)).toMatch(
+    /^rollout +starts rollout-\d+ in the waves 1.*^rollout-\d+ is running/msu,
+  );
+  await printed('rollout abort');
+  expect(await printed(`show ${id}`)).toContain(`rollout-${start} was undone by entry`);
+  expect(await printed('log --vcluster lab -n 2')).toMatch(/~1 +starts rollout-\d+.*\n.*rollout-\d+ undone/u);
+});

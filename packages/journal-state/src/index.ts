@@ -142,6 +142,7 @@ export {
   policyChanges,
   policyWords,
   requestedBy,
+  rolloutWords,
   type EffectLine,
   type Wording,
 } from './effect/words.ts';

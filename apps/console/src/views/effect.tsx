@@ -15,7 +15,12 @@ import { ApiError, pathWith, useApi } from '../api.ts';
 import { Loaded } from '../parts.tsx';
 
 export { formatChange } from '../../../../packages/journal-state/src/config/change-parts.ts';
-export { entryKeys, entryWords, requestedBy } from '../../../../packages/journal-state/src/effect/words.ts';
+export {
+  entryKeys,
+  entryWords,
+  requestedBy,
+  rolloutWords,
+} from '../../../../packages/journal-state/src/effect/words.ts';
 
 /** The effect of a request follows the present configuration, and somebody can decide on it. */
 const REQUEST_EVERY_MS = 30_000;

@@ -7,7 +7,7 @@ import { count, counted } from '../format.ts';
 import { Author, Badge, Filters, Loaded, ScopeLink, Time, type Field } from '../parts.tsx';
 import { PERIOD_FIELDS, periodIn, PeriodProblem } from '../period.tsx';
 import { linkTo } from '../route.ts';
-import { EntryEffect, entryKeys, entryWords, formatChange, requestedBy } from './effect.tsx';
+import { EntryEffect, entryKeys, entryWords, formatChange, requestedBy, rolloutWords } from './effect.tsx';
 
 const EVERY_MS = 2_000;
 const TYPES: readonly EntryType[] = [
@@ -126,6 +126,12 @@ function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
           <>
             <dt>Requests</dt>
             <dd>{requestedBy(entry)}</dd>
+          </>
+        )}
+        {rolloutWords(entry) !== '' && (
+          <>
+            <dt>Rollout</dt>
+            <dd>{rolloutWords(entry)}</dd>
           </>
         )}
         {parent !== null && (

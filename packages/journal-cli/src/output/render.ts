@@ -11,6 +11,7 @@ import {
   itemsWords,
   messageOf,
   requestedBy,
+  rolloutWords,
   type EntryScope,
   formatScope,
   formatChange,
@@ -83,7 +84,12 @@ export function printEntryLine(out: Output, entry: ConfigEntry): void {
   const delta = changeOf(entry);
   const deltas =
     entry.change?.values.map(({ state_delta }) => state_delta) ?? (delta === null ? [] : [delta]);
-  const change = formatCounts(countDelta(...deltas));
+  const counts = countDelta(...deltas);
+  // A rollout stores every value as `Add`. It counts like the same change by `set`.
+  const isSet = entry.rollout?.step === 'start' || entry.rollout?.step === 'complete';
+  const change = formatCounts(
+    isSet ? { ...counts, added: 0, modified: counts.added + counts.modified } : counts,
+  );
   const author = authorName(entry.author);
   const words = entryWords(entry, WHOLE);
   const columns = [
@@ -129,6 +135,8 @@ export function printEntry(out: Output, entry: ConfigEntry, decision: Effect['de
   ];
   const words = messageOf(entry, WHOLE);
   if (words !== '') fields.push(['message', words]);
+  const rollout = rolloutWords(entry);
+  if (rollout !== '') fields.push(['rollout', rollout]);
   if (entry.parent !== null) fields.push(['parent', String(entry.parent)]);
   if (entry.policy_ref !== null && entry.policy_ref !== words)
     fields.push([entry.policy_ref.startsWith('site:') ? 'source' : 'policy', entry.policy_ref]);

@@ -1,5 +1,13 @@
 /** The description of what a change does. The server computes it, and the command line and the console display it. */
-import type { Decision, DeltaItem, DeltaKind, EntrySeq, Timestamp, VClusterId } from '../types.ts';
+import type {
+  Decision,
+  DeltaItem,
+  DeltaKind,
+  EntrySeq,
+  RolloutStatus,
+  Timestamp,
+  VClusterId,
+} from '../types.ts';
 
 /** Compute nodes as a host list. A very long list is cut, and then ends with `…`. */
 export interface Hosts {
@@ -61,6 +69,9 @@ export interface DecisionEffect extends Decision {
   readonly timestamp: Timestamp;
 }
 
+/** What has become of a rollout. It lists the nodes whose waves have begun. */
+export interface RolloutEffect extends Hosts, Pick<RolloutStatus, 'ended_by' | 'name' | 'state'> {}
+
 /** The nodes are those whose configuration or files change. */
 export interface Effect extends Hosts {
   readonly policy: readonly PolicyChange[];
@@ -75,4 +86,6 @@ export interface Effect extends Hosts {
   readonly restricted?: true;
   /** For a request that was decided, and for the entry of the decision. */
   readonly decision?: DecisionEffect;
+  /** For the start of a rollout, and for the request for it. The rest describes its whole change. */
+  readonly rollout?: RolloutEffect;
 }

@@ -2,8 +2,17 @@
 import { restoredKeys } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { formatScope } from '../parse/scope.ts';
+import { rolloutName } from '../rollouts/table.ts';
 import { DELTA_KINDS } from '../types.ts';
-import type { ConfigEntry, Decision, DeltaItem, DeltaKind, StateDelta, VClusterPolicy } from '../types.ts';
+import type {
+  ConfigEntry,
+  Decision,
+  DeltaItem,
+  DeltaKind,
+  RolloutPlan,
+  StateDelta,
+  VClusterPolicy,
+} from '../types.ts';
 import type {
   Effect,
   EffectPart,
@@ -12,6 +21,7 @@ import type {
   ItemEffect,
   MoveEffect,
   PolicyChange,
+  RolloutEffect,
 } from './types.ts';
 
 export interface EffectLine {
@@ -184,21 +194,31 @@ function groupWords({ name, joining, leaving, order, removed }: GroupEffect): st
     : `group ${name} ${changes.join(', ')}`;
 }
 
+function outcomeWords({ ended_by, name, node_count, nodes, state }: RolloutEffect): string {
+  if (state === 'complete') return `${name} is complete, and was committed as entry ${String(ended_by)}`;
+  const reached = node_count === 0 ? 'no node' : `${counted(node_count, 'node')}: ${nodes}`;
+  return state === 'undone'
+    ? `${name} was undone by entry ${String(ended_by)}; its waves reached ${reached}`
+    : `${name} is ${state}; its waves have reached ${reached}`;
+}
+
 const titleOf = (part: EffectPart): string => (part.scope === undefined ? named(part) : part.scope);
 
 /** Returns the whole description, except the decision. It is empty if nothing changes. */
 export function effectWords(effect: Effect, wording: Wording = {}): readonly EffectSection[] {
-  const { actions, groups, moves, omitted, parts, policy } = effect;
+  const { actions, groups, moves, omitted, parts, policy, rollout } = effect;
   const on = (hosts: Hosts): string =>
     hosts.node_count === 0
       ? ''
       : ` on ${hosts.nodes === effect.nodes && hosts.node_count > 1 ? 'all of them' : hosts.nodes}`;
   const hasChanges = parts.length + moves.length + groups.length > 0;
   const isComparison = parts.some(({ scope }) => scope === '');
+  const verb =
+    rollout === undefined || rollout.state === 'complete' ? 'reaches' : 'the whole change would reach';
   const reach =
     effect.node_count === 0
-      ? 'reaches no node'
-      : `reaches ${counted(effect.node_count, 'node')}: ${effect.nodes}`;
+      ? `${verb} no node`
+      : `${verb} ${counted(effect.node_count, 'node')}: ${effect.nodes}`;
   const ending = [
     ...(hasChanges && !isComparison ? [line(reach)] : []),
     ...actions.map((each) =>
@@ -214,6 +234,7 @@ export function effectWords(effect: Effect, wording: Wording = {}): readonly Eff
       : []),
   ];
   return [
+    { lines: rollout === undefined ? [] : [line(outcomeWords(rollout), 'kind')] },
     {
       title: `policy of ${policy[0]?.vcluster_id ?? ''}`,
       lines: policy.map((each) => line(policyWords(each), 'changed', 1)),
@@ -258,18 +279,30 @@ export function messageOf(entry: ConfigEntry, { mark = String }: Wording = {}): 
 export const hasEffect = ({ entry_type: type }: ConfigEntry): boolean =>
   changesConfiguration(type) || type === 'PendingApproval' || type === 'PolicyUpdate';
 
+const planWords = ({ healthy_seconds, silent_seconds, timeout_seconds, waves }: RolloutPlan): string =>
+  `the waves ${waves} (healthy for ${String(healthy_seconds)} s, silent after ${String(silent_seconds)} s, wave timeout ${String(timeout_seconds)} s)`;
+
+/** Returns the rollout that an entry belongs to, with the plan if it starts there. Returns an empty text for other entries. */
+export function rolloutWords({ proposal, rollout, sequence }: ConfigEntry): string {
+  if (rollout === undefined || proposal !== undefined) return '';
+  return rollout.step === 'start'
+    ? `starts ${rolloutName(sequence)} in ${planWords(rollout.plan)}`
+    : rolloutName(rollout.id);
+}
+
 /** Returns what a request asks for. */
 export const requestedBy = ({ proposal, rollout }: ConfigEntry): string =>
-  rollout?.step === 'start' ? `a rollout in the waves ${rollout.plan.waves}` : (proposal?.entry_type ?? '');
+  rollout?.step === 'start' ? `a rollout in ${planWords(rollout.plan)}` : (proposal?.entry_type ?? '');
 
 /** Returns the text of an entry in a list: its message, and its part in an approval. */
 export function entryWords(entry: ConfigEntry, wording?: Wording): string {
-  const { decision, proposal } = entry;
+  const { decision, proposal, rollout, sequence } = entry;
   const decided = decision && `request ${String(decision.pending)} ${decisionWords(decision)}`;
-  const request = proposal && `requests ${requestedBy(entry)}`;
+  const request = proposal && `requests ${rollout === undefined ? proposal.entry_type : 'a rollout'}`;
   const message = messageOf(entry, wording);
-  const start = entry.rollout?.step === 'start' ? 'starts a rollout' : undefined;
-  return [decided ?? request ?? start, message].filter(Boolean).join(': ');
+  const start = rollout?.step === 'start' && proposal === undefined && `starts ${rolloutName(sequence)}`;
+  const end = rollout?.step === 'complete' && `completes ${rolloutName(rollout.id)}`;
+  return [start, end, decided ?? request, message].filter(Boolean).join(': ');
 }
 
 /** Returns the first keys of an entry, for lists. */

@@ -19,8 +19,11 @@ const WORTH_MERGING = 8;
 export function findEntries(tables: Tables, given: EntryFilterWithMoves): Iterable<ConfigEntry> {
   const filter = { ...given, from_sequence: firstOf(tables, given) };
   const matching = matches(tables, filter);
-  const moves = movesOf(tables, filter);
-  const found = moves.length === 0 ? matching : () => merge(matching(), moves, filter.limit);
+  const others = [movesOf(tables, filter), matchingUndoings(tables, filter)].filter(
+    ({ length }) => length > 0,
+  );
+  const found = (): Iterable<number> =>
+    others.reduce((all, more) => merge(all, more, filter.limit), matching());
   const { entries } = tables;
   return {
     *[Symbol.iterator]() {
@@ -57,6 +60,23 @@ function movesOf(tables: Tables, filter: EntryFilterWithMoves): Indexed {
     if (isOfAuthor && entry_types?.includes(entries.typeOf(sequence)) !== false) found.push(sequence);
   }
   return found;
+}
+
+/** Returns the entries that have undone the rollouts of a scope, but belong to other scopes. In ascending order. */
+export function undoingsOf({ entries, rollouts, scopes }: Tables, scope: Scope): readonly number[] {
+  const number = scopes.find(scope)?.number;
+  if (number === undefined) return [];
+  return [...rollouts.all.values()]
+    .flatMap(({ id, end }) => (end !== undefined && entries.isOfScope(id, number) ? [end] : []))
+    .filter((end) => entries.typeOf(end) !== 'Commit' && !entries.isOfScope(end, number))
+    .sort((a, b) => a - b);
+}
+
+function matchingUndoings(tables: Tables, { scope, ...filter }: EntryFilterWithMoves): Indexed {
+  const { from_sequence = 0, to_sequence = Infinity, with_undoings } = filter;
+  if (with_undoings !== true || scope === undefined) return [];
+  const isMatch = conditionOf(tables, filter);
+  return undoingsOf(tables, scope).filter((at) => at >= from_sequence && at <= to_sequence && isMatch?.(at));
 }
 
 /** Merges two ascending lists without common elements. Returns only the last `limit` elements. */

@@ -116,6 +116,13 @@ export class RolloutQueries {
       );
   }
 
+  /** Returns the nodes of the waves that have begun. */
+  reached(id: number): Iterable<ComputeNodeId> {
+    const { entries, rollouts } = this.#tables;
+    const record = rollouts.all.get(id);
+    return record === undefined ? [] : rollouts.reachOf(record, entries).reached.keys();
+  }
+
   status(id: number): RolloutStatus | undefined {
     return toEnd(this.statusSteps(id));
   }

@@ -88,8 +88,10 @@ export function* storedEffect(reader: Reader, entry: ConfigEntry): Stepwise<Effe
     return { ...(yield* proposedEffect(reader, [change], undefined, request.sequence)), ...decided };
   }
   // The change of a rollout is committed only at its end.
-  if (rollout?.step === 'start')
-    return { ...(yield* proposedEffect(reader, [entry], undefined, sequence)), ...decided };
+  if (rollout?.step === 'start') {
+    const whole = yield* proposedEffect(reader, [entry], undefined, sequence);
+    return { ...whole, ...decided, ...(yield* outcomeOf(reader, sequence)) };
+  }
   if (rollout !== undefined && rollout.step !== 'complete')
     return yield* stepEffect(reader, entry, rollout.id);
   if (!changesConfiguration(entry.entry_type) && (entry.policy ?? entry.group) === undefined)
@@ -97,6 +99,19 @@ export function* storedEffect(reader: Reader, entry: ConfigEntry): Stepwise<Effe
   const before = new Side(state, yield* state.changes.versionBefore(entry), rights);
   const after = new Side(state, yield* state.changes.versionAfter(sequence), rights);
   return { ...(yield* effectOf(reader, before, after, [entry])), ...decided };
+}
+
+function* outcomeOf({ state, rights }: Reader, id: number): Stepwise<Pick<Effect, 'rollout'>> {
+  const { rollouts } = state.changes;
+  const status = yield* rollouts.statusSteps(id, undefined, () => false);
+  if (status === undefined) return {};
+  const nodes: string[] = [];
+  for (const nodeId of rollouts.reached(id)) {
+    if (rights.readsNode(nodeId, undefined)) nodes.push(nodeId);
+    yield;
+  }
+  const end = status.ended_by === undefined ? {} : { ended_by: status.ended_by };
+  return { rollout: { name: status.name, state: status.state, ...end, ...(yield* hostsOf(nodes)) } };
 }
 
 /** A wave gives the change of a rollout to its nodes, and an undoing step takes it from them. */

@@ -1,5 +1,6 @@
 import {
   effectWords,
+  entryIn,
   parseChange,
   RULES_NEWEST,
   SYSTEM_IDENTITY,
@@ -134,4 +135,13 @@ test('the entries of a rollout show its change on their nodes', () => {
   expect(apply({ ...step, rollout: { id, step: 'undo', reason: 'failed' } })).toBe(
     'node n2\nkernel (1)\n- vm.new (was 2)\nreaches 1 node: n2',
   );
+  const end = site.journal.entryCount - 1;
+  expect(textOf(site.stored(id))).toBe(
+    `rollout-${String(id)} was undone by entry ${String(end)}; its waves reached 1 node: n2\n` +
+      'nodes n[1-3]\nkernel (1)\n+ vm.new = 2\nthe whole change would reach 3 nodes: n[1-3]',
+  );
+  const scope = vcluster('a');
+  const listed = [...site.journal.entries({ scope, with_undoings: true, limit: 2 })];
+  expect(listed.map(({ sequence }) => sequence)).toEqual([id, end]);
+  expect(JSON.stringify(listed.map((entry) => entryIn(entry, scope)))).not.toMatch(/"n2"|failed/u);
 });
