@@ -2,9 +2,19 @@
 import { type ComputeNodeId, type VClusterId } from '@pact-journal/journal-state';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
 import type { CliContext } from '../context.ts';
+import { authorOf, type AuthorFlags } from '../options.ts';
 import { printPending } from '../policy/approvals.ts';
-import { DRY_RUN, effectOfPlan, previewOfPlan, printPreview, type PreviewFlags } from '../output/preview.ts';
+import {
+  DRY_RUN,
+  effectOfPlan,
+  NEEDS_APPROVAL,
+  previewOfPlan,
+  printPreview,
+  type PreviewFlags,
+} from '../output/preview.ts';
 import { formatCount } from '../output/tables.ts';
+import { checkSteps, stepsOf } from '../site/commit-plan.ts';
+import { levelOf } from '../site/present.ts';
 import { knownNodes } from './known-nodes.ts';
 
 type Options = Parameters<JournalClient['assignNode']>[2];
@@ -89,13 +99,13 @@ export function groupByVCluster(
   return groups.values();
 }
 
-/** Prints the nodes that `assignNodes` would move. */
+/** Prints the nodes that `assignNodes` would move. Throws if the journal would refuse it. */
 export async function previewMoves(
   context: CliContext,
   journal: JournalClient,
   nodes: readonly ComputeNodeId[],
   to: VClusterId | null,
-  flags: PreviewFlags,
+  flags: AuthorFlags & PreviewFlags,
 ): Promise<void> {
   const known = await knownNodes(journal, nodes);
   const moves = [...groupByVCluster(nodes, known)]
@@ -106,8 +116,17 @@ export async function previewMoves(
     parts: [],
     moves: moves.map(({ node_ids, from }) => ({ from, nodes: node_ids.toSorted(), to })),
   };
-  const notes = moves.length === 0 ? ['nothing would change', DRY_RUN] : [DRY_RUN];
-  const preview = previewOfPlan(context, plan, await effectOfPlan(journal, plan), notes);
+  const effect = await effectOfPlan(journal, plan);
+  // A server that does not describe the moves to this caller does not check them either.
+  const isWaiting =
+    effect !== undefined &&
+    (await checkSteps(stepsOf(journal, plan, { author: authorOf(flags) }, await levelOf(journal))));
+  const notes = [
+    ...(moves.length === 0 ? ['nothing would change'] : []),
+    DRY_RUN,
+    ...(isWaiting ? [NEEDS_APPROVAL] : []),
+  ];
+  const preview = previewOfPlan(context, plan, effect, notes);
   printPreview(context, flags, {
     ...preview,
     json: () => context.out.json({ dry_run: true, moves, effect: preview.effect }),

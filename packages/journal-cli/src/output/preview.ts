@@ -77,6 +77,17 @@ export function previewOfPlan(
   return { effect, json, declared: lines.length === 0 ? undefined : () => printPlan(out, plan), notes };
 }
 
+/** Throws if the journal would refuse the entry. */
+export async function checkedPreview(
+  journal: JournalClient,
+  entry: NewConfigEntry,
+  options: Parameters<JournalClient['preview']>[1] = {},
+): Promise<EntryPreview> {
+  const preview = await journal.preview(entry, options);
+  if (preview.refusal === '') return preview;
+  throw new CliError('refused', `the journal would refuse this: ${preview.refusal}`);
+}
+
 /** Prints what the entries would do. Throws if the journal would refuse one. */
 export async function previewEntries(
   context: CliContext,
@@ -87,12 +98,7 @@ export async function previewEntries(
   options: Parameters<JournalClient['preview']>[1] = {},
 ): Promise<void> {
   const previews: EntryPreview[] = [];
-  for (const entry of entries) {
-    const preview = await journal.preview(entry, options);
-    if (preview.refusal !== '')
-      throw new CliError('refused', `the journal would refuse this: ${preview.refusal}`);
-    previews.push(preview);
-  }
+  for (const entry of entries) previews.push(await checkedPreview(journal, entry, options));
   const effect = await effectOf(journal, { entries, replace: options.replace === true }, contents);
   const deltas = previews.flatMap(({ delta, nodes }) =>
     nodes.length === 0 ? [{ node_ids: [], delta }] : nodes,

@@ -26,7 +26,7 @@ import { declaredItems, noItems } from '../../input/declared.ts';
 import { commitEntry } from '../../input/new-entry.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { effectOf } from '../../output/effect.ts';
-import { addMarkdownOption, printPreview, type PreviewFlags } from '../../output/preview.ts';
+import { addMarkdownOption, checkedPreview, printPreview, type PreviewFlags } from '../../output/preview.ts';
 import { countDelta, describeScope, formatCounts, printDelta } from '../../output/render.ts';
 import { printPending } from '../../policy/approvals.ts';
 import {
@@ -95,6 +95,7 @@ async function promote(
   const message = flags.message ?? `promoted from ${node}`;
   const entry = commitEntry({ scope: { VCluster: vcluster }, delta, author: authorOf(flags), message });
   if (flags.dryRun === true) {
+    await checkedPreview(journal, entry);
     const effect = await effectOf(journal, { entries: [entry] });
     return printPreview(context, flags, {
       effect,
@@ -146,9 +147,7 @@ type Entry = ReturnType<typeof commitEntry>;
 
 /** Commits what the virtual cluster does not declare yet. Returns true if a second person must approve it. */
 async function isPending(context: CliContext, journal: JournalClient, entry: Entry): Promise<boolean> {
-  const preview = await journal.preview(entry);
-  if (preview.refusal !== '')
-    throw new CliError('refused', `the journal would refuse this: ${preview.refusal}`);
+  const preview = await checkedPreview(journal, entry);
   return deltaSize(preview.delta) > 0 && (await commit(context, journal, entry));
 }
 
