@@ -110,10 +110,11 @@ test('the request for a rollout shows its times, and the log of its scope shows 
   expect(await printed('log --vcluster lab -n 2')).toMatch(/~1 +starts rollout-\d+.*\n.*rollout-\d+ undone/u);
 });
 
-test('during a rollout, a plan is refused like its change', async () => {
+test('status names a running rollout, and a plan is refused like its change', async () => {
   await printed('node assign m[1-2] other --create');
   await printed('set kernel vm.k 0 --node m2');
   const id = await sequenceOf('set kernel vm.k 1 --vcluster other --rollout 1');
+  expect(await printed('status')).toContain(`rollout-${id}: running`);
   for (const line of ['node assign m1 lab --plan', 'promote m2 --plan']) {
     const { stderr } = await runHere(line.split(' '), { env: journal.env });
     expect(stderr).toContain(`would refuse this: this change overlaps rollout-${id}`);

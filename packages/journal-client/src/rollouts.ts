@@ -89,11 +89,11 @@ export class RolloutCalls {
   }
 
   /** Returns one rollout, or all that have not ended and the `ended` newest others. The newest comes first. */
-  async list({
-    sequence,
-    ended = 0,
-  }: Partial<journal.ListRolloutsRequest>): Promise<readonly RolloutStatus[]> {
-    const call = { doing: 'reading rollouts', repeat: 'read' } as const;
+  async list(
+    { sequence, ended = 0 }: Partial<journal.ListRolloutsRequest>,
+    options: CallOptions = {},
+  ): Promise<readonly RolloutStatus[]> {
+    const call = { ...options, doing: 'reading rollouts', repeat: 'read' } as const;
     return await this.#calls.unary(rollouts.listRollouts, { sequence, ended }, call, (answer) =>
       answer.rollouts.map((each) => fromJson<RolloutStatus>(each, 'rollouts')),
     );

@@ -39,11 +39,15 @@ beforeAll(async () => {
   expect(line, 'the ready line').not.toBe('');
   members = (JSON.parse(line) as { readonly nodes: readonly ReadyLine[] }).nodes;
   browser = await launchBrowser();
-  const settled = /^369 of 386 booted\n +346 current .*\n +16 outdated .*\n +4 drifted /u;
-  await vi.waitFor(async () => expect(await pact('node', 'status')).toMatch(settled), {
-    ...SLOW,
-    interval: 500,
-  });
+  const settled = /^369 of 386 booted\n +(?:\d+ current .*\n +)+16 outdated .*\n +4 drifted /u;
+  const expectSettled = async (): Promise<void> => {
+    const status = await pact('node', 'status');
+    expect(status).toMatch(settled);
+    // The nodes in the waves of the rollout have their own lines.
+    const current = Array.from(status.matchAll(/(\d+) current /gu), ([, count]) => Number(count));
+    expect(current.reduce((sum, count) => sum + count)).toBe(346);
+  };
+  await vi.waitFor(expectSettled, { ...SLOW, interval: 500 });
 }, 300_000);
 afterAll(async () => {
   if (!isInstalled('chromium')) return;

@@ -7,6 +7,7 @@ import type {
   JournalClient,
   MemberSummary,
 } from '@pact-journal/journal-client';
+import type { RolloutStatus } from '@pact-journal/journal-state';
 import { noAnswerReason } from '@pact-journal/rpc-server/internal/network';
 import type { CliContext } from '../context.ts';
 import { withMember } from '../connection/journal.ts';
@@ -37,6 +38,8 @@ export interface ClusterReport extends ClusterStatus {
   /** These lists contain only what the caller can read. */
   readonly emergencies: Awaited<ReturnType<JournalClient['emergencies']>>;
   readonly approvals: Awaited<ReturnType<JournalClient['approvals']>>;
+  /** Those that have not ended. Only the leader lists them. */
+  readonly rollouts: readonly RolloutStatus[];
 }
 
 /** The answer of a member, and the reason if it does not respond at its client address. */
@@ -56,10 +59,13 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
   const alarms: AlarmStatus[] = answers.flatMap(({ status }) => status?.alarms ?? []);
   // A removed member is not in the list, but its alarms matter too.
   if (!first.members.some(({ id }) => id === first.node_id)) alarms.push(...first.alarms);
-  const [nodes, emergencies, listed] = await Promise.all([
+  const [nodes, emergencies, listed, rollouts] = await Promise.all([
     reportNodes(journal),
     journal.emergencies(undefined, { deadlineMs: MEMBER_TIMEOUT_MS }).catch(() => []),
     journal.approvals(undefined, { deadlineMs: MEMBER_TIMEOUT_MS }).catch(() => []),
+    first.leader_id === 0
+      ? []
+      : journal.changes.rollouts.list({}, { deadlineMs: MEMBER_TIMEOUT_MS }).catch(() => []),
   ]);
   const approvals = listed.filter(({ status }) => status === 'pending');
   // The first member can be an older one, which reports no level.
@@ -76,6 +82,7 @@ export async function reportCluster(context: CliContext, journal: JournalClient)
     alarms,
     emergencies,
     approvals,
+    rollouts,
     ...(nodes === undefined ? {} : { nodes }),
   };
 }

@@ -25,6 +25,8 @@ export interface Follower {
   readonly problems: readonly { readonly since: number; readonly text: string }[];
   /** The entry at which the output of one of its templates has last changed, or -1. Undefined without templates. */
   readonly rendered: number | undefined;
+  /** Its header `pact-rollout`. */
+  readonly check?: string;
 }
 
 /** The last contact of a node with this member. */
@@ -159,9 +161,10 @@ export class ChangeWaits {
   follower(nodeId: string): Follower | undefined {
     const waiting = this.#nodes.get(nodeId);
     if (waiting === undefined || waiting.connectedUntilMs < performance.now()) return undefined;
-    const { applied, compared, current, problems, rendered } = waiting;
+    const { applied, check, compared, current, problems, rendered } = waiting;
     return {
       applied,
+      check,
       problems,
       rendered,
       current: compared === this.#changes ? this.#options.view.sequence : current,

@@ -1,6 +1,7 @@
 /** Decides how a compute node is doing. It is `current` only if a member has recently heard from it. */
 import type { journal } from '@pact-journal/journal-proto';
-import type { NodeSummary } from '@pact-journal/journal-state';
+import { rolloutName, type NodeSummary } from '@pact-journal/journal-state';
+import { parseCheck } from '../rollouts/sightings.ts';
 
 export const CONDITIONS = ['current', 'outdated', 'drifted', 'failed', 'silent'] as const;
 export type Condition = (typeof CONDITIONS)[number];
@@ -15,6 +16,8 @@ export interface NodeFacts {
   readonly isDecommissioned: boolean;
   /** The newest contact with any member. */
   readonly contact: journal.NodeContact | undefined;
+  /** The rollout whose wave contains it. */
+  readonly rollout?: number | undefined;
 }
 
 export interface NodeCondition {
@@ -50,12 +53,20 @@ export function conditionOf(facts: NodeFacts, withinMs = WITHIN_MS): NodeConditi
   if (contact.follows)
     return lacksEntry || contact.lacksRendering
       ? { condition: 'outdated', reason: 'still applying' }
-      : { condition: 'current', reason: '' };
+      : appliedCondition(facts);
   // A node without an agent also fetches its configuration to compare it, so its report counts more.
   const isOutdated = summary.booted_version === undefined ? lacksEntry : summary.outdated === true;
   return isOutdated
     ? { condition: 'outdated', reason: 'changed since its boot' }
     : { condition: 'current', reason: '' };
+}
+
+/** A node in a wave has a change that can still be undone, so the reason names the rollout. */
+function appliedCondition({ contact, rollout }: NodeFacts): NodeCondition {
+  if (rollout === undefined) return { condition: 'current', reason: '' };
+  const check = parseCheck(contact?.rolloutCheck ?? '');
+  const state = check?.rollout === rollout ? check.state : 'checking';
+  return { condition: state === 'failed' ? state : 'current', reason: `${rolloutName(rollout)}: ${state}` };
 }
 
 /** Returns the contact that says more about the present. A node that has moved is known to several members. */

@@ -84,6 +84,7 @@ export class Contacts {
       entryCount: follower === undefined ? entryCount : follower.current + 1,
       problems: follower?.problems.map(({ text }) => text) ?? [],
       lacksRendering: follower !== undefined && (follower.rendered ?? -1) > follower.current,
+      rolloutCheck: follower?.check?.split(' ', 2).join(' '),
     };
   }
 

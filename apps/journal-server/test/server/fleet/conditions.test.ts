@@ -55,6 +55,15 @@ it.each([
   expect(conditionOf(facts).condition).toBe(condition);
 });
 
+it.each([
+  ['5 checking', 'current', 'rollout-5: checking'],
+  ['2 passed', 'current', 'rollout-5: checking'],
+  ['5 passed', 'current', 'rollout-5: passed'],
+  ['5 failed', 'failed', 'rollout-5: failed'],
+])('a node in a wave that reports %s', (rolloutCheck, condition, reason) => {
+  expect(conditionOf({ ...factsOf({ rolloutCheck }), rollout: 5 })).toEqual({ condition, reason });
+});
+
 it('a node that dies while it applies a change has left', () => {
   vi.useFakeTimers({ toFake: ['performance'] });
   let follower: Follower | undefined = { applied: 0, current: 0, problems: [], rendered: undefined };

@@ -14,6 +14,7 @@ import {
 } from '../../output/node-reports.ts';
 import type { Output } from '../../output/output.ts';
 import { describeScope, formatTime } from '../../output/render.ts';
+import { rolloutHeadline } from '../../output/rollout.ts';
 import { addWatchOption, printOrWatch, type WatchFlags } from '../../output/watching.ts';
 import {
   formatBytes,
@@ -30,7 +31,7 @@ export function register(program: Command, context: CliContext): void {
   const status = program
     .command('status')
     .description(
-      'Show the leader, all members, drifted nodes, emergencies, waiting approvals and all alarms. It asks every member, and shows why one does not answer. ' +
+      'Show the leader, all members, drifted nodes, emergencies, waiting approvals, rollouts and all alarms. It asks every member, and shows why one does not answer. ' +
         'It exits with 3 if there is no leader.',
     );
   addWatchOption(status).action((flags: WatchFlags) =>
@@ -78,6 +79,7 @@ function print(out: Output, report: ClusterReport): void {
   for (const [command, lines] of Object.entries({
     'emergency list': emergencies,
     'policy approvals': approvals,
+    'rollout status': report.rollouts.map(rolloutHeadline),
   })) {
     for (const line of lines.slice(0, SHOWN_MAX)) out.line(line);
     if (lines.length > SHOWN_MAX)

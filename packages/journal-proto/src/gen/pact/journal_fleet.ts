@@ -135,6 +135,8 @@ export interface NodeContact {
   problems: string[];
   /** The output of one of its templates has changed after `entry_count`. */
   lacksRendering: boolean;
+  /** What it reports about a rollout: the ID, and `checking`, `passed` or `failed`. */
+  rolloutCheck?: string | undefined;
 }
 
 function createBaseListConditionsRequest(): ListConditionsRequest {
@@ -921,6 +923,7 @@ function createBaseNodeContact(): NodeContact {
     entryCount: undefined,
     problems: [],
     lacksRendering: false,
+    rolloutCheck: undefined,
   };
 }
 
@@ -946,6 +949,9 @@ export const NodeContact: MessageFns<NodeContact> = {
     }
     if (message.lacksRendering !== false) {
       writer.uint32(56).bool(message.lacksRendering);
+    }
+    if (message.rolloutCheck !== undefined) {
+      writer.uint32(66).string(message.rolloutCheck);
     }
     return writer;
   },
@@ -1019,6 +1025,14 @@ export const NodeContact: MessageFns<NodeContact> = {
             message.lacksRendering = reader.bool();
             continue;
           }
+          case 8: {
+            if (tag !== 66) {
+              break;
+            }
+
+            message.rolloutCheck = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1043,6 +1057,7 @@ export const NodeContact: MessageFns<NodeContact> = {
     message.entryCount = object.entryCount ?? undefined;
     message.problems = object.problems?.map((e) => e) || [];
     message.lacksRendering = object.lacksRendering ?? false;
+    message.rolloutCheck = object.rolloutCheck ?? undefined;
     return message;
   },
 };
