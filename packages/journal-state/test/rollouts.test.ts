@@ -316,3 +316,13 @@ test('rollouts need version 6 of the rules, and waves that grow', () => {
   for (const required_rollout of ['0', '5,1', '100%,1', '101%', '1,,2', '1.5', true])
     expect(() => parsePolicy({ required_rollout }, 'a')).toThrow('such as 1,10%,100%');
 });
+
+test('a rollout without a message names its keys, and a rollback of its start names what to undo', () => {
+  const site = new Site();
+  const id = Number(site.start(setting(vcluster('a'))));
+  const inverse = (): Change => site.journal.changes.inverse(seq(id));
+  expect(site.journal.changes.rollouts.status(id)?.message).toBe('kernel vm.k');
+  expect(inverse).toThrow(`rollout abort rollout-${String(id)}`);
+  const end = site.step(id, 'complete');
+  expect(inverse).toThrow(`was committed as entry ${String(end)}: undo that one`);
+});

@@ -8,6 +8,7 @@ import { nodesIn } from '../parse/scope.ts';
 import { inverseOf, wantsApproval } from '../query/changes.ts';
 import { checkOverlap, checkRequired } from '../rollouts/guards.ts';
 import type { Tables } from '../tables/tables.ts';
+import { DELTA_KINDS } from '../types.ts';
 import type { Change, EntrySeq, Identity, JournalCommand, NewConfigEntry, RolloutPlan } from '../types.ts';
 import { appendSpecial, ask } from './append.ts';
 import type { Appended } from './append.ts';
@@ -16,11 +17,14 @@ import { checkSecretFiles } from './content.ts';
 import { checkHistory, checkItems, checkNames, checkPending } from './quota.ts';
 import { itemsOf, sizeLimits } from './sizes.ts';
 
+const KEY_WORDS_LENGTH_MAX = 200;
+
 export type CommitChange = Extract<JournalCommand, { readonly type: 'CommitChange' }>;
 
 /** @throws JournalStateError with the code of the broken rule. Then nothing has changed */
 export function commitChange(tables: Tables, command: CommitChange): Appended {
-  const { author, change, message = summaryOf(change), policy_ref = null, rollout } = command;
+  const { author, change, policy_ref = null, rollout } = command;
+  const message = command.message ?? (rollout && keyWords(change)) ?? summaryOf(change);
   const isWaiting = checkCommitChange(tables, command);
   const { undoes } = change;
   const entry: NewConfigEntry = {
@@ -132,6 +136,15 @@ function checkAtMost(count: number, limit: number, what: string): void {
       'quotaExceeded',
       `change: there would be ${String(count)} ${what}, at most ${String(limit)} are allowed`,
     );
+}
+
+/** Returns the first keys of a change. Returns undefined if its scopes have different ones, because all their readers see the message. */
+function keyWords({ groups, moves, values }: Change): string | undefined {
+  const [only] = values;
+  if (only === undefined || groups.length + moves.length + values.length > 1) return undefined;
+  const keys = DELTA_KINDS.flatMap((kind) => only.state_delta[kind].map(({ key }) => `${kind} ${key}`));
+  const text = keys.slice(0, 2).join(', ') + (keys.length > 2 ? ` and ${String(keys.length - 2)} more` : '');
+  return text !== '' && text.length <= KEY_WORDS_LENGTH_MAX ? text : undefined;
 }
 
 /** Returns the message of the entry, for programs that show only messages. */

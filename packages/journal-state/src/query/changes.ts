@@ -15,6 +15,7 @@ import { lowerBound } from '../log/growable.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { nodesIn, scopesIn } from '../parse/scope.ts';
 import { RolloutQueries } from '../rollouts/queries.ts';
+import { rolloutName } from '../rollouts/table.ts';
 import type { Tables } from '../tables/tables.ts';
 import type {
   AdminOperation,
@@ -81,7 +82,9 @@ export function inverseOf(tables: Tables, undoes: EntrySeq): Change {
 
 /** Like `inverseOf`, with a step per scope. Later entries do not change the earlier values that the steps read. */
 function* inverseSteps(tables: Tables, undoes: EntrySeq): Generator<void, Change, undefined> {
-  const change = undoes < tables.entries.length ? changeOf(tables.entries.get(undoes)) : undefined;
+  const entry = undoes < tables.entries.length ? tables.entries.get(undoes) : undefined;
+  if (entry !== undefined) checkNoStep(tables, entry);
+  const change = entry && changeOf(entry);
   if (change === undefined)
     throw new JournalStateError(
       'parentUnknown',
@@ -114,6 +117,24 @@ function* inverseSteps(tables: Tables, undoes: EntrySeq): Generator<void, Change
     undoes,
     values: packParts(parts),
   };
+}
+
+/** Only the last entry of a complete rollout commits something. @throws JournalStateError `parentUnknown` */
+function checkNoStep({ entries, rollouts }: Tables, { rollout, sequence }: ConfigEntry): void {
+  if (rollout === undefined || rollout.step === 'complete') return;
+  const record = rollouts.all.get(rollout.step === 'start' ? sequence : rollout.id);
+  if (record === undefined) return;
+  const [name, { end }] = [rolloutName(record.id), record];
+  const advice =
+    end === undefined
+      ? `has not ended: undo it with "pact-journal rollout abort ${name}"`
+      : entries.typeOf(end) === 'Commit'
+        ? `was committed as entry ${String(end)}: undo that one`
+        : `entry ${String(end)} has undone already`;
+  throw new JournalStateError(
+    'parentUnknown',
+    `change.undoes: entry ${String(sequence)} belongs to ${name}, which ${advice}`,
+  );
 }
 
 /** Returns what an entry has changed, or undefined if it has no effect or its items do not show it. */
