@@ -255,7 +255,10 @@ export const ROLES: readonly Row[] = [
   row(files.getContents, 'read'),
   row(files.storeContent, 'write'),
   row(files.findMissingContents, 'write'),
-  row(files.getFile, 'read', { on: (request) => scope(request.scope), node: true }),
+  row(files.getFile, 'read', {
+    on: (request, view) => configAt(request.scope, request.asOf, view),
+    node: ({ asOf }) => asOf === undefined,
+  }),
 
   row(cluster.getStatus, 'observe', { member: true }),
   row(cluster.listMembers, 'observe', { member: true }),

@@ -122,3 +122,14 @@ test('status names a running rollout, and a plan is refused like its change', as
   await printed('rollout abort');
   expect(await printed('node assign m1 lab --plan')).toContain('a second person would have to approve it');
 });
+
+test('file get prints a file as it was, and a template with the nodes of that time', async () => {
+  expect(await printed('file get /etc/slurm.conf --vcluster lab --as-of 0')).toContain('SlurmdTimeout=300');
+  const template = '{% for n in nodes %}{{ n.name }};{% endfor %}';
+  const { sequence } = JSON.parse(
+    await printed('set files /etc/peers --template --vcluster other --json --content', template),
+  ) as { sequence: number };
+  await printed('node assign m3 other --create');
+  expect(await printed('file get /etc/peers --node m1')).toContain('m3;');
+  expect(await printed(`file get /etc/peers --node m1 --as-of ${String(sequence)}`)).toMatch(/^m1;m2;$/mu);
+});

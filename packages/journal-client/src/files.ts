@@ -84,4 +84,12 @@ export class FileCalls extends ClusterCalls {
     const call = { ...options, doing: `reading ${path}`, repeat: 'read' } as const;
     return await this.#calls.unary(files.getFile, request, call, ({ content, hash }) => ({ content, hash }));
   }
+
+  /** Like `file`, right after an entry. Returns undefined if the server is too old for this. @internal */
+  async pastFile(scope: Scope, path: string, asOf: number): Promise<StoredFile | undefined> {
+    const request = { scope: scopeToWire(scope), path, asOf };
+    const call = { doing: `reading ${path}`, repeat: 'read' } as const;
+    const answer = await this.#calls.unary(files.getFile, request, call, (found) => found);
+    return answer.asOf === undefined ? undefined : { content: answer.content, hash: answer.hash };
+  }
 }

@@ -142,7 +142,7 @@ export function* effectBetween({ state, rights }: Reader, left: Point, right: Po
 }
 
 /** A node has the change of its wave. */
-function* versionAt(state: JournalState, { asOf, scope }: Point): Stepwise<ConfigVersion> {
+export function* versionAt(state: JournalState, { asOf, scope }: Point): Stepwise<ConfigVersion> {
   const staged = state.changes.rollouts.stagedAt(scope, asOf);
   const [version, start] = [yield* state.changes.versionAfter(asOf), staged && state.entry(staged.id)];
   if (start !== undefined) yield* version.propose(start);

@@ -14,12 +14,16 @@ import { RpcError } from '@pact-journal/rpc-server';
 import { secretRefusal, secretSteps } from '@pact-journal/host-capture/internal/secrets';
 import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { ServiceMethods } from '../rpc/rpc.ts';
+import { versionAt } from '../effect/describe.ts';
+import { Side, type Rights, type Stepwise } from '../effect/side.ts';
 import { invalid, notFound, notPossible, requiredId, type ServiceContext } from './context.ts';
 import { runWithPauses } from './pages.ts';
 import { checkKnown } from './query-service.ts';
 
 const methods = journal.FileServiceDefinition;
 const HASHES_MAX = 500;
+/** A template lists the same nodes as in a boot, for every caller. */
+const ALL_NODES: Rights = { readsEverything: true, readsScope: () => true, readsNode: () => true };
 
 export function fileService({
   access,
@@ -48,6 +52,39 @@ export function fileService({
     preparers.set(seen, preparer);
     return preparer;
   };
+  /** Returns the hash of a file that the caller can read. Otherwise it throws. */
+  const readableHash = (item: Pick<EffectiveItem, 'value'>, path: string, caller: Caller): string => {
+    const hash = item.value ?? '';
+    if (state().contentAccess(hash) === undefined)
+      throw notFound(`the journal has only the hash of ${path}, not its content`);
+    checkSecret(hash, path, caller);
+    return hash;
+  };
+
+  function* pastFile(
+    scope: Scope,
+    path: string,
+    asOf: number,
+    caller: Caller,
+  ): Stepwise<journal.GetFileResponse> {
+    // A removed node is unknown now, but not its past.
+    if ([...state().entries({ scope, limit: 1 })].length === 0) checkKnown(state(), scope);
+    const side = new Side(state(), yield* versionAt(state(), { scope, asOf }), ALL_NODES);
+    const item = side.journal.effectiveItem(scope, 'files', path);
+    if (item === undefined)
+      throw notFound(`there was no file ${path} in this scope after entry ${String(asOf)}`);
+    const hash = readableHash(item, path, caller);
+    if (isNode(scope) && side.canReadOthers(item)) {
+      yield* side.listNodes([]);
+      yield* side.templates.preparation(scope.Node, path, item) ?? [];
+    }
+    const file = isNode(scope)
+      ? side.templates.file(scope.Node, path, item)
+      : { content: state().fileContent(hash) };
+    if ('problem' in file) throw notPossible(`${path}: ${file.problem}`);
+    return { content: Buffer.from(file.content ?? []), hash, asOf };
+  }
+
   return {
     storeContent: rpc.write(methods.storeContent, async (request, { author }) => {
       const { content, path } = request;
@@ -92,6 +129,7 @@ export function fileService({
     getFile: rpc.unary(methods.getFile, async (request, { caller }) => {
       const path = requiredId(request.path, 'path');
       const scope = scopeFromWire(request.scope);
+      if (request.asOf !== undefined) return runWithPauses(pastFile(scope, path, request.asOf, caller));
       checkKnown(state(), scope);
       // An agent reads the contents for the hashes that its boot has given it.
       const seen = (): JournalState => (isNode(scope) ? journalOfWave(state(), scope.Node) : state());
@@ -102,10 +140,7 @@ export function fileService({
         );
       const item = present();
       if (item === undefined) throw notFound(`there is no file ${path} in this scope`);
-      const hash = item.value ?? '';
-      if (state().contentAccess(hash) === undefined)
-        throw notFound(`the journal has only the hash of ${path}, not its content`);
-      checkSecret(hash, path, caller);
+      const hash = readableHash(item, path, caller);
       const file = isNode(scope)
         ? templatesOf(seen()).file(scope.Node, path, item)
         : { content: state().fileContent(hash) };

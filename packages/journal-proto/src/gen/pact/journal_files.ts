@@ -3,7 +3,7 @@
 
 /* eslint-disable */
 import { BinaryReader, BinaryWriter } from "@bufbuild/protobuf/wire";
-import { asBuffer } from "../codec.ts";
+import { asBuffer, readUint64, writeUint64 } from "../codec.ts";
 import {
   type CallOptions,
   type ChannelCredentials,
@@ -65,6 +65,8 @@ export interface GetFileRequest {
     | undefined;
   /** The absolute path. */
   path: string;
+  /** Returns the file as it was right after this entry. Compute nodes cannot use it. */
+  asOf?: number | undefined;
 }
 
 /** A file. */
@@ -73,6 +75,8 @@ export interface GetFileResponse {
   content: Uint8Array;
   /** The hash in the journal. For a template, it is the hash of the template. */
   hash: string;
+  /** The one of the request. A server before version 0.4.0 ignores it, and returns none. */
+  asOf?: number | undefined;
 }
 
 /** The contents to read. */
@@ -368,7 +372,7 @@ export const FindMissingContentsResponse: MessageFns<FindMissingContentsResponse
 };
 
 function createBaseGetFileRequest(): GetFileRequest {
-  return { scope: undefined, path: "" };
+  return { scope: undefined, path: "", asOf: undefined };
 }
 
 export const GetFileRequest: MessageFns<GetFileRequest> = {
@@ -378,6 +382,9 @@ export const GetFileRequest: MessageFns<GetFileRequest> = {
     }
     if (message.path !== "") {
       writer.uint32(18).string(message.path);
+    }
+    if (message.asOf !== undefined) {
+      writeUint64(writer.uint32(24), message.asOf);
     }
     return writer;
   },
@@ -411,6 +418,14 @@ export const GetFileRequest: MessageFns<GetFileRequest> = {
             message.path = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.asOf = readUint64(reader);
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -430,12 +445,13 @@ export const GetFileRequest: MessageFns<GetFileRequest> = {
     const message = createBaseGetFileRequest();
     message.scope = (object.scope !== undefined && object.scope !== null) ? Scope.fromPartial(object.scope) : undefined;
     message.path = object.path ?? "";
+    message.asOf = object.asOf ?? undefined;
     return message;
   },
 };
 
 function createBaseGetFileResponse(): GetFileResponse {
-  return { content: new Uint8Array(0), hash: "" };
+  return { content: new Uint8Array(0), hash: "", asOf: undefined };
 }
 
 export const GetFileResponse: MessageFns<GetFileResponse> = {
@@ -445,6 +461,9 @@ export const GetFileResponse: MessageFns<GetFileResponse> = {
     }
     if (message.hash !== "") {
       writer.uint32(18).string(message.hash);
+    }
+    if (message.asOf !== undefined) {
+      writeUint64(writer.uint32(24), message.asOf);
     }
     return writer;
   },
@@ -478,6 +497,14 @@ export const GetFileResponse: MessageFns<GetFileResponse> = {
             message.hash = reader.string();
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.asOf = readUint64(reader);
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -497,6 +524,7 @@ export const GetFileResponse: MessageFns<GetFileResponse> = {
     const message = createBaseGetFileResponse();
     message.content = object.content ?? new Uint8Array(0);
     message.hash = object.hash ?? "";
+    message.asOf = object.asOf ?? undefined;
     return message;
   },
 };
