@@ -133,3 +133,19 @@ test('file get prints a file as it was, and a template with the nodes of that ti
   expect(await printed('file get /etc/peers --node m1')).toContain('m3;');
   expect(await printed(`file get /etc/peers --node m1 --as-of ${String(sequence)}`)).toMatch(/^m1;m2;$/mu);
 });
+
+test('groups and a reset have plans, and can follow a policy that requires rollouts', async () => {
+  await printed('group set fast m2');
+  await printed('set kernel vm.g 1 --group fast');
+  await printed('policy set other --set required_rollout=1');
+  const { stderr } = await runHere('group set fast m[1-2] --plan'.split(' '), { env: journal.env });
+  expect(stderr).toContain('requires a rollout');
+  expect(await printed('group set rack m1 --plan')).toContain('group rack gains m1');
+  expect(await printed('group set fast m[1-2] --rollout 1 --plan')).toContain(
+    'node m1:\nkernel (1)\n  + vm.g = 1',
+  );
+  for (const line of ['group set fast m[1-2]', 'node reset m2']) {
+    expect(await printed(`${line} --rollout 1`)).toContain('started rollout-');
+    await printed('rollout abort');
+  }
+});

@@ -119,7 +119,7 @@ export function checkRequired(tables: Tables, change: Change, plan: RolloutPlan 
     if (!vclusters.has(vclusterId) || (plan !== undefined && isAsCareful)) continue;
     throw new JournalStateError(
       'rolloutRequired',
-      `the policy of vcluster ${vclusterId} requires a rollout with the waves ${waves}, or smaller ones: use "set", "commit" or "apply" with --rollout`,
+      `the policy of vcluster ${vclusterId} requires a rollout with the waves ${waves}, or smaller ones: add --rollout, or use "apply" if the command has no such option`,
     );
   }
 }

@@ -8,17 +8,15 @@ import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { expandNodes, NODES_HELP, parseNodes } from '../../input/nodes.ts';
-import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
+import { addAuthorOptions, authorOf } from '../../options.ts';
 import { parseCount } from '../../input/parse.ts';
 import { printDelta } from '../../output/render.ts';
 import { counted, formatCount, printFields, printTable } from '../../output/tables.ts';
 import { printPending } from '../../policy/approvals.ts';
 import { warnAboutGroup } from '../../site/addresses.ts';
+import { addGroupOptions, planOrRollOut, type GroupFlags } from '../../site/group-nodes.ts';
 import { all } from '../../site/present.ts';
-
-interface GroupFlags extends AuthorFlags {
-  readonly message?: string;
-}
+import { waitForNodes } from '../../site/wait.ts';
 
 interface SetFlags extends GroupFlags, CreateFlags {
   readonly order?: number;
@@ -40,29 +38,26 @@ export function register(program: Command, context: CliContext): void {
       '--order <n>',
       'if groups declare the same key, the higher order wins (default: unchanged, at first 0)',
       parseCount('--order', 0, UINT32_MAX),
-    )
-    .option('-m, --message <text>', 'why');
-  addAuthorOptions(addCreateOption(set)).action((name: string, list: readonly string[], flags: SetFlags) =>
-    withJournal(context, async (journal) => {
-      const nodes = await expandNodes(context, journal, list);
-      await checkNewNames(journal, [scopeOfNodes(nodes)], flags);
-      const { order, message } = flags;
-      await warnAboutGroup(context, journal, {
-        name,
-        nodes: nodes.toSorted(),
-        ...(order === undefined ? {} : { order }),
-      });
-      const receipt = await (order === undefined
-        ? journal.setGroup(name, nodes, wordsOf(flags))
-        : journal.changes.commit(
-            { groups: [{ name, nodes: nodes.toSorted(), order }], moves: [], values: [] },
-            authorOf(flags),
-            { message },
-          ));
-      if (context.globals.json) context.out.json(receipt);
-      else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
-      else context.out.line(`@${name} has ${counted(nodes.length, 'nodes')}`);
-    }),
+    );
+  addAuthorOptions(addCreateOption(addGroupOptions(set))).action(
+    (name: string, list: readonly string[], flags: SetFlags) =>
+      withJournal(context, async (journal) => {
+        const nodes = await expandNodes(context, journal, list);
+        await checkNewNames(journal, [scopeOfNodes(nodes)], flags);
+        const { order, message } = flags;
+        const wanted = { name, nodes: nodes.toSorted(), ...(order === undefined ? {} : { order }) };
+        await warnAboutGroup(context, journal, wanted);
+        if (await planOrRollOut(context, journal, wanted, flags)) return;
+        const receipt = await (order === undefined
+          ? journal.setGroup(name, nodes, wordsOf(flags))
+          : journal.changes.commit({ groups: [wanted], moves: [], values: [] }, authorOf(flags), {
+              message,
+            }));
+        if (context.globals.json) context.out.json(receipt);
+        else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
+        else context.out.line(`@${name} has ${counted(nodes.length, 'nodes')}`);
+        await waitForNodes(context, journal, [receipt], flags);
+      }),
   );
 
   group
@@ -111,18 +106,19 @@ export function register(program: Command, context: CliContext): void {
   const remove = group
     .command('remove')
     .description('Remove a group. Its nodes lose its values, and keep their own.')
-    .argument('<name>', 'the group')
-    .option('-m, --message <text>', 'why');
-  addAuthorOptions(remove).action((name: string, flags: GroupFlags) =>
+    .argument('<name>', 'the group');
+  addAuthorOptions(addGroupOptions(remove)).action((name: string, flags: GroupFlags) =>
     withJournal(context, async (journal) => {
       const names: string[] = [];
       for await (const each of journal.groups()) names.push(each.name);
       if (!names.includes(name)) throw unknownGroup(name);
       await warnAboutGroup(context, journal, { name, nodes: null });
+      if (await planOrRollOut(context, journal, { name, nodes: null }, flags)) return;
       const receipt = await journal.setGroup(name, [], wordsOf(flags));
       if (context.globals.json) context.out.json(receipt);
       else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
       else context.out.line(`removed group ${name}`);
+      await waitForNodes(context, journal, [receipt], flags);
     }),
   );
 }

@@ -22,7 +22,10 @@ import { commitEntry } from '../../input/new-entry.ts';
 import { expandNodes, NODES_HELP, parseNodes, scopeOfNames } from '../../input/nodes.ts';
 import { warnAboutMove } from '../../site/addresses.ts';
 import { warnAboutNode } from '../../site/omissions.ts';
+import { commitSteps, rolloutStep } from '../../site/commit-plan.ts';
 import { groupsOfNode } from '../../site/present.ts';
+import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from '../../site/rollout.ts';
+import { addWaitOptions, waitForNodes, type WaitFlags } from '../../site/wait.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { parseChoice, parseCount } from '../../input/parse.ts';
@@ -141,12 +144,17 @@ export function register(program: Command, context: CliContext): void {
     .argument('<nodes>', NODES_HELP, parseNodes)
     .option('--dry-run', 'show the changes; commit nothing')
     .option('-m, --message <text>', 'why');
-  addAuthorOptions(addMarkdownOption(reset)).action((names: readonly string[], flags: AssignFlags) =>
-    withJournal(context, async (journal) => {
-      const entry = await resetEntry(context, journal, names, flags);
-      if (flags.dryRun === true) return previewEntries(context, journal, [entry], flags);
-      await appendEach(context, journal, [entry], ({ scopes }) => `reset ${scopes}`);
-    }),
+  addAuthorOptions(addWaitOptions(addRolloutOptions(addMarkdownOption(reset)))).action(
+    (names: readonly string[], flags: AssignFlags & RolloutFlags & WaitFlags) =>
+      withJournal(context, async (journal) => {
+        const entry = await resetEntry(context, journal, names, flags);
+        const rollout = rolloutPlanOf(flags);
+        if (flags.dryRun === true) return previewEntries(context, journal, [entry], flags, [], { rollout });
+        const receipts = await (rollout === undefined
+          ? appendEach(context, journal, [entry], ({ scopes }) => `reset ${scopes}`)
+          : commitSteps(context, [rolloutStep(journal, { entry }, rollout)], true));
+        await waitForNodes(context, journal, receipts, flags);
+      }),
   );
 
   const assign = node
