@@ -5,6 +5,7 @@ import {
   journalOfWave,
   parseChange,
   parsePolicy,
+  RolloutTrials,
   SYSTEM_IDENTITY,
   timestampToMs,
   type Change,
@@ -304,6 +305,39 @@ test('a node in an emergency tries nothing, and a rollout without such a node is
   expect(decide(0, ['a1'])?.command).toMatchObject({ nodes: ['a2'] });
   expect(decide(100, ['a1', 'a2'])).toMatchObject({ waitsFor: 'a connected node that can try the change' });
   expect(decide(630, ['a1', 'a2'])?.command).toMatchObject({ rollout: { step: 'undo' } });
+});
+
+test.each([
+  ['another virtual cluster', 'Global', ['b1', 'a1', 'a2', 'a3'], [['b1'], ['a1'], ['a2', 'a3']]],
+  [
+    'a value that the first node lacks',
+    { Nodes: ['a2', 'a3', 'a4'] },
+    ['a1', 'a2', 'a3', 'a4'],
+    [['a1'], ['a2'], ['a3', 'a4']],
+  ],
+  ['nothing new', vcluster('a'), ['a1', 'a2', 'a3'], [['a1'], ['a2', 'a3']]],
+])('one node tries each value first, if the second wave has %s', (_what, scope, affected, expected) => {
+  const site = new Site();
+  const part = (where: unknown, key: string): unknown => ({
+    scope: where,
+    state_delta: aDelta({ kernel: { [key]: { action: 'Add', value: '1' } } }),
+  });
+  const change = parseChange({ values: [part(scope, 'vm.risky'), part(node('a1'), 'vm.harmless')] });
+  const id = Number(site.outcome({ type: 'CommitChange', author, change, rollout: { ...PLAN, waves: '1' } }));
+  const { rollouts } = site.journal.changes;
+  const trials = new RolloutTrials(change);
+  const nowMs = timestampToMs(site.time) ?? 0;
+  const sighting = { seenMs: nowMs, check: { rollout: id, state: 'passed', output: '' } } as const;
+  const sightings = new Map(affected.map((name) => [name, sighting]));
+  const facts = { affected, trials, nowMs, watchedSinceMs: nowMs, sightings, isInEmergency: () => false };
+  for (const rollout of rollouts.active) {
+    for (const name of affected) trials.add(name, name.charAt(0), rollouts.changeFor(rollout, name));
+    for (const nodes of expected) {
+      expect(decideRollout(rollout, facts).command).toMatchObject({ nodes });
+      site.step(id, 'wave', nodes);
+    }
+  }
+  expect(rollouts.status(id)?.wave).toBe(expected.length);
 });
 
 test('rollouts need version 6 of the rules, and waves that grow', () => {

@@ -12,6 +12,7 @@ import type {
 import { SYSTEM_IDENTITY } from '../apply/system.ts';
 import { FAILURES_MAX } from './plan.ts';
 import type { ActiveRollout } from './table.ts';
+import type { RolloutTrials } from './trials.ts';
 import { waveSizes } from './waves.ts';
 
 /** What a node says about the change of a rollout. */
@@ -34,6 +35,8 @@ export interface RolloutFacts {
   readonly watchedSinceMs: number;
   /** The nodes whose files the change alters, in the order in which they should get it. */
   readonly affected: readonly ComputeNodeId[];
+  /** Missing if all of them get the same values. */
+  readonly trials?: RolloutTrials;
   readonly sightings: ReadonlyMap<ComputeNodeId, Sighting>;
   readonly isInEmergency: (nodeId: ComputeNodeId) => boolean;
 }
@@ -103,7 +106,12 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Sli
   }
   if (isChecking || typeof next === 'string') return wait(waitsFor);
   if (next === undefined) return take({ step: 'complete' });
-  const { connected, off } = next;
+  const [most = 1] = waveSizes(plan.waves, nodes.size);
+  const connected = facts.trials
+    ? yield* facts.trials.limit(next.connected, reached.keys(), most)
+    : next.connected;
+  // If nodes are held back, this is not the last wave.
+  const off = connected.length < next.connected.length ? [] : next.off;
   return take(
     { ...(off.length > 0 && { off: [...off].sort() }), step: 'wave' },
     [...connected, ...off].sort(),

@@ -4,6 +4,7 @@ import {
   rolloutName,
   type ActiveRollout,
   type JournalState,
+  type RolloutTrials,
   type RolloutVerdict,
   type Sighting,
 } from '@pact-journal/journal-state';
@@ -25,6 +26,7 @@ export interface RolloutDriverOptions extends SightingsOptions {
 /** What this leader has learned about a rollout. */
 interface Watched {
   readonly affected: readonly string[];
+  readonly trials: RolloutTrials;
   readonly watchedSinceMs: number;
   verdict?: RolloutVerdict;
 }
@@ -82,7 +84,7 @@ export class RolloutDriver {
     if (active.length === 0 || !clock.isDecided) return sightings.clear();
     for (const rollout of active)
       if (!watched.has(rollout))
-        watched.set(rollout, { affected: await files.affectedBy(rollout), watchedSinceMs: clock.now() });
+        watched.set(rollout, { ...(await files.affectedBy(rollout)), watchedSinceMs: clock.now() });
     await updateSightings(sightings, this.#options, () => clock.now());
     const state = journal();
     const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';

@@ -1,6 +1,12 @@
 /** Selects the files of a node: the committed ones, or the ones with the change of its wave. */
 import { BootFiles, isBootFilesError } from '@pact-journal/boot-files';
-import { deltaSize, stagedJournal, type ActiveRollout, type JournalState } from '@pact-journal/journal-state';
+import {
+  deltaSize,
+  RolloutTrials,
+  stagedJournal,
+  type ActiveRollout,
+  type JournalState,
+} from '@pact-journal/journal-state';
 import { TimeSlicer } from '@pact-journal/zstd';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
@@ -37,7 +43,10 @@ export class WaveFiles {
   }
 
   /** Returns the nodes whose values or templates a rollout changes, in the order of their waves. Works in short turns. */
-  async affectedBy(rollout: ActiveRollout): Promise<readonly string[]> {
+  async affectedBy(
+    rollout: ActiveRollout,
+  ): Promise<{ readonly affected: readonly string[]; readonly trials: RolloutTrials }> {
+    const trials = new RolloutTrials(rollout.change);
     const journal = this.#journal();
     const { inventory, rollouts } = journal.changes;
     const reachesTemplates = rollouts.reachesTemplates(rollout);
@@ -53,20 +62,20 @@ export class WaveFiles {
       const state = journal.registry.get(nodeId)?.state;
       const isAssigned = journal.assignment(nodeId) !== undefined && !leaving.has(nodeId);
       if (state === 'Revoked' || (state === undefined && !isAssigned)) continue;
-      if (
-        deltaSize(rollouts.changeFor(rollout, nodeId)) > 0 ||
-        (reachesTemplates && (await this.#changesOutputs(rollout, nodeId)))
-      ) {
+      const effect = rollouts.changeFor(rollout, nodeId);
+      if (deltaSize(effect) > 0 || (reachesTemplates && (await this.#changesOutputs(rollout, nodeId)))) {
+        trials.add(nodeId, journal.assignment(nodeId), effect);
         const alike = byVCluster.get(journal.assignment(nodeId)) ?? [];
         alike.push(nodeId);
         byVCluster.set(journal.assignment(nodeId), alike);
       }
     }
     // A change can be wrong in only one virtual cluster, so each wave has its share of all of them.
-    return [...byVCluster.values()]
+    const affected = [...byVCluster.values()]
       .flatMap((alike) => alike.sort().map((nodeId, at) => ({ nodeId, share: at / alike.length })))
       .sort((a, b) => a.share - b.share || (a.nodeId < b.nodeId ? -1 : 1))
       .map(({ nodeId }) => nodeId);
+    return { affected, trials };
   }
 
   async #changesOutputs(rollout: ActiveRollout, nodeId: string): Promise<boolean> {
