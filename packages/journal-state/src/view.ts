@@ -73,8 +73,8 @@ export interface EntryFilter {
 export interface EntryFilterWithMoves extends EntryFilter {
   /** If the scope is a virtual cluster, also returns the entries about moves of nodes into it and out of it. */
   readonly with_moves?: boolean;
-  /** Adds the entries that have undone the rollouts of `scope`. @internal */
-  readonly with_undoings?: boolean;
+  /** Adds the entries that pause, resume or undo the rollouts of `scope`. @internal */
+  readonly with_steps?: boolean;
 }
 
 export interface OperationFilter {

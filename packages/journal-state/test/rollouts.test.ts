@@ -303,7 +303,7 @@ test('a node in an emergency tries nothing, and a rollout without such a node is
     );
   };
   expect(decide(0, ['a1'])?.command).toMatchObject({ nodes: ['a2'] });
-  expect(decide(100, ['a1', 'a2'])).toMatchObject({ waitsFor: 'a connected node that can try the change' });
+  expect(decide(100, ['a1', 'a2'])).toMatchObject({ waitsFor: 'a connected node without an emergency' });
   expect(decide(630, ['a1', 'a2'])?.command).toMatchObject({ rollout: { step: 'undo' } });
 });
 

@@ -19,9 +19,7 @@ const WORTH_MERGING = 8;
 export function findEntries(tables: Tables, given: EntryFilterWithMoves): Iterable<ConfigEntry> {
   const filter = { ...given, from_sequence: firstOf(tables, given) };
   const matching = matches(tables, filter);
-  const others = [movesOf(tables, filter), matchingUndoings(tables, filter)].filter(
-    ({ length }) => length > 0,
-  );
+  const others = [movesOf(tables, filter), matchingSteps(tables, filter)].filter(({ length }) => length > 0);
   const found = (): Iterable<number> =>
     others.reduce((all, more) => merge(all, more, filter.limit), matching());
   const { entries } = tables;
@@ -62,21 +60,30 @@ function movesOf(tables: Tables, filter: EntryFilterWithMoves): Indexed {
   return found;
 }
 
-/** Returns the entries that have undone the rollouts of a scope, but belong to other scopes. In ascending order. */
-export function undoingsOf({ entries, rollouts, scopes }: Tables, scope: Scope): readonly number[] {
+/** Returns the entries that pause, resume or undo the rollouts of a scope, but belong to other scopes. In ascending order. */
+function rolloutStepsOf({ entries, rollouts, scopes }: Tables, scope: Scope): readonly number[] {
   const number = scopes.find(scope)?.number;
   if (number === undefined) return [];
-  return [...rollouts.all.values()]
-    .flatMap(({ id, end }) => (end !== undefined && entries.isOfScope(id, number) ? [end] : []))
-    .filter((end) => entries.typeOf(end) !== 'Commit' && !entries.isOfScope(end, number))
-    .sort((a, b) => a - b);
+  const notes = entries.ofType('PolicyUpdate');
+  const found: number[] = [];
+  for (const { id, end = entries.length } of rollouts.all.values()) {
+    if (!entries.isOfScope(id, number)) continue;
+    for (let position = lowerBound(notes, id + 1); position < lowerBound(notes, end); position += 1) {
+      const { rollout, sequence } = entries.get(notes.at(position) ?? 0);
+      if (rollout !== undefined && rollout.step !== 'start' && rollout.id === id) found.push(sequence);
+    }
+    if (end < entries.length && entries.typeOf(end) !== 'Commit') found.push(end);
+  }
+  return found.filter((at) => !entries.isOfScope(at, number)).sort((a, b) => a - b);
 }
 
-function matchingUndoings(tables: Tables, { scope, ...filter }: EntryFilterWithMoves): Indexed {
-  const { from_sequence = 0, to_sequence = Infinity, with_undoings } = filter;
-  if (with_undoings !== true || scope === undefined) return [];
+function matchingSteps(tables: Tables, { scope, ...filter }: EntryFilterWithMoves): Indexed {
+  const { from_sequence = 0, to_sequence = Infinity, with_steps } = filter;
+  if (with_steps !== true || scope === undefined) return [];
   const isMatch = conditionOf(tables, filter);
-  return undoingsOf(tables, scope).filter((at) => at >= from_sequence && at <= to_sequence && isMatch?.(at));
+  return rolloutStepsOf(tables, scope).filter(
+    (at) => at >= from_sequence && at <= to_sequence && isMatch?.(at),
+  );
 }
 
 /** Merges two ascending lists without common elements. Returns only the last `limit` elements. */

@@ -132,7 +132,7 @@ function judge(
   const check = sighting?.check?.rollout === id ? sighting.check : undefined;
   if (check?.state === 'failed') return { state: 'failed', output: check.output };
   if (facts.isInEmergency(nodeId))
-    return wasOff ? OFF : { state: 'checking', output: 'the node has an emergency' };
+    return { state: wasOff ? 'off' : 'checking', output: 'the node has an emergency' };
   const [unseen, silentMs] = [unseenMs(facts, nodeId), plan.silent_seconds * 1000];
   if (wasOff && check === undefined && (sighting === undefined || unseen >= silentMs)) return OFF;
   if (unseen >= silentMs) return { state: 'silent', output: `silent for ${String(plan.silent_seconds)} s` };
@@ -167,7 +167,8 @@ function* nextWave(
   if (size < total && connected.length >= wanted) return { connected: connected.slice(0, wanted), off: [] };
   if (unsure.length > (size < total ? 0 : UNSURE_SHARE * remaining.length))
     return `nodes that are not connected, until they count as off: ${foldNames(unsure).slice(0, 200)}`;
-  if (connected.length === 0 && reached.size === 0) return 'a connected node that can try the change';
+  if (connected.length === 0 && reached.size === 0)
+    return `a connected node ${off.some(facts.isInEmergency) ? 'without an emergency' : 'that can try the change'}`;
   return size < total && connected.length > 0
     ? { connected, off: [] }
     : { connected, off: [...unsure, ...off] };

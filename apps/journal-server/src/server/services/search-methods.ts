@@ -101,7 +101,7 @@ export function filterOf(request: journal.ListJournalEntriesRequest): EntryFilte
   const scope = optionalScopeFromWire(request.scope);
   const types = request.entryTypes.map((type) => entryTypeFromWire(type, 'entry_types'));
   return {
-    ...(scope === undefined ? {} : { scope, with_moves: true, with_undoings: true }),
+    ...(scope === undefined ? {} : { scope, with_moves: true, with_steps: true }),
     ...(types.length === 0 ? {} : { entry_types: types }),
     ...(request.author === undefined ? {} : { author: request.author }),
     ...(request.since === undefined ? {} : { since: request.since }),

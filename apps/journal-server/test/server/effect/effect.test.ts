@@ -141,7 +141,7 @@ test('the entries of a rollout show its change on their nodes', () => {
       'nodes n[1-3]\nkernel (1)\n+ vm.new = 2\nthe whole change would reach 3 nodes: n[1-3]',
   );
   const scope = vcluster('a');
-  const listed = [...site.journal.entries({ scope, with_undoings: true, limit: 2 })];
-  expect(listed.map(({ sequence }) => sequence)).toEqual([id, end]);
+  const listed = [...site.journal.entries({ scope, with_steps: true, limit: 3 })];
+  expect(listed.map(({ sequence }) => sequence)).toEqual([id, end - 1, end]);
   expect(JSON.stringify(listed.map((entry) => entryIn(entry, scope)))).not.toMatch(/"n2"|failed/u);
 });
