@@ -39,7 +39,8 @@ const policy = objectOf<VClusterPolicy>({
   policy_id: (json, path) => textOrNull(json, path, TEXT_SIZE_BYTES_MAX) ?? '',
   regulated: orDefault(false, boolean),
   require_ack_categories: orDefault([], listOfWords),
-  required_rollout: (json, path) => ((json ?? '') === '' ? undefined : parseWaves(json, path)),
+  required_rollout: (json, path) =>
+    (json ?? '') === '' ? undefined : parseWaves(typeof json === 'number' ? String(json) : json, path),
   role_bindings: orDefault([], arrayOf(roleBinding, 'an array of role bindings')),
   shell_whitelist: orDefault([], listOfWords),
   supervisor_backend: (json, path) => ((json ?? '') === '' ? 'pact' : words(json, path)),
