@@ -360,3 +360,16 @@ test('a rollout without a message names its keys, and a rollback of its start na
   const end = site.step(id, 'complete');
   expect(inverse).toThrow(`was committed as entry ${String(end)}: undo that one`);
 });
+
+test('a node that is still being checked at the timeout fails with a reason', () => {
+  const site = new Site();
+  const id = Number(site.start(setting(node('a1'))));
+  site.step(id, 'wave', ['a1']);
+  const nowMs = (timestampToMs(site.time) ?? 0) + 630_000;
+  const check = { rollout: id, state: 'checking', output: '' } as const;
+  const sightings = new Map([['a1', { seenMs: nowMs, check }]]);
+  const facts = { affected: ['a1'], nowMs, watchedSinceMs: 0, sightings, isInEmergency: () => false };
+  expect(
+    site.journal.changes.rollouts.active.map((each) => decideRollout(each, facts).command),
+  ).toMatchObject([{ rollout: { failures: [{ nodes: ['a1'], output: 'did not pass in time' }] } }]);
+});

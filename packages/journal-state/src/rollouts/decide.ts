@@ -102,7 +102,11 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Sli
   const limitS = plan.healthy_seconds + plan.timeout_seconds;
   if (facts.nowMs - (timestampToMs(rollout.since) ?? 0) >= limitS * 1000) {
     const reason = `it has waited ${String(limitS)} s for ${waitsFor}`;
-    return take({ failures: failuresIn(nodes, ['checking']), reason, step: 'undo' });
+    const late = failuresIn(nodes, ['checking']).map((each) => ({
+      ...each,
+      output: each.output || 'did not pass in time',
+    }));
+    return take({ failures: late, reason, step: 'undo' });
   }
   if (isChecking || typeof next === 'string') return wait(waitsFor);
   if (next === undefined) return take({ step: 'complete' });
