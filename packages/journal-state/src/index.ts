@@ -116,6 +116,8 @@ export {
   type Sighting,
 } from './rollouts/decide.ts';
 /** @internal */
+export { stepIn } from './rollouts/step-in.ts';
+/** @internal */
 export { RolloutTrials } from './rollouts/trials.ts';
 /** @internal */
 export { OUTPUT_LENGTH_MAX, parseRolloutPlan, usesRollouts } from './rollouts/plan.ts';

@@ -17,7 +17,10 @@ beforeEach((context) => {
 });
 
 beforeAll(async () => {
-  cluster = await SecuredCluster.start({ nodes: 3, computeNodes: ['a1', 'a2', 'b1', 'b2', 'c1', 'c2'] });
+  cluster = await SecuredCluster.start({
+    nodes: 3,
+    computeNodes: ['a1', 'a2', 'b1', 'b2', 'c1', 'c2', 'd1', 'e1'],
+  });
 }, 90_000);
 
 afterAll(() => cluster.stop());
@@ -88,6 +91,29 @@ it('a failed health hook undoes a required rollout at its first node, and the en
   await pact('rollback', '--change', String((await status()).ended_by));
   await pact('policy', 'set', 'a', '--set', 'required_rollout=');
   await pact(...set('plain'));
+}, 180_000);
+
+it('the reader of one node does not get the output of a node in another virtual cluster', async () => {
+  const images = [
+    new Image(cluster, 'd1', [cluster.node(1)]),
+    new Image(cluster, 'e1', [cluster.node(1)]),
+  ] as const;
+  for (const name of ['d', 'e']) await pact('node', 'assign', `${name}1`, name, '--create');
+  for (const each of images) each.watch();
+  images[1].put('/etc/pact/hooks/health', '#!/bin/sh\necho swordfish; exit 1\n', 0o755);
+  const set = ['set', 'files', '/etc/motd', '--node', 'd1,e1', '--content'];
+  await pact(...set, 'old', '--wait-timeout', '1m');
+  expect((await attempt(...set, 'new', '--rollout', '1', ...QUICK, '--wait')).stdout).toContain('swordfish');
+  const read = async (line: string) =>
+    (await as('pact-ops-d', ...line.split(' '), '--node', 'd1', '--json')).stdout;
+  for (const line of ['log', 'log --inherited', 'history files /etc/motd'])
+    await vi.waitFor(async () => {
+      const last = (await read(line)).trim().split('\n').at(-1);
+      expect(last).toContain('undone: wave 2 failed');
+      expect(last).not.toMatch(/swordfish|"e1"/u);
+    }, PATIENCE_MS);
+  expect(await read('history files /etc/motd --own')).not.toContain('swordfish');
+  expect(await read('log --inherited --grep swordfish')).toBe('');
 }, 180_000);
 
 it('each path gives a node the version of its wave, also for templates that read other nodes', async () => {

@@ -5,6 +5,7 @@ import {
   namesNode,
   NO_VCLUSTER,
   nodesIn,
+  stepIn,
 } from '@pact-journal/journal-state';
 import type { ConfigEntry, EntrySeq, JournalView, Scope } from '@pact-journal/journal-state';
 
@@ -43,7 +44,7 @@ export function changeFor(
   entry: ConfigEntry,
   view: JournalView,
 ): ConfigEntry | undefined {
-  const { change: _all, rollout: _step, ...plain } = entry;
+  const { change: _all, rollout: _step, ...plain } = stepIn(entry, { Node: interest.nodeId });
   if (isWatcherOfAll(interest)) return entry.change && entry;
   if (entry.proposal !== undefined || view.changes === undefined) return undefined;
   const { nodeId, vclusterId } = interest;

@@ -4,8 +4,8 @@ import { JournalStateError } from '../errors.ts';
 import { SIZE_LIMITS } from '../limits.ts';
 import { parseChange } from '../parse/change.ts';
 import { entrySeq, refuse } from '../parse/fields.ts';
-import { foldNames } from '../parse/fold-names.ts';
 import { namesNode, scopeOfNodes } from '../parse/scope.ts';
+import { undoMessage } from '../rollouts/step-in.ts';
 import { rolloutName, type ActiveRollout } from '../rollouts/table.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { JournalCommand, NewConfigEntry, RolloutPlan } from '../types.ts';
@@ -18,12 +18,6 @@ import { checkHistory } from './quota.ts';
 import { isSystem } from './system.ts';
 
 export type StepRollout = Extract<JournalCommand, { readonly type: 'StepRollout' }>;
-
-/** Longer lists of nodes and outputs in messages are cut. */
-const SHOWN_LENGTH_MAX = 200;
-
-const shortened = (text: string): string =>
-  text.length > SHOWN_LENGTH_MAX ? `${text.slice(0, SHOWN_LENGTH_MAX)}...` : text;
 
 /** Returns the command that rolls out the values of an ordinary commit. @throws JournalStateError */
 export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: RolloutPlan): CommitChange {
@@ -71,11 +65,7 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
       return append({ author: starter, entry_type: 'Commit', message, policy_ref }, { change });
     }
     case 'undo': {
-      const failures = (rollout.failures ?? []).map(
-        (failure) =>
-          `; ${shortened(foldNames(failure.nodes))}: ${shortened(failure.output.replaceAll('\n', ' '))}`,
-      );
-      const message = `${name} undone: ${rollout.reason ?? 'aborted'}${failures.join('')}`;
+      const message = undoMessage(rollout);
       if (reached.size === 0) return append({ message });
       // The change was never committed, so going back to the entry before only ends the rollout for these nodes.
       const parent = entrySeq(tables.entries.length - 1);

@@ -1,7 +1,7 @@
 /** Converts between the compact values of a change and one delta per scope. */
 import { LISTED_NODES_MAX } from '../limits.ts';
-import { formatScope, namesNode, nodesIn, scopeOfNodes } from '../parse/scope.ts';
-import { rolloutName } from '../rollouts/table.ts';
+import { formatScope, nodesIn, scopeOfNodes } from '../parse/scope.ts';
+import { stepIn } from '../rollouts/step-in.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ConfigEntry, DeltaItem, DeltaKind, Scope, ScopeChange, StateDelta } from '../types.ts';
 import { scopeKey, type LayerScope } from './layer.ts';
@@ -52,17 +52,9 @@ export function deltaIn(change: Change, scope: LayerScope): StateDelta | undefin
 /** Returns the entry as if it had changed only this scope, for a reader who has rights only there. */
 export function entryIn(entry: ConfigEntry, scope: Scope): ConfigEntry {
   const { change, ...rest } = entry;
-  const { rollout } = entry;
-  const isOwn = scope !== 'Global' && 'Node' in scope && namesNode(entry.scope, scope.Node);
-  // The failures and the reason can name nodes of other virtual clusters.
-  if (rollout?.step === 'undo' && entry.scope !== 'Global' && !isOwn)
-    return {
-      ...rest,
-      message: `${rolloutName(rollout.id)} undone`,
-      rollout: { id: rollout.id, step: 'undo' },
-      scope,
-    };
-  return change === undefined ? entry : { ...rest, scope, state_delta: deltaIn(change, scope) ?? null };
+  return change === undefined
+    ? stepIn(entry, scope)
+    : { ...rest, scope, state_delta: deltaIn(change, scope) ?? null };
 }
 
 /** Returns the scopes of a change as text: `group gpu`, or `4 scopes`. */

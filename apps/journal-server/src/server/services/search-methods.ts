@@ -11,6 +11,7 @@ import {
 import {
   emptyDelta,
   entrySeq,
+  stepIn,
   type ConfigEntry,
   type DeltaItem,
   type EntryFilterWithMoves,
@@ -53,10 +54,18 @@ export function searchMethods(context: ServiceContext): Pick<ServiceMethods<type
         },
         (entry, isInherited) => {
           if (scope === undefined) return isReadable(entry);
+          // A search must not find the text that the response leaves out.
+          const shown = stepIn(entry, scope);
+          const texts =
+            shown === entry ? undefined : `${shown.message ?? ''} ${JSON.stringify(shown.state_delta)}`;
+          if (texts?.toLowerCase().includes(text?.toLowerCase() ?? '') === false) return false;
           return !isInherited || (mayReadAt(entry.sequence - 1) && mayReadAt(entry.sequence));
         },
       );
-      return map(pages(map(withPauses(found), toJson), ITEMS_PER_MESSAGE), (entries) => ({ entries }));
+      const shown = map(withPauses(found), (entry) =>
+        toJson(scope === undefined ? entry : stepIn(entry, scope)),
+      );
+      return map(pages(shown, ITEMS_PER_MESSAGE), (entries) => ({ entries }));
     }),
     searchOperations: rpc.stream(methods.searchOperations, ({ nodeIds, scope, ...search }, caller) => {
       const named = optionalScopeFromWire(scope);
@@ -143,7 +152,7 @@ function entryOfValue(state: JournalState, { key, kind, scope }: ValueSearch, ch
     value: after?.value ?? null,
   };
   const state_delta = { ...emptyDelta(), [kind]: [item] };
-  const { change: _change, group: _group, ...plain } = entry;
+  const { change: _change, group: _group, ...plain } = stepIn(entry, scope);
   const place: Pick<ConfigEntry, 'change' | 'scope'> =
     written !== 'Global' && 'Group' in written
       ? { scope: 'Global', change: { groups: [], moves: [], values: [{ scope: written, state_delta }] } }

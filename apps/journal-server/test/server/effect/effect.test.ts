@@ -143,5 +143,5 @@ test('the entries of a rollout show its change on their nodes', () => {
   const scope = vcluster('a');
   const listed = [...site.journal.entries({ scope, with_steps: true, limit: 3 })];
   expect(listed.map(({ sequence }) => sequence)).toEqual([id, end - 1, end]);
-  expect(JSON.stringify(listed.map((entry) => entryIn(entry, scope)))).not.toMatch(/"n2"|failed/u);
+  expect(JSON.stringify(listed.map((entry) => entryIn(entry, scope)))).not.toMatch(/"n2"/u);
 });
