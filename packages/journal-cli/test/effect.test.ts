@@ -108,6 +108,7 @@ test('the request for a rollout shows its times, and the log of its scope shows 
   await printed('rollout abort');
   expect(await printed(`show ${id}`)).toContain(`rollout-${start} was undone by entry`);
   expect(await printed('log --vcluster lab -n 2')).toMatch(/~1 +starts rollout-\d+.*\n.*rollout-\d+ undone/u);
+  expect(await printed('log --vcluster lab --inherited --grep undone')).toMatch(/rollout-\d+ undone/u);
 });
 
 test('status names a running rollout, and a plan is refused like its change', async () => {

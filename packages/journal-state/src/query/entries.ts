@@ -61,7 +61,7 @@ function movesOf(tables: Tables, filter: EntryFilterWithMoves): Indexed {
 }
 
 /** Returns the entries that pause, resume or undo the rollouts of a scope, but belong to other scopes. In ascending order. */
-function rolloutStepsOf({ entries, rollouts, scopes }: Tables, scope: Scope): readonly number[] {
+export function rolloutStepsOf({ entries, rollouts, scopes }: Tables, scope: Scope): readonly number[] {
   const number = scopes.find(scope)?.number;
   if (number === undefined) return [];
   const notes = entries.ofType('PolicyUpdate');

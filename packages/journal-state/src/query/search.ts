@@ -21,7 +21,7 @@ import type {
   Timestamp,
 } from '../types.ts';
 import type { EntryFilter } from '../view.ts';
-import { conditionOf, firstOf } from './entries.ts';
+import { conditionOf, firstOf, rolloutStepsOf } from './entries.ts';
 
 /** The matches in ascending order. At each undefined, the caller can let other work run. */
 export type Matches<Item> = Generator<Item | undefined, void, undefined>;
@@ -124,12 +124,16 @@ export function searchEntries(
   });
 }
 
-/** The moves of nodes count as entries of both virtual clusters. */
-function ownEntries({ entries, moves, scopes }: Tables, scope: Scope): (sequence: number) => boolean {
+/** The moves of nodes count as entries of both virtual clusters, and the steps of a rollout as entries of its scopes. */
+function ownEntries(tables: Tables, scope: Scope): (sequence: number) => boolean {
+  const { entries, moves, scopes } = tables;
   const number = scopes.find(scope)?.number;
   const moved = scope !== 'Global' && 'VCluster' in scope ? moves.of(scope.VCluster) : [];
+  const steps = new Set(rolloutStepsOf(tables, scope));
   return (at) =>
-    (number !== undefined && entries.isOfScope(at, number)) || moved.at(lowerBound(moved, at)) === at;
+    (number !== undefined && entries.isOfScope(at, number)) ||
+    moved.at(lowerBound(moved, at)) === at ||
+    steps.has(at);
 }
 
 /** Returns only what an entry of another scope has done to this one, or undefined if that is nothing. */
@@ -137,7 +141,7 @@ function asInherited(entry: ConfigEntry, scope: Scope, { effect }: EntrySearchHo
   const { change, group, ...plain } = entry;
   const hasValues = changesConfiguration(entry.entry_type) || group !== undefined;
   // Policies, emergencies and requests concern the whole scope.
-  if (!hasValues) return change === undefined && entry.assignment === undefined ? entry : undefined;
+  if (!hasValues) return (change ?? entry.assignment ?? entry.rollout) === undefined ? entry : undefined;
   const state_delta = effect(entrySeq(entry.sequence), scope);
   if (deltaSize(state_delta) === 0) return undefined;
   if (change === undefined) return { ...plain, state_delta };
