@@ -19,8 +19,8 @@ export interface HttpBootsOptions {
   readonly files: Pick<WaveFiles, 'of'>;
   readonly view: NodeView;
   readonly waits: Pick<ChangeWaits, 'fetched'>;
-  /** Returns true if a node was decommissioned. */
   readonly onBooted: (nodeId: string) => void;
+  /** Returns true if a node was decommissioned. */
   readonly isRevoked: (nodeId: string) => boolean;
   readonly isInEmergency: (nodeId: string) => boolean;
   /** Called for every request that has ended. Must not throw. */
