@@ -28,12 +28,12 @@ const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** Adds the number of a proposal to its data. */
-export function encodeProposal({ sender, number, answered }: ProposalNumber, data: Uint8Array): Uint8Array {
-  const header = encoder.encode(`${sender} ${number} ${answered}\n`);
-  const encoded = new Uint8Array(header.length + data.length);
-  encoded.set(header);
-  encoded.set(data, header.length);
-  return encoded;
+export function encodeProposal(
+  { sender, number, answered }: ProposalNumber,
+  data: Uint8Array | string,
+): Uint8Array {
+  const header = `${sender} ${number} ${answered}\n`;
+  return typeof data === 'string' ? Buffer.from(header + data) : Buffer.concat([Buffer.from(header), data]);
 }
 
 function decodeProposal(data: Uint8Array): (ProposalNumber & { readonly data: Uint8Array }) | undefined {
@@ -129,14 +129,16 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
     const sender = this.#senders.get(name) ?? { answered: 0, applied: new Set<number>() };
     this.#senders.delete(name);
     this.#senders.set(name, sender);
-    for (const oldest of this.#senders.keys()) {
-      if (this.#senders.size <= SENDERS_MAX) break;
-      this.#senders.delete(oldest);
-    }
+    const [oldest] = this.#senders.size > SENDERS_MAX ? this.#senders.keys() : [];
+    if (oldest !== undefined) this.#senders.delete(oldest);
     const isNew = number > sender.answered && !sender.applied.has(number);
     if (isNew) sender.applied.add(number);
-    sender.answered = Math.max(sender.answered, answered);
-    for (const each of sender.applied) if (each <= sender.answered) sender.applied.delete(each);
+    if (answered <= sender.answered) return isNew;
+    // The proposals of a batch have the same `answered`, so this happens once per batch.
+    if (answered - sender.answered < sender.applied.size)
+      for (let each = sender.answered + 1; each <= answered; each += 1) sender.applied.delete(each);
+    else for (const each of sender.applied) if (each <= answered) sender.applied.delete(each);
+    sender.answered = answered;
     return isNew;
   }
 }
