@@ -1,8 +1,8 @@
-import { schedule } from 'node-cron';
 import type { RunCoordinator, ScheduledTask, TaskContext, TaskFn } from 'node-cron';
 import { checkNames } from '../checks.ts';
 import type { Group } from './group.ts';
 import type { HeldLock, Lock } from './lock.ts';
+import { schedule } from './schedule.ts';
 
 /** Options of {@link Coordination.cron}. */
 export interface CronOptions {

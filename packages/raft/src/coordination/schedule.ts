@@ -1,0 +1,2 @@
+/** Decides when a job is due. */
+export { schedule } from 'node-cron';
