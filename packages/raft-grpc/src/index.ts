@@ -12,6 +12,7 @@ export type {
   TransportLimits,
   TransportTimings,
 } from './options.ts';
+export { PeerCaller } from './outbound/peer-caller.ts';
 export { PeerLogs } from './outbound/peer-logs.ts';
 export type { PeerLog, PeerLogsOptions } from './outbound/peer-logs.ts';
 export { GrpcTransport } from './transport.ts';

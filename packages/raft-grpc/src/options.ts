@@ -106,6 +106,8 @@ export interface GrpcTransportOptions {
   readonly listen: string;
   /** The address at which peers reach this node, `host:port`. Default: the address that it listens on. */
   readonly advertise?: string;
+  /** Returns a second address of a peer. Attempts to connect alternate between both, until one answers. @internal */
+  readonly otherAddressOf?: (peer: NodeId) => string | undefined;
   /** TLS options of the listener, as in `node:tls`. Default: no encryption and no authentication. */
   readonly serverTls?: TlsOptions;
   /** Protects the listener from floods. Default: only `limits.maxConnections` applies. */
@@ -183,6 +185,7 @@ const OPTIONS: Readonly<Record<keyof GrpcTransportOptions, true>> = {
   clusterId: true,
   listen: true,
   advertise: true,
+  otherAddressOf: true,
   serverTls: true,
   connectionGuard: true,
   onHandshakeFailure: true,

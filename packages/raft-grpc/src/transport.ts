@@ -241,21 +241,31 @@ export class GrpcTransport implements Transport {
   #link(peer: NodeId, address: string): PeerLink {
     const existing = this.#links.get(peer);
     if (existing !== undefined) return existing;
-    const link = new PeerLink(peer, address, {
+    const other = this.#options.otherAddressOf?.(peer) ?? address;
+    // The control lane finds the address that answers, and the other connections follow it.
+    let tried = address;
+    let isUp = false;
+    const link: PeerLink = new PeerLink(peer, address, {
       limits: this.#options.limits,
       timings: this.#options.timings,
-      open: () => openClient(this.#options, { id: peer, address }),
+      open: () => openClient(this.#options, { id: peer, address: tried }),
       hello: (lane) => this.#hello(peer, lane === 'control' ? WireLane.CONTROL : WireLane.BULK),
       check: (answer) =>
         findVersionMismatch(this.#hello(peer, WireLane.UNSPECIFIED), answer) ??
         this.#options.features?.refusal(peer, featuresOf(answer)),
       connected: (lane, answer) => {
-        this.#options.onEvent?.({ type: 'connected', peer, lane, address });
+        isUp ||= lane === 'control';
+        this.#options.onEvent?.({ type: 'connected', peer, lane, address: tried });
         if (answer !== undefined) this.#handshakeDone(peer, answer);
       },
       disconnected: (lane, reason, retryInMs, refused) => {
-        this.#options.onEvent?.({ type: 'disconnected', peer, lane, address, reason, retryInMs, refused });
+        const failure = { peer, lane, address: tried, reason, retryInMs, refused };
+        this.#options.onEvent?.({ type: 'disconnected', ...failure });
         this.#reportUnreachable(peer);
+        if (lane !== 'control' || other === address) return;
+        if (!isUp) tried = tried === address ? other : address;
+        isUp = false;
+        link.closeCalls();
       },
       lost: () => this.#reportUnreachable(peer),
     });

@@ -1,22 +1,34 @@
-/** What members ask each other, besides the messages of Raft: one letter, then the data. */
+/** What processes ask a member, besides the messages of Raft: one letter, then the data. */
 import { isRaftError, RaftError, toNodeId } from '@pact-journal/raft-core';
 import type { NodeId, RaftNode } from '@pact-journal/raft-core';
 import type { GrpcTransport } from '@pact-journal/raft-grpc';
+import { packFrames, unpackFrames } from './network/frames.ts';
 
 const PROPOSE = 'p'.charCodeAt(0);
+const PROPOSE_BATCH = 'b'.charCodeAt(0);
 const JOIN = 'j'.charCodeAt(0);
-const CALL_TIMEOUT_MS = 5_000;
+const LEAVE = 'l'.charCodeAt(0);
+export const CALL_TIMEOUT_MS = 5_000;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-type CallableNode = Pick<RaftNode<unknown>, 'propose' | 'status' | 'addLearner'>;
+type CallableNode = Pick<RaftNode<unknown>, 'propose' | 'status' | 'addLearner' | 'remove'>;
+type Caller = Pick<GrpcTransport, 'call'>;
+type Deliver = (batch: readonly Uint8Array[]) => Promise<void>;
 
-/** Answers with an empty text, or with why the call failed. */
-export async function answerCall(node: CallableNode, from: NodeId, request: Uint8Array): Promise<Uint8Array> {
+/** Answers with an empty text, or with why the call failed. `deliver` replaces proposing on this node. */
+export async function answerCall(
+  node: CallableNode,
+  from: NodeId,
+  request: Uint8Array,
+  deliver: Deliver = (batch) => proposeAll(node, batch),
+): Promise<Uint8Array> {
   const data = request.subarray(1);
   try {
-    if (request[0] === PROPOSE) await node.propose(data);
+    if (request[0] === PROPOSE) await deliver([data]);
+    else if (request[0] === PROPOSE_BATCH) await deliver(unpackFrames(data));
     else if (request[0] === JOIN) await admit(node, from, decoder.decode(data));
+    else if (request[0] === LEAVE) await dismiss(node, from);
     else throw new RaftError('invalidArgument', 'this version does not know the call');
     return new Uint8Array();
   } catch (error) {
@@ -25,39 +37,47 @@ export async function answerCall(node: CallableNode, from: NodeId, request: Uint
   }
 }
 
+/** Resolves when the leader has committed all proposals. */
+export async function proposeAll(node: CallableNode, batch: readonly Uint8Array[]): Promise<void> {
+  await Promise.all(batch.map((data) => node.propose(data)));
+}
+
 async function admit(node: CallableNode, id: NodeId, address: string): Promise<void> {
   if (node.status().members.some((member) => member.id === id)) return;
   await node.addLearner({ id: toNodeId(id), address, attributes: {} }, { promoteWhenCaughtUp: true });
 }
 
-/** Sends a proposal to the leader. Resolves when it is committed. */
-export async function forwardProposal(
-  transport: Pick<GrpcTransport, 'call'>,
-  leader: NodeId,
-  data: Uint8Array,
+async function dismiss(node: CallableNode, id: NodeId): Promise<void> {
+  const { role, members } = node.status();
+  if (role !== 'leader' || members.some((member) => member.id === id)) await node.remove(id);
+}
+
+/** Sends proposals to a member. Resolves when they are committed. */
+export async function forwardProposals(
+  caller: Caller,
+  to: NodeId,
+  batch: readonly Uint8Array[],
 ): Promise<void> {
-  await call(transport, leader, PROPOSE, data);
+  const [only] = batch;
+  if (only !== undefined && batch.length === 1) await call(caller, to, PROPOSE, only);
+  else await call(caller, to, PROPOSE_BATCH, packFrames(batch));
 }
 
 /** Asks a member to add this one to the group. Only the leader can do it. Does nothing if this one is a member. */
-export async function askToJoin(
-  transport: Pick<GrpcTransport, 'call'>,
-  member: NodeId,
-  ownAddress: string,
-): Promise<void> {
-  await call(transport, member, JOIN, encoder.encode(ownAddress));
+export async function askToJoin(caller: Caller, member: NodeId, ownAddress: string): Promise<void> {
+  await call(caller, member, JOIN, encoder.encode(ownAddress));
 }
 
-async function call(
-  transport: Pick<GrpcTransport, 'call'>,
-  to: NodeId,
-  kind: number,
-  data: Uint8Array,
-): Promise<void> {
+/** Asks a member to remove this one from the group. Only the leader can do it. Does nothing if this one is no member. */
+export async function askToLeave(caller: Caller, member: NodeId): Promise<void> {
+  await call(caller, member, LEAVE, new Uint8Array());
+}
+
+async function call(caller: Caller, to: NodeId, kind: number, data: Uint8Array): Promise<void> {
   const request = new Uint8Array(data.length + 1);
   request[0] = kind;
   request.set(data, 1);
-  const answer = decoder.decode(await transport.call(to, request, CALL_TIMEOUT_MS));
+  const answer = decoder.decode(await caller.call(to, request, CALL_TIMEOUT_MS));
   if (answer === '') return;
   // A failure of the other member says nothing about this one. Only an invalid request fails everywhere.
   const code = answer.startsWith('invalidArgument ') ? 'invalidArgument' : 'notCommitted';

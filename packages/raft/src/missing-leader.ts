@@ -1,5 +1,7 @@
 import type { NodeId, Participation } from '@pact-journal/raft-core';
 import type { TransportEvent } from '@pact-journal/raft-grpc';
+import { withAdvice } from './network/security.ts';
+import type { ConnectionOptions } from './options.ts';
 
 /** Strangers can cause warnings. */
 const WARNINGS_MAX = 100;
@@ -9,15 +11,22 @@ export class Refusals {
   readonly #reasons = new Map<NodeId, string>();
   readonly #reported = new Set<string>();
   readonly #onWarning: (message: string) => void;
+  /** The addresses at which a member did not answer. */
+  readonly #tried = new Map<NodeId, Set<string>>();
+  readonly #options: ConnectionOptions;
 
-  constructor(onWarning: (message: string) => void) {
+  constructor(onWarning: (message: string) => void, options: ConnectionOptions) {
     this.#onWarning = onWarning;
+    this.#options = options;
   }
 
   observe(event: TransportEvent): void {
+    if (event.type === 'connected') this.#tried.delete(event.peer);
+    else if (event.type === 'disconnected')
+      this.#tried.set(event.peer, (this.#tried.get(event.peer) ?? new Set<string>()).add(event.address));
     if (event.type === 'connected') this.#reasons.delete(event.peer);
     else if (event.type === 'disconnected' && event.refused) {
-      const reason = event.reason.replace(/^[A-Z_]+: /, '');
+      const reason = withAdvice(event.reason.replace(/^[A-Z_]+: /, ''), this.#options);
       this.#reasons.set(event.peer, reason);
       this.#warn(`no connection to member ${event.peer}: ${reason}`);
     } else if (event.type === 'callerRefused' && event.kind === 'node')
@@ -29,6 +38,12 @@ export class Refusals {
     return [...this.#reasons].map(([id, reason]) => `no connection to member ${id}: ${reason}`);
   }
 
+  /** Returns the addresses that did not answer, or an empty text. */
+  tried(): string {
+    const all = [...this.#tried].map(([id, addresses]) => `member ${id} at ${[...addresses].join(' and ')}`);
+    return all.length === 0 ? '' : `tried ${all.toSorted().join(', ')}`;
+  }
+
   #warn(message: string): void {
     if (this.#reported.has(message) || this.#reported.size >= WARNINGS_MAX) return;
     this.#reported.add(message);
@@ -37,9 +52,9 @@ export class Refusals {
 }
 
 /** Explains why a member knows no leader, and what to do. */
-export function explainMissingLeader(participation: Participation, refusals: readonly string[]): string {
+export function explainMissingLeader(participation: Participation, refusals: Refusals): string {
   const { waiting, recovering, bootstrapMismatch, otherGroup } = participation;
-  const refused = refusals.join('; ');
+  const refused = refusals.list().join('; ');
   const unresponsive = participation.unresponsive.filter((id) => !refused.includes(`to member ${id}:`));
   const isLost = waiting === 'dataLost';
   const reasons = [
@@ -55,6 +70,7 @@ export function explainMissingLeader(participation: Participation, refusals: rea
     (isLost || recovering.length > 0) &&
       unresponsive.length === 0 &&
       `if the data is lost for ever, call node.acceptDataLoss() on ${isLost ? 'a member that has data' : 'this member'}`,
+    refusals.tried(),
   ];
   return ['there is no leader', ...reasons.filter(Boolean)].join('; ');
 }

@@ -1,7 +1,8 @@
 import type { Member, NodeId, RaftNodeOptions, StateMachine } from '@pact-journal/raft-core';
 import { findAddressProblem } from '@pact-journal/raft-grpc';
 import type { WalStorageOptions } from '@pact-journal/wal-storage';
-import { checkInteger, checkNames, checkText, refuse } from './checks.ts';
+import { callSafely, describeFailure } from './calls/waiting.ts';
+import { checkInteger, checkMs, checkNames, checkText, refuse } from './checks.ts';
 
 /** The certificates of a member, in PEM format. */
 export interface RaftTls {
@@ -13,25 +14,47 @@ export interface RaftTls {
   readonly key: string | Buffer;
 }
 
+/** How a member or a client reaches its group. */
+export interface ConnectionOptions {
+  /** The address of each member, `host:port`, by its number. Use the same list everywhere. */
+  readonly members: Readonly<Record<number, string>>;
+  /** The name of the group. Processes of different groups refuse to connect. Default `raft`, or `coordination` for locks. */
+  readonly group?: string;
+  /**
+   * Encrypts all connections with TLS, and accepts only processes with the same secret. It must be random, with at least 16
+   * characters. With a list, this process uses the first secret, and accepts all of them.
+   */
+  readonly secret?: string | readonly string[];
+  /** Like `secret`, but with certificates. Without either, there is no encryption and no access control. */
+  readonly tls?: RaftTls;
+  /**
+   * Limit on the proposals that wait in this process: their data and 512 bytes each. More fail at once with `overloaded`.
+   * Default 256 MiB.
+   */
+  readonly maxQueuedBytes?: number;
+  /** Called with problems that need no action at once, and with each new member. Default: `process.emitWarning`. */
+  readonly onWarning?: (message: string) => void;
+}
+
 /** Options of {@link startRaft}. */
-export interface StartRaftOptions<Result> {
+export interface StartRaftOptions<Result> extends ConnectionOptions {
   /** The number of this member, from 1. */
   readonly id: number;
   /** The directory of this member. It is created if it does not exist. */
   readonly directory: string;
-  /** The address of each member, `host:port`, by its number. Use the same list on all members. */
-  readonly members: Readonly<Record<number, string>>;
   /** The replicated state. */
   readonly stateMachine: StateMachine<Result>;
-  /** The name of the group. Members of different groups refuse to connect. Default `raft`. */
-  readonly group?: string;
   /**
-   * The address to listen on, `host:port`. Default: the port of this member, on loopback if its address is there, else
-   * on all interfaces.
+   * The address to listen on, `host:port`. Default: the address of this member if it is an IP address of this machine or
+   * `localhost`, else its port on all interfaces.
    */
   readonly listen?: string;
-  /** Encrypts all connections, and accepts only members with a certificate. Default: no encryption, and no access control. */
-  readonly tls?: RaftTls;
+  /** Confirms that this member may listen outside loopback without `secret` or `tls`. Default: it warns. */
+  readonly insecure?: boolean;
+  /** How long the start waits if another process still uses the directory, in milliseconds. Default 0. */
+  readonly waitForDirectoryMs?: number;
+  /** Ends the wait for the directory. */
+  readonly signal?: AbortSignal;
   /**
    * The leader removes a member that was silent for this time, if at least three other voters remain and all of them
    * answer. A removed member that starts again joins again. Default one hour; `Infinity` disables it.
@@ -44,35 +67,48 @@ export interface StartRaftOptions<Result> {
       'id' | 'logStore' | 'snapshotStore' | 'stateMachine' | 'transport' | 'bootstrap' | 'ownAddress'
     >
   >;
-  /** Called with problems that need no action at once. Default: `process.emitWarning`. */
-  readonly onWarning?: (message: string) => void;
   /** Recovers a snapshot in which an earlier version split records at their line breaks: see RECOVERY.md of wal-storage. */
   readonly joinSplitRecords?: WalStorageOptions['joinSplitRecords'];
 }
 
 /** The options with their defaults. */
-interface CheckedOptions {
-  readonly id: NodeId;
+interface CheckedConnection {
   /** All configured members. */
   readonly members: readonly Member[];
+  readonly group: string;
+  readonly maxQueuedBytes: number;
+  /** Never throws. */
+  readonly warn: (message: string) => void;
+}
+
+export interface CheckedOptions extends CheckedConnection {
+  readonly id: NodeId;
   /** The entry of this member. */
   readonly own: Member;
   readonly directory: string;
-  readonly group: string;
   readonly removeLostAfterMs: number;
+  readonly waitForDirectoryMs: number;
 }
 
+export const CONNECTION_OPTIONS: Readonly<Record<keyof ConnectionOptions, true>> = {
+  members: true,
+  group: true,
+  secret: true,
+  tls: true,
+  maxQueuedBytes: true,
+  onWarning: true,
+};
 const OPTIONS: Readonly<Record<keyof StartRaftOptions<never>, true>> = {
+  ...CONNECTION_OPTIONS,
   id: true,
   directory: true,
-  members: true,
   stateMachine: true,
-  group: true,
   listen: true,
-  tls: true,
+  insecure: true,
+  waitForDirectoryMs: true,
+  signal: true,
   removeLostAfterMs: true,
   nodeOptions: true,
-  onWarning: true,
   joinSplitRecords: true,
 };
 type NodeOptionName = keyof NonNullable<StartRaftOptions<never>['nodeOptions']>;
@@ -87,13 +123,16 @@ const OWN_NODE_OPTIONS: Readonly<Record<Exclude<keyof RaftNodeOptions<never>, No
   ownAddress: true,
 };
 const HOUR_MS = 3_600_000;
+const QUEUED_MAX_BYTES = 256 * 1024 * 1024;
+const SECRET_LENGTH_MIN = 16;
 
 /** Adds the defaults. Throws `invalidArgument` for options that cannot work. */
 export function checkOptions<Result>(options: StartRaftOptions<Result>): CheckedOptions {
   checkNames('startRaft', options, OPTIONS);
-  const { nodeOptions = {}, stateMachine, tls, removeLostAfterMs = HOUR_MS, group = 'raft' } = options;
+  const { nodeOptions = {}, stateMachine, removeLostAfterMs = HOUR_MS } = options;
   const id = checkInteger('id', options.id, 1) as NodeId;
-  const members = listMembers(options.members);
+  const connection = checkConnection(options);
+  const { members } = connection;
   const own = members.find((member) => member.id === id);
   if (own === undefined) {
     const known = members.map((member) => member.id).join(', ');
@@ -104,14 +143,41 @@ export function checkOptions<Result>(options: StartRaftOptions<Result>): Checked
       refuse('stateMachine', `it needs an object with the method ${method}`);
   const conflict = Object.keys(OWN_NODE_OPTIONS).find((name) => name in nodeOptions);
   if (conflict !== undefined) refuse(`nodeOptions.${conflict}`, 'remove it, because startRaft sets it');
+  if (!(removeLostAfterMs > 0)) refuse('removeLostAfterMs', 'it must be more than 0 milliseconds');
+  const directory = checkText('directory', options.directory);
+  const waitForDirectoryMs = checkMs('waitForDirectoryMs', options.waitForDirectoryMs ?? 0, 0);
+  return { ...connection, id, own, directory, removeLostAfterMs, waitForDirectoryMs };
+}
+
+/** Checks the options that members and clients share. */
+export function checkConnection(options: ConnectionOptions): CheckedConnection {
+  const { tls, secret, group = 'raft', maxQueuedBytes = QUEUED_MAX_BYTES, onWarning } = options;
+  const members = listMembers(options.members);
   if (tls !== undefined) {
     checkNames('option tls', tls, { ca: true, cert: true, key: true });
     for (const name of ['ca', 'cert', 'key'] as const)
       if (tls[name] === undefined || tls[name].length === 0) refuse(`tls.${name}`, 'it is missing');
   }
-  if (!(removeLostAfterMs > 0)) refuse('removeLostAfterMs', 'it must be more than 0 milliseconds');
-  const directory = checkText('directory', options.directory);
-  return { id, members, own, directory, group: checkText('group', group), removeLostAfterMs };
+  // A variable that is not set must not open the group.
+  if ('secret' in options && (secret !== undefined || tls === undefined)) {
+    const secrets = [secret].flat();
+    if (tls !== undefined) refuse('secret', 'use either secret or tls');
+    if (
+      secrets.length === 0 ||
+      secrets.some((each) => typeof each !== 'string' || each.length < SECRET_LENGTH_MIN)
+    )
+      refuse(
+        'secret',
+        `it needs at least ${SECRET_LENGTH_MIN} characters; create one with openssl rand -hex 32`,
+      );
+  }
+  const warn = (message: string): void =>
+    callSafely(
+      () => (onWarning === undefined ? process.emitWarning(message) : onWarning(message)),
+      (error) => process.emitWarning(`${message}; onWarning failed: ${describeFailure(error)}`),
+    );
+  checkInteger('maxQueuedBytes', maxQueuedBytes, 1);
+  return { members, group: checkText('group', group), maxQueuedBytes, warn };
 }
 
 function listMembers(members: unknown): readonly Member[] {

@@ -1,18 +1,27 @@
-import { isRaftError, RaftError } from '@pact-journal/raft-core';
+import { RaftError } from '@pact-journal/raft-core';
 import type { Committed, LogIndex, RaftNode } from '@pact-journal/raft-core';
-import { checkMs, checkNames } from './checks.ts';
-
-/** How long a call waits for a majority by default. */
-const TIMEOUT_MS = 30_000;
+import { checkWait, TIMEOUT_MS, WAIT_OPTIONS, waitFor } from './calls/waiting.ts';
+import type { WaitOptions } from './calls/waiting.ts';
+import { checkMs } from './checks.ts';
 
 /** The parts of a {@link RaftMember}. */
 export interface RaftMemberParts<Result> {
   readonly node: RaftNode<Result | undefined>;
-  readonly propose: (data: Uint8Array, timeoutMs: number) => Promise<Committed<Result>>;
+  readonly propose: (
+    data: Uint8Array,
+    timeoutMs: number,
+    options?: WaitOptions,
+  ) => Promise<Committed<Result>>;
   /** Returns why a call can take so long. */
   readonly explain: () => string;
   /** Ends everything besides the node. */
   readonly close: () => void;
+  /** @internal */
+  readonly catchUp: (options: WaitOptions) => Promise<LogIndex>;
+  /** Removes this member from the group. Gives up if the signal aborts. @internal */
+  readonly leave: (signal: AbortSignal | undefined) => Promise<void>;
+  /** Finishes the proposals, and stops the node. @internal */
+  readonly stop: () => Promise<void>;
 }
 
 /** A running member of a group. {@link startRaft} creates it. */
@@ -20,6 +29,7 @@ export class RaftMember<Result> {
   /** The underlying node: its events, its status, and changes of the members. */
   readonly node: RaftNode<Result | undefined>;
   readonly #parts: RaftMemberParts<Result>;
+  #stopped: Promise<void> | undefined;
 
   constructor(parts: RaftMemberParts<Result>) {
     this.node = parts.node;
@@ -31,20 +41,22 @@ export class RaftMember<Result> {
    * also while the leader changes: the state machine gets the command once.
    *
    * Fails with `outcomeUnknown` if there is no result after `timeoutMs` (default 30,000). The command may then still be
-   * applied.
+   * applied, as it may after an abort. Fails at once with `overloaded` above `maxQueuedBytes`.
    */
   async propose(
     command: Uint8Array | string,
-    options: { readonly timeoutMs?: number } = {},
+    options: WaitOptions & { readonly timeoutMs?: number } = {},
   ): Promise<Committed<Result>> {
-    checkNames('propose', options, { timeoutMs: true });
+    checkWait('propose', options, { ...WAIT_OPTIONS, timeoutMs: true });
     const data = typeof command === 'string' ? new TextEncoder().encode(command) : command;
     // Accepts arrays of another realm too, for example in Jest.
     if (Object.prototype.toString.call(data) !== '[object Uint8Array]') {
       const advice = 'it must be a string or a Uint8Array; encode it, for example with JSON.stringify';
       throw new RaftError('invalidArgument', `proposing a command: ${advice}`);
     }
-    return await this.#parts.propose(data, checkMs('timeoutMs', options.timeoutMs ?? TIMEOUT_MS));
+    const timeoutMs = checkMs('timeoutMs', options.timeoutMs ?? TIMEOUT_MS);
+    // The caller may reuse its buffer.
+    return await this.#parts.propose(data === command ? new Uint8Array(data) : data, timeoutMs, options);
   }
 
   /**
@@ -52,22 +64,29 @@ export class RaftMember<Result> {
    * member. Returns the index of the last entry that it certainly contains. Fails with `readTimeout` if there is no
    * majority for half a minute.
    */
-  async catchUp(): Promise<LogIndex> {
-    const deadline = performance.now() + TIMEOUT_MS;
-    for (;;) {
-      try {
-        return await this.node.linearizableRead();
-      } catch (error) {
-        if (!isRaftError(error, 'readTimeout')) throw error;
-        if (performance.now() >= deadline)
-          throw new RaftError('readTimeout', `reading: no majority answers; ${this.#parts.explain()}`, error);
-      }
-    }
+  async catchUp(options: WaitOptions = {}): Promise<LogIndex> {
+    checkWait('catchUp', options, WAIT_OPTIONS);
+    return await this.#parts.catchUp(options);
   }
 
-  /** Stops this member. A leader first transfers its leadership. */
+  /** Stops this member, after its proposals. A leader first transfers its leadership. The member stays in the group. */
   async stop(): Promise<void> {
     this.#parts.close();
-    await this.node.stop();
+    this.#stopped ??= this.#parts.stop();
+    await this.#stopped;
+  }
+
+  /**
+   * Removes this member from the group, so that the majority no longer counts it, and stops it. Needs a majority. It also
+   * stops if it fails. A member that starts again joins again.
+   */
+  async leave(options: WaitOptions = {}): Promise<void> {
+    checkWait('leave', options, WAIT_OPTIONS);
+    const { leave, explain } = this.#parts;
+    try {
+      await waitFor(leave(options.signal), options, () => `waiting to leave the group: ${explain()}`);
+    } finally {
+      await this.stop();
+    }
   }
 }

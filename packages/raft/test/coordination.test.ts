@@ -30,9 +30,11 @@ it('requests get a lock one after the other, with rising tokens, and a waiting o
   expect(first.isHeld).toBe(true);
   await first.release();
   expect([first.isHeld, first.signal.aborted]).toEqual([false, true]);
-  const { token, isHeld } = await second;
+  const held = await second;
+  const { token, isHeld } = held;
   expect(isHeld).toBe(true);
   expect(token).toBeGreaterThan(first.token);
+  await held.release();
 });
 
 it('one candidate leads, and the next one after it resigned', async () => {

@@ -11,10 +11,6 @@ type Records = AsyncIterable<{ readonly key: string; readonly records: AsyncIter
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-export function encodeCommand(command: Command): Uint8Array {
-  return encoder.encode(JSON.stringify(command));
-}
-
 /** Connects the state to Raft. */
 export class CoordinationMachine implements StateMachine<Answer> {
   readonly state = new CoordinationState();
@@ -57,20 +53,25 @@ export class CoordinationMachine implements StateMachine<Answer> {
 
   async restore(sections: Records): Promise<void> {
     const { sessions, locks, runs, maps } = this.state;
-    sessions.clear();
-    maps.clear();
+    const savedSessions: [string, SessionRecord][] = [];
+    const values: [string, string, StoredValue][] = [];
     const requests: QueuedRequest[] = [];
     const jobs: ReturnType<ClaimedRuns['save']>[number][] = [];
     for await (const { key, records } of sections) {
       for await (const record of records) {
         const item: unknown = JSON.parse(decoder.decode(record));
-        if (key === 'sessions') sessions.set(...(item as [string, SessionRecord]));
+        if (key === 'sessions') savedSessions.push(item as [string, SessionRecord]);
         else if (key === 'locks') requests.push(item as QueuedRequest);
         else if (key === 'jobs') jobs.push(item as (typeof jobs)[number]);
-        else if (key === 'maps') maps.load(...(item as [string, string, StoredValue]));
+        else if (key === 'maps') values.push(item as [string, string, StoredValue]);
         else throw new Error(`unknown section "${key}": upgrade this member to the version of the others`);
       }
     }
+    // The program reads the state at any time, so it changes in one step.
+    sessions.clear();
+    maps.clear();
+    for (const each of savedSessions) sessions.set(...each);
+    for (const each of values) maps.load(...each);
     locks.load(requests);
     runs.load(jobs);
     this.#onRestored();

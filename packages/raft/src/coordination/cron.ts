@@ -1,14 +1,21 @@
-import type { RunCoordinator, ScheduledTask, TaskContext, TaskFn } from 'node-cron';
-import { checkNames } from '../checks.ts';
+import type { RunCoordinator, ScheduledTask, TaskContext } from 'node-cron';
+import { hasEnded } from '../calls/failures.ts';
+import { checkNames, refuse } from '../checks.ts';
 import type { Group } from './group.ts';
-import type { HeldLock, Lock } from './lock.ts';
+import type { HeldLock } from './held-lock.ts';
+import { describeLock } from './leases.ts';
+import type { Leases } from './leases.ts';
+import type { Lock } from './lock.ts';
 import { schedule } from './schedule.ts';
 
-/** Options of {@link Coordination.cron}. */
+/** Options of `cron`. */
 export interface CronOptions {
   /** The time zone of the expression, for example `Europe/Zurich`. Default: the time zone of the process. Use the same one everywhere. */
   readonly timezone?: string;
 }
+
+/** What a job gets: the context of node-cron, and the signal and the fencing token of the job's lock. */
+export type JobContext = TaskContext & Pick<HeldLock, 'signal' | 'token'>;
 
 /** A run that starts later than this is left out. */
 const LATE_MAX_MS = 30_000;
@@ -19,45 +26,73 @@ export async function claimRun(group: Group, job: string, timeMs: number): Promi
   return answer === 'done';
 }
 
-/** Returns the part of node-cron that decides which process runs a task. */
-export function runCoordinator(group: Group): RunCoordinator {
+/** Splits `NAME:TIME`, with the scheduled time in ISO format. */
+function runOf(key: string): readonly [job: string, timeMs: number] {
+  const [, job = '', time = ''] = /^(.*):(\d{4}-.*Z)$/s.exec(key) ?? [];
+  return [job, Date.parse(time)];
+}
+
+/** Returns the part of node-cron that decides which process runs a task. A stop waits for these runs too. */
+export function runCoordinator(group: Group, leases: Leases): RunCoordinator {
+  const running = new Map<string, () => void>();
   return {
-    shouldRun: (key) => {
-      // `NAME:TIME`, with the scheduled time in ISO format.
-      const [, job = '', time = ''] = /^(.*):(\d{4}-.*Z)$/s.exec(key) ?? [];
-      return claimRun(group, job, Date.parse(time));
+    shouldRun: async (key) => {
+      const [job, timeMs] = runOf(key);
+      if (leases.stopping.aborted || !(await claimRun(group, job, timeMs))) return false;
+      running.set(key, leases.begin(describeLock(`cron/${job}`)));
+      return true;
+    },
+    onComplete: (key) => {
+      running.get(key)?.();
+      running.delete(key);
     },
   };
 }
 
 /** Schedules a job that runs in one process. `lock` prevents that two runs overlap. */
 export function scheduleOnce(
-  group: Group,
   lock: Lock,
   name: string,
   expression: string,
-  job: (context: TaskContext) => unknown,
+  job: (context: JobContext) => unknown,
   options: CronOptions,
 ): ScheduledTask {
   checkNames('cron', options, { timezone: true });
+  if (typeof job !== 'function') refuse('job', 'it must be a function');
   const { timezone } = options;
-  const run: TaskFn = (context) => job(context);
-  const coordinator = runCoordinator(group);
-  /** The locks of the present runs. */
-  const held = new Map<string, HeldLock>();
+  const { group } = lock;
+  /** The locks of the runs that begin now, by their scheduled times. */
+  const claimed = new Map<number, HeldLock>();
+  const run = async (context: TaskContext): Promise<unknown> => {
+    // `task.execute()` claims no time, and waits for the lock.
+    const isScheduled = context.execution?.reason !== 'invoked';
+    const held = (isScheduled ? claimed.get(context.date.getTime()) : undefined) ?? (await lock.acquire());
+    try {
+      return await held.guard(({ signal, token }) => job({ ...context, signal, token }));
+    } catch (error) {
+      group.report(describeLock(lock.name), error, { isLogged: true });
+      throw error;
+    }
+  };
   return schedule(expression, run, {
     name,
     distributed: true,
     runCoordinator: {
-      shouldRun: async (key, ttlMs) => {
-        if (!(await coordinator.shouldRun(key, ttlMs))) return false;
-        const taken = await lock.tryAcquire();
-        if (taken !== undefined) held.set(key, taken);
-        return taken !== undefined;
+      shouldRun: async (key) => {
+        const [, timeMs] = runOf(key);
+        try {
+          const held = (await claimRun(group, name, timeMs)) ? await lock.tryAcquire() : undefined;
+          if (held !== undefined) claimed.set(timeMs, held);
+          return held !== undefined;
+        } catch (error) {
+          if (hasEnded(error) && lock.stopping.aborted) return false;
+          throw error;
+        }
       },
       onComplete: async (key) => {
-        await held.get(key)?.release();
-        held.delete(key);
+        const [, timeMs] = runOf(key);
+        await claimed.get(timeMs)?.release();
+        claimed.delete(timeMs);
       },
     },
     missedExecutionTolerance: LATE_MAX_MS,

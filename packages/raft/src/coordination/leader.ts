@@ -1,18 +1,31 @@
 import { EventEmitter } from 'node:events';
-import type { HeldLock, Lock } from './lock.ts';
+import { hasEnded } from '../calls/failures.ts';
+import { checkWait, onAbort, WAIT_OPTIONS, waitFor, waitUntil } from '../calls/waiting.ts';
+import type { WaitOptions } from '../calls/waiting.ts';
+import type { HeldLock } from './held-lock.ts';
+import { describeLock, DRAIN_TIMEOUT_MS, pause } from './leases.ts';
+import type { Lock } from './lock.ts';
 
-/** The events of a {@link Leader}. */
+/** The events of a {@link Leader}. Listeners can be async: a stop waits for them. */
 export interface LeaderEvents {
-  /** This process leads. `lock.token` is the fencing token, and `lock.signal` aborts at the end. */
+  /**
+   * This process leads. `lock.token` is the fencing token, and `lock.signal` aborts at the end. If a listener fails, this
+   * process gives up the role, and takes part again after a pause.
+   */
   elected: [lock: HeldLock];
   /** This process no longer leads. No other one leads before this event, unless this process hangs. */
   lost: [];
 }
 
+const PAUSE_MIN_MS = 1_000;
+const PAUSE_MAX_MS = 30_000;
+
 /** Elects one process, which leads until it resigns, stops or is cut off. */
 export class Leader extends EventEmitter<LeaderEvents> {
   readonly #lock: Lock;
   #campaign: AbortController | undefined;
+  /** Resolves when the last campaign is over. */
+  #ended: Promise<void> = Promise.resolve();
   #held: HeldLock | undefined;
 
   constructor(lock: Lock) {
@@ -22,35 +35,81 @@ export class Leader extends EventEmitter<LeaderEvents> {
 
   /** True while this process leads. */
   get isLeader(): boolean {
-    return this.#held?.isHeld ?? false;
+    return this.#held?.signal.aborted === false;
   }
 
   /** Takes part in the election, until `resign` is called. */
   campaign(): void {
     if (this.#campaign !== undefined) return;
-    const campaign = new AbortController();
-    this.#campaign = campaign;
-    // It ends when this process resigns or stops.
-    this.#run(campaign.signal).catch(() => undefined);
+    this.#campaign = new AbortController();
+    this.#ended = this.#run(this.#campaign.signal);
   }
 
-  /** Leaves the election. Resolves when another process can lead. */
-  async resign(): Promise<void> {
-    this.#campaign?.abort();
+  /** Leaves the election. Resolves when the listeners of `lost` have ended, and another process can lead. */
+  async resign(options: WaitOptions = {}): Promise<void> {
+    checkWait('resign', options, WAIT_OPTIONS);
+    const campaign = this.#campaign;
     this.#campaign = undefined;
-    await this.#held?.release();
+    if (campaign === undefined) return;
+    campaign.abort();
+    const { name, group } = this.#lock;
+    await waitFor(this.#ended, options, () => `waiting to give up ${describeLock(name)}: ${group.explain()}`);
   }
 
   async #run(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      const held = await this.#lock.acquire({ signal });
-      this.#held = held;
-      const isOver = new Promise<void>((resolve) => {
-        held.signal.addEventListener('abort', () => resolve(), { once: true });
-      });
-      this.emit('elected', held);
-      if (held.isHeld) await isOver;
-      this.emit('lost');
+    const { name, group } = this.#lock;
+    for (let pauseMs = 0; !signal.aborted;) {
+      let hasFailed = false;
+      try {
+        if (pauseMs > 0) await pause(group, pauseMs, { signal });
+        const held = await this.#lock.acquire({ signal });
+        // `lost` has reported the loss of the lock.
+        await held.guard(() => this.#lead(held, signal, () => (hasFailed = true))).catch(() => undefined);
+      } catch (error) {
+        if (signal.aborted || hasEnded(error)) return;
+        group.report(`the campaign for ${describeLock(name)}`, error);
+        hasFailed = true;
+      }
+      pauseMs = hasFailed ? Math.min(Math.max(2 * pauseMs, PAUSE_MIN_MS), PAUSE_MAX_MS) : 0;
     }
+  }
+
+  async #lead(held: HeldLock, campaign: AbortSignal, onFailure: () => void): Promise<void> {
+    if (campaign.aborted || held.signal.aborted) return;
+    const { group, stopping } = this.#lock;
+    const unlisten = onAbort(campaign, () => held.askToEnd('is given up'));
+    const over = new Promise<void>((resolve) => onAbort(held.signal, resolve));
+    this.#held = held;
+    const work = this.#tell('elected', held, () => {
+      onFailure();
+      held.askToEnd('is given up, because a listener has failed');
+    });
+    await over;
+    unlisten();
+    const cleanUp = this.#tell('lost', held, () => undefined);
+    // Only a stop waits for the work, because the work itself may wait for `resign`.
+    if (stopping.aborted) await Promise.all([work, cleanUp]);
+    else if (held.isHeld)
+      await waitUntil<void>({}, group.explain, (resolve) => {
+        void cleanUp.then(resolve);
+        return group.clock.setTimer(DRAIN_TIMEOUT_MS, resolve);
+      });
+  }
+
+  /** Calls all listeners, and reports their errors. Resolves when they have ended. */
+  async #tell(event: keyof LeaderEvents, held: HeldLock, onFailure: () => void): Promise<void> {
+    const { name, group } = this.#lock;
+    const listeners = this.rawListeners(event) as ((lock?: HeldLock) => unknown)[];
+    await Promise.all(
+      listeners.map(async (listener) => {
+        try {
+          await (event === 'elected' ? listener.call(this, held) : listener.call(this));
+        } catch (error) {
+          if (held.signal.aborted && error instanceof Error && error.name === 'AbortError') return;
+          group.report(`a listener of the event ${event} of ${describeLock(name)}`, error);
+          onFailure();
+        }
+      }),
+    );
   }
 }

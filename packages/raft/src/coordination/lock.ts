@@ -1,141 +1,122 @@
-import { checkNames } from '../checks.ts';
+import { hasEnded, wasRefused } from '../calls/failures.ts';
+import { checkWait, onAbort, TIMEOUT_MS, WAIT_OPTIONS, waitFor, watchWait } from '../calls/waiting.ts';
+import type { WaitOptions } from '../calls/waiting.ts';
+import { refuse } from '../checks.ts';
 import type { Group } from './group.ts';
-import type { Session } from './session.ts';
+import { HeldLock, withdraw } from './held-lock.ts';
+import { describeLock } from './leases.ts';
 import type { SessionKeeper } from './session-keeper.ts';
-import type { LockRequest } from './state/commands.ts';
-
-/** A lock that this process holds. */
-export class HeldLock {
-  /**
-   * The fencing token. Each holder of the lock has a higher one than all before it. Send it with each request, and let
-   * the receiver reject lower tokens than the highest one that it has seen.
-   */
-  readonly token: number;
-  /** Aborts when the lock is released or lost. */
-  readonly signal: AbortSignal;
-  readonly #group: Group;
-  readonly #session: Session;
-  readonly #request: LockRequest;
-  readonly #released = new AbortController();
-
-  constructor(group: Group, session: Session, request: LockRequest, token: number) {
-    this.#group = group;
-    this.#session = session;
-    this.#request = request;
-    this.token = token;
-    this.signal = AbortSignal.any([session.signal, this.#released.signal]);
-  }
-
-  /** True while no other process can have the lock. */
-  get isHeld(): boolean {
-    return !this.#released.signal.aborted && this.#session.isValid;
-  }
-
-  /** Releases the lock. Resolves when another process can get it. */
-  async release(): Promise<void> {
-    if (this.#released.signal.aborted) return;
-    this.#released.abort();
-    await withdraw(this.#group, this.#session, this.#request);
-  }
-}
 
 /** A lock that one process at a time can hold. Requests get it in their order. */
 export class Lock {
-  readonly #name: string;
-  readonly #group: Group;
+  /** @internal */
+  readonly name: string;
+  /** @internal */
+  readonly group: Group;
   readonly #sessions: SessionKeeper;
 
   constructor(name: string, group: Group, sessions: SessionKeeper) {
-    this.#name = name;
-    this.#group = group;
+    this.name = name;
+    this.group = group;
     this.#sessions = sessions;
   }
 
+  /** Aborts when this process is being stopped. @internal */
+  get stopping(): AbortSignal {
+    return this.#sessions.leases.stopping;
+  }
+
   /**
-   * Waits for the lock. Rejects with the reason of `signal` if it aborts before. Do not call it while you hold the lock:
-   * it waits for you too.
+   * Waits for the lock, also while there is no majority. Fails with `stopped` if this process stops. Do not call it while
+   * you hold the lock: it waits for you too.
    */
-  async acquire(options: { readonly signal?: AbortSignal } = {}): Promise<HeldLock> {
-    checkNames('acquire', options, { signal: true });
-    for (;;) {
-      const held = await this.#take(options.signal, options.signal);
-      if (held !== undefined) return held;
-    }
-  }
-
-  /** Returns the lock if it is free, else undefined. */
-  async tryAcquire(): Promise<HeldLock | undefined> {
-    return await this.#take(undefined, AbortSignal.abort());
-  }
-
-  /** Returns undefined if the request has failed, or would have to wait longer than `waiting` allows. */
-  async #take(
-    signal: AbortSignal | undefined,
-    waiting: AbortSignal | undefined,
-  ): Promise<HeldLock | undefined> {
-    const session = await this.#sessions.get();
-    signal?.throwIfAborted();
-    const request = { lock: this.#name, session: session.name, request: session.nextRequest() };
-    const token = await this.#request(session, request, waiting);
-    if (token !== undefined && session.isValid && signal?.aborted !== true)
-      return new HeldLock(this.#group, session, request, token);
-    void withdraw(this.#group, session, request);
-    return undefined;
-  }
-
-  /** Runs `work` while this process has the lock. `work` must stop if the signal of the lock aborts. */
-  async run<Result>(work: (lock: HeldLock) => Promise<Result> | Result): Promise<Result> {
-    const held = await this.acquire();
-    try {
-      return await work(held);
-    } finally {
-      await held.release();
-    }
-  }
-
-  /** Returns the token, or undefined if the request has failed. */
-  async #request(
-    session: Session,
-    request: LockRequest,
-    signal: AbortSignal | undefined,
-  ): Promise<number | undefined> {
-    try {
-      const { answer } = await this.#group.propose({ type: 'acquire', ...request });
-      if (answer === 'refused') session.end();
-    } catch {
-      return undefined;
-    }
-    const { state } = this.#group;
-    const done = new AbortController();
-    return await new Promise<number | undefined>((resolve) => {
-      const stop = this.#group.onChange((change) => {
-        if (change.type === 'restored' || (change.type === 'granted' && change.request.lock === this.#name))
-          check();
-      });
-      const check = (): void => {
-        const token = state.locks.tokenOf(request);
-        if (token === 0 && session.isValid && signal?.aborted !== true) return;
-        stop();
-        done.abort();
-        resolve(token === 0 ? undefined : token);
-      };
-      session.signal.addEventListener('abort', check, { signal: done.signal });
-      signal?.addEventListener('abort', check, { signal: done.signal });
-      check();
+  async acquire(options: WaitOptions = {}): Promise<HeldLock> {
+    checkWait('acquire', options, WAIT_OPTIONS);
+    return await this.#call(options, async ({ signal }) => {
+      for (;;) {
+        const held = await this.#take(signal, true);
+        if (held !== undefined) return held;
+      }
     });
   }
-}
 
-/** Removes a request from the state. If that fails until the session is over, the others remove it with the session. */
-async function withdraw(group: Group, session: Session, request: LockRequest): Promise<void> {
-  while (session.isValid) {
+  /** Returns the lock if it is free, else undefined. Without a majority, it warns and returns undefined after 30 seconds. */
+  async tryAcquire(options: WaitOptions = {}): Promise<HeldLock | undefined> {
+    checkWait('tryAcquire', options, WAIT_OPTIONS);
+    return await this.#call(options, async (call) => {
+      const cancel = this.group.clock.setTimer(TIMEOUT_MS, () => call.abort(this));
+      try {
+        return await this.#take(call.signal, false);
+      } catch (error) {
+        if (error !== this) throw error;
+        this.group.warn(`gave up ${this.#why()}`);
+        return undefined;
+      } finally {
+        cancel();
+      }
+    });
+  }
+
+  /**
+   * Runs `work` while this process has the lock. `work` must stop if the signal of the lock aborts. Rejects with an
+   * `AbortError` if the lock was lost before `work` ended. The options apply to the wait for the lock.
+   */
+  async run<Result>(
+    work: (lock: HeldLock) => Promise<Result> | Result,
+    options: WaitOptions = {},
+  ): Promise<Result> {
+    if (typeof work !== 'function') refuse('work', 'it must be a function');
+    checkWait('run', options, WAIT_OPTIONS);
+    return await (await this.acquire(options)).guard(work);
+  }
+
+  /** Runs a call that the program can abort, and that ends when this process stops. */
+  async #call<Result>(
+    options: WaitOptions,
+    run: (call: AbortController) => Promise<Result>,
+  ): Promise<Result> {
+    const { stopping } = this;
+    options.signal?.throwIfAborted();
+    stopping.throwIfAborted();
+    const call = new AbortController();
+    const unwatch = watchWait(options, this.#why, (reason) => call.abort(reason));
+    const unlisten = onAbort(stopping, () => call.abort(stopping.reason));
     try {
-      await group.propose({ type: 'release', ...request });
-      return;
-    } catch {
-      await new Promise<void>((resolve) => {
-        group.clock.setTimer(100, resolve);
-      });
+      return await run(call);
+    } finally {
+      unwatch();
+      unlisten();
     }
   }
+
+  /** Makes one request. Returns undefined if it has failed, or if the lock is taken and it may not wait. */
+  async #take(signal: AbortSignal, mayWait: boolean): Promise<HeldLock | undefined> {
+    const { group } = this;
+    const session = await this.#sessions.get(signal);
+    signal.throwIfAborted();
+    const request = { lock: this.name, session: session.name, request: session.nextRequest() };
+    const proposed = group.propose({ type: 'acquire', ...request });
+    const giveUp = (): Promise<void> => withdraw(group, session, request);
+    let held: HeldLock | undefined;
+    try {
+      const { answer } = await waitFor(proposed, { signal }, this.#why);
+      if (answer === 'refused') session.end();
+      if (mayWait && group.state.locks.tokenOf(request) === 0) await session.untilGranted(request, signal);
+      signal.throwIfAborted();
+      const token = group.state.locks.tokenOf(request) ?? 0;
+      if (token > 0 && session.isValid) held = new HeldLock(group, session, request, token);
+    } catch (error) {
+      if (signal.aborted || hasEnded(error) || wasRefused(error)) throw error;
+    } finally {
+      if (held === undefined)
+        void proposed.then(giveUp, (error) => (wasRefused(error) ? undefined : giveUp()));
+    }
+    return held;
+  }
+
+  readonly #why = (): string => {
+    const token = this.group.state.locks.holderOf(this.name)?.token;
+    const holder = token === undefined ? '' : `it is held with token ${token}; `;
+    return `waiting for ${describeLock(this.name)}: ${holder}${this.group.explain()}`;
+  };
 }

@@ -1,8 +1,9 @@
 import type { Group } from './group.ts';
 
 /** The others wait longer than the owner, in case their clocks are faster. */
-const PATIENCE = 1.25;
+export const PATIENCE = 1.12;
 const CHECKS_PER_TTL = 10;
+const CHECK_INTERVAL_MAX_MS = 100;
 
 /** Ends the sessions of processes that no longer renew them. Every member watches, and the leader acts. */
 export class SessionExpiry {
@@ -16,7 +17,7 @@ export class SessionExpiry {
 
   constructor(group: Group, ttlMs: number) {
     this.#group = group;
-    this.#intervalMs = ttlMs / CHECKS_PER_TTL;
+    this.#intervalMs = Math.min(ttlMs / CHECKS_PER_TTL, CHECK_INTERVAL_MAX_MS);
     group.onChange((change) => {
       if (change.type === 'renewed') this.#renewedAt.set(change.session, group.clock.now());
       else if (change.type === 'ended') this.#renewedAt.delete(change.session);

@@ -1,8 +1,10 @@
-import { setMaxListeners } from 'node:events';
+import { waitUntil } from '../calls/waiting.ts';
 import type { Group } from './group.ts';
+import type { Leases } from './leases.ts';
+import type { LockRequest } from './state/commands.ts';
 
 /** A session is renewed this many times before it would end. */
-const RENEWALS_PER_TTL = 4;
+const RENEWALS_PER_TTL = 7;
 
 /**
  * The time in which this process may use its locks. It begins before a renewal is sent, and the others begin to count
@@ -11,19 +13,28 @@ const RENEWALS_PER_TTL = 4;
  */
 export class Session {
   readonly name: string;
+  /** @internal */
+  readonly leases: Leases;
   readonly #group: Group;
   readonly #ttlMs: number;
   readonly #over = new AbortController();
+  /** Ends the wait of a request for its lock. */
+  readonly #waiting = new Map<number, { readonly request: LockRequest; readonly resume: () => void }>();
+  readonly #unsubscribe: () => void;
   #validUntil: number;
   #lastRequest = 0;
 
-  private constructor(group: Group, name: string, ttlMs: number, openedAt: number) {
+  private constructor(group: Group, leases: Leases, name: string, ttlMs: number, openedAt: number) {
     this.#group = group;
     this.name = name;
     this.#ttlMs = ttlMs;
     this.#validUntil = openedAt + ttlMs;
-    // Each lock of this process listens.
-    setMaxListeners(0, this.#over.signal);
+    this.leases = leases;
+    this.#unsubscribe = group.onChange((change) => {
+      if (change.type === 'granted' && change.request.session === name)
+        this.#waiting.get(change.request.request)?.resume();
+      else if (change.type === 'restored') this.#resumeGranted();
+    });
     this.#watch();
     this.#renewLater();
   }
@@ -31,12 +42,13 @@ export class Session {
   /** Opens a session. All earlier sessions of the same data directory end. Returns undefined if it must be repeated. */
   static async open(
     group: Group,
+    leases: Leases,
     { name, directory, ttlMs }: { readonly name: string; readonly directory: string; readonly ttlMs: number },
   ): Promise<Session | undefined> {
     const after = await group.catchUp();
     const openedAt = group.clock.now();
     const { answer } = await group.propose({ type: 'open', session: name, directory, ttlMs, after });
-    return answer === 'done' ? new Session(group, name, ttlMs, openedAt) : undefined;
+    return answer === 'done' ? new Session(group, leases, name, ttlMs, openedAt) : undefined;
   }
 
   /** Aborts when the session is over. */
@@ -57,7 +69,29 @@ export class Session {
 
   /** Ends the session on this side. */
   end(): void {
-    if (!this.#over.signal.aborted) this.#over.abort();
+    if (this.#over.signal.aborted) return;
+    this.#unsubscribe();
+    this.#over.abort();
+    for (const { resume } of this.#waiting.values()) resume();
+  }
+
+  /** @internal */
+  endIfExpired(): void {
+    if (!this.isValid) this.end();
+  }
+
+  /** Resolves when a waiting request has its lock, or the session is over. @internal */
+  async untilGranted(request: LockRequest, signal: AbortSignal): Promise<void> {
+    if (!this.isValid) return;
+    await waitUntil<void>({ signal }, this.#group.explain, (resume) => {
+      this.#waiting.set(request.request, { request, resume });
+      return () => this.#waiting.delete(request.request);
+    });
+  }
+
+  #resumeGranted(): void {
+    for (const { request, resume } of this.#waiting.values())
+      if (this.#group.state.locks.tokenOf(request) !== 0) resume();
   }
 
   #watch(): void {

@@ -1,6 +1,9 @@
-import { checkInteger, checkNames, refuse } from '../checks.ts';
+import { callSafely, checkWait, WAIT_OPTIONS } from '../calls/waiting.ts';
+import type { WaitOptions } from '../calls/waiting.ts';
+import { checkInteger, refuse } from '../checks.ts';
 import type { Group } from './group.ts';
 import type { JsonValue } from './state/commands.ts';
+import type { StoredValue } from './state/maps.ts';
 
 /** A value of a {@link SharedMap}. */
 export interface MapEntry<Value> {
@@ -11,13 +14,15 @@ export interface MapEntry<Value> {
   readonly version: number;
 }
 
-/** Options of {@link SharedMap.set}. */
-export interface SetOptions {
+/** Options of {@link SharedMap.set}. A write may still happen after an abort. */
+export interface SetOptions extends WaitOptions {
   /** Writes only if the value still has this version; 0 if there must be no value. */
   readonly ifVersion?: number;
   /** Then deletes the values that were written first, until the map has at most this size. Default: no limit. */
   readonly maxBytes?: number;
 }
+
+const SET_OPTIONS = { ...WAIT_OPTIONS, ifVersion: true, maxBytes: true } as const;
 
 /** A map that all processes share. Each of them has all values in memory. */
 export class SharedMap<Value extends JsonValue> {
@@ -30,22 +35,21 @@ export class SharedMap<Value extends JsonValue> {
   }
 
   /** Returns the newest value. */
-  async get(key: string): Promise<Value | undefined> {
-    return (await this.entry(key)).value;
+  async get(key: string, options: WaitOptions = {}): Promise<Value | undefined> {
+    return (await this.entry(key, options)).value;
   }
 
   /** Returns the newest value with its version. */
-  async entry(key: string): Promise<MapEntry<Value>> {
-    await this.#group.catchUp();
+  async entry(key: string, options: WaitOptions = {}): Promise<MapEntry<Value>> {
+    checkWait('reading a map', options, WAIT_OPTIONS);
+    await this.#group.catchUp(options);
     return this.peek(key);
   }
 
   /** Returns the value that this process has. It can be some milliseconds old, or older if this process is cut off. */
   peek(key: string): MapEntry<Value> {
     checkKey(key);
-    const stored = this.#group.state.maps.get(this.#name, key);
-    const value = stored === undefined ? undefined : (JSON.parse(stored.json) as Value);
-    return { key, value, version: stored?.version ?? 0 };
+    return entryOf(key, this.#group.state.maps.get(this.#name, key));
   }
 
   /** Returns all keys that this process has. */
@@ -54,51 +58,64 @@ export class SharedMap<Value extends JsonValue> {
   }
 
   /** Writes a value. Returns false if the value has another version than `ifVersion`. */
-  async set(key: string, value: Value, options: SetOptions = {}): Promise<boolean> {
-    if (JSON.stringify(value) === undefined)
-      refuse('value', 'it must be a value that JSON can express; use delete to remove the old one');
-    return await this.#write({ key, value }, options);
+  set(key: string, value: Value, options: SetOptions = {}): Promise<boolean> {
+    return this.#write(key, value, options, true);
   }
 
   /** Deletes a value. Returns false if the value has another version than `ifVersion`. */
-  async delete(key: string, options: Pick<SetOptions, 'ifVersion'> = {}): Promise<boolean> {
-    return await this.#write({ key }, options);
+  delete(key: string, options: Omit<SetOptions, 'maxBytes'> = {}): Promise<boolean> {
+    return this.#write(key, undefined, options, false);
   }
 
   /**
    * Calls the listener for each change, in the same order on every process. After a long interruption, changes can be
-   * combined. Returns a function that ends it.
+   * combined. An error of the listener is reported to `onError`. Returns a function that ends it.
    */
   watch(listener: (entry: MapEntry<Value>) => void): () => void {
-    const seen = new Set(this.keys());
-    return this.#group.onChange((change) => {
-      if (change.type === 'written' && change.map === this.#name) {
-        seen.add(change.key);
-        listener(this.peek(change.key));
-      } else if (change.type === 'restored') {
-        for (const key of new Set([...seen, ...this.keys()])) listener(this.peek(key));
-      }
+    if (typeof listener !== 'function') refuse('listener', 'it must be a function');
+    const present = new Set(this.keys());
+    let isWatching = true;
+    const report = (error: unknown): void =>
+      this.#group.report(`a listener of map ${JSON.stringify(this.#name)}`, error);
+    const changed = (key: string): void => {
+      const stored = this.#group.state.maps.get(this.#name, key);
+      if (stored === undefined) present.delete(key);
+      else present.add(key);
+      // This runs inside `apply`, and the listener must not.
+      queueMicrotask(() => isWatching && callSafely(() => listener(entryOf(key, stored)), report));
+    };
+    const unsubscribe = this.#group.onChange((change) => {
+      if (change.type === 'written' && change.map === this.#name) changed(change.key);
+      else if (change.type === 'restored')
+        for (const key of new Set([...present, ...this.keys()])) changed(key);
     });
+    return () => {
+      isWatching = false;
+      unsubscribe();
+    };
   }
 
   async #write(
-    content: { readonly key: string; readonly value?: Value },
+    key: string,
+    value: Value | undefined,
     options: SetOptions,
+    needsValue: boolean,
   ): Promise<boolean> {
-    const { ifVersion, maxBytes } = options;
-    checkNames('changing a map', options, { ifVersion: true, maxBytes: true });
-    checkKey(content.key);
-    if (ifVersion !== undefined) checkInteger('ifVersion', ifVersion, 0);
+    const { ifVersion: version, maxBytes } = options;
+    if (needsValue && JSON.stringify(value) === undefined)
+      refuse('value', 'it must be a value that JSON can express; use delete to remove the old one');
+    checkWait('changing a map', options, SET_OPTIONS);
+    checkKey(key);
+    if (version !== undefined) checkInteger('ifVersion', version, 0);
     if (maxBytes !== undefined) checkInteger('maxBytes', maxBytes, 0);
-    const { answer } = await this.#group.propose({
-      type: 'set',
-      map: this.#name,
-      ...content,
-      ...(ifVersion === undefined ? {} : { version: ifVersion }),
-      ...(maxBytes === undefined ? {} : { maxBytes }),
-    });
-    return answer === 'done';
+    const command = { type: 'set', map: this.#name, key, value, version, maxBytes } as const;
+    return (await this.#group.propose(command, options)).answer === 'done';
   }
+}
+
+function entryOf<Value>(key: string, stored: StoredValue | undefined): MapEntry<Value> {
+  const value = stored === undefined ? undefined : (JSON.parse(stored.json) as Value);
+  return { key, value, version: stored?.version ?? 0 };
 }
 
 function checkKey(key: unknown): void {

@@ -1,6 +1,6 @@
 import { toLogIndex, toTerm } from '@pact-journal/raft-core';
 import type { Entry } from '@pact-journal/raft-core';
-import { CoordinationMachine, encodeCommand } from '../../src/coordination/coordination-machine.ts';
+import { CoordinationMachine } from '../../src/coordination/coordination-machine.ts';
 import type { Command } from '../../src/coordination/state/commands.ts';
 
 type Sections = Parameters<CoordinationMachine['restore']>[0];
@@ -32,7 +32,12 @@ export class SimLog {
 
   append(id: number, command: Command): void {
     const index = toLogIndex(this.#entries.length + 1);
-    const entry: Entry = { index, term: toTerm(1), type: 'normal', data: encodeCommand(command) };
+    const entry: Entry = {
+      index,
+      term: toTerm(1),
+      type: 'normal',
+      data: Buffer.from(JSON.stringify(command)),
+    };
     this.#entries.push({ id, entry });
     this.#machine.apply([entry]);
     for (const listener of this.#listeners) listener();

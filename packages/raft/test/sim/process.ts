@@ -1,6 +1,6 @@
 import type { Clock } from '@pact-journal/raft-core';
 import { Lock } from '../../src/coordination/lock.ts';
-import type { HeldLock } from '../../src/coordination/lock.ts';
+import type { HeldLock } from '../../src/coordination/held-lock.ts';
 import { CoordinationMachine } from '../../src/coordination/coordination-machine.ts';
 import type { Group } from '../../src/coordination/group.ts';
 import { SessionExpiry } from '../../src/coordination/session-expiry.ts';
@@ -66,6 +66,9 @@ export class SimProcess {
       propose: (command) => this.#propose(command),
       catchUp: () => this.#catchUp(),
       isLeader: () => this.isLeader,
+      explain: () => 'the group is simulated',
+      warn: () => undefined,
+      report: () => undefined,
       onChange: (listener) => {
         this.#listeners.add(listener);
         return () => this.#listeners.delete(listener);

@@ -50,11 +50,11 @@ export interface SetCommand {
   readonly map: string;
   readonly key: string;
   /** Undefined deletes the value. */
-  readonly value?: JsonValue;
+  readonly value?: JsonValue | undefined;
   /** Refuses the change if the value has another version; 0 if there must be no value. */
-  readonly version?: number;
+  readonly version?: number | undefined;
   /** Deletes the values that were written first, until the map has at most this size. */
-  readonly maxBytes?: number;
+  readonly maxBytes?: number | undefined;
 }
 
 /** The result of a command. `waiting` means that the lock is taken. */

@@ -38,8 +38,10 @@ export class Maps {
       this.#put(map, key, { json: JSON.stringify(value), version: index });
       if (changed.length === 0) changed.push(key);
     }
-    for (const oldest of map.values.keys()) {
-      if (map.sizeBytes <= (maxBytes ?? Infinity)) break;
+    // Finding the first key is slow after many were deleted.
+    const isTooLarge = (): boolean => map.sizeBytes > (maxBytes ?? Infinity);
+    for (const oldest of isTooLarge() ? map.values.keys() : []) {
+      if (!isTooLarge()) break;
       this.#delete(map, oldest);
       if (oldest !== key) changed.push(oldest);
     }

@@ -1,0 +1,42 @@
+import type { Client } from '@grpc/grpc-js';
+import type { Member } from '@pact-journal/raft-core';
+import { plain } from '../codec/snapshot.ts';
+import { Lane, RaftTransportServiceDefinition } from '../gen/raft/v1/raft.ts';
+import { defaultLimits, defaultTimings } from '../options.ts';
+import type { GrpcTransportOptions } from '../options.ts';
+import { helloFrom, openClient } from './calling.ts';
+import type { CallerOptions } from './calling.ts';
+import { ask } from './snapshot-client.ts';
+
+/** Makes the calls of `GrpcTransport.call` from a process that is no member and has no port. @internal */
+export class PeerCaller {
+  readonly #options: CallerOptions;
+  readonly #clients = new Map<string, Client>();
+
+  constructor(
+    options: Pick<GrpcTransportOptions, 'id' | 'clusterId' | 'channelCredentials' | 'channelOptions'>,
+  ) {
+    this.#options = { ...options, limits: defaultLimits, timings: defaultTimings };
+  }
+
+  /** Fails with `refused`, `unavailable` or `aborted`. */
+  async call(
+    to: Pick<Member, 'id' | 'address'>,
+    data: Uint8Array,
+    timeoutMs: number,
+    signal: AbortSignal,
+  ): Promise<Uint8Array> {
+    const client = this.#clients.get(to.address) ?? openClient(this.#options, to);
+    this.#clients.set(to.address, client);
+    const hello = helloFrom(this.#options, { to: to.id, lane: Lane.UNSPECIFIED, address: '' });
+    const request = { hello, data: Buffer.from(data) };
+    const { call } = RaftTransportServiceDefinition;
+    return plain((await ask(client, call, request, timeoutMs, `calling node ${to.id}`, signal)).data);
+  }
+
+  /** Closes all connections. The next call opens a new one. */
+  close(): void {
+    for (const client of this.#clients.values()) client.close();
+    this.#clients.clear();
+  }
+}

@@ -1,0 +1,316 @@
+import { isRaftError, OverloadedError, RaftError } from '@pact-journal/raft-core';
+import type { Committed, Entry } from '@pact-journal/raft-core';
+import { defaultLimits } from '@pact-journal/raft-grpc';
+import { encodeProposal } from '../proposal-filter.ts';
+import type { ProposalNumber } from '../proposal-filter.ts';
+import { hasEnded, InterruptedError } from './failures.ts';
+import { TIMEOUT_MS, watchWait } from './waiting.ts';
+import type { WaitOptions } from './waiting.ts';
+
+/** How proposals reach the leader. */
+export interface ProposalRoute {
+  /** Resolves when the leader has committed all of them. Fails with `invalidArgument` if it refuses one for good. */
+  readonly deliver: (batch: readonly Uint8Array[]) => Promise<void>;
+  /** Returns why a call can take so long. */
+  readonly explain: () => string;
+  /** Returns true if the state contains a proposal whose result is not known here. */
+  readonly hasApplied: (proposal: ProposalNumber) => boolean;
+}
+
+export interface QueueOptions extends WaitOptions {
+  readonly timeoutMs?: number;
+  /** Passes all waiting proposals, and ignores the limits. For the few that keep locks alive. */
+  readonly isUrgent?: boolean;
+}
+
+interface Pending<Result> {
+  /** The command, and from the first delivery on the whole entry. */
+  data: Uint8Array | string;
+  /** 0 before the first delivery. */
+  number: number;
+  /** The next proposal that waits. */
+  next: Pending<Result> | undefined;
+  previous: Pending<Result> | undefined;
+  readonly sizeBytes: number;
+  readonly timeoutMs: number;
+  readonly deadline: number;
+  readonly resolve: (committed: Committed<Result>) => void;
+  readonly reject: (error: unknown) => void;
+  unwatch: (() => void) | undefined;
+}
+
+const MIB = 1024 * 1024;
+/** Memory per proposal besides its data. */
+const OVERHEAD_BYTES = 512;
+/** So much is on its way at most. More would only delay heartbeats and urgent proposals. */
+const WINDOW = { count: 2048, bytes: 8 * MIB };
+const BATCH = { count: 512, bytes: MIB };
+const RETRY_MIN_MS = 50;
+const RETRY_MAX_MS = 500;
+/** Timeouts are checked together, at most this often. */
+const EXPIRY_INTERVAL_MS = 20;
+
+/**
+ * The proposals of one process, on a leader, a follower or a client. They wait in their order, and leave in batches. A
+ * proposal is repeated until this process has applied it, and `ProposalFilter` passes it to the state machine once.
+ */
+export class ProposalQueue<Result> {
+  readonly #route: ProposalRoute;
+  readonly #sender: string;
+  readonly #maxBytes: number;
+  /** The waiting proposals are a linked list, because any of them can be aborted. */
+  #first: Pending<Result> | undefined;
+  #last: Pending<Result> | undefined;
+  readonly #urgent = new Set<Pending<Result>>();
+  /** The proposals that are on their way, by number, the oldest first. */
+  readonly #sent = new Map<number, Pending<Result>>();
+  #bytes = 0;
+  #sentBytes = 0;
+  #lastNumber = 0;
+  /** Counts the repetitions. The failure of a delivery that was repeated since means nothing. */
+  #round = 0;
+  #isScheduled = false;
+  #retry: NodeJS.Timeout | undefined;
+  #retryMs = RETRY_MIN_MS;
+  #expiry: NodeJS.Timeout | undefined;
+  #expiresAt = Infinity;
+  #end: RaftError | undefined;
+  #onProgress: (() => void) | undefined;
+
+  /** `sender` is a random name of this process. */
+  constructor(route: ProposalRoute, sender: string, maxBytes: number) {
+    this.#route = route;
+    this.#sender = sender;
+    this.#maxBytes = maxBytes;
+  }
+
+  /** Resolves when the command is committed and applied in this process. Keeps `data`. */
+  propose(data: Uint8Array | string, options: QueueOptions = {}): Promise<Committed<Result>> {
+    return new Promise((resolve, reject) => {
+      const { timeoutMs = TIMEOUT_MS, isUrgent = false } = options;
+      const sizeBytes = data.length + OVERHEAD_BYTES;
+      options.signal?.throwIfAborted();
+      if (this.#end !== undefined) throw this.#end;
+      if (!isUrgent && this.#bytes > 0 && this.#bytes + sizeBytes > this.#maxBytes)
+        throw new OverloadedError('proposing', this.#bytes, this.#maxBytes, 'bytes');
+      const pending: Pending<Result> = {
+        data,
+        number: 0,
+        next: undefined,
+        previous: undefined,
+        sizeBytes,
+        timeoutMs,
+        deadline: performance.now() + timeoutMs,
+        resolve,
+        reject,
+        unwatch: undefined,
+      };
+      pending.unwatch = watchWait(options, this.#why, (reason) => this.#fail(pending, reason));
+      this.#bytes += sizeBytes;
+      if (isUrgent) this.#urgent.add(pending);
+      else this.#append(pending);
+      this.#expireAt(pending.deadline);
+      this.#schedule();
+    });
+  }
+
+  /** Called when the state machine has applied a proposal. */
+  applied({ sender, number }: ProposalNumber, { index, term }: Entry, result: Result): void {
+    const pending = sender === this.#sender ? this.#sent.get(number) : undefined;
+    if (pending === undefined) return;
+    this.#retryMs = RETRY_MIN_MS;
+    this.#remove(pending);
+    pending.resolve({ index, term, result });
+  }
+
+  /** Called when this process has received its state as a snapshot, which contains no results. */
+  restored(): void {
+    const what = 'the proposal was applied, but this process received the state without its result';
+    for (const [number, pending] of this.#sent)
+      if (this.#route.hasApplied({ sender: this.#sender, number, answered: 0 }))
+        this.#fail(pending, new RaftError('outcomeUnknown', `proposing: ${what}; read the state`));
+  }
+
+  /** Repeats all proposals that are on their way. Call it when the leader or the way to it has changed. */
+  repeat(): void {
+    clearTimeout(this.#retry);
+    this.#retry = undefined;
+    this.#round += 1;
+    const round = this.#round;
+    // The caller may be a listener of the node, which takes no proposals in the middle of its turn.
+    queueMicrotask(() => {
+      if (round === this.#round) this.#deliverAll([...this.#sent.values()]);
+    });
+    this.#schedule();
+  }
+
+  /** Resolves when no proposal is left, or if none has ended for `patienceMs`, but at the latest after the usual timeout. */
+  async emptied(patienceMs: number): Promise<void> {
+    if (this.#bytes === 0) return;
+    const deadline = performance.now() + TIMEOUT_MS;
+    await new Promise<void>((resolve) => {
+      const done = (): void => {
+        clearTimeout(timer);
+        this.#onProgress = undefined;
+        resolve();
+      };
+      const timer = setTimeout(done, patienceMs);
+      this.#onProgress = () => (this.#bytes === 0 || performance.now() > deadline ? done() : timer.refresh());
+    });
+  }
+
+  /** Fails all proposals, now and later. */
+  close(error: RaftError): void {
+    this.#end ??= error;
+    clearTimeout(this.#retry);
+    clearTimeout(this.#expiry);
+    const interrupted = new InterruptedError(error);
+    for (const pending of this.#all()) this.#fail(pending, pending.number === 0 ? error : interrupted);
+  }
+
+  readonly #why = (): string => {
+    const queued = this.#first === undefined ? '' : `; ${this.#bytes} bytes of proposals are queued`;
+    return `waiting for a majority to store a proposal: ${this.#route.explain()}${queued}`;
+  };
+
+  #schedule(): void {
+    if (this.#isScheduled) return;
+    this.#isScheduled = true;
+    setImmediate(() => {
+      this.#isScheduled = false;
+      if (this.#retry === undefined) this.#deliverAll(this.#takeWaiting());
+    });
+  }
+
+  /** Gives numbers to as many proposals as fit into the window. */
+  #takeWaiting(): readonly Pending<Result>[] {
+    const [oldest = this.#lastNumber + 1] = this.#sent.keys();
+    const taken: Pending<Result>[] = [];
+    const take = (pending: Pending<Result>): void => {
+      this.#unlink(pending);
+      pending.number = this.#lastNumber += 1;
+      const { number, data } = pending;
+      pending.data = encodeProposal({ sender: this.#sender, number, answered: oldest - 1 }, data);
+      this.#sent.set(number, pending);
+      this.#sentBytes += pending.sizeBytes;
+      if (pending.data.length <= defaultLimits.maxEntryBytes) taken.push(pending);
+      else this.#fail(pending, tooLarge(pending.data.length));
+    };
+    this.#urgent.forEach(take);
+    while (this.#first !== undefined && this.#sent.size < WINDOW.count && this.#sentBytes < WINDOW.bytes)
+      take(this.#first);
+    return taken;
+  }
+
+  #deliverAll(proposals: readonly Pending<Result>[]): void {
+    let batch: Pending<Result>[] = [];
+    let bytes = 0;
+    for (const pending of proposals) {
+      if (batch.length > 0 && (batch.length === BATCH.count || bytes + pending.data.length > BATCH.bytes)) {
+        void this.#deliver(batch);
+        [batch, bytes] = [[], 0];
+      }
+      batch.push(pending);
+      bytes += pending.data.length;
+    }
+    if (batch.length > 0) void this.#deliver(batch);
+  }
+
+  /** The results arrive with the log. */
+  async #deliver(batch: readonly Pending<Result>[]): Promise<void> {
+    const round = this.#round;
+    try {
+      await this.#route.deliver(batch.map(({ data }) => data as Uint8Array));
+    } catch (error) {
+      if (hasEnded(error)) return this.close(error);
+      if (round !== this.#round) return;
+      if (!isRaftError(error, 'invalidArgument')) return this.#retryLater();
+      // One of them is refused, or the leader is of a version that takes no batches.
+      for (const pending of batch.filter(({ number }) => this.#sent.has(number))) {
+        if (batch.length === 1) this.#fail(pending, error);
+        else void this.#deliver([pending]);
+      }
+    }
+  }
+
+  #retryLater(): void {
+    if (this.#retry !== undefined || this.#end !== undefined) return;
+    this.#retry = setTimeout(() => this.repeat(), this.#retryMs);
+    this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MAX_MS);
+  }
+
+  #expireAt(deadline: number): void {
+    if (deadline >= this.#expiresAt) return;
+    this.#expiresAt = deadline;
+    clearTimeout(this.#expiry);
+    const delayMs = Math.max(deadline - performance.now(), EXPIRY_INTERVAL_MS);
+    this.#expiry = setTimeout(() => this.#expire(), delayMs);
+  }
+
+  #expire(): void {
+    const now = performance.now();
+    const errors = new Map<number, RaftError>();
+    let next = Infinity;
+    for (const pending of this.#all()) {
+      const { deadline, timeoutMs } = pending;
+      if (deadline > now) {
+        next = Math.min(next, deadline);
+        continue;
+      }
+      const error = errors.get(timeoutMs) ?? timedOut(timeoutMs, this.#route.explain());
+      errors.set(timeoutMs, error);
+      this.#fail(pending, error);
+    }
+    this.#expiresAt = Infinity;
+    this.#expireAt(next);
+  }
+
+  #all(): readonly Pending<Result>[] {
+    const all = [...this.#sent.values(), ...this.#urgent];
+    for (let pending = this.#first; pending !== undefined; pending = pending.next) all.push(pending);
+    return all;
+  }
+
+  #fail(pending: Pending<Result>, error: unknown): void {
+    this.#remove(pending);
+    pending.reject(error);
+  }
+
+  #remove(pending: Pending<Result>): void {
+    pending.unwatch?.();
+    this.#bytes -= pending.sizeBytes;
+    if (this.#sent.delete(pending.number)) this.#sentBytes -= pending.sizeBytes;
+    else this.#unlink(pending);
+    if (this.#first !== undefined) this.#schedule();
+    this.#onProgress?.();
+  }
+
+  #append(pending: Pending<Result>): void {
+    pending.previous = this.#last;
+    if (this.#last === undefined) this.#first = pending;
+    else this.#last.next = pending;
+    this.#last = pending;
+  }
+
+  #unlink(pending: Pending<Result>): void {
+    if (this.#urgent.delete(pending)) return;
+    const { previous, next } = pending;
+    if (previous === undefined) this.#first = next;
+    else previous.next = next;
+    if (next === undefined) this.#last = previous;
+    else next.previous = previous;
+    pending.previous = pending.next = undefined;
+  }
+}
+
+function timedOut(timeoutMs: number, why: string): RaftError {
+  return new RaftError('outcomeUnknown', `proposing: no result after ${timeoutMs} ms; ${why}`);
+}
+
+function tooLarge(sizeBytes: number): RaftError {
+  const limit = `the limit of ${defaultLimits.maxEntryBytes} bytes`;
+  return new RaftError(
+    'invalidArgument',
+    `proposing: an entry of ${sizeBytes} bytes is larger than ${limit}`,
+  );
+}

@@ -1,0 +1,152 @@
+import { RaftError, toLogIndex } from '@pact-journal/raft-core';
+import type { NodeId, SnapshotContent } from '@pact-journal/raft-core';
+import { answerCall } from '../member-calls.ts';
+import type { ClientHooks, StartedMember } from '../start-member.ts';
+import { CLIENT_ID, decodeMessage, encodeMessage, FEED } from './feed-protocol.ts';
+import type { FeedAnswer, FeedRequest, Position } from './feed-protocol.ts';
+
+/** The state at one position, which a client fetches in pages. */
+interface Transfer {
+  readonly position: Position;
+  readonly records: Iterator<readonly [key: string, record: Uint8Array]>;
+  readonly idle: NodeJS.Timeout;
+}
+
+const PAGE_BYTES = 256 * 1024;
+const POLL_MAX_MS = 5_000;
+const TRANSFER_IDLE_MS = 10_000;
+const encoder = new TextEncoder();
+
+/**
+ * Serves clients that are not members. A client fetches the state once, and then polls for the entries after it. The member
+ * passes its proposals on to the leader.
+ */
+export class Feed<Result> implements ClientHooks {
+  #started: StartedMember<Result> | undefined;
+  /** The polls that wait for new entries, by client. */
+  readonly #polls = new Map<string, () => void>();
+  readonly #transfers = new Map<string, Transfer>();
+
+  start(started: StartedMember<Result>): void {
+    this.#started = started;
+    started.member.node.on('leaderChange', () => this.wakeAll());
+  }
+
+  answer(from: NodeId, request: Uint8Array): Promise<Uint8Array> | undefined {
+    if (from !== CLIENT_ID) return undefined;
+    const started = this.#started;
+    if (started === undefined) throw new RaftError('notCommitted', 'the member has not started yet');
+    if (request[0] !== FEED) return answerCall(started.member.node, from, request, started.deliver);
+    return this.#serve(started, decodeMessage<FeedRequest>(request).head);
+  }
+
+  /** Answers the poll of a client. Entries that do not concern it, such as the renewals of others, wait for its timeout. */
+  applied(client: string): void {
+    this.#polls.get(client)?.();
+  }
+
+  wakeAll(): void {
+    if (this.#polls.size > 0) this.#polls.forEach((wake) => wake());
+  }
+
+  async #serve(started: StartedMember<Result>, request: FeedRequest): Promise<Uint8Array> {
+    const { node } = started.member;
+    const { client } = request;
+    if (node.status().leaderId === 0) throw new RaftError('notLeader', started.explain());
+    if (request.type === 'entries') return await this.#entries(started, request);
+    if (request.type === 'more') return this.#page(client);
+    const index = await node.linearizableRead();
+    if (request.type === 'state') {
+      this.#beginTransfer(started, client);
+      return this.#page(client);
+    }
+    this.applied(client);
+    return encodeMessage<FeedAnswer>({ type: 'confirmed', index });
+  }
+
+  async #entries(
+    started: StartedMember<Result>,
+    { client, after, waitMs }: Extract<FeedRequest, { type: 'entries' }>,
+  ): Promise<Uint8Array> {
+    const { member, log } = started;
+    const { appliedIndex: before } = member.node.status();
+    // The client has seen more at another member. If that is still so after a read, the group has lost data.
+    if (before < after.index) await member.node.linearizableRead();
+    else if (before === after.index) await this.#wait(client, Math.min(waitMs, POLL_MAX_MS));
+    const { appliedIndex, groupId, leaderId } = member.node.status();
+    const last = toLogIndex(after.index);
+    const follows =
+      groupId === after.groupId &&
+      last >= log.firstIndex() - 1 &&
+      last <= appliedIndex &&
+      log.term(last) === after.term;
+    if (!follows) return encodeMessage<FeedAnswer>({ type: 'gap' });
+    const entries =
+      last === appliedIndex
+        ? []
+        : log.entries(toLogIndex(last + 1), toLogIndex(appliedIndex + 1), PAGE_BYTES);
+    const { index, term } = entries.at(-1) ?? after;
+    const commands = entries.filter(({ type, data }) => type === 'normal' && data.length > 0);
+    const indexes = commands.map((entry) => entry.index);
+    return encodeMessage<FeedAnswer>(
+      { type: 'entries', position: { groupId, index, term }, leaderId, indexes },
+      commands.map(({ data }) => data),
+    );
+  }
+
+  #wait(client: string, ms: number): Promise<void> {
+    this.applied(client);
+    return new Promise((resolve) => {
+      const wake = (): void => {
+        clearTimeout(timer);
+        this.#polls.delete(client);
+        resolve();
+      };
+      const timer = setTimeout(wake, ms).unref();
+      this.#polls.set(client, wake);
+    });
+  }
+
+  #beginTransfer({ member, log, filter }: StartedMember<Result>, client: string): void {
+    const { appliedIndex: index, groupId } = member.node.status();
+    // The log is reset before a snapshot replaces the state, so `term` throws in that time.
+    const position = { groupId, index, term: log.term(index) };
+    this.#endTransfer(client);
+    const idle = setTimeout(() => this.#endTransfer(client), TRANSFER_IDLE_MS).unref();
+    this.#transfers.set(client, { position, records: recordsOf(filter.snapshot()), idle });
+  }
+
+  #page(client: string): Uint8Array {
+    const transfer = this.#transfers.get(client);
+    if (transfer === undefined) return encodeMessage<FeedAnswer>({ type: 'gap' });
+    transfer.idle.refresh();
+    const frames: Uint8Array[] = [];
+    let isLast = false;
+    for (let bytes = 0; bytes < PAGE_BYTES && !isLast;) {
+      const next = transfer.records.next();
+      isLast = next.done === true;
+      if (next.done === true) continue;
+      const [key, record] = next.value;
+      frames.push(encoder.encode(key), record);
+      bytes += record.length;
+    }
+    if (isLast) this.#endTransfer(client);
+    return encodeMessage<FeedAnswer>({ type: 'records', position: transfer.position, isLast }, frames);
+  }
+
+  #endTransfer(client: string): void {
+    const transfer = this.#transfers.get(client);
+    this.#transfers.delete(client);
+    clearTimeout(transfer?.idle);
+    transfer?.records.return?.();
+  }
+}
+
+function* recordsOf(content: SnapshotContent): Generator<readonly [string, Uint8Array]> {
+  try {
+    for (const section of content.sections)
+      for (const record of section.records()) yield [section.key, record];
+  } finally {
+    content.release();
+  }
+}

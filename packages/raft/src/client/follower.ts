@@ -1,0 +1,188 @@
+import { setMaxListeners } from 'node:events';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { RaftError, toLogIndex, toTerm } from '@pact-journal/raft-core';
+import type { Member, NodeId, StateMachine } from '@pact-journal/raft-core';
+import type { PeerCaller } from '@pact-journal/raft-grpc';
+import { describeFailure, waitUntil } from '../calls/waiting.ts';
+import { CALL_TIMEOUT_MS, forwardProposals } from '../member-calls.ts';
+import { decodeMessage, encodeMessage } from './feed-protocol.ts';
+import type { FeedAnswer, FeedRequest, Position } from './feed-protocol.ts';
+
+type Sections = Parameters<StateMachine<unknown>['restore']>[0];
+
+export interface FollowerHost {
+  /** The random name of this client. */
+  readonly client: string;
+  readonly members: readonly Member[];
+  readonly caller: PeerCaller;
+  readonly machine: StateMachine<unknown>;
+  /** How long a poll waits for entries. */
+  readonly pollMs: number;
+  /** Called when the way to the leader was found, has changed, or is lost. */
+  readonly onLeader: (isKnown: boolean) => void;
+  /** Called if the state machine fails. */
+  readonly onFatal: (error: RaftError) => void;
+  readonly advise: (reason: string) => string;
+}
+
+const RETRY_MS = 100;
+/** A member that takes this much longer than the poll is replaced by the next one. */
+const LATE_MS = 750;
+const decoder = new TextDecoder();
+
+/** Keeps the state of a client up to date, from one member at a time. It has no vote and no disk. */
+export class Follower {
+  readonly #host: FollowerHost;
+  readonly #problems = new Map<NodeId, string>();
+  readonly #readers = new Set<() => void>();
+  /** Aborts the calls to the present member. */
+  #visit = new AbortController();
+  #turn: number;
+  #position: Position | undefined;
+  #leaderId = 0;
+  #end: RaftError | undefined;
+
+  constructor(host: FollowerHost) {
+    this.#host = host;
+    this.#turn = Math.floor(Math.random() * host.members.length);
+  }
+
+  async run(): Promise<void> {
+    while (this.#end === undefined) {
+      const member = this.#member;
+      setMaxListeners(0, this.#visit.signal);
+      try {
+        for (;;)
+          await (this.#position === undefined ? this.#fetchState() : this.#fetchEntries(this.#position));
+      } catch (error) {
+        if (this.#end !== undefined) return;
+        const reason = this.#host.advise(describeFailure(error).replace(/^calling node \d+: /, ''));
+        this.#problems.set(member.id, `member ${member.id} at ${member.address}: ${reason}`);
+        this.#leaderId = 0;
+        this.#host.onLeader(false);
+        this.#visit.abort();
+        this.#host.caller.close();
+        await sleep(RETRY_MS);
+        this.#visit = new AbortController();
+        this.#turn += 1;
+      }
+    }
+  }
+
+  stop(error: RaftError): void {
+    this.#end ??= error;
+    this.#visit.abort();
+    this.#host.caller.close();
+  }
+
+  /** Returns why a call can take so long. */
+  explain(): string {
+    if (this.#leaderId !== 0) return `the leader is member ${this.#leaderId}`;
+    return ['this client has not reached a leader', ...this.#problems.values()].join('; ');
+  }
+
+  async deliver(batch: readonly Uint8Array[]): Promise<void> {
+    if (this.#end === undefined && this.#leaderId === 0) throw new RaftError('notLeader', this.explain());
+    const caller = { call: (_: NodeId, data: Uint8Array, timeoutMs: number) => this.#call(data, timeoutMs) };
+    await forwardProposals(caller, this.#member.id, batch);
+  }
+
+  /** Makes one attempt at a linearizable read. */
+  async read(): Promise<number> {
+    const { signal } = this.#visit;
+    const { index } = (await this.#ask({ type: 'read', client: this.#host.client }, 'confirmed')).head;
+    await waitUntil<void>({ signal }, String, (resolve) => {
+      const check = (): void => void ((this.#position?.index ?? 0) >= index && resolve());
+      this.#readers.add(check);
+      check();
+      return () => this.#readers.delete(check);
+    });
+    return index;
+  }
+
+  get #member(): Member {
+    return this.#host.members[this.#turn % this.#host.members.length] as Member;
+  }
+
+  async #fetchEntries(after: Position): Promise<void> {
+    const { client, pollMs, machine } = this.#host;
+    // The first answer of a member shows the leader, so it must not wait.
+    const isFirst = this.#leaderId === 0;
+    const request = encodeMessage<FeedRequest>({
+      type: 'entries',
+      client,
+      after,
+      waitMs: isFirst ? 0 : pollMs,
+    });
+    const { head, frames } = decodeMessage<FeedAnswer>(
+      await this.#call(request, pollMs + LATE_MS * (isFirst ? 2 : 1)),
+    );
+    if (head.type !== 'entries') {
+      this.#position = undefined;
+      return;
+    }
+    // The locks and maps do not use the terms of entries.
+    const term = toTerm(head.position.term);
+    const entries = frames.map((data, at) => ({
+      type: 'normal' as const,
+      index: toLogIndex(head.indexes[at] ?? 0),
+      term,
+      data,
+    }));
+    await this.#change(head.position, () => entries.length > 0 && machine.apply(entries));
+    if (head.leaderId === this.#leaderId) return;
+    this.#leaderId = head.leaderId;
+    this.#problems.clear();
+    this.#host.onLeader(head.leaderId !== 0);
+  }
+
+  async #fetchState(): Promise<void> {
+    const { client, machine } = this.#host;
+    const sections = new Map<string, Uint8Array[]>();
+    for (let type: 'state' | 'more' = 'state'; ; type = 'more') {
+      const { head, frames } = await this.#ask({ type, client }, 'records');
+      for (let at = 0; at < frames.length; at += 2) {
+        const key = decoder.decode(frames[at]);
+        if (!sections.has(key)) sections.set(key, []);
+        sections.get(key)?.push(frames[at + 1] as Uint8Array);
+      }
+      if (head.isLast) return await this.#change(head.position, () => machine.restore(streamed(sections)));
+    }
+  }
+
+  async #change(position: Position, change: () => unknown): Promise<void> {
+    try {
+      await change();
+    } catch (error) {
+      const fatal = new RaftError('stateMachineFailed', `applying changes: ${describeFailure(error)}`, error);
+      this.#host.onFatal(fatal);
+      throw fatal;
+    }
+    this.#position = position;
+    this.#readers.forEach((check) => check());
+  }
+
+  async #ask<Type extends FeedAnswer['type']>(
+    request: FeedRequest,
+    type: Type,
+  ): Promise<{ head: Extract<FeedAnswer, { type: Type }>; frames: readonly Uint8Array[] }> {
+    const { head, frames } = decodeMessage<FeedAnswer>(
+      await this.#call(encodeMessage(request), CALL_TIMEOUT_MS),
+    );
+    if (head.type !== type) throw new Error('it has ended the transfer of the state');
+    return { head: head as Extract<FeedAnswer, { type: Type }>, frames };
+  }
+
+  async #call(data: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
+    if (this.#end !== undefined) throw this.#end;
+    this.#visit.signal.throwIfAborted();
+    return await this.#host.caller.call(this.#member, data, timeoutMs, this.#visit.signal);
+  }
+}
+
+async function* streamed(sections: ReadonlyMap<string, readonly Uint8Array[]>): Sections {
+  async function* each(records: readonly Uint8Array[]): AsyncIterable<Uint8Array> {
+    yield* records;
+  }
+  for (const [key, records] of sections) yield { key, records: each(records) };
+}

@@ -1,0 +1,124 @@
+import type { RunCoordinator, ScheduledTask } from 'node-cron';
+import { checkWait, WAIT_OPTIONS } from '../calls/waiting.ts';
+import type { WaitOptions } from '../calls/waiting.ts';
+import { checkMs, checkNames, checkText, refuse } from '../checks.ts';
+import { runCoordinator, scheduleOnce } from './cron.ts';
+import type { CronOptions, JobContext } from './cron.ts';
+import type { Group } from './group.ts';
+import { Leader } from './leader.ts';
+import { DRAIN_TIMEOUT_MS, pause } from './leases.ts';
+import { Lock } from './lock.ts';
+import { createNextCacheHandler } from './next-cache-handler.ts';
+import type { NextCacheHandler } from './next-cache-handler.ts';
+import type { SessionKeeper } from './session-keeper.ts';
+import { SharedMap } from './shared-map.ts';
+import type { JsonValue } from './state/commands.ts';
+
+/** Options of `stop` and `leave`. The signal ends the wait early, and the process then stops at once. */
+export interface StopOptions extends WaitOptions {
+  /** How long to wait for held locks, leaders and running jobs, in milliseconds. Default 10,000. */
+  readonly drainTimeoutMs?: number;
+}
+
+const NEXT_CACHE_MAX_BYTES = 64 * 1024 * 1024;
+/** Without a majority, the locks end with the session. */
+const RELEASE_MAX_MS = 2_000;
+
+/** Locks, leaders, maps and cron jobs that processes share. {@link connectCoordination} creates it. */
+export class CoordinationClient {
+  readonly #group: Group;
+  readonly #sessions: SessionKeeper;
+  readonly #close: () => Promise<void>;
+  readonly #tasks = new Map<string, ScheduledTask>();
+  #drained: Promise<void> | undefined;
+
+  /** @internal */
+  constructor(group: Group, sessions: SessionKeeper, close: () => Promise<void>) {
+    this.#group = group;
+    this.#sessions = sessions;
+    this.#close = close;
+  }
+
+  /** Returns the lock with this name. One process at a time can hold it. */
+  lock(name: string): Lock {
+    return this.#lock('lock', name);
+  }
+
+  /** Returns the election with this name. Call `campaign()` to take part. */
+  leader(name: string): Leader {
+    return new Leader(this.#lock('leader', name));
+  }
+
+  /** Returns the map with this name. */
+  map<Value extends JsonValue>(name: string): SharedMap<Value> {
+    checkText('name', name);
+    return new SharedMap<Value>(name, this.#group);
+  }
+
+  /**
+   * Runs a job in one of the processes, once per scheduled time. Call it in each process with the same name and
+   * expression, for example `0 3 * * *`. If a process ends during the job, no other one repeats it. If a job still runs
+   * at its next time, that time is left out. An error of the job is reported, and the event `execution:failed` of the task
+   * has it.
+   */
+  cron(
+    name: string,
+    expression: string,
+    job: (context: JobContext) => unknown,
+    options: CronOptions = {},
+  ): ScheduledTask {
+    const lock = this.#lock('cron', name);
+    lock.stopping.throwIfAborted();
+    const former = this.#tasks.get(name);
+    if (former !== undefined && former.getStatus() !== 'destroyed')
+      refuse('name', `this process already has a job "${name}"; use another name, or destroy the old task`);
+    const task = scheduleOnce(lock, name, expression, job, options);
+    this.#tasks.set(name, task);
+    task.once('task:destroyed', () => void this.#tasks.delete(name));
+    return task;
+  }
+
+  /** For programs with node-cron: `setRunCoordinator(...)` makes its tasks with `distributed: true` run once. */
+  get runCoordinator(): RunCoordinator {
+    return runCoordinator(this.#group, this.#sessions.leases);
+  }
+
+  /**
+   * Returns a cache for Next.js that all processes share. It keeps the entries that were written last, up to `maxBytes`
+   * (default 64 MiB).
+   */
+  nextCacheHandler(options: { readonly maxBytes?: number } = {}): NextCacheHandler {
+    checkNames('nextCacheHandler', options, { maxBytes: true });
+    const { maxBytes = NEXT_CACHE_MAX_BYTES } = options;
+    return createNextCacheHandler({
+      entries: this.map('next/entries'),
+      revalidated: this.map('next/tags'),
+      maxBytes,
+    });
+  }
+
+  /**
+   * Stops this process. It starts no new work, aborts the signals of held locks, leaders and jobs, and waits until they
+   * have ended. Then others get its locks at once.
+   */
+  async stop(options: StopOptions = {}): Promise<void> {
+    await this.drain('stop', options);
+    await this.#close();
+  }
+
+  /** Ends all work and the session. @internal */
+  protected async drain(call: string, options: StopOptions): Promise<void> {
+    checkWait(call, options, { ...WAIT_OPTIONS, drainTimeoutMs: true });
+    const timeoutMs = checkMs('drainTimeoutMs', options.drainTimeoutMs ?? DRAIN_TIMEOUT_MS, 0);
+    this.#drained ??= (async (): Promise<void> => {
+      for (const task of [...this.#tasks.values()]) void task.destroy();
+      await this.#sessions.leases.drain(timeoutMs, options);
+      await Promise.race([this.#sessions.stop(), pause(this.#group, RELEASE_MAX_MS)]).catch(() => undefined);
+    })();
+    await this.#drained;
+  }
+
+  #lock(kind: string, name: string): Lock {
+    return new Lock(`${kind}/${checkText('name', name)}`, this.#group, this.#sessions);
+  }
+}

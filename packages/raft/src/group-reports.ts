@@ -1,0 +1,57 @@
+import type { Member, NodeId, RaftNode } from '@pact-journal/raft-core';
+
+/** An election takes one to two seconds. */
+const LEADERLESS_MAX_MS = 5_000;
+
+/** Reports once per outage that the group has no leader. */
+export class OutageReport {
+  readonly #explain: () => string;
+  readonly #warn: (message: string) => void;
+  #timer: NodeJS.Timeout | undefined;
+
+  constructor(explain: () => string, warn: (message: string) => void) {
+    this.#explain = explain;
+    this.#warn = warn;
+  }
+
+  /** Call it when this process has learned whether there is a leader, and with true when it stops. */
+  note(hasLeader: boolean): void {
+    if (hasLeader) {
+      clearTimeout(this.#timer);
+      this.#timer = undefined;
+      return;
+    }
+    this.#timer ??= setTimeout(() => {
+      this.#warn(`all calls have been waiting for ${LEADERLESS_MAX_MS / 1000} seconds: ${this.#explain()}`);
+    }, LEADERLESS_MAX_MS).unref();
+  }
+}
+
+/** Reports each new member, and a group that cannot lose any of its two voters. */
+export function reportMembers(
+  node: Pick<RaftNode<unknown>, 'id' | 'on' | 'status'>,
+  configured: readonly Member[],
+  warn: (message: string) => void,
+): void {
+  const { members: atStart, lastIndex } = node.status();
+  const isConfigured = (id: NodeId): boolean => configured.some((member) => member.id === id);
+  let known = new Set(atStart.map(({ id }) => id));
+  let voters = 0;
+  const countVoters = (count: number): void => {
+    if (count === 2 && voters !== 2)
+      warn('the group has two voting members, so it stops if either of them does; use one or three');
+    voters = count;
+  };
+  countVoters(configured.length);
+  node.on('membershipChange', ({ index, members }) => {
+    // The first members that a node gets are the founders, or those that it joins.
+    const isNews = index > lastIndex && known.size > 0;
+    for (const { id, address } of members) {
+      if (!isNews || known.has(id) || id === node.id) continue;
+      const remark = isConfigured(id) ? '' : '; it is not in the option members of this process';
+      warn(`member ${id} at ${address} has joined the group${remark}`);
+    }
+    known = new Set(members.map(({ id }) => id));
+    countVoters(members.filter(({ role }) => role !== 'learner').length);
+  });
+}

@@ -1,0 +1,131 @@
+import { RaftError } from '@pact-journal/raft-core';
+import type { LogIndex, LogStore, NodeId, RaftNode } from '@pact-journal/raft-core';
+import { ProposalQueue } from './calls/proposal-queue.ts';
+import { SharedReads } from './calls/shared-reads.ts';
+import { GroupMembership } from './group-membership.ts';
+import { OutageReport, reportMembers } from './group-reports.ts';
+import { leaveGroup } from './leave-group.ts';
+import { answerCall, askToJoin, askToLeave, forwardProposals, proposeAll } from './member-calls.ts';
+import { explainMissingLeader, Refusals } from './missing-leader.ts';
+import { checkOptions } from './options.ts';
+import type { StartRaftOptions } from './options.ts';
+import { ProposalFilter } from './proposal-filter.ts';
+import { RaftMember } from './raft-member.ts';
+import { startNode } from './start-node.ts';
+
+/** A running member, with the parts that programs do not see. */
+export interface StartedMember<Result> {
+  readonly member: RaftMember<Result>;
+  readonly queue: ProposalQueue<Result>;
+  readonly reads: SharedReads<LogIndex>;
+  readonly log: LogStore;
+  readonly filter: ProposalFilter<Result>;
+  /** Sends proposals to the leader. */
+  readonly deliver: (batch: readonly Uint8Array[]) => Promise<void>;
+  readonly explain: () => string;
+  readonly warn: (message: string) => void;
+}
+
+/** Lets a member serve processes that are not members. */
+export interface ClientHooks {
+  /** Returns the answer to a call, or undefined if the caller is a member. */
+  answer(from: NodeId, request: Uint8Array): Promise<Uint8Array> | undefined;
+  /** Called when a proposal of this process was applied. */
+  applied(sender: string): void;
+}
+
+const MEMBERSHIP_INTERVAL_MS = 1_000;
+/** A member that stops waits for its proposals, unless none of them ends for this time. */
+export const STOP_PATIENCE_MS = 1_000;
+
+/** Wires a member together. */
+export async function startMember<Result>(
+  options: StartRaftOptions<Result>,
+  clients?: ClientHooks,
+): Promise<StartedMember<Result>> {
+  const checked = checkOptions(options);
+  const { id, own, members, removeLostAfterMs, warn } = checked;
+  /** Undefined until the member has started. */
+  const started: { node?: RaftNode<Result | undefined>; queue?: ProposalQueue<Result> } = {};
+  const refusals = new Refusals(warn, options);
+  const filter = new ProposalFilter(
+    options.stateMachine,
+    (proposal, entry, result: Result) => {
+      started.queue?.applied(proposal, entry, result);
+      clients?.applied(proposal.sender);
+    },
+    () => started.queue?.restored(),
+  );
+  const { node, transport, log } = await startNode(options, checked, {
+    stateMachine: filter,
+    answerCall: async (from, data) => {
+      if (started.node === undefined) throw new RaftError('notCommitted', `member ${id} has not started yet`);
+      return await (clients?.answer(from, data) ?? answerCall(started.node, from, data));
+    },
+    onEvent: (event) => refusals.observe(event),
+  });
+  const explain = (): string => {
+    const { leaderId, participation } = node.status();
+    return leaderId === 0
+      ? explainMissingLeader(participation, refusals)
+      : `the leader is member ${leaderId}`;
+  };
+  let { leaderId } = node.status();
+  const deliver = async (batch: readonly Uint8Array[]): Promise<void> => {
+    try {
+      if (leaderId === 0) throw new RaftError('notLeader', 'proposing: there is no leader');
+      await (leaderId === id ? proposeAll(node, batch) : forwardProposals(transport, leaderId, batch));
+    } catch (error) {
+      throw endOf(node) ?? error;
+    }
+  };
+  const queue = new ProposalQueue<Result>(
+    { deliver, explain, hasApplied: (proposal) => filter.hasApplied(proposal) },
+    globalThis.crypto.randomUUID(),
+    checked.maxQueuedBytes,
+  );
+  Object.assign(started, { node, queue });
+  const reads = new SharedReads(() => node.linearizableRead(), explain);
+  const outage = new OutageReport(explain, (message) => endOf(node) ?? warn(message));
+  outage.note(leaderId !== 0);
+  node.on('leaderChange', (change) => {
+    leaderId = change.leaderId;
+    outage.note(leaderId !== 0);
+    queue.repeat();
+  });
+  reportMembers(node, members, warn);
+  const membership = new GroupMembership({
+    node,
+    members,
+    removeLostAfterMs,
+    askToJoin: (member) => askToJoin(transport, member, own.address),
+    now: () => performance.now(),
+  });
+  const timer = setInterval(() => void membership.tick(), MEMBERSHIP_INTERVAL_MS).unref();
+  const member = new RaftMember({
+    node,
+    propose: (data, timeoutMs, wait) => queue.propose(data, { ...wait, timeoutMs }),
+    explain,
+    close: () => clearInterval(timer),
+    catchUp: (wait) => reads.catchUp(wait),
+    leave: async (signal) => {
+      clearInterval(timer);
+      await queue.emptied(STOP_PATIENCE_MS);
+      await leaveGroup(node, (to) => askToLeave(transport, to), explain, signal);
+    },
+    stop: async () => {
+      if (leaderId !== 0) await queue.emptied(STOP_PATIENCE_MS);
+      await node.stop();
+      queue.close(endOf(node) ?? new RaftError('stopped', 'proposing: this node is stopped'));
+    },
+  });
+  return { member, queue, reads, log, filter, deliver, explain, warn };
+}
+
+/** Returns the error for calls to a node that has stopped or failed. */
+function endOf(node: Pick<RaftNode<unknown>, 'status'>): RaftError | undefined {
+  const { lifecycle, fatal } = node.status();
+  if (fatal !== undefined)
+    return new RaftError(fatal.code, `proposing: this node has failed: ${fatal.message}`, fatal);
+  return lifecycle === 'stopped' ? new RaftError('stopped', 'proposing: this node is stopped') : undefined;
+}

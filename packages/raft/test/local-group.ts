@@ -1,0 +1,63 @@
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { connectCoordination, startCoordination } from '../src/index.ts';
+import type {
+  ConnectCoordinationOptions,
+  Coordination,
+  CoordinationClient,
+  StartCoordinationOptions,
+} from '../src/index.ts';
+import { freeAddress } from './free-address.ts';
+
+export async function freeAddresses(count: number): Promise<Record<number, string>> {
+  const addresses = await Promise.all(Array.from({ length: count }, freeAddress));
+  return Object.fromEntries(addresses.map((address, at) => [at + 1, address]));
+}
+
+/** Members and clients in the process of the test, with real ports and directories. */
+export class LocalGroup {
+  members: Record<number, string> = {};
+  readonly warnings: string[] = [];
+  readonly errors: Error[] = [];
+  readonly #directory = mkdtempSync(join(tmpdir(), 'pact-raft-group-'));
+  readonly #running: CoordinationClient[] = [];
+  readonly #usual = {
+    onWarning: (text: string) => void this.warnings.push(text),
+    onError: (error: Error) => void this.errors.push(error),
+    // A busy machine must not end a session.
+    sessionMs: 60_000,
+  };
+
+  async start(id: number, options: Partial<StartCoordinationOptions> = {}): Promise<Coordination> {
+    const directory = join(this.#directory, String(id));
+    const usual = {
+      ...this.#usual,
+      id,
+      directory,
+      members: this.members,
+      nodeOptions: { tickIntervalMs: 30 },
+    };
+    const shared = await startCoordination({ ...usual, ...options });
+    this.#running.push(shared);
+    return shared;
+  }
+
+  async startThree(
+    options: Partial<StartCoordinationOptions> = {},
+  ): Promise<[Coordination, Coordination, Coordination]> {
+    this.members = await freeAddresses(3);
+    return await Promise.all([this.start(1, options), this.start(2, options), this.start(3, options)]);
+  }
+
+  async connect(options: Partial<ConnectCoordinationOptions> = {}): Promise<CoordinationClient> {
+    const client = await connectCoordination({ ...this.#usual, members: this.members, ...options });
+    this.#running.push(client);
+    return client;
+  }
+
+  async end(): Promise<void> {
+    await Promise.all(this.#running.map((each) => each.stop({ drainTimeoutMs: 0 })));
+    rmSync(this.#directory, { recursive: true, force: true });
+  }
+}
