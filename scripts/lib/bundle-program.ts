@@ -1,6 +1,6 @@
 /**
- * `bundle-program.ts FILE`: bundles the sources of `pact-journal` with their dependencies, for the tests that start it.
- * Otherwise, loading single modules takes most of the processor time of such a test.
+ * `bundle-program.ts FILE [ENTRY]`: bundles the sources of `pact-journal` with their dependencies, for the tests that start it.
+ * Otherwise, loading single modules takes most of the processor time of such a test. The absolute path ENTRY selects another program.
  */
 import { readFileSync, rmSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -39,11 +39,12 @@ import { main } from '@pact-journal/journal-cli/internal/program';
 import { SERVER_COMMANDS } from './registry.ts';
 void main(SERVER_COMMANDS);`;
 
-const file = process.argv[2] ?? fail('usage: bundle-program.ts FILE', 2);
+const file = process.argv[2] ?? fail('usage: bundle-program.ts FILE [ENTRY]', 2);
+const entry = process.argv[3] === undefined ? MAIN : `import ${JSON.stringify(process.argv[3])};`;
 const folder = `${file}.d`;
 rmSync(folder, { recursive: true, force: true });
 await build({
-  stdin: { contents: MAIN, resolveDir: join(root, 'apps/journal-server/src/cli') },
+  stdin: { contents: entry, resolveDir: join(root, 'apps/journal-server/src/cli') },
   outfile: join(folder, 'program.js'),
   bundle: true,
   keepNames: true,

@@ -1,0 +1,50 @@
+/** What a run needs from the system that it tests. */
+import type { ChildProcess } from 'node:child_process';
+
+/** The content of a register. The value 0 means that it is empty. */
+export interface Reading {
+  readonly value: number;
+  /** The library compares versions instead of values. */
+  readonly version?: number;
+}
+
+/** What one member reports about its group. */
+export interface View {
+  /** 0 if there is no leader. */
+  readonly leader: number;
+  readonly members: readonly number[];
+  readonly voters: readonly number[];
+}
+
+/** The calls to one member. After an error, the outcome is unknown. */
+export interface Client {
+  /** A stale read returns what the member has, without asking a majority. */
+  read(key: string, isStale: boolean): Promise<Reading>;
+  /** Returns false if the register does not contain `expected`. */
+  write(key: string, value: number, expected?: Reading): Promise<boolean>;
+  view(): Promise<View>;
+  remove(id: number): Promise<unknown>;
+  promote(id: number): Promise<unknown>;
+  close(): void;
+}
+
+export interface Launch {
+  readonly id: number;
+  readonly directory: string;
+  /** All members, with this one. */
+  readonly members: readonly number[];
+  /** True if the others do not have this member yet. */
+  readonly isNew: boolean;
+  readonly hostOf: (id: number) => string;
+}
+
+export interface Target {
+  /** The program to bundle. Default: `pact-journal`. */
+  readonly entry?: string;
+  /** A member listens on `own`, and the others connect to the proxy on `proxy`. */
+  readonly ports: readonly { readonly own: number; readonly proxy: number }[];
+  /** True if the client calls the member through the IPC channel of its process. */
+  readonly usesIpc: boolean;
+  args(launch: Launch): readonly string[];
+  connect(child: ChildProcess, host: string): Client;
+}

@@ -1,0 +1,71 @@
+/** Paced clients that read, write and swap on all members. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import type { Cluster } from './cluster.ts';
+import { History, type Caller } from './history.ts';
+import { seeded, type Random } from './random.ts';
+
+const CLIENTS = 6;
+const PAUSE_MAX_MS = 150;
+/** A client then continues, so that a paused member also gets new calls. A late answer is still recorded. */
+const PATIENCE_MS = 300;
+/** All clients use one key for this many steps. Short histories keep the search of the checker short. */
+const STEPS_PER_KEY = 25;
+
+export class Workload {
+  readonly history = new History();
+  readonly #cluster: Cluster;
+  readonly #isStale: boolean;
+  readonly #clients: readonly Promise<void>[];
+  #steps = 0;
+  #isStopped = false;
+
+  constructor(cluster: Cluster, seed: number, isStale: boolean) {
+    this.#cluster = cluster;
+    this.#isStale = isStale;
+    this.#clients = Array.from({ length: CLIENTS }, (_, client) =>
+      this.#run(client, seeded(`${seed}/${client}`)),
+    );
+  }
+
+  async stop(): Promise<void> {
+    this.#isStopped = true;
+    await Promise.all(this.#clients);
+  }
+
+  /** Reads each key that was used, to find writes that were lost later. */
+  async readAll(): Promise<void> {
+    const { ids } = this.#cluster;
+    await Promise.all(
+      ids.map(async (member, client) => {
+        const caller = { client, member, calls: this.#cluster.client(member) };
+        for (let key = client; key <= this.#steps / STEPS_PER_KEY; key += ids.length)
+          await this.#cluster.until(
+            'the last reads',
+            async () => (await this.history.read(caller, `k${key}`, false)) !== undefined,
+          );
+      }),
+    );
+  }
+
+  async #run(client: number, random: Random): Promise<void> {
+    while (!this.#isStopped) {
+      const { ids } = this.#cluster;
+      const member = ids[client % ids.length] ?? 0;
+      if (this.#cluster.isRunning(member)) {
+        const caller = { client, member, calls: this.#cluster.client(member) };
+        await Promise.race([this.#step(caller, random()), sleep(PATIENCE_MS)]);
+      }
+      await sleep(random() * PAUSE_MAX_MS);
+    }
+  }
+
+  async #step(caller: Caller, choice: number): Promise<void> {
+    const key = `k${Math.floor(this.#steps++ / STEPS_PER_KEY)}`;
+    if (choice < 0.3) {
+      await this.history.write(caller, key);
+      return;
+    }
+    const reading = await this.history.read(caller, key, this.#isStale);
+    if (reading !== undefined && choice < 0.6) await this.history.write(caller, key, reading);
+  }
+}
