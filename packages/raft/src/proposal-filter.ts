@@ -1,4 +1,4 @@
-import type { Entry, SnapshotContent, StateMachine } from '@pact-journal/raft-core';
+import type { Entry, SnapshotContent, StateMachine, StoredSnapshot } from '@pact-journal/raft-core';
 
 /** The sender of a proposal: one running process. */
 interface Sender {
@@ -70,6 +70,33 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
     this.#onRestored = onRestored;
   }
 
+  blockingMs(entry: Entry): number {
+    // Without the method, the argument is not evaluated.
+    return (
+      this.#machine.blockingMs?.({ ...entry, data: decodeProposal(entry.data)?.data ?? entry.data }) ?? 0
+    );
+  }
+
+  appliedIndexOnDisk(): number {
+    return this.#machine.appliedIndexOnDisk === undefined ? 0 : this.#machine.appliedIndexOnDisk();
+  }
+
+  /** Restores only the senders, which are the first section. */
+  async skipRestore(sections: Sections): Promise<void> {
+    for await (const { key, records } of sections) {
+      if (key === SECTION) await this.#readSenders(records);
+      return;
+    }
+  }
+
+  /** Records the proposals that the state machine already contains. */
+  skipEntries(entries: readonly Entry[]): void {
+    for (const { data } of entries) {
+      const proposal = decodeProposal(data);
+      if (proposal !== undefined) this.#accept(proposal);
+    }
+  }
+
   /** Returns true if a proposal was applied that was not yet answered. */
   hasApplied({ sender, number }: ProposalNumber): boolean {
     return this.#senders.get(sender)?.applied.has(number) ?? false;
@@ -105,22 +132,23 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
     };
   }
 
-  async restore(sections: Sections): Promise<void> {
+  async restore(sections: Sections, snapshot?: StoredSnapshot): Promise<void> {
     this.#senders.clear();
-    await this.#machine.restore(this.#withoutSenders(sections));
+    await this.#machine.restore(this.#withoutSenders(sections), snapshot);
     this.#onRestored();
   }
 
   async *#withoutSenders(sections: Sections): Sections {
     for await (const section of sections) {
-      if (section.key !== SECTION) {
-        yield { key: section.key, records: copies(section.records) };
-        continue;
-      }
-      for await (const line of section.records) {
-        const [sender, answered, applied] = JSON.parse(decoder.decode(line)) as [string, number, number[]];
-        this.#senders.set(sender, { answered, applied: new Set(applied) });
-      }
+      if (section.key === SECTION) await this.#readSenders(section.records);
+      else yield { key: section.key, records: copies(section.records) };
+    }
+  }
+
+  async #readSenders(lines: AsyncIterable<Uint8Array>): Promise<void> {
+    for await (const line of lines) {
+      const [sender, answered, applied] = JSON.parse(decoder.decode(line)) as [string, number, number[]];
+      this.#senders.set(sender, { answered, applied: new Set(applied) });
     }
   }
 

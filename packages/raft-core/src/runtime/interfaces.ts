@@ -217,6 +217,18 @@ export interface StateMachine<Result> {
     sections: AsyncIterable<{ readonly key: string; readonly records: AsyncIterable<Uint8Array> }>,
     snapshot?: StoredSnapshot,
   ): Promise<void>;
+  /**
+   * For a state machine with its own storage: returns the index of the last entry in that storage, or 0. Called once at
+   * the start. If the log continues from there, the node skips `restore`, and `apply` gets only later entries. Store the
+   * index atomically with the changes of `apply`. In `restore`, store `snapshot.meta.index`, even if it is lower.
+   */
+  appliedIndexOnDisk?(): number;
+  /** Called instead of a skipped `restore`, for a wrapper that keeps its own state in memory. @internal */
+  skipRestore?(
+    sections: AsyncIterable<{ readonly key: string; readonly records: AsyncIterable<Uint8Array> }>,
+  ): Promise<void>;
+  /** Called instead of `apply` for entries up to `appliedIndexOnDisk`, for such a wrapper. @internal */
+  skipEntries?(entries: readonly Entry[]): void;
 }
 
 // ---------------------------------------------------------------------------------------------------------------

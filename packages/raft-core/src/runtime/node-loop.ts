@@ -129,6 +129,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
           members: this.directory.list(),
           groupId: this.groupId,
         }),
+        isReplaying: () => this.applyWorker.isReplaying,
         onSaved: (snapshot, durationMs) => {
           this.events.emit('snapshotSaved', { snapshot, durationMs });
           this.appendWorker.enqueueJob(() => this.leaderTasks.compactBehind(snapshot.meta.index));
@@ -152,7 +153,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       },
       onFailure: (error) => this.fail(storageFailed('writing to the log', error)),
     });
-    this.applyWorker = new ApplyWorker(stateMachine, recovered.applied, {
+    this.applyWorker = new ApplyWorker(stateMachine, recovered, {
       onResults: (entries, results) => {
         this.proposals.applied(entries, results);
         this.membership.othersApplied(entries);

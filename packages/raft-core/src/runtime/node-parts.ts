@@ -1,6 +1,7 @@
 import type { RawNode } from '../core/rawnode.ts';
 import type { AppendWorker } from './storage/append-worker.ts';
 import type { ApplyWorker } from './storage/apply-worker.ts';
+import type { RaftError } from './errors.ts';
 import type { RaftEventEmitter } from './events.ts';
 import type { MemberHandshake } from './handshake/member-handshake.ts';
 import type { LeaderTasks } from './leadership/leader-tasks.ts';
@@ -34,6 +35,8 @@ export interface NodeParts<Result> {
   /** Empty if this node belongs to no group. */
   readonly groupId: string;
   readonly running: boolean;
+  /** Stops this instance because of an error. */
+  fail(error: RaftError): void;
   /** Sets the group of this node. */
   joined(groupId: string): void;
   /** Runs `work` in the next turn. */

@@ -34,7 +34,7 @@ export interface RaftNodeOptions<Result> {
   readonly logStore: LogStore;
   /** Stores snapshots. Pass it closed: the node opens and closes it. */
   readonly snapshotStore: SnapshotStore;
-  /** The state machine, in its initial state. The node restores the newest snapshot and applies the log after it. */
+  /** The state machine, in its initial state unless it has `appliedIndexOnDisk`. The node restores the newest snapshot and applies the log after it. */
   readonly stateMachine: StateMachine<Result>;
   /** Connects the members. Pass it stopped: the node starts and stops it. */
   readonly transport: Transport;

@@ -1,6 +1,7 @@
 import { createMessage } from '../../core/message.ts';
 import { NO_NODE } from '../../core/types.ts';
 import type { NodeId } from '../../core/types.ts';
+import { RaftError } from '../errors.ts';
 import type { NodeParts } from '../node-parts.ts';
 import { bootstrapMeta } from '../storage/recovery.ts';
 import type { Recovered } from '../storage/recovery.ts';
@@ -53,6 +54,8 @@ export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Reco
       reportMemberDataLoss: (peer, last) => loop.core.reportMemberDataLoss(peer, last.index),
       bootstrap: (groupId) => bootstrapGroup(loop, groupId),
       replaced: (by) => {
+        // No snapshot is possible yet. As with a full disk, the other members report it again after a restart.
+        if (loop.applyWorker.isReplaying) return;
         const meta = { ...loop.snapshotter.point(), replacedBy: by };
         loop.appendWorker.enqueueJob(async () => {
           await loop.snapshotter.saveAs(meta).catch((error: unknown) => {
@@ -76,6 +79,11 @@ function bootstrapGroup<Result>(loop: NodeParts<Result>, existingId: string | un
   const meta =
     restored === undefined ? bootstrap && bootstrapMeta(bootstrap, groupId) : { ...restored.meta, groupId };
   if (meta === undefined) return;
+  if (loop.applyWorker.isReplaying) {
+    const reason =
+      'the state machine contains entries of an earlier group, but the log is empty; bring back the log and the snapshots, or empty the storage of the state machine too';
+    return loop.fail(new RaftError('damaged', `starting a new group: ${reason}`));
+  }
   loop.appendWorker.enqueueJob(async () => {
     const stored = await loop.snapshotter.saveAs(meta).catch((error: unknown) => {
       if (!isTemporary(error)) throw error;

@@ -2,6 +2,7 @@ import type { Entry, LogIndex, Message, Term } from '../../core/types.ts';
 import { describeError, RaftError } from '../errors.ts';
 import type { StateMachine } from '../interfaces.ts';
 import { entriesSizeBytes } from '../peers/message-size.ts';
+import type { Recovered } from './recovery.ts';
 
 function hasLength(results: unknown, length: number): boolean {
   return Array.isArray(results) && results.length === length;
@@ -43,16 +44,19 @@ export class ApplyWorker<Result> {
   #queuedBytes = 0;
   #appliedIndex: LogIndex;
   #appliedTerm: Term;
+  /** The state machine contains the entries up to this one from its own storage. */
+  #indexOnDisk: number;
   #whenIdle: (() => void)[] = [];
 
   constructor(
     stateMachine: StateMachine<Result>,
-    applied: { readonly index: LogIndex; readonly term: Term },
+    { applied, indexOnDisk }: Pick<Recovered, 'applied' | 'indexOnDisk'>,
     hooks: ApplyWorkerHooks<Result>,
   ) {
     this.#stateMachine = stateMachine;
     this.#appliedIndex = applied.index;
     this.#appliedTerm = applied.term;
+    this.#indexOnDisk = indexOnDisk;
     this.#hooks = hooks;
   }
 
@@ -62,6 +66,11 @@ export class ApplyWorker<Result> {
 
   get appliedTerm(): Term {
     return this.#appliedTerm;
+  }
+
+  /** True while the state machine contains entries after `appliedIndex`. A snapshot would then get a wrong index. */
+  get isReplaying(): boolean {
+    return this.#appliedIndex < this.#indexOnDisk;
   }
 
   get queuedBytes(): number {
@@ -115,6 +124,7 @@ export class ApplyWorker<Result> {
   restored(index: LogIndex, term: Term): void {
     this.#appliedIndex = index;
     this.#appliedTerm = term;
+    this.#indexOnDisk = 0;
   }
 
   #applyRange(entries: readonly Entry[], from: number, to: number): void {
@@ -131,12 +141,21 @@ export class ApplyWorker<Result> {
     this.#applyNormal(entries, start, to);
   }
 
-  #applyNormal(entries: readonly Entry[], from: number, to: number): void {
+  #applyNormal(entries: readonly Entry[], start: number, to: number): void {
+    const from = this.isReplaying ? this.#skip(entries, start, to) : start;
     if (from >= to) return;
     const batch = from === 0 && to === entries.length ? entries : entries.slice(from, to);
     const results = this.#callStateMachine(batch);
     this.#advance(batch);
     this.#hooks.onResults(batch, results);
+  }
+
+  /** Passes over the entries that the state machine already contains. Returns the position of the next one. */
+  #skip(entries: readonly Entry[], from: number, to: number): number {
+    const skipped = entries.slice(from, Math.min(to, from + this.#indexOnDisk - this.#appliedIndex));
+    this.#stateMachine.skipEntries?.(skipped);
+    this.#advance(skipped);
+    return from + skipped.length;
   }
 
   #callStateMachine(batch: readonly Entry[]): readonly Result[] {

@@ -5,6 +5,7 @@ import { RaftError } from '../errors.ts';
 import type { LogStore, LogStoreState, Member, SnapshotMeta, StoredSnapshot } from '../interfaces.ts';
 import { reaches, UNNAMED_GROUP } from '../handshake/hello.ts';
 import type { Bootstrap, ResolvedNodeOptions } from '../options.ts';
+import { canResume, readIndexOnDisk } from './resume.ts';
 
 /** The state that a node starts with. */
 export interface Recovered {
@@ -12,8 +13,10 @@ export interface Recovered {
   /** From the snapshot. The node applies the log after it. */
   readonly confState: ConfState;
   readonly members: readonly Member[];
-  /** The last entry in the state machine. */
+  /** The position of the snapshot. */
   readonly applied: { readonly index: LogIndex; readonly term: Term };
+  /** The last entry that the state machine contains from its own storage, or 0. */
+  readonly indexOnDisk: LogIndex;
   /** Empty if the node belongs to no group yet. */
   readonly groupId: string;
   /** True if the log lacks entries that this node may have acknowledged, according to the other members. */
@@ -62,7 +65,7 @@ export async function recover<Result>(options: ResolvedNodeOptions<Result>): Pro
       );
     }
     checkCommit(log.hardState, log.lastIndex);
-    return { ...NOTHING, hardState: log.hardState };
+    return { ...NOTHING, hardState: log.hardState, indexOnDisk: readIndexOnDisk(options.stateMachine) };
   }
   if (snapshot.meta.index < log.compactedIndex) {
     throw damaged(
@@ -70,8 +73,8 @@ export async function recover<Result>(options: ResolvedNodeOptions<Result>): Pro
     );
   }
   const hardState = await align(options, log, snapshot.meta);
-  await restore(options, snapshot);
-  return startFrom(options.logStore, snapshot.meta, hardState);
+  const indexOnDisk = await restore(options, snapshot);
+  return { ...startFrom(options.logStore, snapshot.meta, hardState), indexOnDisk };
 }
 
 const NOTHING = {
@@ -107,14 +110,26 @@ async function align<Result>(
   return aligned;
 }
 
+/** Restores the snapshot and returns 0, or returns the index from which the state machine continues without it. */
 async function restore<Result>(
   options: ResolvedNodeOptions<Result>,
   snapshot: StoredSnapshot,
-): Promise<void> {
-  await options.stateMachine.restore(options.snapshotStore.load(snapshot), snapshot);
+): Promise<LogIndex> {
+  const { stateMachine, logStore, snapshotStore } = options;
+  const index = readIndexOnDisk(stateMachine);
+  if (canResume(logStore, snapshot.meta, index)) {
+    await stateMachine.skipRestore?.(snapshotStore.load(snapshot));
+    return index;
+  }
+  await stateMachine.restore(snapshotStore.load(snapshot), snapshot);
+  return toLogIndex(0);
 }
 
-function startFrom(logStore: LogStore, meta: SnapshotMeta, hardState: HardState): Recovered {
+function startFrom(
+  logStore: LogStore,
+  meta: SnapshotMeta,
+  hardState: HardState,
+): Omit<Recovered, 'indexOnDisk'> {
   const { required } = hardState;
   const index = logStore.lastIndex();
   return {

@@ -1,4 +1,5 @@
 import type { SnapshotMetadata } from '../../core/types.ts';
+import { RaftError } from '../errors.ts';
 import type {
   Clock,
   Member,
@@ -21,6 +22,8 @@ export interface SnapshotPoint extends SnapshotMetadata {
 export interface SnapshotterHooks {
   /** Returns the last applied entry and the membership at it. */
   point(): SnapshotPoint;
+  /** Returns true while the state machine is ahead of `point`. */
+  isReplaying(): boolean;
   onSaved(snapshot: StoredSnapshot, durationMs: number): void;
   /** Called once, and the node stops. Not called if only the disk is full. */
   onFailure(error: unknown): void;
@@ -78,6 +81,7 @@ export class Snapshotter {
     const due =
       this.#wanted || this.#entries >= this.#intervals.entries || this.#bytes >= this.#intervals.bytes;
     if (!due || this.#busy !== undefined || this.#stopped || this.#clock.now() < this.#notBefore) return;
+    if (this.#hooks.isReplaying()) return;
     this.#save().catch(() => undefined);
   }
 
@@ -87,6 +91,10 @@ export class Snapshotter {
     for (;;) {
       const latest = this.#store.latest();
       if (latest !== undefined && latest.meta.index >= wanted) return latest;
+      if (this.#hooks.isReplaying()) {
+        const reason = 'the log is not yet replayed up to the index of the state machine; retry later';
+        throw new RaftError('overloaded', `taking a snapshot: ${reason}`);
+      }
       if (this.#busy === undefined) return await this.#save();
       await this.#busy;
     }
