@@ -1,5 +1,5 @@
 /** CRC32C checksums, and JSON documents that contain their own checksum. Each document is one line. */
-import { crc32c } from '@node-rs/crc32';
+import { crc32c } from './crc32c.ts';
 
 /** Returns eight lower-case hex digits. */
 export function hex32(value: number): string {

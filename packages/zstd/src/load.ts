@@ -19,7 +19,9 @@ export function loadZstd(): Zstd {
 
 /** Returns zstd-napi's native functions. Throws if it is not installed, or its binary is missing or does not load. */
 export function requireBinding(): Binding {
-  return createRequire(import.meta.url)('zstd-napi/binding.js') as Binding;
+  // A CommonJS bundle has no `import.meta.url`.
+  const here = (import.meta.url as string | undefined) ?? __filename;
+  return createRequire(here)('zstd-napi/binding.js') as Binding;
 }
 
 export function choose(load: () => Binding, node: Partial<Zlib>): Zstd {
