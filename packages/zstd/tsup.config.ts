@@ -1,8 +1,5 @@
 import { defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
 
-export default defineConfig({
-  ...libraryOptions({ index: 'src/index.ts' }),
-  // The CommonJS build finds zstd-napi through `import.meta.url` too.
-  shims: true,
-});
+// No `shims`: the one for `__filename` throws in a user's CommonJS bundle.
+export default defineConfig(libraryOptions({ index: 'src/index.ts' }));

@@ -55,7 +55,7 @@ async function start(counter: Counter, stores: ReturnType<typeof newStores>, opt
   return node;
 }
 
-async function untilLeader(node: RaftNode<unknown>): Promise<void> {
+async function untilLeader(node: RaftNode<number | undefined>): Promise<void> {
   await expect.poll(() => node.status().leaderId).toBe(id);
   await node.linearizableRead();
 }
