@@ -30,6 +30,8 @@ export interface GlobalOptions {
   readonly tls: TlsFlags | undefined;
   /** If true, stdout contains only JSON. */
   readonly json: boolean;
+  /** If true, reads fail without a majority. */
+  readonly linearizable?: boolean;
 }
 
 export interface CliContext {
@@ -61,6 +63,7 @@ export interface RawGlobalOptions {
   readonly key?: string;
   readonly json?: boolean;
   readonly jsonLines?: boolean;
+  readonly linearizable?: boolean;
 }
 
 export class Context implements CliContext {
@@ -112,6 +115,7 @@ export class Context implements CliContext {
       ...this.#token(options, saved),
       tls: this.#tlsFlags(options, saved),
       json: options.json === true,
+      linearizable: options.linearizable === true,
     };
     this.out.unwrapsLists = options.jsonLines === true;
   }

@@ -99,6 +99,7 @@ export async function createProgram(
     .option('--ca <file>', 'use TLS, and trust these certificate authorities, PEM (PACT_CA)')
     .option('--cert <file>', 'client certificate of a user or a compute node, PEM (PACT_CERT)')
     .option('--key <file>', 'private key of the certificate, PEM (PACT_KEY)')
+    .option('--linearizable', 'fail if no majority confirms a read (default: answer with a warning)')
     .option('--json', 'print only JSON on stdout')
     .addOption(
       new Option('--json-lines', 'like --json, but every list has one item per line').implies({ json: true }),

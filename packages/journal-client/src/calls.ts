@@ -1,14 +1,23 @@
 /** Sends calls to any server that answers, and repeats them until their outcome is known or the deadline is over. */
 import { randomUUID } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
-import type { ClientReadableStream, Metadata, MethodDefinition, ServiceError } from '@grpc/grpc-js';
+import type {
+  ClientReadableStream,
+  Metadata,
+  MethodDefinition,
+  ServiceError,
+  StatusObject,
+} from '@grpc/grpc-js';
 import { backoffMs } from '@pact-journal/journal-proto';
+import { CallConsistency, Progress } from './consistency.ts';
+import type { AttemptWatcher } from './consistency.ts';
 import { pause } from './pause.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
 import { JournalClientError } from './errors.ts';
 import { asClientError, errorOf, failureOf, noResponse } from './failures.ts';
 import type { AttemptFailure } from './failures.ts';
 import { requestFor } from './first-release.ts';
+import { checkedConsistency } from './options.ts';
 import type { CallOptions, ResolvedClientOptions, WriteOptions } from './options.ts';
 
 /**
@@ -39,9 +48,12 @@ interface Attempt {
   readonly metadata: Metadata;
   /** The end of this attempt, in milliseconds since 1970. */
   readonly deadline: number;
+  readonly watcher: AttemptWatcher;
 }
 
 export class Calls {
+  /** What the client has seen. */
+  readonly progress = new Progress();
   readonly #endpoints: Endpoints;
   readonly #options: ResolvedClientOptions;
 
@@ -61,10 +73,10 @@ export class Calls {
     convert: (response: Response) => Result,
     wanted?: (response: Response) => boolean,
   ): Promise<Result> {
-    const attempt = async ({ endpoint, metadata, deadline }: Attempt): Promise<Response> => {
+    const attempt = async ({ endpoint, metadata, deadline, watcher }: Attempt): Promise<Response> => {
       const sent = await requestFor({ ...endpoint, metadata, deadline }, method.path, request);
       if (isAborted(call)) throw aborted(call);
-      return new Promise<Response>((resolve, reject) => {
+      const answer = await new Promise<Response>((resolve, reject) => {
         const empty = `${call.doing}: ${endpoint.address} sent an empty answer`;
         const running = endpoint.client.makeUnaryRequest(
           method.path,
@@ -80,9 +92,12 @@ export class Calls {
             else reject(new JournalClientError('malformed', empty));
           },
         );
+        running.on('status', (end) => watcher.observe(end.metadata));
         const abort = (): void => running.cancel();
         call.signal?.addEventListener('abort', abort, { once: true });
       });
+      watcher.check();
+      return answer;
     };
     try {
       return convert(await this.#repeat(call, attempt, wanted));
@@ -137,7 +152,7 @@ export class Calls {
     call: CallDescription,
   ): AsyncGenerator<Response, void> {
     let address = '';
-    const opened = await this.#repeat(call, async ({ endpoint, metadata, deadline }) => {
+    const opened = await this.#repeat(call, async ({ endpoint, metadata, deadline, watcher }) => {
       address = endpoint.address;
       const sent = await requestFor({ ...endpoint, metadata, deadline }, method.path, request);
       if (isAborted(call)) throw aborted(call);
@@ -152,12 +167,20 @@ export class Calls {
       // The iterator reports errors to the loop. This listener only prevents uncaught late errors.
       messages.on('error', () => undefined);
       messages.on('metadata', (headers: Metadata) => call.onHeaders?.(headers));
+      messages.on('metadata', watcher.observe);
+      messages.on('status', (end: StatusObject) => watcher.observe(end.metadata));
       const abort = (): void => messages.cancel();
       call.signal?.addEventListener('abort', abort, { once: true });
       const timer = setTimeout(abort, call.attemptTimeoutMs ?? this.#options.attemptTimeoutMs);
       const iterator: AsyncIterator<Response> = messages[Symbol.asyncIterator]();
       try {
-        return { messages, iterator, first: await iterator.next(), abort };
+        const first = await iterator.next();
+        watcher.check();
+        return { messages, iterator, first, abort };
+      } catch (error) {
+        call.signal?.removeEventListener('abort', abort);
+        abort();
+        throw error;
       } finally {
         clearTimeout(timer);
       }
@@ -185,6 +208,9 @@ export class Calls {
     let mayHaveSucceeded = false;
     let unwanted: { readonly result: Result } | undefined;
     const reasons = new Map<string, AttemptFailure>();
+    const { consistency: usual, onUnconfirmed } = this.#options;
+    const level = call.repeat === 'read' ? checkedConsistency(call.consistency ?? usual) : 'local';
+    const consistency = new CallConsistency(this.progress, level, call.doing, onUnconfirmed);
     for (let round = 1; ; round += 1) {
       const failures: AttemptFailure[] = [];
       let left = [...this.#endpoints.addresses];
@@ -207,7 +233,8 @@ export class Calls {
         try {
           const metadata = await this.#endpoints.metadata(call.requestId);
           for (const [key, value] of Object.entries(call.headers ?? {})) metadata.set(key, value);
-          const result = await attempt({ endpoint, metadata, deadline });
+          const watcher = consistency.begin(metadata, address);
+          const result = await attempt({ endpoint, metadata, deadline, watcher });
           if (wanted(result)) {
             this.#endpoints.prefer(address);
             return result;
@@ -230,6 +257,7 @@ export class Calls {
         }
       }
       if (unwanted !== undefined) return unwanted.result;
+      if (consistency.lower() && Date.now() < giveUpMs) continue;
       const delayMs = backoffMs(round);
       const nextMs = Date.now() + delayMs;
       const allDown = failures.every(({ kind }) => kind === 'notConnected');

@@ -89,8 +89,8 @@ const LOCATE_TIMEOUT_MS = 2_000;
  * A client of a journal, through any of its servers.
  *
  * It repeats calls until their outcome is known or the deadline is over. Writes have a request ID, so repeating them
- * has no effect. Reads are answered by one member, which may be slightly behind the leader. All methods fail with
- * {@link JournalClientError}.
+ * has no effect. A read contains everything that this client has written or read before: see the option `consistency`.
+ * All methods fail with {@link JournalClientError}.
  */
 export class JournalClient extends PolicyCalls {
   readonly #endpoints: Endpoints;
@@ -165,7 +165,7 @@ export class JournalClient extends PolicyCalls {
   /** Returns the end of the journal. */
   async #present(nodeId: string, options: CallOptions): Promise<WatchStart> {
     try {
-      const { entries, head_hash } = await this.status(options);
+      const { entries, head_hash } = await this.status({ ...options, consistency: 'monotonic' });
       return { next: entries, follows: head_hash };
     } catch (error) {
       if (nodeId === '' || !isJournalClientError(error, 'refused')) throw error;
@@ -197,6 +197,7 @@ export class JournalClient extends PolicyCalls {
       const command = { $case, value: toJson(parsed) } as const;
       const receipt = await this.#appender.append(doing, command, options);
       const { sequence, index, term, pendingApproval } = receipt;
+      this.#calls.progress.saw({ index });
       if (sequence === undefined)
         throw new JournalClientError('malformed', `${doing}: the answer contains no sequence number`);
       return {
@@ -431,6 +432,7 @@ export class JournalClient extends PolicyCalls {
     try {
       const value = newOperationToWire(operation);
       const { index, term } = await this.#appender.append(doing, { $case: 'operation', value }, options);
+      this.#calls.progress.saw({ index });
       return { index, term };
     } catch (error) {
       throw asClientError(error, doing);

@@ -53,7 +53,7 @@ export class ClusterCalls {
 
   /** Returns the identity and the roles of this client. Needs a server of version 0.5.0. */
   async whoAmI(options: CallOptions = {}): Promise<CallerIdentity> {
-    return await this.#calls.read('checking your identity', identity.whoAmI, {}, options, (answer) => ({
+    return await this.#ask('checking your identity', identity.whoAmI, {}, options, 'read', (answer) => ({
       principal: answer.principal || null,
       name: answer.name ?? null,
       principal_type: answer.principalType || null,
@@ -244,6 +244,8 @@ export class ClusterCalls {
     convert: (response: Response) => Result,
     wanted?: (response: Response) => boolean,
   ): Promise<Result> {
-    return this.#calls.unary(method, request, { ...options, doing, repeat }, convert, wanted);
+    // These calls must work without a majority.
+    const call = { consistency: 'local', ...options, doing, repeat } as const;
+    return this.#calls.unary(method, request, call, convert, wanted);
   }
 }

@@ -55,7 +55,7 @@ export class FileCalls extends ClusterCalls {
       notSecret,
     };
     // A second attempt changes nothing, so it can be repeated like a read.
-    const call = { ...timeoutsFor(content), ...others, doing, repeat: 'read' } as const;
+    const call = { ...timeoutsFor(content), ...others, doing, repeat: 'read', consistency: 'local' } as const;
     return await this.#calls.unary(files.storeContent, request, call, ({ hash }) => hash);
   }
 

@@ -12,7 +12,9 @@ export type {
   JournalClientOptions,
   MemberCallOptions,
   PreviewOptions,
+  ReadConsistency,
   StoreContentOptions,
+  UnconfirmedRead,
   WatchOptions,
   WriteOptions,
 } from './options.ts';

@@ -3,6 +3,24 @@ import type { ChannelCredentials, ChannelOptions } from '@grpc/grpc-js';
 import type { EntrySeq, Identity, RolloutPlan } from '@pact-journal/journal-state';
 import { JournalClientError } from './errors.ts';
 
+/**
+ * How current the answer to a read must be.
+ *
+ * - `monotonic`: it contains everything that this client has written or read before. It needs no majority.
+ * - `linearizable`: it contains everything that any client has committed before. Fails with `noLeader` without a majority.
+ * - `preferLinearizable`: like `linearizable`, but like `monotonic` if no server gets a confirmation within a few seconds.
+ * - `local`: the state of the server that answers, however old it is.
+ */
+export type ReadConsistency = 'monotonic' | 'linearizable' | 'preferLinearizable' | 'local';
+
+/** A read whose answer may be outdated. */
+export interface UnconfirmedRead {
+  /** The server that has answered. */
+  readonly endpoint: string;
+  /** For example `reading entry 7`. */
+  readonly doing: string;
+}
+
 export interface JournalClientOptions {
   /**
    * Servers of one journal, `host:port`. One is enough, because each server knows the leader. On the machine of a
@@ -35,6 +53,13 @@ export interface JournalClientOptions {
    * default.
    */
   readonly maxMessageBytes?: number;
+  /** Applies to all reads of the journal, but not to calls about the members, such as `status`. Default `monotonic`. */
+  readonly consistency?: ReadConsistency;
+  /**
+   * Called before a read returns, if its server has no leader, or if `preferLinearizable` got no confirmation. Not called
+   * for `local` reads. Must not throw.
+   */
+  readonly onUnconfirmed?: (read: UnconfirmedRead) => void;
 }
 
 /** Options of each call. */
@@ -45,6 +70,8 @@ export interface CallOptions {
   readonly deadlineMs?: number;
   /** Replaces the client's `attemptTimeoutMs`, for calls that take long. */
   readonly attemptTimeoutMs?: number;
+  /** Replaces the client's `consistency`. Writes ignore it. */
+  readonly consistency?: ReadConsistency;
 }
 
 /** Options of calls about one member. */
@@ -138,6 +165,20 @@ export interface ResolvedClientOptions extends Required<Omit<JournalClientOption
 
 const MIB = 1024 * 1024;
 
+const CONSISTENCIES: readonly ReadConsistency[] = [
+  'monotonic',
+  'linearizable',
+  'preferLinearizable',
+  'local',
+];
+
+/** Returns the value. Throws `invalidOption` if it is unknown. */
+export function checkedConsistency(value: ReadConsistency): ReadConsistency {
+  if (CONSISTENCIES.includes(value)) return value;
+  const rule = `consistency must be one of ${CONSISTENCIES.join(', ')}`;
+  throw new JournalClientError('invalidOption', `${rule}; got ${JSON.stringify(value)}`);
+}
+
 /** Checks the options and adds the defaults. Throws `invalidOption`. */
 export function resolveOptions(options: JournalClientOptions): ResolvedClientOptions {
   const { endpoints, token } = options;
@@ -167,6 +208,8 @@ export function resolveOptions(options: JournalClientOptions): ResolvedClientOpt
     token: typeof token === 'function' ? token : () => token,
     credentials: options.credentials ?? credentials.createInsecure(),
     channelOptions: options.channelOptions ?? {},
+    consistency: checkedConsistency(options.consistency ?? 'monotonic'),
+    onUnconfirmed: options.onUnconfirmed ?? (() => undefined),
     unreachableTimeoutMs: options.unreachableTimeoutMs ?? deadlineMs,
   };
 }

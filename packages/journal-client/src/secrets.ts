@@ -3,6 +3,8 @@ import type { Identity } from '@pact-journal/journal-state';
 import type { Calls } from './calls.ts';
 
 const secrets = journal.SecretServiceDefinition;
+/** A member can need a key before it has a majority. */
+const REPEATED = { repeat: 'read', consistency: 'local' } as const;
 
 /** The keys of secret files, and erasing contents. A second attempt changes nothing, so all calls are repeated like reads. @internal */
 export class SecretCalls {
@@ -15,24 +17,24 @@ export class SecretCalls {
   /** Returns the ID of the key. */
   async useKey(key: Buffer, author: Identity): Promise<string> {
     const request = { key, author: identityToWire(author) };
-    const call = { doing: 'setting the key for secrets', repeat: 'read' } as const;
+    const call = { doing: 'setting the key for secrets', ...REPEATED } as const;
     return await this.#calls.unary(secrets.useSecretKey, request, call, ({ keyId }) => keyId);
   }
 
   async addKey(key: Buffer): Promise<journal.AddSecretKeyResponse> {
-    const call = { doing: 'adding a key for secrets', repeat: 'read' } as const;
+    const call = { doing: 'adding a key for secrets', ...REPEATED } as const;
     return await this.#calls.unary(secrets.addSecretKey, { key, onlyThisMember: false }, call, (it) => it);
   }
 
   async status(): Promise<journal.GetSecretStatusResponse> {
-    const call = { doing: 'asking how secrets are stored', repeat: 'read' } as const;
+    const call = { doing: 'asking how secrets are stored', ...REPEATED } as const;
     return await this.#calls.unary(secrets.getSecretStatus, { onlyThisMember: false }, call, (it) => it);
   }
 
   /** Returns the entry that records it, or undefined if the content was already erased. */
   async erase(hash: string, author: Identity, message: string): Promise<number | undefined> {
     const request = { hash, author: identityToWire(author), message };
-    const call = { doing: 'erasing a content', repeat: 'read' } as const;
+    const call = { doing: 'erasing a content', ...REPEATED } as const;
     return await this.#calls.unary(secrets.eraseContent, request, call, ({ sequence }) => sequence);
   }
 }

@@ -52,6 +52,8 @@ export async function* followChanges(
     const call = {
       doing: DOING,
       repeat: 'read',
+      // `fromSequence` keeps the order.
+      consistency: 'local',
       deadlineMs: SEARCH_MS,
       attemptTimeoutMs: NO_TIMEOUT_MS,
       ...(signal === undefined ? {} : { signal }),
@@ -68,6 +70,7 @@ export async function* followChanges(
       const request = { ...target, fromSequence: next };
       for await (const update of calls.stream(subscribeConfigUpdates, request, call)) {
         if (update.sequence < next) continue;
+        calls.progress.saw({ entries: update.sequence + 1 });
         yield changeOf(update);
         next = update.sequence + 1;
         follows = update.hash;

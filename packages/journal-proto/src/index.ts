@@ -31,4 +31,6 @@ export * from './map/json.ts';
 export * as firstRelease from './first-release/index.ts';
 /** @internal Only for the packages of the journal. It can change in any release. */
 export { backoffMs, ConnectionPool, isServiceError, type PooledConnection } from './pool.ts';
+/** @internal Only for the packages of the journal. It can change in any release. */
+export * as reads from './reads.ts';
 export * from './deprecated.ts';

@@ -111,9 +111,15 @@ export class SecuredCluster {
   /** Stops a server gracefully, and starts it again. */
   async restart(id: number): Promise<SecuredNode> {
     await this.node(id).server.stop();
+    const node = await this.startAlone(id);
+    await ready(node);
+    return node;
+  }
+
+  /** Starts a stopped server, and does not wait for a leader. */
+  async startAlone(id: number): Promise<SecuredNode> {
     const node = await this.#start(id);
     this.#nodes.set(id, node);
-    await ready(node);
     return node;
   }
 

@@ -1,21 +1,62 @@
 /** Connects to the journal while a command runs. */
 import { accessSync, constants } from 'node:fs';
-import type { JournalClient, MemberCallOptions, MemberSummary } from '@pact-journal/journal-client';
+import type {
+  JournalClient,
+  JournalClientOptions,
+  MemberCallOptions,
+  MemberSummary,
+} from '@pact-journal/journal-client';
 import { DEFAULT_DATA_DIR, localSocketPath } from '@pact-journal/rpc-server/internal/host';
 import { withSuggestion } from '../input/suggestions.ts';
 import { channelOf } from './channel.ts';
 import type { CliContext, GlobalOptions } from '../context.ts';
 
-/** Connects to the endpoints, and closes the connection after `use`. Loads gRPC only now. */
-export async function withJournal<Result>(
-  context: Pick<CliContext, 'env' | 'globals'>,
+type Connecting = Pick<CliContext, 'env' | 'globals'>;
+
+/** The outputs that have shown the warning about a missing majority. A command can connect several times. */
+const warned = new WeakSet<CliContext['out']>();
+
+/**
+ * Connects to the endpoints, and closes the connection after `use`. Each run is a new client, so only a linearizable read
+ * surely contains what earlier runs have seen.
+ */
+export function withJournal<Result>(
+  context: Connecting & Pick<CliContext, 'out'>,
   use: (journal: JournalClient) => Promise<Result>,
   endpoints = usualEndpoints(context.globals),
+): Promise<Result> {
+  const { globals, out } = context;
+  return connected(context, use, {
+    endpoints,
+    consistency: globals.linearizable === true ? 'linearizable' : 'preferLinearizable',
+    onUnconfirmed: ({ endpoint }) => {
+      if (warned.has(out)) return;
+      warned.add(out);
+      out.warn(
+        `no majority confirms the answer of ${endpoint}, so it may be outdated: see pact-journal status`,
+      );
+    },
+  });
+}
+
+/** Like `withJournal`, but never waits for a majority. For boots and for diagnosis. */
+export function withLocalReads<Result>(
+  context: Connecting,
+  use: (journal: JournalClient) => Promise<Result>,
+): Promise<Result> {
+  return connected(context, use, { endpoints: usualEndpoints(context.globals), consistency: 'local' });
+}
+
+/** Loads gRPC only now. */
+async function connected<Result>(
+  context: Connecting,
+  use: (journal: JournalClient) => Promise<Result>,
+  options: Pick<JournalClientOptions, 'endpoints' | 'consistency' | 'onUnconfirmed'>,
 ): Promise<Result> {
   const { JournalClient: Client } = await import('@pact-journal/journal-client');
   // A user waits, so the command fails at once if no server responds.
   const journal = new Client({
-    endpoints,
+    ...options,
     unreachableTimeoutMs: 0,
     ...(await channelOf(context)),
   });

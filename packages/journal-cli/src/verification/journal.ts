@@ -4,7 +4,7 @@ import { canonicalJson, type ArchivedRange, type EntrySeq } from '@pact-journal/
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
-import { withJournal } from '../connection/journal.ts';
+import { withLocalReads } from '../connection/journal.ts';
 import { verifyOverlay } from '../boots/overlay-verification.ts';
 import { compareReplicas, responds } from '../members/replicas.ts';
 import { archiveDetails, normal, report, type Chain } from './report.ts';
@@ -14,7 +14,7 @@ const EMPTY_HASH = `sha256:${hash('sha256', '', 'hex')}`;
 const COMPARE_TIMEOUT_MS = 10_000;
 
 export async function verifyJournal(context: CliContext, expect: string | undefined): Promise<void> {
-  await withJournal(context, async (journal) => {
+  await withLocalReads(context, async (journal) => {
     const status = await journal.status();
     const before = await journal.digest();
     const findings: string[] = [];
@@ -135,7 +135,7 @@ async function compareAll(
   context: CliContext,
   findings: string[],
 ): Promise<{ readonly said: readonly string[]; readonly unchecked: readonly string[] }> {
-  const members = await withJournal(context, (journal) => journal.members());
+  const members = await withLocalReads(context, (journal) => journal.members());
   const results = await Promise.all(members.map(async (member) => responds(context, member)));
   const answering = members.filter((_member, at) => results[at] === true);
   const unchecked = members.flatMap(({ id }, at) =>

@@ -53,6 +53,11 @@ export class IncomingCall<Identity = unknown> {
     return Array.isArray(value) ? value[0] : value;
   }
 
+  /** @internal Adds the result of `metadata` to the trailers, and to headers that are sent before the call ends. */
+  respondWith(metadata: () => Readonly<Record<string, string>>): void {
+    Object.assign(this.#response, { metadata } satisfies Pick<ResponseStream, 'metadata'>);
+  }
+
   /** Calls back once if the client disconnects or its deadline passes before the response is complete. */
   onCancel(listener: () => void): void {
     this.#response.onceClosed(() => {

@@ -29,6 +29,8 @@ export class ResponseStream {
   statusCode: number | undefined;
   /** See {@link CallStatus}. */
   defect: unknown;
+  /** @internal Returns more metadata, when the headers are sent and when the call ends. */
+  metadata: (() => Readonly<Record<string, string>>) | undefined;
   readonly #stream: CallStream;
   #trailers: OutgoingHttpHeaders = OK_TRAILERS;
   #memory: CallMemory | undefined;
@@ -68,7 +70,7 @@ export class ResponseStream {
   sendHeaders(more: Readonly<Record<string, string>> = {}): void {
     if (this.#headersSent || this.closed) return;
     this.#headersSent = true;
-    this.#stream.respond({ ...RESPONSE_HEADERS, ...more }, { waitForTrailers: true });
+    this.#stream.respond({ ...RESPONSE_HEADERS, ...this.metadata?.(), ...more }, { waitForTrailers: true });
     this.#stream.once('wantTrailers', () => this.#stream.sendTrailers(this.#trailers));
   }
 
@@ -112,6 +114,9 @@ export class ResponseStream {
     this.statusCode = status.code;
     this.defect = status.defect;
     if (status.code !== CODES.ok) this.#trailers = trailersOf(status);
+    if (this.metadata !== undefined) this.#trailers = { ...this.#trailers, ...this.metadata() };
+    // Headers that are sent together with the trailers need no copy.
+    this.metadata = undefined;
     if (!this.#headersSent && closing.length === 0) {
       this.#headersSent = true;
       this.#stream.respond({ ...RESPONSE_HEADERS, ...this.#trailers }, { endStream: true });

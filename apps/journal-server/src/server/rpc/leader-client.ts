@@ -1,6 +1,6 @@
 /** Forwards calls to the client port of the leader. */
 import { Client, Metadata, status, type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
-import { OUTCOME_KEY, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
+import { OUTCOME_KEY, reads, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
 import type { Member, NotLeaderError } from '@pact-journal/raft-core';
 import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';
 import {
@@ -54,6 +54,8 @@ export interface ReceivedCall {
   readonly requestId?: string | undefined;
   /** Cancels the forwarded call. */
   readonly signal?: AbortSignal | undefined;
+  /** Forwards the client's requirements for reads too, and receives the position of the answer. */
+  readonly onPosition?: (position: number) => void;
 }
 
 /** Returns true if another member has forwarded the call to this one. */
@@ -116,10 +118,14 @@ export class LeaderClient {
 
   #metadata(
     trusted: boolean,
-    { call, caller, requestId = call.header(REQUEST_ID_KEY) }: ReceivedCall,
+    { call, caller, onPosition, requestId = call.header(REQUEST_ID_KEY) }: ReceivedCall,
   ): Metadata {
     const metadata = new Metadata();
     if (requestId !== undefined) metadata.set(REQUEST_ID_KEY, requestId);
+    for (const key of onPosition === undefined ? [] : [reads.MODE_KEY, reads.SEEN_KEY]) {
+      const value = call.header(key);
+      if (value !== undefined) metadata.set(key, value);
+    }
     const token = call.header('authorization');
     if (!trusted && token !== undefined) metadata.set('authorization', token);
     if (trusted && caller.kind !== 'unauthenticated') metadata.set(ON_BEHALF_KEY, encodeCaller(caller));
@@ -231,6 +237,10 @@ function forward<Request, Response>(
         else reject(new RpcError(status.INTERNAL, 'the other member sent an empty response'));
       },
     );
+    onward.on('status', ({ metadata: trailers }) => {
+      const position = reads.positionIn(trailers);
+      if (position !== undefined) passed?.onPosition?.(position);
+    });
     const cancel = (): void => {
       onward.cancel();
     };

@@ -23,6 +23,7 @@ import type { LeaderClient } from './leader-client.ts';
 import type { Attempt, HeldWrite, LeaderHold } from './leader-hold.ts';
 import { refusalReason, statusOf } from './grpc-status.ts';
 import type { Logger } from '../lifecycle/log.ts';
+import type { ReadGate } from './read-gate.ts';
 import { decodeLimited, requestBytesMax } from './request-limits.ts';
 import { map, PAUSE, READ_TURNS, TURN_MS, type Pause } from '../services/pages.ts';
 import type { Tracing } from '../traces/tracing.ts';
@@ -46,6 +47,7 @@ export interface RpcHostOptions {
   readonly log: Logger;
   readonly leaderClient: LeaderClient;
   readonly leaderHold: LeaderHold;
+  readonly readGate: ReadGate;
   readonly observer: CallObserver;
   readonly access: Access;
   /** Records every call that ends. */
@@ -106,7 +108,7 @@ export class RpcHost {
     /** Answers in place of `handler` if the table of roles refuses the request. */
     refusing?: (refusal: Error) => UnaryHandler<Request, Response>,
   ): UnaryMethod<Caller> {
-    const { access, requestSizeBytesMax } = this.#options;
+    const { access, readGate, requestSizeBytesMax } = this.#options;
     return {
       type: 'unary',
       maxMessageBytes: requestBytesMax(method.path, requestSizeBytesMax),
@@ -116,6 +118,8 @@ export class RpcHost {
         let chosenId: string | undefined;
         try {
           const request = decoded(method, message);
+          const current = readGate.enter(call);
+          if (current !== undefined) await current;
           const answer = async (attempt?: Attempt): Promise<Response> => {
             chosenId = attempt?.requestId;
             const caller = access.callerOf(call.identity);
@@ -184,7 +188,7 @@ export class RpcHost {
     method: MethodDefinition<Request, Response>,
     handler: UnaryHandler<Request, Response>,
   ): UnaryHandler<Request, Response> {
-    const { log, leaderClient } = this.#options;
+    const { log, leaderClient, readGate } = this.#options;
     return async (request, context) => {
       try {
         return await handler(request, context);
@@ -192,7 +196,8 @@ export class RpcHost {
         if (!isNotLeaderError(error)) throw error;
         const { requestId: request_id } = context;
         log.debug({ request_id, method: method.path, leader_id: error.leaderId }, PASSED_ON_MESSAGE);
-        return await leaderClient.unary(method, request, context, error);
+        const onPosition = (position: number): void => readGate.forwarded(context.call, position);
+        return await leaderClient.unary(method, request, { ...context, onPosition }, error);
       }
     };
   }
@@ -212,8 +217,10 @@ export class RpcHost {
     method: MethodDefinition<Request, Response>,
     handler: (request: Request, caller: Caller, call: IncomingCall<Caller>) => EncodedResponse,
   ): ServerStreamMethod<Caller> {
-    const { observer, requestSizeBytesMax } = this.#options;
+    const { observer, readGate, requestSizeBytesMax } = this.#options;
     const open: OpenStream = async (message, call, response) => {
+      const current = readGate.enter(call);
+      if (current !== undefined) await current;
       await READ_TURNS.turn(call.share);
       const request = decoded(method, message);
       await this.#writeAll(method.path, request, (caller) => handler(request, caller, call), call, response);

@@ -12,6 +12,7 @@ import { clientPlaces } from '../rpc/port-limits.ts';
 import { createClientPort, type ClientPort } from '../rpc/client-port.ts';
 import type { JournalMachine } from '../raft/journal-machine.ts';
 import type { ServerMetrics } from '../metrics/metrics.ts';
+import { ReadGate } from '../rpc/read-gate.ts';
 import { RpcHost } from '../rpc/rpc.ts';
 import { Workers } from '../rpc/workers.ts';
 import type { DataProtection } from '../data-protection/data-protection.ts';
@@ -76,6 +77,11 @@ export function createClients(
     log,
     leaderClient,
     leaderHold,
+    readGate: new ReadGate({
+      raft: () => group.node.status(),
+      entryCount: () => journal().entryCount,
+      catchUp: () => group.node.linearizableRead(),
+    }),
     observer,
     access,
     tracing,

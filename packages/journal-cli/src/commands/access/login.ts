@@ -2,7 +2,7 @@
 import { spawn } from 'node:child_process';
 import type { Command } from 'commander';
 import { providerOf } from '../../connection/auth-discovery.ts';
-import { withJournal } from '../../connection/journal.ts';
+import { withLocalReads } from '../../connection/journal.ts';
 import { providerError } from '../../connection/provider-errors.ts';
 import { SavedLogins } from '../../connection/saved-logins.ts';
 import type { CliContext } from '../../context.ts';
@@ -56,7 +56,7 @@ async function tryToken(context: CliContext, token: string): Promise<void> {
   const { env, out } = context;
   const { tokenFile: _other, ...globals } = context.globals;
   try {
-    const { name, principal, roles, warning } = await withJournal(
+    const { name, principal, roles, warning } = await withLocalReads(
       { env, globals: { ...globals, token } },
       (journal) => journal.whoAmI(),
     );

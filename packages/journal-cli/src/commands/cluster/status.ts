@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { reportCluster, type ClusterReport, type MemberReport } from '../../output/cluster-report.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { withJournal } from '../../connection/journal.ts';
+import { withLocalReads } from '../../connection/journal.ts';
 import { memberLag, memberState } from '../../output/members.ts';
 import {
   COUNTED_MAX,
@@ -35,7 +35,7 @@ export function register(program: Command, context: CliContext): void {
         'It exits with 3 if there is no leader.',
     );
   addWatchOption(status).action((flags: WatchFlags) =>
-    withJournal(context, (journal) =>
+    withLocalReads(context, (journal) =>
       printOrWatch(
         context,
         flags,

@@ -4,7 +4,7 @@ import type { Command } from 'commander';
 import { oneHost } from '@pact-journal/site-config/internal/host-list';
 import { markSpaces } from '@pact-journal/site-config/internal/text';
 import type { BootReport } from '../../boots/boot.ts';
-import { withJournal } from '../../connection/journal.ts';
+import { withLocalReads } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { parseCount } from '../../input/parse.ts';
 import { describeValue } from '../../output/render.ts';
@@ -54,7 +54,7 @@ export function register(program: Command, context: CliContext): void {
       // Only an assigned node has an archive.
       if (flags.vcluster !== undefined) return;
       const { warnAboutNode } = await import('../../site/omissions.ts');
-      await withJournal(context, (journal) => warnAboutNode(context, journal, node, flags.full));
+      await withLocalReads(context, (journal) => warnAboutNode(context, journal, node, flags.full));
     });
 }
 

@@ -1,0 +1,96 @@
+/** Holds a read until this member is as current as its client requires, and reports the position of each answer. */
+import { status } from '@grpc/grpc-js';
+import { reads } from '@pact-journal/journal-proto';
+import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';
+
+/** How long a read waits for a majority, in milliseconds. This covers most elections. */
+const CONFIRM_MS = 2_000;
+/** A member that still has a leader then is only slow, and waits this much longer. */
+const SLOW_MS = 3_000;
+
+export interface ReadGateOptions {
+  readonly raft: () => { readonly appliedIndex: number; readonly leaderId: number };
+  readonly entryCount: () => number;
+  /** Resolves when this member has applied everything that was committed before. */
+  readonly catchUp: () => Promise<unknown>;
+}
+
+export class ReadGate {
+  readonly #options: ReadGateOptions;
+  /** The positions of the leader's answers to forwarded calls. */
+  readonly #forwarded = new WeakMap<IncomingCall, number>();
+
+  constructor(options: ReadGateOptions) {
+    this.#options = options;
+  }
+
+  /** Returns undefined if the call can be answered at once. Otherwise the promise can reject with `UNAVAILABLE`. */
+  enter(call: IncomingCall): Promise<void> | undefined {
+    const mode = call.header(reads.MODE_KEY);
+    if (mode === undefined) return undefined;
+    if (mode !== 'local' && mode !== 'linearizable')
+      throw new RpcError(status.INVALID_ARGUMENT, `metadata ${reads.MODE_KEY} must be local or linearizable`);
+    const seen = seenBy(call);
+    let isConfirmed = false;
+    call.respondWith(() => {
+      const { appliedIndex, leaderId } = this.#options.raft();
+      return {
+        [reads.POSITION_KEY]: String(Math.max(appliedIndex, this.#forwarded.get(call) ?? 0)),
+        ...(leaderId === 0 && !isConfirmed ? { [reads.NO_LEADER_KEY]: '1' } : {}),
+      };
+    });
+    const isEnough = (): boolean => mode === 'local' && (seen === undefined || this.#has(seen));
+    if (isEnough()) return undefined;
+    // A confirmed state is always enough. After a restore, the journal lacks positions that clients have seen.
+    return this.#confirm(call).then((confirmed) => {
+      isConfirmed = confirmed;
+      if (confirmed || isEnough()) return;
+      const reason =
+        mode === 'local'
+          ? 'this member is behind what the client has seen, and cannot catch up with a majority'
+          : 'no majority confirms that this member is current';
+      throw new RpcError(status.UNAVAILABLE, `${reason}: try again, or use another member`, {
+        [reads.REFUSED_KEY]: '1',
+      });
+    });
+  }
+
+  /** Records that the leader has answered the call at this position, which this member may not have reached. */
+  forwarded(call: IncomingCall, position: number): void {
+    this.#forwarded.set(call, position);
+  }
+
+  #has({ index, entries }: reads.Seen): boolean {
+    return this.#options.raft().appliedIndex >= index && this.#options.entryCount() >= entries;
+  }
+
+  /** Leaves half of the call's time to the client, so that it can try another member. */
+  #confirm({ deadlineMs }: IncomingCall): Promise<boolean> {
+    const maxMs = Math.max(1, (deadlineMs - performance.now()) / 2);
+    return new Promise((resolve) => {
+      const finish = (isConfirmed: boolean): void => {
+        clearTimeout(timer);
+        resolve(isConfirmed);
+      };
+      let timer = setTimeout(
+        () => {
+          if (maxMs <= CONFIRM_MS || this.#options.raft().leaderId === 0) finish(false);
+          else timer = setTimeout(finish, Math.min(SLOW_MS, maxMs - CONFIRM_MS), false);
+        },
+        Math.min(CONFIRM_MS, maxMs),
+      );
+      this.#options.catchUp().then(
+        () => finish(true),
+        () => finish(false),
+      );
+    });
+  }
+}
+
+function seenBy(call: IncomingCall): reads.Seen | undefined {
+  const text = call.header(reads.SEEN_KEY);
+  if (text === undefined) return undefined;
+  const seen = reads.parseSeen(text);
+  if (seen !== undefined) return seen;
+  throw new RpcError(status.INVALID_ARGUMENT, `metadata ${reads.SEEN_KEY} must be INDEX,ENTRIES`);
+}

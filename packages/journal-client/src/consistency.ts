@@ -1,0 +1,93 @@
+/** Remembers what a client has seen, and tells the servers how current each answer must be. */
+import { status } from '@grpc/grpc-js';
+import type { Metadata } from '@grpc/grpc-js';
+import { reads } from '@pact-journal/journal-proto';
+import { JournalClientError } from './errors.ts';
+import type { ReadConsistency, ResolvedClientOptions } from './options.ts';
+
+/** After `preferLinearizable` has found no majority, reads do not wait for one for this time. */
+const WITHOUT_MAJORITY_MS = 10_000;
+
+/** The state that all calls of one client share. */
+export class Progress {
+  index = 0;
+  entries = 0;
+  /** A time of performance.now. */
+  withoutMajorityUntilMs = 0;
+
+  saw({ index = 0, entries = 0 }: { readonly index?: number; readonly entries?: number }): void {
+    this.index = Math.max(this.index, index);
+    this.entries = Math.max(this.entries, entries);
+  }
+}
+
+/** What one attempt does with the response. */
+export interface AttemptWatcher {
+  /** Takes the headers, and the trailers. */
+  readonly observe: (metadata: Metadata) => void;
+  /** Throws `refused` if the server has ignored that the read must be linearizable. */
+  readonly check: () => void;
+}
+
+/** The consistency of one call, across its attempts. */
+export class CallConsistency {
+  readonly #progress: Progress;
+  readonly #wanted: ReadConsistency;
+  readonly #doing: string;
+  readonly #onUnconfirmed: ResolvedClientOptions['onUnconfirmed'];
+  #hasGivenUp: boolean;
+  #wasRefused = false;
+
+  constructor(
+    progress: Progress,
+    wanted: ReadConsistency,
+    doing: string,
+    onUnconfirmed: ResolvedClientOptions['onUnconfirmed'],
+  ) {
+    this.#progress = progress;
+    this.#wanted = wanted;
+    this.#doing = doing;
+    this.#onUnconfirmed = onUnconfirmed;
+    this.#hasGivenUp = wanted === 'preferLinearizable' && performance.now() < progress.withoutMajorityUntilMs;
+  }
+
+  /** Adds the requirements to the metadata of an attempt. */
+  begin(metadata: Metadata, endpoint: string): AttemptWatcher {
+    const wanted = this.#wanted;
+    const hasGivenUp = this.#hasGivenUp;
+    const isLinearizable = wanted === 'linearizable' || (wanted === 'preferLinearizable' && !hasGivenUp);
+    metadata.set(reads.MODE_KEY, isLinearizable ? 'linearizable' : 'local');
+    if (wanted !== 'local') metadata.set(reads.SEEN_KEY, reads.formatSeen(this.#progress));
+    let hasPosition = false;
+    return {
+      observe: (response) => {
+        const index = reads.positionIn(response);
+        if (response.get(reads.REFUSED_KEY).length > 0) this.#wasRefused = true;
+        else if (index !== undefined) {
+          const isFirst = !hasPosition;
+          hasPosition = true;
+          this.#progress.saw({ index });
+          const isUnconfirmed = hasGivenUp || response.get(reads.NO_LEADER_KEY).length > 0;
+          // An error of the listener must not interrupt grpc-js.
+          if (isFirst && isUnconfirmed && wanted !== 'local')
+            queueMicrotask(() => this.#onUnconfirmed({ endpoint, doing: this.#doing }));
+        }
+      },
+      check: () => {
+        if (hasPosition || wanted !== 'linearizable') return;
+        const reason = `the versions differ: ${endpoint} has no linearizable reads: upgrade it`;
+        throw new JournalClientError('refused', `${this.#doing}: ${reason}`, {
+          grpcCode: status.UNIMPLEMENTED,
+        });
+      },
+    };
+  }
+
+  /** Call it after all servers have failed. Returns true if the next attempts accept an unconfirmed answer. */
+  lower(): boolean {
+    if (this.#wanted !== 'preferLinearizable' || this.#hasGivenUp || !this.#wasRefused) return false;
+    this.#hasGivenUp = true;
+    this.#progress.withoutMajorityUntilMs = performance.now() + WITHOUT_MAJORITY_MS;
+    return true;
+  }
+}
