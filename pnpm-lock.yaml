@@ -317,6 +317,9 @@ importers:
       '@pact-journal/overlay-builder':
         specifier: workspace:*
         version: link:../../packages/overlay-builder
+      '@pact-journal/raft':
+        specifier: workspace:*
+        version: link:../../packages/raft
       '@pact-journal/raft-core':
         specifier: workspace:*
         version: link:../../packages/raft-core
