@@ -13,7 +13,11 @@ export { Leader } from './coordination/leader.ts';
 export type { LeaderEvents } from './coordination/leader.ts';
 export { HeldLock } from './coordination/held-lock.ts';
 export { Lock } from './coordination/lock.ts';
-export type { NextCacheEntry, NextCacheHandler } from './coordination/next-cache-handler.ts';
+export type {
+  NextCacheEntry,
+  NextCacheHandler,
+  NextCacheOptions,
+} from './coordination/next-cache-handler.ts';
 export { SharedMap } from './coordination/shared-map.ts';
 export type { MapEntry, SetOptions } from './coordination/shared-map.ts';
 export { startCoordination } from './coordination/start-coordination.ts';

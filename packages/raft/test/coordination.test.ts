@@ -87,6 +87,22 @@ it('the cache of Next.js forgets the pages with a revalidated tag', async () => 
   expect(await cache.get('/news')).toBeNull();
 });
 
+it('the cache of Next.js keeps fetched data across builds until its path is revalidated, but no pages', async () => {
+  const [former, next] = [
+    shared.nextCacheHandler({ buildId: 'a' }),
+    shared.nextCacheHandler({ buildId: 'b' }),
+  ];
+  const context = { softTags: ['_N_T_/price'] };
+  await former.set('/price', { kind: 'APP_PAGE', html: 'old' });
+  await former.set('request', { kind: 'FETCH', data: 10 });
+  await expect.poll(() => next.get('request', context)).toMatchObject({ value: { data: 10 } });
+  const value = { kind: 'APP_PAGE', headers: { 'x-next-cache-tags': '_N_T_/price' } };
+  const built = () => Promise.resolve({ value, lastModified: 1 });
+  expect((await next.get('/price', {}, built))?.value).toBe(value);
+  await former.revalidateTag('_N_T_/price');
+  expect([await next.get('request', context), await next.get('/price', {}, built)]).toEqual([null, null]);
+});
+
 it('no job runs twice and no lock is held twice while processes are killed', async () => {
   const report = await runKills({ runs: 10, kills: 1, jobs: 5 });
   expect(report).toMatchObject({ repeatedRuns: 0, doubleUses: 0 });

@@ -9,7 +9,7 @@ import { Leader } from './leader.ts';
 import { DRAIN_TIMEOUT_MS, pause } from './leases.ts';
 import { Lock } from './lock.ts';
 import { createNextCacheHandler } from './next-cache-handler.ts';
-import type { NextCacheHandler } from './next-cache-handler.ts';
+import type { NextCacheHandler, NextCacheOptions } from './next-cache-handler.ts';
 import type { SessionKeeper } from './session-keeper.ts';
 import { SharedMap } from './shared-map.ts';
 import type { JsonValue } from './state/commands.ts';
@@ -20,7 +20,6 @@ export interface StopOptions extends WaitOptions {
   readonly drainTimeoutMs?: number;
 }
 
-const NEXT_CACHE_MAX_BYTES = 64 * 1024 * 1024;
 /** Without a majority, the locks end with the session. */
 const RELEASE_MAX_MS = 2_000;
 
@@ -83,18 +82,10 @@ export class CoordinationClient {
     return runCoordinator(this.#group, this.#sessions.leases);
   }
 
-  /**
-   * Returns a cache for Next.js that all processes share. It keeps the entries that were written last, up to `maxBytes`
-   * (default 64 MiB).
-   */
-  nextCacheHandler(options: { readonly maxBytes?: number } = {}): NextCacheHandler {
-    checkNames('nextCacheHandler', options, { maxBytes: true });
-    const { maxBytes = NEXT_CACHE_MAX_BYTES } = options;
-    return createNextCacheHandler({
-      entries: this.map('next/entries'),
-      revalidated: this.map('next/tags'),
-      maxBytes,
-    });
+  /** Returns a cache for Next.js that all processes share. */
+  nextCacheHandler(options: NextCacheOptions = {}): NextCacheHandler {
+    checkNames('nextCacheHandler', options, { maxBytes: true, buildId: true, tagsManifest: true });
+    return createNextCacheHandler(this.map('next/entries'), this.map('next/tags'), options);
   }
 
   /**
