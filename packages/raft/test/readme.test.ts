@@ -10,7 +10,7 @@ import { freeAddress } from './free-address.ts';
 
 const packageRoot = join(import.meta.dirname, '..');
 const conditions = '--conditions=@pact-journal/source';
-const [shared = '', counter = '', simulation = '', kubernetes = ''] = [
+const [shared = '', client = '', counter = '', simulation = '', kubernetes = ''] = [
   ...readFileSync(join(packageRoot, 'README.md'), 'utf8').matchAll(/```js\n([\s\S]*?)\n```/g),
 ].map(([, example]) => example);
 
@@ -29,14 +29,20 @@ afterEach(async () => {
 });
 
 /** Runs an example in three processes until they have printed all of the texts. */
-async function runThree(file: string, example: string, texts: readonly RegExp[]): Promise<void> {
-  let program = example;
-  for (const id of [1, 2, 3])
-    program = program.replace(`localhost:700${id}`, (await freeAddress()).replace('127.0.0.1', 'localhost'));
-  writeFileSync(join(directory, file), program);
+async function runThree(
+  file: string,
+  example: string,
+  texts: readonly RegExp[],
+  fourth?: string,
+): Promise<void> {
+  const addresses = await Promise.all([1, 2, 3].map(freeAddress));
+  const placed = (program = '') =>
+    program.replaceAll(/(?<=localhost:)700(\d)/g, (_, id) => addresses[id - 1]?.split(':')[1] ?? '');
+  writeFileSync(join(directory, file), placed(example));
+  writeFileSync(join(directory, `fourth-${file}`), placed(fourth));
   let output = '';
-  for (const id of ['1', '2', '3']) {
-    const child = spawn(process.execPath, [conditions, file, id], { cwd: directory, stdio: 'pipe' });
+  for (const args of [[file, '1'], [file, '2'], [file, '3'], [`fourth-${file}`]]) {
+    const child = spawn(process.execPath, [conditions, ...args], { cwd: directory, stdio: 'pipe' });
     processes.push(child);
     for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => (output += String(data)));
   }
@@ -45,12 +51,18 @@ async function runThree(file: string, example: string, texts: readonly RegExp[])
 
 it('the examples of the README work as printed', async () => {
   await Promise.all([
-    runThree('shared.mjs', shared, [
-      /process \d writes the report of \d{4}-/,
-      /process \d leads, with token \d+/,
-      /process \d has the lock, with token \d+/,
-      /process \d counted visit 1\n/,
-    ]),
+    runThree(
+      'shared.mjs',
+      shared,
+      [
+        /process \d writes the report of \d{4}-/,
+        /process \d leads, with token \d+/,
+        /process \d has the lock, with token \d+/,
+        /process \d counted visit 1\n/,
+        /a client has the lock, with token \d+/,
+      ],
+      client,
+    ),
     runThree('counter.mjs', counter, [/member 1 counted/, /member 2 counted/, /member 3 counted/]),
   ]);
 
@@ -63,9 +75,9 @@ it('the examples of the README work as printed', async () => {
   const { stdout: started } = await promisify(execFile)(
     process.execPath,
     ['--input-type=module', '--eval', start + kubernetes],
-    { env: { HOSTNAME: 'my-counter-2' } },
+    { env: { HOSTNAME: 'my-counter-2', RAFT_SECRET: 's' } },
   );
   const [one, two, three] = [0, 1, 2].map((number) => `my-counter-${number}.my-counter:7001`);
   const members = { 1: one, 2: two, 3: three };
-  expect(JSON.parse(started)).toEqual({ id: 3, directory: '/data', members, stateMachine: {} });
+  expect(JSON.parse(started)).toEqual({ id: 3, directory: '/data', members, secret: 's', stateMachine: {} });
 }, 300_000);
