@@ -75,6 +75,8 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readonly #slowEntries: SlowEntries;
   #ticker: Ticker | undefined;
   #durable: Message[] = [];
+  /** An offer from before this node participated. The leader would repeat it only after `snapshotTimeoutMs`. */
+  #earlySnapshot: Message | undefined;
   #calls: (() => void)[] = [];
   readonly #whenHalted = new Set<(error: RaftError) => void>();
   #scheduled = false;
@@ -381,9 +383,15 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.#durable = [];
     for (const message of durable) this.#step(message);
     for (const message of this.inbox.take()) {
-      if (!this.handshake.admit(message)) continue;
-      if (message.type === 'MsgSnap') this.receiver.offer(message);
+      const isSnapshot = message.type === 'MsgSnap';
+      if (!this.handshake.admit(message)) {
+        if (isSnapshot && !this.handshake.participates) this.#earlySnapshot = message;
+      } else if (isSnapshot) this.receiver.offer(message);
       else this.#step(message);
+    }
+    if (this.#earlySnapshot !== undefined && this.handshake.participates) {
+      this.inbox.push(this.#earlySnapshot);
+      this.#earlySnapshot = undefined;
     }
     const calls = this.#calls;
     this.#calls = [];

@@ -1,5 +1,6 @@
 import { afterEach, describe, expect, it } from 'vitest';
-import { toNodeId } from '../../src/core/ids.ts';
+import { toLogIndex, toNodeId } from '../../src/core/ids.ts';
+import { createMessage } from '../../src/core/message.ts';
 import { NO_NODE, type NodeId } from '../../src/core/types.ts';
 import type { Participation, SnapshotContent, SnapshotMeta, Transport } from '../../src/index.ts';
 import { MemoryLogStore, MemorySnapshotStore } from '../../src/testing/index.ts';
@@ -244,6 +245,29 @@ it('a member with an old copy of its data gets the missing entries before it vot
   await commit('third');
   await cluster.converge();
   for (const id of [ONE, TWO, THREE]) expect(texts(id)).toEqual(['first', 'second', 'third']);
+});
+
+it('an emptied member takes a snapshot that was offered before it participated', async () => {
+  cluster = await Cluster.start({ voters: 3 });
+  await commit('old');
+  const leader = await cluster.leader();
+  const { id } = cluster.follower(leader);
+  await reinstall(id);
+  await cluster.clock.resolve(leader.snapshot());
+  // Without answers the member waits, and the only offer arrives in that time.
+  cluster.network.setFilter(({ type, to }) => type !== 'MsgHelloResp' || to !== id);
+  const node = await cluster.startNode(id, { bootstrap: cluster.founding });
+  await cluster.clock.advance(1_000);
+  const { confState, term, snapshot } = leader.status();
+  const metadata = { index: snapshot?.index ?? toLogIndex(0), term: snapshot?.term ?? term, confState };
+  const offer = { from: leader.id, to: id, term, snapshot: { metadata, data: new Uint8Array() } };
+  cluster.site(leader.id).transport?.send(id, [createMessage({ type: 'MsgSnap', ...offer })]);
+  await cluster.clock.advance(100);
+  expect(node.status().participation.waiting).toBeDefined();
+
+  cluster.network.setFilter(({ type }) => type !== 'MsgSnap');
+  await cluster.clock.advance(5_000);
+  expect(texts(id)).toEqual(['old']);
 });
 
 it('a commit that the group has lost is reported, and the member that has it keeps it', async () => {
