@@ -118,6 +118,9 @@ class Comparison {
   /** Compares two types that are not unions. Returns undefined if they are unrelated. */
   #compareSingle(old: Shape, now: Shape, use: Use): readonly Difference[] | undefined {
     if ([old.head, now.head].some((head) => head === 'T' || head === 'any')) return [];
+    // Programs that read a type of another package can read one that extends it.
+    const bases = use.writes ? [] : this.#new.membersOf(now.head, 'extends');
+    if (bases.some(({ type }) => print(type) === print(old))) return [];
     if (old.head === '=>') {
       const calls = now.head === '=>' ? [now] : this.#new.membersOf(now.head, 'call').map(({ type }) => type);
       return fewest(calls.map((call) => this.#compareCalls(old, call, use)));
