@@ -79,8 +79,13 @@ export class VersionLayer {
   /** Returns all keys that the scope has ever declared, in any order. `other`: the same scope in another version, whose keys count too. */
   allKeys(other?: VersionLayer): readonly NamedKey[] {
     if (other !== undefined && other.#draft !== undefined) return other.allKeys();
-    if (this.#draft === undefined) return this.#stored?.allCells().map(({ of }) => of) ?? [];
-    return DELTA_KINDS.flatMap((kind) => this.keys(kind).map((key) => ({ kind, key })));
+    const keys: NamedKey[] = this.#stored?.allCells().map(({ of }) => of) ?? [];
+    if (this.#draft === undefined) return keys;
+    for (const [kind, drafted] of this.#draft)
+      for (const key of drafted.keys()) if (this.#cell(kind, key) === undefined) keys.push({ kind, key });
+    return keys.sort(
+      (a, b) => DELTA_KINDS.indexOf(a.kind) - DELTA_KINDS.indexOf(b.kind) || compareKeys(a.key, b.key),
+    );
   }
 
   /** Returns true if the same scope declares something else for the key in another version. */

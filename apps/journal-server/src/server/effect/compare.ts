@@ -55,6 +55,8 @@ export class SideComparison {
   readonly #files: FileComparer;
   readonly #classes = new Map<string, NodeClass>();
   readonly #changed = new Map<VersionLayer, readonly NamedKey[]>();
+  /** Neighbors mostly have the same class. */
+  #lastClass: { readonly position: readonly unknown[]; readonly shared: NodeClass } | undefined;
   #cohortCount = 0;
   /** True if templates can have another output, although they are unchanged. */
   #hasNewInputs: boolean;
@@ -74,9 +76,10 @@ export class SideComparison {
     for (const scope of scopes) this.#hasNewInputs ||= (yield* this.#changedIn(scope)).some(isTemplateInput);
     for (const Node of nodes) {
       if (this.#hasNewInputs) break;
+      const [old, now] = [before.layer({ Node }), after.layer({ Node })];
       this.#hasNewInputs =
         before.hasNode(Node) !== after.hasNode(Node) ||
-        (yield* this.#changedIn({ Node })).some(isTemplateInput);
+        now.allKeys(old).some((named) => isTemplateInput(named) && now.differs(old, named.kind, named.key));
       yield;
     }
     const visit = (id: ComputeNodeId): Stepwise | readonly [] => {
@@ -130,7 +133,14 @@ export class SideComparison {
 
   *#ofNode(Node: ComputeNodeId): Stepwise {
     const places = this.#placesOf({ Node });
-    const shared = yield* this.#classOf(Node, places);
+    const position = places.flatMap(({ side: { version } }) => [
+      version.assignment(Node),
+      version.groupsOf(Node),
+    ]);
+    const last = this.#lastClass;
+    const isAlike = last !== undefined && position.every((each, at) => each === last.position[at]);
+    const shared = isAlike ? last.shared : yield* this.#classOf(Node, places);
+    this.#lastClass = { position, shared };
     const [old, now] = places.map(({ config }) => config.layers.at(-1));
     const own: Keys = new Map();
     const keys = now?.allKeys(old) ?? [];
@@ -139,10 +149,12 @@ export class SideComparison {
     );
     const hasNewInputs = shared.hasNewInputs || [...changed].some(isTemplateInput);
     for (const named of keys) {
-      addAll(
-        own,
-        withRelated(named).filter((each) => changed.has(named) || shared.keys.has(nameOf(each))),
-      );
+      if (changed.has(named)) addAll(own, withRelated(named));
+      else if (shared.keys.size > 0)
+        addAll(
+          own,
+          withRelated(named).filter((each) => shared.keys.has(nameOf(each))),
+        );
       if (hasNewInputs ? isTemplate(places, named) : this.#followsOthers(places, named)) addAll(own, [named]);
     }
     if (shared.findings.length > 0) {
