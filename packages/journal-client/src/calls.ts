@@ -9,7 +9,7 @@ import type {
   StatusObject,
 } from '@grpc/grpc-js';
 import { backoffMs } from '@pact-journal/journal-proto';
-import { CallConsistency, Progress } from './consistency.ts';
+import { CallConsistency, ClientPosition } from './consistency.ts';
 import type { AttemptWatcher } from './consistency.ts';
 import { pause } from './pause.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
@@ -53,7 +53,7 @@ interface Attempt {
 
 export class Calls {
   /** What the client has seen. */
-  readonly progress = new Progress();
+  readonly position = new ClientPosition();
   readonly #endpoints: Endpoints;
   readonly #options: ResolvedClientOptions;
 
@@ -210,7 +210,7 @@ export class Calls {
     const reasons = new Map<string, AttemptFailure>();
     const { consistency: usual, onUnconfirmed } = this.#options;
     const level = call.repeat === 'read' ? checkedConsistency(call.consistency ?? usual) : 'local';
-    const consistency = new CallConsistency(this.progress, level, call.doing, onUnconfirmed);
+    const consistency = new CallConsistency(this.position, level, call.doing, onUnconfirmed);
     for (let round = 1; ; round += 1) {
       const failures: AttemptFailure[] = [];
       let left = [...this.#endpoints.addresses];

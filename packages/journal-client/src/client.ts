@@ -197,7 +197,7 @@ export class JournalClient extends PolicyCalls {
       const command = { $case, value: toJson(parsed) } as const;
       const receipt = await this.#appender.append(doing, command, options);
       const { sequence, index, term, pendingApproval } = receipt;
-      this.#calls.progress.saw({ index });
+      this.#calls.position.saw({ index });
       if (sequence === undefined)
         throw new JournalClientError('malformed', `${doing}: the answer contains no sequence number`);
       return {
@@ -432,7 +432,7 @@ export class JournalClient extends PolicyCalls {
     try {
       const value = newOperationToWire(operation);
       const { index, term } = await this.#appender.append(doing, { $case: 'operation', value }, options);
-      this.#calls.progress.saw({ index });
+      this.#calls.position.saw({ index });
       return { index, term };
     } catch (error) {
       throw asClientError(error, doing);

@@ -9,7 +9,7 @@ import type { ReadConsistency, ResolvedClientOptions } from './options.ts';
 const WITHOUT_MAJORITY_MS = 10_000;
 
 /** The state that all calls of one client share. */
-export class Progress {
+export class ClientPosition {
   index = 0;
   entries = 0;
   /** A time of performance.now. */
@@ -31,7 +31,7 @@ export interface AttemptWatcher {
 
 /** The consistency of one call, across its attempts. */
 export class CallConsistency {
-  readonly #progress: Progress;
+  readonly #position: ClientPosition;
   readonly #wanted: ReadConsistency;
   readonly #doing: string;
   readonly #onUnconfirmed: ResolvedClientOptions['onUnconfirmed'];
@@ -39,16 +39,16 @@ export class CallConsistency {
   #wasRefused = false;
 
   constructor(
-    progress: Progress,
+    position: ClientPosition,
     wanted: ReadConsistency,
     doing: string,
     onUnconfirmed: ResolvedClientOptions['onUnconfirmed'],
   ) {
-    this.#progress = progress;
+    this.#position = position;
     this.#wanted = wanted;
     this.#doing = doing;
     this.#onUnconfirmed = onUnconfirmed;
-    this.#hasGivenUp = wanted === 'preferLinearizable' && performance.now() < progress.withoutMajorityUntilMs;
+    this.#hasGivenUp = wanted === 'preferLinearizable' && performance.now() < position.withoutMajorityUntilMs;
   }
 
   /** Adds the requirements to the metadata of an attempt. */
@@ -57,7 +57,7 @@ export class CallConsistency {
     const hasGivenUp = this.#hasGivenUp;
     const isLinearizable = wanted === 'linearizable' || (wanted === 'preferLinearizable' && !hasGivenUp);
     metadata.set(reads.MODE_KEY, isLinearizable ? 'linearizable' : 'local');
-    if (wanted !== 'local') metadata.set(reads.SEEN_KEY, reads.formatSeen(this.#progress));
+    if (wanted !== 'local') metadata.set(reads.SEEN_KEY, reads.formatSeen(this.#position));
     let hasPosition = false;
     return {
       observe: (response) => {
@@ -66,7 +66,7 @@ export class CallConsistency {
         else if (index !== undefined) {
           const isFirst = !hasPosition;
           hasPosition = true;
-          this.#progress.saw({ index });
+          this.#position.saw({ index });
           const isUnconfirmed = hasGivenUp || response.get(reads.NO_LEADER_KEY).length > 0;
           // An error of the listener must not interrupt grpc-js.
           if (isFirst && isUnconfirmed && wanted !== 'local')
@@ -87,7 +87,7 @@ export class CallConsistency {
   lower(): boolean {
     if (this.#wanted !== 'preferLinearizable' || this.#hasGivenUp || !this.#wasRefused) return false;
     this.#hasGivenUp = true;
-    this.#progress.withoutMajorityUntilMs = performance.now() + WITHOUT_MAJORITY_MS;
+    this.#position.withoutMajorityUntilMs = performance.now() + WITHOUT_MAJORITY_MS;
     return true;
   }
 }

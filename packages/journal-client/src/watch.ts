@@ -70,7 +70,7 @@ export async function* followChanges(
       const request = { ...target, fromSequence: next };
       for await (const update of calls.stream(subscribeConfigUpdates, request, call)) {
         if (update.sequence < next) continue;
-        calls.progress.saw({ entries: update.sequence + 1 });
+        calls.position.saw({ entries: update.sequence + 1 });
         yield changeOf(update);
         next = update.sequence + 1;
         follows = update.hash;

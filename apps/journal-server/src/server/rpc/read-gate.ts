@@ -55,7 +55,7 @@ export class ReadGate {
     });
   }
 
-  /** Records that the leader has answered the call at this position, which this member may not have reached. */
+  /** Records that the leader has answered the call at this position, which this member might not have reached. */
   forwarded(call: IncomingCall, position: number): void {
     this.#forwarded.set(call, position);
   }
