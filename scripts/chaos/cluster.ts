@@ -16,10 +16,11 @@ interface Running {
   readonly exited: Promise<void>;
 }
 
-/** The bundle of a target, and the module that runs before it. */
+/** The bundle of a target, the module that runs before it, and the interval of its heartbeats. */
 export interface Program {
   readonly bundle: string;
   readonly preload: string;
+  readonly tickMs: number;
 }
 
 export class Cluster {
@@ -53,8 +54,15 @@ export class Cluster {
 
   start(id: number, isNew = false): void {
     const { hostOf } = this.network;
-    const { bundle, preload } = this.#program;
-    const args = this.#target.args({ id, directory: this.#dataOf(id), members: this.ids, isNew, hostOf });
+    const { bundle, preload, tickMs } = this.#program;
+    const args = this.#target.args({
+      id,
+      directory: this.#dataOf(id),
+      members: this.ids,
+      isNew,
+      hostOf,
+      tickMs,
+    });
     const logFile = join(this.#folder, `member-${id}.log`);
     appendFileSync(logFile, `started at ${new Date().toISOString()}\n`);
     const log = openSync(logFile, 'a');
@@ -130,11 +138,20 @@ export class Cluster {
 
   /** Waits until each member has all data, and has exactly the running members as voters. */
   async whole(): Promise<void> {
+    let newest = 0;
+    await this.until('a read on each member', async () => {
+      await Promise.all(this.ids.map((id) => this.client(id).read('unused', false)));
+      // A client can get its answer from another member, so the indexes decide.
+      const views = await Promise.all(this.ids.map((id) => this.client(id).view()));
+      newest = Math.max(...views.map(({ applied }) => applied));
+      return true;
+    });
     for (const id of this.ids)
       await this.until(`member ${id} to catch up`, async () => {
-        await this.client(id).read('unused', false);
-        const { members, voters } = await this.client(id).view();
-        return members.length === this.ids.length && this.ids.every((member) => voters.includes(member));
+        const { applied, members, voters } = await this.client(id).view();
+        const allVote =
+          members.length === this.ids.length && this.ids.every((member) => voters.includes(member));
+        return allVote && applied >= newest;
       });
   }
 

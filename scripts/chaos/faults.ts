@@ -66,7 +66,7 @@ export const FAULTS = {
     cluster.start(victim);
     await cluster.whole();
   },
-  replace: async ({ cluster, victim }) => {
+  replace: async ({ cluster, victim, random }) => {
     await cluster.whole();
     const added = Math.max(...cluster.ids) + 1;
     await cluster.add([added]);
@@ -76,6 +76,11 @@ export const FAULTS = {
       if (members.includes(added) && !voters.includes(added)) await leader.promote(added);
       return voters.includes(added);
     });
+    if (random() < 0.5)
+      await cluster.until(`member ${victim} to leave`, async () => {
+        await cluster.client(victim).leave?.();
+        return true;
+      });
     await cluster.retire(victim);
     await cluster.until(`the removal of member ${victim}`, async () => {
       const leader = cluster.client(await cluster.leader());

@@ -1,9 +1,13 @@
 /** A process that embeds the library, and executes the calls that it gets from `library.ts`. */
-import { startCoordination, type Coordination } from '../../packages/raft/src/index.ts';
+import {
+  connectCoordination,
+  startCoordination,
+  type StartCoordinationOptions,
+} from '../../packages/raft/src/index.ts';
 import { toNodeId } from '../../packages/raft-core/src/index.ts';
 import type { Client } from './target.ts';
 
-type Calls = Omit<Client, 'close'>;
+type Calls = Required<Omit<Client, 'close'>>;
 
 export interface Question {
   readonly serial: number;
@@ -17,28 +21,27 @@ export interface Reply {
   readonly error?: string;
 }
 
-export interface MemberOptions {
-  readonly id: number;
-  readonly directory: string;
-  readonly members: Readonly<Record<number, string>>;
-  readonly listen: string;
-}
-
-function callsOf(shared: Coordination): Calls {
-  const map = shared.map<number>('registers');
+async function start(options: StartCoordinationOptions): Promise<Calls> {
+  const shared = await startCoordination(options);
+  // Some calls go through a client that is not a member. It has the faults of this process.
+  const client = await connectCoordination({ members: options.members });
+  process.on('SIGTERM', () => void shared.stop().then(() => process.exit(0)));
+  let calls = 0;
+  const map = () => (calls++ % 3 === 2 ? client : shared).map<number>('registers');
   const { node } = shared.member;
   return {
     read: async (key, isStale) => {
-      const { value = 0, version } = isStale ? map.peek(key) : await map.entry(key);
+      const { value = 0, version } = isStale ? map().peek(key) : await map().entry(key);
       return { value, version };
     },
     write: (key, value, expected) =>
-      map.set(key, value, expected?.version === undefined ? {} : { ifVersion: expected.version }),
+      map().set(key, value, expected?.version === undefined ? {} : { ifVersion: expected.version }),
     view: () => {
-      const { leaderId, members } = node.status();
+      const { leaderId, appliedIndex, members } = node.status();
       const voters = members.filter(({ role }) => role === 'voter');
       return Promise.resolve({
         leader: leaderId,
+        applied: appliedIndex,
         members: members.map(({ id }) => id),
         voters: voters.map(({ id }) => id),
       });
@@ -46,20 +49,11 @@ function callsOf(shared: Coordination): Calls {
     remove: (id) => node.remove(toNodeId(id)),
     // The library promotes a new member by itself.
     promote: () => Promise.resolve(),
+    leave: () => shared.leave(),
   };
 }
 
-const starting = startCoordination({
-  ...(JSON.parse(process.argv[2] ?? '') as MemberOptions),
-  // Short logs make members that were away need a snapshot.
-  nodeOptions: {
-    tickIntervalMs: 40,
-    electionTicks: 5,
-    snapshotIntervalEntries: 100,
-    logRetentionEntries: 10,
-  },
-});
-const ready = starting.then(callsOf);
+const ready = start(JSON.parse(process.argv[2] ?? '') as StartCoordinationOptions);
 
 async function answer({ serial, call, args }: Question): Promise<Reply> {
   const calls = await ready;
@@ -72,4 +66,3 @@ async function answer({ serial, call, args }: Question): Promise<Reply> {
 
 process.on('message', (question: Question) => void answer(question).then((reply) => process.send?.(reply)));
 process.on('disconnect', () => process.exit(1));
-process.on('SIGTERM', () => void starting.then((shared) => shared.stop()).then(() => process.exit(0)));

@@ -1,7 +1,8 @@
 /** The target `library`: the registers are the keys of a shared map. */
 import { join } from 'node:path';
-import type { MemberOptions, Question, Reply } from './library-member.ts';
-import type { Target } from './target.ts';
+import type { StartCoordinationOptions } from '../../packages/raft/src/index.ts';
+import type { Question, Reply } from './library-member.ts';
+import { ELECTION_TICKS, type Target } from './target.ts';
 
 const PORT = { own: 8701, proxy: 8702 } as const;
 
@@ -9,12 +10,19 @@ export const library: Target = {
   entry: join(import.meta.dirname, 'library-member.ts'),
   ports: [PORT],
   usesIpc: true,
-  args({ id, directory, members, hostOf }) {
-    const options: MemberOptions = {
+  args({ id, directory, members, hostOf, tickMs }) {
+    const options: StartCoordinationOptions = {
       id,
       directory,
       members: Object.fromEntries(members.map((member) => [member, `${hostOf(member)}:${PORT.proxy}`])),
       listen: `${hostOf(id)}:${PORT.own}`,
+      // Short logs make members that were away need a snapshot.
+      nodeOptions: {
+        tickIntervalMs: tickMs,
+        electionTicks: ELECTION_TICKS,
+        snapshotIntervalEntries: 100,
+        logRetentionEntries: 10,
+      },
     };
     return [JSON.stringify(options)];
   },
@@ -42,6 +50,7 @@ export const library: Target = {
       view: () => ask('view'),
       remove: (id) => ask('remove', id),
       promote: (id) => ask('promote', id),
+      leave: () => ask('leave'),
       close: () => {
         for (const serial of waiting.keys()) settle({ serial, error: 'the process has ended' });
       },

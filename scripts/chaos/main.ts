@@ -10,14 +10,16 @@ import { buildChecker } from './checker.ts';
 import { Cluster } from './cluster.ts';
 import { library } from './library.ts';
 import { runChaos } from './run.ts';
+import { server } from './server.ts';
 import type { Target } from './target.ts';
 
-const TARGETS: Readonly<Record<string, Target>> = { library };
-const USAGE = `usage: pnpm chaos [--target ${Object.keys(TARGETS).join('|')}] [--faults N] [--seed N] [--stale-reads] [--keep]
+const TARGETS: Readonly<Record<string, Target>> = { library, server };
+const USAGE = `usage: pnpm chaos [--target ${Object.keys(TARGETS).join('|')}] [options]
 
   --target       default: all, at the same time
-  --faults       faults per target; default 30
-  --seed         selects the faults and the operations; default 1
+  --faults N     faults per target; default 30
+  --seed N       selects the faults and the operations; default 1
+  --tick-ms N    the interval of heartbeats, and a fifth of the election timeout; default 50
   --stale-reads  reads without a majority, so the run must fail
   --keep         keeps the histories and logs of a run that passes`;
 
@@ -29,6 +31,7 @@ function readOptions() {
         target: { type: 'string' },
         faults: { type: 'string', default: '30' },
         seed: { type: 'string', default: '1' },
+        'tick-ms': { type: 'string', default: '50' },
         'stale-reads': { type: 'boolean', default: false },
         keep: { type: 'boolean', default: false },
         help: { type: 'boolean', default: false },
@@ -51,6 +54,7 @@ if (options.help) {
 }
 const faults = wholeNumber('--faults', options.faults);
 const seed = wholeNumber('--seed', options.seed);
+const tickMs = wholeNumber('--tick-ms', options['tick-ms']);
 const targets = Object.entries(TARGETS).filter(([name]) => name === (options.target ?? name));
 if (targets.length === 0) fail(`unknown target "${options.target ?? ''}"\n${USAGE}`, 2);
 if (process.platform !== 'linux')
@@ -77,7 +81,7 @@ await Promise.all(
     const folder = join(output, name);
     mkdirSync(folder);
     const bundle = join(folder, 'program.mjs');
-    const cluster = new Cluster(target, { bundle, preload }, folder);
+    const cluster = new Cluster(target, { bundle, preload, tickMs }, folder);
     try {
       const entry = target.entry === undefined ? [] : [target.entry];
       await promisify(execFile)(process.execPath, [

@@ -12,6 +12,8 @@ export interface Reading {
 export interface View {
   /** 0 if there is no leader. */
   readonly leader: number;
+  /** The index of the last entry that the member has applied. */
+  readonly applied: number;
   readonly members: readonly number[];
   readonly voters: readonly number[];
 }
@@ -25,8 +27,12 @@ export interface Client {
   view(): Promise<View>;
   remove(id: number): Promise<unknown>;
   promote(id: number): Promise<unknown>;
+  /** The member removes itself. Only the library can do that. */
+  leave?(): Promise<void>;
   close(): void;
 }
+
+export const ELECTION_TICKS = 5;
 
 export interface Launch {
   readonly id: number;
@@ -35,6 +41,8 @@ export interface Launch {
   readonly members: readonly number[];
   /** True if the others do not have this member yet. */
   readonly isNew: boolean;
+  /** The interval of the heartbeats. */
+  readonly tickMs: number;
   readonly hostOf: (id: number) => string;
 }
 
