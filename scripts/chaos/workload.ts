@@ -8,15 +8,15 @@ const CLIENTS = 6;
 const PAUSE_MAX_MS = 150;
 /** A client then continues, so that a paused member also gets new calls. A late answer is still recorded. */
 const PATIENCE_MS = 300;
-/** All clients use one key for this many steps. Short histories keep the search of the checker short. */
-const STEPS_PER_KEY = 25;
+/** All clients use one key until it has this many steps, or this many open ones. Each open step doubles the checker's search. */
+const KEY_MAX = { steps: 30, open: 8 } as const;
 
 export class Workload {
   readonly history = new History();
   readonly #cluster: Cluster;
   readonly #isStale: boolean;
   readonly #clients: readonly Promise<void>[];
-  #steps = 0;
+  #key = { number: 0, steps: 0, open: 0 };
   #isStopped = false;
 
   constructor(cluster: Cluster, seed: number, isStale: boolean) {
@@ -38,7 +38,7 @@ export class Workload {
     await Promise.all(
       ids.map(async (member, client) => {
         const caller = { client, member, calls: this.#cluster.client(member) };
-        for (let key = client; key <= this.#steps / STEPS_PER_KEY; key += ids.length)
+        for (let key = client; key <= this.#key.number; key += ids.length)
           await this.#cluster.until(
             'the last reads',
             async () => (await this.history.read(caller, `k${key}`, false)) !== undefined,
@@ -60,7 +60,16 @@ export class Workload {
   }
 
   async #step(caller: Caller, choice: number): Promise<void> {
-    const key = `k${Math.floor(this.#steps++ / STEPS_PER_KEY)}`;
+    if (this.#key.steps >= KEY_MAX.steps || this.#key.open >= KEY_MAX.open)
+      this.#key = { number: this.#key.number + 1, steps: 0, open: 0 };
+    const key = this.#key;
+    key.steps += 1;
+    key.open += 1;
+    await this.#operate(caller, `k${key.number}`, choice);
+    key.open -= 1;
+  }
+
+  async #operate(caller: Caller, key: string, choice: number): Promise<void> {
     if (choice < 0.3) {
       await this.history.write(caller, key);
       return;
