@@ -1,4 +1,4 @@
-/** The target `server`: each register is one setting of its own virtual cluster. */
+/** The target `server`: each register is one setting in a separate virtual cluster. */
 import { isJournalClientError, JournalClient } from '../../packages/journal-client/src/index.ts';
 import { ELECTION_TICKS, type Target } from './target.ts';
 
