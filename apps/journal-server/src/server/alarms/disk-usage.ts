@@ -1,12 +1,16 @@
 /** Measures the size of the data directory and the free space on its file system. */
 import { opendir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import type { DiskFacts } from '../facts.ts';
 
 /** The size is measured at most this often, in milliseconds, because that is slow for a large log. */
 const WALKED_FOR_MS = 10_000;
 /** The pause after a measurement is also this many times as long as it took. A long history has many files. */
 const PAUSE_FACTOR = 50;
+/** A measurement rests after this many files, so that a long history does not delay the first boots. */
+const FILES_PER_STEP = 500;
+const REST_MS = 500;
 
 /** How long a status waits for the disk, in milliseconds. */
 const PATIENCE_MS = 300;
@@ -17,7 +21,7 @@ export class DiskUsage {
   #usedBytes = 0;
   /** A time of performance.now. It is infinite during a measurement. */
   #nextWalkMs = 0;
-  /** Only the first measurement is awaited. */
+  /** Only the first step of the first measurement is awaited. */
   #firstWalk: Promise<void> | undefined;
   #last: DiskFacts | undefined;
 
@@ -33,7 +37,8 @@ export class DiskUsage {
   async facts(): Promise<DiskFacts | undefined> {
     const dataDir = this.#dataDir;
     try {
-      const walk = performance.now() >= this.#nextWalkMs ? this.#measureSize() : undefined;
+      const isDue = performance.now() >= this.#nextWalkMs;
+      const walk = isDue ? new Promise<void>((resolve) => void this.#measureSize(resolve)) : undefined;
       await (this.#firstWalk ??= walk);
       const { bsize, bavail, blocks } = await statfs(dataDir);
       const freeBytes = this.#isFull() ? 0 : bavail * bsize;
@@ -59,24 +64,41 @@ export class DiskUsage {
     return this.#last;
   }
 
-  async #measureSize(): Promise<void> {
-    const startedMs = performance.now();
+  /** Until a measurement is complete, the size is the last result, or what was found so far. */
+  async #measureSize(onStep: () => void): Promise<void> {
+    let startedMs = performance.now();
+    let [bytes, files] = [0, 0];
     this.#nextWalkMs = Infinity;
-    // Reading the directory needs a file descriptor. `statfs` works without one.
-    this.#usedBytes = await sizeOf(this.#dataDir).catch(() => this.#usedBytes);
+    try {
+      for await (const size of sizesIn(this.#dataDir)) {
+        bytes += size;
+        if ((files += 1) % FILES_PER_STEP !== 0) continue;
+        this.#usedBytes = Math.max(this.#usedBytes, bytes);
+        onStep();
+        await sleep(REST_MS, undefined, { ref: false });
+        startedMs += REST_MS;
+      }
+      this.#usedBytes = bytes;
+    } catch {
+      // Reading the directory needs a file descriptor. `statfs` works without one.
+    }
     const endedMs = performance.now();
     this.#nextWalkMs = endedMs + Math.max(WALKED_FOR_MS, PAUSE_FACTOR * (endedMs - startedMs));
+    onStep();
   }
 }
 
-/** Returns the number of bytes in a directory. Ignores files that disappear. */
-async function sizeOf(directory: string): Promise<number> {
-  let bytes = 0;
+/** Returns the number of bytes of each file in a directory. Ignores files that disappear. */
+async function* sizesIn(directory: string): AsyncGenerator<number> {
   for await (const entry of await opendir(directory)) {
     const path = join(directory, entry.name);
-    bytes += entry.isDirectory() ? await sizeOf(path).catch(() => 0) : await allocated(path);
+    try {
+      if (entry.isDirectory()) yield* sizesIn(path);
+      else yield await allocated(path);
+    } catch {
+      continue;
+    }
   }
-  return bytes;
 }
 
 async function allocated(path: string): Promise<number> {
