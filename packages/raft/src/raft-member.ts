@@ -1,7 +1,7 @@
 import { RaftError } from '@pact-journal/raft-core';
 import type { Committed, LogIndex, RaftNode } from '@pact-journal/raft-core';
 import { checkWait, TIMEOUT_MS, WAIT_OPTIONS, waitFor } from './calls/waiting.ts';
-import type { WaitOptions } from './calls/waiting.ts';
+import type { WaitingOptions } from './calls/waiting.ts';
 import { checkMs } from './checks.ts';
 
 /** The parts of a {@link RaftMember}. */
@@ -10,14 +10,14 @@ export interface RaftMemberParts<Result> {
   readonly propose: (
     data: Uint8Array,
     timeoutMs: number,
-    options?: WaitOptions,
+    options?: WaitingOptions,
   ) => Promise<Committed<Result>>;
   /** Returns why a call can take so long. */
   readonly explain: () => string;
   /** Ends everything besides the node. */
   readonly close: () => void;
   /** @internal */
-  readonly catchUp: (options: WaitOptions) => Promise<LogIndex>;
+  readonly catchUp: (options: WaitingOptions) => Promise<LogIndex>;
   /** Removes this member from the group. Gives up if the signal aborts. @internal */
   readonly leave: (signal: AbortSignal | undefined) => Promise<void>;
   /** Finishes the proposals, and stops the node. @internal */
@@ -45,7 +45,7 @@ export class RaftMember<Result> {
    */
   async propose(
     command: Uint8Array | string,
-    options: WaitOptions & { readonly timeoutMs?: number } = {},
+    options: WaitingOptions & { readonly timeoutMs?: number } = {},
   ): Promise<Committed<Result>> {
     checkWait('propose', options, { ...WAIT_OPTIONS, timeoutMs: true });
     const data = typeof command === 'string' ? new TextEncoder().encode(command) : command;
@@ -64,7 +64,7 @@ export class RaftMember<Result> {
    * member. Returns the index of the last entry that it certainly contains. Fails with `readTimeout` if there is no
    * majority for half a minute.
    */
-  async catchUp(options: WaitOptions = {}): Promise<LogIndex> {
+  async catchUp(options: WaitingOptions = {}): Promise<LogIndex> {
     checkWait('catchUp', options, WAIT_OPTIONS);
     return await this.#parts.catchUp(options);
   }
@@ -80,7 +80,7 @@ export class RaftMember<Result> {
    * Removes this member from the group, so that the majority no longer counts it, and stops it. Needs a majority. It also
    * stops if it fails. A member that starts again joins again.
    */
-  async leave(options: WaitOptions = {}): Promise<void> {
+  async leave(options: WaitingOptions = {}): Promise<void> {
     checkWait('leave', options, WAIT_OPTIONS);
     const { leave, explain } = this.#parts;
     try {

@@ -22,8 +22,8 @@ it('a stop asks locks, leaders and jobs to end, and keeps their locks until they
     return new Promise<void>((resolve) => ends.push(resolve));
   };
   const run = client.lock('drained').run(work);
-  // eslint-disable-next-line @typescript-eslint/no-misused-promises
-  client.leader('drained').on('elected', work).campaign();
+  const lead: (lock: HeldLock) => unknown = work;
+  client.leader('drained').on('elected', lead).campaign();
   client.cron('drained', '* * * * * *', work);
   await expect.poll(() => signals.length).toBe(3);
   const waiting = client.lock('drained').acquire();
@@ -48,6 +48,17 @@ it('a stop asks locks, leaders and jobs to end, and keeps their locks until they
   await Promise.all([run, stopped]);
   await expect.poll(() => successor.isLeader).toBe(true);
   await shared.lock('drained').run(() => undefined);
+});
+
+it('a stop waits for a leader that has resigned, and a second stop can shorten the wait', async () => {
+  const client = await group.connect();
+  const leader = client.leader('resigned');
+  const endless: () => unknown = () => new Promise(() => undefined);
+  leader.on('elected', endless).campaign();
+  await once(leader, 'elected');
+  await leader.resign();
+  await Promise.all([client.stop({ drainTimeoutMs: 600_000 }), client.stop({ drainTimeoutMs: 0 })]);
+  expect(group.warnings.filter((text) => text.includes('gives up leader "resigned"'))).toHaveLength(1);
 });
 
 it('a stop gives up work that does not end in time, and that work fails', async () => {

@@ -1,7 +1,7 @@
 import { Client, credentials } from '@grpc/grpc-js';
 import { encodePut } from '../commit/etcd.ts';
 
-/** Uses the lock service of etcd over grpc-js, with a lease of its own. */
+/** Uses the lock service of etcd over grpc-js, with a separate lease. */
 export class EtcdLock {
   readonly #client: Client;
   readonly #lease: number;

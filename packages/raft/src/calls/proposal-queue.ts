@@ -5,7 +5,7 @@ import { encodeProposal } from '../proposal-filter.ts';
 import type { ProposalNumber } from '../proposal-filter.ts';
 import { hasEnded, InterruptedError } from './failures.ts';
 import { TIMEOUT_MS, watchWait } from './waiting.ts';
-import type { WaitOptions } from './waiting.ts';
+import type { WaitingOptions } from './waiting.ts';
 
 /** How proposals reach the leader. */
 export interface ProposalRoute {
@@ -17,7 +17,7 @@ export interface ProposalRoute {
   readonly hasApplied: (proposal: ProposalNumber) => boolean;
 }
 
-export interface QueueOptions extends WaitOptions {
+export interface QueueOptions extends WaitingOptions {
   readonly timeoutMs?: number;
   /** Passes all waiting proposals, and ignores the limits. For the few that keep locks alive. */
   readonly isUrgent?: boolean;

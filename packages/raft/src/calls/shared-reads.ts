@@ -2,7 +2,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promi
 import { RaftError } from '@pact-journal/raft-core';
 import { hasEnded } from './failures.ts';
 import { TIMEOUT_MS, waitFor } from './waiting.ts';
-import type { WaitOptions } from './waiting.ts';
+import type { WaitingOptions } from './waiting.ts';
 
 const RETRY_MS = 50;
 
@@ -19,7 +19,7 @@ export class SharedReads<Index extends number> {
   }
 
   /** Resolves when this process has applied everything that was acknowledged before. Fails with `readTimeout`. */
-  catchUp(options: WaitOptions = {}): Promise<Index> {
+  catchUp(options: WaitingOptions = {}): Promise<Index> {
     this.#next ??= this.#readSoon();
     return waitFor(this.#next, options, this.#why);
   }

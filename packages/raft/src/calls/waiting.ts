@@ -3,7 +3,7 @@ import { inspect } from 'node:util';
 import { checkNames, refuse } from '../checks.ts';
 
 /** Options of every call that waits. */
-export interface WaitOptions {
+export interface WaitingOptions {
   /**
    * Ends the wait. The call then rejects with the reason of the signal. If that is a `DOMException`, as with
    * `AbortSignal.timeout`, its `cause` explains what the call waited for.
@@ -22,7 +22,7 @@ const callbacksBySignal = new WeakMap<AbortSignal, Set<() => void>>();
 const doNothing = (): void => undefined;
 
 /** Checks the options of a call. `known` has all of their names. */
-export function checkWait<Options extends WaitOptions>(
+export function checkWait<Options extends WaitingOptions>(
   call: string,
   options: Options,
   known: Readonly<Record<keyof Options, true>>,
@@ -53,7 +53,7 @@ function listenTo(signal: AbortSignal): Set<() => void> {
 
 /** Applies the options to a call that begins to wait. Returns a function that must be called when the wait is over. */
 export function watchWait(
-  { signal, onWait }: WaitOptions,
+  { signal, onWait }: WaitingOptions,
   why: () => string,
   abort: (reason: unknown) => void,
 ): () => void {
@@ -88,7 +88,7 @@ function reportReasons(why: () => string, onWait: (reason: string) => unknown): 
 
 /** Waits until `start` settles the call. `start` returns a function that cleans up after it. */
 export async function waitUntil<Value>(
-  options: WaitOptions,
+  options: WaitingOptions,
   why: () => string,
   start: (resolve: (value: Value) => void, reject: (error: unknown) => void) => () => void,
 ): Promise<Value> {
@@ -109,7 +109,7 @@ export async function waitUntil<Value>(
 /** Waits for work that continues if the call is aborted. */
 export function waitFor<Value>(
   work: Promise<Value>,
-  options: WaitOptions,
+  options: WaitingOptions,
   why: () => string,
 ): Promise<Value> {
   if (options.signal === undefined && options.onWait === undefined) return work;

@@ -14,7 +14,7 @@ import type { ConnectionOptions } from '../options.ts';
 import { ProposalFilter } from '../proposal-filter.ts';
 import { STOP_PATIENCE_MS } from '../start-member.ts';
 import { CLIENT_ID } from './feed-protocol.ts';
-import { Follower } from './follower.ts';
+import { FeedReader } from './feed-reader.ts';
 
 /** Options of {@link connectCoordination}. */
 export interface ConnectCoordinationOptions extends ConnectionOptions, SharingOptions {}
@@ -43,14 +43,14 @@ export async function connectCoordination(options: ConnectCoordinationOptions): 
     (proposal, entry, result) => queue.applied(proposal, entry, result),
     () => queue.restored(),
   );
-  const explain = (): string => follower.explain();
+  const explain = (): string => reader.explain();
   const outage = new OutageReport(explain, warn);
   const end = (error: RaftError): void => {
-    follower.stop(error);
+    reader.stop(error);
     queue.close(error);
     outage.note(true);
   };
-  const follower: Follower = new Follower({
+  const reader: FeedReader = new FeedReader({
     client,
     members,
     caller: new PeerCaller({ id: CLIENT_ID, clusterId, ...security }),
@@ -67,14 +67,14 @@ export async function connectCoordination(options: ConnectCoordinationOptions): 
     },
   });
   const queue: ProposalQueue<Answer> = new ProposalQueue(
-    { deliver: (batch) => follower.deliver(batch), explain, hasApplied: (each) => filter.hasApplied(each) },
+    { deliver: (batch) => reader.deliver(batch), explain, hasApplied: (each) => filter.hasApplied(each) },
     client,
     maxQueuedBytes,
   );
-  const reads = new SharedReads(() => follower.read(), explain);
+  const reads = new SharedReads(() => reader.read(), explain);
   const { group, sessions } = builder.build({ queue, reads, explain, warn }, client, () => false);
   outage.note(false);
-  void follower.run();
+  void reader.run();
   return new CoordinationClient(group, sessions, async () => {
     await queue.emptied(STOP_PATIENCE_MS);
     end(new RaftError('stopped', 'this client was stopped'));

@@ -7,14 +7,14 @@ export const CLIENT_ID = toNodeId(Number.MAX_SAFE_INTEGER - 2);
 export const FEED = 'f'.charCodeAt(0);
 
 /** The last entry that a state contains. */
-export interface Position {
+export interface FeedPosition {
   readonly groupId: string;
   readonly index: number;
   readonly term: number;
 }
 
 export type FeedRequest = { readonly client: string } & (
-  | { readonly type: 'entries'; readonly after: Position; readonly waitMs: number }
+  | { readonly type: 'entries'; readonly after: FeedPosition; readonly waitMs: number }
   /** Asks for the first page of the state, or for the next one. */
   | { readonly type: 'state' | 'more' }
   /** Asks for the index of a linearizable read. */
@@ -25,12 +25,12 @@ export type FeedAnswer =
   /** The further frames are the data of the entries. */
   | {
       readonly type: 'entries';
-      readonly position: Position;
+      readonly position: FeedPosition;
       readonly leaderId: number;
       readonly indexes: readonly number[];
     }
   /** The further frames are pairs: the key of a section, and a record. */
-  | { readonly type: 'records'; readonly position: Position; readonly isLast: boolean }
+  | { readonly type: 'records'; readonly position: FeedPosition; readonly isLast: boolean }
   | { readonly type: 'confirmed'; readonly index: number }
   /** The client must fetch the state again. */
   | { readonly type: 'gap' };

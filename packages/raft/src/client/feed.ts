@@ -3,11 +3,11 @@ import type { NodeId, SnapshotContent } from '@pact-journal/raft-core';
 import { answerCall } from '../member-calls.ts';
 import type { ClientHooks, StartedMember } from '../start-member.ts';
 import { CLIENT_ID, decodeMessage, encodeMessage, FEED } from './feed-protocol.ts';
-import type { FeedAnswer, FeedRequest, Position } from './feed-protocol.ts';
+import type { FeedAnswer, FeedRequest, FeedPosition } from './feed-protocol.ts';
 
 /** The state at one position, which a client fetches in pages. */
 interface Transfer {
-  readonly position: Position;
+  readonly position: FeedPosition;
   readonly records: Iterator<readonly [key: string, record: Uint8Array]>;
   readonly idle: NodeJS.Timeout;
 }

@@ -1,6 +1,6 @@
 import type { RunCoordinator, ScheduledTask } from 'node-cron';
 import { checkWait, WAIT_OPTIONS } from '../calls/waiting.ts';
-import type { WaitOptions } from '../calls/waiting.ts';
+import type { WaitingOptions } from '../calls/waiting.ts';
 import { checkMs, checkNames, checkText, refuse } from '../checks.ts';
 import { runCoordinator, scheduleOnce } from './cron.ts';
 import type { CronOptions, JobContext } from './cron.ts';
@@ -15,7 +15,7 @@ import { SharedMap } from './shared-map.ts';
 import type { JsonValue } from './state/commands.ts';
 
 /** Options of `stop` and `leave`. The signal ends the wait early, and the process then stops at once. */
-export interface StopOptions extends WaitOptions {
+export interface StopOptions extends WaitingOptions {
   /** How long to wait for held locks, leaders and running jobs, in milliseconds. Default 10,000. */
   readonly drainTimeoutMs?: number;
 }
@@ -29,7 +29,7 @@ export class CoordinationClient {
   readonly #sessions: SessionKeeper;
   readonly #close: () => Promise<void>;
   readonly #tasks = new Map<string, ScheduledTask>();
-  #drained: Promise<void> | undefined;
+  #released: Promise<void> | undefined;
 
   /** @internal */
   constructor(group: Group, sessions: SessionKeeper, close: () => Promise<void>) {
@@ -67,7 +67,7 @@ export class CoordinationClient {
     options: CronOptions = {},
   ): ScheduledTask {
     const lock = this.#lock('cron', name);
-    lock.stopping.throwIfAborted();
+    lock.leases.stopping.throwIfAborted();
     const former = this.#tasks.get(name);
     if (former !== undefined && former.getStatus() !== 'destroyed')
       refuse('name', `this process already has a job "${name}"; use another name, or destroy the old task`);
@@ -101,12 +101,12 @@ export class CoordinationClient {
   protected async drain(call: string, options: StopOptions): Promise<void> {
     checkWait(call, options, { ...WAIT_OPTIONS, drainTimeoutMs: true });
     const timeoutMs = checkMs('drainTimeoutMs', options.drainTimeoutMs ?? DRAIN_TIMEOUT_MS, 0);
-    this.#drained ??= (async (): Promise<void> => {
-      for (const task of [...this.#tasks.values()]) void task.destroy();
-      await this.#sessions.leases.drain(timeoutMs, options);
-      await Promise.race([this.#sessions.stop(), pause(this.#group, RELEASE_MAX_MS)]).catch(() => undefined);
-    })();
-    await this.#drained;
+    for (const task of [...this.#tasks.values()]) void task.destroy();
+    await this.#sessions.leases.drain(timeoutMs, options);
+    this.#released ??= Promise.race([this.#sessions.stop(), pause(this.#group, RELEASE_MAX_MS)]).catch(
+      () => undefined,
+    );
+    await this.#released;
   }
 
   #lock(kind: string, name: string): Lock {

@@ -21,7 +21,7 @@ export interface SharingOptions {
 }
 
 /** How a member or a client reaches the group. */
-export interface Connection {
+export interface GroupConnection {
   readonly queue: ProposalQueue<Answer>;
   readonly reads: SharedReads<number>;
   readonly explain: () => string;
@@ -53,7 +53,7 @@ export class GroupBuilder {
 
   /** `owner` names the data directory or the client. A new session ends all earlier ones of its owner. */
   build(
-    { queue, reads, explain, warn }: Connection,
+    { queue, reads, explain, warn }: GroupConnection,
     owner: string,
     isLeader: () => boolean,
   ): { readonly group: Group; readonly sessions: SessionKeeper } {

@@ -38,9 +38,14 @@ export function runCoordinator(group: Group, leases: Leases): RunCoordinator {
   return {
     shouldRun: async (key) => {
       const [job, timeMs] = runOf(key);
-      if (leases.stopping.aborted || !(await claimRun(group, job, timeMs))) return false;
-      running.set(key, leases.begin(describeLock(`cron/${job}`)));
-      return true;
+      if (leases.stopping.aborted) return false;
+      const end = leases.begin(describeLock(`cron/${job}`));
+      try {
+        if (await claimRun(group, job, timeMs)) running.set(key, end);
+      } finally {
+        if (running.get(key) !== end) end();
+      }
+      return running.get(key) === end;
     },
     onComplete: (key) => {
       running.get(key)?.();
@@ -85,7 +90,7 @@ export function scheduleOnce(
           if (held !== undefined) claimed.set(timeMs, held);
           return held !== undefined;
         } catch (error) {
-          if (hasEnded(error) && lock.stopping.aborted) return false;
+          if (hasEnded(error) && lock.leases.stopping.aborted) return false;
           throw error;
         }
       },

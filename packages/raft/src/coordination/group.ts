@@ -1,5 +1,5 @@
 import type { Clock } from '@pact-journal/raft-core';
-import type { WaitOptions } from '../calls/waiting.ts';
+import type { WaitingOptions } from '../calls/waiting.ts';
 import type { Answer, StateChange, Command } from './state/commands.ts';
 import type { CoordinationState } from './state/coordination-state.ts';
 
@@ -14,10 +14,10 @@ export interface Group {
    */
   propose(
     command: Command,
-    options?: WaitOptions,
+    options?: WaitingOptions,
   ): Promise<{ readonly answer: Answer; readonly index: number }>;
   /** Resolves with an index when `state` contains everything that was acknowledged before, and all entries up to it. */
-  catchUp(options?: WaitOptions): Promise<number>;
+  catchUp(options?: WaitingOptions): Promise<number>;
   isLeader(): boolean;
   /**
    * Calls the listener after each change of `state`, or with `restored` when all of it was replaced. The listener runs

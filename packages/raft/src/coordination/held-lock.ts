@@ -1,6 +1,6 @@
 import { hasEnded } from '../calls/failures.ts';
 import { checkWait, onAbort, WAIT_OPTIONS, waitFor } from '../calls/waiting.ts';
-import type { WaitOptions } from '../calls/waiting.ts';
+import type { WaitingOptions } from '../calls/waiting.ts';
 import type { Group } from './group.ts';
 import { describeLock, pause } from './leases.ts';
 import type { Session } from './session.ts';
@@ -44,7 +44,7 @@ export class HeldLock {
   }
 
   /** Releases the lock. Resolves when another process can get it, or without a majority when the lock has expired. */
-  async release(options: WaitOptions = {}): Promise<void> {
+  async release(options: WaitingOptions = {}): Promise<void> {
     checkWait('release', options, WAIT_OPTIONS);
     this.#end('released', 'was released');
     this.#released ??= withdraw(this.#group, this.#session, this.#request);

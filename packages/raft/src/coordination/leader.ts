@@ -1,7 +1,7 @@
 import { EventEmitter } from 'node:events';
 import { hasEnded } from '../calls/failures.ts';
 import { checkWait, onAbort, WAIT_OPTIONS, waitFor, waitUntil } from '../calls/waiting.ts';
-import type { WaitOptions } from '../calls/waiting.ts';
+import type { WaitingOptions } from '../calls/waiting.ts';
 import type { HeldLock } from './held-lock.ts';
 import { describeLock, DRAIN_TIMEOUT_MS, pause } from './leases.ts';
 import type { Lock } from './lock.ts';
@@ -46,7 +46,7 @@ export class Leader extends EventEmitter<LeaderEvents> {
   }
 
   /** Leaves the election. Resolves when the listeners of `lost` have ended, and another process can lead. */
-  async resign(options: WaitOptions = {}): Promise<void> {
+  async resign(options: WaitingOptions = {}): Promise<void> {
     checkWait('resign', options, WAIT_OPTIONS);
     const campaign = this.#campaign;
     this.#campaign = undefined;
@@ -76,7 +76,7 @@ export class Leader extends EventEmitter<LeaderEvents> {
 
   async #lead(held: HeldLock, campaign: AbortSignal, onFailure: () => void): Promise<void> {
     if (campaign.aborted || held.signal.aborted) return;
-    const { group, stopping } = this.#lock;
+    const { group, leases } = this.#lock;
     const unlisten = onAbort(campaign, () => held.askToEnd('is given up'));
     const over = new Promise<void>((resolve) => onAbort(held.signal, resolve));
     this.#held = held;
@@ -88,7 +88,7 @@ export class Leader extends EventEmitter<LeaderEvents> {
     unlisten();
     const cleanUp = this.#tell('lost', held, () => undefined);
     // Only a stop waits for the work, because the work itself may wait for `resign`.
-    if (stopping.aborted) await Promise.all([work, cleanUp]);
+    if (leases.stopping.aborted) await Promise.all([work, cleanUp]);
     else if (held.isHeld)
       await waitUntil<void>({}, group.explain, (resolve) => {
         void cleanUp.then(resolve);
@@ -98,7 +98,8 @@ export class Leader extends EventEmitter<LeaderEvents> {
 
   /** Calls all listeners, and reports their errors. Resolves when they have ended. */
   async #tell(event: keyof LeaderEvents, held: HeldLock, onFailure: () => void): Promise<void> {
-    const { name, group } = this.#lock;
+    const { name, group, leases } = this.#lock;
+    const end = leases.begin(describeLock(name));
     const listeners = this.rawListeners(event) as ((lock?: HeldLock) => unknown)[];
     await Promise.all(
       listeners.map(async (listener) => {
@@ -111,5 +112,6 @@ export class Leader extends EventEmitter<LeaderEvents> {
         }
       }),
     );
+    end();
   }
 }

@@ -1,6 +1,6 @@
 import { RaftError } from '@pact-journal/raft-core';
 import { waitUntil } from '../calls/waiting.ts';
-import type { WaitOptions } from '../calls/waiting.ts';
+import type { WaitingOptions } from '../calls/waiting.ts';
 import type { Group } from './group.ts';
 
 /** How long work may take to end after it was asked to, by default. */
@@ -11,7 +11,7 @@ export class Leases {
   readonly #group: Group;
   readonly #stopping = new AbortController();
   readonly #running = new Set<{ readonly what: string }>();
-  #onIdle: (() => void) | undefined;
+  readonly #drains = new Set<() => void>();
 
   constructor(group: Group) {
     this.#group = group;
@@ -28,12 +28,12 @@ export class Leases {
     this.#running.add(work);
     return () => {
       this.#running.delete(work);
-      if (this.#running.size === 0) this.#onIdle?.();
+      if (this.#running.size === 0) this.#endDrains();
     };
   }
 
   /** Asks all work to end, and waits for it. Warns of the work that still runs after the timeout or the abort. */
-  async drain(timeoutMs: number, options: WaitOptions): Promise<void> {
+  async drain(timeoutMs: number, options: WaitingOptions): Promise<void> {
     this.#stopping.abort(new RaftError('stopped', 'this process was stopped, and takes no more locks'));
     if (this.#running.size === 0) return;
     const list = (): string => {
@@ -44,7 +44,7 @@ export class Leases {
       options,
       () => `waiting for the work under ${list()} to end`,
       (resolve) => {
-        this.#onIdle = resolve;
+        this.#drains.add(resolve);
         return this.#group.clock.setTimer(timeoutMs, resolve);
       },
     ).catch(() => undefined);
@@ -53,6 +53,13 @@ export class Leases {
       `this process stops and gives up ${list()}, although the work has not ended; ` +
         'end it when its signal aborts, or raise drainTimeoutMs',
     );
+    this.#running.clear();
+    this.#endDrains();
+  }
+
+  #endDrains(): void {
+    for (const resolve of this.#drains) resolve();
+    this.#drains.clear();
   }
 }
 
@@ -63,6 +70,6 @@ export function describeLock(name: string): string {
 }
 
 /** Resolves after a time, or rejects when the signal aborts. */
-export function pause(group: Group, ms: number, options: WaitOptions = {}): Promise<void> {
+export function pause(group: Group, ms: number, options: WaitingOptions = {}): Promise<void> {
   return waitUntil(options, group.explain, (resolve) => group.clock.setTimer(ms, resolve));
 }

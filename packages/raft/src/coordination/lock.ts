@@ -1,10 +1,11 @@
 import { hasEnded, wasRefused } from '../calls/failures.ts';
 import { checkWait, onAbort, TIMEOUT_MS, WAIT_OPTIONS, waitFor, watchWait } from '../calls/waiting.ts';
-import type { WaitOptions } from '../calls/waiting.ts';
+import type { WaitingOptions } from '../calls/waiting.ts';
 import { refuse } from '../checks.ts';
 import type { Group } from './group.ts';
 import { HeldLock, withdraw } from './held-lock.ts';
 import { describeLock } from './leases.ts';
+import type { Leases } from './leases.ts';
 import type { SessionKeeper } from './session-keeper.ts';
 
 /** A lock that one process at a time can hold. Requests get it in their order. */
@@ -21,16 +22,16 @@ export class Lock {
     this.#sessions = sessions;
   }
 
-  /** Aborts when this process is being stopped. @internal */
-  get stopping(): AbortSignal {
-    return this.#sessions.leases.stopping;
+  /** @internal */
+  get leases(): Leases {
+    return this.#sessions.leases;
   }
 
   /**
    * Waits for the lock, also while there is no majority. Fails with `stopped` if this process stops. Do not call it while
    * you hold the lock: it waits for you too.
    */
-  async acquire(options: WaitOptions = {}): Promise<HeldLock> {
+  async acquire(options: WaitingOptions = {}): Promise<HeldLock> {
     checkWait('acquire', options, WAIT_OPTIONS);
     return await this.#call(options, async ({ signal }) => {
       for (;;) {
@@ -41,7 +42,7 @@ export class Lock {
   }
 
   /** Returns the lock if it is free, else undefined. Without a majority, it warns and returns undefined after 30 seconds. */
-  async tryAcquire(options: WaitOptions = {}): Promise<HeldLock | undefined> {
+  async tryAcquire(options: WaitingOptions = {}): Promise<HeldLock | undefined> {
     checkWait('tryAcquire', options, WAIT_OPTIONS);
     return await this.#call(options, async (call) => {
       const cancel = this.group.clock.setTimer(TIMEOUT_MS, () => call.abort(this));
@@ -63,7 +64,7 @@ export class Lock {
    */
   async run<Result>(
     work: (lock: HeldLock) => Promise<Result> | Result,
-    options: WaitOptions = {},
+    options: WaitingOptions = {},
   ): Promise<Result> {
     if (typeof work !== 'function') refuse('work', 'it must be a function');
     checkWait('run', options, WAIT_OPTIONS);
@@ -72,10 +73,10 @@ export class Lock {
 
   /** Runs a call that the program can abort, and that ends when this process stops. */
   async #call<Result>(
-    options: WaitOptions,
+    options: WaitingOptions,
     run: (call: AbortController) => Promise<Result>,
   ): Promise<Result> {
-    const { stopping } = this;
+    const { stopping } = this.leases;
     options.signal?.throwIfAborted();
     stopping.throwIfAborted();
     const call = new AbortController();
@@ -89,7 +90,7 @@ export class Lock {
     }
   }
 
-  /** Makes one request. Returns undefined if it has failed, or if the lock is taken and it may not wait. */
+  /** Makes one request. Returns undefined if it has failed, or if the lock is taken and it must not wait. */
   async #take(signal: AbortSignal, mayWait: boolean): Promise<HeldLock | undefined> {
     const { group } = this;
     const session = await this.#sessions.get(signal);

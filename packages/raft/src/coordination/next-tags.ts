@@ -29,7 +29,7 @@ export class NextTags {
     map.watch(copy);
   }
 
-  /** `version` is that of a shared entry. An entry of the build has none. */
+  /** Only a shared entry has a `version`. An entry of the build has none. */
   haveExpired(
     tags: readonly string[],
     entry: { readonly version?: number; readonly lastModified: number },

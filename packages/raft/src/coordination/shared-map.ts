@@ -1,5 +1,5 @@
 import { callSafely, checkWait, WAIT_OPTIONS } from '../calls/waiting.ts';
-import type { WaitOptions } from '../calls/waiting.ts';
+import type { WaitingOptions } from '../calls/waiting.ts';
 import { checkInteger, refuse } from '../checks.ts';
 import type { Group } from './group.ts';
 import type { JsonValue } from './state/commands.ts';
@@ -15,7 +15,7 @@ export interface MapEntry<Value> {
 }
 
 /** Options of {@link SharedMap.set}. A write may still happen after an abort. */
-export interface SetOptions extends WaitOptions {
+export interface SetOptions extends WaitingOptions {
   /** Writes only if the value still has this version; 0 if there must be no value. */
   readonly ifVersion?: number;
   /** Then deletes the values that were written first, until the map has at most this size. Default: no limit. */
@@ -35,12 +35,12 @@ export class SharedMap<Value extends JsonValue> {
   }
 
   /** Returns the newest value. */
-  async get(key: string, options: WaitOptions = {}): Promise<Value | undefined> {
+  async get(key: string, options: WaitingOptions = {}): Promise<Value | undefined> {
     return (await this.entry(key, options)).value;
   }
 
   /** Returns the newest value with its version. */
-  async entry(key: string, options: WaitOptions = {}): Promise<MapEntry<Value>> {
+  async entry(key: string, options: WaitingOptions = {}): Promise<MapEntry<Value>> {
     checkWait('reading a map', options, WAIT_OPTIONS);
     await this.#group.catchUp(options);
     return this.peek(key);

@@ -6,11 +6,11 @@ import type { PeerCaller } from '@pact-journal/raft-grpc';
 import { describeFailure, waitUntil } from '../calls/waiting.ts';
 import { CALL_TIMEOUT_MS, forwardProposals } from '../member-calls.ts';
 import { decodeMessage, encodeMessage } from './feed-protocol.ts';
-import type { FeedAnswer, FeedRequest, Position } from './feed-protocol.ts';
+import type { FeedAnswer, FeedRequest, FeedPosition } from './feed-protocol.ts';
 
 type Sections = Parameters<StateMachine<unknown>['restore']>[0];
 
-export interface FollowerHost {
+export interface FeedReaderHost {
   /** The random name of this client. */
   readonly client: string;
   readonly members: readonly Member[];
@@ -31,18 +31,18 @@ const LATE_MS = 750;
 const decoder = new TextDecoder();
 
 /** Keeps the state of a client up to date, from one member at a time. It has no vote and no disk. */
-export class Follower {
-  readonly #host: FollowerHost;
+export class FeedReader {
+  readonly #host: FeedReaderHost;
   readonly #problems = new Map<NodeId, string>();
   readonly #readers = new Set<() => void>();
   /** Aborts the calls to the present member. */
   #visit = new AbortController();
   #turn: number;
-  #position: Position | undefined;
+  #position: FeedPosition | undefined;
   #leaderId = 0;
   #end: RaftError | undefined;
 
-  constructor(host: FollowerHost) {
+  constructor(host: FeedReaderHost) {
     this.#host = host;
     this.#turn = Math.floor(Math.random() * host.members.length);
   }
@@ -104,7 +104,7 @@ export class Follower {
     return this.#host.members[this.#turn % this.#host.members.length] as Member;
   }
 
-  async #fetchEntries(after: Position): Promise<void> {
+  async #fetchEntries(after: FeedPosition): Promise<void> {
     const { client, pollMs, machine } = this.#host;
     // The first answer of a member shows the leader, so it must not wait.
     const isFirst = this.#leaderId === 0;
@@ -150,7 +150,7 @@ export class Follower {
     }
   }
 
-  async #change(position: Position, change: () => unknown): Promise<void> {
+  async #change(position: FeedPosition, change: () => unknown): Promise<void> {
     try {
       await change();
     } catch (error) {
