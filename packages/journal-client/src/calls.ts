@@ -219,7 +219,7 @@ export class Calls {
         // After one server has answered, do not wait long for the others.
         const isFirst = failures.length === 0 && unwanted === undefined;
         const connectMs = isFirst ? attemptMs : Math.min(attemptMs, SECOND_OPINION_TIMEOUT_MS);
-        const patienceMs = Math.min(connectMs, giveUpMs - Date.now());
+        const patienceMs = Math.max(0, Math.min(connectMs, giveUpMs - Date.now()));
         const endpoint = await this.#endpoints.connect(left, patienceMs, call.signal);
         if (isAborted(call)) throw aborted(call);
         if (endpoint === undefined) {
