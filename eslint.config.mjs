@@ -88,6 +88,11 @@ export default tseslint.config(
     rules: { '@typescript-eslint/no-use-before-define': ['error', { functions: false }] },
   },
   {
+    // Only `require` loads one of two modules at once in a bundle.
+    files: ['packages/raft/src/bundlers/node-cron.ts'],
+    rules: { '@typescript-eslint/no-require-imports': 'off' },
+  },
+  {
     files: PURE,
     ignores: ONLY_ON_NODE,
     rules: {

@@ -1,8 +1,16 @@
-import { defineConfig } from 'tsup';
+import { build, defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
+
+/** Node.js or the user's bundler resolves these: see `imports` in package.json. */
+const external = ['#node-cron', './node-cron-module.js'];
 
 export default defineConfig({
   ...libraryOptions({ index: 'src/index.ts' }),
-  // Node.js or the user's bundler resolves it: see `imports` in package.json.
-  external: ['#node-cron'],
+  external,
+  // Separate builds, because the user's bundler must see plain calls of `require`.
+  onSuccess: async () => {
+    const plain = { config: false, external, splitting: false, silent: true };
+    await build({ ...plain, entry: ['src/bundlers/node-cron.ts'], format: 'cjs' });
+    await build({ ...plain, entry: ['src/bundlers/node-cron-module.ts'], format: 'esm' });
+  },
 });

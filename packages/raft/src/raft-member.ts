@@ -21,7 +21,7 @@ export interface RaftMemberParts<Result> {
   /** Removes this member from the group. Gives up if the signal aborts. @internal */
   readonly leave: (signal: AbortSignal | undefined) => Promise<void>;
   /** Finishes the proposals, and stops the node. @internal */
-  readonly stop: () => Promise<void>;
+  readonly stop: (signal: AbortSignal | undefined) => Promise<void>;
 }
 
 /** A running member of a group. {@link startRaft} creates it. */
@@ -69,10 +69,13 @@ export class RaftMember<Result> {
     return await this.#parts.catchUp(options);
   }
 
-  /** Stops this member, after its proposals. A leader first transfers its leadership. The member stays in the group. */
-  async stop(): Promise<void> {
+  /**
+   * Stops this member, after its proposals, unless the signal aborts. A leader first transfers its leadership. The member
+   * stays in the group.
+   */
+  async stop(options: Pick<WaitingOptions, 'signal'> = {}): Promise<void> {
     this.#parts.close();
-    this.#stopped ??= this.#parts.stop();
+    this.#stopped ??= this.#parts.stop(options.signal);
     await this.#stopped;
   }
 
@@ -86,7 +89,7 @@ export class RaftMember<Result> {
     try {
       await waitFor(leave(options.signal), options, () => `waiting to leave the group: ${explain()}`);
     } finally {
-      await this.stop();
+      await this.stop(options);
     }
   }
 }

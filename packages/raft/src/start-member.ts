@@ -110,11 +110,11 @@ export async function startMember<Result>(
     catchUp: (wait) => reads.catchUp(wait),
     leave: async (signal) => {
       clearInterval(timer);
-      await queue.emptied(STOP_PATIENCE_MS);
+      await queue.emptied(STOP_PATIENCE_MS, signal);
       await leaveGroup(node, (to) => askToLeave(transport, to), explain, signal);
     },
-    stop: async () => {
-      if (leaderId !== 0) await queue.emptied(STOP_PATIENCE_MS);
+    stop: async (signal) => {
+      if (leaderId !== 0) await queue.emptied(STOP_PATIENCE_MS, signal);
       await node.stop();
       queue.close(endOf(node) ?? new RaftError('stopped', 'proposing: this node is stopped'));
     },

@@ -4,7 +4,7 @@ import { defaultLimits } from '@pact-journal/raft-grpc';
 import { encodeProposal } from '../proposal-filter.ts';
 import type { ProposalNumber } from '../proposal-filter.ts';
 import { hasEnded, InterruptedError } from './failures.ts';
-import { TIMEOUT_MS, watchWait } from './waiting.ts';
+import { TIMEOUT_MS, waitUntil, watchWait } from './waiting.ts';
 import type { WaitingOptions } from './waiting.ts';
 
 /** How proposals reach the leader. */
@@ -144,19 +144,19 @@ export class ProposalQueue<Result> {
     this.#schedule();
   }
 
-  /** Resolves when no proposal is left, or if none has ended for `patienceMs`, but at the latest after the usual timeout. */
-  async emptied(patienceMs: number): Promise<void> {
+  /** Resolves when no proposal is left, if none has ended for `patienceMs`, or after an abort or the usual timeout. */
+  async emptied(patienceMs: number, signal: AbortSignal | undefined): Promise<void> {
     if (this.#bytes === 0) return;
     const deadline = performance.now() + TIMEOUT_MS;
-    await new Promise<void>((resolve) => {
-      const done = (): void => {
+    await waitUntil<void>({ signal }, this.#why, (resolve) => {
+      const timer = setTimeout(resolve, patienceMs);
+      this.#onProgress = () =>
+        this.#bytes === 0 || performance.now() > deadline ? resolve() : timer.refresh();
+      return () => {
         clearTimeout(timer);
         this.#onProgress = undefined;
-        resolve();
       };
-      const timer = setTimeout(done, patienceMs);
-      this.#onProgress = () => (this.#bytes === 0 || performance.now() > deadline ? done() : timer.refresh());
-    });
+    }).catch(() => undefined);
   }
 
   /** Fails all proposals, now and later. */

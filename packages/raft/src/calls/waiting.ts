@@ -27,6 +27,8 @@ export function checkWait<Options extends WaitingOptions>(
   options: Options,
   known: Readonly<Record<keyof Options, true>>,
 ): void {
+  // `process.on('SIGTERM', shared.stop.bind(shared))` passes the name of the signal.
+  if (typeof options !== 'object') return;
   checkNames(call, options, known);
   const { signal, onWait } = options;
   if (signal !== undefined && typeof signal?.addEventListener !== 'function')

@@ -75,8 +75,8 @@ export async function connectCoordination(options: ConnectCoordinationOptions): 
   const { group, sessions } = builder.build({ queue, reads, explain, warn }, client, () => false);
   outage.note(false);
   void reader.run();
-  return new CoordinationClient(group, sessions, async () => {
-    await queue.emptied(STOP_PATIENCE_MS);
+  return new CoordinationClient(group, sessions, async (signal) => {
+    await queue.emptied(STOP_PATIENCE_MS, signal);
     end(new RaftError('stopped', 'this client was stopped'));
   });
 }

@@ -1,5 +1,5 @@
 import type { RunCoordinator, ScheduledTask } from 'node-cron';
-import { checkWait, WAIT_OPTIONS } from '../calls/waiting.ts';
+import { checkWait, WAIT_OPTIONS, waitFor } from '../calls/waiting.ts';
 import type { WaitingOptions } from '../calls/waiting.ts';
 import { checkMs, checkNames, checkText, refuse } from '../checks.ts';
 import { runCoordinator, scheduleOnce } from './cron.ts';
@@ -14,7 +14,7 @@ import type { SessionKeeper } from './session-keeper.ts';
 import { SharedMap } from './shared-map.ts';
 import type { JsonValue } from './state/commands.ts';
 
-/** Options of `stop` and `leave`. The signal ends the wait early, and the process then stops at once. */
+/** Options of `stop` and `leave`. The signal ends the waits for the work and for the group. */
 export interface StopOptions extends WaitingOptions {
   /** How long to wait for held locks, leaders and running jobs, in milliseconds. Default 10,000. */
   readonly drainTimeoutMs?: number;
@@ -27,12 +27,16 @@ const RELEASE_MAX_MS = 2_000;
 export class CoordinationClient {
   readonly #group: Group;
   readonly #sessions: SessionKeeper;
-  readonly #close: () => Promise<void>;
+  readonly #close: (signal: AbortSignal | undefined) => Promise<void>;
   readonly #tasks = new Map<string, ScheduledTask>();
   #released: Promise<void> | undefined;
 
   /** @internal */
-  constructor(group: Group, sessions: SessionKeeper, close: () => Promise<void>) {
+  constructor(
+    group: Group,
+    sessions: SessionKeeper,
+    close: (signal: AbortSignal | undefined) => Promise<void>,
+  ) {
     this.#group = group;
     this.#sessions = sessions;
     this.#close = close;
@@ -94,7 +98,7 @@ export class CoordinationClient {
    */
   async stop(options: StopOptions = {}): Promise<void> {
     await this.drain('stop', options);
-    await this.#close();
+    await this.#close(options.signal);
   }
 
   /** Ends all work and the session. @internal */
@@ -106,7 +110,7 @@ export class CoordinationClient {
     this.#released ??= Promise.race([this.#sessions.stop(), pause(this.#group, RELEASE_MAX_MS)]).catch(
       () => undefined,
     );
-    await this.#released;
+    await waitFor(this.#released, { signal: options.signal }, this.#group.explain).catch(() => undefined);
   }
 
   #lock(kind: string, name: string): Lock {

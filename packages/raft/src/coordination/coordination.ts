@@ -21,9 +21,9 @@ export class Coordination extends CoordinationClient {
   readonly #expiry: SessionExpiry;
 
   constructor(parts: CoordinationParts) {
-    super(parts.group, parts.sessions, () => {
+    super(parts.group, parts.sessions, (signal) => {
       parts.expiry.stop();
-      return parts.member.stop();
+      return parts.member.stop({ signal });
     });
     this.member = parts.member;
     this.#expiry = parts.expiry;

@@ -87,11 +87,11 @@ export class Leader extends EventEmitter<LeaderEvents> {
     await over;
     unlisten();
     const cleanUp = this.#tell('lost', held, () => undefined);
-    // Only a stop waits for the work, because the work itself may wait for `resign`.
+    // `resign` does not wait for the work, because the work itself may wait for `resign`.
     if (leases.stopping.aborted) await Promise.all([work, cleanUp]);
     else if (held.isHeld)
       await waitUntil<void>({}, group.explain, (resolve) => {
-        void cleanUp.then(resolve);
+        void Promise.all(campaign.aborted ? [cleanUp] : [work, cleanUp]).then(() => resolve());
         return group.clock.setTimer(DRAIN_TIMEOUT_MS, resolve);
       });
   }

@@ -27,5 +27,8 @@ function secured({ ca, cert, key }: RaftTls): Security {
 /** Adds advice to the reason of a failed connection, if it may be caused by `tls` or `secret`. */
 export function withAdvice(reason: string, { tls, secret }: ConnectionOptions): string {
   if (!/TLS|certificate/.test(reason) || tls !== undefined) return reason;
-  return secret === undefined ? reason : `${reason}; give all processes the same option secret`;
+  if (secret === undefined) return reason;
+  // Node's own advice is about public authorities.
+  const cause = reason.includes('self-signed') ? 'the peer has another secret' : reason;
+  return `${cause}; give all processes the same option secret`;
 }

@@ -1,3 +1,0 @@
-// Bundlers get this file for `#node-cron`. The CommonJS build of node-cron needs `__filename` as it loads, and the other
-// build needs `import.meta.url`. A bundle has only one of them, so the choice is made when it runs.
-module.exports = typeof __filename === 'string' ? require('node-cron') : require('./node-cron.mjs');
