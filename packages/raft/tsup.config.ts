@@ -11,6 +11,20 @@ export default defineConfig({
   onSuccess: async () => {
     const plain = { config: false, external, splitting: false, silent: true };
     await build({ ...plain, entry: ['src/bundlers/node-cron.ts'], format: 'cjs' });
-    await build({ ...plain, entry: ['src/bundlers/node-cron-module.ts'], format: 'esm' });
+    await build({
+      ...plain,
+      entry: ['src/bundlers/entry.ts', 'src/bundlers/node-cron-module.ts'],
+      format: 'esm',
+      esbuildPlugins: [
+        {
+          name: 'built choice',
+          setup: (building) =>
+            building.onResolve({ filter: /\/node-cron\.ts$/ }, () => ({
+              path: './node-cron.cjs',
+              external: true,
+            })),
+        },
+      ],
+    });
   },
 });
