@@ -95,5 +95,7 @@ it('a secret is required if the option is named, and gives the same key in every
   group.members = await freeAddresses(1);
   for (const secret of [undefined, '', 'short', []])
     await expect(group.start(1, { secret: secret as string })).rejects.toThrow('at least 16 characters');
-  expect((await certificateOf(SECRET)).cert.split('\n').at(-3)).toMatchInlineSnapshot(`"/smfTD45Bh8As+wRcMCaly+NmghmD3+/bKSh9C5qlrwUj8GACA=="`);
+  expect((await certificateOf(SECRET)).cert.split('\n').at(-3)).toMatchInlineSnapshot(
+    `"/smfTD45Bh8As+wRcMCaly+NmghmD3+/bKSh9C5qlrwUj8GACA=="`,
+  );
 });

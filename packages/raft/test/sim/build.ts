@@ -25,6 +25,7 @@ export async function loadWithBug({
       entryPoints: [join(import.meta.dirname, 'run.ts')],
       bundle: true,
       packages: 'external',
+      conditions: ['@pact-journal/source'],
       format: 'esm',
       platform: 'node',
       outfile,
