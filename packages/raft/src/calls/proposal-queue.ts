@@ -244,7 +244,7 @@ export class ProposalQueue<Result> {
     this.#expiresAt = deadline;
     clearTimeout(this.#expiry);
     const delayMs = Math.max(deadline - performance.now(), EXPIRY_INTERVAL_MS);
-    this.#expiry = setTimeout(() => this.#expire(), delayMs);
+    this.#expiry = setTimeout(() => this.#expire(), delayMs).unref();
   }
 
   #expire(): void {
