@@ -3,6 +3,7 @@ import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import type { ServerResponse } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { decodeJwt } from 'jose';
 import { afterAll, afterEach, beforeAll, describe, expect, it } from 'vitest';
 import type { Login } from '@pact-journal/journal-cli/internal/commands';
 import { runHere, type CliResult } from '../cli/run-cli.ts';
@@ -80,6 +81,11 @@ describe('a login', { timeout: 120_000 }, () => {
     expect([results.map(({ code }) => code), renewals]).toEqual([[0, 0, 0, 0], 1]);
   });
 
+  it('does not count on a renewed token for longer than the server accepts it', async () => {
+    const { access_token = '', expires_at_ms } = (await saved()) ?? {};
+    expect(expires_at_ms).toBeLessThanOrEqual(Number(decodeJwt(access_token).exp) * 1_000);
+  });
+
   it('works without the provider until its token expires', async () => {
     await writeFile(
       loginsFile(),
@@ -90,7 +96,7 @@ describe('a login', { timeout: 120_000 }, () => {
   });
 
   it('lets watch outlast its token and an outage of the provider, until the logout', async () => {
-    provider.issued.seconds = 2;
+    provider.issued.seconds = 4;
     expect(await login()).toMatchObject({ code: 0 });
     const first = value + 1;
     const { sequence } = JSON.parse((await withToken(`${nextCommit()} --json`)).stdout) as {

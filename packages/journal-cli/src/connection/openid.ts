@@ -85,7 +85,9 @@ export async function loginWithCode(
 
 /** Gets a new token. Rejects if the provider has ended the login. */
 export async function refresh({ client_id, issuer, refresh_token = '' }: Login): Promise<Tokens> {
-  const tokens = tokensOf(await openid.refreshTokenGrant(await configure(issuer, client_id), refresh_token));
+  const config = await configure(issuer, client_id);
+  const requestedMs = Date.now();
+  const tokens = tokensOf(await openid.refreshTokenGrant(config, refresh_token), requestedMs);
   return { refresh_token, ...tokens };
 }
 
@@ -119,12 +121,13 @@ async function configure(issuer: string, clientId: string): Promise<openid.Confi
 const requested = ({ audience, scopes }: ProviderFacts): Record<string, string> =>
   tokenParameters(scopes, audience);
 
-function tokensOf(tokens: openid.TokenEndpointResponse & openid.TokenEndpointResponseHelpers): Tokens {
-  const { access_token, refresh_token } = tokens;
+/** Providers round the start of a token down to a whole second, so it can end a second before its stated lifetime. */
+function tokensOf(tokens: openid.TokenEndpointResponse, requestedMs = Date.now()): Tokens {
+  const { access_token, expires_in = DEFAULT_LIFETIME_S, refresh_token } = tokens;
   return {
     access_token,
     ...(refresh_token === undefined ? {} : { refresh_token }),
-    expires_at_ms: Date.now() + (tokens.expiresIn() ?? DEFAULT_LIFETIME_S) * 1_000,
+    expires_at_ms: requestedMs + (expires_in - 1) * 1_000,
   };
 }
 
