@@ -65,12 +65,17 @@ export class Rendering extends Context {
 
   override _get(paths: Parameters<Context['_get']>[0]): ReturnType<Context['_get']> {
     this.lacking = undefined;
+    // LiquidJS throws for each missing value in a condition, and a stack trace costs more than the rest of a loop.
+    const { stackTraceLimit } = Error;
+    Reflect.set(Error, 'stackTraceLimit', 0);
     try {
       return super._get(paths);
     } catch (error) {
       const [root = ''] = paths;
       this.lacking = OWN_NAMES.has(root) ? undefined : nameOf(this.#peek(root));
       throw error;
+    } finally {
+      Reflect.set(Error, 'stackTraceLimit', stackTraceLimit);
     }
   }
 

@@ -4,8 +4,8 @@ import { setImmediate } from 'node:timers/promises';
 export type Steps<Result> = Generator<void, Result, undefined>;
 
 /** A commit needs several turns of the event loop, and waits for one slice in each. */
-const SLICE_MS = 2;
-const CALLS_PER_PAUSE = 400;
+const SLICE_MS = 1;
+const CALLS_PER_PAUSE = 100;
 
 export function atOnce<Result>(steps: Steps<Result>): Result {
   for (;;) {
@@ -26,7 +26,7 @@ export async function inSlices(steps: Steps<unknown>, isWanted: () => boolean): 
 type Call = Generator<unknown, unknown, unknown>;
 
 const isCall = (value: unknown): value is Call =>
-  Object.prototype.toString.call(value) === '[object Generator]';
+  typeof value === 'object' && value !== null && Reflect.get(value, Symbol.toStringTag) === 'Generator';
 
 const PAUSE = Symbol('pause');
 

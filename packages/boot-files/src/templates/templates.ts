@@ -321,12 +321,21 @@ class Run {
         : this.#ask(VARIABLES_FOLDER + name, (Node) =>
             declared(journal.effectiveItem({ Node }, 'files', VARIABLES_FOLDER + name)),
           );
+    // A loop over all nodes reads the same variable each time.
+    const read = new Map<string | symbol, unknown>();
     return new Proxy(
       {},
       {
-        get: (_, name) => values.variable(String(name), itemOf(name), this.#rights.isSecret),
+        get: (_, name) => {
+          if (!read.has(name))
+            read.set(name, values.variable(String(name), itemOf(name), this.#rights.isSecret));
+          return read.get(name);
+        },
         ownKeys: () => this.#ask('variables', (id) => values.variableNames(id)),
-        getOwnPropertyDescriptor: (_, name) => itemOf(name) && { enumerable: true, configurable: true },
+        getOwnPropertyDescriptor: (_, name) =>
+          (read.get(name) ?? itemOf(name)) === undefined
+            ? undefined
+            : { enumerable: true, configurable: true },
       },
     );
   }

@@ -70,6 +70,11 @@ export class Values {
   /** By syntax and hash. */
   readonly #variables = new Map<string, unknown>();
   readonly #missing: Set<string>;
+  /** A loop often reads the address of a node, and then its interfaces. */
+  #lastNetwork:
+    { readonly name: ComputeNodeId; readonly items: ReadonlyMap<string, EffectiveItem> } | undefined;
+  /** Neighbors in a list usually have the same variables. */
+  #lastVariables: { readonly items: ReadonlyMap<string, Item>; readonly table: Table } | undefined;
 
   /** `missing`: collects the hashes of variables whose contents the journal lacks. */
   constructor(journal: TemplateJournal, inventory: TemplateInventory, missing: Set<string>) {
@@ -97,7 +102,9 @@ export class Values {
   }
 
   network(name: ComputeNodeId): ReadonlyMap<string, EffectiveItem> {
-    return this.#inventory.items(name, 'network');
+    if (this.#lastNetwork?.name !== name)
+      this.#lastNetwork = { name, items: this.#inventory.items(name, 'network') };
+    return this.#lastNetwork.items;
   }
 
   groups(name: ComputeNodeId): readonly string[] {
@@ -111,7 +118,16 @@ export class Values {
 
   /** Returns the variables whose files every user of the node can read. */
   publicVariables(name: ComputeNodeId): Table {
-    const items = [...this.#inventory.items(name, 'files', VARIABLES_FOLDER)].filter(([, item]) => {
+    const items = this.#inventory.items(name, 'files', VARIABLES_FOLDER);
+    let last = this.#lastVariables;
+    if (last === undefined || !areSame(last.items, items))
+      last = this.#lastVariables = { items, table: this.#publicAmong(items) };
+    // Liquid compares tables by their identity, so each node has its own.
+    return { ...last.table };
+  }
+
+  #publicAmong(variables: ReadonlyMap<string, Item>): Table {
+    const items = [...variables].filter(([, item]) => {
       const { mode = READABLE_BY_ALL, template } = fileSpecOf(item);
       const isPublic = this.accessOf(item) === 'public';
       return isPublic && (mode & READABLE_BY_ALL) !== 0 && template === undefined;
@@ -162,6 +178,14 @@ export class Values {
   }
 }
 
+function areSame(some: ReadonlyMap<string, Item>, others: ReadonlyMap<string, Item>): boolean {
+  for (const [path, { value, spec }] of some) {
+    const other = others.get(path);
+    if (other?.value !== value || other.spec !== spec) return false;
+  }
+  return some.size === others.size;
+}
+
 /** Returns a boolean or a whole number if it prints as the same text. In Liquid, the text "false" would be true. */
 function typed(text: string): unknown {
   if (text === 'true' || text === 'false') return text === 'true';
@@ -209,24 +233,35 @@ function interfacesIn(network: ReadonlyMap<string, EffectiveItem>): Table {
   return Object.fromEntries(Array.from(network, ([name, { value }]) => [name, fieldsOf(name, value ?? '')]));
 }
 
+const FAMILIES = [
+  ['ip', 'prefix'],
+  ['ip6', 'prefix6'],
+] as const;
+
 /** `ip` and `ip6` are the first addresses without their prefix lengths. Other repeated attributes are joined by commas. */
 function fieldsOf(name: string, value: string): Table {
   const given = new Map<string, string>();
-  for (const [, field = '', text = ''] of value.matchAll(/([^\s=]+)=(\S+)/gu))
+  for (const attribute of value.match(/[^\s=]+=\S+/gu) ?? []) {
+    const field = attribute.slice(0, attribute.indexOf('='));
+    const text = attribute.slice(field.length + 1);
     given.set(field, given.has(field) ? `${String(given.get(field))},${text}` : text);
-  const fields = new Map<string, unknown>(Array.from(given, ([field, text]) => [field, typed(text)]));
+  }
+  const fields: [string, unknown][] = [];
+  for (const [field, text] of given) fields.push([field, typed(text)]);
   const addresses: string[] = [];
-  for (const family of ['', '6']) {
+  for (const [ipField, prefixField] of FAMILIES) {
     const fixed =
       given
-        .get(`ip${family}`)
+        .get(ipField)
         ?.split(',')
         .filter((each) => /[.:]/u.test(each)) ?? [];
     const [ip, prefix] = fixed[0]?.split('/') ?? [];
-    fields.set(`ip${family}`, ip).set(`prefix${family}`, prefix && Number(prefix));
+    fields.push([ipField, ip], [prefixField, prefix && Number(prefix)]);
     addresses.push(...fixed);
   }
-  return { ...Object.fromEntries(fields), name, addresses };
+  // The copy of the list has no spare capacity.
+  fields.push(['name', name], ['addresses', [...addresses]]);
+  return Object.fromEntries(fields);
 }
 
 /** Sorts `n2` before `n10`, in every locale. */

@@ -4,9 +4,10 @@
  */
 
 export const INHERIT = 'inherit=yes';
+const INHERITS = new RegExp(`(?:^|\\s)${INHERIT}(?:\\s|$)`, 'u');
 
 export function inherits(value: string | null | undefined): boolean {
-  return value?.includes(INHERIT) === true && value.split(/\s+/u).includes(INHERIT);
+  return typeof value === 'string' && INHERITS.test(value);
 }
 
 /** Returns false for other values, such as `up`. */
@@ -20,9 +21,11 @@ export function mergeAttributes(present: string, change: string): readonly strin
 
 function byName(value: string): ReadonlyMap<string, readonly string[]> {
   const attributes = new Map<string, string[]>();
-  for (const part of value.split(/\s+/u).filter((text) => text !== '')) {
+  for (const part of value.match(/\S+/gu) ?? []) {
     const name = part.slice(0, part.indexOf('='));
-    attributes.set(name, [...(attributes.get(name) ?? []), part]);
+    const parts = attributes.get(name);
+    if (parts === undefined) attributes.set(name, [part]);
+    else parts.push(part);
   }
   return attributes;
 }
@@ -31,8 +34,8 @@ function byName(value: string): ReadonlyMap<string, readonly string[]> {
 export function inheritedValue(own: string, wider: string | null | undefined): string {
   const base = typeof wider === 'string' && isAttributes(wider) ? wider : '';
   const named = byName(own);
-  const others = [...byName(base)].flatMap(([name, parts]) => (named.has(name) ? [] : parts));
-  return [...others, ...[...named.values()].flat()]
-    .filter((part) => part !== INHERIT && !part.endsWith('='))
-    .join(' ');
+  const all: string[] = [];
+  for (const [name, parts] of byName(base)) if (!named.has(name)) for (const part of parts) all.push(part);
+  for (const parts of named.values()) for (const part of parts) all.push(part);
+  return all.filter((part) => part !== INHERIT && !part.endsWith('=')).join(' ');
 }
