@@ -63,9 +63,9 @@ const ITEM_BYTES = 300;
 export class Slicer {
   /** For what outlives a commit that does not change it. */
   readonly lasting: Cache;
-  /** For one revision of the journal. */
+  /** For what ends with each commit that could affect several nodes. */
   readonly present: Cache;
-  #last: { readonly revision: string; readonly config: SlicedConfig } | undefined;
+  #last: { readonly revision: string; readonly shared: string; readonly config: SlicedConfig } | undefined;
 
   constructor(cacheBytesMax: number) {
     this.lasting = new Cache(cacheBytesMax);
@@ -80,13 +80,15 @@ export class Slicer {
       const message = `node ${JSON.stringify(nodeId)} is assigned to no virtual cluster: assign it first`;
       throw new BootFilesError('notAssigned', message);
     }
-    const revision =
-      journal.changes?.inventory.revision ?? [journal.entryCount, journal.contentRevision].join();
-    const last = this.#last;
-    if (last?.revision !== revision || last.config.journal !== journal) this.present.clear();
-    else if (last.config.nodeId === nodeId && last.config.vclusterId === vclusterId) return last.config;
+    const inventory = journal.changes?.inventory;
+    const revision = inventory?.revision ?? [journal.entryCount, journal.contentRevision].join();
+    const last = this.#last?.config.journal === journal ? this.#last : undefined;
+    if (last?.revision === revision && last.config.nodeId === nodeId && last.config.vclusterId === vclusterId)
+      return last.config;
+    const shared = inventory?.sharedRevision ?? revision;
+    if (last?.shared !== shared) this.present.clear();
     const config = new SlicedConfig(journal, nodeId, vclusterId, this);
-    this.#last = { revision, config };
+    this.#last = { revision, shared, config };
     return config;
   }
 }

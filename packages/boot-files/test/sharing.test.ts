@@ -65,6 +65,38 @@ it('nodes share plain templates and the files of groups, but not what an own var
     expect(await textOf(name, 'plain')).toBe(rack + LARGE);
 });
 
+it('a commit to one node keeps what its group shares, and no commit leaves an outdated archive', async () => {
+  const ofGroup = (text: string): object => ({
+    scope: { Group: 'g' },
+    state_delta: aDelta({ files: { '/group': { value: site.store(text) } }, kernel: { 'k.g': text } }),
+  });
+  const later = ofGroup('later');
+  site.change({ groups: [{ name: 'g', nodes: ['n1', 'n2'] }], values: [ofGroup('first')] });
+  const groupPart = async (): Promise<Uint8Array | undefined> =>
+    (await files.archive('n2').read('tar')).find((piece) => Buffer.from(piece).includes('group\0'));
+  const before = await groupPart();
+  expect(before).toBeDefined();
+  site.append(aCommit(node('n1'), { kernel: { 'k.own': '1' } }));
+  expect(await groupPart()).toBe(before);
+
+  const tags = (of: BootFiles): string[] => ['n1', 'n2', 'n3', 'n1'].map((name) => of.archive(name).tag);
+  const changes: readonly (() => unknown)[] = [
+    () => site.append(aCommit(node('n1'), { kernel: { 'k.own': '2' } })),
+    () => site.append(aCommit(node('n2'), { kernel: { 'k.own': '3' } })),
+    () => site.append(aCommit(node('n1'), { services: { sshd: 'masked' } })),
+    () => site.append(aCommit(node('n1'), { services: { sshd: 'enabled' } })),
+    () => site.append(aCommit('Global', { kernel: { 'k.all': '1' } })),
+    () => site.change({ values: [later] }),
+    () => site.declare(node('n2'), '/group', 'first'),
+  ];
+  for (const change of changes) {
+    const old = tags(files);
+    change();
+    expect(tags(files)).not.toEqual(old);
+    expect(tags(files)).toEqual(tags(new BootFiles({ view: () => site.journal })));
+  }
+});
+
 it('a commit renders a template again only if the template can see it', async () => {
   site.declare('Global', '/f', '{% for n in nodes %}{{ n.name }} {% endfor %}', LIQUID);
   const item = site.journal.effectiveItem('Global', 'files', '/f') ?? { value: null };

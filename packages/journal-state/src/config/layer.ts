@@ -29,6 +29,8 @@ export interface LayerTotals {
   readonly largest: LargestLayer;
   /** Increases with each change that a template can see: an interface, a variable, or whether a node has items. */
   templateInputs: number;
+  /** Increases with each change of a file, or of a scope that is wider than a node. Snapshots do not store it. */
+  sharedInputs: number;
 }
 
 /** What all layers share. */
@@ -142,6 +144,7 @@ export class Layer implements Changing<LayerState> {
     const isNode = this.scope !== 'Global' && 'Node' in this.scope;
     if (of.kind === 'network' || isVariable || (isNode && wasEmpty !== (this.itemCount === 0)))
       totals.templateInputs += 1;
+    if (of.kind === 'files' || !isNode) totals.sharedInputs += 1;
   }
 
   #count(cell: KeyCell): void {

@@ -13,7 +13,7 @@ export class ScopeTable {
   readonly keys: KeyTable;
   readonly largest: LargestLayer = { itemCount: 0 };
   /** @internal */
-  readonly totals: LayerTotals = { largest: this.largest, templateInputs: 0 };
+  readonly totals: LayerTotals = { largest: this.largest, templateInputs: 0, sharedInputs: 0 };
   readonly #layers: Layer[] = [];
   readonly #vclusters = new Map<VClusterId, Layer>();
   readonly #nodes = new Map<ComputeNodeId, Layer>();

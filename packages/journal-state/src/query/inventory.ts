@@ -37,6 +37,12 @@ export class InventoryQueries {
     ].join(' ');
   }
 
+  /** Like `revision`, but only for what several nodes can share. It ignores most values of single nodes. @internal */
+  get sharedRevision(): string {
+    const { contents, scopes } = this.#tables;
+    return [scopes.totals.sharedInputs, contents.revision, this.templateRevision].join(' ');
+  }
+
   /** Returns the keys that a node sets or removes itself, without those of its groups. @internal */
   ownKeys(nodeId: ComputeNodeId, kind: DeltaKind): ReadonlySet<string> {
     const cells = this.#tables.scopes.findNode(nodeId)?.cells(kind) ?? [];
