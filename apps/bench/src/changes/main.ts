@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { readOptions } from '../options.ts';
 import { requireGo, startGenerator } from '../power-cut/generator.ts';
 import { startMembers, type Members } from '../power-cut/members.ts';
-import { treePssMib } from '../power-cut/process-tree.ts';
+import { familyMemoryMib } from '../power-cut/process-tree.ts';
 import { nodeName, nodeRange } from '../power-cut/site.ts';
 import { median, print, round, thousands, type BenchReport } from '../report.ts';
 import { makeCertificates } from '../secured/server.ts';
@@ -67,7 +67,7 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
       '--vcluster=compute',
     ]);
     const template = await measure((at) => ['node', 'assign', `new${String(at)}`, 'compute', '--create']);
-    const memory_mib = Math.round(await treePssMib(members.pids[0] ?? 0));
+    const memory_mib = Math.round(await familyMemoryMib(members.pids[0] ?? 0));
     print(`${thousands(count)} nodes wait, and the member uses ${String(memory_mib)} MiB`);
     for (const [what, { learned_s, fetched_s }] of Object.entries({
       'a commit': commit,

@@ -4,7 +4,7 @@ import { aCommit, node } from '@pact-journal/journal-state/testing';
 import { percentile } from '../report.ts';
 import type { WireClient } from '../secured/wire-client.ts';
 import type { StormResult } from './generator.ts';
-import { mainThreadCpuMs, treeCpuMs, treePssMib } from './process-tree.ts';
+import { mainThreadCpuMs, treeCpuMs, familyMemoryMib } from './process-tree.ts';
 
 const WARM_UP_COMMITS = 200;
 const MEMORY_INTERVAL_MS = 1_000;
@@ -93,7 +93,7 @@ export async function measureStorm(
   { pids, generatorPid, committer }: StormSetup,
   start: () => Promise<StormResult>,
 ): Promise<RoundFigures> {
-  const sample = (): Promise<number[]> => Promise.all(pids.map(treePssMib));
+  const sample = (): Promise<number[]> => Promise.all(pids.map(familyMemoryMib));
   const samples = [sample()];
   const timer = setInterval(() => samples.push(sample()), MEMORY_INTERVAL_MS);
   const [cpuBefore, mainBefore] = [treeCpuMs(pids), mainThreadCpuMs(pids)];

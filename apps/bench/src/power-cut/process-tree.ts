@@ -1,6 +1,6 @@
 /** Reads the CPU time and the memory of a process and all its descendants from /proc (proc(5)). */
 import { readdirSync, readFileSync } from 'node:fs';
-import { readFile } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 
 const MS_PER_TICK = 10;
 
@@ -44,12 +44,25 @@ export function mainThreadCpuMs(pids: readonly number[]): number {
   return pids.reduce((sum, pid) => sum + nanoseconds(pid) / 1e6, 0);
 }
 
-/** Returns the proportional set size, so pages that the processes share count once. */
-export async function treePssMib(root: number): Promise<number> {
-  let kib = 0;
-  for (const { pid } of treeOf([root])) {
-    const rollup = await readFile(`/proc/${pid}/smaps_rollup`, 'utf8').catch(() => '');
-    kib += Number(/^Pss:\s+(\d+) kB/mu.exec(rollup)?.[1] ?? 0);
+/** The parent of each process that was seen. Reading all of them for each sample would delay the measured commits. */
+const parents = new Map<string, number | undefined>();
+
+/**
+ * Returns the resident memory of a process and its children. They run the same program, so its file counts once. The
+ * proportional set size would be more exact, but reading it locks the memory map of the process.
+ */
+export async function familyMemoryMib(root: number): Promise<number> {
+  const pids = new Set((await readdir('/proc')).filter((name) => /^\d+$/u.test(name)));
+  for (const pid of parents.keys()) if (!pids.has(pid)) parents.delete(pid);
+  let [ownKib, filesKib] = [0, 0];
+  for (const pid of pids) {
+    if (!parents.has(pid)) parents.set(pid, timesOf(pid)[0]?.parent);
+    if (Number(pid) !== root && parents.get(pid) !== root) continue;
+    const status = await readFile(`/proc/${pid}/status`, 'utf8').catch(() => '');
+    const kib = (name: string): number =>
+      Number(new RegExp(`^${name}:\\s+(\\d+)`, 'mu').exec(status)?.[1] ?? 0);
+    ownKib += kib('RssAnon') + kib('RssShmem');
+    filesKib = Math.max(filesKib, kib('RssFile'));
   }
-  return kib / 1024;
+  return (ownKib + filesKib) / 1024;
 }
