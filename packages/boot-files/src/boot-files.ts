@@ -60,7 +60,12 @@ export class BootFiles {
    * would otherwise block the event loop for them. Rejects with `notAssigned`.
    */
   prepare(nodeId: ComputeNodeId): Promise<void> {
-    return this.#preparer.prepare(nodeId, () => this.#configOf(nodeId).unrendered);
+    return this.prepareWhile(nodeId, () => true);
+  }
+
+  /** Like `prepare`, but gives up when `isWanted` returns false. @internal */
+  prepareWhile(nodeId: ComputeNodeId, isWanted: () => boolean): Promise<void> {
+    return this.#preparer.prepare(nodeId, () => this.#configOf(nodeId).unrendered, isWanted);
   }
 
   /** Returns the present configuration of a node. Throws `notAssigned` if the node has no virtual cluster and is not registered. */

@@ -17,7 +17,9 @@ import { watchAlarms } from './wiring/alarms.ts';
 import { createClients, type Clients } from './wiring/clients.ts';
 
 export interface Parts
-  extends Clients, Pick<BootParts, 'overlays' | 'bootServer' | 'addresses' | 'httpBoots' | 'waits'> {
+  extends
+    Clients,
+    Pick<BootParts, 'overlays' | 'bootServer' | 'addresses' | 'httpBoots' | 'waits' | 'earlyRendering'> {
   readonly group: RaftGroup;
   /** Returns all alarms that are raised on this member. */
   readonly alarms: () => readonly Alarm[];

@@ -338,6 +338,7 @@ export class RunningServer {
     const deadlineMs = performance.now() + this.#config.limits.drainTimeout;
     const boots = parts?.bootServer.drain();
     parts?.waits.close();
+    parts?.earlyRendering.close();
     await Promise.race([
       parts?.enrollment.close(),
       new Promise((resolve) => setTimeout(resolve, RECORD_MS_MAX).unref()),

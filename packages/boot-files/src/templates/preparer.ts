@@ -21,10 +21,14 @@ export class Preparer {
   }
 
   /** Resolves when the templates among the files are rendered. `files` returns the node's present items by path. */
-  async prepare(nodeId: ComputeNodeId, files: () => Iterable<readonly [string, Item]>): Promise<void> {
+  async prepare(
+    nodeId: ComputeNodeId,
+    files: () => Iterable<readonly [string, Item]>,
+    isWanted: () => boolean,
+  ): Promise<void> {
     const finished = new Set<string>();
     let templates = templatesOf(this.#view());
-    for (let restarts = 0; restarts <= RESTARTS_MAX;) {
+    for (let restarts = 0; restarts <= RESTARTS_MAX && isWanted();) {
       const present = templates;
       const work = firstOf(files(), ([path, item]) =>
         finished.has(path) ? undefined : present.preparation(nodeId, path, item),
@@ -32,7 +36,10 @@ export class Preparer {
       if (work === undefined) return;
       if (this.#running === undefined) {
         finished.add(work.path);
-        this.#running = inSlices(work.steps, () => templatesOf(this.#view()) === present).finally(() => {
+        this.#running = inSlices(
+          work.steps,
+          () => isWanted() && templatesOf(this.#view()) === present,
+        ).finally(() => {
           this.#running = undefined;
         });
       }

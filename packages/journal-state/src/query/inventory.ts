@@ -63,6 +63,15 @@ export class InventoryQueries {
       .map(({ node_id }) => node_id);
   }
 
+  /** Returns one node from each of the largest virtual clusters. @internal */
+  nodesOfLargest(count: number): readonly ComputeNodeId[] {
+    const { nodes } = this.#tables;
+    return [...nodes.assignedVClusters()]
+      .sort((a, b) => nodes.memberCount(b) - nodes.memberCount(a))
+      .slice(0, count)
+      .flatMap((vclusterId) => nodes.membersOf(vclusterId).next().value?.node_id ?? []);
+  }
+
   /** Returns the items in effect on a node whose keys begin with `prefix`, sorted by key. */
   items(nodeId: ComputeNodeId, kind: DeltaKind, prefix = ''): ReadonlyMap<string, EffectiveItem> {
     const layers = layersOf(this.#tables, { Node: nodeId });

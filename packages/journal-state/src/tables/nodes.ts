@@ -116,6 +116,11 @@ export class NodeTable {
     }
   }
 
+  /** @internal */
+  memberCount(vclusterId: VClusterId): number {
+    return this.#members.get(vclusterId)?.size ?? 0;
+  }
+
   /** Returns true if any node has ever belonged to it. */
   wasAssigned(vclusterId: VClusterId): boolean {
     return this.#members.has(vclusterId);

@@ -5,6 +5,7 @@ import { AddressIndex } from '../boots/address-index.ts';
 import { BootFailureLog } from '../boots/boot-failures.ts';
 import { BootLoad } from '../boots/boot-load.ts';
 import { ChangeWaits } from '../boots/change-waits.ts';
+import { EarlyRendering } from '../boots/early-rendering.ts';
 import { NodeView } from '../boots/node-view.ts';
 import { HttpBoots } from '../boots/http-boots.ts';
 import { watchIsolation } from '../raft/isolation.ts';
@@ -29,6 +30,7 @@ export interface BootParts {
   readonly addresses: AddressIndex;
   readonly httpBoots: HttpBoots;
   readonly waits: ChangeWaits;
+  readonly earlyRendering: EarlyRendering;
   readonly driver: RolloutDriver;
   readonly contacts: Contacts;
   readonly load: BootLoad;
@@ -107,6 +109,7 @@ export function createBoots(
     addresses: new AddressIndex(journal, files),
     httpBoots,
     waits,
+    earlyRendering: renderEarly({ machine, log }, files),
     driver: new RolloutDriver({
       journal,
       files,
@@ -138,6 +141,20 @@ function tellChanges(machine: PartsOptions['machine'], waits: ChangeWaits): void
   machine.onReplaced(() => {
     waits.changed();
   });
+}
+
+function renderEarly(
+  { machine, log }: Pick<PartsOptions, 'machine' | 'log'>,
+  files: WaveFiles,
+): EarlyRendering {
+  const early = new EarlyRendering({
+    journal: () => machine.state,
+    files: files.committed,
+    onError: (err) => log.warn({ err }, 'cannot render the templates ahead of time'),
+  });
+  machine.onChanges(() => early.changed());
+  machine.onReplaced(() => early.changed());
+  return early;
 }
 
 function bootEnded(

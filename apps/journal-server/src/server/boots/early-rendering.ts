@@ -1,0 +1,53 @@
+/** Renders the templates that list other nodes before a node needs them. In a large site, that takes seconds. */
+import { isBootFilesError, type BootFiles } from '@pact-journal/boot-files';
+import type { JournalState } from '@pact-journal/journal-state';
+
+/** The configuration must stay the same for this long, because the next commit could outdate the result. */
+const QUIET_MS = 1_000;
+/** Limits the wasted work if each node has its own output. */
+const VCLUSTERS_MAX = 4;
+
+export interface EarlyRenderingOptions {
+  readonly journal: () => JournalState;
+  readonly files: Pick<BootFiles, 'prepareWhile'>;
+  readonly onError: (error: unknown) => void;
+}
+
+export class EarlyRendering {
+  readonly #options: EarlyRenderingOptions;
+  readonly #timer = setTimeout(() => void this.#render(), QUIET_MS).unref();
+  #known: { readonly journal: WeakRef<JournalState>; readonly revision: string } | undefined;
+  #isClosed = false;
+
+  constructor(options: EarlyRenderingOptions) {
+    this.#options = options;
+  }
+
+  /** Call this after the journal has changed, or a snapshot has replaced it. */
+  changed(): void {
+    const journal = this.#options.journal();
+    const revision = journal.changes.inventory.sharedRevision;
+    if (this.#isClosed || (this.#known?.revision === revision && this.#known.journal.deref() === journal))
+      return;
+    this.#known = { journal: new WeakRef(journal), revision };
+    this.#timer.refresh();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    clearTimeout(this.#timer);
+  }
+
+  async #render(): Promise<void> {
+    const { files, journal, onError } = this.#options;
+    const known = this.#known;
+    const isWanted = (): boolean => !this.#isClosed && this.#known === known;
+    try {
+      for (const nodeId of journal().changes.inventory.nodesOfLargest(VCLUSTERS_MAX))
+        await files.prepareWhile(nodeId, isWanted);
+    } catch (error) {
+      // A node can lose its assignment meanwhile.
+      if (!isBootFilesError(error)) onError(error);
+    }
+  }
+}
