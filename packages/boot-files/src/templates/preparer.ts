@@ -24,7 +24,7 @@ export class Preparer {
   async prepare(
     nodeId: ComputeNodeId,
     files: () => Iterable<readonly [string, Item]>,
-    isWanted: () => boolean,
+    isWanted: () => boolean = () => true,
   ): Promise<void> {
     const finished = new Set<string>();
     let templates = templatesOf(this.#view());
