@@ -42,7 +42,9 @@ export class Inbox {
 
   push(message: Message): void {
     const bytes = messageSizeBytes(message);
-    if (message.entries.length === 0) {
+    // An empty append that overtook entries would be rejected, and the leader would send its whole window again.
+    const followsEntries = message.type === 'MsgApp' && this.#bulk.length > 0;
+    if (message.entries.length === 0 && !followsEntries) {
       const full =
         this.#urgent.length >= URGENT_MAX_MESSAGES || this.#urgentBytes + bytes > this.#urgentMaxBytes;
       if (full && this.#urgent.length > 0) {
@@ -61,7 +63,7 @@ export class Inbox {
     this.#bulkBytes += bytes;
   }
 
-  /** Returns the messages to step in this turn, those without entries first. */
+  /** Returns the messages to step in this turn, the urgent ones first. Appends keep their order. */
   take(): readonly Message[] {
     const taken = this.#urgent;
     this.#urgent = [];

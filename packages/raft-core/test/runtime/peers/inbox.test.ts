@@ -51,6 +51,14 @@ describe('the inbox', () => {
     expect(inbox.queuedBytes).toBe(0);
   });
 
+  it('keeps an append without entries behind the entries that it follows', () => {
+    const inbox = new Inbox(64 * MIB);
+    const appends = [append(1, 10), createMessage({ type: 'MsgApp', index: toLogIndex(1) }), append(2, 10)];
+    for (const message of appends) inbox.push(message);
+    expect(inbox.take()).toEqual(appends);
+    expect(inbox.queuedBytes).toBe(0);
+  });
+
   it('drops entries above its limit, but never the only message', () => {
     const inbox = new Inbox(MIB);
     inbox.push(append(1, 2 * MIB));
