@@ -1,4 +1,4 @@
-import { once } from 'node:events';
+import { getEventListeners, once } from 'node:events';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import type { Coordination, HeldLock, JobContext } from '../src/index.ts';
 import { freeAddresses, LocalGroup } from './local-group.ts';
@@ -103,6 +103,18 @@ it('failing listeners are reported, stop no member, and keep no leadership', asy
   broken.campaign();
   await elected;
   expect([broken.isLeader, group.errors.at(-1)?.cause]).toEqual([false, cause]);
+});
+
+it('calls that have ended leave no listener on their signal, and it still aborts later calls', async () => {
+  const controller = new AbortController();
+  const { signal } = controller;
+  const [lock, map] = [shared.lock('listeners'), shared.map<number>('m')];
+  await Promise.all([map.set('k', 1, { signal }), map.get('k', { signal }), lock.acquire({ signal })]);
+  expect(getEventListeners(signal, 'abort')).toEqual([]);
+  const waiting = lock.acquire({ signal });
+  await map.get('k', { signal });
+  controller.abort();
+  await expect(waiting).rejects.toBe(signal.reason);
 });
 
 it('without a majority, every call ends with its signal and says why it waited', async () => {

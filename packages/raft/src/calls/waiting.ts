@@ -41,16 +41,20 @@ export function checkWait<Options extends WaitingOptions>(
  * `addEventListener` takes longer with each listener.
  */
 export function onAbort(signal: AbortSignal, callback: () => void): () => void {
-  const callbacks = callbacksBySignal.get(signal) ?? listenTo(signal);
+  const callbacks = callbacksBySignal.get(signal) ?? new Set();
+  if (callbacks.size === 0) {
+    callbacksBySignal.set(signal, callbacks);
+    signal.addEventListener('abort', callAll);
+  }
   callbacks.add(callback);
-  return () => callbacks.delete(callback);
+  return () => {
+    // Node.js never frees a signal of `AbortSignal.any` that has a listener.
+    if (callbacks.delete(callback) && callbacks.size === 0) signal.removeEventListener('abort', callAll);
+  };
 }
 
-function listenTo(signal: AbortSignal): Set<() => void> {
-  const callbacks = new Set<() => void>();
-  callbacksBySignal.set(signal, callbacks);
-  signal.addEventListener('abort', () => callbacks.forEach((callback) => callback()), { once: true });
-  return callbacks;
+function callAll(this: AbortSignal): void {
+  callbacksBySignal.get(this)?.forEach((callback) => callback());
 }
 
 /** Applies the options to a call that begins to wait. Returns a function that must be called when the wait is over. */
