@@ -103,6 +103,17 @@ it('the cache of Next.js keeps fetched data across builds until its path is reva
   expect([await next.get('request', context), await next.get('/price', {}, built)]).toEqual([null, null]);
 });
 
+it('the cache of Next.js keeps the time at which a page was not found, so that the page can appear', async () => {
+  const [cache, other] = [shared.nextCacheHandler(), shared.nextCacheHandler()];
+  const context = { tags: [], cacheControl: { revalidate: 60 } };
+  await cache.set('/soon', null, context);
+  await expect
+    .poll(() => other.get('/soon'))
+    .toEqual({ ...context, value: null, lastModified: expect.any(Number) });
+  await cache.set('/soon', null);
+  expect(await other.get('/soon')).toBeNull();
+});
+
 it('no job runs twice and no lock is held twice while processes are killed', async () => {
   const report = await runKills({ runs: 10, kills: 1, jobs: 5 });
   expect(report).toMatchObject({ repeatedRuns: 0, doubleUses: 0 });

@@ -33,7 +33,7 @@ export interface NextCacheHandler {
     context?: { readonly tags?: readonly string[]; readonly softTags?: readonly string[] },
     prerendered?: () => Promise<Omit<NextCacheEntry, 'tags'> | null>,
   ): Promise<NextCacheEntry | null>;
-  /** Stores an entry in the background. Null deletes it. */
+  /** Stores an entry in the background. Null deletes it, unless Next.js gives it a lifetime: then it is a page that was not found. */
   set(key: string, value: unknown, context?: { readonly tags?: readonly string[] }): Promise<void>;
   /** Makes all entries with these tags invalid, on all processes. With `durations`, they are only stale at first. */
   revalidateTag(tags: string | readonly string[], durations?: { readonly expire?: number }): Promise<void>;
@@ -94,7 +94,7 @@ export function createNextCacheHandler(
     async set(key, value, context: Partial<Pick<CacheRecord, 'tags' | 'cacheControl'>> = {}) {
       const storedKey = isFetch(value) ? key : pageKey(key);
       tags.begin();
-      if (value === null || value === undefined) {
+      if (value === undefined || (value === null && context.cacheControl === undefined)) {
         for (const each of [storedKey, key]) writing.delete(each);
         tags.mark(storedKey);
         await Promise.all([entries.delete(storedKey), entries.delete(key)]);
