@@ -43,7 +43,7 @@ const MIB = 1024 * 1024;
 /** Memory per proposal besides its data. */
 const OVERHEAD_BYTES = 512;
 /** So much is on its way at most. More would only delay heartbeats and urgent proposals. */
-const WINDOW = { count: 2048, bytes: 8 * MIB };
+const WINDOW = { count: 2048, bytes: 2 * MIB };
 const BATCH = { count: 512, bytes: MIB };
 const RETRY_MIN_MS = 50;
 const RETRY_MAX_MS = 500;

@@ -12,7 +12,7 @@ interface Transfer {
   readonly idle: NodeJS.Timeout;
 }
 
-const PAGE_BYTES = 256 * 1024;
+const PAGE_BYTES = 1024 * 1024;
 const POLL_MAX_MS = 5_000;
 const TRANSFER_IDLE_MS = 10_000;
 const encoder = new TextEncoder();
