@@ -1,6 +1,6 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isRaftError, RaftError } from '@pact-journal/raft-core';
-import type { NodeId, RaftNode } from '@pact-journal/raft-core';
+import type { Member, NodeId, RaftNode } from '@pact-journal/raft-core';
 import { describeFailure, TIMEOUT_MS } from './calls/waiting.ts';
 
 const RETRY_MS = 100;
@@ -8,6 +8,7 @@ const RETRY_MS = 100;
 /** Removes this member from its group. A leader first transfers its leadership, so that no election is needed. */
 export async function leaveGroup(
   node: Pick<RaftNode<unknown>, 'id' | 'status' | 'transferLeadership'>,
+  configured: readonly Member[],
   askToLeave: (member: NodeId) => Promise<void>,
   explain: () => string,
   signal: AbortSignal | undefined,
@@ -22,7 +23,8 @@ export async function leaveGroup(
       throw new RaftError('membershipInvalid', 'leaving the group: the last voting member cannot leave');
     try {
       // A removed member may not hear from the leader again, so it asks all members.
-      const asked = leaderId === 0 ? members.map(({ id }) => id).filter((id) => id !== node.id) : [leaderId];
+      const known = members.length > 0 ? members : configured;
+      const asked = leaderId === 0 ? known.map(({ id }) => id).filter((id) => id !== node.id) : [leaderId];
       if (leaderId !== node.id) return await Promise.any(asked.map(askToLeave));
       await node.transferLeadership();
     } catch (error) {

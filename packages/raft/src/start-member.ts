@@ -111,7 +111,7 @@ export async function startMember<Result>(
     leave: async (signal) => {
       clearInterval(timer);
       await queue.emptied(STOP_PATIENCE_MS, signal);
-      await leaveGroup(node, (to) => askToLeave(transport, to), explain, signal);
+      await leaveGroup(node, members, (to) => askToLeave(transport, to), explain, signal);
     },
     stop: async (signal) => {
       if (leaderId !== 0) await queue.emptied(STOP_PATIENCE_MS, signal);

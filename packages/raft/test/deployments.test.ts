@@ -26,13 +26,15 @@ it('a group continues at new addresses, reports a new member, and lets it leave'
   await one.member.catchUp();
   expect(group.warnings.join()).toContain(`member 4 at ${address} has joined the group`);
   await fourth.leave();
+  const notJoined = await group.start(5, { members: { ...group.members, 5: await freeAddress() } });
+  await notJoined.leave();
   await one.member.catchUp();
   expect(one.member.node.status().confState.voters).toEqual([1, 2, 3]);
 });
 
 it('clients with the secret share locks and maps through any member, and others get nothing', async () => {
   const all = await group.startThree({ secret: [SECRET, 'the secret that comes next'] });
-  const large = 'x'.repeat(200_000);
+  const large = 'x'.repeat(600_000);
   for (const key of ['1', '2', '3']) await all[0].map('large').set(key, large);
   const clients = await Promise.all([1, 2, 3, 4].map(() => group.connect({ secret: SECRET })));
   const count = (rounds: number) =>
