@@ -9,6 +9,9 @@ export type IndexRequest = { readonly log: LogName } & (
   | { readonly type: 'add'; readonly segments: readonly FullSegment[] }
 );
 
+/** Node 22 has this method, but the types of ES2023 lack it. */
+type Transferable = ArrayBuffer & { transfer(sizeBytes: number): ArrayBuffer };
+
 const writers = new Map<LogName, IndexWriter>();
 
 parentPort?.on('message', (request: IndexRequest) => {
@@ -16,6 +19,10 @@ parentPort?.on('message', (request: IndexRequest) => {
   if (request.type === 'open') writers.set(log, new IndexWriter(log, request.path, request.discard));
   const writer = writers.get(log);
   if (request.type === 'keep') writer?.keep(request.start, request.end);
-  if (request.type === 'add') writer?.add(request.segments);
+  if (request.type === 'add') {
+    writer?.add(request.segments);
+    // These are copies. V8 would collect them only after 64 MiB.
+    for (const { bytes } of request.segments) (bytes.buffer as Transferable).transfer(0);
+  }
   parentPort?.postMessage(writer?.coverage);
 });
