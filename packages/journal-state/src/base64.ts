@@ -1,13 +1,8 @@
 import { decodeUtf8, encodeUtf8 } from './canonical.ts';
 
-const INVALID = 255;
 const PADDING = 0x3d;
 
 const CODE_OF = encodeUtf8('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/');
-const VALUE_OF = new Uint8Array(256).fill(INVALID);
-CODE_OF.forEach((code, value) => {
-  VALUE_OF[code] = value;
-});
 
 /** Returns the length of the decoded text, so that you can check a limit before decoding. */
 export function base64DecodedLength(text: string): number {
@@ -20,40 +15,20 @@ export function base64DecodedLength(text: string): number {
  * all members accept the same texts. Returns undefined if the text is invalid.
  */
 export function decodeBase64(text: string): Uint8Array | undefined {
-  const codes = encodeUtf8(text);
-  if (codes.length % 4 !== 0 || codes.length !== text.length) return undefined;
-  const bytes = new Uint8Array(base64DecodedLength(text));
-  const padded = bytes.length % 3 !== 0;
-  const wholeGroups = padded ? codes.length - 4 : codes.length;
-  let at = 0;
-  let seen = 0;
-  for (let i = 0; i < wholeGroups; i += 4) {
-    const a = valueOf(codes, i);
-    const b = valueOf(codes, i + 1);
-    const c = valueOf(codes, i + 2);
-    const d = valueOf(codes, i + 3);
-    seen |= a | b | c | d;
-    bytes[at] = (a << 2) | (b >> 4);
-    bytes[at + 1] = (b << 4) | (c >> 2);
-    bytes[at + 2] = (c << 6) | d;
-    at += 3;
+  let binary: string;
+  try {
+    binary = atob(text);
+  } catch {
+    return undefined;
   }
-  if (seen > 63) return undefined;
-  return !padded || decodeLastGroup(codes, wholeGroups, bytes, at) ? bytes : undefined;
-}
-
-const valueOf = (codes: Uint8Array, at: number): number => VALUE_OF[codes[at] ?? 0] ?? INVALID;
-
-function decodeLastGroup(codes: Uint8Array, from: number, bytes: Uint8Array, at: number): boolean {
-  const a = valueOf(codes, from);
-  const b = valueOf(codes, from + 1);
-  if ((a | b) > 63) return false;
-  bytes[at] = (a << 2) | (b >> 4);
-  if (codes[from + 2] === PADDING) return (b & 15) === 0;
-  const c = valueOf(codes, from + 2);
-  if (c > 63) return false;
-  bytes[at + 1] = (b << 4) | (c >> 2);
-  return (c & 3) === 0;
+  // `atob` is lenient, and `btoa` writes only the strict form.
+  if (btoa(binary) !== text) return undefined;
+  // Most large contents are ASCII. For 12 MB, a loop can block for 400 ms until V8 has compiled it.
+  const utf8 = encodeUtf8(binary);
+  if (utf8.length === binary.length) return utf8;
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < bytes.length; at += 1) bytes[at] = binary.charCodeAt(at);
+  return bytes;
 }
 
 /** Encodes bytes as base64 (RFC 4648, section 4) with padding. */

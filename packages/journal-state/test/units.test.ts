@@ -52,6 +52,10 @@ describe('timestamps', () => {
 });
 
 describe('base64', () => {
+  it.each(['YQ', 'YR==', 'Y Q==', 'YQ==\n', '-_-_', 'YQ==YQ==', '====', 'YWJé'])('refuses %j', (text) => {
+    expect(decodeBase64(text)).toBeUndefined();
+  });
+
   it('has the same results as Buffer', () => {
     fc.assert(
       fc.property(fc.uint8Array({ maxLength: 300 }), (bytes) => {
