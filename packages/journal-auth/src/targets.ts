@@ -51,10 +51,11 @@ export const scope = (wire: config.Scope | undefined): readonly CallTarget[] => 
 };
 export const vcluster = (id: string | undefined): readonly CallTarget[] =>
   id === undefined || id === '' ? EVERYTHING : [{ kind: 'vcluster', id }];
-export const node = (id: string): readonly CallTarget[] => (id === '' ? EVERYTHING : [{ kind: 'node', id }]);
+const nodeTarget = (id: string): CallTarget => (id === '' ? { kind: 'everything' } : { kind: 'node', id });
+export const node = (id: string): readonly CallTarget[] => [nodeTarget(id)];
 /** Without a name, the request is malformed. Only administrators get that answer. */
 export const several = (ids: readonly string[]): readonly CallTarget[] =>
-  ids.length === 0 ? EVERYTHING : ids.flatMap(node);
+  ids.length === 0 ? EVERYTHING : ids.map(nodeTarget);
 /** The scope of a listing. Without one, the service lists only what the caller can read. */
 export const listed = (wire: config.Scope | undefined): readonly CallTarget[] =>
   wire?.scope === undefined ? [] : scope(wire);
@@ -109,6 +110,17 @@ function formerly(id: string, view: JournalView, from: number, to = from): reado
     );
 }
 
+/** Like `formerly`, but the first node stands for all that were in its virtual cluster. The nodes must be targets too. */
+function formerVClusters(ids: readonly string[], view: JournalView, sequence: number): Iterable<CallTarget> {
+  const targets = new Map<string, CallTarget>();
+  for (const id of ids) {
+    const vclusterId = view.assignments(id).findLast(({ at }) => at <= sequence)?.vcluster_id ?? null;
+    if (vclusterId !== null && !targets.has(vclusterId))
+      targets.set(vclusterId, { kind: 'formerNode', id, vclusterId });
+  }
+  return targets.values();
+}
+
 /** Returns the targets for the configuration of a scope, now or after an earlier entry. */
 export const configAt = (
   wire: config.Scope | undefined,
@@ -126,7 +138,7 @@ const nodesOf = (wire: config.Scope | undefined): readonly string[] => {
 
 const ofScope = (of: EntryScope): readonly CallTarget[] => {
   if (of === 'Global') return GLOBAL;
-  return 'VCluster' in of ? vcluster(of.VCluster) : nodesIn(of).flatMap(node);
+  return 'VCluster' in of ? vcluster(of.VCluster) : nodesIn(of).map(nodeTarget);
 };
 
 /** Returns the targets of an operation. For several nodes, one node stands for all in the same virtual cluster. */
@@ -190,11 +202,7 @@ export const ofEntry = (
   const of = parseEntryScope(scope, 'entry.scope');
   if (entry_type !== 'Rollback' || typeof parent !== 'number') return ofScope(of);
   const ids = nodesIn(of);
-  return [
-    ...ofScope(of),
-    ...ids.flatMap((id) => formerly(id, view, parent)),
-    ...formerGroups(ids, view, parent),
-  ];
+  return [...ofScope(of), ...formerVClusters(ids, view, parent), ...formerGroups(ids, view, parent)];
 };
 
 /** A rollout needs the same rights as its change or its entry. */

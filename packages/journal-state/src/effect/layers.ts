@@ -94,8 +94,14 @@ export class VersionLayer {
     const isUntouched =
       version?.seq === other.version(kind, key)?.seq &&
       version?.isKept !== true &&
-      (this.#draft ?? other.#draft) === undefined;
-    return !isUntouched && !sameStatement(this.get(kind, key), other.get(kind, key));
+      this.#draft?.get(kind) === undefined &&
+      other.#draft?.get(kind) === undefined;
+    return !isUntouched && !this.agrees(other, kind, key);
+  }
+
+  /** Returns true if another scope declares the same for the key. @internal */
+  agrees(other: VersionLayer, kind: DeltaKind, key: string): boolean {
+    return sameStatement(this.get(kind, key), other.get(kind, key));
   }
 
   #cell(kind: DeltaKind, key: string): KeyCell | undefined {

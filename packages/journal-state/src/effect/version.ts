@@ -10,7 +10,7 @@ import { declaredBy, overriding, sameDeclared, VersionReader } from '../config/r
 import { restoredKeys, type NamedKey } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { defaultPolicy } from '../parse/policy.ts';
-import { nodesIn, scopesIn } from '../parse/scope.ts';
+import { isNodeList, nodesIn, scopesIn } from '../parse/scope.ts';
 import { byOrder, type GroupVersion } from '../tables/groups.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
@@ -19,6 +19,7 @@ import type {
   ComputeNodeId,
   ConfigEntry,
   DeltaKind,
+  EntryScope,
   NewConfigEntry,
   NodeGroup,
   Scope,
@@ -37,6 +38,9 @@ export type Proposed = Pick<NewConfigEntry, 'entry_type' | 'parent' | 'scope' | 
 const NO_GROUPS: readonly string[] = [];
 const NAMES_PER_STEP = 1_000;
 
+const isNode = (scope: LayerScope): scope is { readonly Node: ComputeNodeId } =>
+  scope !== 'Global' && 'Node' in scope;
+
 export class ConfigVersion {
   readonly #source: LayerSource;
   /** Old logs have moves without an entry. Those up to this position count. */
@@ -44,6 +48,10 @@ export class ConfigVersion {
   /** Nodes that were registered later do not count. */
   readonly #time: string | undefined;
   readonly #drafts = new Map<string, DraftLayer>();
+  /** By the name alone, because a `scopeKey` for each of 100,000 nodes takes long. */
+  readonly #nodeDrafts = new Map<ComputeNodeId, DraftLayer>();
+  /** These are copied before a change. */
+  readonly #sharedDrafts = new Set<DraftLayer>();
   readonly #moves = new Map<ComputeNodeId, VClusterId | null>();
   readonly #groups = new Map<string, GroupVersion>();
   readonly #policies = new Map<VClusterId, VClusterPolicy>();
@@ -72,7 +80,7 @@ export class ConfigVersion {
     const version = new ConfigVersion(tables, sequence - 1, sequence);
     for (const { from, nodes } of change?.moves ??
       (assignment ? [{ ...assignment, nodes: nodesIn(scope) }] : []))
-      for (const id of nodes) version.#moves.set(id, from);
+      yield* version.#move(nodes, from);
     return yield* version.#indexGroups();
   }
 
@@ -86,6 +94,12 @@ export class ConfigVersion {
   /** Returns the groups of a node. The one whose values win comes last. */
   groupsOf(id: ComputeNodeId): readonly string[] {
     return this.#groupsOfNodes.get(id) ?? NO_GROUPS;
+  }
+
+  /** Returns one line that is equal for nodes with the same virtual cluster and groups. @internal */
+  positionOf(id: ComputeNodeId): string {
+    const [vcluster = '', groups] = [this.assignment(id), this.groupsOf(id)];
+    return groups.length === 0 ? vcluster : `${vcluster}\t${groups.join('\t')}`;
   }
 
   group(name: string): Pick<GroupVersion, 'nodes' | 'order'> {
@@ -119,9 +133,10 @@ export class ConfigVersion {
 
   /** All nodes get the same object for a wider scope. */
   layer(scope: LayerScope): VersionLayer {
+    if (isNode(scope)) return new VersionLayer(this.#source, scope, this.#nodeDrafts.get(scope.Node));
     const name = scopeKey(scope);
     const layer = this.#wide.get(name) ?? new VersionLayer(this.#source, scope, this.#drafts.get(name));
-    if (scope === 'Global' || !('Node' in scope)) this.#wide.set(name, layer);
+    this.#wide.set(name, layer);
     return layer;
   }
 
@@ -130,20 +145,24 @@ export class ConfigVersion {
     if (policy !== undefined) this.#policies.set(policy.vcluster_id, policy);
     else if (change !== undefined) yield* this.#proposeChange(change);
     else if (entry_type === 'Rollback') yield* this.#rollBack(scopesIn(scope), parent ?? -1, state_delta);
-    else if (state_delta !== null)
-      for (const each of scopesIn(scope)) {
-        this.#declare(each, state_delta);
-        yield;
-      }
+    else if (state_delta !== null) yield* this.#declareAll(scope, state_delta);
     if (assignment === undefined) return;
     for (const id of nodesIn(scope)) {
       this.#moves.set(id, assignment.to);
       if (assignment.removed === true) this.#groupsOfNodes.delete(id);
+      yield;
+    }
+  }
+
+  *#move(nodes: readonly ComputeNodeId[], to: VClusterId | null): Steps {
+    for (const [at, id] of nodes.entries()) {
+      this.#moves.set(id, to);
+      if (at % NAMES_PER_STEP === 0) yield;
     }
   }
 
   *#proposeChange(change: Change): Steps {
-    for (const { nodes, to } of change.moves) for (const id of nodes) this.#moves.set(id, to);
+    for (const { nodes, to } of change.moves) yield* this.#move(nodes, to);
     if (change.groups.length > 0) yield* this.#setGroups(change.groups);
     const { undoes } = change;
     const then =
@@ -160,6 +179,25 @@ export class ConfigVersion {
           DELTA_KINDS.flatMap((kind) => delta[kind].map(({ key }) => ({ kind, key }))),
         );
       yield;
+    }
+  }
+
+  /** Nodes without a draft get the same one if the delta does not depend on their values. */
+  *#declareAll(scope: EntryScope, delta: StateDelta): Steps {
+    if (!isNodeList(scope)) return this.#declare(scope, delta);
+    const isSame = DELTA_KINDS.every((kind) =>
+      delta[kind].every((item) => item.action !== 'Unset' && isWhole(kind, item)),
+    );
+    let shared: DraftLayer | undefined;
+    for (const [at, Node] of scope.Nodes.entries()) {
+      const canShare = isSame && !this.#nodeDrafts.has(Node);
+      if (canShare && shared !== undefined) this.#nodeDrafts.set(Node, shared);
+      else {
+        this.#declare({ Node }, delta);
+        if (canShare) shared = this.#nodeDrafts.get(Node);
+        if (shared !== undefined) this.#sharedDrafts.add(shared);
+      }
+      if (!canShare || at % NAMES_PER_STEP === 0) yield;
     }
   }
 
@@ -183,30 +221,29 @@ export class ConfigVersion {
 
   #restore(scope: LayerScope, then: ConfigVersion, keys: readonly NamedKey[]): void {
     const [now, old] = [this.layer(scope), then.layer(scope)];
-    const source = (layer: VersionLayer, { kind, key }: NamedKey): string => {
-      const { setBy = -1, isKept = false } = layer.version(kind, key) ?? {};
-      return `${String(setBy)} ${String(isKept)}`;
-    };
-    for (const named of keys)
-      if (source(now, named) !== source(old, named))
-        this.#set(scope, named.kind, named.key, old.get(named.kind, named.key));
+    for (const { kind, key } of keys) {
+      const [is, was] = [now.version(kind, key), old.version(kind, key)];
+      if ((is?.setBy ?? -1) !== (was?.setBy ?? -1) || (is?.isKept ?? false) !== (was?.isKept ?? false))
+        this.#set(scope, kind, key, old.get(kind, key));
+    }
   }
 
   *#rollBack(scopes: readonly Scope[], target: number, delta: StateDelta | null): Steps {
     const then = yield* ConfigVersion.after(this.#source.tables, target);
     const only = restoredKeys(delta);
-    const lostByLayers = new Map<string, readonly NamedKey[]>();
+    const byPosition = new Map<string, { readonly old: LayeredConfig; readonly lost: readonly NamedKey[] }>();
     for (const scope of scopes) {
       this.#restore(scope, then, only ?? this.layer(scope).allKeys());
-      const [now, old] = [this.config(scope).inherited, then.config(scope).inherited];
-      const layers = [...now.layers, ...old.layers];
-      const name = JSON.stringify([now, old].map((each) => each.layers.map((layer) => layer.scope)));
-      const lost =
-        lostByLayers.get(name) ??
-        (only ?? layers.flatMap((layer) => layer.allKeys())).filter(
+      const position = isNode(scope) ? `${this.positionOf(scope.Node)}\n${then.positionOf(scope.Node)}` : '';
+      let shared = byPosition.get(position);
+      if (shared === undefined) {
+        const [now, old] = [this.config(scope).inherited, then.config(scope).inherited];
+        const lost = (only ?? [...now.layers, ...old.layers].flatMap((layer) => layer.allKeys())).filter(
           ({ kind, key }) => !sameDeclared(now.item(kind, key), old.item(kind, key)),
         );
-      lostByLayers.set(name, lost);
+        byPosition.set(position, (shared = { old, lost }));
+      }
+      const { old, lost } = shared;
       for (const { kind, key } of lost) {
         const [own, wanted] = [this.layer(scope).get(kind, key), old.item(kind, key)];
         if (own === undefined) this.#set(scope, kind, key, wanted ?? null);
@@ -221,10 +258,12 @@ export class ConfigVersion {
   }
 
   #set(scope: LayerScope, kind: DeltaKind, key: string, statement: Statement): void {
-    const name = scopeKey(scope);
-    const draft: DraftLayer = this.#drafts.get(name) ?? new Map<never, never>();
-    this.#drafts.set(name, draft.set(kind, (draft.get(kind) ?? new Map<never, never>()).set(key, statement)));
-    this.#wide.delete(name);
+    const [drafts, name] = isNode(scope) ? [this.#nodeDrafts, scope.Node] : [this.#drafts, scopeKey(scope)];
+    let draft: DraftLayer = drafts.get(name) ?? new Map<never, never>();
+    if (this.#sharedDrafts.has(draft))
+      draft = new Map(Array.from(draft, ([each, keys]) => [each, new Map(keys)]));
+    drafts.set(name, draft.set(kind, (draft.get(kind) ?? new Map<never, never>()).set(key, statement)));
+    if (!isNode(scope)) this.#wide.delete(name);
   }
 
   *#setGroups(groups: readonly NodeGroup[]): Steps {

@@ -104,14 +104,17 @@ export function parseChange(json: unknown, path = 'change'): Change {
     groups.map(({ name }) => name),
     `${path}.groups`,
   );
-  checkOnce(
-    moves.flatMap(({ nodes }) => nodes),
-    `${path}.moves`,
-  );
-  checkOnce(
-    Array.from(keysOf(parsed), ({ scope }) => scopeKey(scope)),
-    `${path}.values`,
-  );
+  // One list has no repeats.
+  if (moves.length > 1)
+    checkOnce(
+      moves.flatMap(({ nodes }) => nodes),
+      `${path}.moves`,
+    );
+  if (parsed.values.length > 1)
+    checkOnce(
+      Array.from(keysOf(parsed), ({ scope }) => scopeKey(scope)),
+      `${path}.values`,
+    );
   normalForms.add(parsed);
   return parsed;
 }

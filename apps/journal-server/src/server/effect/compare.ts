@@ -4,8 +4,15 @@
  */
 import { HOSTNAME_PATH } from '@pact-journal/boot-files';
 import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';
-import { formatScope, VARIABLES_FOLDER } from '@pact-journal/journal-state';
-import type { ComputeNodeId, GroupScope, NamedKey, Scope, VersionLayer } from '@pact-journal/journal-state';
+import { DELTA_KINDS, formatScope, VARIABLES_FOLDER } from '@pact-journal/journal-state';
+import type {
+  ComputeNodeId,
+  DeltaKind,
+  GroupScope,
+  NamedKey,
+  Scope,
+  VersionLayer,
+} from '@pact-journal/journal-state';
 import { FileComparer } from './files.ts';
 import { Findings, type Cohort } from './findings.ts';
 import { compareKey, nameOf, sameValue, withRelated, type KeyDifference, type Places } from './keys.ts';
@@ -19,6 +26,8 @@ export interface Touched {
   readonly nodes: readonly ComputeNodeId[];
   /** True if nodes move, or groups get other nodes. */
   readonly rearranges: boolean;
+  /** False if the change certainly leaves the interfaces and variables of these nodes alone. */
+  readonly mayChangeInputs: boolean;
 }
 
 /** The nodes with the same virtual clusters and groups on both sides. */
@@ -36,8 +45,40 @@ interface NodeClass {
   readonly cohorts: Map<string, Cohort>;
 }
 
+/** What a node itself declares on both sides. */
+interface OwnLayers {
+  readonly old: VersionLayer;
+  readonly now: VersionLayer;
+  readonly keys: readonly NamedKey[];
+}
+
+/** A compared node whose findings do not depend on its name. The next nodes share them while they are alike. */
+interface Precedent extends OwnLayers {
+  readonly shared: NodeClass;
+  /** The kinds whose values the comparison has read. */
+  readonly kinds: readonly DeltaKind[];
+  /** The nodes with the same findings of the class. */
+  readonly cohort: Cohort | undefined;
+  readonly findings: readonly KeyDifference[];
+  readonly followers: Cohort;
+}
+
+/** Values of other kinds can differ between the nodes, such as their addresses, unless they change. */
+const isAlike = (precedent: Precedent, { old, now, keys }: OwnLayers): boolean =>
+  keys.length === precedent.keys.length &&
+  keys.every(({ kind, key }, at) => {
+    const other = precedent.keys[at];
+    if (other?.kind !== kind || other.key !== key) return false;
+    return precedent.kinds.includes(kind)
+      ? old.agrees(precedent.old, kind, key) && now.agrees(precedent.now, kind, key)
+      : !now.differs(old, kind, key);
+  });
+
 const isTemplateInput = ({ kind, key }: NamedKey): boolean =>
   kind === 'network' || (kind === 'files' && key.startsWith(VARIABLES_FOLDER));
+
+const changesInputs = (old: VersionLayer, now: VersionLayer): boolean =>
+  now.allKeys(old).some((named) => isTemplateInput(named) && now.differs(old, named.kind, named.key));
 
 function addAll(keys: Keys, more: readonly NamedKey[]): void {
   for (const named of more) keys.set(nameOf(named), named);
@@ -47,6 +88,9 @@ const isTemplate = (places: Places, { kind, key }: NamedKey): boolean =>
   kind === 'files' &&
   places.some(({ config }) => fileSpecOf(config.item(kind, key) ?? { value: null }).template === true);
 
+const dependsOnName = (places: Places, named: NamedKey): boolean =>
+  named.key === HOSTNAME_PATH || isTemplate(places, named);
+
 export class SideComparison {
   readonly findings = new Findings();
   readonly #before: Side;
@@ -55,8 +99,7 @@ export class SideComparison {
   readonly #files: FileComparer;
   readonly #classes = new Map<string, NodeClass>();
   readonly #changed = new Map<VersionLayer, readonly NamedKey[]>();
-  /** Neighbors mostly have the same class. */
-  #lastClass: { readonly position: readonly unknown[]; readonly shared: NodeClass } | undefined;
+  #precedent: Precedent | undefined;
   #cohortCount = 0;
   /** True if templates can have another output, although they are unchanged. */
   #hasNewInputs: boolean;
@@ -71,15 +114,14 @@ export class SideComparison {
 
   /** Compares all nodes and scopes that the change can affect. Nodes after `isLate` are only listed. `only`: compares just these nodes. */
   *ofChange(isLate: () => boolean, only?: readonly ComputeNodeId[]): Stepwise {
-    const { nodes, scopes } = this.#touched;
+    const { mayChangeInputs, nodes, scopes } = this.#touched;
     const [before, after] = [this.#before.version, this.#after.version];
     for (const scope of scopes) this.#hasNewInputs ||= (yield* this.#changedIn(scope)).some(isTemplateInput);
     for (const Node of nodes) {
       if (this.#hasNewInputs) break;
-      const [old, now] = [before.layer({ Node }), after.layer({ Node })];
       this.#hasNewInputs =
-        before.hasNode(Node) !== after.hasNode(Node) ||
-        now.allKeys(old).some((named) => isTemplateInput(named) && now.differs(old, named.kind, named.key));
+        (before.assignment(Node) === undefined && before.hasNode(Node) !== after.hasNode(Node)) ||
+        (mayChangeInputs && changesInputs(before.layer({ Node }), after.layer({ Node })));
       yield;
     }
     const visit = (id: ComputeNodeId): Stepwise | readonly [] => {
@@ -132,21 +174,35 @@ export class SideComparison {
   }
 
   *#ofNode(Node: ComputeNodeId): Stepwise {
+    const [before, after] = [this.#before.version, this.#after.version];
+    const [from, to] = [before.positionOf(Node), after.positionOf(Node)];
+    const name = from === to ? from : `${from}\n${to}`;
+    let shared = this.#classes.get(name);
+    if (shared === undefined)
+      this.#classes.set(name, (shared = yield* this.#classOf(this.#placesOf({ Node }), from !== to)));
+    const [old, now] = [before.layer({ Node }), after.layer({ Node })];
+    const own = { old, now, keys: now.allKeys(old) };
+    const precedent = this.#precedent;
+    if (precedent?.shared !== shared || !isAlike(precedent, own)) {
+      this.#precedent = yield* this.#compare(Node, shared, own);
+      return;
+    }
+    precedent.cohort?.nodes.push(Node);
+    if (precedent.followers.nodes.push(Node) === 1)
+      for (const found of precedent.findings) {
+        this.findings.add(found, precedent.followers);
+        yield;
+      }
+  }
+
+  *#compare(
+    Node: ComputeNodeId,
+    shared: NodeClass,
+    { old, now, keys }: OwnLayers,
+  ): Stepwise<Precedent | undefined> {
     const places = this.#placesOf({ Node });
-    const position = places.flatMap(({ side: { version } }) => [
-      version.assignment(Node),
-      version.groupsOf(Node),
-    ]);
-    const last = this.#lastClass;
-    const isAlike = last !== undefined && position.every((each, at) => each === last.position[at]);
-    const shared = isAlike ? last.shared : yield* this.#classOf(Node, places);
-    this.#lastClass = { position, shared };
-    const [old, now] = places.map(({ config }) => config.layers.at(-1));
     const own: Keys = new Map();
-    const keys = now?.allKeys(old) ?? [];
-    const changed = new Set(
-      keys.filter(({ kind, key }) => old !== undefined && now?.differs(old, kind, key)),
-    );
+    const changed = new Set(keys.filter(({ kind, key }) => now.differs(old, kind, key)));
     const hasNewInputs = shared.hasNewInputs || [...changed].some(isTemplateInput);
     for (const named of keys) {
       if (changed.has(named)) addAll(own, withRelated(named));
@@ -157,10 +213,11 @@ export class SideComparison {
         );
       if (hasNewInputs ? isTemplate(places, named) : this.#followsOthers(places, named)) addAll(own, [named]);
     }
+    let cohort: Cohort | undefined;
     if (shared.findings.length > 0) {
       const overridden = [...own.keys()].filter((name) => shared.keys.has(name)).sort();
       const name = overridden.join('\0');
-      const cohort = shared.cohorts.get(name) ?? { number: (this.#cohortCount += 1), nodes: [] };
+      cohort = shared.cohorts.get(name) ?? { number: (this.#cohortCount += 1), nodes: [] };
       shared.cohorts.set(name, cohort);
       if (cohort.nodes.push(Node) === 1)
         for (const found of shared.findings) {
@@ -169,20 +226,26 @@ export class SideComparison {
         }
     }
     addAll(own, [...shared.personal.values(), ...(hasNewInputs ? shared.templates.values() : [])]);
-    for (const key of own.values()) {
+    const compared = [...own.values()];
+    const findings: KeyDifference[] | undefined = compared.some((key) => dependsOnName(places, key))
+      ? undefined
+      : [];
+    for (const key of compared) {
       const found = (yield* compareKey(this.#files, places, key)) ?? sameValue(places, key);
-      if (found !== undefined) this.findings.add(found, Node);
+      if (found !== undefined) {
+        this.findings.add(found, Node);
+        findings?.push(found);
+      }
       yield;
     }
+    // Any file can be a template, and a service can displace a file.
+    const readsFiles = hasNewInputs || this.#hasNewInputs || compared.some(({ kind }) => kind === 'files');
+    const kinds = DELTA_KINDS.filter((kind) => readsFiles || compared.some((each) => each.kind === kind));
+    const followers = { number: (this.#cohortCount += 1), nodes: [] };
+    return findings && { old, now, keys, shared, kinds, cohort, findings, followers };
   }
 
-  *#classOf(id: ComputeNodeId, [from, to]: Places): Stepwise<NodeClass> {
-    const position = [from, to].map(({ side: { version } }) =>
-      JSON.stringify([version.assignment(id), version.groupsOf(id)]),
-    );
-    const name = position.join();
-    const known = this.#classes.get(name);
-    if (known !== undefined) return known;
+  *#classOf([from, to]: Places, isRearranged: boolean): Stepwise<NodeClass> {
     const places: Places = [
       { side: from.side, config: from.config.inherited },
       { side: to.side, config: to.config.inherited },
@@ -209,15 +272,13 @@ export class SideComparison {
       }
     const findings: KeyDifference[] = [];
     for (const key of keys.values()) {
-      if (key.key === HOSTNAME_PATH || isTemplate(places, key)) addAll(personal, [key]);
+      if (dependsOnName(places, key)) addAll(personal, [key]);
       const found = personal.has(nameOf(key)) ? undefined : yield* compareKey(this.#files, places, key);
       if (found !== undefined) findings.push(found);
       yield;
     }
-    const hasNewInputs = position[0] !== position[1] || [...keys.values()].some(isTemplateInput);
-    const created = { keys, personal, templates, hasNewInputs, findings, cohorts: new Map<string, Cohort>() };
-    this.#classes.set(name, created);
-    return created;
+    const hasNewInputs = isRearranged || [...keys.values()].some(isTemplateInput);
+    return { keys, personal, templates, hasNewInputs, findings, cohorts: new Map<string, Cohort>() };
   }
 
   /** Returns true for a template whose output can change with another node. */

@@ -24,7 +24,7 @@ export interface Reader {
   readonly state: JournalState;
   readonly rights: Rights;
   /** Returns false if the change restores values that the caller cannot read. */
-  readonly readsRestored: (change: Proposed) => boolean;
+  readonly readsRestored: (change: Proposed) => Stepwise<boolean>;
   /** Returns true when the remaining nodes must only be listed. */
   readonly isLate: () => boolean;
 }
@@ -56,9 +56,10 @@ export function* proposedEffect(
   asOf?: number,
 ): Stepwise<Effect> {
   const { state, rights } = reader;
-  if (!changes.every(reader.readsRestored)) return { ...NO_EFFECT, restricted: true };
   // Both sides must begin with the same entry, although commits can arrive between the steps.
   const [first, second] = [state.changes.versionAfter(asOf), state.changes.versionAfter(asOf)];
+  for (const change of changes)
+    if (!(yield* reader.readsRestored(change))) return { ...NO_EFFECT, restricted: true };
   const [before, after] = [yield* first, yield* second];
   for (const change of changes) yield* after.propose(change);
   return yield* effectOf(
@@ -131,7 +132,12 @@ function* stepEffect({ state, rights, isLate }: Reader, entry: ConfigEntry, id: 
 export function* effectBetween({ state, rights }: Reader, left: Point, right: Point): Stepwise<Effect> {
   const before = new Side(state, yield* versionAt(state, left), rights);
   const after = new Side(state, yield* versionAt(state, right), rights);
-  const comparison = new SideComparison(before, after, { scopes: [], nodes: [], rearranges: false });
+  const comparison = new SideComparison(before, after, {
+    scopes: [],
+    nodes: [],
+    rearranges: false,
+    mayChangeInputs: false,
+  });
   yield* comparison.ofScopes(left.scope, right.scope);
   const [from, to] = [vclusterOf(left.scope), vclusterOf(right.scope)];
   const policy =
@@ -208,6 +214,13 @@ function touchedBy(changes: readonly Described[]): Touched {
     nodes: ([] as string[]).concat(
       ...[...moves, ...groups].map(({ nodes }) => nodes ?? []),
       named.flatMap(nodesIn),
+    ),
+    mayChangeInputs: changes.some(
+      ({ change, entry_type, state_delta: delta }) =>
+        entry_type !== 'Commit' ||
+        change !== undefined ||
+        delta === null ||
+        delta.files.length + delta.network.length > 0,
     ),
     rearranges:
       moves.length + groups.length > 0 || changes.some(({ assignment }) => assignment !== undefined),

@@ -71,6 +71,7 @@ export class Findings {
   readonly #unchecked: NodeSet = new Set();
   readonly #ofScopes = new Map<string, ItemEffect[]>();
   readonly #digests = new WeakMap<readonly string[], string>();
+  #reachedHosts: Hosts | undefined;
   #keptBytes = 0;
   #shownBytes = 0;
 
@@ -145,7 +146,7 @@ export class Findings {
       const shown = parts.size < PARTS_MAX ? yield* this.#fitting(items) : new Set();
       for (const item of items) if (!shown.has(item)) hide(nameOf(item), whom);
       if (shown.size === 0) continue;
-      const hosts = yield* hostsOf(whom);
+      const hosts = yield* this.#hostsOf(whom);
       const name = hosts.nodes.endsWith('…') ? String(parts.size) : hosts.nodes;
       const earlier = parts.get(name)?.items ?? [];
       parts.set(name, { ...hosts, items: [...earlier, ...items.filter((item) => shown.has(item))] });
@@ -178,7 +179,7 @@ export class Findings {
     const actions: NodeAction[] = [];
     const wanted = [...this.#actions].sort(([a], [b]) => (a < b ? -1 : 1));
     for (const [, { whom, ...action }] of wanted.slice(0, ACTIONS_MAX))
-      actions.push({ ...action, ...(yield* hostsOf(whom)) });
+      actions.push({ ...action, ...(yield* this.#hostsOf(whom)) });
     if (wanted.length > ACTIONS_MAX)
       omitted.push({
         what: `${String(wanted.length - ACTIONS_MAX)} more units or reasons for a reboot`,
@@ -194,7 +195,14 @@ export class Findings {
       ...part,
       items: part.items.toSorted((a, b) => (a.key < b.key ? -1 : 1)),
     }));
-    return { ...(yield* hostsOf(this.#reached)), parts: sorted, actions, omitted };
+    return { ...(yield* this.#hostsOf(this.#reached)), parts: sorted, actions, omitted };
+  }
+
+  /** Most parts and actions concern all reached nodes, so their names are folded once. */
+  *#hostsOf(whom: NodeSet): Stepwise<Hosts> {
+    const reached = this.#reached;
+    const isAll = whom.size === reached.size && [...whom].every((each) => reached.has(each));
+    return isAll ? (this.#reachedHosts ??= yield* hostsOf(reached)) : yield* hostsOf(whom);
   }
 
   #addActions(actions: readonly Reaction[], whom: Whom | undefined): void {

@@ -82,7 +82,7 @@ export class Side {
   }
 
   isReadable(id: ComputeNodeId): boolean {
-    return this.#rights.readsNode(id, this.version.assignment(id));
+    return this.#rights.readsEverything || this.#rights.readsNode(id, this.version.assignment(id));
   }
 
   /** Returns true if the change has this content, but the request does not. */

@@ -2,9 +2,10 @@
 import { status } from '@grpc/grpc-js';
 import { changeIn, restoringTargets, type Caller } from '@pact-journal/journal-auth/internal/auth';
 import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
-import { DELTA_KINDS, parseNewEntry, parsePolicy } from '@pact-journal/journal-state';
+import { DELTA_KINDS, isNodeList, parsePolicy, scopeOfNodes } from '@pact-journal/journal-state';
 import type {
   Effect,
+  EntryScope,
   EntrySeq,
   JournalState,
   NewConfigEntry,
@@ -19,6 +20,7 @@ import type { ServiceMethods } from '../rpc/rpc.ts';
 import { noEntry } from './config-service.ts';
 import { invalid, notFound, type ServiceContext } from './context.ts';
 import { runWithPauses } from './pages.ts';
+import { entryInSteps } from './preview.ts';
 
 const methods = journal.ChangeServiceDefinition;
 /** Each one can keep rendered templates in memory. */
@@ -26,6 +28,7 @@ const RUNNING_MAX = 16;
 /** A template can take quadratic time. The response must also leave before the deadline of the call. */
 const COMPARING_MS_MAX = 20_000;
 const DEADLINE_SHARE = 0.7;
+const NODES_PER_STEP = 10_000;
 
 export function effectMethod(context: ServiceContext): ServiceMethods<typeof methods>['describeEffect'] {
   const { access, rpc } = context;
@@ -43,10 +46,17 @@ export function effectMethod(context: ServiceContext): ServiceMethods<typeof met
     const startMs = performance.now();
     const endMs = startMs + Math.min(COMPARING_MS_MAX, (call.deadlineMs - startMs) * DEADLINE_SHARE);
     const state = context.journal();
+    const rights = rightsOf(caller, context);
     const reader: Reader = {
       state,
-      rights: rightsOf(caller, context),
-      readsRestored: (change) => access.canRead(caller, restoringTargets(change, state)),
+      rights,
+      *readsRestored(change) {
+        for (const scope of rights.readsEverything ? [] : inSlices(change.scope)) {
+          if (!access.canRead(caller, restoringTargets({ ...change, scope }, state))) return false;
+          yield;
+        }
+        return true;
+      },
       isLate: () => isCancelled || performance.now() > endMs,
     };
     running += 1;
@@ -56,6 +66,13 @@ export function effectMethod(context: ServiceContext): ServiceMethods<typeof met
       running -= 1;
     }
   });
+}
+
+function* inSlices(scope: EntryScope): Generator<EntryScope, void, undefined> {
+  if (!isNodeList(scope)) yield scope;
+  else
+    for (let at = 0; at < scope.Nodes.length; at += NODES_PER_STEP)
+      yield scopeOfNodes(scope.Nodes.slice(at, at + NODES_PER_STEP));
 }
 
 function* stepsOf(reader: Reader, request: journal.DescribeEffectRequest): Stepwise<Effect> {
@@ -85,8 +102,7 @@ function* proposedIn(
   const plain = { entry_type: 'Commit', parent: null, scope: 'Global', state_delta: null } as const;
   const proposed: Proposed[] = changes.map((change) => ({ ...plain, change: changeIn({ change }) }));
   for (const json of entries) {
-    yield;
-    const entry = parseNewEntry(fromJson(json, 'entries'), 'entry');
+    const entry = yield* entryInSteps(json, 'entries');
     proposed.push(asComplete(state.wholeEntry(replace ? state.replacingEntry(entry) : entry)));
   }
   if (policy !== undefined)

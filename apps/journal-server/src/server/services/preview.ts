@@ -1,4 +1,5 @@
 /** Computes the effect of an entry without appending it. */
+import { fromJson } from '@pact-journal/journal-proto';
 import {
   appendChecked,
   changesConfiguration,
@@ -9,7 +10,9 @@ import {
   inheritedValue,
   inherits,
   isNodeList,
+  parseNewEntry,
   restoredKeys,
+  sameDeclared,
   type ComputeNodeId,
   type DeltaKind,
   type EffectiveConfig,
@@ -46,6 +49,15 @@ export interface Preview {
   readonly refusal: string;
   /** True if a second person would have to approve the entry. */
   readonly wantsApproval: boolean;
+}
+
+/** Decodes and checks the entry of a request. Each of the two takes long if it lists many nodes. */
+export function* entryInSteps(bytes: Uint8Array, field: string): Generator<void, NewConfigEntry, undefined> {
+  const json = fromJson(bytes, field);
+  yield;
+  const entry = parseNewEntry(json, 'entry');
+  yield;
+  return entry;
 }
 
 /** Computes the preview in steps, because several nodes can take long. */
@@ -90,11 +102,13 @@ function* changesOfNodes(
 ): Generator<void, readonly NodesChange[], undefined> {
   const changes = new Map<string, NodesChange>();
   const changeOf = changesBy(state, entry);
+  let last: { readonly delta: StateDelta; readonly what: string } | undefined;
   for (const id of Nodes) {
     const delta = changeOf({ Node: id });
     yield;
     if (deltaSize(delta) === 0) continue;
-    const what = JSON.stringify(delta);
+    if (last?.delta !== delta) last = { delta, what: JSON.stringify(delta) };
+    const { what } = last;
     const same = changes.get(what);
     if (same === undefined) changes.set(what, { nodeIds: [id], delta });
     else same.nodeIds.push(id);
@@ -109,17 +123,41 @@ export function changeBy(state: JournalState, entry: NewConfigEntry, scope: Scop
 
 /** Like `changeBy`. The nodes of a rollback share the entries that it reads. */
 function changesBy(state: JournalState, entry: NewConfigEntry): (scope: Scope) => StateDelta {
-  if (entry.entry_type !== 'Rollback') return (scope) => changeByDelta(state, entry, scope);
+  if (entry.entry_type !== 'Rollback') return changesByDelta(state, entry);
   if (entry.parent === null) return emptyDelta;
   const [wayBack, only] = [state.changes.wayBack(entry.parent), restoredKeys(entry.state_delta)];
   return only === undefined ? wayBack : (scope) => selectKeys(wayBack(scope), only);
 }
 
-function changeByDelta(state: JournalState, entry: NewConfigEntry, scope: Scope): StateDelta {
-  const { state_delta } = state.wholeEntry({ ...entry, scope });
-  if (state_delta === null) return emptyDelta();
-  const changed = presentItems(state, scope, state_delta);
-  return diffConfigs(changed, withDelta(changed, state_delta, state, scope));
+/** Successive nodes mostly have the same values, and then get the same object. */
+function changesByDelta(state: JournalState, entry: NewConfigEntry): (scope: Scope) => StateDelta {
+  let last: { readonly whole: StateDelta; readonly inputs: Inputs; readonly change: StateDelta } | undefined;
+  return (scope) => {
+    const { state_delta: whole } = state.wholeEntry({ ...entry, scope });
+    if (whole === null) return emptyDelta();
+    const inputs = inputsOf(state, scope, whole);
+    const isAlike =
+      last?.inputs.every((item, at) => sameDeclared(item, inputs[at])) === true &&
+      (last.whole === whole || JSON.stringify(last.whole) === JSON.stringify(whole));
+    if (last === undefined || !isAlike) {
+      const present = presentItems(state, scope, whole);
+      last = { whole, inputs, change: diffConfigs(present, withDelta(present, whole, state, scope)) };
+    }
+    return last.change;
+  };
+}
+
+type Inputs = readonly (EffectiveItem | undefined)[];
+
+/** Returns all values of a scope on which the result of a delta depends. */
+function inputsOf(state: JournalState, scope: Scope, delta: StateDelta): Inputs {
+  const inputs: Inputs[number][] = [];
+  for (const kind of DELTA_KINDS)
+    for (const { action, key } of delta[kind]) {
+      inputs.push(state.effectiveItem(scope, kind, key));
+      if (action === 'Unset' || kind === 'network') inputs.push(state.changes.inherited(scope, kind, key));
+    }
+  return inputs;
 }
 
 function selectKeys(delta: StateDelta, keys: readonly NamedKey[]): StateDelta {

@@ -15,7 +15,6 @@ import {
   diffConfigs,
   emptyDelta,
   nodesIn,
-  parseNewEntry,
   parseRolloutPlan,
   type ComputeNodeId,
   type ConfigEntry,
@@ -31,7 +30,7 @@ import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import { noEntry } from './config-service.ts';
 import { notFound, requiredId, unknownNode, unknownVCluster, type ServiceContext } from './context.ts';
 import { map, PAUSE, pages, pausing, runWithPauses, take, withPauses, type Pause } from './pages.ts';
-import { previewSteps } from './preview.ts';
+import { entryInSteps, previewSteps } from './preview.ts';
 import { groupsReadableBy, newest, readableBy, readableEntries, readableScopes } from './readable.ts';
 import { filterOf, searchMethods } from './search-methods.ts';
 import { listMethod } from './query-lists.ts';
@@ -132,7 +131,7 @@ export function queryService(context: ServiceContext, forms: ClientForms): Servi
     ),
     previewEntry: rpc.unary(previewEntry, async (request, { call }) => {
       forms.noteEntry(call, request.isFirstRelease);
-      const entry = parseNewEntry(fromJson(request.entry, 'entry'), 'entry');
+      const entry = await runWithPauses(entryInSteps(request.entry, 'entry'));
       const staged = request.rollout && {
         rollout: parseRolloutPlan(fromJson(request.rollout, 'rollout'), 'rollout'),
       };

@@ -19,9 +19,14 @@ export function toEnd<Result>(steps: Stepwise<Result>): Result {
   }
 }
 
+function* allowed(): Stepwise<boolean> {
+  yield;
+  return true;
+}
+
 export class Site extends JournalFixture {
   get reader(): Reader {
-    return { state: this.journal, rights: EVERYTHING, readsRestored: () => true, isLate: () => false };
+    return { state: this.journal, rights: EVERYTHING, readsRestored: allowed, isLate: () => false };
   }
 
   store(content: string | Uint8Array, isSecret = false): string {
