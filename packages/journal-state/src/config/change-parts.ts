@@ -1,6 +1,6 @@
 /** Converts between the compact values of a change and one delta per scope. */
 import { LISTED_NODES_MAX } from '../limits.ts';
-import { formatScope, nodesIn, scopeOfNodes } from '../parse/scope.ts';
+import { formatScope, nodesIn, placeIn, scopeOfNodes } from '../parse/scope.ts';
 import { stepIn } from '../rollouts/step-in.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ConfigEntry, DeltaItem, DeltaKind, Scope, ScopeChange, StateDelta } from '../types.ts';
@@ -14,21 +14,22 @@ export interface ChangePart {
 
 /** Returns one part per scope, and so one per node. */
 export function* partsOf({ values }: Pick<Change, 'values'>): Generator<ChangePart, void, undefined> {
-  for (const { node_values = [], scope, state_delta } of values) {
-    if (scope === 'Global' || !('Nodes' in scope)) {
-      yield { scope, delta: state_delta };
-      continue;
-    }
-    for (const [at, Node] of scope.Nodes.entries()) {
-      let delta = state_delta;
-      for (const { key, kind, values: own } of node_values)
-        delta = {
-          ...delta,
-          [kind]: delta[kind].map((item) => (item.key === key ? { ...item, value: own[at] ?? null } : item)),
-        };
-      yield { scope: { Node }, delta };
-    }
+  for (const value of values) {
+    const { scope, state_delta } = value;
+    if (scope === 'Global' || !('Nodes' in scope)) yield { scope, delta: state_delta };
+    else for (const [at, Node] of scope.Nodes.entries()) yield { scope: { Node }, delta: deltaAt(value, at) };
   }
+}
+
+/** Returns the delta of the node at this position of the list. */
+function deltaAt({ node_values = [], state_delta }: ScopeChange, at: number): StateDelta {
+  let delta = state_delta;
+  for (const { key, kind, values: own } of node_values)
+    delta = {
+      ...delta,
+      [kind]: delta[kind].map((item) => (item.key === key ? { ...item, value: own[at] ?? null } : item)),
+    };
+  return delta;
 }
 
 /** Like `partsOf`, but all nodes of a list have the values of the first one. This is faster if only scopes and keys matter. */
@@ -39,14 +40,34 @@ export const keysOf = ({ values }: Pick<Change, 'values'>): Iterable<ChangePart>
 export const partsWithFiles = ({ values }: Pick<Change, 'values'>): Iterable<ChangePart> =>
   partsOf({ values: values.filter(({ state_delta }) => state_delta.files.length > 0) });
 
-const indexes = new WeakMap<Change, ReadonlyMap<string, StateDelta>>();
+/** Longer lists are searched, because an index of their nodes would block a reader who needs only one. */
+const INDEXED_NODES_MAX = 5_000;
+
+const indexes = new WeakMap<
+  Change,
+  { readonly deltas: Map<string, StateDelta>; readonly long: readonly ScopeChange[] }
+>();
+
+const isLong = ({ scope }: ScopeChange): boolean => nodesIn(scope).length > INDEXED_NODES_MAX;
 
 /** Returns what a change declares for one scope, or undefined. */
 export function deltaIn(change: Change, scope: LayerScope): StateDelta | undefined {
-  const index =
-    indexes.get(change) ?? new Map(Array.from(partsOf(change), (part) => [scopeKey(part.scope), part.delta]));
-  indexes.set(change, index);
-  return index.get(scopeKey(scope));
+  let index = indexes.get(change);
+  if (index === undefined) {
+    const parts = partsOf({ values: change.values.filter((value) => !isLong(value)) });
+    const deltas = new Map(Array.from(parts, (part) => [scopeKey(part.scope), part.delta]));
+    indexes.set(change, (index = { deltas, long: change.values.filter(isLong) }));
+  }
+  const known = index.deltas.get(scopeKey(scope));
+  if (known !== undefined || scope === 'Global' || !('Node' in scope)) return known;
+  for (const value of index.long) {
+    const at = placeIn({ Nodes: nodesIn(value.scope) }, scope.Node);
+    if (at < 0) continue;
+    const delta = deltaAt(value, at);
+    if (delta !== value.state_delta) index.deltas.set(scopeKey(scope), delta);
+    return delta;
+  }
+  return undefined;
 }
 
 /** Returns the entry as if it had changed only this scope, for a reader who has rights only there. */

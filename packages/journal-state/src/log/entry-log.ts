@@ -166,10 +166,8 @@ export class EntryLog {
 
   /** Returns an entry, which must exist. */
   get(sequence: number): ConfigEntry {
-    const cached = this.#cache[sequence % CACHE_SLOTS];
-    if (cached?.sequence === sequence) return cached;
-    const large = this.#largeCache[sequence % LARGE_CACHE_SLOTS];
-    if (large?.sequence === sequence) return large;
+    const cached = this.#cached(sequence);
+    if (cached !== undefined) return cached;
     const bytes = this.#chain.log.record(sequence);
     // The entry was written by `append`, or its hash is verified before the log is used.
     const entry = this.#parser.parse(decodeUtf8(bytes)) as ConfigEntry;
@@ -177,6 +175,20 @@ export class EntryLog {
       this.#cache[sequence % CACHE_SLOTS] = entry;
     else this.#largeCache[sequence % LARGE_CACHE_SLOTS] = entry;
     return entry;
+  }
+
+  /** Does the slow part of `get` in steps, if the entry lists many nodes. @internal */
+  *prepare(sequence: number): Generator<undefined, void, undefined> {
+    if (this.#cached(sequence) !== undefined) return;
+    const bytes = this.#chain.log.record(sequence);
+    if (hasFoldedLists(bytes)) yield* this.#parser.prepare(decodeUtf8(bytes));
+  }
+
+  #cached(sequence: number): ConfigEntry | undefined {
+    const small = this.#cache[sequence % CACHE_SLOTS];
+    if (small?.sequence === sequence) return small;
+    const large = this.#largeCache[sequence % LARGE_CACHE_SLOTS];
+    return large?.sequence === sequence ? large : undefined;
   }
 
   typeOf(sequence: number): EntryType {

@@ -9,7 +9,10 @@ import { foldNames } from '../parse/fold-names.ts';
 import { NodeSet } from '../parse/node-set.ts';
 
 const FOLDED_NODES_MIN = 32;
-const KEPT_LISTS = 4;
+/** A change of the largest size has 13 lists. */
+const KEPT_LISTS = 16;
+const KEPT_NAMES = 2 * SIZE_LIMITS.listedNodes;
+const NAMES_PER_STEP = 4_096;
 /** A reviver is slow for a record with many values. */
 const REVIVED_LENGTH_MAX = 64 * 1024;
 const OPEN = '{"host_list":"';
@@ -41,9 +44,23 @@ export function unfoldLists(stored: string): string {
 const withoutEnd = (stored: string): string => `${stored.slice(0, -END.length)}}`;
 
 function namesIn(list: string): readonly string[] {
+  const steps = nameSteps(list);
+  for (;;) {
+    const step = steps.next();
+    if (step.done === true) return step.value;
+  }
+}
+
+function* nameSteps(list: string): Generator<undefined, readonly string[], undefined> {
   const nodes = NodeSet.parse(list);
   if (nodes === undefined) throw new JournalStateError('malformed', 'host_list: must be a list of nodes');
-  return Array.from(nodes).sort();
+  const names: string[] = [];
+  let isSorted = true;
+  for (const name of nodes) {
+    if (name < (names.at(-1) ?? '')) isSorted = false;
+    if (names.push(name) % NAMES_PER_STEP === 0) yield;
+  }
+  return isSorted ? names : names.sort();
 }
 
 /** Parses stored records. Successive ones mostly have the same nodes, and then they share the array. */
@@ -58,15 +75,26 @@ export class RecordParser {
       value !== null &&
       'host_list' in value &&
       typeof value.host_list === 'string'
-        ? this.#namesIn(value.host_list)
+        ? (this.#lists.get(value.host_list) ?? this.#keep(value.host_list, namesIn(value.host_list)))
         : value,
     );
   }
 
-  #namesIn(list: string): readonly string[] {
-    const names = this.#lists.get(list) ?? namesIn(list);
-    if (!this.#lists.has(list) && this.#lists.size >= KEPT_LISTS) this.#lists.clear();
-    this.#lists.set(list, names);
+  /** Unfolds the lists of a record in steps, so that `parse` finds them. */
+  *prepare(stored: string): Generator<undefined, void, undefined> {
+    if (stored.length > REVIVED_LENGTH_MAX) return;
+    for (const [, list = ''] of stored.matchAll(FOLDED))
+      if (!this.#lists.has(list)) this.#keep(list, yield* nameSteps(list));
+  }
+
+  #keep(list: string, names: readonly string[]): readonly string[] {
+    const lists = this.#lists.set(list, names);
+    let count = [...lists.values()].reduce((sum, { length }) => sum + length, 0);
+    for (const [oldest, { length }] of lists) {
+      if (lists.size <= KEPT_LISTS && count <= KEPT_NAMES) break;
+      lists.delete(oldest);
+      count -= length;
+    }
     return names;
   }
 }

@@ -84,14 +84,18 @@ export function singleScope(scope: EntryScope): Scope {
 export function namesNode(scope: EntryScope, nodeId: ComputeNodeId): boolean {
   if (scope === 'Global' || 'VCluster' in scope) return false;
   if ('Node' in scope) return scope.Node === nodeId;
-  const { Nodes } = scope;
+  return placeIn(scope, nodeId) >= 0;
+}
+
+/** Returns the position of a node in a list, or -1. */
+export function placeIn({ Nodes }: NodeList, nodeId: ComputeNodeId): number {
   let [low, high] = [0, Nodes.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
     if ((Nodes[middle] ?? '') < nodeId) low = middle + 1;
     else high = middle;
   }
-  return Nodes[low] === nodeId;
+  return Nodes[low] === nodeId ? low : -1;
 }
 
 /** Returns a scope as text: `global`, `vcluster ml-training`, `node n17`, `nodes n[001-512]`. */

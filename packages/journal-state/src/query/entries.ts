@@ -39,8 +39,10 @@ function prepare(tables: Tables, filter: EntryFilterWithMoves): () => Matches<Co
   const matching = matches(tables, filter);
   const others = [movesOf(tables, filter), matchingSteps(tables, filter)].filter(({ length }) => length > 0);
   return function* () {
-    for (const sequence of others.reduce((all, more) => merge(all, more, filter.limit), matching()))
+    for (const sequence of others.reduce((all, more) => merge(all, more, filter.limit), matching())) {
+      if (sequence !== undefined) yield* tables.entries.prepare(sequence);
       yield sequence === undefined ? undefined : tables.entries.get(sequence);
+    }
   };
 }
 
@@ -54,6 +56,7 @@ export function* firstSteps(
   let [low, high] = [Number(from_sequence ?? 0), entries.length];
   while (low < high) {
     const middle = (low + high) >>> 1;
+    yield* entries.prepare(middle);
     if (entries.get(middle).timestamp < wanted) low = middle + 1;
     else high = middle;
     yield undefined;

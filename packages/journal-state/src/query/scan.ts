@@ -29,6 +29,8 @@ interface Scan<Item> extends Stretch {
   readonly isCandidate?: (position: number) => boolean;
   /** Like `isCandidate`, but it only saves calls of `read`. It is not asked about the positions of a shortlist. */
   readonly isLikely?: (position: number) => boolean;
+  /** Does the slow part of `read` before it. */
+  readonly prepare?: (position: number) => Paused<void>;
   readonly read: (position: number) => Item | undefined;
   /** A last condition that can take long. */
   readonly confirm?: ((item: Item) => Paused<boolean>) | undefined;
@@ -40,6 +42,7 @@ export function* scan<Item>({
   shortlist,
   isCandidate,
   isLikely,
+  prepare,
   read,
   confirm,
   ...whole
@@ -57,13 +60,17 @@ export function* scan<Item>({
       if (step % SKIPS_PER_PAUSE === SKIPS_PER_PAUSE - 1) yield undefined;
       if (isCandidate?.(position) === false) continue;
       if (positions === undefined && isLikely?.(position) === false) continue;
+      if (prepare !== undefined) yield* prepare(position);
       let item = read(position);
       if (item !== undefined && confirm !== undefined && !(yield* confirm(item))) item = undefined;
       if (isBackward && item !== undefined) newest.push(position);
       yield isBackward ? undefined : item;
     }
   }
-  for (const position of newest.reversed()) yield read(position);
+  for (const position of newest.reversed()) {
+    if (prepare !== undefined) yield* prepare(position);
+    yield read(position);
+  }
 }
 
 /** Leaves out the pauses. */

@@ -1,5 +1,5 @@
 /** Searches the log and the audit log with conditions that no index answers. */
-import { entryIn, partsOf } from '../config/change-parts.ts';
+import { entryIn } from '../config/change-parts.ts';
 import { layersOf } from '../config/layers-of.ts';
 import { lowerBound } from '../log/sorted.ts';
 import { deltaSize } from '../parse/delta.ts';
@@ -96,6 +96,7 @@ export function* searchEntries(
     end: isWanted === undefined ? 0 : Math.min(after, to_sequence + 1),
     limit,
     isCandidate: (at) => isWanted?.(at) === true && (isOwn(at) || isWider(at)),
+    prepare: (at) => entries.prepare(at),
     read,
   });
 }
@@ -146,10 +147,13 @@ function* textsOf({
   state_delta,
 }: ConfigEntry): Generator<string | null | undefined> {
   yield* [message, emergency_reason];
-  const parts = change === undefined ? [] : partsOf(change);
-  for (const source of [[{ delta: state_delta }], parts])
-    for (const { delta } of source)
-      for (const kind of DELTA_KINDS) for (const { key, value } of delta?.[kind] ?? []) yield* [key, value];
+  for (const { node_values = [], state_delta: delta } of [
+    { node_values: [], state_delta },
+    ...(change?.values ?? []),
+  ]) {
+    for (const kind of DELTA_KINDS) for (const { key, value } of delta?.[kind] ?? []) yield* [key, value];
+    for (const { values } of node_values) yield* values;
+  }
 }
 
 function hasText(texts: Iterable<string | null | undefined>, wanted: string | undefined): boolean {

@@ -12,7 +12,6 @@ import {
   timestampFromWire,
   type BlamedItem,
 } from '@pact-journal/journal-proto';
-import { isNodeList } from '@pact-journal/journal-state';
 import type {
   AdminOperationType,
   ConfigEntry,
@@ -39,7 +38,7 @@ const query = journal.JournalQueryServiceDefinition;
 /** Time limit for another member, in milliseconds. */
 const MEMBER_TIMEOUT_MS = 1_000;
 const PAGE = 50;
-/** A page of entries with many nodes is shorter, because it is converted without a pause. */
+/** A page of entries with many nodes is shorter. */
 const PAGE_SIZE_BYTES_MAX = 2 * 1024 * 1024;
 /** Keys of one configuration on a page. */
 const ITEMS_PER_PAGE = 200;
@@ -48,6 +47,7 @@ const CHANGES_MAX = 200;
 const CHANGING: readonly EntryType[] = ['Commit', 'Rollback', 'AutoConverge', 'BootConfig'];
 const WITH_INHERITED = { kinds: [], inherited: true, onlyInherited: false };
 
+/** Returns the answer, or its JSON in a `Buffer`. */
 type Route = (calls: ServiceCalls, parameters: URLSearchParams, sources: ApiSources) => Promise<object>;
 
 export const API_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
@@ -196,10 +196,11 @@ async function readableSummaries(
   );
 }
 
+/** Passes the JSON of the entries on, because parsing a long list of nodes would block the member. */
 async function entriesAnswer(
   calls: ServiceCalls,
   parameters: URLSearchParams,
-): Promise<answers.EntriesAnswer> {
+): Promise<answers.EntriesAnswer | Buffer> {
   const before = numberIn(parameters, 'before');
   if (before === 0) return { entries: [], more: false };
   const scope = scopeIn(parameters);
@@ -216,14 +217,18 @@ async function entriesAnswer(
   const [text, until] = [parameters.get('text') ?? undefined, parameters.get('until') ?? undefined];
   const found = await calls.list(query.searchEntries, { ...WITH_INHERITED, filter, text, until });
   const newestFirst = found.flatMap((page) => page.entries).reverse();
-  const entries: ConfigEntry[] = [];
+  const entries: Uint8Array[] = [];
   let sizeBytes = 0;
   for (const json of newestFirst.slice(0, PAGE)) {
     sizeBytes += json.length;
     if (sizeBytes > PAGE_SIZE_BYTES_MAX && entries.length > 0) break;
-    entries.push(fromJson<ConfigEntry>(json, 'entries'));
+    entries.push(json);
   }
-  return { entries, more: newestFirst.length > entries.length };
+  return Buffer.concat([
+    Buffer.from('{"entries":['),
+    ...entries.flatMap((json, at) => (at === 0 ? [json] : [Buffer.from(','), json])),
+    Buffer.from(`],"more":${String(newestFirst.length > entries.length)}}\n`),
+  ]);
 }
 
 /** Returns what an entry has changed in the configuration of a scope. */
@@ -305,15 +310,14 @@ async function changesAnswer(
 ): Promise<answers.ChangesAnswer> {
   const scope = scopeIn(parameters) ?? 'Global';
   const filter = { scope: scopeToWire(scope), entryTypes: CHANGING.map(entryTypeToWire), limit: CHANGES_MAX };
-  const found = await calls.list(query.searchEntries, { ...WITH_INHERITED, filter });
+  const found = await calls.list(query.searchEntries, { ...WITH_INHERITED, filter, withoutNodeLists: true });
   return {
     changes: found
       .flatMap((page) => page.entries.map((json) => fromJson<ConfigEntry>(json, 'entries')))
       .map(({ author, entry_type, message, scope: of, sequence, timestamp }) => ({
         author,
         entry_type,
-        // An entry for thousands of nodes is also one for this node.
-        scope: isNodeList(of) ? scope : of,
+        scope: of,
         sequence,
         timestamp,
         ...(message === undefined ? {} : { message }),

@@ -76,7 +76,8 @@ export class Console {
     const route = API_ROUTES.get(pathname);
     const sources = { ...this.#options, summaries: () => this.#summaries() };
     if (route === undefined) return json(404, { error: `${pathname} does not exist` });
-    return json(200, await route(new ServiceCalls(this.#options, request), searchParams, sources));
+    const body = await route(new ServiceCalls(this.#options, request), searchParams, sources);
+    return Buffer.isBuffer(body) ? { status: 200, contentType: 'application/json', body } : json(200, body);
   }
 
   #summaries(): readonly StateSummary[] {

@@ -89,11 +89,16 @@ export function* take<Item>(
   }
 }
 
-/** Pauses at some of the places where a search yields undefined. */
+/** Pauses at some of the places where a search yields undefined, and between reading and encoding a large item. */
 export function* withPauses<Item>(items: Iterable<Item | undefined>): Generator<Item | Pause> {
   const slicer = new TimeSlicer(TURN_MS);
   for (const item of items) {
-    if (item !== undefined) yield item;
+    if (slicer.isUsedUp) {
+      yield PAUSE;
+      slicer.restart();
+    }
+    if (item === undefined) continue;
+    yield item;
     if (!slicer.isUsedUp) continue;
     yield PAUSE;
     slicer.restart();

@@ -12,6 +12,7 @@ import {
 import {
   emptyDelta,
   entrySeq,
+  isNodeList,
   stepIn,
   type ConfigEntry,
   type DeltaItem,
@@ -64,9 +65,13 @@ export function searchMethods(context: ServiceContext): Pick<ServiceMethods<type
         },
         index.entries(search),
       );
-      const shown = map(withPauses(found), (entry) =>
-        toJson(scope === undefined ? entry : stepIn(entry, scope)),
-      );
+      const shown = map(withPauses(found), (entry) => {
+        if (scope === undefined) return toJson(entry);
+        const step = stepIn(entry, scope);
+        return toJson(
+          request.withoutNodeLists === true && isNodeList(step.scope) ? { ...step, scope } : step,
+        );
+      });
       return map(pages(shown, ITEMS_PER_MESSAGE), (entries) => ({ entries }));
     }),
     searchOperations: rpc.stream(methods.searchOperations, (request, caller) => {
@@ -135,8 +140,10 @@ export function filterOf(
 
 /** A misspelled name must not get the global values. */
 function hasExisted(state: JournalState, scope: Scope): boolean {
-  if (scope === 'Global' || [...state.entries({ scope, limit: 1 })].length > 0) return true;
-  return 'Node' in scope ? state.nodeState(scope.Node) !== undefined : state.knowsVCluster(scope.VCluster);
+  if (scope === 'Global') return true;
+  const exists =
+    'Node' in scope ? state.nodeState(scope.Node) !== undefined : state.knowsVCluster(scope.VCluster);
+  return exists || [...state.entries({ scope, limit: 1 })].length > 0;
 }
 
 /** The past of a node contains the values of its former virtual clusters. */

@@ -224,6 +224,8 @@ export interface SearchEntriesRequest {
   inherited: boolean;
   /** Returns only those entries. */
   onlyInherited: boolean;
+  /** With a scope in the filter: an entry for several nodes has that scope in place of their names. Servers up to 0.5.0 ignore it. */
+  withoutNodeLists?: boolean | undefined;
 }
 
 /** Some of the entries. */
@@ -1576,7 +1578,15 @@ export const ListEmergenciesResponse: MessageFns<ListEmergenciesResponse> = {
 };
 
 function createBaseSearchEntriesRequest(): SearchEntriesRequest {
-  return { filter: undefined, until: undefined, text: undefined, kinds: [], inherited: false, onlyInherited: false };
+  return {
+    filter: undefined,
+    until: undefined,
+    text: undefined,
+    kinds: [],
+    inherited: false,
+    onlyInherited: false,
+    withoutNodeLists: undefined,
+  };
 }
 
 export const SearchEntriesRequest: MessageFns<SearchEntriesRequest> = {
@@ -1598,6 +1608,9 @@ export const SearchEntriesRequest: MessageFns<SearchEntriesRequest> = {
     }
     if (message.onlyInherited !== false) {
       writer.uint32(48).bool(message.onlyInherited);
+    }
+    if (message.withoutNodeLists !== undefined) {
+      writer.uint32(56).bool(message.withoutNodeLists);
     }
     return writer;
   },
@@ -1663,6 +1676,14 @@ export const SearchEntriesRequest: MessageFns<SearchEntriesRequest> = {
             message.onlyInherited = reader.bool();
             continue;
           }
+          case 7: {
+            if (tag !== 56) {
+              break;
+            }
+
+            message.withoutNodeLists = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1688,6 +1709,7 @@ export const SearchEntriesRequest: MessageFns<SearchEntriesRequest> = {
     message.kinds = object.kinds?.map((e) => e) || [];
     message.inherited = object.inherited ?? false;
     message.onlyInherited = object.onlyInherited ?? false;
+    message.withoutNodeLists = object.withoutNodeLists ?? undefined;
     return message;
   },
 };
