@@ -207,3 +207,23 @@ test('a change can have thousands of nodes', async () => {
   expect((await run(set('--node', many))).stdout).toMatch(/^committed \d+ to nodes m\[00001-12000\]: ~1\n$/u);
   expect((await run(['boot', 'm11999'])).stdout).toContain('vm.y = 1');
 });
+
+test('a list whose names exceed an entry is divided, and a refusal of its last part commits nothing', async () => {
+  const named = (numbers: string): string => `nid${numbers}.${'x'.repeat(240)}`;
+  const list = named('[00001-17000]');
+  const printed = async (...args: readonly string[]): Promise<string> => {
+    const { code, stdout, stderr } = await run(args);
+    expect(code, stderr).toBe(0);
+    return stdout + stderr;
+  };
+  expect(await printed('node', 'assign', list, 'cpu', '--create')).toMatch(/^17,000 nodes .*in 2 steps/u);
+  expect(await printed('group', 'set', 'long', list, '--create')).toBe('@long has 17,000 nodes\n');
+  expect(await printed(...set('--node', list))).toMatch(/to 17,000 nodes: .*needs 2 entries/su);
+  await printed('set', 'kernel', 'vm.y', '2', '--node', named('17000'));
+  const delta = JSON.stringify({ kernel: [{ action: 'Modify', key: 'vm.y', previous: '1', value: '3' }] });
+  expect((await run(['commit', '--node', list, '--create', '-f', '-'], delta)).stderr).toContain(
+    'would refuse',
+  );
+  expect(await printed('node', 'status', named('[00001-00300]'))).toMatch(/^0 of 300 booted/u);
+  await printed('op', 'list', '--node', list);
+}, 120_000);

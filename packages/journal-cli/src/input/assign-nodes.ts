@@ -15,6 +15,7 @@ import {
 import { formatCount } from '../output/tables.ts';
 import { checkSteps, stepsOf } from '../site/commit-plan.ts';
 import { levelOf } from '../site/present.ts';
+import { entrySizedLists } from './entry-sized.ts';
 import { knownNodes } from './known-nodes.ts';
 
 type Options = Parameters<JournalClient['assignNode']>[2];
@@ -44,8 +45,11 @@ export async function assignNodes(
   const [first, ...others] = moved.flatMap((move) => move.nodes);
   if (first === undefined) return;
   const whom = others.length === 0 ? `${first} belongs` : `${formatCount(others.length + 1)} nodes belong`;
-  const steps =
-    moves.length === 1 ? '' : ` (in ${String(moves.length)} steps, one per former virtual cluster)`;
+  const why =
+    entrySizedLists(nodes, options).length === 1
+      ? 'one per former virtual cluster'
+      : 'because the names are too long for one entry';
+  const steps = moves.length === 1 ? '' : ` (in ${String(moves.length)} steps, ${why})`;
   context.out.line(`${whom} to ${vcluster ?? 'no virtual cluster'}${steps}`);
 }
 
@@ -56,13 +60,15 @@ async function moveAll(
   options: Options,
 ): Promise<readonly Move[]> {
   try {
-    return [await moveTogether(journal, nodes, vcluster, options)];
+    if (entrySizedLists(nodes, options).length === 1)
+      return [await moveTogether(journal, nodes, vcluster, options)];
   } catch (error) {
     if (nodes.length === 1 || !isFromSeveral(error)) throw error;
   }
   const moves: Move[] = [];
   for (const group of groupByVCluster(nodes, await knownNodes(journal, nodes)))
-    moves.push(await moveTogether(journal, group, vcluster, options));
+    for (const part of entrySizedLists(group, options))
+      moves.push(await moveTogether(journal, part, vcluster, options));
   return moves;
 }
 

@@ -6,6 +6,8 @@ import { describeFailure, type CliError, exitCodeError } from '../errors.ts';
 import { printPending } from '../policy/approvals.ts';
 import { describeScope } from '../output/render.ts';
 import { formatCount } from '../output/tables.ts';
+import { checkedPreview } from '../output/preview.ts';
+import { dividedNote, fittingEntries } from './entry-sized.ts';
 import { withStoredSpellings } from './stored-spellings.ts';
 
 /** Maximum number of simultaneous calls. */
@@ -26,6 +28,7 @@ export async function changeEach<Item, Result>(
   nameOf: (item: Item) => string,
   change: (item: Item) => Promise<Result>,
   simultaneous = CALLS_MAX,
+  what = 'nodes',
 ): Promise<Changes<Item, Result>> {
   const done: { readonly at: number; readonly item: Item; readonly result: Result }[] = [];
   const failed: { readonly item: Item; readonly error: unknown }[] = [];
@@ -44,7 +47,7 @@ export async function changeEach<Item, Result>(
   if (first === undefined) return { done: done.sort((a, b) => a.at - b.at), failure: undefined };
   if (items.length === 1) throw first.error;
   const { message, exitCode } = describeFailure(first.error);
-  const counts = `${formatCount(failed.length)} of ${formatCount(items.length)} nodes were not changed`;
+  const counts = `${formatCount(failed.length)} of ${formatCount(items.length)} ${what} were not changed`;
   const failure = exitCodeError(exitCode, `${counts}; ${nameOf(first.item)}: ${message}`, first.error);
   return { done: done.sort((a, b) => a.at - b.at), failure };
 }
@@ -71,14 +74,24 @@ export async function appendEach(
   describe: (appended: AppendedEntries) => string,
   options: AppendOptions = {},
 ): Promise<readonly EntryReceipt[]> {
+  const whole = await withStoredSpellings(journal, entries);
+  const parts = whole.flatMap(fittingEntries);
+  const isDivided = parts.length > whole.length;
+  if (isDivided) {
+    // A refusal of a later part would leave half of the change.
+    for (const part of parts) await checkedPreview(journal, part, options);
+    context.out.warn(dividedNote(parts.length));
+  }
   const { done, failure } = await changeEach(
-    await withStoredSpellings(journal, entries),
+    parts,
     ({ scope }) => formatScope(scope),
     (entry) => journal.append(entry, options),
-    APPENDS_MAX,
+    isDivided ? 1 : APPENDS_MAX,
+    isDivided ? 'lists of nodes' : 'nodes',
   );
   if (context.globals.json)
-    for (const { item, result } of done) context.out.json(receiptOf(item, result, entries));
+    for (const { item, result } of done)
+      context.out.json(receiptOf(item, result, isDivided ? parts : entries));
   else printAppended(context, done, describe);
   if (failure !== undefined) throw failure;
   return done.map(({ result }) => result);

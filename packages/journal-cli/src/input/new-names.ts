@@ -38,7 +38,7 @@ export async function checkNewNames(
 async function allNodes(journal: JournalClient): Promise<readonly string[]> {
   const names: string[] = [];
   for await (const { node_id } of journal.nodes()) names.push(node_id);
-  for await (const { nodes } of journal.groups()) names.push(...nodes);
+  for await (const { nodes } of journal.groups()) for (const node of nodes) names.push(node);
   return names;
 }
 

@@ -80,7 +80,7 @@ export function combined(parts: readonly ChangePart[]): readonly ScopeDelta[] {
     const nodes = nodesIn(part.scope);
     const text = nodes.length === 0 ? formatScope(part.scope) : JSON.stringify(part.delta);
     const known = alike.get(text) ?? { ...part, nodes: [] };
-    known.nodes.push(...nodes);
+    for (const node of nodes) known.nodes.push(node);
     alike.set(text, known);
   }
   return Array.from(alike.values(), ({ scope, delta, nodes }) => ({

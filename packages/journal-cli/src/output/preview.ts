@@ -6,6 +6,7 @@ import { changesOf, type Plan } from '@pact-journal/site-config/internal/plan';
 import { Option, type Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
+import { dividedNote, fittingEntries } from '../input/entry-sized.ts';
 import { effectOf, printEffect, printMarkdown } from './effect.ts';
 import { jsonOfPlan, printPlan } from './plan.ts';
 import { countDelta, describeScope, formatCounts, printDelta } from './render.ts';
@@ -98,8 +99,12 @@ export async function previewEntries(
   options: Parameters<JournalClient['preview']>[1] = {},
 ): Promise<void> {
   const previews: EntryPreview[] = [];
-  for (const entry of entries) previews.push(await checkedPreview(journal, entry, options));
-  const effect = await effectOf(journal, { entries, replace: options.replace === true }, contents);
+  const parts = entries.flatMap(fittingEntries);
+  // A rollout is one entry with a higher limit.
+  if (parts.length > entries.length && options.rollout === undefined)
+    context.out.warn(dividedNote(parts.length));
+  for (const entry of parts) previews.push(await checkedPreview(journal, entry, options));
+  const effect = await effectOf(journal, { entries: parts, replace: options.replace === true }, contents);
   const deltas = previews.flatMap(({ delta, nodes }) =>
     nodes.length === 0 ? [{ node_ids: [], delta }] : nodes,
   );

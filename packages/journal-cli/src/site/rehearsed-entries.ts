@@ -71,7 +71,7 @@ function entriesOf(entry: Entry, parts: readonly ChangePart[]): readonly NewConf
   const alike = new Map<string, { readonly nodes: string[]; readonly delta: StateDelta }>();
   for (const { scope, delta } of parts) {
     const known = alike.get(JSON.stringify(delta.network)) ?? { nodes: [], delta };
-    known.nodes.push(...nodesIn(scope));
+    for (const node of nodesIn(scope)) known.nodes.push(node);
     alike.set(JSON.stringify(delta.network), known);
   }
   return Array.from(alike.values(), ({ nodes, delta }) => ({

@@ -36,19 +36,19 @@ const LARGE_REQUESTS: ReadonlySet<string> = new Set(
     journal.NodeServiceDefinition.assignNodes,
     journal.NodeServiceDefinition.setGroup,
     journal.NodeServiceDefinition.reportNodes,
-    journal.JournalQueryServiceDefinition.searchOperations,
     policy.PolicyServiceDefinition.evaluate,
     policy.PolicyServiceDefinition.updatePolicy,
   ].map(({ path }) => path),
 );
 
-/** The methods with a change. An entry that is too large passes here too, because the later check explains what to do. */
+/** The methods with a change or all nodes of a search. An entry that is too large passes here too, because the later check explains what to do. */
 const LARGEST_REQUESTS: ReadonlySet<string> = new Set(
   [
     journal.ChangeServiceDefinition.commitChange,
     journal.ChangeServiceDefinition.describeEffect,
     journal.ChangeServiceDefinition.previewChange,
     journal.ConfigServiceDefinition.appendEntry,
+    journal.JournalQueryServiceDefinition.searchOperations,
     journal.RolloutServiceDefinition.previewRollout,
     journal.RolloutServiceDefinition.startRollout,
   ].map(({ path }) => path),

@@ -7,6 +7,7 @@ import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
+import { entrySizedLists } from '../../input/entry-sized.ts';
 import { expandNodes, NODES_HELP, parseNodes } from '../../input/nodes.ts';
 import { addAuthorOptions, authorOf } from '../../options.ts';
 import { parseCount } from '../../input/parse.ts';
@@ -48,7 +49,8 @@ export function register(program: Command, context: CliContext): void {
         const wanted = { name, nodes: nodes.toSorted(), ...(order === undefined ? {} : { order }) };
         await warnAboutGroup(context, journal, wanted);
         if (await planOrRollOut(context, journal, wanted, flags)) return;
-        const receipt = await (order === undefined
+        // A change can be larger than an ordinary entry.
+        const receipt = await (order === undefined && entrySizedLists(nodes, wordsOf(flags)).length === 1
           ? journal.setGroup(name, nodes, wordsOf(flags))
           : journal.changes.commit({ groups: [wanted], moves: [], values: [] }, authorOf(flags), {
               message,

@@ -4,6 +4,7 @@ import type { AssignReceipt } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
+import { entrySizedLists } from '../../input/entry-sized.ts';
 import { requireNodes } from '../../input/known-nodes.ts';
 import { expandNodes, NODES_HELP, parseNodes } from '../../input/nodes.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
@@ -33,7 +34,8 @@ export function registerRemove(node: Command, context: CliContext): void {
       };
       const known = await requireNodes(journal, await expandNodes(context, journal, names));
       // One entry can only remove nodes of one virtual cluster.
-      for (const nodes of groupByVCluster(known.keys(), known)) {
+      const groups = [...groupByVCluster(known.keys(), known)];
+      for (const nodes of groups.flatMap((group) => entrySizedLists(group, options))) {
         const [only = ''] = nodes;
         const receipt = await (nodes.length === 1
           ? journal.assignNode(only, null, options)

@@ -57,6 +57,9 @@ export function registerStatus(node: Command, context: CliContext): void {
   );
 }
 
+/** The request can have 64 KiB. For a longer list, the command selects from all nodes. */
+const SENT_NAMES_BYTES_MAX = 60 * 1024;
+
 async function readStatus(
   journal: JournalClient,
   nodeIds: readonly string[],
@@ -64,17 +67,18 @@ async function readStatus(
 ): Promise<FleetStatus> {
   const withinMs = since && Math.max(0, Date.now() - since.getTime());
   const found = new Map<string, { readonly condition: string; readonly reason: string; nodeIds: string[] }>();
+  const wanted = new Set(nodeIds);
   const silent = new Set<number>();
   for await (const { nodes, silentMembers } of journal.fleet.conditions({
-    nodeIds: [...nodeIds],
+    nodeIds: Buffer.byteLength(JSON.stringify(nodeIds)) > SENT_NAMES_BYTES_MAX ? [] : [...nodeIds],
     withinMs,
   })) {
     for (const id of silentMembers) silent.add(id);
     for (const each of nodes) {
       const key = `${each.condition} ${each.reason}`;
-      const same = found.get(key);
-      if (same === undefined) found.set(key, each);
-      else same.nodeIds.push(...each.nodeIds);
+      const same = found.get(key) ?? { condition: each.condition, reason: each.reason, nodeIds: [] };
+      for (const id of each.nodeIds) if (wanted.size === 0 || wanted.has(id)) same.nodeIds.push(id);
+      if (same.nodeIds.length > 0) found.set(key, same);
     }
   }
   const all = CONDITIONS.flatMap((name) => [...found.values()].filter(({ condition }) => condition === name));
