@@ -73,10 +73,15 @@ export class RaftMember<Result> {
    * Stops this member, after its proposals, unless the signal aborts. A leader first transfers its leadership. The member
    * stays in the group.
    */
-  async stop(options: Pick<WaitingOptions, 'signal'> = {}): Promise<void> {
-    this.#parts.close();
-    this.#stopped ??= this.#parts.stop(options.signal);
-    await this.#stopped;
+  async stop(options: WaitingOptions = {}): Promise<void> {
+    const { close, stop, explain } = this.#parts;
+    close();
+    this.#stopped ??= stop(options.signal);
+    await waitFor(
+      this.#stopped,
+      { onWait: options.onWait },
+      () => `waiting for the last proposals: ${explain()}`,
+    );
   }
 
   /**

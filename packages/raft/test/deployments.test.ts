@@ -53,6 +53,10 @@ it('clients with the secret share locks and maps through any member, and others 
     const stranger = await group.connect(options);
     const read = stranger.map('m').get('n', { signal: AbortSignal.timeout(400) });
     await expect(read).rejects.toMatchObject({ cause: expect.stringContaining('has not reached a leader') });
+    if (!('secret' in options))
+      await expect(read).rejects.toMatchObject({
+        cause: expect.stringContaining('this client needs it too'),
+      });
   }
 });
 

@@ -43,7 +43,10 @@ export async function connectCoordination(options: ConnectCoordinationOptions): 
     (proposal, entry, result) => queue.applied(proposal, entry, result),
     () => queue.restored(),
   );
-  const explain = (): string => reader.explain();
+  // A member with TLS closes a connection without it, which looks like any other failure.
+  const isPlain = options.tls === undefined && options.secret === undefined;
+  const explain = (): string =>
+    reader.explain(isPlain ? ['if the members have the option secret or tls, this client needs it too'] : []);
   const outage = new OutageReport(explain, warn);
   const end = (error: RaftError): void => {
     reader.stop(error);

@@ -75,10 +75,10 @@ export class FeedReader {
     this.#host.caller.close();
   }
 
-  /** Returns why a call can take so long. */
-  explain(): string {
+  /** Returns why a call can take so long. `advice` follows if the client has reached no leader. */
+  explain(advice: readonly string[] = []): string {
     if (this.#leaderId !== 0) return `the leader is member ${this.#leaderId}`;
-    return ['this client has not reached a leader', ...this.#problems.values()].join('; ');
+    return ['this client has not reached a leader', ...this.#problems.values(), ...advice].join('; ');
   }
 
   async deliver(batch: readonly Uint8Array[]): Promise<void> {

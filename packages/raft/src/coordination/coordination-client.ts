@@ -98,7 +98,11 @@ export class CoordinationClient {
    */
   async stop(options: StopOptions = {}): Promise<void> {
     await this.drain('stop', options);
-    await this.#close(options.signal);
+    await waitFor(
+      this.#close(options.signal),
+      { onWait: options.onWait },
+      () => `waiting for the last changes: ${this.#group.explain()}`,
+    );
   }
 
   /** Ends all work and the session. @internal */
