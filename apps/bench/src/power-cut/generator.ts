@@ -51,14 +51,28 @@ export async function requireProgram(name: string, remedy: string): Promise<void
 
 export const requireGo = (): Promise<void> => requireProgram('go', 'install Go 1.22 or newer');
 
+const WORKER_NICENESS = 10;
+/** See sched(7). */
+const SHARE_PER_NICENESS = 1.25;
+
 /** Resolves when each node has a certificate from the authority in `certs`. The program is built in `folder`. */
-export async function startGenerator(folder: string, certs: string, count: number): Promise<LoadGenerator> {
+export async function startGenerator(
+  folder: string,
+  certs: string,
+  count: number,
+  members = 1,
+): Promise<LoadGenerator> {
   const program = join(folder, 'generator');
   await promisify(execFile)('go', ['build', '-buildvcs=false', '-o', program], {
     cwd: join(import.meta.dirname, 'generator'),
   });
   // Real nodes have their own processors, so the generator must not take them from the thread that commits.
-  const child = spawn('nice', ['-n', '10', program, certs, String(count)], {
+  // It gets the share of all workers together. With less, its nodes exceed the time limit of a handshake.
+  const niceness = Math.max(
+    0,
+    WORKER_NICENESS - Math.round(Math.log(members) / Math.log(SHARE_PER_NICENESS)),
+  );
+  const child = spawn('nice', ['-n', String(niceness), program, certs, String(count)], {
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   process.once('exit', () => child.kill());

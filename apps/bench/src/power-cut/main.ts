@@ -119,7 +119,7 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
   try {
     const isDeclared = existsSync(join(folder, DECLARED));
     if (!isDeclared) await makeCertificates(certs, [`--members=${options.members}`]);
-    const generator = kept(await startGenerator(folder, certs, options.nodes));
+    const generator = kept(await startGenerator(folder, certs, options.nodes, options.members));
     const issuer = kept(await startIssuer());
     const members = kept(await startMembers(folder, certs, options.members, [`--auth-issuer=${issuer.url}`]));
     const nginx = options['skip-nginx'] ? undefined : kept(await startReplay(certs, bodies));
