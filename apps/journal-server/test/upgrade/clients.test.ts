@@ -127,7 +127,9 @@ test('the release lists and verifies what the present server stores as ranges', 
   );
   // The first release knows no entry for several nodes.
   if (release.level > 0) await client.commit({ nodes }, { kernel: { a: '1' } });
-  expect((await release.run(['op', 'list'], { env })).stdout).toContain('list:n[100,102,');
+  expect((await release.run(['op', 'list'], { env })).stdout).toContain(
+    release.level < 7 ? 'list:n[100,102,' : 'nodes n[100,102,',
+  );
   expect(await release.run(['verify'], { env })).toMatchObject({ code: 0 });
 });
 

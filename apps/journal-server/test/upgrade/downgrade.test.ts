@@ -50,7 +50,14 @@ test('a cluster that holds its level goes back to the release with all data, and
   await mixed.done(release, ['verify', mixed.backupUrl]);
 });
 
-test('the level waits for the last member, and then the release is refused with both versions', async () => {
+// A release with the present level stays welcome.
+if (release.level < present.level)
+  test(
+    'the level waits for the last member, and then the release is refused with both versions',
+    raisesLevel,
+  );
+
+async function raisesLevel(): Promise<void> {
   const mixed = await MixedCluster.start(release);
   onTestFinished(() => mixed.stop());
   const [first = 0, second = 0, last = 0] = await mixed.leaderLast();
@@ -115,4 +122,4 @@ test('the level waits for the last member, and then the release is refused with 
   await expect.poll(alarms, PATIENCE).toMatchObject([{ message: expect.stringContaining(words) as string }]);
   await mixed.done(present, several, first);
   expect(await mixed.client(present, last).digest()).toMatchObject({ entries: 0 });
-});
+}
