@@ -14,7 +14,7 @@ const SPARE_BYTES = 256 * 1024;
 
 const sizeOf = (json: unknown): number => Buffer.byteLength(JSON.stringify(json));
 
-/** Returns one list per entry. `fields`: what each of the entries contains beside its nodes. */
+/** Returns one list per entry. `fields`: what each of the entries contains next to its nodes. */
 export function entrySizedLists(
   nodes: readonly ComputeNodeId[],
   fields: object = {},
