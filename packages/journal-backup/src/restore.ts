@@ -55,6 +55,8 @@ export interface Restored {
   readonly digest: string;
   /** The keys that secrets need, and the first files in use with them. No backup contains a key. @internal */
   readonly secrets?: { readonly keyIds: readonly string[]; readonly files: readonly string[] };
+  /** The backups with archived audit records, which a restore does not copy. @internal */
+  readonly archiveUrls?: readonly string[];
 }
 
 /**
@@ -125,7 +127,9 @@ async function fill(
 
 function outcomeOf({ index, term, state }: Replay): Restored {
   const { entryCount: entries, clock, headHash } = state;
-  const outcome = { index, term, entries, clock, headHash, digest: state.digest() };
+  const archiveUrls = [...new Set(state.changes.archive.map(({ url }) => url))];
+  const archived = archiveUrls.length === 0 ? {} : { archiveUrls };
+  const outcome = { index, term, entries, clock, headHash, digest: state.digest(), ...archived };
   const keyIds = state.secrets.keys().map(({ key_id }) => key_id);
   return keyIds.length === 0
     ? outcome

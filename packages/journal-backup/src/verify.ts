@@ -9,7 +9,7 @@ import { ARCHIVE, CHUNKS, chunkKey, IDENTITY_KEY, parseChunkKey, WRITERS } from 
 import type { LogBatch } from './format/log-batch.ts';
 import type { ListedSnapshot, Repository } from './format/repository.ts';
 import { piecesOf, type BackupSnapshotRecord } from './format/snapshot-record.ts';
-import { listArchive, verifyArchivedRange, type ArchiveObject } from './history/archive.ts';
+import { belongsTo, listArchive, verifyArchivedRange, type ArchiveObject } from './history/archive.ts';
 import { CHAIN_START, HistoryCheck } from './history/chains.ts';
 import { fetchSnapshot, TemporarySnapshots } from './snapshots.ts';
 import { Replay } from './replay.ts';
@@ -111,8 +111,7 @@ class Verifier {
     const { archive } = state.changes;
     for (const [at, part] of archive.entries()) {
       const before = archive[at - 1] ?? CHAIN_START;
-      const isCopied = objects.some(({ first }) => first >= before.end && first < part.end);
-      if (!isCopied && part.backup_created_at !== identity.createdAt) continue;
+      if (!belongsTo(identity.createdAt, objects, before, part)) continue;
       await this.#attempt(ARCHIVE, async () => {
         await verifyArchivedRange(this.#repository.store, objects, before, part, (sizeBytes) =>
           this.#advance(sizeBytes),

@@ -100,6 +100,23 @@ export async function verifyArchivedRange(
     lastKey = key;
     onObject(sizeBytes);
   }
+  requireEnd(chain, part, lastKey);
+}
+
+/** Returns true for a part that was archived in the backup of this time, or that an operator has copied into it. */
+export function belongsTo(
+  createdAt: string,
+  objects: readonly ArchiveObject[],
+  before: ChainEnd,
+  part: ArchivedRange,
+): boolean {
+  return (
+    part.backup_created_at === createdAt ||
+    objects.some(({ first }) => first >= before.end && first < part.end)
+  );
+}
+
+export function requireEnd(chain: ChainEnd, part: ArchivedRange, lastKey: string = ARCHIVE): void {
   if (chain.end < part.end) throw missing(chain.end, part.end);
   if (chain.hash !== part.hash)
     throw damagedObject(lastKey, 'does not end with the hash that the journal has recorded');

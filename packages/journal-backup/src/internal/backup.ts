@@ -15,6 +15,7 @@ export type { Checkpoint } from '../format/log-batch.ts';
 export { Repository, type BackupIdentity } from '../format/repository.ts';
 export { piecesOf, type BackupSnapshotRecord } from '../format/snapshot-record.ts';
 export { archivedOperations, archiveSegment, listArchive } from '../history/archive.ts';
+export { recordedArchive, verifyArchiveEnds } from '../history/archive-ends.ts';
 export { CHAIN_START, segmentOf, type ChainEnd } from '../history/chains.ts';
 export { applyLogEntry } from '../log-entry.ts';
 export { planRestore, reachOf, type Reach, type RestorePlan } from '../plan.ts';

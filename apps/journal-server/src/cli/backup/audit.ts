@@ -1,5 +1,11 @@
 /** `pact-journal backup audit`: searches the audit records that have left the members. */
-import { archivedOperations, listArchive } from '@pact-journal/journal-backup/internal/backup';
+import { isBackupError } from '@pact-journal/journal-backup';
+import {
+  archivedOperations,
+  listArchive,
+  recordedArchive,
+  verifyArchiveEnds,
+} from '@pact-journal/journal-backup/internal/backup';
 import {
   type CliContext,
   CliError,
@@ -43,6 +49,12 @@ export function registerAudit(backup: Command, context: CliContext, urlHelp: str
       const matches = matcherOf(flags);
       return withRepository(context, url, async (repository) => {
         await repository.requireIdentity();
+        // This comes before the list, because the archive can grow meanwhile.
+        const parts = await recordedArchive(repository).catch((error: unknown) => {
+          if (!isBackupError(error)) throw error;
+          context.out.warn(`cannot check that the archive is complete: ${error.message}`);
+          return [];
+        });
         const objects = await listArchive(repository.store);
         const first = objects[0]?.first;
         if (first === undefined) context.out.warn(`${repository.url} has no archived audit records`);
@@ -53,6 +65,7 @@ export function registerAudit(backup: Command, context: CliContext, urlHelp: str
           if (context.globals.json) context.out.json(operation);
           else context.out.line(operationLine(context, operation));
         }
+        await verifyArchiveEnds(repository, objects, parts, flags.from ?? 0);
       });
     });
 }

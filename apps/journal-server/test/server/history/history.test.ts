@@ -126,13 +126,28 @@ test('pruning keeps the archive, a restore keeps the link to it, and verify find
   await cluster.stopAll('SIGTERM');
   await done(`backup prune file://${backup} --keep-count 1 --keep-age 0s`);
   expect(await done(`backup verify file://${backup}`)).toMatch(/archived +operations 0 to \d+, checked/u);
-  await done(`restore --from file://${backup} --data-dir ${backup}.restored --node-id 1 --same-cluster-id`);
+  expect(
+    await run(`restore --from file://${backup} --data-dir ${backup}.restored --node-id 1 --same-cluster-id`),
+  ).toMatchObject({
+    code: 0,
+    stderr: expect.stringContaining(`archived audit records in file://${backup}`) as string,
+  });
   expect(await done(`verify ${backup}.restored`)).toContain(`they are in file://${backup}`);
 
-  const [, second = ''] = readdirSync(join(backup, 'archive')).sort();
-  rmSync(join(backup, 'archive', second));
-  for (const command of ['verify', 'audit']) {
-    const { code, stderr } = await run(`backup ${command} file://${backup}`);
-    expect([code, stderr]).toEqual([5, expect.stringMatching(/audit records \d+ to \d+ are missing/u)]);
+  const names = readdirSync(join(backup, 'archive')).sort();
+  for (const [at, lost] of [names.slice(1, 2), names.slice(-1), names].entries()) {
+    const copy = `${backup}.${String(at)}`;
+    cpSync(backup, copy, { recursive: true });
+    for (const name of lost) rmSync(join(copy, 'archive', name));
+    for (const command of ['verify', 'audit']) {
+      const { code, stderr } = await run(`backup ${command} file://${copy}`);
+      expect([code, stderr]).toEqual([5, expect.stringMatching(/audit records \d+ to \d+ are missing/u)]);
+    }
   }
+  rmSync(join(backup, 'chunks'), { recursive: true });
+  expect(await run(`backup audit file://${backup}`)).toMatchObject({
+    code: 0,
+    stdout: expect.stringMatching(/run-21-end/iu) as string,
+    stderr: expect.stringContaining('cannot check that the archive is complete') as string,
+  });
 });

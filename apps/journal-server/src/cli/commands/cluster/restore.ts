@@ -115,6 +115,7 @@ async function run(
       ...origin.warnings(restored),
       ...certificateWarnings(source.clusterId, where.clusterId, founding.members),
       ...keyWarnings(restored),
+      ...archiveWarnings(restored),
       ...(config.tls.userCa !== '' && targetOf(flags).kind !== 'end' ? [LATER_REVOCATIONS] : []),
     ];
     for (const warning of warnings) context.out.warn(warning);
@@ -157,6 +158,13 @@ function keyWarnings({ secrets }: Restored): readonly string[] {
   return [
     `the backup does not contain the key ${secrets.keyIds.join(', ')} for secret files: start the members, and run "pact-journal secret add-key FILE"${files}`,
   ];
+}
+
+function archiveWarnings({ archiveUrls = [] }: Restored): readonly string[] {
+  return archiveUrls.map(
+    (url) =>
+      `a restore neither copies nor checks the archived audit records in ${url}: keep that backup, and check it with "pact-journal backup verify"`,
+  );
 }
 
 /** Requires a time zone, so that the text means the same on every machine. */
