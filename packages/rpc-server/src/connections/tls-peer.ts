@@ -58,7 +58,8 @@ export function factsOf(peer: TlsPeer, authorities: readonly X509Certificate[]):
 
 export function peerOf(facts: PeerFacts): TlsPeer {
   const { subject, subjectAltName, serialNumber, verificationError, serverName, issuers } = facts;
-  const raw = Buffer.from(facts.der, 'base64');
+  // A piece of Node's pool would keep its whole block alive. In a storm, these blocks force full garbage collections.
+  const raw = Buffer.alloc(Buffer.byteLength(facts.der, 'base64'), facts.der, 'base64');
   const [validFromDate, validToDate] = [new Date(facts.validFromMs), new Date(facts.validToMs)];
   return {
     certificate: { raw, subject, subjectAltName, serialNumber, validFromDate, validToDate },
