@@ -21,7 +21,7 @@ const REPLAY_BYTES_AT_STOP = MIB / 2;
  */
 const PAUSE_MS = 5_000;
 /** With this much memory to free, a snapshot does not wait for the pause. */
-const URGENT_BYTES = 2 * EVICTABLE_BYTES;
+const URGENT_BYTES = 4 * EVICTABLE_BYTES;
 /** The pause is also this many times as long as the last snapshot took. */
 const PAUSE_FACTOR = 10;
 

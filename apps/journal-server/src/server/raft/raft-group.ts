@@ -47,9 +47,6 @@ import { GroupLevel } from '../levels/group-level.ts';
 import type { SilentMember } from './silent-members.ts';
 import type { SnapshotFacts } from '../services/cluster-service.ts';
 
-/** About 6,000 small commands. With their garbage, they need several times this memory. A slower member reads from the files. */
-const TAIL_CACHE_SIZE_BYTES = 4 * 2 ** 20;
-
 export interface RaftGroupOptions {
   readonly config: ServerConfig;
   readonly machine: JournalMachine;
@@ -165,7 +162,6 @@ export class RaftGroup {
       clusterId: config.cluster.id,
       nodeId: id,
       entriesPerFile: config.storage.entriesPerFile,
-      tailCacheSizeBytes: TAIL_CACHE_SIZE_BYTES,
       // Commands are canonical JSON on one line.
       payload: 'json',
       format: () => level.levels.directoryFormat,
