@@ -464,6 +464,27 @@ describe('a group that was restored', () => {
     }
   });
 
+  it.each([3, 5].flatMap((voters) => [0, 700, 1_400, 2_100, 2_800, 5_000].map((ms) => [voters, ms])))(
+    'stops an old group of %i if the new one starts %i ms after it',
+    async (voters, delayMs) => {
+      cluster = await Cluster.start({ voters });
+      const old = cluster.nodes.map(({ id }) => id).filter((id) => id !== THREE);
+      await commit('old');
+      await cluster.converge();
+      for (const id of old) await cluster.crash(id);
+      await replaceGroup();
+      await cluster.crash(THREE);
+      for (const id of old) await restart(id);
+      await cluster.clock.advance(delayMs);
+      await cluster.startNode(THREE, { bootstrap: { members: [member(THREE)] } });
+      await cluster.clock.advance(20_000);
+      for (const id of old) {
+        expect(participation(id)).toMatchObject({ waiting: 'replaced' });
+        expect(cluster.node(id).status().role).not.toBe('leader');
+      }
+    },
+  );
+
   it('does not stop the old group if that still has a leader', async () => {
     cluster = await Cluster.start({ voters: 5 });
     await commit('old');

@@ -174,6 +174,8 @@ export class MemberHandshake {
     // This group still has a leader, so it was replaced by mistake.
     if (this.#waiting === 'replaced' && (type === 'MsgHeartbeat' || type === 'MsgApp')) this.#start();
     if (!this.participates) return false;
+    // A node that knows of a replacement can follow a leader, but never becomes one.
+    if (this.#replacedBy.size > 0 && (type === 'MsgPreVoteResp' || type === 'MsgVoteResp')) return false;
     if (type !== 'MsgHeartbeat' || commit === 0) return true;
     const own = this.#host.localReport();
     if (term < own.term || commit <= own.last.index) return true;
@@ -225,7 +227,7 @@ export class MemberHandshake {
     } else if (!this.#companions.has(from)) {
       this.#replacedBy.add(from);
       // A follower stops when its leader has stopped.
-      if (this.participates && this.#host.isLeader()) this.#enterReplaced();
+      if (this.participates && (this.#host.isLeader() || !this.#host.hasLeader())) this.#enterReplaced();
     }
   }
 
