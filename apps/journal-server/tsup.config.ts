@@ -3,7 +3,11 @@ import { defineConfig } from 'tsup';
 
 /** The application: ESM only, dependencies left external, one chunk a command so that `--help` loads almost nothing. */
 export default defineConfig({
-  entry: { cli: 'src/cli/main.ts', 'index-worker': 'src/server/index/index-worker.ts' },
+  entry: {
+    cli: 'src/cli/main.ts',
+    'boot-worker': 'src/server/rpc/boot-worker.ts',
+    'index-worker': 'src/server/index/index-worker.ts',
+  },
   format: ['esm'],
   target: 'node22.15',
   platform: 'node',

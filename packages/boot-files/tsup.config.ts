@@ -2,7 +2,11 @@ import { defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
 
 export default defineConfig({
-  ...libraryOptions({ index: 'src/index.ts', 'internal-translation': 'src/internal/translation.ts' }),
+  ...libraryOptions({
+    index: 'src/index.ts',
+    'internal-plans': 'src/internal/plans.ts',
+    'internal-translation': 'src/internal/translation.ts',
+  }),
   // The CommonJS build finds zstd-napi through `import.meta.url` too.
   shims: true,
 });

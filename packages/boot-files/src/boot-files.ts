@@ -1,7 +1,8 @@
 import { hash } from 'node:crypto';
 import type { ComputeNodeId } from '@pact-journal/journal-state';
-import { archiveOf } from './archive/node-archive.ts';
-import { joinParts, type ArchiveFormat } from './archive/part.ts';
+import { planArchive } from './archive/node-archive.ts';
+import { buildArchive, type ArchivePlan, type BootArchive } from './archive/own-parts.ts';
+import type { ArchiveFormat } from './archive/part.ts';
 import { bundleOf, type BootBundle } from './bundle/node-bundle.ts';
 import { cloudInit } from './cloud-init.ts';
 import type { CloudInit, CloudInitFiles } from './cloud-init.ts';
@@ -22,14 +23,6 @@ export interface BootFilesOptions {
   readonly view: () => JournalWithFiles;
   /** Memory for archives that several nodes share. Default 128 MiB. What depends on their groups can take as much again. */
   readonly cacheBytesMax?: number;
-}
-
-/** The configuration of one node as an archive of its root file system. */
-export interface BootArchive {
-  /** Changes with each entry that affects the node. Equal files have equal tags, on all members. */
-  readonly tag: string;
-  /** Returns the archive in pieces. Other nodes share most of them, so do not change them. */
-  read(format: ArchiveFormat): Promise<readonly Uint8Array[]>;
 }
 
 export interface ArchiveOptions {
@@ -71,8 +64,19 @@ export class BootFiles {
   /** Returns the present configuration of a node. Throws `notAssigned` if the node has no virtual cluster and is not registered. */
   archive(nodeId: ComputeNodeId, { onlyPublic = false }: ArchiveOptions = {}): BootArchive {
     const config = this.#configOf(nodeId);
-    const { parts, tag } = archiveOf(config, identityFiles(config), onlyPublic, this.#slicer.lasting);
-    return { tag, read: (format) => joinParts(parts, format) };
+    return buildArchive(planArchive(config, identityFiles(config), onlyPublic, this.#slicer.lasting));
+  }
+
+  /** Like `archive`, but leaves the node's own part to `buildArchive`. It reads the journal at once. @internal */
+  async archivePlan(
+    nodeId: ComputeNodeId,
+    format: ArchiveFormat,
+    { onlyPublic = false }: ArchiveOptions,
+  ): Promise<ArchivePlan> {
+    const config = this.#configOf(nodeId);
+    const { shared, own } = planArchive(config, identityFiles(config), onlyPublic, this.#slicer.lasting);
+    const parts = await Promise.all(shared.parts.map((part) => part.portable(format)));
+    return { shared: { ...shared, parts }, own };
   }
 
   /** Returns the same configuration for cloud-init, with the packages. */

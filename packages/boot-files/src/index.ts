@@ -1,7 +1,8 @@
+export type { BootArchive } from './archive/own-parts.ts';
 export { ARCHIVE_FORMATS } from './archive/part.ts';
 export type { ArchiveFormat } from './archive/part.ts';
 export { BootFiles } from './boot-files.ts';
-export type { ArchiveOptions, BootArchive, BootFilesOptions, BootFilesStats } from './boot-files.ts';
+export type { ArchiveOptions, BootFilesOptions, BootFilesStats } from './boot-files.ts';
 export type { CloudInit } from './cloud-init.ts';
 export { DeliveredFiles } from './delivered.ts';
 export { BootFilesError, isBootFilesError } from './errors.ts';

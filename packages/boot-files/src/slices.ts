@@ -59,6 +59,8 @@ interface NodeClass extends Sized {
 
 /** The memory of an item in a class. */
 const ITEM_BYTES = 300;
+/** The memory of a path in a set. The journal has the text anyway. */
+const PATH_BYTES = 32;
 
 export class Slicer {
   /** For what outlives a commit that does not change it. */
@@ -148,6 +150,14 @@ export class SlicedConfig {
     if (shared.size > 0) slices.push(slice);
     const files = this.#ownFiles();
     return files.size > 0 ? [...slices, { own: { files } }] : slices;
+  }
+
+  /** The paths of all files that the node has in its configuration. Its class shares the set. */
+  get declaredPaths(): ReadonlySet<string> {
+    return this.#slicer.present.get(`paths ${this.#class.key}`, () => {
+      const paths = new Set(changedItems(this.vcluster.files, this.#delta.files).keys());
+      return { paths, sizeBytes: paths.size * PATH_BYTES };
+    }).paths;
   }
 
   /** The files that can need rendering for this node. */

@@ -5,6 +5,7 @@ import { VARIABLES_FOLDER } from '@pact-journal/journal-state';
 import { aCommit, aDelta, node, vcluster } from '@pact-journal/journal-state/testing';
 import { beforeEach, expect, it } from 'vitest';
 import { ARCHIVE_FORMATS, BootFiles, GENERATED_MARK, type ArchiveFormat } from '../src/index.ts';
+import { buildBundle } from '../src/internal/plans.ts';
 import { templatesOf } from '../src/internal/translation.ts';
 import { LIQUID, Site } from './site.ts';
 
@@ -130,7 +131,7 @@ it('the public parts of a bundle are equal for all callers and members, and name
   site.declare('Global', '/base', 'hidden 2', { mode: 0o640 });
   site.declare('Global', '/template', 'hidden {{ 3 }}', { ...LIQUID, mode: 0o600 });
   site.declare(node('n1'), '/own', `hidden 4${LARGE}`, { mode: 0o600 });
-  const whole = gunzipSync(Buffer.concat(await files.bundle('n1').read('')));
+  const whole = gunzipSync(Buffer.concat(await buildBundle(await files.bundle('n1').plan()).read('')));
   const other = new BootFiles({ view: () => site.journal }).bundle('n1', { onlyPublic: true });
   const texts = { public: '', private: '' };
   for (const line of unpacked(whole, 'header').toString().trim().split('\n')) {

@@ -33,17 +33,30 @@ interface Part {
   readonly sizeBytes: number;
 }
 
+interface Content {
+  readonly parts: readonly Part[];
+  readonly data: Uint8Array;
+}
+
 /**
  * The overlay of a virtual cluster in parts. For a node with its own values, only the parts with these values are
  * compressed again. All parts together are one JSON text, with spaces between them.
  */
 export class DividedOverlay {
-  readonly #parts: readonly Part[];
-  readonly #data: Uint8Array;
+  readonly #content: Content;
 
-  private constructor(parts: readonly Part[], data: Uint8Array) {
-    this.#parts = parts;
-    this.#data = data;
+  private constructor(content: Content) {
+    this.#content = content;
+  }
+
+  /** Plain data for `fromPortable`, also in another process. It is always the same object. @internal */
+  get portable(): object {
+    return this.#content;
+  }
+
+  /** @internal */
+  static fromPortable(portable: object): DividedOverlay {
+    return new DividedOverlay(portable as Content);
   }
 
   /** Pauses, so that a large overlay does not block the event loop. */
@@ -59,7 +72,7 @@ export class DividedOverlay {
       start += blocks.length;
       if (slicer.isUsedUp) await slicer.pause();
     }
-    return new DividedOverlay(parts, Buffer.concat(data));
+    return new DividedOverlay({ parts, data: Buffer.concat(data) });
   }
 
   /** Returns the overlay with the changes of a node. */
@@ -69,24 +82,23 @@ export class DividedOverlay {
     let unchangedFrom = 0;
     let sizeBytes = 0;
     let hasItems = false;
-    for (const part of this.#parts) {
+    for (const part of this.#content.parts) {
       if (part.opening !== '') hasItems = false;
       const changed = changes.get(part);
-      const items = changed === undefined ? part.items : changedItems(part.items, changed);
       // The first items of an array have no comma before them.
-      if (changed !== undefined || (part.opening === '' && !hasItems)) {
-        if (part.start > unchangedFrom) data.push(this.#data.subarray(unchangedFrom, part.start));
-        unchangedFrom = part.end;
-        const text = textOf(part, items, hasItems);
-        if (text !== '') {
-          const replaced = compressed(part, text);
-          data.push(replaced.blocks);
-          sizeBytes += replaced.sizeBytes;
-        }
-      } else sizeBytes += part.sizeBytes;
-      hasItems ||= items.size > 0;
+      if (changed === undefined && (part.opening !== '' || hasItems)) {
+        sizeBytes += part.sizeBytes;
+        hasItems ||= part.items.size > 0;
+        continue;
+      }
+      if (part.start > unchangedFrom) data.push(this.#content.data.subarray(unchangedFrom, part.start));
+      unchangedFrom = part.end;
+      const { frame, isEmpty } = replacement(part, changed ?? [], hasItems);
+      if (frame !== undefined) data.push(frame.blocks);
+      sizeBytes += frame?.sizeBytes ?? 0;
+      hasItems ||= !isEmpty;
     }
-    data.push(this.#data.subarray(unchangedFrom));
+    data.push(this.#content.data.subarray(unchangedFrom));
     data.unshift(frameHeader(sizeBytes));
     const hash = createHash('sha256');
     for (const piece of data) hash.update(piece);
@@ -97,7 +109,7 @@ export class DividedOverlay {
     const changes = new Map<Part, DeltaItem[]>();
     for (const kind of KINDS_BY_NAME) {
       if (delta[kind].length === 0) continue;
-      const parts = this.#parts.filter((part) => part.kind === kind);
+      const parts = this.#content.parts.filter((part) => part.kind === kind);
       for (const item of delta[kind]) {
         const part = parts.findLast(({ firstKey }) => firstKey <= item.key) ?? parts[0];
         if (part === undefined) continue;
@@ -108,6 +120,29 @@ export class DividedOverlay {
     }
     return changes;
   }
+}
+
+interface Replacement {
+  /** Undefined if no text is left. */
+  readonly frame: FramePart | undefined;
+  readonly isEmpty: boolean;
+}
+
+/** The nodes of a group change a part in the same way. */
+const replacements = new WeakMap<Part, Map<string, Replacement>>();
+const REPLACEMENTS_MAX = 4;
+
+function replacement(part: Part, changes: readonly DeltaItem[], followsItems: boolean): Replacement {
+  const recent = replacements.get(part) ?? new Map<string, Replacement>();
+  const key = JSON.stringify([followsItems, changes]);
+  const known = recent.get(key);
+  if (known !== undefined) return known;
+  const items = changedItems(part.items, changes);
+  const text = textOf(part, items, followsItems);
+  const built = { frame: text === '' ? undefined : compressed(part, text), isEmpty: items.size === 0 };
+  if (recent.size >= REPLACEMENTS_MAX) recent.clear();
+  replacements.set(part, recent.set(key, built));
+  return built;
 }
 
 type NewPart = Omit<Part, 'start' | 'end' | 'sizeBytes'>;

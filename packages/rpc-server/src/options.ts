@@ -122,6 +122,8 @@ export interface WorkerOptions {
   readonly maxWaiting: number;
   /** Returns true if the connections of an address should stay in this process during a wave of other connections. */
   readonly isPreferred?: (address: string) => boolean;
+  /** The URL of a module whose exports build the responses of tasks. Without it, the server builds all responses. */
+  readonly program?: string;
   /** How many connections at once are a wave. Default 64. */
   readonly waveSize?: number;
   /** Called when a worker has ended unexpectedly, or cannot start. Must not throw. */

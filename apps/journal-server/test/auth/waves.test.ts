@@ -4,9 +4,11 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect, type ClientHttp2Session } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
-import { text } from 'node:stream/consumers';
+import { buffer, text } from 'node:stream/consumers';
 import { promisify } from 'node:util';
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { stream as wire } from '@pact-journal/journal-proto';
+import { loadZstd } from '@pact-journal/zstd';
+import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { loadConfig } from '../../src/config/index.ts';
 import { workerCount } from '../../src/server/rpc/workers.ts';
 import { runHere } from '../cli/run-cli.ts';
@@ -67,6 +69,61 @@ const workerIds = (): number[] =>
     .split(' ')
     .filter((pid) => pid !== '' && readFileSync(`/proc/${pid}/cmdline`, 'utf8').includes('worker-main'))
     .map(Number);
+
+/** Returns each kind of boot, without the time of day. */
+async function allBoots(session: ClientHttp2Session): Promise<unknown[]> {
+  const ask = async (sent: object, body?: Buffer) => {
+    const stream = session.request({ ...sent }).end(body);
+    const [headers] = await once(stream, 'response');
+    return {
+      status: headers[':status'],
+      etag: headers.etag,
+      size: headers['content-length'],
+      body: await buffer(stream),
+    };
+  };
+  const answers: unknown[] = [];
+  for (const ending of ['.tar', '.tar.zst', '.tar.gz', '.cpio.gz', '/bundle']) {
+    const path = { ':path': `/boot/self${ending}` };
+    const whole = await ask(path);
+    const known = await ask({ ...path, 'if-none-match': whole.etag });
+    expect([whole.status, known.status]).toEqual([200, 304]);
+    answers.push(
+      whole,
+      known,
+      await ask({ ...path, ':method': 'HEAD' }),
+      await ask({ ...path, 'pact-cache': 'yes' }),
+    );
+  }
+  const { path, requestSerialize, responseDeserialize } = wire.BootConfigServiceDefinition.streamBootConfig;
+  const request = requestSerialize({ nodeId: 'node-1', vclusterId: 'ml' });
+  const grpc = { ':path': path, ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' };
+  const { body } = await ask(grpc, Buffer.concat([Buffer.from([0, 0, 0, 0, request.length]), request]));
+  const chunks = [];
+  for (let at = 0; at < body.length; at += 5 + body.readUInt32BE(at + 1))
+    chunks.push(responseDeserialize(body.subarray(at + 5, at + 5 + body.readUInt32BE(at + 1))));
+  expect(chunks).toHaveLength(3);
+  return [...answers, ...chunks.slice(0, -1)];
+}
+
+it('a worker builds the same boots as the member', async () => {
+  await declare('first');
+  await admin('set', 'kernel', 'vm.swappiness', '2', '--node', 'node-1');
+  await admin('set', 'network', 'eth0', 'ip=10.0.0.1/24', '--node', 'node-1');
+  await admin('set', 'services', 'sshd', 'masked', '--node', 'node-1');
+  await admin('set', 'files', '/etc/own', '--content', 'own\n', '--node', 'node-1');
+  const identity = cluster.identity('node-node-1/client');
+  const calm = connect(`https://${cluster.only.grpc}`, cluster.tls(identity));
+  const compress = vi.spyOn(loadZstd(), 'compress');
+  const expected = await allBoots(calm);
+  expect(compress).toHaveBeenCalled();
+  const session = await inWave(identity);
+  compress.mockClear();
+  expect(await allBoots(session)).toEqual(expected);
+  expect(compress).not.toHaveBeenCalled();
+  compress.mockRestore();
+  for (const each of [calm, session]) each.close();
+});
 
 it('a node gets each commit at once, and only its own configuration, until its worker dies', async () => {
   const session = await inWave(cluster.identity('node-node-1/client'));

@@ -22,11 +22,16 @@ const DEFLATE_SMALL = { ...DEFLATE, level: 1, memLevel: 4, windowBits: 13, chunk
 
 const deflate = promisify(deflateRaw);
 
-interface Encoded {
+/** A part in one format, as plain data. */
+export interface PackedPart {
+  /** The digest of the tar, in every format. */
+  readonly digest: string;
   readonly bytes: Uint8Array;
-  crc?: { readonly value: number; readonly factor: number };
-  deflated?: Promise<Uint8Array>;
+  /** Only for gzip, which needs this about the uncompressed bytes. */
+  readonly crc?: { readonly value: number; readonly factor: number; readonly sizeBytes: number };
 }
+
+type Packed = Omit<PackedPart, 'digest'>;
 
 /**
  * Some bytes of an archive. Nodes share the large parts, which are encoded and compressed once. Each format allows
@@ -35,10 +40,10 @@ interface Encoded {
  */
 export class ArchivePart {
   readonly #encode: (container: Container) => readonly Uint8Array[];
-  #tar: Encoded | undefined;
-  #cpio: Encoded | undefined;
+  #tar: Uint8Array | undefined;
+  #cpio: Uint8Array | undefined;
   #digest: string | undefined;
-  #zstd: Promise<Uint8Array> | undefined;
+  readonly #packed: Partial<Record<ArchiveFormat, Promise<Packed>>> = {};
 
   constructor(encode: (container: Container) => readonly Uint8Array[]) {
     this.#encode = encode;
@@ -49,7 +54,7 @@ export class ArchivePart {
   }
 
   get tar(): Uint8Array {
-    return this.encoded(TAR).bytes;
+    return (this.#tar ??= Buffer.concat(this.#encode(TAR)));
   }
 
   /** The SHA-256 of the tar, in hexadecimal digits. */
@@ -57,19 +62,26 @@ export class ArchivePart {
     return (this.#digest ??= hash('sha256', this.tar));
   }
 
-  /** The tar as one zstd frame. */
-  zstd(): Promise<Uint8Array> {
-    return (this.#zstd ??= compressZstd(this.tar));
+  packed(format: ArchiveFormat): Promise<Packed> {
+    return (this.#packed[format] ??= this.#pack(format));
   }
 
-  encoded(container: Container): Encoded {
-    const encode = (): Encoded => ({ bytes: Buffer.concat(this.#encode(container)) });
-    return container === TAR ? (this.#tar ??= encode()) : (this.#cpio ??= encode());
+  /** Always returns the same object for a format, so that another process needs it only once. */
+  async portable(format: ArchiveFormat): Promise<PackedPart> {
+    return Object.assign(await this.packed(format), { digest: this.digest });
+  }
+
+  async #pack(format: ArchiveFormat): Promise<Packed> {
+    if (format === 'tar') return { bytes: this.tar };
+    if (format === 'tar.zst') return { bytes: await compressZstd(this.tar) };
+    const plain = format === 'tar.gz' ? this.tar : (this.#cpio ??= Buffer.concat(this.#encode(CPIO)));
+    const crc = { value: crc32(plain), factor: crcFactor(plain.length), sizeBytes: plain.length };
+    return { bytes: await compressDeflate(plain), crc };
   }
 
   /** The memory that the part uses now, without the small compressed data. */
   get sizeBytes(): number {
-    return (this.#tar?.bytes.length ?? 0) + (this.#cpio?.bytes.length ?? 0);
+    return (this.#tar?.length ?? 0) + (this.#cpio?.length ?? 0);
   }
 }
 
@@ -89,19 +101,13 @@ async function compressDeflate(content: Uint8Array): Promise<Uint8Array> {
 
 /** Returns an archive in pieces. The last part must contain the end of the container. */
 export async function joinParts(
-  parts: readonly ArchivePart[],
+  parts: readonly (ArchivePart | PackedPart)[],
   format: ArchiveFormat,
 ): Promise<readonly Uint8Array[]> {
-  switch (format) {
-    case 'tar':
-      return parts.map((part) => part.tar);
-    case 'tar.zst':
-      return Promise.all(parts.map((part) => part.zstd()));
-    case 'tar.gz':
-      return gzip(parts.map((part) => part.encoded(TAR)));
-    case 'cpio.gz':
-      return gzip(parts.map((part) => part.encoded(CPIO)));
-  }
+  const packed: Packed[] = [];
+  for (const part of parts) packed.push(part instanceof ArchivePart ? await part.packed(format) : part);
+  const pieces = packed.map(({ bytes }) => bytes);
+  return format.endsWith('.gz') ? [GZIP_HEADER, ...pieces, gzipTrailer(packed)] : pieces;
 }
 
 /** See RFC 1952: magic number, deflate, no flags, no time, no extra flags, and Unix. */
@@ -109,17 +115,16 @@ const GZIP_HEADER = Buffer.from([0x1f, 0x8b, 8, 0, 0, 0, 0, 0, 0, 3]);
 /** See RFC 1951: an empty block with fixed codes, marked as the last one. */
 const LAST_BLOCK = 0x0003;
 
-async function gzip(parts: readonly Encoded[]): Promise<readonly Uint8Array[]> {
+function gzipTrailer(parts: readonly Packed[]): Uint8Array {
   let [crc, sizeBytes] = [0, 0];
   for (const part of parts) {
-    part.crc ??= { value: crc32(part.bytes), factor: crcFactor(part.bytes.length) };
+    if (part.crc === undefined) throw new Error('assertion failed: all parts have the same format');
     crc = crcOfBoth(crc, part.crc.value, part.crc.factor);
-    sizeBytes += part.bytes.length;
+    sizeBytes += part.crc.sizeBytes;
   }
   const trailer = Buffer.alloc(10);
   trailer.writeUInt16LE(LAST_BLOCK);
   trailer.writeUInt32LE(crc, 2);
   trailer.writeUInt32LE(sizeBytes % 2 ** 32, 6);
-  const blocks = await Promise.all(parts.map((part) => (part.deflated ??= compressDeflate(part.bytes))));
-  return [GZIP_HEADER, ...blocks, trailer];
+  return trailer;
 }

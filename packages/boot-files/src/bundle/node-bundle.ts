@@ -1,24 +1,16 @@
-/** Assembles the bundle of a node. docs/internals/node-protocol.md describes the format. */
-import { hash } from 'node:crypto';
-import { ArchivePart, joinParts } from '../archive/part.ts';
+/** Plans the bundle of a node. docs/internals/node-protocol.md describes the format. */
+import { joinParts } from '../archive/part.ts';
 import type { Cache, Sized } from '../cache.ts';
-import { deliveredRecord } from '../delivered.ts';
-import { isShared, LARGE_BYTES_MIN, share } from '../joined.ts';
+import { cachedSha256, deliveredRecord } from '../delivered.ts';
+import { isLargeAndShared, share } from '../joined.ts';
 import { isPrivateFile } from '../kinds/files.ts';
-import { SysctlTemplate } from '../kinds/kernel.ts';
-import type { SlicedConfig, SysctlSlice } from '../slices.ts';
+import { sysctlTemplate, type SysctlTemplate } from '../kinds/kernel.ts';
+import type { SlicedConfig } from '../slices.ts';
 import type { ItemsByKey, SystemFile } from '../system-file.ts';
 import type { PartialConfig } from '../translate.ts';
-import { fileItems, generatedItem } from './file-items.ts';
 import type { ManifestItem } from './item.ts';
-import {
-  contentFile,
-  itemsOf,
-  joinedItem,
-  manifestOf,
-  omittedItems,
-  type ManifestRules,
-} from './manifest.ts';
+import { itemsOf, joinedItem, manifestOf, omittedItems, type ManifestRules } from './manifest.ts';
+import type { BundlePlan } from './own-part.ts';
 import { contentPart, largestOf, PackedManifest, type PartAccess, type BundlePart } from './parts.ts';
 import { sysctlItems } from './system-items.ts';
 
@@ -29,15 +21,11 @@ export interface PartName {
 }
 
 export interface BootBundle {
-  readonly tag: string;
-  /** Returns a tar.gz. Its header names all parts, and it contains those that `isLeftOut` does not select. */
-  read(header: string, isLeftOut?: (part: PartName) => boolean): Promise<readonly Uint8Array[]>;
+  /** The header of the bundle names all parts. It contains those that `isLeftOut` does not select. */
+  plan(isLeftOut?: (part: PartName) => boolean): Promise<BundlePlan>;
   /** Returns a public part of this bundle as a tar.gz, or undefined if none has this hash. */
   publicPart(hash: string): Promise<readonly Uint8Array[]> | undefined;
 }
-
-/** Characters in a tag: 132 bits. */
-const TAG_LENGTH = 22;
 
 /** A shared slice. Its public parts do not depend on the caller, so a cache needs only one version of them. */
 class PackedSlice implements Sized {
@@ -71,7 +59,7 @@ class PackedSysctls implements Sized {
   readonly manifest: PackedManifest;
 
   constructor(all: ItemsByKey, own: ItemsByKey) {
-    this.template = new SysctlTemplate(all, own);
+    this.template = sysctlTemplate(all, own);
     // Two keys can name the same parameter.
     const ownPaths = new Set(sysctlItems(own).map(({ key }) => key));
     const items = sysctlItems(all).filter(({ key }) => !ownPaths.has(key));
@@ -83,21 +71,6 @@ class PackedSysctls implements Sized {
   }
 }
 
-function sysctlsOf(
-  slice: SysctlSlice,
-  rules: ManifestRules,
-): readonly [PackedManifest, readonly ManifestItem[]] {
-  const { own } = slice;
-  const { template, manifest } = slice.once(
-    'bundle',
-    ({ kernel = new Map() }) => new PackedSysctls(kernel, own),
-  );
-  const { joined, files, leftOut } = template.fill(own);
-  const generated = [...joined.map(joinedItem), ...files.map((file) => generatedItem(file, ''))];
-  const written = generated.filter(({ key }) => !rules.isDeclared(key));
-  return [manifest, [...written, ...sysctlItems(own), ...omittedItems(leftOut, rules)]];
-}
-
 /** `identity`: the version and the hostname of the node. */
 export function bundleOf(
   config: SlicedConfig,
@@ -105,75 +78,75 @@ export function bundleOf(
   onlyPublic: boolean,
   cache: Cache,
 ): BootBundle {
-  const { journal, nodeId, sysctls } = config;
-  const rules = {
-    ...config.rules(onlyPublic),
-    isDeclared: (path: string) => journal.effectiveItem({ Node: nodeId }, 'files', path) !== undefined,
-  };
+  const { declaredPaths, sysctls } = config;
+  const rules = { ...config.rules(onlyPublic), isDeclared: (path: string) => declaredPaths.has(path) };
   const purpose = onlyPublic ? 'public bundle' : 'bundle';
   const manifests = [
     ...config.base.once(purpose, (items) => new PackedSlice(items, rules, 'base')).manifests,
   ];
-  const items = [...fileItems(new Map(), { files: identity, actions: [] })];
-  const delivered: Uint8Array[] = [];
-  if (sysctls !== undefined) {
-    const [manifest, own] = sysctlsOf(sysctls, rules);
-    manifests.push(manifest);
-    items.push(...own);
-  }
-  for (const slice of config.slices) {
-    if ('own' in slice) {
-      const own = itemsOf(slice.own, rules);
-      items.push(...own.items, ...omittedItems(own.leftOut, rules));
-      delivered.push(own.delivered);
-    } else {
-      const shared = slice.once(
+  const kernel = sysctls?.once('bundle', (all) => new PackedSysctls(all.kernel ?? new Map(), sysctls.own));
+  if (kernel !== undefined) manifests.push(kernel.manifest);
+  const [delivered, large]: [(readonly Uint8Array[])[], BundlePart[]] = [[], []];
+  const slices = config.slices.map((slice) => {
+    if (!('own' in slice)) {
+      const packed = slice.once(
         purpose,
         (each) => new PackedSlice(each, rules, `group-${Object.keys(each).join()}`),
       );
-      manifests.push(...shared.manifests);
-      delivered.push(...shared.delivered);
+      manifests.push(...packed.manifests);
+      return delivered.push(packed.delivered) - 1;
     }
-  }
-  items.push(...deliveredRecord(delivered, '-node').map(joinedItem));
-  const { lists, contents } = manifestOf(items, 'node');
-  const large = largestOf(contents.filter((content) => isShared(content, LARGE_BYTES_MIN)));
-  const parts = new Set([
-    ...manifests.flatMap((manifest) => manifest.parts(cache)),
-    ...large.map((content) => contentPart(content, accessOf(content, items), cache)),
-  ]);
-  return assembled(
-    [...parts],
-    lists,
-    contents.filter((content) => !large.includes(content)),
+    // Only files need the journal.
+    if (slice.own.files === undefined) return slice.own;
+    const own = itemsOf(slice.own, rules);
+    const { items, parts } = withoutLarge(own.items, cache);
+    large.push(...parts);
+    return { ...own, items };
+  });
+  return withParts(
+    [...new Set([...manifests.flatMap((manifest) => manifest.parts(cache)), ...large])],
+    {
+      slices: delivered,
+      sysctls: kernel === undefined ? [] : [kernel.template],
+      declaredPaths: [declaredPaths],
+    },
+    { onlyPublic, identity, sysctls: sysctls?.own, slices },
   );
+}
+
+/** Moves the largest contents that other nodes have too into parts. */
+function withoutLarge(
+  all: readonly ManifestItem[],
+  cache: Cache,
+): { readonly items: readonly ManifestItem[]; readonly parts: readonly BundlePart[] } {
+  const contents = all.flatMap(({ file }) =>
+    file !== undefined && isLargeAndShared(file) ? [file.content] : [],
+  );
+  const large = largestOf([...new Map(contents.map((content) => [cachedSha256(content), content])).values()]);
+  const moved = new Set(large.map(cachedSha256));
+  const items = all.map((item) => {
+    const { file, ...rest } = item;
+    return file?.content instanceof Uint8Array && moved.has(cachedSha256(file.content)) ? rest : item;
+  });
+  return { items, parts: large.map((content) => contentPart(content, accessOf(content, all), cache)) };
 }
 
 const accessOf = (content: Uint8Array, items: readonly ManifestItem[]): PartAccess =>
   items.some(({ file, isPrivate }) => file?.content === content && isPrivate === true) ? 'private' : 'public';
 
-function assembled(
+function withParts(
   parts: readonly BundlePart[],
-  lists: readonly SystemFile[],
-  contents: readonly Uint8Array[],
+  shared: Omit<BundlePlan['shared'], 'parts'>,
+  own: Omit<BundlePlan['own'], 'partNames'>,
 ): BootBundle {
-  const names = parts
-    .map((part) => `part ${part.hash} ${String(part.body.tar.length)} ${part.access}\n`)
-    .join('');
-  // The lists contain the hashes of the contents.
-  const listed = Buffer.concat([Buffer.from(names), ...lists.map(({ content }) => content as Uint8Array)]);
   return {
-    tag: hash('sha256', listed, 'base64url').slice(0, TAG_LENGTH),
-    read: (header, isLeftOut) => {
-      const files = [
-        { path: '/header', content: Buffer.from(header + names) },
-        ...lists,
-        ...contents.map(contentFile),
-      ];
+    plan: async (isLeftOut) => {
+      const names = parts.map((part) => `part ${part.hash} ${String(part.body.tar.length)} ${part.access}\n`);
       const included = parts
         .filter((part) => isLeftOut?.(part) !== true)
         .flatMap(({ head, body }) => [head, body]);
-      return joinParts([...included, new ArchivePart((tar) => [...tar.entries(files), tar.end])], 'tar.gz');
+      const packed = await Promise.all(included.map((part) => part.portable('tar.gz')));
+      return { shared: { ...shared, parts: packed }, own: { ...own, partNames: names.join('') } };
     },
     publicPart: (wanted) => {
       const part = parts.find((each) => each.hash === wanted && each.access === 'public');

@@ -19,6 +19,17 @@ export interface FileRules {
   readonly onlyPublic: boolean;
 }
 
+/** For configuration that declares no files. */
+export const NO_FILES: FileRules = {
+  read: () => {
+    throw new Error('assertion failed: this configuration has no files');
+  },
+  isSecret: () => false,
+  isFolder: () => false,
+  isMasked: () => false,
+  onlyPublic: false,
+};
+
 const READABLE_BY_ALL = 0o004;
 
 const MODE = 0o644;

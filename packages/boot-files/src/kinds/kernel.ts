@@ -35,41 +35,41 @@ export interface FilledSysctls extends Translation {
 const MARK = Buffer.from(`${GENERATED_MARK}\n`);
 
 /** The same file as from `kernelFiles`, with gaps for the keys whose values differ between nodes. */
-export class SysctlTemplate {
+export interface SysctlTemplate {
   /** The text before each gap, and after the last one. */
   readonly pieces: readonly Uint8Array[];
-  readonly #gaps: string[] = [];
-  readonly #leftOut: readonly OmittedItem[];
+  readonly gaps: readonly string[];
+  readonly leftOut: readonly OmittedItem[];
+  readonly sizeBytes: number;
+}
 
-  constructor(items: ItemsByKey, gaps: Pick<ItemsByKey, 'has'>) {
-    const stretches: (readonly [string, Item])[][] = [[]];
-    for (const entry of items) {
-      if (gaps.has(entry[0])) {
-        this.#gaps.push(entry[0]);
-        stretches.push([]);
-      } else stretches.at(-1)?.push(entry);
-    }
-    const translated = stretches.map(linesOf);
-    this.pieces = translated.map(({ lines }) => share(bytesOf(lines)));
-    this.#leftOut = translated.flatMap(({ leftOut }) => leftOut);
+export function sysctlTemplate(items: ItemsByKey, own: ItemsByKey): SysctlTemplate {
+  const gaps: string[] = [];
+  const stretches: (readonly [string, Item])[][] = [[]];
+  for (const entry of items) {
+    if (own.has(entry[0])) {
+      gaps.push(entry[0]);
+      stretches.push([]);
+    } else stretches.at(-1)?.push(entry);
   }
+  const translated = stretches.map(linesOf);
+  const pieces = translated.map(({ lines }) => share(bytesOf(lines)));
+  const sizeBytes = pieces.reduce((size, { length }) => size + length, 0);
+  return { pieces, gaps, leftOut: translated.flatMap(({ leftOut }) => leftOut), sizeBytes };
+}
 
-  fill(own: ItemsByKey): FilledSysctls {
-    const leftOut = [...this.#leftOut];
-    const pieces = this.pieces.flatMap((piece, at) => {
-      const key = this.#gaps[at];
-      if (key === undefined) return [piece];
-      const gap = linesOf([[key, own.get(key) ?? { value: null }]]);
-      leftOut.push(...gap.leftOut);
-      return [piece, bytesOf(gap.lines)];
-    });
-    if (pieces.every(({ length }) => length === 0)) return { joined: [], files: [], leftOut };
-    return { joined: [{ path: PATH, mode: 0o644, pieces: [MARK, ...pieces] }], files: [READ_LAST], leftOut };
-  }
-
-  get sizeBytes(): number {
-    return this.pieces.reduce((size, { length }) => size + length, 0);
-  }
+export function fillSysctls(template: SysctlTemplate, own: ItemsByKey | undefined): FilledSysctls {
+  const leftOut = [...template.leftOut];
+  // The copy of a template in another process has lost its marks.
+  const pieces = template.pieces.map(share).flatMap((piece, at) => {
+    const key = template.gaps[at];
+    if (key === undefined) return [piece];
+    const gap = linesOf([[key, own?.get(key) ?? { value: null }]]);
+    leftOut.push(...gap.leftOut);
+    return [piece, bytesOf(gap.lines)];
+  });
+  if (pieces.every(({ length }) => length === 0)) return { joined: [], files: [], leftOut };
+  return { joined: [{ path: PATH, mode: 0o644, pieces: [MARK, ...pieces] }], files: [READ_LAST], leftOut };
 }
 
 const bytesOf = (lines: readonly string[]): Uint8Array =>

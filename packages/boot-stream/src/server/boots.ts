@@ -8,7 +8,8 @@ import { BootStreamError } from '../errors.ts';
 import type { BootLimits } from '../limits.ts';
 import { checkSource, isRegistered } from '../source.ts';
 import type { BootSource } from '../source.ts';
-import { closingFrames, framesOf, isEmpty, overlayFrames } from '../wire/frames.ts';
+import { plannedEnd, plannedOverlay, type BootPlan } from '../wire/boot-plan.ts';
+import { isEmpty } from '../wire/frames.ts';
 import { DividedOverlays } from './divided-overlays.ts';
 import type { BootResponse } from './response.ts';
 import { statusOf } from './status.ts';
@@ -138,32 +139,28 @@ export class Boots {
     return { nodeDelta, overlay, divided: this.#divided.get(view, vclusterId) };
   }
 
-  /**
-   * Omits the overlay if the client already has it. Only the checksum proves that. `last_known_version` does not,
-   * because other virtual clusters, and a restored journal, can have other overlays with the same version.
-   */
   #send(
     call: BootResponse,
     { nodeDelta, overlay, divided }: BootContent,
     { knownOverlay }: BootConditions,
   ): void {
-    const send = (current: Omit<Overlay, 'data'>, frames: () => readonly Frame[]): void => {
-      const end = (last?: Frame): void => this.#finish(call, nodeDelta, current.version, last);
-      if (current.checksum === knownOverlay) end();
-      else this.#sendOverlay(call, frames(), 0, end);
-    };
-    const sendShared = (current: Overlay): void => send(current, () => overlayFrames(current));
     const fail = (error: unknown): void => call.end(statusOf(error));
-    if (divided !== undefined) {
-      const sendMerged = async (): Promise<void> => {
-        const [current, parts] = await Promise.all([overlay, divided]);
-        const { data, checksum } = parts.with(nodeDelta.delta);
-        const merged = { ...current, checksum };
-        send(merged, () => framesOf(merged, data));
+    const send = ({ data, ...current }: Overlay, parts?: DividedOverlay): void => {
+      const plan: BootPlan = {
+        shared: { overlay: [parts?.portable ?? data] },
+        own: { overlay: current, nodeDelta, knownOverlay },
       };
-      sendMerged().catch(fail);
-    } else if (overlay instanceof Promise) overlay.then(sendShared, fail);
-    else sendShared(overlay);
+      if (call.delegate?.({ name: 'streamResponse', plan }, fail) === true) return;
+      this.#sendOverlay(call, plannedOverlay(plan), 0, (last) => this.#finish(call, plan, last));
+    };
+    if (divided === undefined && !(overlay instanceof Promise)) return send(overlay);
+    const sendBuilt = async (): Promise<void> => {
+      const built = await Promise.all([overlay, divided]);
+      // The member may have stopped serving boots meanwhile.
+      checkSource(this.#source);
+      send(...built);
+    };
+    sendBuilt().catch(fail);
   }
 
   /**
@@ -188,11 +185,11 @@ export class Boots {
     end(frames.at(-1));
   }
 
-  #finish(call: BootResponse, nodeDelta: NodeDelta, baseVersion: number, last: Frame = []): void {
+  #finish(call: BootResponse, plan: BootPlan, last: Frame = []): void {
     try {
-      // The member may have stopped serving boots while the overlay was built or sent.
+      // The member may have stopped serving boots while the overlay was sent.
       checkSource(this.#source);
-      call.end(OK, [...last, closingFrames(nodeDelta, baseVersion, Date.now())]);
+      call.end(OK, [...last, plannedEnd(plan)]);
     } catch (error) {
       call.end(statusOf(error));
     }

@@ -4,4 +4,5 @@ import type { ResponseStream } from '@pact-journal/rpc-server';
 export type BootResponse = Pick<
   ResponseStream,
   'share' | 'closed' | 'onceClosed' | 'onDrain' | 'sendHeaders' | 'write' | 'end' | 'abort'
->;
+> &
+  Partial<Pick<ResponseStream, 'delegate'>>;

@@ -10,7 +10,11 @@ import { compareKeys } from './keys.ts';
 import { isNarrow } from './layers-of.ts';
 import type { Layer } from './layer.ts';
 
-const CACHED_NODES_MAX = 4096;
+/**
+ * A full cache keeps its nodes until it has missed many times. If each booting node replaced another one, their deltas would live
+ * just long enough to make garbage collections slow.
+ */
+const CACHE = { nodesMax: 4096, missesMax: 262_144 };
 
 interface CachedDelta {
   readonly stamp: string;
@@ -24,6 +28,8 @@ interface CachedDelta {
 export class NodeDeltas {
   readonly #configs: EffectiveConfigs;
   readonly #cache = new Map<ComputeNodeId, CachedDelta>();
+  #last: CachedDelta | undefined;
+  #misses = 0;
 
   constructor(configs: EffectiveConfigs) {
     this.#configs = configs;
@@ -35,11 +41,12 @@ export class NodeDeltas {
     if (narrow.length === 0) return { node_id: nodeId, version: -1, delta: EMPTY_DELTA };
     const version = Math.max(...narrow.map((layer) => layer.version));
     const stamp = `${String(version)} ${stampOf(layers)}`;
-    const cached = this.#cache.get(nodeId);
+    const cached = this.#last?.delta.node_id === nodeId ? this.#last : this.#cache.get(nodeId);
     if (cached?.stamp === stamp) return cached.delta;
     const result = { node_id: nodeId, version, delta: deltaOfLast(layers, narrow.length) };
-    if (this.#cache.size >= CACHED_NODES_MAX) this.#cache.clear();
-    this.#cache.set(nodeId, { stamp, delta: result });
+    this.#last = { stamp, delta: result };
+    if (this.#cache.size < CACHE.nodesMax || this.#cache.has(nodeId)) this.#cache.set(nodeId, this.#last);
+    else if ((this.#misses += 1) % CACHE.missesMax === 0) this.#cache.clear();
     return result;
   }
 

@@ -2,6 +2,7 @@ import type { Http2Session, OutgoingHttpHeaders } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import type { TlsPeer } from '../connections/tls-peer.ts';
+import type { Ending, Task, TaskListener } from './task.ts';
 
 /** The connection of a call. A session of node:http2 is one. */
 export interface CallConnection {
@@ -26,6 +27,8 @@ export interface CallStream extends Duplex {
   readonly isRelayed?: boolean;
   /** Promises that the written pieces never change, so that a worker can keep them for other responses. */
   sharePieces?(): void;
+  /** Lets the worker build and end the response. Returns false if it has no program. */
+  delegate?(task: Task, ending: Ending, listener: TaskListener): boolean;
   respond(headers: OutgoingHttpHeaders, options?: RespondOptions): void;
   /** Call it from a listener of `wantTrailers`. */
   sendTrailers(trailers: OutgoingHttpHeaders): void;

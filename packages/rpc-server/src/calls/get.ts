@@ -8,6 +8,7 @@ import type { CallStream } from './call-stream.ts';
 import { TOO_LARGE } from './compression.ts';
 import { readRequest } from './request.ts';
 import type { IncompleteRequests } from './request.ts';
+import type { Task, TaskListener } from './task.ts';
 
 /** The methods that `GetOptions` answers. A response to HEAD has no body. */
 export const isAnswered = (method: string | undefined): boolean =>
@@ -36,6 +37,8 @@ export interface HttpExchange {
   onceClosed(listener: () => void): void;
   /** Sends the whole response, as fast as the client reads. Many responses can share the pieces. */
   respond(status: number, headers: Readonly<Record<string, string>>, pieces: readonly Uint8Array[]): void;
+  /** Lets a worker build and send the response. Returns false if no worker has the connection. @internal */
+  delegate?(task: Task, listener: TaskListener): boolean;
 }
 
 /** The part of the server that {@link GetRequest} uses. */
@@ -120,6 +123,13 @@ export class GetRequest<Identity = unknown> implements HttpExchange {
     this.#stream.cork(); // until `end`, so that everything is one message to the worker
     for (const piece of pieces) this.#stream.write(piece);
     this.#stream.end();
+  }
+
+  /** @internal */
+  delegate(task: Task, listener: TaskListener): boolean {
+    return (
+      this.#stream.delegate?.(task, { omitsBody: this.#headers[':method'] === 'HEAD' }, listener) === true
+    );
   }
 
   /** Resets the stream of a client that takes too long. */

@@ -8,6 +8,7 @@ import { ACCEPTED_ENCODINGS } from './compression.ts';
 import type { Frame } from './frames.ts';
 import { noRoom } from './request-memory.ts';
 import type { CallMemory } from './request-memory.ts';
+import type { Task, TaskListener } from './task.ts';
 
 const RESPONSE_HEADERS: OutgoingHttpHeaders = {
   ':status': 200,
@@ -127,6 +128,18 @@ export class ResponseStream {
     this.#stream.cork(); // until `end`, so that everything is one write
     for (let index = 0; index < closing.length - 1; index += 1) this.#stream.write(closing[index]);
     this.#stream.end(closing.at(-1));
+  }
+
+  /** Lets a worker build the remaining messages, and end the call. Returns false if no worker has the connection. @internal */
+  delegate(task: Task, onError: TaskListener['onError']): boolean {
+    if (this.#stream.delegate === undefined || this.statusCode !== undefined) return false;
+    this.sendHeaders();
+    const onBuilt = (): void => void (this.statusCode ??= CODES.ok);
+    return this.#stream.delegate(
+      task,
+      { trailers: { ...OK_TRAILERS, ...this.metadata?.() } },
+      { onBuilt, onError },
+    );
   }
 
   /** Resets the stream of a client that does not read. */

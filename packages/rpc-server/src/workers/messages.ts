@@ -1,6 +1,7 @@
 /** What the server and a worker tell each other. The server numbers the connections, and the worker the streams. */
 import type { IncomingHttpHeaders, OutgoingHttpHeaders } from 'node:http2';
 import type { RespondOptions } from '../calls/call-stream.ts';
+import type { Ending } from '../calls/task.ts';
 import type { FrontSettings } from '../connections/front.ts';
 import type { FloodReason } from '../connections/rapid-reset-guard.ts';
 import type { PeerFacts } from '../connections/tls-peer.ts';
@@ -19,12 +20,20 @@ export type Control =
   | { readonly type: 'accept' | 'drop'; readonly connection: number }
   | { readonly type: 'close' };
 
-/** To the worker. `store`, and each 0 in `pieces`, have an attachment. Other numbers there refer to stored pieces. */
+/** To the worker. `store`, `task`, and each 0 in `pieces`, have attachments. Other numbers there refer to stored values. */
 export type Order =
-  | { readonly type: 'store' | 'forget'; readonly piece: number }
+  | { readonly type: 'store' | 'forget'; readonly value: number }
   | { readonly type: 'ping'; readonly connection: number }
   | { readonly type: 'widen'; readonly connection: number; readonly sizeBytes: number }
-  | StreamOrder;
+  | StreamOrder
+  | TaskOrder;
+
+export interface TaskOrder extends Ending {
+  readonly type: 'task';
+  readonly stream: number;
+  readonly name: string;
+  readonly shared: readonly (readonly [name: string, stored: readonly number[]])[];
+}
 
 export type StreamOrder = { readonly stream: number } & (
   | { readonly type: 'respond'; readonly headers: OutgoingHttpHeaders; readonly options: RespondOptions }
@@ -47,5 +56,8 @@ export type ConnectionNotice = { readonly connection: number } & (
 );
 
 export type StreamNotice = { readonly stream: number } & (
-  { readonly type: 'data'; readonly wantsRead: boolean } | { readonly type: 'ended' | 'sent' | 'closed' }
+  | { readonly type: 'data'; readonly wantsRead: boolean }
+  | { readonly type: 'ended' | 'sent' | 'closed' }
+  | { readonly type: 'built'; readonly status: number | undefined }
+  | { readonly type: 'failed'; readonly reason: string }
 );

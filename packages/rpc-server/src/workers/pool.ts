@@ -164,7 +164,7 @@ export class WorkerPool implements Elsewhere {
       if (!this.#isClosed) this.#options.onFailure(reason);
     };
     try {
-      const worker: Worker = new Worker(this.#settings, {
+      const worker: Worker = new Worker(this.#settings, this.#options.program, {
         ...this.#listener,
         onRoom: () => this.#pass(),
         onExit: (reason) => {

@@ -11,8 +11,10 @@ import { factsOf, readPeer } from '../connections/tls-peer.ts';
 import { systemCode } from '../host/reason.ts';
 import type { TlsExtras } from '../options.ts';
 import { Channel, type Take } from './channel.ts';
-import type { Control, Notice, Order, StreamOrder } from './messages.ts';
+import { valueOf } from './cloning.ts';
+import type { Control, Notice, Order, StreamOrder, TaskOrder } from './messages.ts';
 import { ServedStream } from './served-stream.ts';
+import type { Tasks } from './tasks.ts';
 
 interface Connection {
   readonly socket: Socket;
@@ -35,7 +37,8 @@ export class Relay {
   readonly #front: Front;
   readonly #connections = new Map<number, Connection>();
   readonly #streams = new Map<number, { readonly stream: CallStream; readonly served: ServedStream }>();
-  readonly #stored = new Map<number, Buffer>();
+  readonly #stored = new Map<number, object>();
+  readonly #tasks: Tasks;
   /** The streams with orders in the present batch. */
   readonly #ordered = new Set<ServedStream>();
   #issuers: readonly X509Certificate[];
@@ -43,7 +46,8 @@ export class Relay {
   #gathering: NodeJS.Timeout | undefined;
   #lastStream = 0;
 
-  constructor(settings: FrontSettings, pipe: Duplex) {
+  constructor(settings: FrontSettings, pipe: Duplex, tasks: Tasks) {
+    this.#tasks = tasks;
     const channel = new Channel<Notice, Order>(pipe, (order, take) => this.#obey(order, take));
     this.#channel = channel;
     // The channel's listener comes first, so this runs after each batch.
@@ -125,10 +129,11 @@ export class Relay {
   }
 
   #obey(order: Order, take: Take): void {
+    if (order.type === 'task') return this.#ofTask(order, take);
     if ('stream' in order) return this.#ofStream(order, take);
-    if ('piece' in order) {
-      if (order.type === 'store') this.#stored.set(order.piece, Buffer.from(take()));
-      else this.#stored.delete(order.piece);
+    if ('value' in order) {
+      if (order.type === 'store') this.#stored.set(order.value, valueOf(() => Buffer.from(take())) as object);
+      else this.#stored.delete(order.value);
       return;
     }
     const { connection } = order;
@@ -153,10 +158,23 @@ export class Relay {
     }
   }
 
+  #ofTask(order: TaskOrder, take: Take): void {
+    const lists = order.shared.map(
+      ([key, numbers]) => [key, numbers.map((each) => this.#storedAs(each))] as const,
+    );
+    const task = { name: order.name, plan: { shared: Object.fromEntries(lists), own: valueOf(take) } };
+    const open = this.#streams.get(order.stream);
+    if (open !== undefined) this.#tasks.run(open.stream.session, open.served, task, order);
+  }
+
   #pieceOf(number: number, take: Take): Buffer {
-    const piece = number === 0 ? take() : this.#stored.get(number);
-    if (piece === undefined) throw new Error('assertion failed: the server names only stored pieces');
-    return piece;
+    return number === 0 ? take() : (this.#storedAs(number) as Buffer);
+  }
+
+  #storedAs(number: number): object {
+    const value = this.#stored.get(number);
+    if (value === undefined) throw new Error('assertion failed: the server names only stored values');
+    return value;
   }
 }
 

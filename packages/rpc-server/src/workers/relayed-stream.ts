@@ -3,10 +3,12 @@ import type { OutgoingHttpHeaders } from 'node:http2';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { CallConnection, CallStream, RespondOptions } from '../calls/call-stream.ts';
+import type { Ending, Task, TaskListener } from '../calls/task.ts';
 import type { TlsPeer } from '../connections/tls-peer.ts';
 import type { Channel, Take } from './channel.ts';
+import { attachmentsOf } from './cloning.ts';
 import type { Notice, Order, StreamNotice } from './messages.ts';
-import type { StoredPieces } from './stored-pieces.ts';
+import type { StoredValues } from './stored-values.ts';
 
 /** How much a stream writes before it waits for the client. Stored pieces need no memory, and have the larger limit. */
 const UNSENT_BYTES_MAX = { attached: 16 * 1024, all: 1024 * 1024 };
@@ -45,13 +47,21 @@ export class RelayedConnection implements CallConnection {
   }
 }
 
+export interface WorkerLink {
+  readonly channel: Channel<Order, Notice>;
+  readonly stored: StoredValues;
+  readonly hasProgram: boolean;
+}
+
 export class RelayedStream extends Duplex implements CallStream {
   readonly isRelayed = true;
   headersSent = false;
   readonly #id: number;
   readonly #connection: RelayedConnection;
   readonly #channel: Channel<Order, Notice>;
-  readonly #pieces: StoredPieces;
+  readonly #stored: StoredValues;
+  readonly #hasProgram: boolean;
+  #task: TaskListener | undefined;
   #wantsTrailers = false;
   #trailers: OutgoingHttpHeaders | undefined;
   #unsent = { attached: 0, all: 0 };
@@ -59,17 +69,13 @@ export class RelayedStream extends Duplex implements CallStream {
   #owesRead = false;
   #sharesPieces = false;
 
-  constructor(
-    id: number,
-    connection: RelayedConnection,
-    channel: Channel<Order, Notice>,
-    pieces: StoredPieces,
-  ) {
+  constructor(id: number, connection: RelayedConnection, { channel, stored, hasProgram }: WorkerLink) {
     super({ autoDestroy: false, highWaterMark: UNSENT_BYTES_MAX.attached });
     this.#id = id;
     this.#connection = connection;
     this.#channel = channel;
-    this.#pieces = pieces;
+    this.#stored = stored;
+    this.#hasProgram = hasProgram;
     connection.streams.add(this);
     this.on('error', () => undefined); // A write after the end has no effect.
   }
@@ -84,7 +90,21 @@ export class RelayedStream extends Duplex implements CallStream {
       if (this.push(take())) this._read();
     } else if (notice.type === 'ended') this.push(null);
     else if (notice.type === 'sent') this.#onSent?.();
+    else if (notice.type === 'built') this.#task?.onBuilt(notice.status);
+    else if (notice.type === 'failed') this.#task?.onError(new Error(`in a worker: ${notice.reason}`));
     else this.destroy();
+  }
+
+  delegate({ name, plan }: Task, ending: Ending, listener: TaskListener): boolean {
+    if (!this.#hasProgram) return false;
+    if (this.destroyed) return true;
+    const numberOf = (value: object): number => this.#stored.numberOfShared(value);
+    const shared = Object.entries(plan.shared).map(([key, values]) => [key, values.map(numberOf)] as const);
+    this.#channel.send({ type: 'task', stream: this.#id, name, shared, ...ending }, attachmentsOf(plan.own));
+    this.#stored.trim();
+    this.#task = listener;
+    this.resume(); // an unread body of the request would keep the stream open
+    return true;
   }
 
   sharePieces(): void {
@@ -118,7 +138,7 @@ export class RelayedStream extends Duplex implements CallStream {
     const attachments: Buffer[] = [];
     const unsent = this.#unsent;
     const pieces = chunks.map(({ chunk }) => {
-      const number = this.#sharesPieces ? this.#pieces.numberOf(chunk) : 0;
+      const number = this.#sharesPieces ? this.#stored.numberOf(chunk) : 0;
       unsent.all += chunk.length;
       if (number !== 0) return number;
       unsent.attached += chunk.length;
@@ -127,7 +147,7 @@ export class RelayedStream extends Duplex implements CallStream {
     });
     const wantsSent = unsent.attached >= UNSENT_BYTES_MAX.attached || unsent.all >= UNSENT_BYTES_MAX.all;
     this.#channel.send({ type: 'write', stream: this.#id, pieces, wantsSent }, attachments);
-    this.#pieces.trim();
+    this.#stored.trim();
     if (!wantsSent) return done();
     this.#unsent = { attached: 0, all: 0 };
     this.#onSent = done;

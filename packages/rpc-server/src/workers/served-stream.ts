@@ -1,8 +1,10 @@
 /** In a worker: carries out what the server does with its `RelayedStream`. */
 import { constants } from 'node:http2';
 import type { OutgoingHttpHeaders } from 'node:http2';
+import { inspect } from 'node:util';
 import { breakOff } from '../calls/break-off.ts';
 import type { CallStream } from '../calls/call-stream.ts';
+import type { BuiltResponse, Ending } from '../calls/task.ts';
 import type { Channel } from './channel.ts';
 import { REQUEST_WINDOW_BYTES, type Notice, type Order, type StreamOrder } from './messages.ts';
 
@@ -14,7 +16,7 @@ export class ServedStream {
   readonly #stream: CallStream;
   readonly #channel: Channel<Notice, Order>;
   /** The pieces that wait for the present write. */
-  readonly #unwritten: Buffer[] = [];
+  readonly #unwritten: Uint8Array[] = [];
   #isWriting = false;
   #owesSent = false;
   #mustEnd = false;
@@ -46,7 +48,7 @@ export class ServedStream {
   }
 
   /** `pieces`: those that a `write` names. */
-  obey(order: StreamOrder, pieces: readonly Buffer[]): void {
+  obey(order: StreamOrder, pieces: readonly Uint8Array[]): void {
     const stream = this.#stream;
     if (order.type === 'read') return void stream.resume();
     if (stream.closed || stream.destroyed) return;
@@ -67,6 +69,28 @@ export class ServedStream {
         if (order.code !== constants.NGHTTP2_NO_ERROR || this.#isComplete) breakOff(stream, order.code);
         else this.#resetsAtEnd = true;
     }
+  }
+
+  /** True if the client has left, or the server has ended the call. */
+  get isOver(): boolean {
+    return this.#mustEnd || this.#stream.closed || this.#stream.destroyed;
+  }
+
+  /** Sends the result of a task, and ends the call. */
+  answer({ status, headers, pieces }: BuiltResponse, { omitsBody, trailers = {} }: Ending): void {
+    if (this.isOver) return;
+    const body = omitsBody === true ? [] : pieces;
+    if (status !== undefined)
+      this.#stream.respond({ ':status': status, ...headers }, { endStream: body.length === 0 });
+    this.#channel.sendLater({ type: 'built', stream: this.#id, status });
+    for (const piece of body) this.#unwritten.push(piece);
+    this.#trailers = trailers;
+    this.#mustEnd = true;
+    this.flush();
+  }
+
+  fail(error: unknown): void {
+    this.#channel.send({ type: 'failed', stream: this.#id, reason: inspect(error) });
   }
 
   /** Writes what has arrived. Call it after a batch of orders, so that a short response is one write. */
@@ -90,8 +114,8 @@ export class ServedStream {
     stream.uncork();
   }
 
-  #nextWrite(): Buffer[] {
-    const pieces: Buffer[] = [];
+  #nextWrite(): Uint8Array[] {
+    const pieces: Uint8Array[] = [];
     for (let room = WRITE_BYTES_MAX; room > 0;) {
       const piece = this.#unwritten.shift();
       if (piece === undefined) break;

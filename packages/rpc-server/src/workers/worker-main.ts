@@ -4,6 +4,7 @@ import { getPriority } from 'node:os';
 import { lowerPriority } from '../host/priority.ts';
 import { CHANNEL_FD, type Control } from './messages.ts';
 import { Relay } from './relay.ts';
+import { Tasks, type Program } from './tasks.ts';
 
 /** If the cores are busy, the server's own work comes first. */
 const NICER_BY = 10;
@@ -14,8 +15,17 @@ let relay: Relay | undefined;
 process.on('disconnect', () => process.exit());
 // A terminal sends these to the workers too, but the server must first finish its calls.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
-process.on('message', (control: Control, socket) => {
-  if (control.type !== 'start') return relay?.control(control, socket instanceof Socket ? socket : undefined);
-  relay = new Relay(control.settings, new Socket({ fd: CHANNEL_FD }));
-  lowerPriority(Math.min(NICENESS_MAX, getPriority() + NICER_BY));
-});
+
+/** Node holds back the server's messages until there is a listener. */
+function serve(program: Program): void {
+  process.on('message', (control: Control, socket) => {
+    if (control.type !== 'start')
+      return relay?.control(control, socket instanceof Socket ? socket : undefined);
+    relay = new Relay(control.settings, new Socket({ fd: CHANNEL_FD }), new Tasks(program));
+    lowerPriority(Math.min(NICENESS_MAX, getPriority() + NICER_BY));
+  });
+}
+
+const [programUrl] = process.argv.slice(2);
+if (programUrl === undefined) serve({});
+else void import(programUrl).then(serve);

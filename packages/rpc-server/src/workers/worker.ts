@@ -8,8 +8,8 @@ import type { FrontListener, FrontSettings } from '../connections/front.ts';
 import { peerOf } from '../connections/tls-peer.ts';
 import { Channel, type Take } from './channel.ts';
 import { CHANNEL_FD, type ConnectionNotice, type Control, type Notice, type Order } from './messages.ts';
-import { RelayedConnection, RelayedStream } from './relayed-stream.ts';
-import { StoredPieces } from './stored-pieces.ts';
+import { RelayedConnection, RelayedStream, type WorkerLink } from './relayed-stream.ts';
+import { StoredValues } from './stored-values.ts';
 
 /** A worker that neither starts nor takes a connection for this long is killed, in ms. */
 const PATIENCE_MS = 30_000;
@@ -30,27 +30,27 @@ export class Worker {
   isReady = false;
   readonly #listener: WorkerListener;
   readonly #child: ChildProcess;
-  readonly #channel: Channel<Order, Notice>;
-  readonly #pieces: StoredPieces;
+  readonly #link: WorkerLink;
   readonly #streams = new Map<number, RelayedStream>();
   readonly #watchdog: NodeJS.Timeout;
   #lastConnection = 0;
   #passing = 0;
 
   /** Throws if the process cannot be created. */
-  constructor(settings: FrontSettings, listener: WorkerListener) {
+  constructor(settings: FrontSettings, program: string | undefined, listener: WorkerListener) {
     this.#listener = listener;
     // The entry point is next to this file, both in the sources and in a build.
     const main = new URL(`./worker-main${extname(fileURLToPath(import.meta.url))}`, import.meta.url);
-    const child = fork(main, {
-      execArgv: ['--max-semi-space-size=16', '--v8-pool-size=1'],
+    const conditions = main.pathname.endsWith('.ts') ? ['--conditions=@pact-journal/source'] : [];
+    const child = fork(main, program === undefined ? [] : [program], {
+      execArgv: ['--max-semi-space-size=16', '--v8-pool-size=1', ...conditions],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
     });
     this.#child = child.on('error', () => undefined); // `close` follows.
     const pipe = (child.stdio as ChildProcess['stdio'] | undefined)?.[CHANNEL_FD];
     if (!(pipe instanceof Duplex)) throw new Error('no file descriptors are left');
-    this.#channel = new Channel(pipe, (notice, take) => this.#receive(notice, take));
-    this.#pieces = new StoredPieces(this.#channel);
+    const channel = new Channel<Order, Notice>(pipe, (notice, take) => this.#receive(notice, take));
+    this.#link = { channel, stored: new StoredValues(channel), hasProgram: program !== undefined };
     let stderr = '';
     child.stderr?.on('data', (data) => (stderr = `${stderr}${String(data)}`.slice(-STDERR_LENGTH_MAX)));
     this.#watchdog = setTimeout(() => {
@@ -79,7 +79,7 @@ export class Worker {
   /** The socket stays open in this process too, so that it counts for the limits. Destroying it ends the connection. */
   take(socket: Socket): void {
     const id = (this.#lastConnection += 1);
-    const connection = new RelayedConnection(id, socket, this.#channel);
+    const connection = new RelayedConnection(id, socket, this.#link.channel);
     this.connections.set(id, connection);
     socket.once('close', () => {
       for (const stream of connection.streams) stream.destroy();
@@ -123,7 +123,7 @@ export class Worker {
         return;
       case 'call': {
         const id = notice.stream;
-        const stream = new RelayedStream(id, connection, this.#channel, this.#pieces);
+        const stream = new RelayedStream(id, connection, this.#link);
         this.#streams.set(id, stream);
         stream.once('close', () => this.#streams.delete(id));
         return this.#listener.onCall(stream, notice.headers);

@@ -7,12 +7,14 @@ import {
   type ArchiveOptions,
 } from '@pact-journal/boot-files';
 import { OK, respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
+import type { Plan, TaskListener } from '@pact-journal/rpc-server/internal/network';
 import { status } from '@grpc/grpc-js';
 import { BOOT_PATHS, revokedNode } from '@pact-journal/journal-auth/internal/auth';
 import type { WaveFiles } from '../rollouts/wave-files.ts';
 import type { ChangeWaits } from './change-waits.ts';
 import { appliedBy, type NodeView } from './node-view.ts';
 import { REPORT_SCRIPT_PATH, sendReportScript } from './report-script.ts';
+import { archiveResponse, bundleResponse, withArchive, type HttpResponse } from './responses.ts';
 
 export interface HttpBootsOptions {
   readonly bootServer: BootServer;
@@ -53,13 +55,6 @@ interface Target {
   readonly file: ArchiveFormat | 'bundle' | (typeof CLOUD_INIT_FILES | typeof COMMAND_LINE_FILES)[number];
 }
 
-const CONTENT_TYPES: Readonly<Record<ArchiveFormat, string>> = {
-  tar: 'application/x-tar',
-  'tar.zst': 'application/zstd',
-  'tar.gz': 'application/gzip',
-  'cpio.gz': 'application/gzip',
-};
-
 /** The public parts of bundles are below this path, by their hashes. */
 export const PART_PATHS = '/parts/';
 
@@ -86,11 +81,13 @@ export class HttpBoots {
       const target = parsePath(exchange.path, ownNode);
       authorize(target.nodeId);
       if (isRevoked(target.nodeId)) throw revokedNode(target.nodeId);
+      const onBuilt: TaskListener['onBuilt'] = (code) => {
+        end = { statusCode: OK.code, defect: undefined };
+        if (target.file === 'bundle' && code === 200) this.#options.waits.fetched(target.nodeId);
+        if (isPerson !== true) this.#options.onBooted(target.nodeId);
+      };
       bootServer.admit(waiting(exchange, share), () => {
-        this.#send(exchange, target, { onlyPublic }).then(() => {
-          end = { statusCode: OK.code, defect: undefined };
-          if (isPerson !== true) this.#options.onBooted(target.nodeId);
-        }, fail);
+        this.#send(exchange, target, { onlyPublic }, { onBuilt, onError: fail }).catch(fail);
       });
     } catch (error) {
       fail(error);
@@ -135,51 +132,37 @@ export class HttpBoots {
         'the bundle of this node has no such public part: fetch the bundle again',
       );
     // Members can compress the same part differently, so the tag is weak.
-    sendArchive(
-      exchange,
-      { etag: `W/"${hash}"`, 'cache-control': 'public, max-age=31536000, immutable' },
-      'tar.gz',
-      pieces,
-    );
+    const headers = { etag: `W/"${hash}"`, 'cache-control': 'public, max-age=31536000, immutable' };
+    send(exchange, withArchive(headers, 'tar.gz', pieces));
   }
 
-  async #send(exchange: HttpExchange, { nodeId, file }: Target, options: ArchiveOptions): Promise<void> {
-    if (file === 'bundle') return this.#sendBundle(exchange, nodeId, options);
-    await this.#options.files.of(nodeId).prepare(nodeId);
+  async #send(
+    exchange: HttpExchange,
+    { nodeId, file }: Target,
+    options: ArchiveOptions,
+    listener: TaskListener,
+  ): Promise<void> {
+    const { files, view } = this.#options;
+    if (file === 'bundle') {
+      await view.prepare(nodeId, appliedBy(exchange));
+      const plan = await view.bundle(nodeId, options, exchange);
+      return sendPlanned(exchange, { name: 'bundleResponse', build: bundleResponse, plan }, listener);
+    }
+    await files.of(nodeId).prepare(nodeId);
+    if (isFormat(file)) {
+      const isInEmergency = this.#options.isInEmergency(nodeId);
+      const { shared, own } = await files.of(nodeId).archivePlan(nodeId, file, options);
+      const plan = {
+        shared,
+        own: { ...own, format: file, isInEmergency, ifNoneMatch: exchange.header('if-none-match') },
+      };
+      return sendPlanned(exchange, { name: 'archiveResponse', build: archiveResponse, plan }, listener);
+    }
     if (file === 'cmdline' || file === 'cmdline.ipxe') {
-      const line = this.#options.files.of(nodeId).commandLine(nodeId, options);
-      return sendText(
-        exchange,
-        'text/plain',
-        file === 'cmdline' ? `${line}\n` : `#!ipxe\nset cmdline ${line}\n`,
-      );
-    }
-    if (!isFormat(file)) return this.#sendCloudInit(exchange, { nodeId, file }, options);
-    const archive = this.#options.files.of(nodeId).archive(nodeId, options);
-    const tag = `"${archive.tag}.${file}"`;
-    const headers = {
-      etag: tag,
-      'cache-control': 'private, no-cache',
-      // Tells pact-report that administrators repair the node by hand.
-      ...(this.#options.isInEmergency(nodeId) ? { 'pact-emergency': 'active' } : {}),
-    };
-    if (hasTag(exchange.header('if-none-match'), tag)) {
-      exchange.respond(304, headers, []);
-      return;
-    }
-    sendArchive(exchange, headers, file, await archive.read(file));
-  }
-
-  async #sendBundle(exchange: HttpExchange, nodeId: string, options: ArchiveOptions): Promise<void> {
-    const { view, waits } = this.#options;
-    const applied = appliedBy(exchange);
-    await view.prepare(nodeId, applied);
-    const bundle = view.bundle(nodeId, options);
-    const headers = { etag: `"${bundle.tag}"`, 'cache-control': 'private, no-cache' };
-    if (applied <= view.sequence && hasTag(exchange.header('if-none-match'), headers.etag))
-      return exchange.respond(304, headers, []);
-    waits.fetched(nodeId);
-    sendArchive(exchange, headers, 'tar.gz', await bundle.read(exchange));
+      const line = files.of(nodeId).commandLine(nodeId, options);
+      sendText(exchange, 'text/plain', file === 'cmdline' ? `${line}\n` : `#!ipxe\nset cmdline ${line}\n`);
+    } else await this.#sendCloudInit(exchange, { nodeId, file }, options);
+    listener.onBuilt(200);
   }
 
   async #sendCloudInit(
@@ -216,15 +199,24 @@ function respondError(exchange: HttpExchange, error: unknown): Pick<BootCallEnd,
   return { statusCode: known.code, defect: known.defect };
 }
 
-function sendArchive(
+function send(exchange: HttpExchange, { status: code, headers, pieces }: HttpResponse): void {
+  exchange.respond(code, headers, pieces);
+}
+
+/** The process that has the connection builds the response. `build` must be the export `name` of boot-worker.ts. */
+async function sendPlanned<Request extends Plan>(
   exchange: HttpExchange,
-  headers: Readonly<Record<string, string>>,
-  format: ArchiveFormat,
-  pieces: readonly Uint8Array[],
-): void {
-  const sizeBytes = pieces.reduce((size, piece) => size + piece.byteLength, 0);
-  const own = { 'content-type': CONTENT_TYPES[format], 'content-length': String(sizeBytes) };
-  exchange.respond(200, { ...headers, ...own }, pieces);
+  task: {
+    readonly name: string;
+    readonly plan: Request;
+    readonly build: (plan: Request) => Promise<HttpResponse>;
+  },
+  listener: TaskListener,
+): Promise<void> {
+  if (exchange.delegate?.(task, listener) === true) return;
+  const response = await task.build(task.plan);
+  send(exchange, response);
+  listener.onBuilt(response.status);
 }
 
 function sendText(exchange: HttpExchange, type: string, text: string | readonly Uint8Array[]): void {
@@ -271,11 +263,4 @@ function decoded(text: string): string | undefined {
   } catch {
     return undefined;
   }
-}
-
-/** See RFC 9110, 13.1.2. The comparison ignores `W/`. */
-function hasTag(ifNoneMatch: string | undefined, tag: string): boolean {
-  return (
-    ifNoneMatch?.split(',').some((each) => ['*', tag].includes(each.trim().replace(/^W\//u, ''))) === true
-  );
 }

@@ -4,18 +4,13 @@ import type { ArchiveOptions } from '@pact-journal/boot-files';
 import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import type { WaveFiles } from '../rollouts/wave-files.ts';
+import type { BundleRequest } from './responses.ts';
 
 export interface NodeViewOptions {
   readonly files: Pick<WaveFiles, 'of'>;
   readonly journal: () => JournalState;
   /** Resolves when this member has applied everything that was committed before the call. */
   readonly catchUp: () => Promise<unknown>;
-}
-
-export interface Bundle {
-  readonly tag: string;
-  /** Leaves out the parts that the request says the node has, or gets from a cache. */
-  read(exchange: HttpExchange): Promise<readonly Uint8Array[]>;
 }
 
 /** Returns the entry that a node has applied, or -1. */
@@ -58,27 +53,22 @@ export class NodeView {
     return [files.of(nodeId).stamp(nodeId), this.#mode(nodeId), ...(rollout ? [rollout.id] : [])].join('.');
   }
 
-  bundle(nodeId: string, options: ArchiveOptions): Bundle {
+  /** Reads the journal at once. Leaves out the parts that the request says the node has, or gets from a cache. */
+  async bundle(nodeId: string, options: ArchiveOptions, exchange: HttpExchange): Promise<BundleRequest> {
     const bundle = this.#options.files.of(nodeId).bundle(nodeId, options);
     const stamp = this.stamp(nodeId);
-    const tag = `${bundle.tag}.${stamp}`;
     const node = encodeURIComponent(nodeId);
-    const fields = { format: 1, node, sequence: this.sequence, stamp, tag, mode: this.#mode(nodeId) };
+    const fields = { format: 1, node, sequence: this.sequence, stamp, tag: stamp, mode: this.#mode(nodeId) };
     const partial = options.onlyPublic === true ? { partial: 'yes' } : {};
     const rollout = this.#options.journal().changes.rollouts.of(nodeId);
     const wave = rollout && { rollout: [rollout.id, rollout.plan.healthy_seconds].join(' ') };
-    const header = Object.entries({ ...fields, ...partial, ...wave }).map(
-      ([name, value]) => `${name} ${String(value)}\n`,
+    const ifNoneMatch = appliedBy(exchange) <= this.sequence ? exchange.header('if-none-match') : undefined;
+    const known = new Set(exchange.header('pact-parts')?.split(' '));
+    const hasCache = exchange.header('pact-cache') === 'yes';
+    const { shared, own } = await bundle.plan(
+      ({ hash, access }) => known.has(hash) || (hasCache && access === 'public'),
     );
-    const read = (exchange: HttpExchange): Promise<readonly Uint8Array[]> => {
-      const known = new Set(exchange.header('pact-parts')?.split(' '));
-      const hasCache = exchange.header('pact-cache') === 'yes';
-      return bundle.read(
-        header.join(''),
-        ({ hash, access }) => known.has(hash) || (hasCache && access === 'public'),
-      );
-    };
-    return { tag, read };
+    return { shared, own: { ...own, ifNoneMatch, fields: { ...fields, ...partial, ...wave } } };
   }
 
   /** Returns a public part of the node's present bundle, or undefined. Call `prepare` first. */

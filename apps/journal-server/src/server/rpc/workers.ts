@@ -1,5 +1,6 @@
 /** Decides how the client port uses worker processes when many compute nodes connect. */
 import { availableParallelism } from 'node:os';
+import { extname } from 'node:path';
 import { parseAddress, type WorkerOptions } from '@pact-journal/rpc-server/internal/network';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../lifecycle/log.ts';
@@ -28,6 +29,8 @@ export class Workers {
     const maxWorkers = workerCount(config);
     const options: WorkerOptions = {
       maxWorkers,
+      // The module is next to this one, both in the sources and in a build.
+      program: new URL(`./boot-worker${extname(import.meta.url)}`, import.meta.url).href,
       maxWaiting: portLimits(Infinity).clients - portLimits(config.limits.maxConnections).clients,
       isPreferred: (address) => this.#preferred.has(address) || this.#isMember(address),
       onFailure: (reason) => {

@@ -15,6 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { BootFiles } from '@pact-journal/boot-files';
+import { buildBundle } from '@pact-journal/boot-files/internal/plans';
 import type { FileSpec } from '@pact-journal/journal-state';
 import { aCommit, anIdentity, JournalFixture, node } from '@pact-journal/journal-state/testing';
 import { afterEach, beforeEach, expect, it, onTestFinished } from 'vitest';
@@ -69,7 +70,7 @@ function inChroot(...command: readonly string[]): readonly string[] {
 }
 
 async function report(...options: readonly string[]): Promise<readonly string[]> {
-  const bundle = new BootFiles({ view: () => fixture.journal }).bundle('n1');
+  const bundle = buildBundle(await new BootFiles({ view: () => fixture.journal }).bundle('n1').plan());
   put('/bundle', Buffer.concat(await bundle.read('format 1\nnode n1\nsequence 1\nmode observe\n' + tagLine)));
   put('/jobs', '');
   return inChroot('/pact-report', '--no-report', ...options, 'http://127.0.0.1');

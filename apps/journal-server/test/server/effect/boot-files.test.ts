@@ -1,6 +1,7 @@
 /** For random changes, the effect equals the difference between what the nodes really get before and after. */
 import { gunzipSync } from 'node:zlib';
 import { BootFiles, VERSION_PATH } from '@pact-journal/boot-files';
+import { buildBundle } from '@pact-journal/boot-files/internal/plans';
 import { unitOf } from '@pact-journal/boot-files/internal/translation';
 import { parseChange } from '@pact-journal/journal-state';
 import type {
@@ -159,7 +160,7 @@ interface Booted {
 
 async function boot(site: Site, id: string): Promise<Booted> {
   const boots = new BootFiles({ view: () => site.journal });
-  const bundle = untar(gunzipSync(Buffer.concat(await boots.bundle(id).read(''))));
+  const bundle = untar(gunzipSync(Buffer.concat(await buildBundle(await boots.bundle(id).plan()).read(''))));
   const lines = [...bundle]
     .flatMap(([path, content]) =>
       path.startsWith('/parts/') ? [...untar(content)] : [[path, content] as const],

@@ -1,0 +1,73 @@
+/** Builds the HTTP response of a boot from its plan, in the process that has the connection. */
+import type { ArchiveFormat } from '@pact-journal/boot-files';
+import {
+  buildArchive,
+  buildBundle,
+  type ArchivePlan,
+  type BundlePlan,
+} from '@pact-journal/boot-files/internal/plans';
+import type { BuiltResponse, Plan } from '@pact-journal/rpc-server/internal/network';
+
+export type HttpResponse = Required<BuiltResponse>;
+
+type Requested<Content extends Plan, More> = Content & {
+  readonly own: More & { readonly ifNoneMatch: string | undefined };
+};
+
+export type ArchiveRequest = Requested<
+  ArchivePlan,
+  { readonly format: ArchiveFormat; readonly isInEmergency: boolean }
+>;
+
+/** `fields`: the header of the bundle. Its `tag` lacks the part that describes the content. */
+export type BundleRequest = Requested<
+  BundlePlan,
+  { readonly fields: Readonly<Record<string, string | number>> & { readonly tag: string } }
+>;
+
+const CONTENT_TYPES: Readonly<Record<ArchiveFormat, string>> = {
+  tar: 'application/x-tar',
+  'tar.zst': 'application/zstd',
+  'tar.gz': 'application/gzip',
+  'cpio.gz': 'application/gzip',
+};
+
+export async function archiveResponse(plan: ArchiveRequest): Promise<HttpResponse> {
+  const { format, ifNoneMatch, isInEmergency } = plan.own;
+  const archive = buildArchive(plan);
+  const headers = {
+    etag: `"${archive.tag}.${format}"`,
+    'cache-control': 'private, no-cache',
+    // Tells pact-report that administrators repair the node by hand.
+    ...(isInEmergency ? { 'pact-emergency': 'active' } : {}),
+  };
+  if (hasTag(ifNoneMatch, headers.etag)) return { status: 304, headers, pieces: [] };
+  return withArchive(headers, format, await archive.read(format));
+}
+
+export async function bundleResponse(plan: BundleRequest): Promise<HttpResponse> {
+  const { fields, ifNoneMatch } = plan.own;
+  const bundle = buildBundle(plan);
+  const tag = `${bundle.tag}.${fields.tag}`;
+  const headers = { etag: `"${tag}"`, 'cache-control': 'private, no-cache' };
+  if (hasTag(ifNoneMatch, headers.etag)) return { status: 304, headers, pieces: [] };
+  const lines = Object.entries({ ...fields, tag }).map((field) => `${field.join(' ')}\n`);
+  return withArchive(headers, 'tar.gz', await bundle.read(lines.join('')));
+}
+
+export function withArchive(
+  headers: HttpResponse['headers'],
+  format: ArchiveFormat,
+  pieces: readonly Uint8Array[],
+): HttpResponse {
+  const sizeBytes = pieces.reduce((size, piece) => size + piece.byteLength, 0);
+  const own = { 'content-type': CONTENT_TYPES[format], 'content-length': String(sizeBytes) };
+  return { status: 200, headers: { ...headers, ...own }, pieces };
+}
+
+/** See RFC 9110, 13.1.2. The comparison ignores `W/`. */
+function hasTag(ifNoneMatch: string | undefined, tag: string): boolean {
+  return (
+    ifNoneMatch?.split(',').some((each) => ['*', tag].includes(each.trim().replace(/^W\//u, ''))) === true
+  );
+}

@@ -1,0 +1,28 @@
+/** In a worker: builds the responses that the server has planned. */
+import type { BuiltResponse, Ending, Plan, Task } from '../calls/task.ts';
+import { FairQueue } from '../fair-queue.ts';
+import type { ServedStream } from './served-stream.ts';
+
+export type Program = Readonly<Record<string, (plan: Plan) => BuiltResponse | Promise<BuiltResponse>>>;
+
+export class Tasks {
+  readonly #program: Program;
+  /** Connections take turns, so one with many expensive calls does not hold up the others. */
+  readonly #queue = new FairQueue({ sliceMs: 20, maxUnderWayPerCaller: 4 });
+
+  constructor(program: Program) {
+    this.#program = program;
+  }
+
+  run(connection: unknown, stream: ServedStream, { name, plan }: Task, ending: Ending): void {
+    this.#queue.run(connection, async () => {
+      try {
+        const build = this.#program[name];
+        if (build === undefined) throw new Error(`the program of the workers does not export ${name}`);
+        if (!stream.isOver) stream.answer(await build(plan), ending);
+      } catch (error) {
+        stream.fail(error);
+      }
+    });
+  }
+}
