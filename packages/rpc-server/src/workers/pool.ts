@@ -10,8 +10,8 @@ import { Worker } from './worker.ts';
 
 /** Fewer connections than this are no wave: at once, and per second. They stay here, where their calls are faster. */
 const CALM = { burst: 64, perSecond: 16 };
-/** A wave lasts this much longer than its last excess, in ms. */
-const WAVE_END_MS = 1_000;
+/** A wave lasts this much longer than its last excess, in ms. Nodes that wait for busy workers open no connections. */
+const WAVE_END_MS = 5_000;
 /** The pause after a worker could not start, in ms. */
 const RETRY_MS = 10_000;
 
