@@ -149,11 +149,12 @@ export const MUTANTS: readonly Mutant[] = [
     file: 'core/quorum/joint.ts',
     find: 'return minIndex(incoming, majorityCommittedIndex(config.outgoing, acked));',
     replace: 'return incoming;',
+    firstSeed: 90,
   },
   {
     name: 'learner-refuses-vote',
     bug: 'a new voter refuses to vote, because it has not applied its promotion from learner yet',
-    firstSeed: 520,
+    firstSeed: 785,
     file: 'core/raft/election.ts',
     find: 'const granted = canVote && raft.log',
     replace: 'const granted = canVote && !raft.isLearner && raft.log',
@@ -248,7 +249,7 @@ export const MUTANTS: readonly Mutant[] = [
   {
     name: 'old-copy-votes',
     bug: 'a member with an old copy of its data votes for a candidate that lacks committed entries',
-    firstSeed: 1150,
+    firstSeed: 1340,
     file: 'core/raft/election.ts',
     find: ' && raft.hasRequired(candidateLast)',
     replace: '',
