@@ -2,7 +2,7 @@
  * `bundle-program.ts FILE [ENTRY]`: bundles the sources of `pact-journal` with their dependencies, for the tests that start it.
  * Otherwise, loading single modules takes most of the processor time of such a test. The absolute path ENTRY selects another program.
  */
-import { readFileSync, rmSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { build, type Plugin } from 'esbuild';
@@ -42,10 +42,11 @@ void main(SERVER_COMMANDS);`;
 const file = process.argv[2] ?? fail('usage: bundle-program.ts FILE [ENTRY]', 2);
 const entry = process.argv[3] === undefined ? MAIN : `import ${JSON.stringify(process.argv[3])};`;
 const folder = `${file}.d`;
+const program = join(folder, 'program.js');
 rmSync(folder, { recursive: true, force: true });
 await build({
   stdin: { contents: entry, resolveDir: join(root, 'apps/journal-server/src/cli') },
-  outfile: join(folder, 'program.js'),
+  outfile: program,
   bundle: true,
   keepNames: true,
   legalComments: 'none',
@@ -60,4 +61,7 @@ await build({
   plugins: [keepLocations],
   logLevel: 'warning',
 });
+// Node reads ASCII much faster. esbuild escapes other characters, but not in regular expressions.
+const escaped = (unit: string): string => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`;
+writeFileSync(program, readFileSync(program, 'utf8').replace(/[\u0080-\uffff]/g, escaped));
 await build({ entryPoints: [join(import.meta.dirname, 'bundle-start.ts')], outfile: file });
