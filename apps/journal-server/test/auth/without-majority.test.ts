@@ -115,6 +115,7 @@ const eventually = (check: () => unknown): Promise<unknown> =>
   vi.waitFor(check, { timeout: 30_000, interval: 100 });
 
 let beforeCut: Identity;
+let replaced: Identity;
 let newest: Identity;
 
 beforeAll(async () => {
@@ -159,6 +160,7 @@ it('a node with a disk boots and renews its certificate', async () => {
 });
 
 it('a diskless node enrolls with its TPM at a learner, and boots and reports at each member', async () => {
+  replaced = await enroll(LEARNER, MACHINES.board);
   newest = await enroll(LEARNER, MACHINES.board);
   expect([await boot(LEARNER, newest), await boot(VOTER, newest)]).toEqual([200, 200]);
   const report = { identity: newest, body: 'files /etc/motd' };
@@ -199,6 +201,9 @@ it('the records reach the journal when the majority returns, but do not undo a d
     expect(audit.split(serialOf(newest))).toHaveLength(2);
     expect(await administer(OTHER_VOTER, 'node', 'list', '--state=Drifted')).toContain('board');
   });
+  // Both members have forwarded this record.
+  const operations = await administer(OTHER_VOTER, 'op', 'list', '--json');
+  expect(operations.split(serialOf(replaced))).toHaveLength(2);
   expect([await boot(OTHER_VOTER, newest), await boot(OTHER_VOTER, beforeCut)]).toEqual([200, 401]);
   expect(await boot(OTHER_VOTER, ofStolen)).toBe(403);
   await eventually(async () => expect(await boot(LEARNER, ofStolen)).toBe(403));

@@ -20,6 +20,7 @@ import { OwnAuthority } from './own-authority.ts';
 import { otherMembers } from './other-members.ts';
 import { Presence } from './presence.ts';
 import { RegistryWriter } from './registry-writer.ts';
+import { withoutRepeatedRecords } from './repeated-records.ts';
 import { Sessions } from './sessions.ts';
 
 export interface EnrollmentOptions {
@@ -54,7 +55,9 @@ export interface EnrollmentParts {
 
 export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
   const { catchUp, config, facts, journal, leaderClient, leaderHold, log, now } = options;
-  const writer = new RegistryWriter(options.writer, leaderClient, leaderHold);
+  const leads = (): boolean => facts().role === 'leader';
+  const local = withoutRepeatedRecords({ writer: options.writer, journal, leads, catchUp });
+  const writer = new RegistryWriter(local, leaderClient, leaderHold);
   const registry = (): JournalState['registry'] => journal().registry;
   const sessions = new Sessions({ facts, leaderClient });
   const [clusterId, memberId] = [config.cluster.id, config.node.id];

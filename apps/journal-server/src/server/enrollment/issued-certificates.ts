@@ -108,6 +108,11 @@ export class IssuedCertificates implements Pick<NodeRegistry, 'authorities' | 'g
   async close(): Promise<void> {
     this.#closed.abort();
     await this.#writing;
+    if (this.#count > 0)
+      this.#options.log.warn(
+        { certificates: this.#count },
+        'stopping before new certificates are recorded: the audit log can lack them, and their nodes then enroll again',
+      );
   }
 
   #of(nodeId: string): readonly IssuedCertificate[] {

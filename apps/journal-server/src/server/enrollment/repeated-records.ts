@@ -1,0 +1,63 @@
+/**
+ * A record of a certificate can reach the leader twice: from two members, or after a lost response. The state machine
+ * recognizes a repeat only while the certificate is valid, so the leader looks for the others in the audit log.
+ */
+import type { IssuedCertificate, JournalState, NodeRegistry } from '@pact-journal/journal-state';
+import { TimeSlicer } from '@pact-journal/zstd';
+import type { ClientWriter } from '../rpc/node-names.ts';
+
+export interface RepeatedRecordsOptions {
+  readonly writer: Pick<ClientWriter, 'submit'>;
+  readonly journal: () => JournalState;
+  readonly leads: () => boolean;
+  /** Resolves when this member has applied everything that was committed before the call. */
+  readonly catchUp: () => Promise<unknown>;
+}
+
+/** Twice the records that one member can hold. */
+const SEARCHED_OPERATIONS_MAX = 400_000;
+
+/** Returns a writer that leaves out the certificates that the audit log already has. */
+export function withoutRepeatedRecords(options: RepeatedRecordsOptions): Pick<ClientWriter, 'submit'> {
+  const { catchUp, journal, leads, writer } = options;
+  let previous: Promise<unknown> = Promise.resolve();
+  return {
+    submit: (command, ...whose) => {
+      if (command.type !== 'RecordCertificates' || !leads()) return writer.submit(command, ...whose);
+      // The search must see all earlier records, also those of the previous leader.
+      const receipt = previous.then(catchUp).then(async () => {
+        const logged = await loggedSerials(journal(), nodesOutOfOrder(journal().registry, command.issued));
+        const issued = command.issued.filter(({ certificate }) => !logged.has(certificate.serial));
+        return writer.submit({ ...command, issued }, ...whose);
+      });
+      previous = Promise.allSettled([receipt]);
+      return receipt;
+    },
+  };
+}
+
+/** Returns the nodes with a record that is neither the present certificate nor its successor. Usually there are none. */
+function nodesOutOfOrder(registry: NodeRegistry, issued: readonly IssuedCertificate[]): readonly string[] {
+  const isInOrder = ({ certificate, node_id, replaces }: IssuedCertificate, at: number): boolean => {
+    const own = issued.slice(0, at + 1).filter((each) => each.node_id === node_id);
+    const before = registry.after(node_id, own.slice(0, -1))?.certificates[0]?.serial;
+    const after = registry.after(node_id, own)?.certificates[0]?.serial;
+    return after === certificate.serial && (before === replaces || before === after);
+  };
+  return issued.filter((each, at) => !isInOrder(each, at)).map(({ node_id }) => node_id);
+}
+
+async function loggedSerials(journal: JournalState, nodes: readonly string[]): Promise<ReadonlySet<string>> {
+  const serials = new Set<string>();
+  if (nodes.length === 0) return serials;
+  const scopes = nodes.map((Node) => ({ Node }));
+  const from = Math.max(0, journal.operationCount - SEARCHED_OPERATIONS_MAX);
+  const slicer = new TimeSlicer();
+  for (const operation of journal.changes.operationSteps({ scopes, from })) {
+    if (slicer.isUsedUp) await slicer.pause();
+    if (operation?.operation_type !== 'Enrollment') continue;
+    const [, serial] = /^(?:enrolled|renewed), certificate (\w+)/u.exec(operation.detail) ?? [];
+    if (serial !== undefined) serials.add(serial);
+  }
+  return serials;
+}
