@@ -15,7 +15,7 @@ import { HistoryIndex } from './index/history-index.ts';
 import type { ServerError } from './lifecycle/errors.ts';
 import { Checkpoints } from './raft/checkpoints.ts';
 import { listenPlain } from './boots/plain-port.ts';
-import { plainPlaces, portLimits } from './rpc/port-limits.ts';
+import { plainPlaces, plainWaitingPlaces, portLimits } from './rpc/port-limits.ts';
 import { listenHttp, type HttpEndpoint } from './health/http.ts';
 import { JournalClock } from './clock/journal-clock.ts';
 import { JournalMachine } from './raft/journal-machine.ts';
@@ -270,6 +270,7 @@ export class RunningServer {
       caches: this.#config.listen.bootCaches,
       security,
       maxConnections: plainPlaces(this.#config),
+      maxWaiting: plainWaitingPlaces(),
       maxDurationMs: bootServer.limits.bootDurationMsMax,
     }).catch(async (error: unknown) => {
       throw await listenError(plainListener(address), error);

@@ -25,6 +25,7 @@ import {
 import { limitsOf } from '../rpc/port-limits.ts';
 import type { AddressIndex } from './address-index.ts';
 import { PART_PATHS, type HttpBoots } from './http-boots.ts';
+import { PlainQueue } from './plain-queue.ts';
 
 export interface PlainPortOptions {
   readonly address: Address;
@@ -34,6 +35,8 @@ export interface PlainPortOptions {
   readonly caches: readonly string[];
   readonly security: Pick<Security, 'refused' | 'tooManyConnections'>;
   readonly maxConnections: number;
+  /** Connections that can wait for a place. */
+  readonly maxWaiting: number;
   /** How long a boot may take, in milliseconds. */
   readonly maxDurationMs: number;
 }
@@ -51,8 +54,10 @@ const MAC_IN_PATH = /(?<=^\/boot\/)[\da-f]{2}(?:(?::|%3a|-)[\da-f]{2}){5}(?=\/|\
 export async function listenPlain(options: PlainPortOptions): Promise<HttpEndpoint> {
   const { address, maxConnections, security, maxDurationMs } = options;
   const limits = limitsOf(maxConnections);
+  const queue = new PlainQueue(options.maxWaiting);
   const acceptor = new ConnectionAcceptor({
     ...limits,
+    elsewhere: queue,
     isExempt: (peer) => limits.isExempt?.(peer) === true || isCache(peer, options),
     handshakeTimeoutMs: REQUEST_TIMEOUT_MS,
     onRefused: security.tooManyConnections('boot port'),
@@ -87,6 +92,7 @@ export async function listenPlain(options: PlainPortOptions): Promise<HttpEndpoi
   return {
     close: async () => {
       const closed = new Promise((resolve) => server.close(resolve));
+      queue.close();
       acceptor.close();
       acceptor.drop();
       await closed;

@@ -13,6 +13,8 @@ export interface PortLimits {
 
 /** Shares of the open files. The log, snapshots and backups keep a quarter. Clients get what the others leave. */
 const SHARES = { log: 1 / 4, raft: 1 / 8, metrics: 1 / 16 };
+/** The log, snapshots and backups lend only the descriptors beyond this number. */
+const LOG_FILES_MIN = 4_096;
 export const RAFT_CONNECTIONS_MAX = 512;
 export const METRICS_CONNECTIONS_MAX = 256;
 
@@ -32,6 +34,11 @@ type Ports = Pick<ServerConfig, 'limits' | 'listen'>;
 export function plainPlaces({ limits, listen }: Ports, openFiles?: number): number {
   if (listen.bootHttp === undefined) return 0;
   return Math.floor(portLimits(limits.maxConnections, openFiles).clients / 2);
+}
+
+/** Maximum number of connections that wait for the port without TLS. They borrow from the share of the log. */
+export function plainWaitingPlaces(): number {
+  return Math.max(0, Math.floor(openFilesMax() * SHARES.log) - LOG_FILES_MIN);
 }
 
 /** Maximum number of connections to the client port. */

@@ -4,6 +4,7 @@ import { connect } from 'node:net';
 import { text } from 'node:stream/consumers';
 import { aCommit, node, vcluster } from '@pact-journal/journal-state/testing';
 import { expect, it, onTestFinished } from 'vitest';
+import { plainWaitingPlaces } from '../../../src/server/rpc/port-limits.ts';
 import { runHere } from '../../cli/run-cli.ts';
 import { append, call, stubs } from '../../support/calls.ts';
 import { SecuredCluster } from '../../support/secured-cluster.ts';
@@ -54,3 +55,46 @@ it('a client starts only one boot per connection, and can name its node by a MAC
     '127.0.0.1 is not a declared address of a node with the MAC address 02:00:00:00:00:0c',
   );
 });
+
+const WAVE = 200;
+
+it.skipIf(plainWaitingPlaces() < WAVE)(
+  'nodes wait while the port is full, also behind silent clients',
+  async () => {
+    const port = await freePorts(1);
+    const flags = { 'listen-boot-http': `127.0.0.1:${String(port)}`, 'max-connections': '64' };
+    const cluster = await SecuredCluster.start({ flags });
+    onTestFinished(() => cluster.stop());
+    const client = stubs(cluster.localSocket(1));
+    onTestFinished(() => {
+      client.close();
+    });
+    const addresses = Array.from({ length: WAVE }, (_, at) => `127.0.8.${String(at + 1)}`);
+    await Promise.all(
+      addresses.map((ip, at) =>
+        append(client, aCommit(node(`n${String(at)}`), { network: { eth0: `ip=${ip}/8` } })),
+      ),
+    );
+    await append(client, aCommit(vcluster('gpu'), { kernel: { 'vm.swappiness': '10' } }));
+    await runHere([
+      '--endpoint',
+      cluster.localSocket(1),
+      'node',
+      'assign',
+      `n[0-${String(WAVE - 1)}]`,
+      'gpu',
+    ]);
+    const sockets = addresses.map((localAddress) => connect({ host: '127.0.0.1', port, localAddress }));
+    const responses = sockets.map((socket) => text(socket).catch(String));
+    await Promise.all(sockets.map((socket) => once(socket, 'connect')));
+    // The first clients take all places until they time out. The others send their requests late.
+    const silent = 30;
+    await Promise.all(responses.slice(0, silent));
+    await runHere(['--endpoint', cluster.localSocket(1), 'status']);
+    for (const socket of sockets.slice(silent))
+      socket.write('GET /boot/self.tar HTTP/1.1\r\nhost: x\r\n\r\n');
+    const statuses = (await Promise.all(responses.slice(silent))).map((response) => response.split('\r')[0]);
+    expect(new Set(statuses)).toEqual(new Set(['HTTP/1.1 200 OK']));
+  },
+  60_000,
+);
