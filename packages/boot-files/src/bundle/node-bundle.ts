@@ -10,7 +10,7 @@ import type { ItemsByKey, SystemFile } from '../system-file.ts';
 import type { PartialConfig } from '../translate.ts';
 import type { ManifestItem } from './item.ts';
 import { itemsOf, joinedItem, manifestOf, omittedItems, type ManifestRules } from './manifest.ts';
-import type { BundlePlan } from './own-part.ts';
+import type { NodeBundlePlan } from './own-part.ts';
 import { contentPart, largestOf, PackedManifest, type PartAccess, type BundlePart } from './parts.ts';
 import { sysctlItems } from './system-items.ts';
 
@@ -22,7 +22,7 @@ export interface PartName {
 
 export interface BootBundle {
   /** The header of the bundle names all parts. It contains those that `isLeftOut` does not select. */
-  plan(isLeftOut?: (part: PartName) => boolean): Promise<BundlePlan>;
+  plan(isLeftOut?: (part: PartName) => boolean): Promise<NodeBundlePlan>;
   /** Returns a public part of this bundle as a tar.gz, or undefined if none has this hash. */
   publicPart(hash: string): Promise<readonly Uint8Array[]> | undefined;
 }
@@ -136,8 +136,8 @@ const accessOf = (content: Uint8Array, items: readonly ManifestItem[]): PartAcce
 
 function withParts(
   parts: readonly BundlePart[],
-  shared: Omit<BundlePlan['shared'], 'parts'>,
-  own: Omit<BundlePlan['own'], 'partNames'>,
+  shared: Omit<NodeBundlePlan['shared'], 'parts'>,
+  own: Omit<NodeBundlePlan['own'], 'partNames'>,
 ): BootBundle {
   return {
     plan: async (isLeftOut) => {

@@ -22,7 +22,7 @@ import { sysctlItems } from './system-items.ts';
 /** Characters in a tag: 132 bits. */
 const TAG_LENGTH = 22;
 
-export interface BundlePlan {
+export interface NodeBundlePlan {
   readonly shared: {
     /** What precedes the node's own part in the tar.gz. */
     readonly parts: readonly PackedPart[];
@@ -50,7 +50,7 @@ export interface BuiltBundle {
   read(header: string): Promise<readonly Uint8Array[]>;
 }
 
-export function buildBundle(plan: BundlePlan): BuiltBundle {
+export function buildBundle(plan: NodeBundlePlan): BuiltBundle {
   const { partNames } = plan.own;
   const { lists, contents } = manifestOf(ownItems(plan), 'node');
   // The lists contain the hashes of the contents.
@@ -74,7 +74,7 @@ export function buildBundle(plan: BundlePlan): BuiltBundle {
   };
 }
 
-function ownItems({ shared, own }: BundlePlan): readonly ManifestItem[] {
+function ownItems({ shared, own }: NodeBundlePlan): readonly ManifestItem[] {
   const isDeclared = (path: string): boolean => shared.declaredPaths[0].has(path);
   const rules = { ...NO_FILES, onlyPublic: own.onlyPublic, isDeclared };
   const items = [

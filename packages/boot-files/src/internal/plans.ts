@@ -1,3 +1,3 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
 export { buildArchive, type ArchivePlan } from '../archive/own-parts.ts';
-export { buildBundle, type BundlePlan } from '../bundle/own-part.ts';
+export { buildBundle, type NodeBundlePlan } from '../bundle/own-part.ts';

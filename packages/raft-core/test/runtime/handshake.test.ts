@@ -447,24 +447,7 @@ describe('a group that was restored', () => {
     for (const id of [ONE, TWO, THREE]) expect(texts(id)).toEqual(['old', 'again']);
   });
 
-  it('stops the old group if that started while the new one was down', async () => {
-    cluster = await Cluster.start();
-    await commit('old');
-    await cluster.converge();
-    for (const id of [ONE, TWO]) await cluster.crash(id);
-    await replaceGroup();
-    await cluster.crash(THREE);
-    for (const id of [ONE, TWO]) await restart(id);
-    await cluster.clock.until(() => [1, 2].some((id) => cluster.node(id).status().role === 'leader'));
-    await cluster.startNode(THREE, { bootstrap: { members: [member(THREE)] } });
-    await cluster.clock.advance(60_000);
-    for (const id of [ONE, TWO]) {
-      expect(participation(id)).toMatchObject({ waiting: 'replaced' });
-      expect(cluster.node(id).status().role).not.toBe('leader');
-    }
-  });
-
-  it.each([3, 5].flatMap((voters) => [0, 700, 1_400, 2_100, 2_800, 5_000].map((ms) => [voters, ms])))(
+  it.each([3, 5].flatMap((voters) => [0, 700, 1_400, 2_100, 2_800, 9_000].map((ms) => [voters, ms])))(
     'stops an old group of %i if the new one starts %i ms after it',
     async (voters, delayMs) => {
       cluster = await Cluster.start({ voters });

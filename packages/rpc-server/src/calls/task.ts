@@ -2,7 +2,7 @@
 import type { OutgoingHttpHeaders } from 'node:http2';
 
 /** Everything in it must survive `structuredClone`. */
-export interface Plan {
+export interface TaskPlan {
   /** Values that many plans have and that never change. Each reaches a worker once, and keeps its identity there. */
   readonly shared: Readonly<Record<string, readonly object[]>>;
   readonly own: unknown;
@@ -11,7 +11,7 @@ export interface Plan {
 export interface Task {
   /** The function in `WorkerOptions.program` that turns the plan into a `BuiltResponse`. */
   readonly name: string;
-  readonly plan: Plan;
+  readonly plan: TaskPlan;
 }
 
 export interface BuiltResponse {

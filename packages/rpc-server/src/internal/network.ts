@@ -7,4 +7,4 @@ export { readPeer, type TlsPeer } from '../connections/tls-peer.ts';
 export type { TlsExtras, WorkerOptions } from '../options.ts';
 export type { CallConnection } from '../calls/call-stream.ts';
 export { tokenParameters } from '../host/token-parameters.ts';
-export type { BuiltResponse, Plan, TaskListener } from '../calls/task.ts';
+export type { BuiltResponse, TaskPlan, TaskListener } from '../calls/task.ts';

@@ -1,16 +1,18 @@
 /** In a worker: builds the responses that the server has planned. */
-import type { BuiltResponse, Ending, Plan, Task } from '../calls/task.ts';
+import type { BuiltResponse, Ending, TaskPlan, Task } from '../calls/task.ts';
 import { FairQueue } from '../fair-queue.ts';
 import type { ServedStream } from './served-stream.ts';
 
-export type Program = Readonly<Record<string, (plan: Plan) => BuiltResponse | Promise<BuiltResponse>>>;
+export type TaskProgram = Readonly<
+  Record<string, (plan: TaskPlan) => BuiltResponse | Promise<BuiltResponse>>
+>;
 
 export class Tasks {
-  readonly #program: Program;
+  readonly #program: TaskProgram;
   /** Connections take turns, so one with many expensive calls does not hold up the others. */
   readonly #queue = new FairQueue({ sliceMs: 20, maxUnderWayPerCaller: 4 });
 
-  constructor(program: Program) {
+  constructor(program: TaskProgram) {
     this.#program = program;
   }
 

@@ -4,7 +4,7 @@ import { getPriority } from 'node:os';
 import { lowerPriority } from '../host/priority.ts';
 import { CHANNEL_FD, type Control } from './messages.ts';
 import { Relay } from './relay.ts';
-import { Tasks, type Program } from './tasks.ts';
+import { Tasks, type TaskProgram } from './tasks.ts';
 
 /** If the cores are busy, the server's own work comes first. */
 const NICER_BY = 10;
@@ -17,7 +17,7 @@ process.on('disconnect', () => process.exit());
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP']) process.on(signal, () => undefined);
 
 /** Node holds back the server's messages until there is a listener. */
-function serve(program: Program): void {
+function serve(program: TaskProgram): void {
   process.on('message', (control: Control, socket) => {
     if (control.type !== 'start')
       return relay?.control(control, socket instanceof Socket ? socket : undefined);

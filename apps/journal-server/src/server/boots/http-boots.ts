@@ -7,14 +7,14 @@ import {
   type ArchiveOptions,
 } from '@pact-journal/boot-files';
 import { OK, respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
-import type { Plan, TaskListener } from '@pact-journal/rpc-server/internal/network';
+import type { TaskPlan, TaskListener } from '@pact-journal/rpc-server/internal/network';
 import { status } from '@grpc/grpc-js';
 import { BOOT_PATHS, revokedNode } from '@pact-journal/journal-auth/internal/auth';
 import type { WaveFiles } from '../rollouts/wave-files.ts';
 import type { ChangeWaits } from './change-waits.ts';
 import { appliedBy, type NodeView } from './node-view.ts';
 import { REPORT_SCRIPT_PATH, sendReportScript } from './report-script.ts';
-import { archiveResponse, bundleResponse, withArchive, type HttpResponse } from './responses.ts';
+import { archiveResponse, bundleResponse, withArchive, type ArchiveResponse } from './responses.ts';
 
 export interface HttpBootsOptions {
   readonly bootServer: BootServer;
@@ -199,17 +199,17 @@ function respondError(exchange: HttpExchange, error: unknown): Pick<BootCallEnd,
   return { statusCode: known.code, defect: known.defect };
 }
 
-function send(exchange: HttpExchange, { status: code, headers, pieces }: HttpResponse): void {
+function send(exchange: HttpExchange, { status: code, headers, pieces }: ArchiveResponse): void {
   exchange.respond(code, headers, pieces);
 }
 
 /** The process that has the connection builds the response. `build` must be the export `name` of boot-worker.ts. */
-async function sendPlanned<Request extends Plan>(
+async function sendPlanned<Request extends TaskPlan>(
   exchange: HttpExchange,
   task: {
     readonly name: string;
     readonly plan: Request;
-    readonly build: (plan: Request) => Promise<HttpResponse>;
+    readonly build: (plan: Request) => Promise<ArchiveResponse>;
   },
   listener: TaskListener,
 ): Promise<void> {

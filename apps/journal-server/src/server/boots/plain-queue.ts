@@ -1,4 +1,4 @@
-/** Lets connections wait while the port without TLS is full. Otherwise they would replace those of other booting nodes. */
+/** Lets connections wait while the port without TLS is full. Otherwise they would push out other booting nodes. */
 import type { Socket } from 'node:net';
 import type { ConnectionAcceptorOptions } from '@pact-journal/rpc-server';
 

@@ -4,13 +4,13 @@ import {
   buildArchive,
   buildBundle,
   type ArchivePlan,
-  type BundlePlan,
+  type NodeBundlePlan,
 } from '@pact-journal/boot-files/internal/plans';
-import type { BuiltResponse, Plan } from '@pact-journal/rpc-server/internal/network';
+import type { BuiltResponse, TaskPlan } from '@pact-journal/rpc-server/internal/network';
 
-export type HttpResponse = Required<BuiltResponse>;
+export type ArchiveResponse = Required<BuiltResponse>;
 
-type Requested<Content extends Plan, More> = Content & {
+type Requested<Content extends TaskPlan, More> = Content & {
   readonly own: More & { readonly ifNoneMatch: string | undefined };
 };
 
@@ -21,7 +21,7 @@ export type ArchiveRequest = Requested<
 
 /** `fields`: the header of the bundle. Its `tag` lacks the part that describes the content. */
 export type BundleRequest = Requested<
-  BundlePlan,
+  NodeBundlePlan,
   { readonly fields: Readonly<Record<string, string | number>> & { readonly tag: string } }
 >;
 
@@ -32,7 +32,7 @@ const CONTENT_TYPES: Readonly<Record<ArchiveFormat, string>> = {
   'cpio.gz': 'application/gzip',
 };
 
-export async function archiveResponse(plan: ArchiveRequest): Promise<HttpResponse> {
+export async function archiveResponse(plan: ArchiveRequest): Promise<ArchiveResponse> {
   const { format, ifNoneMatch, isInEmergency } = plan.own;
   const archive = buildArchive(plan);
   const headers = {
@@ -45,7 +45,7 @@ export async function archiveResponse(plan: ArchiveRequest): Promise<HttpRespons
   return withArchive(headers, format, await archive.read(format));
 }
 
-export async function bundleResponse(plan: BundleRequest): Promise<HttpResponse> {
+export async function bundleResponse(plan: BundleRequest): Promise<ArchiveResponse> {
   const { fields, ifNoneMatch } = plan.own;
   const bundle = buildBundle(plan);
   const tag = `${bundle.tag}.${fields.tag}`;
@@ -56,10 +56,10 @@ export async function bundleResponse(plan: BundleRequest): Promise<HttpResponse>
 }
 
 export function withArchive(
-  headers: HttpResponse['headers'],
+  headers: ArchiveResponse['headers'],
   format: ArchiveFormat,
   pieces: readonly Uint8Array[],
-): HttpResponse {
+): ArchiveResponse {
   const sizeBytes = pieces.reduce((size, piece) => size + piece.byteLength, 0);
   const own = { 'content-type': CONTENT_TYPES[format], 'content-length': String(sizeBytes) };
   return { status: 200, headers: { ...headers, ...own }, pieces };
