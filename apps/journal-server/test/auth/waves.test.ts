@@ -172,7 +172,7 @@ it('a decommissioned node loses its connection', async () => {
   next.close();
 });
 
-it('wget and curl boot with HTTP/1.1, also in a wave', async (context) => {
+it('wget and curl boot with HTTP/1, also in a wave', async (context) => {
   needs(context, 'curl', 'wget');
   await declare('plain');
   const [ca, client] = [cluster.file('server-ca.pem'), cluster.file('node-node-1/client')];
@@ -186,10 +186,10 @@ it('wget and curl boot with HTTP/1.1, also in a wave', async (context) => {
       `--certificate=${client}.pem`,
       `--private-key=${client}.key`,
     ],
-    [
+    ...['--http1.1', '--http1.0'].map((version) => [
       'curl',
       '-fsS',
-      '--http1.1',
+      version,
       '--noproxy',
       '*',
       '--interface',
@@ -200,7 +200,7 @@ it('wget and curl boot with HTTP/1.1, also in a wave', async (context) => {
       `${client}.pem`,
       '--key',
       `${client}.key`,
-    ],
+    ]),
   ];
   for (const address of [() => Promise.resolve('127.0.0.1'), wave])
     for (const [program = '', ...args] of commands(await address())) {

@@ -138,6 +138,10 @@ export class Front {
   #serveHttp1(isTls: boolean): void {
     const { server } = this;
     if (isTls) {
+      // node:http2 takes every selected protocol except http/1.1 for HTTP/2.
+      server.prependListener('secureConnection', (socket: Socket) => {
+        if ('alpnProtocol' in socket && socket.alpnProtocol === 'http/1.0') socket.alpnProtocol = false;
+      });
       server.on('unknownProtocol', (socket: Socket) => this.#http1.accept(socket));
       return;
     }
