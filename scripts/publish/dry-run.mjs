@@ -39,7 +39,7 @@ const SIZE_KIB_MAX = {
   raft: 200,
   'raft-core': 700,
   'raft-grpc': 250,
-  'rpc-server': 250,
+  'rpc-server': 200,
   'site-config': 300,
   'wal-storage': 400,
   zstd: 50,

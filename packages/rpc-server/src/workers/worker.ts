@@ -1,9 +1,7 @@
 /** Stands in the server for one worker process. */
 import { fork, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
-import { extname } from 'node:path';
 import { Duplex } from 'node:stream';
-import { fileURLToPath } from 'node:url';
 import type { FrontListener, FrontSettings } from '../connections/front.ts';
 import { peerOf } from '../connections/tls-peer.ts';
 import { Channel, type Take } from './channel.ts';
@@ -39,9 +37,10 @@ export class Worker {
   /** Throws if the process cannot be created. */
   constructor(settings: FrontSettings, program: string | undefined, listener: WorkerListener) {
     this.#listener = listener;
-    // The entry point is next to this file, both in the sources and in a build.
-    const main = new URL(`./worker-main${extname(fileURLToPath(import.meta.url))}`, import.meta.url);
-    const conditions = main.pathname.endsWith('.ts') ? ['--conditions=@pact-journal/source'] : [];
+    // The entry point is next to this file. Both builds start the ES module, so the package has no other one.
+    const isSource = import.meta.url.endsWith('.ts');
+    const main = new URL(isSource ? './worker-main.ts' : './worker-main.js', import.meta.url);
+    const conditions = isSource ? ['--conditions=@pact-journal/source'] : [];
     const child = fork(main, program === undefined ? [] : [program], {
       execArgv: ['--max-semi-space-size=16', '--v8-pool-size=1', ...conditions],
       stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
