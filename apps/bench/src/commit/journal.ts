@@ -23,12 +23,15 @@ interface MemberLine {
   readonly pid: number;
 }
 
+const NODE_FLAGS = [...process.execArgv, '--max-semi-space-size=16', '--v8-pool-size=1'];
+const SERVER = join(import.meta.dirname, '../../../journal-server');
+
 /** Arguments with which Node runs `pact-journal` from its sources. */
-export const CLI = [
-  ...process.execArgv,
-  '--max-semi-space-size=16',
-  '--v8-pool-size=1',
-  join(import.meta.dirname, '../../../journal-server/src/cli/main.ts'),
+export const CLI = [...NODE_FLAGS, join(SERVER, 'src/cli/main.ts')];
+/** Arguments with which Node runs `pact-journal` as it is shipped. */
+export const BUILT_CLI = [
+  ...NODE_FLAGS.filter((flag) => !flag.startsWith('--conditions')),
+  join(SERVER, 'dist/cli.js'),
 ];
 
 /** Starts `pact-journal dev` in a new directory. */
@@ -60,10 +63,11 @@ export async function startServer(
   dataDir: string,
   flags: readonly string[],
   firstPort?: number,
+  cli: readonly string[] = CLI,
 ): Promise<Program & { readonly port: number }> {
   const port = firstPort ?? (await freePorts(3));
   const listen = ['grpc', 'raft', 'metrics'].map((name, at) => `--listen-${name}=127.0.0.1:${port + at}`);
   const args = ['serve', '--json', `--data-dir=${dataDir}`, ...listen, ...flags];
-  const program = await startNode([...CLI, ...args], 'ignore');
+  const program = await startNode([...cli, ...args], 'ignore');
   return { ...program, port };
 }

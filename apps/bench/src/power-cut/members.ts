@@ -1,8 +1,8 @@
-/** Runs a secured cluster of `pact-journal serve`, with default settings. */
+/** Runs a secured cluster of the built `pact-journal serve`, with default settings. */
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
-import { CLI, startServer } from '../commit/journal.ts';
+import { BUILT_CLI, startServer } from '../commit/journal.ts';
 import { freePorts, waitFor } from '../commit/processes.ts';
 
 export interface Members {
@@ -41,7 +41,7 @@ export async function startMembers(
       const peer = [`--peer-cert=${own}/peer.pem`, `--peer-key=${own}/peer.key`];
       const trust = [`--tls-client-ca=${certs}/client-ca.pem`, `--peer-ca=${certs}/peer-ca.pem`];
       const all = [`--node-id=${at + 1}`, ...group, ...tls, ...peer, ...trust, ...flags];
-      return startServer(dataDir(at), all, port);
+      return startServer(dataDir(at), all, port, BUILT_CLI);
     }),
   );
   const gauges = (name: string): Promise<number[]> => Promise.all(ports.map((port) => gauge(port, name)));
@@ -54,7 +54,7 @@ export async function startMembers(
     ports,
     leaderPort: firstPort + 3 * leader,
     command: async (...args) => {
-      const all = [...CLI, `--endpoint=unix:${dataDir(leader)}/local/socket`, ...args];
+      const all = [...BUILT_CLI, `--endpoint=unix:${dataDir(leader)}/local/socket`, ...args];
       return (await promisify(execFile)(process.execPath, all, { maxBuffer: 2 ** 28 })).stdout;
     },
     term: async () => Math.max(...(await gauges('pact_raft_term'))),
