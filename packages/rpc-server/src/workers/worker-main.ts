@@ -1,6 +1,7 @@
 /** The program of a worker process. It ends with its server. */
 import { Socket } from 'node:net';
 import { getPriority } from 'node:os';
+import { setFlagsFromString } from 'node:v8';
 import { lowerPriority } from '../host/priority.ts';
 import { CHANNEL_FD, type Control } from './messages.ts';
 import { Relay } from './relay.ts';
@@ -22,6 +23,8 @@ function serve(program: TaskProgram): void {
     if (control.type !== 'start')
       return relay?.control(control, socket instanceof Socket ? socket : undefined);
     relay = new Relay(control.settings, new Socket({ fd: CHANNEL_FD }), new Tasks(program));
+    // Most code runs once per connection. V8's best compiler costs it more time than it saves.
+    setFlagsFromString('--invocation-count-for-turbofan=60000');
     lowerPriority(Math.min(NICENESS_MAX, getPriority() + NICER_BY));
   });
 }

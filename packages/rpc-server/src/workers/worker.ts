@@ -14,6 +14,8 @@ const PATIENCE_MS = 30_000;
 /** Node passes one socket at a time, and holds back the next one until the worker has confirmed it. */
 const PASSING_MAX = 2;
 const STDERR_LENGTH_MAX = 1_000;
+/** A handshake allocates thousands of small blocks. By default, glibc keeps only seven of each size ready. */
+const MALLOC = 'glibc.malloc.tcache_count=4096';
 
 export interface WorkerListener extends FrontListener {
   /** The worker can take another connection. */
@@ -43,6 +45,7 @@ export class Worker {
     const conditions = isSource ? ['--conditions=@pact-journal/source'] : [];
     const child = fork(main, program === undefined ? [] : [program], {
       execArgv: ['--max-semi-space-size=16', '--v8-pool-size=1', ...conditions],
+      env: { GLIBC_TUNABLES: MALLOC, ...process.env },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
     });
     this.#child = child.on('error', () => undefined); // `close` follows.
