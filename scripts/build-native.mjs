@@ -9,6 +9,8 @@ import { dirname, join } from 'node:path';
 import { capture, pinnedNode, root } from './lib/workspace.mjs';
 
 const DOWNLOAD_TIMEOUT_MS = 15_000;
+/** Node 20 crashes on a binary for a newer version of Node-API. */
+const NODE_API = '--napi_build_version=9';
 const directory = join(root, 'packages', 'zstd', 'node_modules', 'zstd-napi');
 const binary = join(directory, 'build', 'Release', 'binding.node');
 
@@ -27,7 +29,7 @@ function compile() {
   const headers = headersDirectory();
   const nodeGyp = join(root, 'node_modules', 'node-gyp', 'bin', 'node-gyp.js');
   const options = ['--release', `--nodedir=${headers}`, `--jobs=${availableParallelism()}`];
-  return headers !== undefined && succeeds([nodeGyp, 'rebuild', ...options]);
+  return headers !== undefined && succeeds([nodeGyp, 'rebuild', NODE_API, ...options]);
 }
 
 function succeeds(args, options = {}) {
