@@ -19,6 +19,7 @@ import {
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { capture, pinnedNode, root, workspaceEnv } from '../lib/workspace.mjs';
+import { Background } from './background.ts';
 import { startRegistry } from './registry.mjs';
 import { PUBLISHED, manifestIn, publishPackages, stagePackages } from './stage.mjs';
 
@@ -112,7 +113,11 @@ function nodes() {
 }
 
 /** Checks the files that the registry has received. */
-function checkFiles(storage) {
+function checkFiles(storage, background) {
+  const lint = (what, tool, args) =>
+    background.add(tool, args, { env: workspaceEnv() }, ({ code, output }) =>
+      report(code === 0, what, output),
+    );
   for (const path of PUBLISHED) {
     const name = path.split('/').at(-1);
     const folder = join(storage, '@pact-journal', name);
@@ -130,13 +135,10 @@ function checkFiles(storage) {
       `The limit in scripts/publish/dry-run.mjs is ${limit} KiB.`,
     );
     if (path.startsWith('apps/')) continue;
-    // These are tools of the workspace.
-    check(`${name}: publint`, 'publint', ['run', tarball, '--level', 'warning', '--strict'], {
-      env: workspaceEnv(),
-    });
+    lint(`${name}: publint`, 'publint', ['run', tarball, '--level', 'warning', '--strict']);
     const profile = name === 'journal-cli' ? 'esm-only' : 'node16';
     const types = ['--format', 'ascii', '--profile', profile, '--no-emoji', tarball];
-    check(`${name}: the types match the formats`, 'attw', types, { env: workspaceEnv() });
+    lint(`${name}: the types match the formats`, 'attw', types);
   }
 }
 
@@ -179,7 +181,7 @@ function writeExamples(directory) {
   });
 }
 
-function checkTypes(directory) {
+function checkTypes(directory, background) {
   const options = {
     strict: true,
     skipLibCheck: false,
@@ -196,14 +198,15 @@ function checkTypes(directory) {
     for (const typescript of ['oldest', 'newest']) {
       const { version } = manifestIn(join(directory, 'node_modules', typescript));
       const tsc = join('node_modules', typescript, 'bin', 'tsc');
-      const { code, output } = capture(process.execPath, [tsc, '-p', file], { cwd: directory, env });
-      // TypeScript 5.4 refuses some declarations of @grpc/grpc-js with `bundler`.
-      const errors = output.split('\n').filter((line) => !/^$|^node_modules\/@grpc\/grpc-js\//.test(line));
-      report(
-        code === 0 || errors.length === 0,
-        `TypeScript ${version}, ${moduleResolution}`,
-        errors.join('\n'),
-      );
+      background.add(process.execPath, [tsc, '-p', file], { cwd: directory, env }, ({ code, output }) => {
+        // TypeScript 5.4 refuses some declarations of @grpc/grpc-js with `bundler`.
+        const errors = output.split('\n').filter((line) => !/^$|^node_modules\/@grpc\/grpc-js\//.test(line));
+        report(
+          code === 0 || errors.length === 0,
+          `TypeScript ${version}, ${moduleResolution}`,
+          errors.join('\n'),
+        );
+      });
     }
   }
 }
@@ -280,7 +283,8 @@ export async function dryRun() {
   // The registry accepts any token, but npm does not publish without one.
   writeFileSync(join(staged, '.npmrc'), `registry=${url}\n//${new URL(url).host}/:_authToken=dry-run\n`);
   publishPackages(staged, ['--registry', url]);
-  checkFiles(storage);
+  const background = new Background();
+  checkFiles(storage, background);
 
   const project = join(scratch, 'project');
   writeProject(project, url, staged);
@@ -299,7 +303,7 @@ export async function dryRun() {
   checkLinks(project);
   await buildTrace(project);
   const examples = writeExamples(project);
-  checkTypes(project);
+  checkTypes(project, background);
   const all = nodes();
   for (const [major, node] of Object.entries(all)) {
     const hasZstd =
@@ -333,6 +337,7 @@ export async function dryRun() {
   check(`pnpm ${TOOLS.pnpm} installs the packages`, tool('.bin', 'pnpm'), pnpm, { cwd: strict });
   checkOn('24 with pnpm', all[24], ['load.mjs'], strict);
   stop();
+  await background.finish();
 
   console.log(`${passed} passed, ${failed} failed`);
   return failed === 0;
