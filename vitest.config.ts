@@ -1,5 +1,5 @@
 import { defineConfig } from 'vitest/config';
-import { TIERS } from './scripts/lib/test-tiers.ts';
+import { SHARING_PROCESSES, TIERS } from './scripts/lib/test-tiers.ts';
 
 /** Tests run on the sources: every workspace package exports them under the `@pact-journal/source` condition. */
 const conditions = ['@pact-journal/source', 'node', 'import', 'default'];
@@ -7,14 +7,19 @@ const conditions = ['@pact-journal/source', 'node', 'import', 'default'];
 /** The release is built once for all files. Each test restarts members many times. */
 const UPGRADE = { globalSetup: ['scripts/lib/release-setup.ts'], testTimeout: 300_000 };
 
+const projects = TIERS.flatMap((tier) => {
+  if (tier.name !== 'quick') return [{ ...tier, ...(tier.name === 'upgrade' ? UPGRADE : {}) }];
+  return [
+    { ...tier, exclude: [...tier.exclude, ...SHARING_PROCESSES] },
+    { ...tier, name: 'quick-shared', include: SHARING_PROCESSES, isolate: false },
+  ];
+});
+
 export default defineConfig({
   resolve: { conditions },
   ssr: { resolve: { conditions, externalConditions: conditions } },
   test: {
-    projects: TIERS.map((tier) => ({
-      extends: true,
-      test: { ...tier, ...(tier.name === 'upgrade' ? UPGRADE : {}) },
-    })),
+    projects: projects.map((test) => ({ extends: true, test })),
     setupFiles: ['scripts/lib/property-seed.ts'],
     testTimeout: 60_000,
     hookTimeout: 60_000,

@@ -9,7 +9,7 @@ import { command, ensureInstalled, pinnedNode, root, run, scriptArgs, sourceArgs
 await ensureInstalled();
 const [tier, ...args] = scriptArgs();
 const namesFiles = args.some((arg, at) => !arg.startsWith('-') && !/^-[^=]*$/.test(args[at - 1] ?? ''));
-const tiers = namesFiles ? [] : [`--project=${tier}`];
+const tiers = namesFiles ? [] : [`--project=${tier}*`];
 if (!namesFiles) {
   const bundle = join(root, 'node_modules', '.cache', 'bundles', `${tier}.mjs`);
   command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', bundle));

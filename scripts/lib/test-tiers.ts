@@ -49,6 +49,13 @@ const SYSTEM_ELSEWHERE = [
 /** These run an earlier release, which is built from the git history. */
 const UPGRADE = testFiles(`${SERVER}/upgrade/*`);
 
+/** These quick tests mock no module and change nothing global. They share processes, which saves a second per file. */
+export const SHARING_PROCESSES = [
+  'packages/{boot-files,journal-proto,overlay-builder,site-config}/test/**/*',
+  'packages/journal-state/test/**/!(archive|cold-history|command-memory|key-changes|long-history)',
+  'packages/raft-core/test/**/!(group-commit)',
+].map(testFiles);
+
 interface Tier {
   readonly name: string;
   readonly include: string[];
