@@ -61,6 +61,25 @@ onLinux('a dead worker ends its calls, and is replaced', async () => {
   expect(children()).toEqual([]);
 });
 
+onLinux('a worker that hangs without new connections is replaced', async () => {
+  const failures: string[] = [];
+  const served = await start({ workers: { ...IN_WORKER, onFailure: (why) => failures.push(why) } });
+  vi.useFakeTimers({ toFake: ['setInterval'] });
+  cleanups.push(() => vi.useRealTimers());
+  for (let checks = 0; checks < 10; checks += 1) {
+    expect(await statusOf(served.address)).toBe('0');
+    vi.advanceTimersByTime(5_000);
+  }
+  const opened = session(served.address);
+  await post(opened, REQUEST);
+  expect(failures).toEqual([]);
+  for (const pid of children()) process.kill(pid, 'SIGSTOP');
+  vi.advanceTimersByTime(35_000);
+  vi.useRealTimers();
+  await expect.poll(() => [failures, opened.destroyed]).toEqual([['SIGKILL'], true]);
+  expect(await statusOf(served.address)).toBe('0');
+});
+
 it('the server serves a wave itself if no worker can start', async () => {
   vi.stubEnv('NODE_OPTIONS', '--no-such-option');
   cleanups.push(() => vi.unstubAllEnvs());

@@ -13,12 +13,12 @@ export const CHANNEL_FD = 4;
 /** How many bytes of a request a worker sends before it waits for `read`. */
 export const REQUEST_WINDOW_BYTES = 64 * 1024;
 
-/** To the worker, on Node's channel. `accept` comes with a socket. */
+/** To the worker, on Node's channel. `accept` comes with a socket. `ready` answers `check`. */
 export type Control =
   | { readonly type: 'start'; readonly settings: FrontSettings }
   | { readonly type: 'renew'; readonly tls: TlsContext; readonly extras: TlsExtras | undefined }
   | { readonly type: 'accept' | 'drop'; readonly connection: number }
-  | { readonly type: 'close' };
+  | { readonly type: 'check' | 'close' };
 
 /** To the worker. `store`, `task`, and each 0 in `pieces`, have attachments. Other numbers there refer to stored values. */
 export type Order =

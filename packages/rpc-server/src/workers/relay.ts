@@ -79,6 +79,8 @@ export class Relay {
         return this.#accept(control.connection, socket);
       case 'drop':
         return void this.#connections.get(control.connection)?.socket.destroy();
+      case 'check':
+        return this.#channel.send({ type: 'ready' });
       case 'renew':
         if (control.extras !== undefined) this.#issuers = issuersOf(control.extras);
         return this.#front.renewTls(control.tls, control.extras);

@@ -9,8 +9,8 @@ import { CHANNEL_FD, type ConnectionNotice, type Control, type Notice, type Orde
 import { RelayedConnection, RelayedStream, type WorkerLink } from './relayed-stream.ts';
 import { StoredValues } from './stored-values.ts';
 
-/** A worker that neither starts nor takes a connection for this long is killed, in ms. */
-const PATIENCE_MS = 30_000;
+/** A worker that is silent for this many checks is killed. A pause of this process counts as one check. */
+const WATCH = { intervalMs: 5_000, checksMax: 6 };
 /** Node passes one socket at a time, and holds back the next one until the worker has confirmed it. */
 const PASSING_MAX = 2;
 const STDERR_LENGTH_MAX = 1_000;
@@ -32,7 +32,7 @@ export class Worker {
   readonly #child: ChildProcess;
   readonly #link: WorkerLink;
   readonly #streams = new Map<number, RelayedStream>();
-  readonly #watchdog: NodeJS.Timeout;
+  #silentChecks = 0;
   #lastConnection = 0;
   #passing = 0;
 
@@ -55,12 +55,13 @@ export class Worker {
     this.#link = { channel, stored: new StoredValues(channel), hasProgram: program !== undefined };
     let stderr = '';
     child.stderr?.on('data', (data) => (stderr = `${stderr}${String(data)}`.slice(-STDERR_LENGTH_MAX)));
-    this.#watchdog = setTimeout(() => {
-      if (!this.isReady || this.#passing > 0) this.kill();
-    }, PATIENCE_MS).unref();
+    const watchdog = setInterval(() => {
+      if ((this.#silentChecks += 1) > WATCH.checksMax) this.kill();
+      else this.tell({ type: 'check' });
+    }, WATCH.intervalMs).unref();
     this.exited = new Promise((resolve) => {
       child.once('close', (code, signal) => {
-        clearTimeout(this.#watchdog);
+        clearInterval(watchdog);
         for (const { socket } of this.connections.values()) socket.destroy();
         listener.onExit(`${signal ?? `exit status ${String(code)}`} ${stderr}`.trim());
         resolve();
@@ -89,10 +90,8 @@ export class Worker {
     });
     // Otherwise the server would wait for all of its workers when it closes, even for dead ones.
     Object.assign(socket, { server: undefined });
-    if (this.#passing === 0) this.#watchdog.refresh();
     this.#passing += 1;
     this.#child.send({ type: 'accept', connection: id } satisfies Control, socket, { keepOpen: true }, () => {
-      this.#watchdog.refresh();
       this.#passing -= 1;
       this.#listener.onRoom();
     });
@@ -105,6 +104,7 @@ export class Worker {
   #receive(notice: Notice, take: Take): void {
     if (notice.type === 'ready') {
       this.isReady = true;
+      this.#silentChecks = 0;
       this.#listener.onRoom();
     } else if ('connection' in notice) {
       const connection = this.connections.get(notice.connection);
