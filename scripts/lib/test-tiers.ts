@@ -11,7 +11,7 @@ const QUICK_IN_SERVER = [
   'config/*',
   'server/leader-loss',
   'server/alarms/{alarm-log,conditions,disk-usage,space-guard}',
-  'server/boots/{early-rendering,overlay-estimate}',
+  'server/boots/{boot-memory,early-rendering,overlay-estimate}',
   'server/clock/{expirer,journal-clock}',
   'server/effect/*',
   'server/enrollment/*',

@@ -11,6 +11,7 @@ import type { TaskPlan, TaskListener } from '@pact-journal/rpc-server/internal/n
 import { status } from '@grpc/grpc-js';
 import { BOOT_PATHS, revokedNode } from '@pact-journal/journal-auth/internal/auth';
 import type { WaveFiles } from '../rollouts/wave-files.ts';
+import { BootMemory } from './boot-memory.ts';
 import type { ChangeWaits } from './change-waits.ts';
 import { appliedBy, type NodeView } from './node-view.ts';
 import { REPORT_SCRIPT_PATH, sendReportScript } from './report-script.ts';
@@ -21,6 +22,8 @@ export interface HttpBootsOptions {
   readonly files: Pick<WaveFiles, 'of'>;
   readonly view: NodeView;
   readonly waits: Pick<ChangeWaits, 'fetched'>;
+  /** Returns why this member must not serve boots, or undefined. */
+  readonly refusal: () => string | undefined;
   readonly onBooted: (nodeId: string) => void;
   /** Returns true if a node was decommissioned. */
   readonly isRevoked: (nodeId: string) => boolean;
@@ -55,11 +58,18 @@ interface Target {
   readonly file: ArchiveFormat | 'bundle' | (typeof CLOUD_INIT_FILES | typeof COMMAND_LINE_FILES)[number];
 }
 
+/** A response that is not built yet. `own`: the values that only this node has. */
+interface Planned {
+  readonly own: unknown;
+  send(): Promise<void>;
+}
+
 /** The public parts of bundles are below this path, by their hashes. */
 export const PART_PATHS = '/parts/';
 
 export class HttpBoots {
   readonly #options: HttpBootsOptions;
+  readonly #memory = new BootMemory();
 
   constructor(options: HttpBootsOptions) {
     this.#options = options;
@@ -79,15 +89,30 @@ export class HttpBoots {
     };
     try {
       const target = parsePath(exchange.path, ownNode);
-      authorize(target.nodeId);
-      if (isRevoked(target.nodeId)) throw revokedNode(target.nodeId);
+      const check = (): void => {
+        authorize(target.nodeId);
+        if (isRevoked(target.nodeId)) throw revokedNode(target.nodeId);
+      };
+      check();
       const onBuilt: TaskListener['onBuilt'] = (code) => {
         end = { statusCode: OK.code, defect: undefined };
         if (target.file === 'bundle' && code === 200) this.#options.waits.fetched(target.nodeId);
         if (isPerson !== true) this.#options.onBooted(target.nodeId);
       };
-      bootServer.admit(waiting(exchange, share), () => {
-        this.#send(exchange, target, { onlyPublic }, { onBuilt, onError: fail }).catch(fail);
+      const boot = waiting(exchange, share);
+      const plan = (): Promise<Planned> =>
+        this.#plan(exchange, target, { onlyPublic }, { onBuilt, onError: fail });
+      // The journal can have changed during the wait.
+      const sendAfterWait = async (): Promise<void> => {
+        check();
+        const refusal = this.#options.refusal();
+        if (refusal !== undefined) throw new RpcError(status.UNAVAILABLE, `${refusal}: try another member`);
+        return (await plan()).send();
+      };
+      bootServer.admit(boot, () => {
+        plan()
+          .then((planned) => this.#memory.reserve(boot, planned.own)?.then(sendAfterWait) ?? planned.send())
+          .catch(fail);
       });
     } catch (error) {
       fail(error);
@@ -136,17 +161,17 @@ export class HttpBoots {
     send(exchange, withArchive(headers, 'tar.gz', pieces));
   }
 
-  async #send(
+  async #plan(
     exchange: HttpExchange,
     { nodeId, file }: Target,
     options: ArchiveOptions,
     listener: TaskListener,
-  ): Promise<void> {
+  ): Promise<Planned> {
     const { files, view } = this.#options;
     if (file === 'bundle') {
       await view.prepare(nodeId, appliedBy(exchange));
       const plan = await view.bundle(nodeId, options, exchange);
-      return sendPlanned(exchange, { name: 'bundleResponse', build: bundleResponse, plan }, listener);
+      return plannedTask(exchange, { name: 'bundleResponse', build: bundleResponse, plan }, listener);
     }
     await files.of(nodeId).prepare(nodeId);
     if (isFormat(file)) {
@@ -156,13 +181,24 @@ export class HttpBoots {
         shared,
         own: { ...own, format: file, isInEmergency, ifNoneMatch: exchange.header('if-none-match') },
       };
-      return sendPlanned(exchange, { name: 'archiveResponse', build: archiveResponse, plan }, listener);
+      return plannedTask(exchange, { name: 'archiveResponse', build: archiveResponse, plan }, listener);
     }
-    if (file === 'cmdline' || file === 'cmdline.ipxe') {
-      const line = files.of(nodeId).commandLine(nodeId, options);
-      sendText(exchange, 'text/plain', file === 'cmdline' ? `${line}\n` : `#!ipxe\nset cmdline ${line}\n`);
-    } else await this.#sendCloudInit(exchange, { nodeId, file }, options);
-    listener.onBuilt(200);
+    const archive =
+      file === 'user-data' ? await files.of(nodeId).archivePlan(nodeId, 'tar.gz', options) : undefined;
+    return {
+      own: archive?.own,
+      send: async () => {
+        if (file === 'cmdline' || file === 'cmdline.ipxe') {
+          const line = files.of(nodeId).commandLine(nodeId, options);
+          sendText(
+            exchange,
+            'text/plain',
+            file === 'cmdline' ? `${line}\n` : `#!ipxe\nset cmdline ${line}\n`,
+          );
+        } else await this.#sendCloudInit(exchange, { nodeId, file }, options);
+        listener.onBuilt(200);
+      },
+    };
   }
 
   async #sendCloudInit(
@@ -170,6 +206,7 @@ export class HttpBoots {
     { nodeId, file }: Target,
     options: ArchiveOptions,
   ): Promise<void> {
+    await this.#options.files.of(nodeId).prepare(nodeId);
     const files = this.#options.files.of(nodeId).cloudInitFiles(nodeId, options);
     if (file === 'user-data') return sendText(exchange, 'text/yaml', await files.userData());
     const texts = new Map<Target['file'], string | undefined>([
@@ -204,7 +241,7 @@ function send(exchange: HttpExchange, { status: code, headers, pieces }: Archive
 }
 
 /** The process that has the connection builds the response. `build` must be the export `name` of boot-worker.ts. */
-async function sendPlanned<Request extends TaskPlan>(
+function plannedTask<Request extends TaskPlan>(
   exchange: HttpExchange,
   task: {
     readonly name: string;
@@ -212,11 +249,16 @@ async function sendPlanned<Request extends TaskPlan>(
     readonly build: (plan: Request) => Promise<ArchiveResponse>;
   },
   listener: TaskListener,
-): Promise<void> {
-  if (exchange.delegate?.(task, listener) === true) return;
-  const response = await task.build(task.plan);
-  send(exchange, response);
-  listener.onBuilt(response.status);
+): Planned {
+  return {
+    own: task.plan.own,
+    send: async () => {
+      if (exchange.delegate?.(task, listener) === true) return;
+      const response = await task.build(task.plan);
+      send(exchange, response);
+      listener.onBuilt(response.status);
+    },
+  };
 }
 
 function sendText(exchange: HttpExchange, type: string, text: string | readonly Uint8Array[]): void {

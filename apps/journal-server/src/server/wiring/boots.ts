@@ -96,6 +96,7 @@ export function createBoots(
     files,
     view,
     waits,
+    refusal,
     isRevoked,
     isInEmergency: (nodeId) => machine.state.nodeState(nodeId) === 'Emergency',
     onBooted: (nodeId) => contacts.booted(nodeId),
