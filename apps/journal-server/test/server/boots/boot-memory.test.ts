@@ -22,7 +22,7 @@ it('a large boot waits for the end of another one, and a small one never waits',
   await expect(staying.wait).resolves.toBeUndefined();
 });
 
-it('a caller that does not read holds up only itself, and is told when to return', async () => {
+it('a caller that does not read holds up only itself, and learns when to return', async () => {
   vi.useFakeTimers();
   onTestFinished(() => void vi.useRealTimers());
   const memory = new BootMemory();

@@ -1,4 +1,4 @@
-/** A node with a large template of its own does not read its archives. */
+/** A node with its own large template does not read its archives. */
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect } from 'node:http2';
