@@ -188,24 +188,23 @@ export class HttpBoots {
     return {
       own: archive?.own,
       send: async () => {
-        if (file === 'cmdline' || file === 'cmdline.ipxe') {
-          const line = files.of(nodeId).commandLine(nodeId, options);
-          sendText(
-            exchange,
-            'text/plain',
-            file === 'cmdline' ? `${line}\n` : `#!ipxe\nset cmdline ${line}\n`,
-          );
-        } else await this.#sendCloudInit(exchange, { nodeId, file }, options);
+        await this.#sendTextFile(exchange, { nodeId, file }, options);
         listener.onBuilt(200);
       },
     };
   }
 
-  async #sendCloudInit(
+  async #sendTextFile(
     exchange: HttpExchange,
     { nodeId, file }: Target,
     options: ArchiveOptions,
   ): Promise<void> {
+    if (file === 'cmdline' || file === 'cmdline.ipxe') {
+      const line = this.#options.files.of(nodeId).commandLine(nodeId, options);
+      const text = file === 'cmdline' ? `${line}\n` : `#!ipxe\nset cmdline ${line}\n`;
+      return sendText(exchange, 'text/plain', text);
+    }
+    // A commit during the planning of the archive outdates the rendered templates.
     await this.#options.files.of(nodeId).prepare(nodeId);
     const files = this.#options.files.of(nodeId).cloudInitFiles(nodeId, options);
     if (file === 'user-data') return sendText(exchange, 'text/yaml', await files.userData());
