@@ -1,5 +1,5 @@
 /**
- * `startup`: compares an installed `pact-journal status` with an empty Node process, in turns. Run `pnpm build` first.
+ * `startup`: compares an installed `pact-journal status` with an empty Node process, in turns.
  * Options: `--rounds N` (30). `--program FILE` measures another installed command, such as `bin/pact-journal` of a release.
  */
 import { execFileSync } from 'node:child_process';
