@@ -1,3 +1,4 @@
+import { createHash } from 'node:crypto';
 import { describe, expect, test } from 'vitest';
 import { isKeyFile, isSecretName } from '../src/secrets/secret-names.ts';
 import { hasSecret, SecretScanner } from '../src/secrets/secrets.ts';
@@ -174,6 +175,30 @@ describe('the content is a secret', () => {
       expect(scanner.found, `cut at ${String(cut)}`).toBe(true);
     }
   });
+});
+
+describe('in compressed data', () => {
+  const noise = (seed: number, outputLength: number): string =>
+    createHash('shake256', { outputLength }).update(String(seed)).digest().toString('latin1');
+  const amidNoise = (text: string): string => `${noise(1, 500)}\n${text}\0${noise(2, 500)}`;
+
+  test('none of 20 files of a megabyte is a secret', () => {
+    const seeds = Array.from({ length: 20 }, (_, seed) => seed);
+    expect(seeds.filter((seed) => hasSecret(noise(seed, 1_000_000)))).toEqual([]);
+  });
+
+  test.each(['Pw=Z', 'pw:\xf6', 'PW>9', 'psk=a'])('%s is chance, but a secret elsewhere', (text) => {
+    expect(hasSecret(amidNoise(text))).toBe(false);
+    expect(hasSecret(text)).toBe(true);
+    expect(hasSecret(`\x01\0\0user=a\0${text}\0\0`)).toBe(true);
+  });
+
+  test.each(['pw=hunter2', 'StoragePass=x', 'token=x', 'Pw=Z\x80\x01password=x'])(
+    '%j is a secret',
+    (text) => {
+      expect(hasSecret(amidNoise(text))).toBe(true);
+    },
+  );
 });
 
 test('a secret in UTF-16 is found', () => {

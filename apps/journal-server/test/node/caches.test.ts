@@ -1,6 +1,6 @@
 /** Nodes of the example site fetch their bundles from one member, and the public parts through nginx from another one. */
 import { execFileSync, spawn, type ChildProcess } from 'node:child_process';
-import { hash, randomBytes } from 'node:crypto';
+import { createHash, hash } from 'node:crypto';
 import { once } from 'node:events';
 import { chownSync, cpSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { connect, createServer, type Server } from 'node:net';
@@ -48,7 +48,7 @@ beforeAll(async () => {
     flagsOf: (id) => ({ 'listen-boot-http': local(ports.plain[id - 1]) }),
   });
   folder = mkdtempSync(join(tmpdir(), 'pact-cache-'));
-  writeFileSync(join(folder, 'random'), randomBytes(RANDOM_BYTES));
+  writeFileSync(join(folder, 'random'), createHash('shake256', { outputLength: RANDOM_BYTES }).digest());
   writeFileSync(join(folder, 'more.toml'), MORE_NODES);
   for (const site of [EXAMPLE, join(folder, 'more.toml')]) await admin(cluster, 'apply', site);
   meter = createServer((node) => {

@@ -3,6 +3,7 @@
  * completely. Its hash would allow readers of the journal to guess a short secret, and entries are never deleted.
  */
 import { isComment, lineAround } from '../lines.ts';
+import { isChanceMatch } from './chance-matches.ts';
 import { findPasswordArgument } from './secret-commands.ts';
 
 /** Patterns of secrets. They match text with one byte per character. */
@@ -66,6 +67,7 @@ const SECRET_WORDS = [
 
 /** Short ones, as in StoragePass. Some normal words also end like them. */
 const SHORT_SECRET_WORDS = 'pass|pwd|psk|(?<![a-z])pw';
+const SHORT_SECRET_NAME = new RegExp(`(?:${SHORT_SECRET_WORDS})$`, 'i');
 const ORDINARY_WORD = /(?:com|by|sur|tres|over|under|high|low|band|multi|single|one|two)-?pass$/i;
 
 /**
@@ -149,9 +151,15 @@ function findSecret(text: string): number | undefined {
 }
 
 function findAssignment(text: string): number | undefined {
-  for (const match of text.matchAll(SECRET_ASSIGNMENT)) {
+  const pattern = new RegExp(SECRET_ASSIGNMENT);
+  for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
     const { name = '', sign, value = '' } = match.groups ?? {};
     if (ORDINARY_WORD.test(name) || !isSecretValue(value, name, sign)) continue;
+    if (SHORT_SECRET_NAME.test(name) && isChanceMatch(text, match.index)) {
+      // The supposed value can contain a real assignment.
+      pattern.lastIndex = match.index + name.length;
+      continue;
+    }
     const line = lineAround(text, match.index, match[0].length);
     if (isComment(line) || isSystemKeyword(line, name, sign?.trim())) continue;
     // Skip the end of a type or a path, such as application/x-token.
