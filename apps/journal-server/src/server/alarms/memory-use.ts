@@ -28,15 +28,23 @@ export const oldObjectsBytes = (): number =>
     0,
   );
 
+/** Returns undefined while no file descriptor is free, because Linux has these values in files. */
+function machineUse(): Use | undefined {
+  try {
+    const limitBytes = Math.min(process.constrainedMemory() || Infinity, totalmem());
+    return { usedBytes: process.memoryUsage.rss(), limitBytes };
+  } catch {
+    return undefined;
+  }
+}
+
 /** Calls back now, and after each full collection, because garbage hides the use until then. Returns a function that ends this. */
 export function watchMemory(onUse: (use: MemoryUse) => void): () => void {
   const limitBytes = heapLimitBytes();
+  let machine: Use = { usedBytes: 0, limitBytes: Infinity };
   const measure = (usedBytes: number): void => {
-    const machineBytes = Math.min(process.constrainedMemory() || Infinity, totalmem());
-    onUse({
-      heap: { usedBytes, limitBytes },
-      machine: { usedBytes: process.memoryUsage.rss(), limitBytes: machineBytes },
-    });
+    machine = machineUse() ?? machine;
+    onUse({ heap: { usedBytes, limitBytes }, machine });
   };
   const observer = new PerformanceObserver((entries) => {
     const details = entries

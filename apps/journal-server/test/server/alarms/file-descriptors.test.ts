@@ -15,8 +15,8 @@ afterAll(async () => {
 /** With this option, each commit opens a file. */
 const FLAGS = ['--entries-per-file', '1'];
 
-async function start(nodes: number): Promise<{ readonly node: TestNode; readonly client: Stubs }> {
-  const cluster = await TestCluster.start({ nodes, flags: FLAGS });
+async function start(nodes: number, env = {}): Promise<{ readonly node: TestNode; readonly client: Stubs }> {
+  const cluster = await TestCluster.start({ nodes, flags: FLAGS, env: () => env });
   cleanups.push(() => cluster.stop());
   const node = await cluster.leader();
   const client = stubs(node.place.grpc);
@@ -76,3 +76,16 @@ test('a leader without file descriptors responds to its commits, and another mem
   await expect.poll(() => commit(client, 'second').catch(() => 0), { timeout: 10_000 }).toBeGreaterThan(0);
   expect(await alarmsOf(client)).toContain('tooManyFiles');
 }, 60_000);
+
+test('a member without file descriptors survives full garbage collections', async (context) => {
+  needs(context, 'prlimit');
+  const collect = "process.on('SIGWINCH', () => { gc(); setTimeout(console.error, 100, 'collected'); })";
+  const NODE_OPTIONS = `--expose-gc --import=data:text/javascript,${encodeURIComponent(collect)}`;
+  const { node, client } = await start(1, { NODE_OPTIONS });
+  await commit(client, 'first');
+  limitFiles(node, 10);
+  process.kill(node.pid, 'SIGWINCH');
+  await expect.poll(() => node.log).toContain('collected');
+  limitFiles(node, 1_000);
+  await expect.poll(() => commit(client, 'second').catch(() => 0)).toBeGreaterThan(0);
+});
