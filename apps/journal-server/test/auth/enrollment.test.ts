@@ -101,7 +101,7 @@ describe('a registered node', () => {
     expect(certificate.serialNumber.toLowerCase()).toBe(response.certSerial);
     const days = (Date.parse(response.certExpiresAt) - Date.now()) / 86_400_000;
     expect(days).toBeCloseTo(3, 1);
-    for (const member of [3, 1, 2]) expect(await boot(member, 'e1', identity)).toBe('OK');
+    for (const member of [3, 1, 2]) await expect.poll(() => boot(member, 'e1', identity)).toBe('OK');
     expect(await boot(3, 'site-1', identity)).toBe('PERMISSION_DENIED');
   });
 
@@ -124,7 +124,7 @@ describe('a registered node', () => {
         publicKey: await requestedKey(request.csr),
       },
     );
-    expect(await boot(3, 'e7', identity)).toBe('OK');
+    await expect.poll(() => boot(3, 'e7', identity)).toBe('OK');
     expect(await boot(3, 'e7', { cert: forged, key: request.key })).toBe('UNAUTHENTICATED');
   });
 
@@ -213,7 +213,7 @@ it('a decommissioned node cannot use an older certificate of the site, until it 
   const identity = cluster.identity('node-n1/client');
   await asAdmin().call('registerNode', { nodeId: 'n1', hardwareIdentity: hardware('aa:00:04') });
   await asAdmin().call('assignNode', { nodeId: 'n1', vclusterId: 'ml' });
-  expect(await boot(3, 'n1', identity)).toBe('OK');
+  await expect.poll(() => boot(3, 'n1', identity)).toBe('OK');
   await asAdmin().call('decommissionNode', { nodeId: 'n1', force: false });
   await eventually(async () => expect(await boot(3, 'n1', identity)).toBe('PERMISSION_DENIED'));
   await asAdmin().call('registerNode', { nodeId: 'n1', hardwareIdentity: hardware('aa:00:04') });
@@ -225,5 +225,5 @@ it('certificates stay valid when all members restart, and members can issue new 
   for (const member of [1, 2, 3]) await cluster.restart(member);
   for (const member of [1, 2, 3]) expect(await boot(member, 'e5', identity)).toBe('OK');
   const { identity: other } = await enrolled('e6', 'aa:00:06');
-  expect(await boot(1, 'e6', other)).toBe('OK');
+  await expect.poll(() => boot(1, 'e6', other)).toBe('OK');
 }, 60_000);

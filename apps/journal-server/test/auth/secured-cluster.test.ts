@@ -224,7 +224,7 @@ describe('a write that reaches a follower', () => {
         }),
         who,
       );
-    expect(await decide(ada)).toMatchObject({ code: status.FAILED_PRECONDITION });
+    await expect.poll(() => decide(ada)).toMatchObject({ code: status.FAILED_PRECONDITION });
     expect(await decide(bob)).toMatchObject({ code: status.OK });
     client.close();
     expect(await lastAuthor(leader, viewer)).toBe(`ada/${ADMIN}`);

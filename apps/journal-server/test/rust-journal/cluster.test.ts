@@ -73,6 +73,7 @@ test('nodes boot with their configuration, and keep their virtual clusters and p
 test('a rollback to an old sequence restores that configuration', async () => {
   const old = site.entries.find(({ scope }) => JSON.stringify(scope) === '{"VCluster":"ml"}')?.sequence ?? -1;
   await ask('rollback', '--to', String(old));
+  await cluster.caughtUp();
   const [boot] = (await ask('boot', 'n2')) as readonly [{ readonly config: { readonly kernel: object } }];
   expect(boot.config.kernel).toEqual({});
 });

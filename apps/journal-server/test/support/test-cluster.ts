@@ -259,6 +259,14 @@ export class TestCluster {
     }
   }
 
+  /** Waits until all running nodes have applied the earlier commits. Before that, a follower can boot a node with older values. */
+  async caughtUp(): Promise<void> {
+    const applied = (): Promise<number[]> =>
+      Promise.all(this.running.map(async (node) => (await node.health())?.applied_index ?? 0));
+    const newest = Math.max(...(await applied()));
+    while (Math.min(...(await applied())) < newest) await new Promise((resolve) => setTimeout(resolve, 25));
+  }
+
   /** Stops all nodes and deletes their data. */
   async stop(): Promise<void> {
     await killAllNodes();
