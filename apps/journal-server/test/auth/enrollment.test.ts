@@ -75,7 +75,7 @@ const identityOf = ({ signedCert }: { readonly signedCert: Uint8Array }, { key }
   key,
 });
 
-/** Registers, assigns and enrolls a node. */
+/** Registers, assigns and enrolls a node, and waits until the followers know it too. */
 async function enrolled(
   nodeId: string,
   macAddress: string,
@@ -88,7 +88,9 @@ async function enrolled(
     hardwareIdentity: hardware(macAddress, 'board-7'),
     csr: request.csr,
   });
-  return { identity: identityOf(response, request), response };
+  const identity = identityOf(response, request);
+  for (const each of [1, 2, 3]) await expect.poll(() => boot(each, nodeId, identity)).toBe('OK');
+  return { identity, response };
 }
 
 describe('a registered node', () => {
@@ -101,7 +103,7 @@ describe('a registered node', () => {
     expect(certificate.serialNumber.toLowerCase()).toBe(response.certSerial);
     const days = (Date.parse(response.certExpiresAt) - Date.now()) / 86_400_000;
     expect(days).toBeCloseTo(3, 1);
-    for (const member of [3, 1, 2]) await expect.poll(() => boot(member, 'e1', identity)).toBe('OK');
+    for (const member of [3, 1, 2]) expect(await boot(member, 'e1', identity)).toBe('OK');
     expect(await boot(3, 'site-1', identity)).toBe('PERMISSION_DENIED');
   });
 
@@ -124,7 +126,7 @@ describe('a registered node', () => {
         publicKey: await requestedKey(request.csr),
       },
     );
-    await expect.poll(() => boot(3, 'e7', identity)).toBe('OK');
+    expect(await boot(3, 'e7', identity)).toBe('OK');
     expect(await boot(3, 'e7', { cert: forged, key: request.key })).toBe('UNAUTHENTICATED');
   });
 
@@ -142,7 +144,7 @@ describe('a registered node', () => {
       csr: request.csr,
     });
     expect(renewed.certSerial).not.toBe(response.certSerial);
-    expect(await boot(2, 'e2', identityOf(renewed, request))).toBe('OK');
+    await expect.poll(() => boot(2, 'e2', identityOf(renewed, request))).toBe('OK');
     const { csr } = await newKeyRequest();
     expect(await self.refusal('renewCert', { currentCertSerial: response.certSerial, csr })).toMatch(
       /^NOT_FOUND/,
@@ -225,5 +227,5 @@ it('certificates stay valid when all members restart, and members can issue new 
   for (const member of [1, 2, 3]) await cluster.restart(member);
   for (const member of [1, 2, 3]) expect(await boot(member, 'e5', identity)).toBe('OK');
   const { identity: other } = await enrolled('e6', 'aa:00:06');
-  await expect.poll(() => boot(1, 'e6', other)).toBe('OK');
+  expect(await boot(1, 'e6', other)).toBe('OK');
 }, 60_000);
