@@ -86,6 +86,20 @@ export class RaftNode<Result> {
     return outcome;
   }
 
+  /** Proposes entries in their order. If one is refused, none of the later ones enters the log. @internal */
+  async proposeInOrder(batch: readonly Uint8Array[]): Promise<void> {
+    const { proposals } = this.#loop;
+    const outcomes: Promise<unknown>[] = [];
+    for (const data of batch) {
+      const refusal = this.#refuseProposal(data) ?? proposals.overloadBy(data);
+      outcomes.push(refusal ? Promise.reject(refusal) : proposals.submit(new Uint8Array(data), undefined));
+      if (refusal !== undefined) break;
+    }
+    if (proposals.shouldSendNow) this.#loop.runNow();
+    else this.#loop.wake();
+    await Promise.all(outcomes);
+  }
+
   /**
    * Fails proposals that have waited for at least `ageMs` with `outcomeUnknown` and the given reason. Call it if they cannot
    * be committed soon, for example because the disks are full.
@@ -187,6 +201,8 @@ export class RaftNode<Result> {
    * Continues the group after most members lost their data. Call it on a member that has data, and run all members, the
    * lost ones with empty stores. They then copy what the present members have. Everything else is lost. Does nothing if
    * the group has a leader.
+   *
+   * Indexes and terms continue above the lost ones, so they stay valid as fencing tokens. They then need 64 bits.
    */
   acceptDataLoss(): void {
     this.#loop.handshake.acceptDataLoss();

@@ -5,7 +5,7 @@ import type { Hello } from './hello.ts';
 /** The part of a report that comes from the node itself. */
 export type LocalReport = Omit<
   Hello,
-  'founders' | 'vouches' | 'acceptsLoss' | 'seen' | 'moved' | 'contradicts' | 'run'
+  'founders' | 'vouches' | 'acceptsLoss' | 'requestsSkip' | 'seen' | 'moved' | 'contradicts' | 'run'
 >;
 
 /** What the handshake needs from the node. */
@@ -45,5 +45,7 @@ export interface HandshakeHost {
   replaced(by: readonly NodeId[]): void;
   /** Bootstraps a group with this id, or with a new id. `joined` must be called when that is durable. */
   bootstrap(groupId: string | undefined): void;
+  /** Commits the whole log, and moves it durably to a far higher index and term. Repeat it until it reports true. */
+  skipLostEntries(highestTerm: Term, onEnd: (isDone: boolean) => void): void;
   changed(): void;
 }

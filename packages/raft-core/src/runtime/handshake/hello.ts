@@ -35,6 +35,8 @@ export interface Hello {
   readonly foundedWith?: string;
   /** True if members without data may recover from the present ones. Older versions ignore it. */
   readonly acceptsLoss?: boolean;
+  /** True if the loss was accepted on the sender. The voter with the newest log then skips the lost indexes and terms. */
+  readonly requestsSkip?: boolean;
 }
 
 const encoder = new TextEncoder();

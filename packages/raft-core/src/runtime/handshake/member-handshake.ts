@@ -25,6 +25,7 @@
  */
 import { createMessage } from '../../core/message.ts';
 import type { ConfState, EntryId, Message, NodeId, Term } from '../../core/types.ts';
+import { AcceptedLoss } from './accepted-loss.ts';
 import type { HandshakeHost } from './handshake-host.ts';
 import { canHold, decodeHello, encodeHello, reaches, replaces, sameGroup, UNNAMED_GROUP } from './hello.ts';
 import type { Hello } from './hello.ts';
@@ -68,12 +69,12 @@ export class MemberHandshake {
   /** Members that answered this process from its own group. */
   readonly #companions = new Set<NodeId>();
   #reported = '';
-  /** See `RaftNode.acceptDataLoss`. */
-  #acceptsLoss = false;
+  readonly #loss: AcceptedLoss;
   #hasOlderVoters = false;
 
   constructor(host: HandshakeHost, hasLostData: boolean, replacedBy: readonly NodeId[] = []) {
     this.#host = host;
+    this.#loss = new AcceptedLoss(host);
     for (const id of replacedBy) this.#replacedBy.add(id);
     const { groupId, confState, last } = host.localReport();
     this.#isRestored = groupId === '' && last.index > 0;
@@ -115,7 +116,7 @@ export class MemberHandshake {
   }
 
   acceptDataLoss(): void {
-    this.#acceptsLoss = true;
+    this.#loss.accept();
   }
 
   /** Called when a connection breaks: a new process may answer next. */
@@ -137,7 +138,9 @@ export class MemberHandshake {
     if (this.#ticks % Math.max(1, electionTicks >> 1) === 0) {
       const moved = this.#host.ownAddressChange();
       if (moved !== undefined) this.#host.memberAddressChanged(moved);
-      this.#sendHellos(this.participates && moved === undefined ? 'unanswered' : 'all');
+      this.#sendHellos(
+        this.participates && moved === undefined && !this.#loss.isAccepted ? 'unanswered' : 'all',
+      );
       this.#report();
     }
     this.#ticks += 1;
@@ -146,7 +149,7 @@ export class MemberHandshake {
       return;
     }
     this.#leaderlessTicks = this.#host.hasLeader() ? 0 : this.#leaderlessTicks + 1;
-    if (this.#leaderlessTicks === 0) this.#acceptsLoss = false;
+    this.#loss.tick();
     if (this.#leaderlessTicks > electionTicks && this.#replacedBy.size > 0) this.#enterReplaced();
     // The member with the longest log seems to be gone. Entries that only it has were never committed.
     if (this.#leaderlessTicks === TRUST_AFTER_ELECTIONS * electionTicks) this.#host.dismissDataLoss();
@@ -201,6 +204,7 @@ export class MemberHandshake {
     const { groupId } = this.#host.localReport();
     if (isAnswer) this.#compareGroups(from, other.groupId, groupId);
     const fits = !this.#isOtherGroup(from);
+    this.#loss.receive(from, { ...other, vouches: fits && other.vouches }, isAnswer);
     // Before the response, which needs the new address.
     if (fits && other.moved !== undefined) this.#host.memberAddressChanged({ ...other.moved, id: from });
     if (!isAnswer) {
@@ -466,7 +470,7 @@ export class MemberHandshake {
       last: this.#bootstrapFrom ?? localReport.last,
       ...(moved === undefined ? {} : { moved }),
       ...(foundedWith === undefined ? {} : { foundedWith }),
-      ...(this.#acceptsLoss ? { acceptsLoss: true } : {}),
+      ...this.#loss.report,
       founders: this.#waiting === 'bootstrapping' ? this.#host.founders : [],
       contradicts: this.#conflicts(to),
       vouches: this.#waiting === undefined || this.#waiting === 'starting',

@@ -80,14 +80,19 @@ export class ProposalTracker<Result> {
     return this.#waitingBytes >= MANY_BYTES;
   }
 
+  /** Returns the error for a proposal that would exceed the limit. */
+  overloadBy(data: Uint8Array): OverloadedError | undefined {
+    const bytes = this.#pendingBytes;
+    if (bytes === 0 || bytes + data.length + PROPOSAL_OVERHEAD_BYTES <= this.#maxBytes) return undefined;
+    return new OverloadedError('proposing', bytes, this.#maxBytes, 'bytes');
+  }
+
   /** Queues a proposal. Rejects with `overloaded` at the limit. */
   submit(data: Uint8Array, signal: AbortSignal | undefined): Promise<Committed<Result>> {
-    const bytes = data.length + PROPOSAL_OVERHEAD_BYTES;
-    if (this.#pendingBytes + bytes > this.#maxBytes && this.#pendingBytes > 0) {
-      return Promise.reject(new OverloadedError('proposing', this.#pendingBytes, this.#maxBytes, 'bytes'));
-    }
+    const overload = this.overloadBy(data);
+    if (overload !== undefined) return Promise.reject(overload);
     if (signal?.aborted === true) return Promise.reject(aborted(signal));
-    this.#pendingBytes += bytes;
+    this.#pendingBytes += data.length + PROPOSAL_OVERHEAD_BYTES;
     return new Promise((resolve, reject) => {
       const proposal: PendingProposal<Result> = {
         data,

@@ -1,0 +1,93 @@
+/** Snapshots that a node creates without a leader, and then installs like a leader's snapshot. */
+import { toLogIndex, toTerm } from '../../core/ids.ts';
+import { createMessage } from '../../core/message.ts';
+import { NO_NODE } from '../../core/types.ts';
+import type { Snapshot, Term } from '../../core/types.ts';
+import { RaftError } from '../errors.ts';
+import type { SnapshotMeta, StoredSnapshot } from '../interfaces.ts';
+import type { NodeParts } from '../node-parts.ts';
+import { isTemporary } from '../refusal.ts';
+import { bootstrapMeta } from '../storage/recovery.ts';
+import { replacingGroup } from './hello.ts';
+
+/** A recovery skips at least this many, whatever the clock shows. */
+const SKIPPED = { indexes: 2 ** 32, terms: 2 ** 20 };
+/** No group is faster, so numbers from the time of day also exceed those of a recovery that was lost itself. */
+const PER_SECOND = { indexes: 1_000_000, terms: 10 };
+const TIME_ORIGIN_MS = Date.UTC(2025, 0);
+/** Keeps indexes below 2^53 if the clock is wrong. */
+const SECONDS_MAX = 2 ** 32;
+
+/** Saves the first snapshot of a new group. */
+export function bootstrapGroup<Result>(loop: NodeParts<Result>, existingId: string | undefined): void {
+  const { bootstrap, snapshotStore, newId } = loop.options;
+  const restored = snapshotStore.latest();
+  const groupId = existingId ?? replacingGroup(newId(), restored?.meta.replacedGroupId);
+  const meta =
+    restored === undefined ? bootstrap && bootstrapMeta(bootstrap, groupId) : { ...restored.meta, groupId };
+  if (meta === undefined) return;
+  if (loop.applyWorker.isReplaying) {
+    const reason =
+      'the state machine contains entries of an earlier group, but the log is empty; bring back the log and the snapshots, or empty the storage of the state machine too';
+    return loop.fail(new RaftError('damaged', `starting a new group: ${reason}`));
+  }
+  save(loop, meta, (stored) => {
+    if (stored === undefined) loop.handshake.bootstrapFailed();
+    else if (restored === undefined) install(loop, stored);
+    else loop.joined(groupId);
+  });
+}
+
+/** See `HandshakeHost.skipLostEntries`. Programs keep indexes and terms as fencing tokens, so none may be used twice. */
+export function skipLostEntries<Result>(
+  loop: NodeParts<Result>,
+  highestTerm: Term,
+  onEnd: (isDone: boolean) => void,
+): void {
+  const point = loop.snapshotter.point();
+  const last = loop.core.lastEntry();
+  if (point.index < last.index) {
+    // The lost members may have committed these entries. A snapshot that the log contains only moves the commit index.
+    offer(loop, { ...point, ...last }, highestTerm);
+    return onEnd(false);
+  }
+  const seconds = Math.min((Date.now() - TIME_ORIGIN_MS) / 1000, SECONDS_MAX);
+  const after = (used: number, kind: keyof typeof SKIPPED): number =>
+    Math.max(used + SKIPPED[kind], Math.floor(seconds * PER_SECOND[kind]));
+  const index = toLogIndex(after(last.index, 'indexes'));
+  save(loop, { ...point, index, term: toTerm(after(highestTerm, 'terms')) }, (stored) => {
+    if (stored !== undefined) install(loop, stored);
+    onEnd(stored !== undefined);
+  });
+}
+
+/** Calls back in a turn of the loop, with undefined if the disk is full. */
+function save<Result>(
+  loop: NodeParts<Result>,
+  meta: SnapshotMeta,
+  onEnd: (stored: StoredSnapshot | undefined) => void,
+): void {
+  loop.appendWorker.enqueueJob(async () => {
+    const stored = await loop.snapshotter.saveAs(meta).catch((error: unknown) => {
+      if (!isTemporary(error)) throw error;
+      return undefined;
+    });
+    loop.call(() => onEnd(stored));
+  });
+}
+
+function install<Result>(loop: NodeParts<Result>, stored: StoredSnapshot): void {
+  loop.receiver.adopt(stored);
+  offer(loop, stored.meta, stored.meta.term);
+}
+
+function offer<Result>(
+  loop: NodeParts<Result>,
+  { index, term, confState }: Snapshot['metadata'],
+  inTerm: Term,
+): void {
+  const snapshot = { metadata: { index, term, confState }, data: new Uint8Array(0) };
+  loop.core.step(
+    createMessage({ type: 'MsgSnap', to: loop.options.id, from: NO_NODE, term: inTerm, snapshot }),
+  );
+}
