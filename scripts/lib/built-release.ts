@@ -29,7 +29,14 @@ export function builtRelease(name: string): string {
   // Declaration files would take most of the time, and no test reads them.
   command(
     'pnpm',
-    ['--filter=@pact-journal/journal-server...', 'exec', 'tsup', '--no-dts', '--silent'],
+    [
+      '--filter=@pact-journal/journal-server...',
+      '--filter=@pact-journal/raft',
+      'exec',
+      'tsup',
+      '--no-dts',
+      '--silent',
+    ],
     there,
   );
   writeFileSync(stamp, '');

@@ -47,7 +47,7 @@ const SYSTEM_ELSEWHERE = [
 ].map(testFiles);
 
 /** These run an earlier release, which is built from the git history. */
-const UPGRADE = testFiles(`${SERVER}/upgrade/*`);
+const UPGRADE = testFiles('{apps,packages}/*/test/upgrade/*');
 
 /** These quick tests mock no module and change nothing global. They share processes, which saves a second per file. */
 export const SHARING_PROCESSES = [
@@ -69,7 +69,7 @@ export const TIERS: readonly Tier[] = [
       ...['packages/*/test/**/*', 'apps/!(journal-server)/test/**/*', 'scripts/test/**/*'].map(testFiles),
       ...QUICK_IN_SERVER,
     ],
-    exclude: SYSTEM_ELSEWHERE,
+    exclude: [...SYSTEM_ELSEWHERE, UPGRADE],
   },
   {
     name: 'system',

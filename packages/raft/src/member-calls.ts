@@ -12,7 +12,7 @@ export const CALL_TIMEOUT_MS = 5_000;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-type CallableNode = Pick<RaftNode<unknown>, 'propose' | 'status' | 'addLearner' | 'remove'>;
+type CallableNode = Pick<RaftNode<unknown>, 'proposeInOrder' | 'status' | 'addLearner' | 'remove'>;
 type Caller = Pick<GrpcTransport, 'call'>;
 type Deliver = (batch: readonly Uint8Array[]) => Promise<void>;
 
@@ -21,7 +21,7 @@ export async function answerCall(
   node: CallableNode,
   from: NodeId,
   request: Uint8Array,
-  deliver: Deliver = (batch) => proposeAll(node, batch),
+  deliver: Deliver = (batch) => node.proposeInOrder(batch),
 ): Promise<Uint8Array> {
   const data = request.subarray(1);
   try {
@@ -35,11 +35,6 @@ export async function answerCall(
     const code = isRaftError(error) ? error.code : 'outcomeUnknown';
     return encoder.encode(`${code} ${error instanceof Error ? error.message : String(error)}`);
   }
-}
-
-/** Resolves when the leader has committed all proposals. */
-export async function proposeAll(node: CallableNode, batch: readonly Uint8Array[]): Promise<void> {
-  await Promise.all(batch.map((data) => node.propose(data)));
 }
 
 async function admit(node: CallableNode, id: NodeId, address: string): Promise<void> {

@@ -36,7 +36,10 @@ export function encodeProposal(
   return typeof data === 'string' ? Buffer.from(header + data) : Buffer.concat([Buffer.from(header), data]);
 }
 
-function decodeProposal(data: Uint8Array): (ProposalNumber & { readonly data: Uint8Array }) | undefined {
+/** Returns undefined for an entry without a number. */
+export function decodeProposal(
+  data: Uint8Array,
+): (ProposalNumber & { readonly data: Uint8Array }) | undefined {
   const end = data.subarray(0, HEADER_BYTES_MAX).indexOf(NEWLINE);
   const [, sender, number, answered] =
     /^(\S+) (\d+) (\d+)$/.exec(decoder.decode(data.subarray(0, end))) ?? [];

@@ -5,7 +5,7 @@ import { SharedReads } from './calls/shared-reads.ts';
 import { GroupMembership } from './group-membership.ts';
 import { OutageReport, reportMembers } from './group-reports.ts';
 import { leaveGroup } from './leave-group.ts';
-import { answerCall, askToJoin, askToLeave, forwardProposals, proposeAll } from './member-calls.ts';
+import { answerCall, askToJoin, askToLeave, forwardProposals } from './member-calls.ts';
 import { explainMissingLeader, Refusals } from './missing-leader.ts';
 import { checkOptions } from './options.ts';
 import type { StartRaftOptions } from './options.ts';
@@ -22,6 +22,8 @@ export interface StartedMember<Result> {
   readonly filter: ProposalFilter<Result>;
   /** Sends proposals to the leader. */
   readonly deliver: (batch: readonly Uint8Array[]) => Promise<void>;
+  /** Returns the level that another member has announced, or 0. */
+  readonly levelOf: (member: NodeId) => number;
   readonly explain: () => string;
   readonly warn: (message: string) => void;
 }
@@ -38,10 +40,11 @@ const MEMBERSHIP_INTERVAL_MS = 1_000;
 /** A member that stops waits for its proposals, unless none of them ends for this time. */
 export const STOP_PATIENCE_MS = 1_000;
 
-/** Wires a member together. */
+/** Wires a member together. It announces `level` as the highest one that its state machine can apply. */
 export async function startMember<Result>(
   options: StartRaftOptions<Result>,
   clients?: ClientHooks,
+  level = 0,
 ): Promise<StartedMember<Result>> {
   const checked = checkOptions(options);
   const { id, own, members, removeLostAfterMs, warn } = checked;
@@ -62,6 +65,7 @@ export async function startMember<Result>(
       if (started.node === undefined) throw new RaftError('notCommitted', `member ${id} has not started yet`);
       return await (clients?.answer(from, data) ?? answerCall(started.node, from, data));
     },
+    features: { level, holds: false, refusal: () => undefined },
     onEvent: (event) => refusals.observe(event),
   });
   const explain = (): string => {
@@ -74,7 +78,7 @@ export async function startMember<Result>(
   const deliver = async (batch: readonly Uint8Array[]): Promise<void> => {
     try {
       if (leaderId === 0) throw new RaftError('notLeader', 'proposing: there is no leader');
-      await (leaderId === id ? proposeAll(node, batch) : forwardProposals(transport, leaderId, batch));
+      await (leaderId === id ? node.proposeInOrder(batch) : forwardProposals(transport, leaderId, batch));
     } catch (error) {
       throw endOf(node) ?? error;
     }
@@ -119,7 +123,8 @@ export async function startMember<Result>(
       queue.close(endOf(node) ?? new RaftError('stopped', 'proposing: this node is stopped'));
     },
   });
-  return { member, queue, reads, log, filter, deliver, explain, warn };
+  const levelOf = (peer: NodeId): number => transport.stats(peer)?.features?.level ?? 0;
+  return { member, queue, reads, log, filter, deliver, levelOf, explain, warn };
 }
 
 /** Returns the error for calls to a node that has stopped or failed. */

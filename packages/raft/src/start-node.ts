@@ -9,7 +9,7 @@ import { securityOf } from './network/security.ts';
 import type { CheckedOptions, StartRaftOptions } from './options.ts';
 
 /** What a node needs besides the options of the program. */
-interface NodeHooks<Result> extends Pick<GrpcTransportOptions, 'answerCall' | 'onEvent'> {
+interface NodeHooks<Result> extends Pick<GrpcTransportOptions, 'answerCall' | 'onEvent' | 'features'> {
   readonly stateMachine: StateMachine<Result | undefined>;
 }
 

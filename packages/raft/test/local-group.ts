@@ -1,7 +1,7 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { connectCoordination, startCoordination } from '../src/index.ts';
+import * as present from '../src/index.ts';
 import type {
   ConnectCoordinationOptions,
   Coordination,
@@ -29,8 +29,16 @@ export class LocalGroup {
     sessionMs: 60_000,
   };
 
-  async start(id: number, options: Partial<StartCoordinationOptions> = {}): Promise<Coordination> {
-    const directory = join(this.#directory, String(id));
+  directoryOf(id: number): string {
+    return join(this.#directory, String(id));
+  }
+
+  async start(
+    id: number,
+    options: Partial<StartCoordinationOptions> = {},
+    library = present,
+  ): Promise<Coordination> {
+    const directory = this.directoryOf(id);
     const usual = {
       ...this.#usual,
       id,
@@ -38,7 +46,7 @@ export class LocalGroup {
       members: this.members,
       nodeOptions: { tickIntervalMs: 30 },
     };
-    const shared = await startCoordination({ ...usual, ...options });
+    const shared = await library.startCoordination({ ...usual, ...options });
     this.#running.push(shared);
     return shared;
   }
@@ -50,14 +58,19 @@ export class LocalGroup {
     return await Promise.all([this.start(1, options), this.start(2, options), this.start(3, options)]);
   }
 
-  async connect(options: Partial<ConnectCoordinationOptions> = {}): Promise<CoordinationClient> {
-    const client = await connectCoordination({ ...this.#usual, members: this.members, ...options });
+  async connect(
+    options: Partial<ConnectCoordinationOptions> = {},
+    library = present,
+  ): Promise<CoordinationClient> {
+    const client = await library.connectCoordination({ ...this.#usual, members: this.members, ...options });
     this.#running.push(client);
     return client;
   }
 
   async end(): Promise<void> {
-    await Promise.all(this.#running.map((each) => each.stop({ drainTimeoutMs: 0 })));
+    // A client that stops waits for the members.
+    for (const processes of [this.#running.filter((each) => !('member' in each)), this.#running])
+      await Promise.all(processes.map((each) => each.stop({ drainTimeoutMs: 0 })));
     rmSync(this.#directory, { recursive: true, force: true });
   }
 }

@@ -9,7 +9,10 @@ import type { WaitingOptions } from './waiting.ts';
 
 /** How proposals reach the leader. */
 export interface ProposalRoute {
-  /** Resolves when the leader has committed all of them. Fails with `invalidArgument` if it refuses one for good. */
+  /**
+   * Resolves when the leader has committed all of them. It must accept none after one that it refuses. Fails with
+   * `invalidArgument` if it refuses one for good.
+   */
   readonly deliver: (batch: readonly Uint8Array[]) => Promise<void>;
   /** Returns why a call can take so long. */
   readonly explain: () => string;
@@ -24,8 +27,7 @@ export interface QueueOptions extends WaitingOptions {
 }
 
 interface Pending<Result> {
-  /** The command, and from the first delivery on the whole entry. */
-  data: Uint8Array | string;
+  readonly data: Uint8Array | string;
   /** 0 before the first delivery. */
   number: number;
   /** The next proposal that waits. */
@@ -44,7 +46,7 @@ const MIB = 1024 * 1024;
 const OVERHEAD_BYTES = 512;
 /** So much is on its way at most. More would only delay heartbeats and urgent proposals. */
 const WINDOW = { count: 2048, bytes: 2 * MIB };
-const BATCH = { count: 512, bytes: MIB };
+const BATCH_BYTES = MIB;
 const RETRY_MIN_MS = 50;
 const RETRY_MAX_MS = 500;
 /** Timeouts are checked together, at most this often. */
@@ -53,6 +55,9 @@ const EXPIRY_INTERVAL_MS = 20;
 /**
  * The proposals of one process, on a leader, a follower or a client. They wait in their order, and leave in batches. A
  * proposal is repeated until this process has applied it, and `ProposalFilter` passes it to the state machine once.
+ *
+ * One batch is on its way at a time. It has consecutive numbers, and declares all lower ones as answered. So proposals
+ * apply in their order, however batches are delayed, repeated or cut short.
  */
 export class ProposalQueue<Result> {
   readonly #route: ProposalRoute;
@@ -67,7 +72,11 @@ export class ProposalQueue<Result> {
   #bytes = 0;
   #sentBytes = 0;
   #lastNumber = 0;
-  /** Counts the repetitions. The failure of a delivery that was repeated since means nothing. */
+  /** The last number of the batch that is on its way. */
+  #deliveredUpTo = 0;
+  /** Proposals up to this number leave one by one. */
+  #singlyUpTo = 0;
+  /** Counts the deliveries. Only the failure of the last one matters. */
   #round = 0;
   #isScheduled = false;
   #retry: NodeJS.Timeout | undefined;
@@ -136,11 +145,7 @@ export class ProposalQueue<Result> {
     clearTimeout(this.#retry);
     this.#retry = undefined;
     this.#round += 1;
-    const round = this.#round;
-    // The caller may be a listener of the node, which takes no proposals in the middle of its turn.
-    queueMicrotask(() => {
-      if (round === this.#round) this.#deliverAll([...this.#sent.values()]);
-    });
+    this.#deliveredUpTo = 0;
     this.#schedule();
   }
 
@@ -178,58 +183,59 @@ export class ProposalQueue<Result> {
     this.#isScheduled = true;
     setImmediate(() => {
       this.#isScheduled = false;
-      if (this.#retry === undefined) this.#deliverAll(this.#takeWaiting());
+      const [oldest = Infinity] = this.#sent.keys();
+      if (this.#retry !== undefined || oldest <= this.#deliveredUpTo) return;
+      this.#takeWaiting();
+      void this.#deliver();
     });
   }
 
   /** Gives numbers to as many proposals as fit into the window. */
-  #takeWaiting(): readonly Pending<Result>[] {
-    const [oldest = this.#lastNumber + 1] = this.#sent.keys();
-    const taken: Pending<Result>[] = [];
+  #takeWaiting(): void {
     const take = (pending: Pending<Result>): void => {
       this.#unlink(pending);
       pending.number = this.#lastNumber += 1;
-      const { number, data } = pending;
-      pending.data = encodeProposal({ sender: this.#sender, number, answered: oldest - 1 }, data);
-      this.#sent.set(number, pending);
+      this.#sent.set(pending.number, pending);
       this.#sentBytes += pending.sizeBytes;
-      if (pending.data.length <= defaultLimits.maxEntryBytes) taken.push(pending);
-      else this.#fail(pending, tooLarge(pending.data.length));
     };
     this.#urgent.forEach(take);
     while (this.#first !== undefined && this.#sent.size < WINDOW.count && this.#sentBytes < WINDOW.bytes)
       take(this.#first);
-    return taken;
   }
 
-  #deliverAll(proposals: readonly Pending<Result>[]): void {
-    let batch: Pending<Result>[] = [];
+  /** Ends before the gap that an aborted proposal has left, because an earlier batch can still contain it. */
+  #encodeBatch(first: number): readonly Uint8Array[] {
+    const batch: Uint8Array[] = [];
     let bytes = 0;
-    for (const pending of proposals) {
-      if (batch.length > 0 && (batch.length === BATCH.count || bytes + pending.data.length > BATCH.bytes)) {
-        void this.#deliver(batch);
-        [batch, bytes] = [[], 0];
-      }
-      batch.push(pending);
-      bytes += pending.data.length;
+    for (const { number, data } of this.#sent.values()) {
+      if (number !== first + batch.length) break;
+      const entry = encodeProposal({ sender: this.#sender, number, answered: first - 1 }, data);
+      bytes += entry.length;
+      if (batch.length > 0 && (bytes > BATCH_BYTES || number <= this.#singlyUpTo)) break;
+      batch.push(entry);
     }
-    if (batch.length > 0) void this.#deliver(batch);
+    return batch;
   }
 
   /** The results arrive with the log. */
-  async #deliver(batch: readonly Pending<Result>[]): Promise<void> {
-    const round = this.#round;
+  async #deliver(): Promise<void> {
+    const [first] = this.#sent.values();
+    if (first === undefined) return;
+    const batch = this.#encodeBatch(first.number);
+    const sizeBytes = batch[0]?.length ?? 0;
+    if (sizeBytes > defaultLimits.maxEntryBytes) return this.#fail(first, tooLarge(sizeBytes));
+    const round = (this.#round += 1);
+    this.#deliveredUpTo = first.number + batch.length - 1;
     try {
-      await this.#route.deliver(batch.map(({ data }) => data as Uint8Array));
+      await this.#route.deliver(batch);
     } catch (error) {
       if (hasEnded(error)) return this.close(error);
       if (round !== this.#round) return;
       if (!isRaftError(error, 'invalidArgument')) return this.#retryLater();
       // One of them is refused, or the leader is of a version that takes no batches.
-      for (const pending of batch.filter(({ number }) => this.#sent.has(number))) {
-        if (batch.length === 1) this.#fail(pending, error);
-        else void this.#deliver([pending]);
-      }
+      if (batch.length > 1) this.#singlyUpTo = this.#deliveredUpTo;
+      else if (this.#sent.has(first.number)) this.#fail(first, error);
+      this.repeat();
     }
   }
 
@@ -281,7 +287,7 @@ export class ProposalQueue<Result> {
     this.#bytes -= pending.sizeBytes;
     if (this.#sent.delete(pending.number)) this.#sentBytes -= pending.sizeBytes;
     else this.#unlink(pending);
-    if (this.#first !== undefined) this.#schedule();
+    if (this.#bytes > 0) this.#schedule();
     this.#onProgress?.();
   }
 

@@ -13,7 +13,11 @@ export interface FeedPosition {
   readonly term: number;
 }
 
-export type FeedRequest = { readonly client: string } & (
+export type FeedRequest = {
+  readonly client: string;
+  /** The highest level that the client can apply. Older versions send none. */
+  readonly level?: number;
+} & (
   | { readonly type: 'entries'; readonly after: FeedPosition; readonly waitMs: number }
   /** Asks for the first page of the state, or for the next one. */
   | { readonly type: 'state' | 'more' }

@@ -4,6 +4,7 @@ import { RaftError, toLogIndex, toTerm } from '@pact-journal/raft-core';
 import type { Member, NodeId, StateMachine } from '@pact-journal/raft-core';
 import type { PeerCaller } from '@pact-journal/raft-grpc';
 import { describeFailure, waitUntil } from '../calls/waiting.ts';
+import { LEVEL_NEWEST } from '../coordination/state/commands.ts';
 import { CALL_TIMEOUT_MS, forwardProposals } from '../member-calls.ts';
 import { decodeMessage, encodeMessage } from './feed-protocol.ts';
 import type { FeedAnswer, FeedRequest, FeedPosition } from './feed-protocol.ts';
@@ -111,6 +112,7 @@ export class FeedReader {
     const request = encodeMessage<FeedRequest>({
       type: 'entries',
       client,
+      level: LEVEL_NEWEST,
       after,
       waitMs: isFirst ? 0 : pollMs,
     });
@@ -140,7 +142,7 @@ export class FeedReader {
     const { client, machine } = this.#host;
     const sections = new Map<string, Uint8Array[]>();
     for (let type: 'state' | 'more' = 'state'; ; type = 'more') {
-      const { head, frames } = await this.#ask({ type, client }, 'records');
+      const { head, frames } = await this.#ask({ type, client, level: LEVEL_NEWEST }, 'records');
       for (let at = 0; at < frames.length; at += 2) {
         const key = decoder.decode(frames[at]);
         if (!sections.has(key)) sections.set(key, []);

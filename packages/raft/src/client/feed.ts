@@ -1,9 +1,11 @@
 import { RaftError, toLogIndex } from '@pact-journal/raft-core';
 import type { NodeId, SnapshotContent } from '@pact-journal/raft-core';
+import { LEVEL_SECTION } from '../coordination/coordination-machine.ts';
 import { answerCall } from '../member-calls.ts';
 import type { ClientHooks, StartedMember } from '../start-member.ts';
 import { CLIENT_ID, decodeMessage, encodeMessage, FEED } from './feed-protocol.ts';
 import type { FeedAnswer, FeedRequest, FeedPosition } from './feed-protocol.ts';
+import type { OlderClients } from './older-clients.ts';
 
 /** The state at one position, which a client fetches in pages. */
 interface Transfer {
@@ -26,6 +28,11 @@ export class Feed<Result> implements ClientHooks {
   /** The polls that wait for new entries, by client. */
   readonly #polls = new Map<string, () => void>();
   readonly #transfers = new Map<string, Transfer>();
+  readonly #older: OlderClients;
+
+  constructor(older: OlderClients) {
+    this.#older = older;
+  }
 
   start(started: StartedMember<Result>): void {
     this.#started = started;
@@ -57,7 +64,7 @@ export class Feed<Result> implements ClientHooks {
     if (request.type === 'more') return this.#page(client);
     const index = await node.linearizableRead();
     if (request.type === 'state') {
-      this.#beginTransfer(started, client);
+      this.#beginTransfer(started, request);
       return this.#page(client);
     }
     this.applied(client);
@@ -66,7 +73,7 @@ export class Feed<Result> implements ClientHooks {
 
   async #entries(
     started: StartedMember<Result>,
-    { client, after, waitMs }: Extract<FeedRequest, { type: 'entries' }>,
+    { client, level, after, waitMs }: Extract<FeedRequest, { type: 'entries' }>,
   ): Promise<Uint8Array> {
     const { member, log } = started;
     const { appliedIndex: before } = member.node.status();
@@ -79,6 +86,7 @@ export class Feed<Result> implements ClientHooks {
       groupId === after.groupId &&
       last >= log.firstIndex() - 1 &&
       last <= appliedIndex &&
+      (level !== undefined || this.#older.canContinueAfter(last)) &&
       log.term(last) === after.term;
     if (!follows) return encodeMessage<FeedAnswer>({ type: 'gap' });
     const entries =
@@ -90,7 +98,7 @@ export class Feed<Result> implements ClientHooks {
     const indexes = commands.map((entry) => entry.index);
     return encodeMessage<FeedAnswer>(
       { type: 'entries', position: { groupId, index, term }, leaderId, indexes },
-      commands.map(({ data }) => data),
+      commands.map((entry) => (level === undefined ? this.#older.dataOf(entry) : entry.data)),
     );
   }
 
@@ -107,13 +115,17 @@ export class Feed<Result> implements ClientHooks {
     });
   }
 
-  #beginTransfer({ member, log, filter }: StartedMember<Result>, client: string): void {
+  #beginTransfer({ member, log, filter }: StartedMember<Result>, { client, level }: FeedRequest): void {
     const { appliedIndex: index, groupId } = member.node.status();
     // The log is reset before a snapshot replaces the state, so `term` throws in that time.
     const position = { groupId, index, term: log.term(index) };
     this.#endTransfer(client);
     const idle = setTimeout(() => this.#endTransfer(client), TRANSFER_IDLE_MS).unref();
-    this.#transfers.set(client, { position, records: recordsOf(filter.snapshot()), idle });
+    this.#transfers.set(client, {
+      position,
+      records: recordsOf(filter.snapshot(), level !== undefined),
+      idle,
+    });
   }
 
   #page(client: string): Uint8Array {
@@ -142,9 +154,9 @@ export class Feed<Result> implements ClientHooks {
   }
 }
 
-function* recordsOf(content: SnapshotContent): Generator<readonly [string, Uint8Array]> {
+function* recordsOf(content: SnapshotContent, hasLevels: boolean): Generator<readonly [string, Uint8Array]> {
   try {
-    for (const section of content.sections)
+    for (const section of content.sections.filter(({ key }) => hasLevels || key !== LEVEL_SECTION))
       for (const record of section.records()) yield [section.key, record];
   } finally {
     content.release();

@@ -1,6 +1,7 @@
-import type { Entry, SnapshotContent, StateMachine } from '@pact-journal/raft-core';
+import type { Entry, SnapshotContent, StateMachine, StoredSnapshot } from '@pact-journal/raft-core';
+import { OlderClients } from '../client/older-clients.ts';
 import type { Answer, StateChange, Command } from './state/commands.ts';
-import { CoordinationState } from './state/coordination-state.ts';
+import { CoordinationState, knownLevel } from './state/coordination-state.ts';
 import type { SessionRecord } from './state/coordination-state.ts';
 import type { QueuedRequest } from './state/locks.ts';
 import type { StoredValue } from './state/maps.ts';
@@ -8,12 +9,15 @@ import type { ClaimedRuns } from './state/claimed-runs.ts';
 
 type Records = AsyncIterable<{ readonly key: string; readonly records: AsyncIterable<Uint8Array> }>;
 
+/** Absent at level 0, so that members without levels can read the snapshot. */
+export const LEVEL_SECTION = 'level';
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
 /** Connects the state to Raft. */
 export class CoordinationMachine implements StateMachine<Answer> {
   readonly state = new CoordinationState();
+  readonly olderClients = new OlderClients();
   readonly #onChange: (change: StateChange) => void;
   readonly #onRestored: () => void;
 
@@ -24,14 +28,18 @@ export class CoordinationMachine implements StateMachine<Answer> {
 
   apply(entries: readonly Entry[]): readonly Answer[] {
     return entries.map(({ data, index }) => {
-      const { answer, changes } = this.state.apply(JSON.parse(decoder.decode(data)) as Command, index);
+      const { answer, changes, needsLevel } = this.state.apply(
+        JSON.parse(decoder.decode(data)) as Command,
+        index,
+      );
+      if (needsLevel === true) this.olderClients.hide(index);
       for (const change of changes) this.#onChange(change);
       return answer;
     });
   }
 
   snapshot(): SnapshotContent {
-    const { sessions, locks, runs, maps } = this.state;
+    const { sessions, locks, runs, maps, level } = this.state;
     const [savedSessions, requests, jobs, values] = [[...sessions], locks.save(), runs.save(), maps.save()];
     const section = (key: string, items: readonly unknown[]): SnapshotContent['sections'][number] => ({
       key,
@@ -46,17 +54,19 @@ export class CoordinationMachine implements StateMachine<Answer> {
         section('locks', requests),
         section('jobs', jobs),
         section('maps', values),
+        ...(level === 0 ? [] : [section(LEVEL_SECTION, [level])]),
       ],
       release: () => undefined,
     };
   }
 
-  async restore(sections: Records): Promise<void> {
+  async restore(sections: Records, snapshot?: StoredSnapshot): Promise<void> {
     const { sessions, locks, runs, maps } = this.state;
     const savedSessions: [string, SessionRecord][] = [];
     const values: [string, string, StoredValue][] = [];
     const requests: QueuedRequest[] = [];
     const jobs: ReturnType<ClaimedRuns['save']>[number][] = [];
+    let level = 0;
     for await (const { key, records } of sections) {
       for await (const record of records) {
         const item: unknown = JSON.parse(decoder.decode(record));
@@ -64,6 +74,7 @@ export class CoordinationMachine implements StateMachine<Answer> {
         else if (key === 'locks') requests.push(item as QueuedRequest);
         else if (key === 'jobs') jobs.push(item as (typeof jobs)[number]);
         else if (key === 'maps') values.push(item as [string, string, StoredValue]);
+        else if (key === LEVEL_SECTION) level = knownLevel(item as number);
         else throw new Error(`unknown section "${key}": upgrade this member to the version of the others`);
       }
     }
@@ -74,6 +85,8 @@ export class CoordinationMachine implements StateMachine<Answer> {
     for (const each of values) maps.load(...each);
     locks.load(requests);
     runs.load(jobs);
+    this.state.level = level;
+    if (level > 0) this.olderClients.forgetUpTo(snapshot?.meta.index ?? 0);
     this.#onRestored();
   }
 }

@@ -5,6 +5,7 @@ import { callSafely, describeFailure } from '../calls/waiting.ts';
 import { checkMs, refuse } from '../checks.ts';
 import { CoordinationMachine } from './coordination-machine.ts';
 import type { Group } from './group.ts';
+import { leaseContext } from './held-lock.ts';
 import { PATIENCE } from './session-expiry.ts';
 import { SessionKeeper } from './session-keeper.ts';
 import type { Answer, Command } from './state/commands.ts';
@@ -33,7 +34,13 @@ type Listener = Parameters<Group['onChange']>[0];
 /** Shorter sessions would end before they are renewed. */
 const SESSION_MIN_MS = 100;
 /** A burst of writes must not delay these, or all locks would be lost. */
-const URGENT: ReadonlySet<Command['type']> = new Set<Command['type']>(['open', 'renew', 'end', 'claim']);
+const URGENT: ReadonlySet<Command['type']> = new Set<Command['type']>([
+  'open',
+  'renew',
+  'end',
+  'claim',
+  'raise',
+]);
 
 /** The state of one process, and then its view of the group. Members and clients differ only in their connection. */
 export class GroupBuilder {
@@ -62,15 +69,17 @@ export class GroupBuilder {
       clock: {
         now: () => systemClock.now(),
         setTimer: (delayMs, callback) => {
-          const timer = setTimeout(callback, delayMs).unref();
+          const timer = leaseContext.outside(() => setTimeout(callback, delayMs)).unref();
           return () => clearTimeout(timer);
         },
       },
-      propose: (command, options) =>
-        queue
-          .propose(JSON.stringify(command), URGENT.has(command.type) ? { isUrgent: true } : options)
-          .then(outcomeOf),
-      catchUp: (options) => reads.catchUp(options),
+      propose: (command, options) => {
+        const data = JSON.stringify(command.type === 'release' ? { ...command, isOrdered: true } : command);
+        return leaseContext
+          .outside(() => queue.propose(data, URGENT.has(command.type) ? { isUrgent: true } : options))
+          .then(outcomeOf);
+      },
+      catchUp: (options) => leaseContext.outside(() => reads.catchUp(options)),
       isLeader,
       onChange: (listener) => {
         this.#listeners.add(listener);
@@ -83,7 +92,7 @@ export class GroupBuilder {
         const error = new Error(`${what} failed: ${describeFailure(cause)}`, { cause });
         const failed = (other: unknown): void =>
           warn(`${error.message}; so did onError: ${describeFailure(other)}`);
-        if (onError !== undefined) callSafely(() => onError(error), failed);
+        if (onError !== undefined) callSafely(() => leaseContext.outside(() => onError(error)), failed);
         else if (!isLogged)
           warn(`${what} failed: ${(cause instanceof Error && cause.stack) || describeFailure(cause)}`);
       },

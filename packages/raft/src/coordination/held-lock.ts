@@ -2,11 +2,15 @@ import { hasEnded } from '../calls/failures.ts';
 import { checkWait, onAbort, WAIT_OPTIONS, waitFor } from '../calls/waiting.ts';
 import type { WaitingOptions } from '../calls/waiting.ts';
 import type { Group } from './group.ts';
+import { LeaseContext } from './lease-context.ts';
 import { describeLock, pause } from './leases.ts';
 import type { Session } from './session.ts';
 import type { LockRequest } from './state/commands.ts';
 
 const RETRY_MS = 100;
+
+export const leaseContext: LeaseContext<HeldLock> = new LeaseContext();
+export const locksBySignal: WeakMap<AbortSignal, HeldLock> = new WeakMap();
 
 /** A lock that this process holds. */
 export class HeldLock {
@@ -17,9 +21,10 @@ export class HeldLock {
   readonly token: number;
   /** Aborts when the work must end: the lock is released or lost, or this process is being stopped. */
   readonly signal: AbortSignal;
+  /** @internal */
+  readonly request: LockRequest;
   readonly #group: Group;
   readonly #session: Session;
-  readonly #request: LockRequest;
   readonly #over = new AbortController();
   readonly #cleanUps: readonly (() => void)[];
   #state: 'held' | 'released' | 'lost' = 'held';
@@ -28,11 +33,13 @@ export class HeldLock {
   constructor(group: Group, session: Session, request: LockRequest, token: number) {
     this.#group = group;
     this.#session = session;
-    this.#request = request;
+    this.request = request;
     this.token = token;
     this.signal = checkedOnRead(this.#over.signal, () => session.endIfExpired());
+    session.noteToken(request, token);
+    locksBySignal.set(this.signal, this);
     this.#cleanUps = [
-      session.leases.begin(describeLock(request.lock)),
+      this.beginWork(),
       onAbort(session.leases.stopping, () => this.askToEnd('must be released, because this process stops')),
       onAbort(session.signal, () => this.#end('lost', LOST)),
     ];
@@ -43,14 +50,31 @@ export class HeldLock {
     return this.#state === 'held' && this.#session.isValid;
   }
 
+  /** @internal */
+  get wasReleased(): boolean {
+    return this.#state === 'released';
+  }
+
+  /** False if the group has ended the session, even if this process has not noticed that yet. @internal */
+  get isInState(): boolean {
+    return this.#group.state.locks.tokenOf(this.request) === this.token;
+  }
+
   /** Releases the lock. Resolves when another process can get it, or without a majority when the lock has expired. */
   async release(options: WaitingOptions = {}): Promise<void> {
     checkWait('release', options, WAIT_OPTIONS);
+    this.#session.endIfExpired();
+    if (this.isHeld) leaseContext.leave(this);
     this.#end('released', 'was released');
-    this.#released ??= withdraw(this.#group, this.#session, this.#request);
+    this.#released ??= withdraw(this.#group, this.#session, this.request);
     const why = (): string =>
-      `waiting to release ${describeLock(this.#request.lock)}: ${this.#group.explain()}`;
+      `waiting to release ${describeLock(this.request.lock)}: ${this.#group.explain()}`;
     await waitFor(this.#released, options, why);
+  }
+
+  /** Makes a stop wait until the returned function is called. @internal */
+  beginWork(): () => void {
+    return this.#session.leases.begin(describeLock(this.request.lock));
   }
 
   /** Aborts the signal, but keeps the lock. @internal */
@@ -60,9 +84,9 @@ export class HeldLock {
 
   /** Runs the work of a lock, a leader or a job, and then releases the lock. Fails if the lock was lost before. @internal */
   async guard<Result>(work: (lock: HeldLock) => Promise<Result> | Result): Promise<Result> {
-    const end = this.#session.leases.begin(describeLock(this.#request.lock));
+    const end = this.beginWork();
     try {
-      const result = await work(this);
+      const result = await leaseContext.run(this, () => work(this));
       this.#session.endIfExpired();
       if (this.#state === 'lost') throw this.#error(`${LOST}; its work had not ended`);
       return result;
@@ -81,7 +105,7 @@ export class HeldLock {
   }
 
   #error(what: string): DOMException {
-    return new DOMException(`${describeLock(this.#request.lock)} ${what}`, 'AbortError');
+    return new DOMException(`${describeLock(this.request.lock)} ${what}`, 'AbortError');
   }
 }
 
@@ -106,10 +130,11 @@ function checkedOnRead(signal: AbortSignal, check: () => void): AbortSignal {
 
 /** Removes a request from the state. If that fails until the session is over, the others remove it with the session. */
 export async function withdraw(group: Group, session: Session, request: LockRequest): Promise<void> {
+  session.noteToken(request, 0);
   while (session.isValid) {
     try {
       await group.propose({ type: 'release', ...request }, { signal: session.signal });
-      return;
+      return session.forget(request);
     } catch (error) {
       if (hasEnded(error) || !session.isValid) return;
       await pause(group, RETRY_MS);

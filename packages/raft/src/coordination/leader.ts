@@ -2,6 +2,7 @@ import { EventEmitter } from 'node:events';
 import { hasEnded } from '../calls/failures.ts';
 import { checkWait, onAbort, WAIT_OPTIONS, waitFor, waitUntil } from '../calls/waiting.ts';
 import type { WaitingOptions } from '../calls/waiting.ts';
+import { leaseContext } from './held-lock.ts';
 import type { HeldLock } from './held-lock.ts';
 import { describeLock, DRAIN_TIMEOUT_MS, pause } from './leases.ts';
 import type { Lock } from './lock.ts';
@@ -41,8 +42,8 @@ export class Leader extends EventEmitter<LeaderEvents> {
   /** Takes part in the election, until `resign` is called. */
   campaign(): void {
     if (this.#campaign !== undefined) return;
-    this.#campaign = new AbortController();
-    this.#ended = this.#run(this.#campaign.signal);
+    const { signal } = (this.#campaign = new AbortController());
+    this.#ended = leaseContext.outside(() => this.#run(signal));
   }
 
   /** Leaves the election. Resolves when the listeners of `lost` have ended, and another process can lead. */
@@ -51,6 +52,7 @@ export class Leader extends EventEmitter<LeaderEvents> {
     const campaign = this.#campaign;
     this.#campaign = undefined;
     if (campaign === undefined) return;
+    if (this.#held?.isHeld === true) leaseContext.leave(this.#held);
     campaign.abort();
     const { name, group } = this.#lock;
     await waitFor(this.#ended, options, () => `waiting to give up ${describeLock(name)}: ${group.explain()}`);
@@ -104,7 +106,15 @@ export class Leader extends EventEmitter<LeaderEvents> {
     await Promise.all(
       listeners.map(async (listener) => {
         try {
-          await (event === 'elected' ? listener.call(this, held) : listener.call(this));
+          // The timers of a leader are its work too, and a program may keep them for its next leadership.
+          if (event === 'elected')
+            await leaseContext.run(
+              held,
+              () => listener.call(this, held),
+              () => this.#held,
+            );
+          else if (held.isHeld) await leaseContext.run(held, () => listener.call(this));
+          else await leaseContext.outside(() => listener.call(this));
         } catch (error) {
           if (held.signal.aborted && error instanceof Error && error.name === 'AbortError') return;
           group.report(`a listener of the event ${event} of ${describeLock(name)}`, error);

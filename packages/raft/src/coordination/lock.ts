@@ -1,5 +1,5 @@
 import { hasEnded, wasRefused } from '../calls/failures.ts';
-import { checkWait, onAbort, TIMEOUT_MS, WAIT_OPTIONS, waitFor, watchWait } from '../calls/waiting.ts';
+import { checkWait, onAbort, TIMEOUT_MS, WAIT_OPTIONS, watchWait } from '../calls/waiting.ts';
 import type { WaitingOptions } from '../calls/waiting.ts';
 import { refuse } from '../checks.ts';
 import type { Group } from './group.ts';
@@ -95,22 +95,27 @@ export class Lock {
     const { group } = this;
     const session = await this.#sessions.get(signal);
     signal.throwIfAborted();
-    const request = { lock: this.name, session: session.name, request: session.nextRequest() };
-    const proposed = group.propose({ type: 'acquire', ...request });
-    const giveUp = (): Promise<void> => withdraw(group, session, request);
+    const place = { request: { lock: this.name, session: session.name, request: session.nextRequest() } };
+    const tokenNow = (): number | undefined => group.state.locks.tokenOf(place.request);
     let held: HeldLock | undefined;
+    let mayBeQueued = true;
     try {
-      const { answer } = await waitFor(proposed, { signal }, this.#why);
+      const { answer } = await group.propose(
+        { type: 'acquire', ...place.request, ifFree: !mayWait },
+        { signal },
+      );
       if (answer === 'refused') session.end();
-      if (mayWait && group.state.locks.tokenOf(request) === 0) await session.untilGranted(request, signal);
+      mayBeQueued = tokenNow() !== undefined;
+      if (mayWait && tokenNow() === 0) await session.untilGranted(place, signal);
       signal.throwIfAborted();
-      const token = group.state.locks.tokenOf(request) ?? 0;
-      if (token > 0 && session.isValid) held = new HeldLock(group, session, request, token);
+      const token = tokenNow() ?? 0;
+      if (token > 0 && session.isValid) held = new HeldLock(group, session, place.request, token);
     } catch (error) {
+      if (wasRefused(error)) mayBeQueued = false;
       if (signal.aborted || hasEnded(error) || wasRefused(error)) throw error;
     } finally {
-      if (held === undefined)
-        void proposed.then(giveUp, (error) => (wasRefused(error) ? undefined : giveUp()));
+      if (!mayBeQueued) session.forget(place.request);
+      else if (held === undefined) void withdraw(group, session, place.request);
     }
     return held;
   }

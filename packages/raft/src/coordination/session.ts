@@ -2,6 +2,8 @@ import { waitUntil } from '../calls/waiting.ts';
 import type { Group } from './group.ts';
 import type { Leases } from './leases.ts';
 import type { LockRequest } from './state/commands.ts';
+import { WaitingCalls } from './waiting-calls.ts';
+import type { QueuePlace } from './waiting-calls.ts';
 
 /** A session is renewed this many times before it would end. */
 const RENEWALS_PER_TTL = 7;
@@ -18,8 +20,9 @@ export class Session {
   readonly #group: Group;
   readonly #ttlMs: number;
   readonly #over = new AbortController();
-  /** Ends the wait of a request for its lock. */
-  readonly #waiting = new Map<number, { readonly request: LockRequest; readonly resume: () => void }>();
+  readonly #waiting: WaitingCalls;
+  /** The requests that the state may contain, with their tokens. */
+  readonly #requests = new Map<number, number>();
   readonly #unsubscribe: () => void;
   #validUntil: number;
   #lastRequest = 0;
@@ -30,10 +33,10 @@ export class Session {
     this.#ttlMs = ttlMs;
     this.#validUntil = openedAt + ttlMs;
     this.leases = leases;
+    this.#waiting = new WaitingCalls(group.state.locks);
     this.#unsubscribe = group.onChange((change) => {
-      if (change.type === 'granted' && change.request.session === name)
-        this.#waiting.get(change.request.request)?.resume();
-      else if (change.type === 'restored') this.#resumeGranted();
+      if (change.type === 'granted' && change.request.session === name) this.#waiting.granted(change.request);
+      else if (change.type === 'restored') this.#restored();
     });
     this.#watch();
     this.#renewLater();
@@ -64,6 +67,7 @@ export class Session {
   /** Returns a new number for a request. */
   nextRequest(): number {
     this.#lastRequest += 1;
+    this.#requests.set(this.#lastRequest, 0);
     return this.#lastRequest;
   }
 
@@ -72,7 +76,7 @@ export class Session {
     if (this.#over.signal.aborted) return;
     this.#unsubscribe();
     this.#over.abort();
-    for (const { resume } of this.#waiting.values()) resume();
+    this.#waiting.resume('all');
   }
 
   /** @internal */
@@ -81,17 +85,33 @@ export class Session {
   }
 
   /** Resolves when a waiting request has its lock, or the session is over. @internal */
-  async untilGranted(request: LockRequest, signal: AbortSignal): Promise<void> {
+  async untilGranted(place: QueuePlace, signal: AbortSignal): Promise<void> {
     if (!this.isValid) return;
-    await waitUntil<void>({ signal }, this.#group.explain, (resume) => {
-      this.#waiting.set(request.request, { request, resume });
-      return () => this.#waiting.delete(request.request);
-    });
+    await waitUntil<void>({ signal }, this.#group.explain, (resume) => this.#waiting.add(place, resume));
   }
 
-  #resumeGranted(): void {
-    for (const { request, resume } of this.#waiting.values())
-      if (this.#group.state.locks.tokenOf(request) !== 0) resume();
+  /** Records that no call has this request, and that the state does not contain it. @internal */
+  forget({ request }: LockRequest): void {
+    this.#requests.delete(request);
+  }
+
+  /** Records the token of a request while the program holds its lock, and 0 afterwards. @internal */
+  noteToken({ request }: LockRequest, token: number): void {
+    this.#requests.set(request, token);
+  }
+
+  /** After a data loss, the state can lack a held lock, or contain a released one. The session then ends. */
+  #restored(): void {
+    const own = this.#group.state.locks
+      .save()
+      .filter(({ session, token }) => session === this.name && token >= 0);
+    const stored = new Map(own.map(({ request, token }) => [request, token]));
+    const isIntact =
+      own.every(({ request }) => this.#requests.has(request)) &&
+      [...this.#requests].every(([request, token]) => token === 0 || stored.get(request) === token);
+    if (isIntact) this.#waiting.resume('decided');
+    // The end calls listeners of the program.
+    else queueMicrotask(() => this.end());
   }
 
   #watch(): void {

@@ -1,7 +1,10 @@
 import { callSafely, checkWait, WAIT_OPTIONS } from '../calls/waiting.ts';
 import type { WaitingOptions } from '../calls/waiting.ts';
 import { checkInteger, refuse } from '../checks.ts';
+import { proposeFenced } from './fenced-change.ts';
 import type { Group } from './group.ts';
+import { leaseContext } from './held-lock.ts';
+import type { HeldLock } from './held-lock.ts';
 import type { JsonValue } from './state/commands.ts';
 import type { StoredValue } from './state/maps.ts';
 
@@ -20,9 +23,14 @@ export interface SetOptions extends WaitingOptions {
   readonly ifVersion?: number;
   /** Then deletes the values that were written first, until the map has at most this size. Default: no limit. */
   readonly maxBytes?: number;
+  /**
+   * Writes only while this lock is held. The work of `run`, of a leader and of a job passes its lock by itself. With null,
+   * the write needs no lock.
+   */
+  readonly lock?: HeldLock | null | undefined;
 }
 
-const SET_OPTIONS = { ...WAIT_OPTIONS, ifVersion: true, maxBytes: true } as const;
+const SET_OPTIONS = { ...WAIT_OPTIONS, ifVersion: true, maxBytes: true, lock: true } as const;
 
 /** A map that all processes share. Each of them has all values in memory. */
 export class SharedMap<Value extends JsonValue> {
@@ -57,12 +65,15 @@ export class SharedMap<Value extends JsonValue> {
     return [...this.#group.state.maps.entries(this.#name)].map(([key]) => key);
   }
 
-  /** Writes a value. Returns false if the value has another version than `ifVersion`. */
+  /**
+   * Writes a value. Returns false if the value has another version than `ifVersion`. Rejects with an `AbortError` if it
+   * began under a lock that is no longer held. The changes of a process apply in the order of its calls.
+   */
   set(key: string, value: Value, options: SetOptions = {}): Promise<boolean> {
     return this.#write(key, value, options, true);
   }
 
-  /** Deletes a value. Returns false if the value has another version than `ifVersion`. */
+  /** Deletes a value, with the same results as `set`. */
   delete(key: string, options: Omit<SetOptions, 'maxBytes'> = {}): Promise<boolean> {
     return this.#write(key, undefined, options, false);
   }
@@ -74,6 +85,7 @@ export class SharedMap<Value extends JsonValue> {
   watch(listener: (entry: MapEntry<Value>) => void): () => void {
     if (typeof listener !== 'function') refuse('listener', 'it must be a function');
     const present = new Set(this.keys());
+    const underLeases = leaseContext.capture();
     let isWatching = true;
     const report = (error: unknown): void =>
       this.#group.report(`a listener of map ${JSON.stringify(this.#name)}`, error);
@@ -82,7 +94,9 @@ export class SharedMap<Value extends JsonValue> {
       if (stored === undefined) present.delete(key);
       else present.add(key);
       // This runs inside `apply`, and the listener must not.
-      queueMicrotask(() => isWatching && callSafely(() => listener(entryOf(key, stored)), report));
+      queueMicrotask(
+        () => isWatching && callSafely(() => underLeases(() => listener(entryOf(key, stored))), report),
+      );
     };
     const unsubscribe = this.#group.onChange((change) => {
       if (change.type === 'written' && change.map === this.#name) changed(change.key);
@@ -109,7 +123,7 @@ export class SharedMap<Value extends JsonValue> {
     if (version !== undefined) checkInteger('ifVersion', version, 0);
     if (maxBytes !== undefined) checkInteger('maxBytes', maxBytes, 0);
     const command = { type: 'set', map: this.#name, key, value, version, maxBytes } as const;
-    return (await this.#group.propose(command, options)).answer === 'done';
+    return (await proposeFenced(this.#group, command, options)) === 'done';
   }
 }
 

@@ -6,7 +6,9 @@ import { startMember } from '../start-member.ts';
 import { Coordination } from './coordination.ts';
 import { GroupBuilder } from './create-group.ts';
 import type { SharingOptions } from './create-group.ts';
+import { raiseLevel } from './raise-level.ts';
 import { SessionExpiry } from './session-expiry.ts';
+import { LEVEL_NEWEST } from './state/commands.ts';
 import type { Answer } from './state/commands.ts';
 
 /** Options of {@link startCoordination}. */
@@ -17,8 +19,12 @@ export interface StartCoordinationOptions
 export async function startCoordination(options: StartCoordinationOptions): Promise<Coordination> {
   const { sessionMs, onError, group: name = 'coordination', ...raftOptions } = options;
   const builder = new GroupBuilder({ sessionMs, onError });
-  const feed = new Feed<Answer>();
-  const started = await startMember({ ...raftOptions, group: name, stateMachine: builder.machine }, feed);
+  const feed = new Feed<Answer>(builder.machine.olderClients);
+  const started = await startMember(
+    { ...raftOptions, group: name, stateMachine: builder.machine },
+    feed,
+    LEVEL_NEWEST,
+  );
   const { member } = started;
   let isLeader = member.node.status().role === 'leader';
   member.node.on('roleChange', ({ role }) => {
@@ -26,6 +32,7 @@ export async function startCoordination(options: StartCoordinationOptions): Prom
   });
   const { group, sessions } = builder.build(started, nameOf(options.directory), () => isLeader);
   feed.start(started);
+  raiseLevel(started, group);
   group.onChange((change) => {
     if (change.type === 'written' || change.type === 'restored') feed.wakeAll();
     else if (change.type === 'granted')

@@ -27,6 +27,8 @@ export interface ProcessOptions {
   readonly rate: number;
   /** New entries arrive up to this much later. */
   readonly delayMaxMs: number;
+  /** A snapshot ends a session with a forgotten request, which would hide the bug that has left it. */
+  readonly usesSnapshots: boolean;
 }
 
 /** One process with the code of the package. Its clock, its connections and its member of the group are simulated. */
@@ -177,7 +179,7 @@ export class SimProcess {
     const { log, random } = this.#options;
     const missing = log.lastIndex - this.#appliedIndex;
     if (!this.isConnected || missing === 0) return;
-    if (missing > 10 && random() < 0.5) {
+    if (missing > 10 && random() < 0.5 && this.#options.usesSnapshots) {
       await this.#restore();
       return;
     }

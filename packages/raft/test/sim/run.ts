@@ -30,11 +30,14 @@ class World {
   readonly #tokens = new Map<string, number>();
   readonly #runs = new Set<string>();
   readonly #counted = { done: 0, unknown: 0 };
+  readonly #usesSnapshots: boolean;
   #violation: string | undefined;
   #hasFaults = true;
 
   constructor(seed: number) {
     this.#random = seededRandom(seed);
+    this.#usesSnapshots = seed % 2 === 1;
+    if (seed % 3 === 0) this.#log.append(0, { type: 'raise', level: 1 });
   }
 
   /** Returns the first broken guarantee, or undefined. */
@@ -82,6 +85,7 @@ class World {
       directory,
       rate: 0.95 + this.#random() * 0.1,
       delayMaxMs: this.#random() < 0.3 ? 500 : 15,
+      usesSnapshots: this.#usesSnapshots,
     });
     this.#processes[at] = process;
     for (const lock of LOCKS) void this.#useLock(process, lock);

@@ -7,10 +7,13 @@ export type JsonValue =
   | readonly JsonValue[]
   | { readonly [name: string]: JsonValue | undefined };
 
+/** The version of the rules. A group begins at level 0, where the state ignores the fields of later levels. */
+export const LEVEL_NEWEST = 1;
+
 /**
  * A change of the state. None contains a time of day: the state has no clock.
  *
- * Never change the meaning of a command, because an older member would get another state. Add a new type instead. A
+ * Never change the meaning of a command, because an older member would get another state. Add a level instead. A
  * member that does not know it stops.
  */
 export type Command =
@@ -18,11 +21,13 @@ export type Command =
   | { readonly type: 'renew'; readonly session: string }
   /** Ends a session. With `renewals`, only if it was not renewed again. */
   | { readonly type: 'end'; readonly session: string; readonly renewals?: number }
-  /** Takes a lock, or waits for it. */
-  | ({ readonly type: 'acquire' } & LockRequest)
-  | ({ readonly type: 'release' } & LockRequest)
+  /** Takes a lock, or waits for it. From level 1, a request with `ifFree` does not wait. */
+  | ({ readonly type: 'acquire'; readonly ifFree?: boolean } & LockRequest)
+  /** From level 1, `isOrdered` means that the request cannot arrive later, so the state need not remember it. */
+  | ({ readonly type: 'release'; readonly isOrdered?: boolean } & LockRequest)
   /** Gets the right to run a job that is due at `timeMs`. */
   | { readonly type: 'claim'; readonly job: string; readonly timeMs: number }
+  | { readonly type: 'raise'; readonly level: number }
   | SetCommand;
 
 /** Begins a session, and ends all earlier ones of the same data directory, because their processes have ended. */
@@ -55,10 +60,12 @@ export interface SetCommand {
   readonly version?: number | undefined;
   /** Deletes the values that were written first, until the map has at most this size. */
   readonly maxBytes?: number | undefined;
+  /** From level 1, refuses the change unless all of these requests hold their locks. */
+  readonly under?: readonly LockRequest[];
 }
 
-/** The result of a command. `waiting` means that the lock is taken. */
-export type Answer = 'done' | 'refused' | 'waiting';
+/** The result of a command. `waiting` means that the lock is taken, and `fenced` that a change has lost its lock. */
+export type Answer = 'done' | 'refused' | 'waiting' | 'fenced';
 
 /** What a command has changed. */
 export type StateChange =

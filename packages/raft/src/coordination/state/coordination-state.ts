@@ -1,4 +1,5 @@
 import { ClaimedRuns } from './claimed-runs.ts';
+import { LEVEL_NEWEST } from './commands.ts';
 import type { Answer, StateChange, Command, OpenCommand } from './commands.ts';
 import { Locks } from './locks.ts';
 import { Maps } from './maps.ts';
@@ -19,10 +20,18 @@ export interface SessionRecord {
 export interface Outcome {
   readonly answer: Answer;
   readonly changes: readonly StateChange[];
+  /** True if a process without levels must skip the command to get the same state. @internal */
+  readonly needsLevel?: boolean;
 }
 
 const DONE: Outcome = { answer: 'done', changes: [] };
 const REFUSED: Outcome = { answer: 'refused', changes: [] };
+
+/** Throws if this version cannot apply the level. */
+export function knownLevel(level: number): number {
+  if (level <= LEVEL_NEWEST) return level;
+  throw new Error(`unknown level ${level}: upgrade this process to the version of the others`);
+}
 
 /** The replicated state: sessions, locks, jobs and maps. Equal commands give an equal state on every member. */
 export class CoordinationState {
@@ -30,10 +39,17 @@ export class CoordinationState {
   readonly locks = new Locks();
   readonly runs = new ClaimedRuns();
   readonly maps = new Maps();
+  /** @internal */
+  level = 0;
 
   /** Applies the command of the log entry at `index`. Throws if this version does not know the command. */
   apply(command: Command, index: number): Outcome {
+    const answer = this.level === 0 ? undefined : this.#answerWithoutChange(command);
+    if (answer !== undefined) return { answer, changes: [], needsLevel: true };
     switch (command.type) {
+      case 'raise':
+        this.level = Math.max(this.level, knownLevel(command.level));
+        return { ...DONE, needsLevel: true };
       case 'open':
         return this.#open(command, index);
       case 'renew': {
@@ -71,6 +87,18 @@ export class CoordinationState {
         throw new Error(`unknown command "${type}": upgrade this member to the version of the others`);
       }
     }
+  }
+
+  /** Applies the conditions of level 1. Returns undefined if the command takes effect. */
+  #answerWithoutChange(command: Command): Answer | undefined {
+    const { locks, sessions } = this;
+    if (command.type === 'set')
+      return command.under?.some((request) => (locks.tokenOf(request) ?? 0) === 0) ? 'fenced' : undefined;
+    if (command.type === 'acquire' && command.ifFree === true && sessions.has(command.session))
+      return locks.holderOf(command.lock) === undefined ? undefined : 'waiting';
+    if (command.type === 'release' && command.isOrdered === true)
+      return locks.tokenOf(command) === undefined ? 'done' : undefined;
+    return undefined;
   }
 
   #open({ session, directory, ttlMs, after }: OpenCommand, index: number): Outcome {

@@ -1,0 +1,74 @@
+/** Runs members and clients of a real release together with the present ones. */
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { pathToFileURL } from 'node:url';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import type * as present from '../../src/index.ts';
+import type { CoordinationClient } from '../../src/index.ts';
+import { freeAddresses, LocalGroup } from '../local-group.ts';
+
+const built = join(process.env['PACT_RELEASE_DIRECTORY'] ?? '', 'packages/raft/dist/index.js');
+const loadRelease = async (): Promise<typeof present> =>
+  (await import(pathToFileURL(built).href)) as typeof present;
+
+beforeEach(async (context) => {
+  const hasClients = existsSync(built) && 'connectCoordination' in (await loadRelease());
+  context.skip(!hasClients, 'the release is older than the clients of the library');
+});
+
+async function stateOf(shared: CoordinationClient): Promise<unknown> {
+  await shared.map('m').get('k');
+  const { maps, locks, runs } = shared.lock('any').group.state;
+  return { maps: maps.save(), locks: locks.save(), runs: runs.save() };
+}
+
+it('the snapshot and the log of the release open with the same state', async () => {
+  const group = new LocalGroup();
+  onTestFinished(() => group.end());
+  group.members = await freeAddresses(1);
+  const old = await group.start(1, {}, await loadRelease());
+  for (const name of ['snapshot', 'log']) {
+    await old.lock(name).acquire();
+    await old.map('m').set(name, 1);
+    await old.runCoordinator.shouldRun(`${name}:2026-01-01T00:00:00.000Z`, 1000);
+    if (name === 'snapshot') await old.member.node.snapshot();
+  }
+  const stored = await stateOf(old);
+  await old.member.stop();
+  expect(await stateOf(await group.start(1))).toEqual(stored);
+});
+
+it('members and clients of both versions have the same state during and after a rolling upgrade', async () => {
+  const [group, release] = [new LocalGroup(), await loadRelease()];
+  onTestFinished(() => group.end());
+  group.members = await freeAddresses(3);
+  const members = await Promise.all([1, 2, 3].map((id) => group.start(id, {}, release)));
+  const [client, oldClient] = [await group.connect(), await group.connect({}, release)];
+  const clients = [client, oldClient];
+  const held = await oldClient.lock('held').acquire();
+  const lost = await client.lock('lost').run(({ request }) => request);
+  let count = 0;
+  const work = async (): Promise<string> => {
+    for (const each of [...members, ...clients]) {
+      const map = each.map<number>('m');
+      expect(await each.lock('held').tryAcquire()).toBeUndefined();
+      await each.lock('a').run(async () => map.set('k', ((await map.get('k')) ?? 0) + 1));
+      count += 1;
+    }
+    const late = { type: 'set', map: 'm', key: 'late', value: count, under: [lost] } as const;
+    const { answer } = await client.lock('any').group.propose(late);
+    for (const each of [...members, ...clients]) expect(await stateOf(each)).toEqual(await stateOf(client));
+    expect([await client.map('m').get('k'), held.isHeld]).toEqual([count, true]);
+    return answer;
+  };
+  for (const [at, member] of members.entries()) {
+    await work();
+    await member.stop();
+    members[at] = await group.start(at + 1);
+    await work();
+  }
+  await expect.poll(() => client.lock('any').group.state.level).toBe(1);
+  clients.push(await group.connect({}, release), await group.connect());
+  expect(await work()).toBe('fenced');
+  expect(group.errors).toEqual([]);
+});
