@@ -302,7 +302,7 @@ const COMMANDS: {
 
 type CommandOf<Type> = Extract<JournalCommand, { readonly type: Type }>;
 
-const COMMAND_TYPES = Object.keys(COMMANDS) as JournalCommand['type'][];
+export const COMMAND_TYPES = Object.keys(COMMANDS) as JournalCommand['type'][];
 
 /**
  * Parses a command and returns its normal form. Checks everything that does not depend on the state of the journal.

@@ -50,9 +50,9 @@ export function replayOperation({ history, operations }: Tables, { bytes, text, 
   history.add(payerOf(operation.author), operation.timestamp, bytes.length);
 }
 
-/** These sections depend on the contents of files, on assignments or on the names of authors, which have no chain. */
+/** These sections depend on the contents of files, on assignments, or on the names of authors and revoked users, which have no chain. */
 const NOT_REPLAYED =
-  /^(?:contents\/|(?:shapes\/)?index\/assignments|(?:shapes|tables)\/contents$|tables\/(?:names|usage)$)/;
+  /^(?:contents\/|(?:shapes\/)?index\/assignments|(?:shapes|tables)\/contents$|tables\/(?:names|revoked|usage)$)/;
 /** These sections depend on all operations, also on the archived ones. */
 const OF_OPERATIONS = /^(?:shapes\/|tables\/)?(?:index\/)?(?:operations|archive)(?:\/|$)/;
 
