@@ -63,6 +63,14 @@ export function isTemporary(error: unknown): boolean {
   return isBackupError(error) && ['unavailable', 'slow', 'rolledBack'].includes(error.code);
 }
 
+/** Reports a backup with other entries than those of this member, as after a restore to an earlier point. */
+export function anotherHistory(url: string, upTo: number): BackupError {
+  return new BackupError(
+    'foreignCluster',
+    `${url} contains another history of this cluster (up to entry ${String(upTo)}): use another URL for this one`,
+  );
+}
+
 /** Reports a damaged object. */
 export function damagedObject(key: string, what: string, cause?: unknown): BackupError {
   return new BackupError('damaged', `${key}: ${what}`, { key, cause });

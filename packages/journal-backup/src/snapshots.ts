@@ -120,5 +120,7 @@ export function asDamage(error: unknown, key: string): unknown {
   const damaged = code === 'corrupt' || code === 'checksumMismatch' || code === 'foreignDirectory';
   if (!damaged) return error;
   const piece = /[0-9a-f]{64}/u.exec(message)?.[0];
-  return damagedObject(piece === undefined ? key : chunkKey(piece), message, error);
+  if (piece === undefined) return damagedObject(key, message, error);
+  const what = code === 'checksumMismatch' ? 'its content does not match the hash in its name' : message;
+  return damagedObject(chunkKey(piece), what, error);
 }

@@ -1,10 +1,8 @@
 /** Verifies a backup: every object, every hash and the resulting states. Changes nothing. */
-import { createHash } from 'node:crypto';
 import type { JournalState } from '@pact-journal/journal-state';
 import type { DirectorySnapshotStore } from '@pact-journal/wal-storage';
 import { fetchBatches } from './batches.ts';
 import { isBackupError } from './errors.ts';
-import { openObject } from './format/document.ts';
 import { ARCHIVE, CHUNKS, chunkKey, IDENTITY_KEY, parseChunkKey, WRITERS } from './format/keys.ts';
 import type { LogBatch } from './format/log-batch.ts';
 import type { ListedSnapshot, Repository } from './format/repository.ts';
@@ -13,6 +11,7 @@ import { belongsTo, listArchive, verifyArchivedRange, type ArchiveObject } from 
 import { CHAIN_START, HistoryCheck } from './history/chains.ts';
 import { fetchSnapshot, TemporarySnapshots } from './snapshots.ts';
 import { Replay } from './replay.ts';
+import { isChunkIntact } from './scrub/chunks.ts';
 import { listAll } from './store/object-store.ts';
 import { checkOverlays } from './overlays.ts';
 import { checkSuccession, readTimeline, type Timeline } from './timeline.ts';
@@ -51,8 +50,6 @@ export interface VerifyOptions {
   readonly inspect?: (state: JournalState) => void;
 }
 
-const READ_SIZE_BYTES = 1024 * 1024;
-const SMALL_OBJECT_SIZE_BYTES_MAX = 64 * 1024;
 /** Number of parallel reads. */
 const PARALLEL_READS = 4;
 
@@ -165,9 +162,7 @@ class Verifier {
     for (const { key, sizeBytes } of await listAll(store, WRITERS)) {
       this.#objects += 1;
       this.#advance(sizeBytes);
-      await this.#attempt(key, async () =>
-        openObject(key, 'writer', await store.get(key, SMALL_OBJECT_SIZE_BYTES_MAX)),
-      );
+      await this.#attempt(key, () => this.#repository.writer(key));
     }
   }
 
@@ -201,23 +196,12 @@ class Verifier {
       for (const { key, sizeBytes } of waiting) {
         const expected = parseChunkKey(key);
         if (expected === undefined) this.#find(key, 'is no name of a piece of a snapshot');
-        else if ((await this.#hash(key, sizeBytes)) !== expected)
+        else if (!(await isChunkIntact(this.#repository, { sha256: expected, sizeBytes })))
           this.#find(key, 'its content does not match the hash in its name');
         this.#advance(sizeBytes);
       }
     };
     await Promise.all(Array.from({ length: PARALLEL_READS }, next));
-  }
-
-  async #hash(key: string, sizeBytes: number): Promise<string> {
-    const hash = createHash('sha256');
-    for (let offset = 0; offset < sizeBytes;) {
-      const bytes = await this.#attempt(key, () => this.#repository.store.read(key, offset, READ_SIZE_BYTES));
-      if (bytes === undefined || bytes.length === 0) break;
-      hash.update(bytes);
-      offset += bytes.length;
-    }
-    return hash.digest('hex');
   }
 
   /** Loads every snapshot, replays the log, and compares both. Returns the newest state. */

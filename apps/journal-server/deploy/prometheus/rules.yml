@@ -325,6 +325,15 @@ groups:
           summary: 'old restore points cannot be deleted'
           description: 'The export works, but the backup grows.'
           runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactbackupnotpruned'
+      - alert: PactBackupDamaged
+        expr: 'pact_alarms_raised{code="backupDamaged"} > 0'
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: 'the backup store has lost or damaged data'
+          description: 'The alarm says whether the members have repaired it.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactbackupdamaged'
       - alert: PactTracesFail
         expr: 'pact_alarms_raised{code="tracesFailing"} > 0'
         for: 15m

@@ -175,7 +175,7 @@ test('a running leader replaces chunks that disappear', async () => {
   rmSync(join(place, 'chunks'), { recursive: true });
   await expect.poll(() => cluster.log, { timeout: 40_000 }).toContain('a part of its restore point');
   await cluster.exported();
-  expect(await cluster.alarms()).toEqual([]);
+  expect(await cluster.alarms()).toEqual(['backupDamaged']);
   const repository = new Repository(await openStore(place));
   expect(
     await findLoss({ repository, clusterId: 'pact', readsLog: true, signal: new AbortController().signal }),

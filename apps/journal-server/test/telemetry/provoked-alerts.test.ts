@@ -426,6 +426,14 @@ test.concurrent(
     await expect
       .poll(async () => (await cli('backup', 'status', '--json')).stdout)
       .toMatch(/"lag_entries":0/u);
+    await alerts.provokes(['PactBackupDamaged'], async () => {
+      s3.fault = ({ method, url = '' }) => {
+        if (method !== 'GET' || !url.includes('/chunks/')) return undefined;
+        s3.fault = () => undefined;
+        return { kind: 'corrupt' };
+      };
+      await cli('backup', 'create');
+    });
     const isLog = (url = ''): boolean => url.includes('/log/');
     await alerts.provokes(['PactBackupFails'], async () => {
       s3.fault = ({ method, url }) =>

@@ -25,6 +25,16 @@ export function appliedEntry(log: CommittedLog, index: number): Entry | undefine
   return log.entries(index, index + 1, 1)[0];
 }
 
+/** Returns true if this member has applied another entry than one of these. It compares the last one that it has. */
+export function contradicts(log: CommittedLog, exported: readonly Entry[]): boolean {
+  const theirs = exported.findLast(({ index }) => index <= log.appliedIndex());
+  const ours = theirs && appliedEntry(log, theirs.index);
+  if (theirs === undefined || ours === undefined) return false;
+  return (
+    ours.term !== theirs.term || ours.type !== theirs.type || Buffer.compare(ours.data, theirs.data) !== 0
+  );
+}
+
 /**
  * Returns false if the state at `index` certainly does not have `clock` as its newest time. For that time, a command at
  * or before the index must carry exactly this time. Later times belong to commands that changed nothing, for example

@@ -8,14 +8,14 @@
  */
 import type { Entry, StoredSnapshot } from '@pact-journal/raft-core';
 import { delayAfter } from '@pact-journal/journal-state';
-import { BackupError, isBackupError } from '../errors.ts';
+import { anotherHistory, BackupError, isBackupError } from '../errors.ts';
 import { logKey } from '../format/keys.ts';
 import { BATCH_RAW_SIZE_BYTES, encodeBatch, type LogBatch } from '../format/log-batch.ts';
 import type { Repository } from '../format/repository.ts';
 import type { BackupSnapshotRecord } from '../format/snapshot-record.ts';
 import type { Retention } from '../retention.ts';
 import type { BackupClaim } from './claim.ts';
-import { appliedEntry, couldHaveClock, type CommittedLog } from './committed-log.ts';
+import { appliedEntry, contradicts, couldHaveClock, type CommittedLog } from './committed-log.ts';
 import { Flushes } from './flushes.ts';
 import { findLoss } from './losses.ts';
 import { Pruner, type PruneObserver } from './pruner.ts';
@@ -303,10 +303,9 @@ export class Exporter {
    * Throws if the backup contains another history. A restored cluster with its old id must not write to the old backup.
    */
   #requireSameHistory({ lastIndex, entries }: LogBatch): void {
-    const exported = entries.at(-1);
-    const ours = appliedEntry(this.#options.log, lastIndex);
-    const differs = ours !== undefined && exported !== undefined && !sameEntry(ours, exported);
-    if (lastIndex > this.#options.log.appliedIndex() || differs) throw this.#anotherHistory(lastIndex);
+    const { log, repository } = this.#options;
+    if (lastIndex > log.appliedIndex() || contradicts(log, entries))
+      throw anotherHistory(repository.url, lastIndex);
   }
 
   /** Does the same check for a snapshot, with its digest. */
@@ -318,14 +317,7 @@ export class Exporter {
       (ours !== undefined && ours.term !== term) ||
       !couldHaveClock(log, index, clock) ||
       (known?.index === index && known.digest !== digest);
-    if (index > log.appliedIndex() || differs) throw this.#anotherHistory(index);
-  }
-
-  #anotherHistory(upTo: number): BackupError {
-    return new BackupError(
-      'foreignCluster',
-      `${this.#options.repository.url} contains another history of this cluster (up to entry ${String(upTo)}): use another URL for this one`,
-    );
+    if (index > log.appliedIndex() || differs) throw anotherHistory(this.#options.repository.url, index);
   }
 
   async #ship(cursor: Cursor): Promise<Cursor> {
@@ -458,8 +450,4 @@ export class Exporter {
 
 function cursorAfter({ firstIndex, lastIndex, sha256, runFirstIndex }: LogBatch): Cursor {
   return { lastIndex, sha256, key: logKey(firstIndex), runFirstIndex };
-}
-
-function sameEntry(left: Entry, right: Entry): boolean {
-  return left.term === right.term && left.type === right.type && Buffer.from(left.data).equals(right.data);
 }

@@ -1,7 +1,9 @@
-/** Uploads snapshots to a backup. It sends only chunks that the backup does not have. */
+/** Uploads snapshots to a backup. It reads every chunk back, and sends only those that the backup does not have intact. */
 import type { SnapshotChunkRef, SnapshotStore, StoredSnapshot } from '@pact-journal/raft-core';
+import { chunkKey } from '../format/keys.ts';
 import type { Repository } from '../format/repository.ts';
 import { piecesOf, type BackupSnapshotRecord } from '../format/snapshot-record.ts';
+import { isChunkIntact, putChunk, type ChunkSources } from '../scrub/chunks.ts';
 import type { BackupClaim } from './claim.ts';
 
 export interface SnapshotUploadOptions {
@@ -9,7 +11,10 @@ export interface SnapshotUploadOptions {
   readonly repository: Repository;
   readonly clusterId: string;
   readonly nodeId: number;
-  readonly snapshots: Pick<SnapshotStore, 'read' | 'load'>;
+  readonly snapshots: Pick<SnapshotStore, 'load'>;
+  readonly sources: ChunkSources;
+  /** Called for a reused chunk that was damaged, and is replaced now. */
+  readonly onRepair: (key: string) => void;
   /** Takes a snapshot of the present state. */
   readonly take: () => Promise<StoredSnapshot>;
   /** Returns the present time as a timestamp. */
@@ -23,7 +28,7 @@ export interface SnapshotUpload {
   readonly sentBytes: number;
 }
 
-const PARALLEL_WRITES = 3;
+const PARALLEL_CHUNKS = 3;
 
 /** Runs one upload at a time. */
 export class SnapshotUploader {
@@ -45,7 +50,7 @@ export class SnapshotUploader {
   }
 
   async #upload(stored: StoredSnapshot, signal: AbortSignal): Promise<SnapshotUpload> {
-    const { repository, claim } = this.#options;
+    const { repository, claim, sources, onRepair } = this.#options;
     await claim.confirm();
     const record = await this.#recordOf(stored);
     const pieces = piecesOf(record);
@@ -53,30 +58,25 @@ export class SnapshotUploader {
     const newest = await repository.newestSnapshot();
     // Only the chunks of the newest restore point are safe. Retention can delete all others at any time.
     const known = new Set(newest === undefined ? [] : piecesOf(newest).map(({ sha256 }) => sha256));
-    const missing = pieces.filter(({ sha256 }) => !known.has(sha256));
-    await this.#send(missing, signal);
+    let sentBytes = 0;
+    const send = async (chunk: SnapshotChunkRef): Promise<void> => {
+      await claim.confirm();
+      await putChunk(repository, chunk, sources, signal);
+      sentBytes += chunk.sizeBytes;
+    };
+    await inParallel(pieces, async (chunk) => {
+      signal.throwIfAborted();
+      if (!known.has(chunk.sha256)) return send(chunk);
+      if (await isChunkIntact(repository, chunk)) return;
+      await send(chunk);
+      onRepair(chunkKey(chunk.sha256));
+    });
     await claim.confirm();
     signal.throwIfAborted();
     await repository.createSnapshot(record);
     // During this upload, retention can have deleted chunks of the earlier snapshot.
-    const lost = await repository.missingChunks(pieces);
-    await this.#send(lost, signal);
-    return { record, sizeBytes, sentBytes: sum(missing) + sum(lost) };
-  }
-
-  async #send(pieces: readonly SnapshotChunkRef[], signal: AbortSignal): Promise<void> {
-    const { repository, snapshots, claim } = this.#options;
-    const waiting = pieces.values();
-    const next = async (): Promise<void> => {
-      for (const { sha256, sizeBytes } of waiting) {
-        await claim.confirm();
-        signal.throwIfAborted();
-        const read = (offset: number, maxBytes: number): Promise<Uint8Array> =>
-          snapshots.read(sha256, offset, maxBytes);
-        await repository.writeChunk(sha256, { sizeBytes, read }, signal);
-      }
-    };
-    await Promise.all(Array.from({ length: PARALLEL_WRITES }, next));
+    await inParallel(await repository.missingChunks(pieces), send);
+    return { record, sizeBytes, sentBytes };
   }
 
   async #recordOf(stored: StoredSnapshot): Promise<BackupSnapshotRecord> {
@@ -110,6 +110,17 @@ export class SnapshotUploader {
       `assertion failed: the snapshot of entry ${String(stored.meta.index)} begins with a summary`,
     );
   }
+}
+
+async function inParallel(
+  chunks: readonly SnapshotChunkRef[],
+  work: (chunk: SnapshotChunkRef) => Promise<void>,
+): Promise<void> {
+  const waiting = chunks.values();
+  const next = async (): Promise<void> => {
+    for (const chunk of waiting) await work(chunk);
+  };
+  await Promise.all(Array.from({ length: PARALLEL_CHUNKS }, next));
 }
 
 function sum(pieces: readonly SnapshotChunkRef[]): number {

@@ -52,9 +52,11 @@ export const BATCH_RAW_SIZE_BYTES = 1024 * 1024;
 export const BATCH_SIZE_BYTES_MAX = 64 * 1024 * 1024;
 const COMMAND_FIELD = ',"command":';
 
+/** `replaces`: the hash of a lost object, which the next object has as `previous`. */
 export function encodeBatch(
   header: Omit<BatchHeader, 'firstTime' | 'lastTime'>,
   entries: readonly Entry[],
+  replaces: string | null = null,
 ): { readonly bytes: Uint8Array; readonly sha256: string; readonly rawSizeBytes: number } {
   const raw = Buffer.concat(entries.flatMap(encodeEntry));
   const { checkpoint } = header;
@@ -68,6 +70,7 @@ export function encodeBatch(
       last_index: header.lastIndex,
       run_first_index: header.runFirstIndex,
       previous: header.previous,
+      ...(replaces !== null && { replaces }),
       first_time: firstTimeOf(entries) ?? null,
       last_time: firstTimeOf(entries.toReversed()) ?? null,
       checkpoint:
@@ -111,7 +114,7 @@ export function decodeBatch(key: string, bytes: Uint8Array): LogBatch {
   const wrong = entries.findIndex(({ index }, at) => index !== firstIndex + at);
   if (wrong >= 0 || entries.length !== lastIndex - firstIndex + 1)
     throw damagedObject(key, `does not contain the entries ${String(firstIndex)} to ${String(lastIndex)}`);
-  return { ...header, sha256, entries };
+  return { ...header, sha256: 'replaces' in document ? fields.sha256('replaces') : sha256, entries };
 }
 
 function decodeHeader(fields: Fields): BatchHeader {

@@ -1,9 +1,9 @@
 /** Reads and writes the objects of a backup. */
 import type { SnapshotChunkRef } from '@pact-journal/raft-core';
 import type { ByteSource, ObjectInfo, ObjectStore } from '../store/object-store.ts';
-import { listAll } from '../store/object-store.ts';
-import { BackupError, isBackupError } from '../errors.ts';
-import { Fields, openObject, sealObject } from './document.ts';
+import { listAll, sourceOf } from '../store/object-store.ts';
+import { anotherHistory, BackupError, isBackupError } from '../errors.ts';
+import { Fields, openObject, sealObject, type SealedObject } from './document.ts';
 import {
   CHUNKS,
   chunkKey,
@@ -42,6 +42,9 @@ export interface BackupIdentity {
   readonly clusterId: string;
   readonly createdAt: string;
 }
+
+const encodeWriter = (term: number, nodeId: number, now: string): Uint8Array =>
+  sealObject('writer', { term, node_id: nodeId, started_at: now }).bytes;
 
 export class Repository {
   readonly store: ObjectStore;
@@ -119,11 +122,19 @@ export class Repository {
   /** Announces a writer, and earlier writers then stop. Rejects with `fenced` if a later one exists. */
   async announceWriter(term: number, nodeId: number, now: string): Promise<void> {
     await this.checkWriter(term);
-    const { bytes } = sealObject('writer', { term, node_id: nodeId, started_at: now });
-    await this.store.create(writerKey(term), bytes).catch((error: unknown) => {
+    await this.store.create(writerKey(term), encodeWriter(term, nodeId, now)).catch((error: unknown) => {
       // A term has only one leader, so this is an earlier announcement of this member.
       if (!isBackupError(error, 'exists')) throw error;
     });
+  }
+
+  /** Reads the announcement of a writer. Rejects with `damaged` or `notFound`. */
+  async writer(key: string): Promise<SealedObject> {
+    return openObject(key, 'writer', await this.store.get(key, SMALL_OBJECT_SIZE_BYTES_MAX));
+  }
+
+  async replaceWriter(term: number, nodeId: number, now: string): Promise<void> {
+    await this.store.write(writerKey(term), sourceOf(encodeWriter(term, nodeId, now)));
   }
 
   /** Rejects with `fenced` if a writer of a later term exists. */
@@ -159,15 +170,18 @@ export class Repository {
     return newest === undefined ? undefined : this.snapshot(newest.key);
   }
 
-  /** Returns false if the backup already has a snapshot with this index and term. */
-  async createSnapshot(record: BackupSnapshotRecord): Promise<boolean> {
-    try {
-      await this.store.create(snapshotKey(record.index, record.term), encodeSnapshotRecord(record));
-      return true;
-    } catch (error) {
-      if (isBackupError(error, 'exists')) return false;
-      throw error;
-    }
+  /**
+   * Makes a snapshot a restore point, and reads its record back. It replaces a record with the same state but other
+   * chunks, because only the new chunks were checked. Rejects with `foreignCluster` if that record has another state.
+   */
+  async createSnapshot(record: BackupSnapshotRecord): Promise<void> {
+    const [key, bytes] = [snapshotKey(record.index, record.term), encodeSnapshotRecord(record)];
+    await this.store.create(key, bytes).catch((error: unknown) => {
+      if (!isBackupError(error, 'exists')) throw error;
+    });
+    const stored = await this.snapshot(key);
+    if (stored.digest !== record.digest) throw anotherHistory(this.url, record.index);
+    if (stored.manifest.sha256 !== record.manifest.sha256) await this.store.write(key, sourceOf(bytes));
   }
 
   /** Lists the log objects that start after `afterIndex`, oldest first. */

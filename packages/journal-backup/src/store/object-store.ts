@@ -35,7 +35,7 @@ export interface ObjectStore {
    * the key exists. Only one of several writers succeeds.
    */
   create(key: string, bytes: Uint8Array, signal?: AbortSignal): Promise<void>;
-  /** Writes an object of any size whose key depends on its content. Replaces an existing one. */
+  /** Writes an object of any size. Replaces an existing one in one step. */
   write(key: string, source: ByteSource, signal?: AbortSignal): Promise<void>;
   /** Reads an object. Rejects with `notFound`, or with `damaged` if it is larger than `maxBytes`. */
   get(key: string, maxBytes: number): Promise<Uint8Array>;

@@ -12,6 +12,7 @@ import {
   chainOf,
   report,
 } from '@pact-journal/journal-cli/internal/commands';
+import { section } from '../../server/alarms/runbook.ts';
 
 export async function verifyRepository(
   context: CliContext,
@@ -30,6 +31,10 @@ export async function verifyRepository(
       progress.update(doneBytes);
     },
   }).finally(() => progress?.stop());
+  if (found.findings.length > 0)
+    context.out.warn(
+      `"pact-journal backup create" repairs what the members still have: see ${section('PactBackupDamaged')}`,
+    );
   report(
     context,
     {

@@ -28,6 +28,7 @@ export const ALARM_CODES = [
   'backupFailing',
   'backupLagging',
   'backupNotPruned',
+  'backupDamaged',
   'lokiFailing',
   'tracesFailing',
   'digestMismatch',

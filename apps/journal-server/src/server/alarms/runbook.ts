@@ -5,6 +5,7 @@ export const SECTIONS = [
   'A member is dead',
   'A member has another journal',
   'The history is damaged',
+  'PactBackupDamaged',
 ] as const;
 
 /** Returns a reference to a section. */

@@ -2,11 +2,18 @@
  * Exports the journal to the backup while this member is the leader. Creates restore points on demand on any member.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { toLogIndex, type LogStore, type RaftNode, type SnapshotStore } from '@pact-journal/raft-core';
+import {
+  toLogIndex,
+  type LogStore,
+  type RaftNode,
+  type SnapshotSource,
+  type SnapshotStore,
+} from '@pact-journal/raft-core';
 import { BackupError, isBackupError } from '@pact-journal/journal-backup';
 import {
   BackupClaim,
   type BackupIdentity,
+  type ChunkSources,
   type ClaimOptions,
   timeOfCommandFrom,
   type CommittedLog,
@@ -25,6 +32,7 @@ import type { Alarms } from '../alarms/alarms.ts';
 import { checkpointOf, type Checkpoints } from '../raft/checkpoints.ts';
 import type { JournalMachine } from '../raft/journal-machine.ts';
 import type { Logger } from '../lifecycle/log.ts';
+import { BackupGuard } from './backup-guard.ts';
 import { ExportTerm } from './export-term.ts';
 
 export interface ExportState {
@@ -48,6 +56,7 @@ type Part = ExportPart | 'archive';
 interface Opened {
   readonly repository: Repository;
   readonly claim: BackupClaim;
+  readonly sources: ChunkSources;
   readonly uploader: SnapshotUploader;
 }
 
@@ -64,6 +73,8 @@ export interface BackupExportOptions {
   readonly checkpoints: Checkpoints;
   readonly alarms: Alarms;
   readonly log: Logger;
+  /** The snapshots of the other members. */
+  readonly peerChunks?: ChunkSources;
   readonly moveCursor: ClaimOptions['moveCursor'];
   /** Returns the reason why this member must not export, or undefined. */
   readonly refusal: () => string | undefined;
@@ -89,6 +100,7 @@ export class BackupExport {
   readonly #failures = new Map<string, number>();
   readonly #stopping = new AbortController();
   readonly #committed: CommittedLog;
+  readonly #guard: BackupGuard;
   #opened: Promise<Opened> | undefined;
   #exporting = false;
   #exportedIndex: number | undefined;
@@ -107,6 +119,7 @@ export class BackupExport {
     this.#options = options;
     this.#committed = committedLog(options);
     this.#lag = new LagClock((index) => ageMs(timeOfCommandFrom(this.#committed, index)));
+    this.#guard = this.#createGuard();
     if (options.config.backup.url === '') return;
     const { node } = options.group;
     node.on('applied', ({ toIndex }) => this.#lag.applied(toIndex, performance.now()));
@@ -134,9 +147,13 @@ export class BackupExport {
   }
 
   /** Creates a restore point of the present state. Rejects with `BackupError`. */
-  async create(signal: AbortSignal): Promise<SnapshotUpload> {
+  create(signal: AbortSignal): Promise<SnapshotUpload> {
+    return this.#guard.createPoint(AbortSignal.any([signal, this.#stopping.signal]));
+  }
+
+  async #upload(signal: AbortSignal): Promise<SnapshotUpload> {
     const { uploader } = await this.#open();
-    const upload = await uploader.upload(undefined, AbortSignal.any([signal, this.#stopping.signal]));
+    const upload = await uploader.upload(undefined, signal);
     this.#noteSnapshot(upload.sentBytes);
     return upload;
   }
@@ -213,6 +230,7 @@ export class BackupExport {
         this.#lag.applied(node.status().appliedIndex, performance.now());
         this.#lag.began();
         await term.start();
+        this.#guard.scrubSoon();
         return;
       } catch (error) {
         if (!this.#leads(term)) return;
@@ -267,7 +285,7 @@ export class BackupExport {
   }
 
   async #connect(): Promise<Opened> {
-    const { config, group, machine, moveCursor } = this.#options;
+    const { config, group, machine, moveCursor, peerChunks } = this.#options;
     const { backup, cluster, node } = config;
     const store = await openStore(backup.url);
     const repository = new Repository(store);
@@ -277,16 +295,40 @@ export class BackupExport {
       journal: () => machine.state,
       moveCursor,
     });
+    function* sources(signal: AbortSignal): Generator<SnapshotSource> {
+      yield group.snapshots;
+      yield* peerChunks?.(signal) ?? [];
+    }
     const uploader = new SnapshotUploader({
       repository,
       claim,
       clusterId: cluster.id,
       nodeId: node.id,
       snapshots: group.snapshots,
+      sources,
+      onRepair: (key) => this.#guard.repaired(key),
       take: () => group.node.snapshot(),
       now: () => new Date().toISOString(),
     });
-    return { repository, claim, uploader };
+    return { repository, claim, sources, uploader };
+  }
+
+  #createGuard(): BackupGuard {
+    const { config, group, machine, alarms, log } = this.#options;
+    return new BackupGuard({
+      open: async () => {
+        this.#requireSoundState();
+        const self = { clusterId: config.cluster.id, nodeId: config.node.id, term: group.node.status().term };
+        return { ...(await this.#open()), ...self, log: this.#committed };
+      },
+      upload: (signal) => this.#upload(signal),
+      archive: () => machine.state.changes.archive,
+      isLeader: () => this.#exporting,
+      isExportFailing: () => this.#failing.size > 0,
+      alarms,
+      log,
+      signal: this.#stopping.signal,
+    });
   }
 
   async #createExporter(term: number, observer: ExportObserver): Promise<Exporter> {
@@ -362,8 +404,11 @@ export class BackupExport {
     const reason = reasonOf(error);
     const code = isBackupError(error) ? error.code : 'internal';
     this.#failures.set(code, (this.#failures.get(code) ?? 0) + 1);
-    if (this.#failing.get(part) !== reason)
+    if (this.#failing.get(part) !== reason) {
       log.warn({ err: error, code, part }, `the backup failed: ${reason}`);
+      if (code === 'rolledBack') this.#guard.repaired('its newest objects');
+      if (code === 'rolledBack' || code === 'damaged') this.#guard.scrubSoon();
+    }
     this.#failing.set(part, reason);
     if (code === 'replaced' || code === 'rolledBack') this.#exportedIndex = undefined;
     const reach =

@@ -1,6 +1,7 @@
 /** Protects the journal: exports it to a backup, and compares the members. */
 import type { ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
+import type { History } from '../history/history.ts';
 import type { Checkpoints } from '../raft/checkpoints.ts';
 import type { LeaderClient } from '../rpc/leader-client.ts';
 import type { JournalMachine } from '../raft/journal-machine.ts';
@@ -9,12 +10,13 @@ import type { OwnMembership } from '../raft/own-membership.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { JournalWriter } from '../raft/writer.ts';
 import { BackupExport } from './backup-export.ts';
-import { fetchLeaderState, installFetchedState, type FetchedState } from './rebuild.ts';
+import { fetchLeaderState, installSnapshot, type FetchedState } from './rebuild.ts';
 import { ReplicaCheck } from './replica-check.ts';
 
 export interface DataProtectionOptions {
   readonly config: ServerConfig;
   readonly group: RaftGroup;
+  readonly history: Pick<History, 'peerChunks'>;
   readonly membership: OwnMembership;
   readonly machine: JournalMachine;
   readonly checkpoints: Checkpoints;
@@ -59,6 +61,7 @@ export class DataProtection {
       checkpoints,
       alarms,
       log,
+      peerChunks: options.history.peerChunks,
       moveCursor: (cursor) => options.writer.submit({ type: 'MoveCursor', cursor }, undefined),
       refusal: () => this.check.refusal,
     });
@@ -77,7 +80,7 @@ export class DataProtection {
     const { config, group, leaderClient, restart, log } = this.#options;
     const fetched = await fetchLeaderState({ group, leaderClient }, this.#stopping.signal);
     log.warn({ index: fetched.stored.meta.index }, 'copying the state of the leader to this member');
-    restart(() => installFetchedState(config, fetched));
+    restart(() => installSnapshot(config, fetched.stored));
     return fetched;
   }
 

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
-import type { StoredSnapshot } from '@pact-journal/raft-core';
+import type { SnapshotSource, StoredSnapshot } from '@pact-journal/raft-core';
 import { openWalStorage } from '@pact-journal/wal-storage';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { ServerConfig } from '../../config/index.ts';
@@ -82,9 +82,13 @@ async function fetchOnce(
 
 /**
  * Deletes all snapshots except the copied one, so that the next start uses it. Call it while the server is stopped. The
- * log and the vote stay, and later log entries are applied again.
+ * log and the vote stay, and later log entries are applied again. `source` supplies the chunks that are not copied yet.
  */
-export async function installFetchedState(config: ServerConfig, { stored }: FetchedState): Promise<void> {
+export async function installSnapshot(
+  config: ServerConfig,
+  stored: StoredSnapshot,
+  source: SnapshotSource = { read: missing },
+): Promise<void> {
   const { dataDir, id } = config.node;
   const { log, snapshots } = openWalStorage({
     dataDir,
@@ -97,7 +101,7 @@ export async function installFetchedState(config: ServerConfig, { stored }: Fetc
   await log.open();
   try {
     await snapshots.open();
-    await snapshots.receive(stored, { read: missing }, new AbortController().signal);
+    await snapshots.receive(stored, source, new AbortController().signal);
     await snapshots.install(stored);
     const { index, term } = stored.meta;
     await removeOthers(join(dataDir, 'raft', 'snapshots'), `snap-${String(term)}-${String(index)}.json`);

@@ -49,6 +49,16 @@ export async function repairChunk(
   );
 }
 
+/** Yields the snapshots of each other member. The connections close when the iteration ends. */
+export function* peerChunks({ members }: ChunkCopies, signal: AbortSignal): Generator<SnapshotSource> {
+  const peers = new PeerLogs(members);
+  try {
+    yield* peers.snapshotSources(signal).values();
+  } finally {
+    peers.close();
+  }
+}
+
 function backupSource(url: string): SnapshotSource {
   return {
     read: async (sha256, offset, maxBytes) => {

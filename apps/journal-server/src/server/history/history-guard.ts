@@ -3,12 +3,14 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { HistoryReadError } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import { DiskFileSystem, isColdChunkIntact, type ColdChunk } from '@pact-journal/wal-storage';
+import type { ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import { section } from '../alarms/runbook.ts';
 import { ServerError } from '../lifecycle/errors.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import type { JournalMachine } from '../raft/journal-machine.ts';
 import { repairChunk, type ChunkCopies } from './chunk-repair.ts';
+import { takeNewerSnapshot } from './newer-snapshot.ts';
 
 const ALARM = 'historyDamaged';
 /** The pause before each section of a scrub, in milliseconds. It reads a few MiB per second. */
@@ -31,6 +33,7 @@ export class HistoryRepairs {
 }
 
 export interface HistoryGuardOptions {
+  readonly config: ServerConfig;
   readonly machine: JournalMachine;
   readonly copies: () => ChunkCopies;
   readonly repairs: HistoryRepairs;
@@ -67,9 +70,10 @@ export class HistoryGuard {
    * Returns undefined for other errors. The result rejects with the `ServerError` `damaged` if the member cannot continue.
    */
   recoveryFrom({ cause }: Error): (() => Promise<void>) | undefined {
-    const { machine, repairs, log } = this.#options;
+    const { config, machine, repairs, log } = this.#options;
     if (!(cause instanceof HistoryReadError) || machine.held?.has(cause.key) !== true) return undefined;
     const chunks = machine.held.chunksOf(cause.key);
+    const { index } = machine.held.stored.meta;
     const copies = this.#options.copies();
     const restarts = (repairs.restarts.get(cause.key) ?? 0) + 1;
     repairs.restarts.set(cause.key, restarts);
@@ -80,7 +84,14 @@ export class HistoryGuard {
         const message = `${cause.message}. ${String(RESTARTS_MAX)} repairs did not help: see ${section('The history is damaged')}`;
         throw new ServerError('damaged', message, { cause });
       }
-      for (const chunk of chunks) await this.#repair(chunk, copies, new AbortController().signal);
+      for (const chunk of chunks) {
+        try {
+          await this.#repair(chunk, copies, new AbortController().signal);
+        } catch (error) {
+          if (!(await takeNewerSnapshot({ config, copies, log, chunk, index }))) throw error;
+          return this.#noteRepair(chunk, 'a newer snapshot of another member');
+        }
+      }
     };
   }
 
@@ -110,10 +121,13 @@ export class HistoryGuard {
   }
 
   async #repair(chunk: ColdChunk, copies: ChunkCopies, signal: AbortSignal): Promise<void> {
-    const { repairs, log } = this.#options;
     if (await isColdChunkIntact(this.#fileSystem, chunk)) return;
-    const from = await repairChunk(chunk, copies, signal);
-    const message = `${chunk.path} was missing or damaged, and was replaced with the copy of ${from}: check the disk`;
+    this.#noteRepair(chunk, `the copy of ${await repairChunk(chunk, copies, signal)}`);
+  }
+
+  #noteRepair(chunk: ColdChunk, replacement: string): void {
+    const { repairs, log } = this.#options;
+    const message = `${chunk.path} was missing or damaged, and was replaced with ${replacement}: check the disk`;
     log.warn({ key: chunk.key }, message);
     repairs.last = { message, atMs: performance.now() };
   }

@@ -1,10 +1,10 @@
 /** Keeps the history of this member on disk: see docs/operations/history.md. */
 import type { Security } from '@pact-journal/journal-auth/internal/auth';
+import type { ChunkSources } from '@pact-journal/journal-backup/internal/backup';
 import { toNodeId } from '@pact-journal/raft-core';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
-import type { ServerConfig } from '../../config/index.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
-import type { ChunkCopies } from './chunk-repair.ts';
+import { peerChunks, type ChunkCopies } from './chunk-repair.ts';
 import { HistoryGuard, type HistoryGuardOptions } from './history-guard.ts';
 import { SnapshotPace } from './snapshot-pace.ts';
 
@@ -12,13 +12,14 @@ import { SnapshotPace } from './snapshot-pace.ts';
 const PREVIEW_GRACE_MS = 30_000;
 
 export interface KeepHistoryOptions extends Omit<HistoryGuardOptions, 'copies'> {
-  readonly config: ServerConfig;
   readonly group: RaftGroup;
   readonly security: Pick<Security, 'peerTransport'>;
 }
 
 export interface History {
   readonly guard: HistoryGuard;
+  /** The snapshots of the other members. */
+  readonly peerChunks: ChunkSources;
   readonly pace: SnapshotPace;
   /** Returns true while this member serves boots from a snapshot that it still copies. */
   readonly isPreviewing: () => boolean;
@@ -48,7 +49,12 @@ export function keepHistory(options: KeepHistoryOptions): History {
     },
   });
   const isPreviewing = (): boolean => machine.hasPreview && performance.now() < failedAtMs + PREVIEW_GRACE_MS;
-  return { guard, pace: new SnapshotPace({ node, machine, log }), isPreviewing };
+  return {
+    guard,
+    peerChunks: (signal) => peerChunks(copiesOf(options), signal),
+    pace: new SnapshotPace({ node, machine, log }),
+    isPreviewing,
+  };
 }
 
 function copiesOf({ config, group, security }: KeepHistoryOptions): ChunkCopies {

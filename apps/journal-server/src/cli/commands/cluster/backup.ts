@@ -70,6 +70,10 @@ function exportNow(context: CliContext, call: 'createBackup' | 'startBackup'): P
   return withJournal(context, async (journal) => {
     // A large journal takes long to export.
     const report = await journal[call]({ deadlineMs: LONG_MS, attemptTimeoutMs: LONG_MS });
+    // The restore point exists, even if the member no longer responds.
+    const status = await journal.status().catch(() => undefined);
+    for (const { code, message } of status?.alarms ?? [])
+      if (code === 'backupDamaged') context.out.warn(message);
     if (context.globals.json) return context.out.json(report);
     context.out.line(
       `restore point at log index ${String(report.index)} with ${counted(report.entries, 'entries')}: ` +
