@@ -4,6 +4,7 @@
  */
 import { readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import type { JournalState } from '@pact-journal/journal-state';
 import {
   NO_NODE,
   toLogIndex,
@@ -37,6 +38,8 @@ export interface BackupRestoreOptions {
   readonly members: readonly Member[];
   readonly learners: readonly NodeId[];
   readonly onProgress?: (progress: RestoreProgress) => void;
+  /** Runs before the result appears. It can add durable files to `staging`, which a rehearsal does not have. */
+  readonly complete?: (state: JournalState, staging: string | undefined) => Promise<void>;
 }
 
 export interface RestoreProgress {
@@ -53,8 +56,6 @@ export interface Restored {
   readonly clock: string;
   readonly headHash: string;
   readonly digest: string;
-  /** The keys that secrets need, and the first files in use with them. No backup contains a key. @internal */
-  readonly secrets?: { readonly keyIds: readonly string[]; readonly files: readonly string[] };
   /** The backups with archived audit records, which a restore does not copy. @internal */
   readonly archiveUrls?: readonly string[];
 }
@@ -87,11 +88,24 @@ export async function rehearseRestore(
   options: BackupRestoreOptions,
 ): Promise<Restored> {
   await requireTarget(options.dataDir);
+  const inspect = async (replay: Replay): Promise<Restored> => {
+    await options.complete?.(replay.state, undefined);
+    return outcomeOf(replay);
+  };
+  return inspectSource(source, inspect, options.onProgress);
+}
+
+/** Loads a source into a temporary directory. The state can read its history until `inspect` ends. */
+export async function inspectSource<Result>(
+  source: RestoreSource,
+  inspect: (replay: Replay) => Result | Promise<Result>,
+  onProgress?: (progress: RestoreProgress) => void,
+): Promise<Result> {
   const temporary = await TemporarySnapshots.create();
   try {
     const snapshots = await temporary.open(source.clusterId);
     try {
-      return outcomeOf(await source.bringForward(snapshots, options.onProgress));
+      return await inspect(await source.bringForward(snapshots, onProgress));
     } finally {
       await snapshots.close();
     }
@@ -111,6 +125,7 @@ async function fill(
   const snapshots = await openSnapshots(staging, clusterId, source.clusterId);
   try {
     const replay = await source.bringForward(snapshots, options.onProgress);
+    await options.complete?.(replay.state, staging);
     // Certificates of compute nodes contain the name of the old cluster, and stay valid.
     if (clusterId !== source.clusterId) replay.state.addFormerCluster(source.clusterId);
     const meta = metaOf(replay, options, snapshots.latest()?.meta.groupId);
@@ -129,11 +144,7 @@ function outcomeOf({ index, term, state }: Replay): Restored {
   const { entryCount: entries, clock, headHash } = state;
   const archiveUrls = [...new Set(state.changes.archive.map(({ url }) => url))];
   const archived = archiveUrls.length === 0 ? {} : { archiveUrls };
-  const outcome = { index, term, entries, clock, headHash, digest: state.digest(), ...archived };
-  const keyIds = state.secrets.keys().map(({ key_id }) => key_id);
-  return keyIds.length === 0
-    ? outcome
-    : { ...outcome, secrets: { keyIds, files: state.secrets.filesWith(keyIds) } };
+  return { index, term, entries, clock, headHash, digest: state.digest(), ...archived };
 }
 
 function metaOf(

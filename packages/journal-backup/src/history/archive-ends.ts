@@ -3,21 +3,14 @@ import type { ArchivedRange } from '@pact-journal/journal-state';
 import { backupSource } from '../backup-source.ts';
 import type { Repository } from '../format/repository.ts';
 import { planRestore } from '../plan.ts';
-import { TemporarySnapshots } from '../snapshots.ts';
+import { inspectSource } from '../restore.ts';
 import { CHAIN_START } from './chains.ts';
 import { archivedOperations, belongsTo, requireEnd, type ArchiveObject } from './archive.ts';
 
 /** Returns the parts of the archive in the newest state of a backup. Costs as much as a restore, and rejects like one. */
 export async function recordedArchive(repository: Repository): Promise<readonly ArchivedRange[]> {
   const source = backupSource(repository, await planRestore(repository, { kind: 'end' }));
-  const temporary = await TemporarySnapshots.create();
-  try {
-    const snapshots = await temporary.open(source.clusterId);
-    const replay = await source.bringForward(snapshots, undefined).finally(() => snapshots.close());
-    return replay.state.changes.archive;
-  } finally {
-    await temporary.remove();
-  }
+  return inspectSource(source, ({ state }) => state.changes.archive);
 }
 
 /** Rejects with `damaged` if a part of this backup that ends after `from` does not end with its recorded hash. */

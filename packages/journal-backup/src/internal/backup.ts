@@ -20,7 +20,7 @@ export { CHAIN_START, segmentOf, type ChainEnd } from '../history/chains.ts';
 export { applyLogEntry } from '../log-entry.ts';
 export { planRestore, reachOf, type Reach, type RestorePlan } from '../plan.ts';
 export { Replay, type Target } from '../replay.ts';
-export { rehearseRestore, restore, type Restored, type RestoreSource } from '../restore.ts';
+export { inspectSource, rehearseRestore, restore, type Restored, type RestoreSource } from '../restore.ts';
 export { prune } from '../retention.ts';
 export type { ChunkSources } from '../scrub/chunks.ts';
 export type { BackupLoss, ScrubPass } from '../scrub/pass.ts';

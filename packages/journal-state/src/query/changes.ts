@@ -40,6 +40,7 @@ import { declarations, itemDeclaring, type Declaration } from './declarations.ts
 import { entrySteps, operationSteps } from './entries.ts';
 import { checkSequence, keyChangeSteps, type HistoryFilter, type KeyChange } from './history.ts';
 import { InventoryQueries } from './inventory.ts';
+import { laterDecisions, type LaterDecision } from './later-decisions.ts';
 import { searchEntries, searchOperations } from './search.ts';
 import type { EntrySearch, EntrySearchHost, OperationSearch } from './search.ts';
 import type { Matches, Shortlist } from './scan.ts';
@@ -183,6 +184,11 @@ export class ChangeQueries {
 
   get rollouts(): RolloutQueries {
     return new RolloutQueries(this.#tables);
+  }
+
+  /** Returns the protective decisions that an earlier state of this journal lacks. It reads all files and nodes. */
+  decisionsSince(earlier: ChangeQueries): readonly LaterDecision[] {
+    return laterDecisions(earlier.#tables, this.#tables);
   }
 
   get inventory(): InventoryQueries {

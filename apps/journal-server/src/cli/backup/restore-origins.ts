@@ -29,6 +29,12 @@ import { reachJson } from '../commands/cluster/backup.ts';
 
 export interface RestoreOrigin {
   readonly source: RestoreSource;
+  /** Returns the source for the end of the backup or the directory. */
+  readonly newest: () => Promise<RestoreSource>;
+  /** The log index of that end. */
+  readonly lastIndex: number;
+  /** The data directory, if the source is one. */
+  readonly directory?: string;
   /** Total number of bytes to read. */
   readonly readBytes: number;
   /** Completes the text "restored ..." or "would restore ...". */
@@ -80,6 +86,8 @@ async function backupOrigin(
   const { snapshot, batches, sizeBytes, readBytes, reach, clusterId } = plan;
   return {
     source: backupSource(repository, plan),
+    newest: async () => backupSource(repository, await planRestore(repository, { kind: 'end' })),
+    lastIndex: reach.index,
     readBytes,
     description: `${describeTarget(target, 'the end of the backup')} of cluster ${clusterId}`,
     warnings: (restored) => warningsOf(plan, restored),
@@ -112,6 +120,9 @@ function directoryOrigin(directory: string, remains: DirectoryRemains, target: T
   const unread = ({ index }: Restored): number => (target.kind === 'end' ? lastIndex - index : 0);
   return {
     source: directorySource(directory, remains, target),
+    newest: () => Promise.resolve(directorySource(directory, remains, { kind: 'end' })),
+    lastIndex,
+    directory,
     readBytes: remains.snapshots[0]?.chunks.reduce((sum, { sizeBytes }) => sum + sizeBytes, 0) ?? 0,
     description: `${describeTarget(target, 'everything')} in ${directory}`,
     warnings: (restored) => (unread(restored) > 0 ? [lostEntries(remains, restored)] : []),

@@ -27,7 +27,9 @@ import {
   type ServerConfig,
 } from '../../../config/index.ts';
 import { founders } from '../../../server/raft/members.ts';
+import { restoreKeys } from '../../backup/restore-keys.ts';
 import { withOrigin, type RestoreOrigin } from '../../backup/restore-origins.ts';
+import { takenBack } from '../../backup/taken-back.ts';
 import { asUsageError } from '../../server-errors.ts';
 import { readVersion } from '../../version.ts';
 
@@ -77,9 +79,6 @@ export function register(program: Command, context: CliContext): void {
   );
 }
 
-const LATER_REVOCATIONS =
-  'users who were revoked after this point can connect again: repeat "pact-journal certs revoke" for them';
-
 async function run(
   context: CliContext,
   flags: RestoreFlags & Readonly<Record<string, unknown>>,
@@ -105,18 +104,26 @@ async function run(
       );
     const where = { clusterId: clusterIdOf(source.clusterId, config, settings), dataDir, nodeId };
     const progress = startByteProgress(context, readBytes, dry ? 'tried' : 'restored');
+    let leftToDo: readonly string[] = [];
     const restored = await (dry ? rehearseRestore : restore)(source, {
       ...where,
       members: founding.members,
       learners: founding.learners ?? [],
       onProgress: ({ doneBytes, entries }) => progress.update(doneBytes, entries),
+      complete: async (state, into) => {
+        const keys = await restoreKeys(state, {
+          from: origin.directory,
+          into,
+          keyDir: config.storage.secretKeyDir,
+        });
+        leftToDo = targetOf(flags).kind === 'end' ? keys : [...keys, ...(await takenBack(state, origin))];
+      },
     }).finally(() => progress.stop());
     const warnings = [
       ...origin.warnings(restored),
       ...certificateWarnings(source.clusterId, where.clusterId, founding.members),
-      ...keyWarnings(restored),
       ...archiveWarnings(restored),
-      ...(config.tls.userCa !== '' && targetOf(flags).kind !== 'end' ? [LATER_REVOCATIONS] : []),
+      ...leftToDo,
     ];
     for (const warning of warnings) context.out.warn(warning);
     const report = { ...where, origin, restored, warnings };
@@ -146,17 +153,6 @@ function certificateWarnings(
   const ids = members.map(({ id }) => String(id)).join(', ');
   return [
     `the cluster is now called ${clusterId} instead of ${sourceId}: if members use certificates, create new peer certificates for ${ids} before you start them; the certificates of compute nodes stay valid`,
-  ];
-}
-
-function keyWarnings({ secrets }: Restored): readonly string[] {
-  if (secrets === undefined) return [];
-  const files =
-    secrets.files.length === 0
-      ? ''
-      : `. Until then, nodes with these files cannot boot: ${secrets.files.join(', ')}`;
-  return [
-    `the backup does not contain the key ${secrets.keyIds.join(', ')} for secret files: start the members, and run "pact-journal secret add-key FILE"${files}`,
   ];
 }
 
