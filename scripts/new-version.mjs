@@ -48,6 +48,10 @@ writeFileSync(
   join(root, 'CHANGELOG.md'),
   read('CHANGELOG.md').replace(/^(?=## )/m, () => section),
 );
+writeFileSync(
+  join(root, 'README.md'),
+  read('README.md').replace(/(?<=This is version )\d+\.\d+/, version.split('.', 2).join('.')),
+);
 await surface('record', version);
 
 async function surface(...args) {

@@ -32,6 +32,7 @@ it('`pnpm new-version` moves the texts in .changeset to CHANGELOG.md, upgrade st
   for (const path of [
     '.changeset/config.json',
     'CHANGELOG.md',
+    'README.md',
     'apps',
     'package.json',
     'packages',
