@@ -119,7 +119,7 @@ test('the table of feature levels ends with the newest one, and no page names a 
   ).toEqual([]);
 });
 
-test('the present version, and the names of packages, are those of this release', () => {
+test('the present version and the names of packages match this release', () => {
   const { version } = JSON.parse(read('apps/journal-server/package.json')) as { version: string };
   const present = found(/(?:This is|is at) version (\d+(?:\.\d+)+)/gu);
   // A downgrade installs an earlier package.

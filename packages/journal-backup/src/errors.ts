@@ -63,7 +63,7 @@ export function isTemporary(error: unknown): boolean {
   return isBackupError(error) && ['unavailable', 'slow', 'rolledBack'].includes(error.code);
 }
 
-/** Reports a backup with other entries than those of this member, as after a restore to an earlier point. */
+/** Reports a backup with other entries than this member has, as after a restore to an earlier point. */
 export function anotherHistory(url: string, upTo: number): BackupError {
   return new BackupError(
     'foreignCluster',

@@ -9,7 +9,7 @@ import type { ByteSource } from '../store/object-store.ts';
 /** Members send at most this much per request. */
 const READ_SIZE_BYTES = 512 * 1024;
 
-/** Returns the snapshots of this member, and then those of the others. */
+/** Returns the snapshots of all members, starting with this one. */
 export type ChunkSources = (signal: AbortSignal) => Iterable<SnapshotSource>;
 
 async function hasHash({ sha256, sizeBytes }: SnapshotChunkRef, read: ByteSource['read']): Promise<boolean> {

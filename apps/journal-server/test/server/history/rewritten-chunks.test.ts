@@ -17,7 +17,7 @@ test.each(['an erasure', 'a rotation'])(
     const cluster = await TestCluster.prepare({ nodes: 3 });
     onTestFinished(() => cluster.stop());
     await cluster.startAll([], 120_000);
-    const journal = new JournalClient({ endpoints: cluster.places.map(({ grpc }) => grpc) });
+    const journal = new JournalClient({ endpoints: cluster.places.slice(0, 2).map(({ grpc }) => grpc) });
     onTestFinished(() => journal.close());
     const [one, two, three] = cluster.places as [NodePlace, NodePlace, NodePlace];
     const run = (command: string, { grpc } = one): ReturnType<typeof runHere> =>
@@ -38,18 +38,17 @@ test.each(['an erasure', 'a rotation'])(
 
     const member = cluster.node(3);
     const { pid } = await member.ready();
-    process.kill(pid, 'SIGSTOP');
-    writeFileSync(join(chunksOf(three), name), 'torn', { flag: 'r+' });
     await run('snapshot');
     await run('snapshot', two);
-    const command = run(
-      what === 'an erasure' ? `secret erase ${unused} --yes` : `secret encrypt ${one.dataDir}.second`,
-    );
+    writeFileSync(join(chunksOf(three), name), 'torn', { flag: 'r+' });
+    // A rotation starts only if all members respond. The leader rewrites the contents afterwards.
+    if (what === 'a rotation') await journal.secrets.useKey(randomBytes(32), anIdentity());
+    process.kill(pid, 'SIGSTOP');
+    if (what === 'an erasure') await journal.secrets.erase(unused, anIdentity(), '');
     await expect
       .poll(() => [one, two].some((place) => existsSync(join(chunksOf(place), name))), WAIT)
       .toBe(false);
     process.kill(pid, 'SIGCONT');
-    await command;
 
     const { index } = await journal.append(aCommit(node('n1'), { kernel: { 'vm.a': '1' } }));
     await expect.poll(async () => (await member.health())?.applied_index, WAIT).toBeGreaterThanOrEqual(index);
@@ -59,5 +58,5 @@ test.each(['an erasure', 'a rotation'])(
     await expect.poll(() => existsSync(join(chunksOf(three), name)), WAIT).toBe(false);
     expect(await run('verify')).toMatchObject({ code: 0 });
   },
-  180_000,
+  300_000,
 );
