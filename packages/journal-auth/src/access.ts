@@ -34,6 +34,7 @@ interface Origin {
 
 export class Access {
   readonly #options: AccessOptions;
+  #quiet: Access | undefined;
 
   constructor(options: AccessOptions) {
     this.#options = options;
@@ -44,6 +45,16 @@ export class Access {
     if (!this.#options.enforced) return UNAUTHENTICATED;
     if (identity === undefined) throw new AuthError('missingCredentials', 'who calls is not known');
     return identity;
+  }
+
+  /** Returns the result of a check, or undefined if it refuses. That refusal is not recorded, because it is not final. */
+  ifAllowed<Result>(check: (quiet: Access) => Result): Result | undefined {
+    try {
+      return check((this.#quiet ??= new Access({ ...this.#options, onRefusal: () => undefined })));
+    } catch (error) {
+      if (isAuthError(error)) return undefined;
+      throw error;
+    }
   }
 
   /** Throws {@link AuthError} if the table of roles does not allow the call. */
@@ -64,13 +75,13 @@ export class Access {
   }
 
   /** Like {@link authorize}, for boots and subscriptions. */
-  authorizeBoot({ method, identity, address, ...call }: BootCall<Caller>): void {
+  authorizeBoot({ method, identity, address, ...call }: BootCall<Caller>): Grant {
     const request = { fromSequence: -1, ...call };
     const [row, caller] = [BOOT_ROWS[method], this.callerOf(identity)];
     // Users can still read the configuration of a decommissioned node.
     if (caller.kind !== 'user' && this.#options.isRevoked(call.nodeId))
       throw this.#counted(revokedNode(call.nodeId), row.path, caller, { address });
-    this.authorizeBy(row, caller, request, { address });
+    return this.authorizeBy(row, caller, request, { address });
   }
 
   authorizeBy(row: Row, caller: Caller, request: unknown, call: Origin): Grant {

@@ -30,6 +30,9 @@ import type { TokenVerifier } from './tokens/tokens.ts';
 /** Contains the caller of a forwarded call. Only members can send it. */
 export const ON_BEHALF_KEY = 'x-pact-on-behalf-of';
 
+/** The subjects of all certificates that members issue begin with this. */
+const ENROLLED_SUBJECT = 'CN=pact-service-agent/';
+
 export interface AuthenticatorOptions {
   readonly clusterId: string;
   /** Returns the names of earlier clusters. Certificates of their compute nodes are still valid. */
@@ -106,7 +109,7 @@ export class Authenticator {
   /** For the RPC server. Decides immediately if the caller is known. */
   readonly admit = (request: CallHead): Admission<Caller> | Promise<Admission<Caller>> => {
     try {
-      const identified = this.#identify(request);
+      const identified = this.#identifyWhenCurrent(request);
       const caller =
         identified instanceof Promise
           ? identified.then((known) => this.#registered(known))
@@ -146,6 +149,18 @@ export class Authenticator {
       return this.#admit(caller, request);
     } catch (error) {
       return this.#refused(error, request, caller);
+    }
+  }
+
+  /** A member publishes its authority right before its first certificate, so this member may not know it yet. */
+  #identifyWhenCurrent(request: CallHead): Caller | Promise<Caller> {
+    try {
+      return this.#identify(request);
+    } catch (error) {
+      if (!isAuthError(error) || error.reason !== 'certificateUntrusted') throw error;
+      const subject = (request.peer ?? readPeer(request.socket))?.certificate.subject;
+      if (subject?.startsWith(ENROLLED_SUBJECT) !== true) throw error;
+      return this.#options.registeredNodes.learnAuthorities().then(() => this.#identify(request));
     }
   }
 

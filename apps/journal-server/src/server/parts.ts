@@ -19,7 +19,10 @@ import { createClients, type Clients } from './wiring/clients.ts';
 export interface Parts
   extends
     Clients,
-    Pick<BootParts, 'overlays' | 'bootServer' | 'addresses' | 'httpBoots' | 'waits' | 'earlyRendering'> {
+    Pick<
+      BootParts,
+      'overlays' | 'bootServer' | 'addresses' | 'httpBoots' | 'bootHold' | 'waits' | 'earlyRendering'
+    > {
   readonly group: RaftGroup;
   /** Returns all alarms that are raised on this member. */
   readonly alarms: () => readonly Alarm[];

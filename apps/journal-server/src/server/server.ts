@@ -258,7 +258,7 @@ export class RunningServer {
   }
 
   async #listenPlain(
-    { httpBoots, addresses, bootServer }: Parts,
+    { httpBoots, bootHold, addresses, bootServer }: Parts,
     security: Security,
   ): Promise<HttpEndpoint | undefined> {
     const address = this.#config.listen.bootHttp;
@@ -266,6 +266,7 @@ export class RunningServer {
     return listenPlain({
       address,
       httpBoots,
+      bootHold,
       addresses,
       caches: this.#config.listen.bootCaches,
       security,

@@ -75,7 +75,7 @@ const identityOf = ({ signedCert }: { readonly signedCert: Uint8Array }, { key }
   key,
 });
 
-/** Registers, assigns and enrolls a node, and waits until the followers know it too. */
+/** Registers, assigns and enrolls a node. */
 async function enrolled(
   nodeId: string,
   macAddress: string,
@@ -88,9 +88,7 @@ async function enrolled(
     hardwareIdentity: hardware(macAddress, 'board-7'),
     csr: request.csr,
   });
-  const identity = identityOf(response, request);
-  for (const each of [1, 2, 3]) await expect.poll(() => boot(each, nodeId, identity)).toBe('OK');
-  return { identity, response };
+  return { identity: identityOf(response, request), response };
 }
 
 describe('a registered node', () => {
@@ -144,7 +142,7 @@ describe('a registered node', () => {
       csr: request.csr,
     });
     expect(renewed.certSerial).not.toBe(response.certSerial);
-    await expect.poll(() => boot(2, 'e2', identityOf(renewed, request))).toBe('OK');
+    expect(await boot(2, 'e2', identityOf(renewed, request))).toBe('OK');
     const { csr } = await newKeyRequest();
     expect(await self.refusal('renewCert', { currentCertSerial: response.certSerial, csr })).toMatch(
       /^NOT_FOUND/,
@@ -215,7 +213,7 @@ it('a decommissioned node cannot use an older certificate of the site, until it 
   const identity = cluster.identity('node-n1/client');
   await asAdmin().call('registerNode', { nodeId: 'n1', hardwareIdentity: hardware('aa:00:04') });
   await asAdmin().call('assignNode', { nodeId: 'n1', vclusterId: 'ml' });
-  await expect.poll(() => boot(3, 'n1', identity)).toBe('OK');
+  expect(await boot(3, 'n1', identity)).toBe('OK');
   await asAdmin().call('decommissionNode', { nodeId: 'n1', force: false });
   await eventually(async () => expect(await boot(3, 'n1', identity)).toBe('PERMISSION_DENIED'));
   await asAdmin().call('registerNode', { nodeId: 'n1', hardwareIdentity: hardware('aa:00:04') });

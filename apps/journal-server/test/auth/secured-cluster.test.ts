@@ -201,13 +201,15 @@ describe('a write that reaches a follower', () => {
     expect(await lastAuthor(leader, viewer)).toBe(`ada/${ADMIN}`);
     // Turning the rule off also needs a second person.
     expect(await update(false)).toMatchObject({ code: status.OK });
-    const query = new policy.PolicyServiceClient(follower.grpc, cluster.channel());
-    const list = query.listPendingApprovals.bind(query);
-    const approvals = async () =>
-      (await call(query, list, { scopeFilter: 'vcluster duo' }, await headers(ADMIN))).approvals;
-    // The follower can decide only what it already knows.
-    await expect.poll(approvals).toHaveLength(1);
-    const [pending] = await approvals();
+    const query = new policy.PolicyServiceClient(leader.grpc, cluster.channel());
+    const [pending] = (
+      await call(
+        query,
+        query.listPendingApprovals.bind(query),
+        { scopeFilter: 'vcluster duo' },
+        await headers(ADMIN),
+      )
+    ).approvals;
     query.close();
     expect(pending).toMatchObject({ action: 'policy_update', requester: 'ada' });
     const decide = (who: Metadata | undefined): Promise<Ended> =>

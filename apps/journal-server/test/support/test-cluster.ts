@@ -73,6 +73,14 @@ export async function killAllNodes(): Promise<void> {
   started.clear();
 }
 
+/** The delay changes modules of the sources, and a bundle has its own copies. */
+function withFollowerDelay(options: CliOptions): CliOptions {
+  const { env = {}, program = SOURCE_MAIN } = options;
+  if (!('PACT_TEST_FOLLOWER_DELAY_MS' in process.env) || program !== SOURCE_MAIN) return options;
+  const NODE_OPTIONS = `${env['NODE_OPTIONS'] ?? ''} --import=${new URL('follower-delay.ts', import.meta.url).href}`;
+  return { ...options, program, env: { ...env, NODE_OPTIONS } };
+}
+
 /** A running `serve` process. */
 export class TestNode {
   readonly place: NodePlace;
@@ -98,7 +106,7 @@ export class TestNode {
       '--listen-metrics',
       place.metrics,
     ];
-    const child = startCli(['serve', '--json', ...own, ...flags], options);
+    const child = startCli(['serve', '--json', ...own, ...flags], withFollowerDelay(options));
     this.place = place;
     this.pid = child.pid ?? 0;
     this.#child = child;

@@ -34,40 +34,55 @@ export interface BootMethodsOptions<Identity = unknown> {
    * when its node has moved to another virtual cluster.
    */
   readonly authorize?: (call: BootCall<Identity>) => void;
+  /** Returns a promise if the call must wait before it is authorized. A rejection ends the call. @internal */
+  readonly hold?: (call: BootCall<Identity>) => Promise<void> | undefined;
   /** Called for every new subscription. Must not throw. */
   readonly onSubscribe?: (call: BootCall<Identity>, response: Pick<ResponseStream, 'onceClosed'>) => void;
   /** Called for every boot and subscription that has ended. Must not throw. */
   readonly onCallEnd?: (end: BootCallEnd) => void;
 }
 
-type Serve<Identity> = (...args: Parameters<ServerStreamMethod<Identity>['open']>) => void;
+type Opened<Identity> = Parameters<ServerStreamMethod<Identity>['open']>;
+type Serve<Identity, Request> = (
+  request: Request,
+  call: Opened<Identity>[1],
+  response: ResponseStream,
+) => void;
 
 /** Returns `pact.stream.BootConfigService` as methods for an `RpcServer`. */
 export function bootMethods<Identity = unknown>(options: BootMethodsOptions<Identity>): RpcMethods<Identity> {
-  const { bootServer, authorize, onSubscribe, onCallEnd } = options;
-  const method = (name: BootCall['method'], serve: Serve<Identity>): ServerStreamMethod<Identity> => ({
+  const { bootServer, authorize, hold, onSubscribe, onCallEnd } = options;
+  const method = <Request extends Interest>(
+    name: BootCall['method'],
+    decode: (message: Buffer) => Request,
+    serve: Serve<Identity, Request>,
+  ): ServerStreamMethod<Identity> => ({
     type: 'serverStream',
     maxMessageBytes: REQUEST_SIZE_BYTES_MAX,
     sharesMessages: true,
     open: (message, call, response) => {
       try {
-        serve(message, call, response);
+        const sent = decode(message);
+        const request = bootServer.ofAssignedNode(sent);
+        const held = hold?.({ method: name, ...request, identity: call.identity, address: call.address });
+        if (held === undefined) return serve(request, call, response);
+        held
+          .then(() => (response.closed ? undefined : serve(bootServer.ofAssignedNode(sent), call, response)))
+          .catch((error: unknown) => response.end(statusOf(error)));
       } catch (error) {
         response.end(statusOf(error));
       }
     },
     onEnd: (end) => onCallEnd?.({ method: name, ...end }),
   });
-  const boot: Serve<Identity> = (message, call, response) => {
-    const request = bootServer.ofAssignedNode(decodeMessage(streamBootConfig, message));
+  const boot: Serve<Identity, wire.BootConfigRequest> = (request, call, response) => {
     const { nodeId, vclusterId } = request;
     const { address, identity } = call;
     authorize?.({ method: 'StreamBootConfig', nodeId, vclusterId, identity, address });
     const conditions = parseConditions((name) => call.header(name));
     bootServer.boot(response, request, conditions);
   };
-  const subscribe: Serve<Identity> = (message, call, response) => {
-    const request = bootServer.ofAssignedNode(decodeMessage(subscribeConfigUpdates, message));
+  const subscribe: Serve<Identity, wire.SubscribeRequest> = (request, call, response) => {
     const mayHave = authorizer(call.identity, response);
     const { fromSequence } = request;
     mayHave(request, { fromSequence });
@@ -83,9 +98,13 @@ export function bootMethods<Identity = unknown>(options: BootMethodsOptions<Iden
       authorize?.({ method: 'SubscribeConfigUpdates', nodeId, vclusterId, ...begin, identity, address });
   return {
     [streamBootConfig.path]: {
-      ...method('StreamBootConfig', boot),
+      ...method('StreamBootConfig', (message) => decodeMessage(streamBootConfig, message), boot),
       maxDurationMs: bootServer.limits.bootDurationMsMax,
     },
-    [subscribeConfigUpdates.path]: method('SubscribeConfigUpdates', subscribe),
+    [subscribeConfigUpdates.path]: method(
+      'SubscribeConfigUpdates',
+      (message) => decodeMessage(subscribeConfigUpdates, message),
+      subscribe,
+    ),
   };
 }

@@ -10,7 +10,16 @@ export interface RegisteredNodesOptions {
   /** Returns the present registry of this member. */
   readonly registry: () => Pick<NodeRegistry, 'authorities' | 'get'>;
   /** Resolves when the registry can decide about a certificate that it does not contain. */
-  readonly catchUp: (nodeId: string, serial: string) => Promise<unknown>;
+  readonly find: (nodeId: string, serial: string) => Promise<unknown>;
+  /** Resolves when this member has applied everything that was committed before the call. */
+  readonly catchUp: () => Promise<unknown>;
+}
+
+function refuseForNow(): never {
+  throw new AuthError(
+    'memberBehind',
+    'this member cannot check the certificate at the moment: try another member',
+  );
 }
 
 export class RegisteredNodes {
@@ -51,20 +60,21 @@ export class RegisteredNodes {
    * certificate of this node, so it can have to wait. @throws AuthError, or rejects with one
    */
   check(node: ComputeNode): ComputeNode | Promise<ComputeNode> {
-    if (this.isRevoked(node.nodeId)) throw revokedNode(node.nodeId);
-    if (this.#isValid(node)) return node;
-    return this.#options.catchUp(node.nodeId, node.issued?.serial ?? '').then(
-      () => {
-        if (this.isRevoked(node.nodeId)) throw revokedNode(node.nodeId);
-        if (this.#isValid(node)) return node;
-        const what = `the certificate of node ${node.nodeId} is no longer valid`;
-        throw new AuthError('certificateReplaced', `${what}: use the newest one, or enroll again`);
-      },
-      () => {
-        const what = 'this member cannot check the certificate at the moment';
-        throw new AuthError('memberBehind', `${what}: try another member`);
-      },
-    );
+    const { catchUp, find } = this.#options;
+    // A decommissioned node can be registered again.
+    const isRevoked = this.isRevoked(node.nodeId);
+    if (!isRevoked && this.#isValid(node)) return node;
+    return (isRevoked ? catchUp() : find(node.nodeId, node.issued?.serial ?? '')).then(() => {
+      if (this.isRevoked(node.nodeId)) throw revokedNode(node.nodeId);
+      if (this.#isValid(node)) return node;
+      const what = `the certificate of node ${node.nodeId} is no longer valid`;
+      throw new AuthError('certificateReplaced', `${what}: use the newest one, or enroll again`);
+    }, refuseForNow);
+  }
+
+  /** Resolves when this member knows the authorities that all members have published. Rejects with an AuthError. */
+  learnAuthorities(): Promise<unknown> {
+    return this.#options.catchUp().catch(refuseForNow);
   }
 
   /** The registry contains only the certificates of members. */

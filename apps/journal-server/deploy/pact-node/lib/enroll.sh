@@ -12,8 +12,9 @@ enroll() {
   if has_tpm; then
     if open_tpm_key; then set -- "$@" --header "tpm-key: $tpm_key"; else say "$reason"; fi
   fi
-  # A copy of this disk can have the key of an unfinished renewal
-  rm -f "$state/next.key"
+  # A copy of this disk can have the key of an unfinished renewal. A repetition keeps its key, because a response can be lost
+  [ -n "${has_own_key:-}" ] || rm -f "$state/next.key"
+  has_own_key=yes
   send_enrollment "$@" || case $reason in
     *': WRONG_ADDRESS: '*) enroll_from_declared_address "$@" ;;
     *': NODE_NOT_ENROLLED: '*) because "$reason: this machine has the MAC addresses $macs" ;;

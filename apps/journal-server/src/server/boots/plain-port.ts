@@ -24,12 +24,14 @@ import {
 } from '../health/http.ts';
 import { limitsOf } from '../rpc/port-limits.ts';
 import type { AddressIndex } from './address-index.ts';
+import type { BootHold } from './boot-hold.ts';
 import { PART_PATHS, type HttpBoots } from './http-boots.ts';
 import { PlainQueue } from './plain-queue.ts';
 
 export interface PlainPortOptions {
   readonly address: Address;
   readonly httpBoots: HttpBoots;
+  readonly bootHold: BootHold;
   readonly addresses: AddressIndex;
   /** The addresses and networks of the caches that may fetch public parts. */
   readonly caches: readonly string[];
@@ -103,7 +105,7 @@ export async function listenPlain(options: PlainPortOptions): Promise<HttpEndpoi
 function serve(
   exchange: PlainExchange,
   method: string | undefined,
-  { httpBoots, addresses, security }: PlainPortOptions,
+  { httpBoots, bootHold, addresses, security }: PlainPortOptions,
   proven: () => void,
 ): void {
   const { address = '', path } = exchange;
@@ -137,13 +139,18 @@ function serve(
   const send = (ownNode?: string): void => {
     httpBoots.serve({ exchange, ownNode, share: address, authorize, onlyPublic: true });
   };
-  if (macAddress === undefined && !SELF_PATH.test(path)) return send();
-  void addresses.find(address).then((nodeId) => {
-    // Anybody can name a MAC address, so the IP address still identifies the node.
-    if (nodeId !== undefined && macAddress !== undefined && addresses.hasMacAddress(nodeId, macAddress))
-      exchange.path = path.replace(MAC_IN_PATH, 'self');
-    send(nodeId);
-  });
+  const withOwnNode = (use: (ownNode?: string) => void): void => {
+    if (macAddress === undefined && !SELF_PATH.test(path)) return use();
+    void addresses.find(address).then((nodeId) => {
+      // Anybody can name a MAC address, so the IP address still identifies the node.
+      if (nodeId !== undefined && macAddress !== undefined && addresses.hasMacAddress(nodeId, macAddress))
+        exchange.path = path.replace(MAC_IN_PATH, 'self');
+      use(nodeId);
+    });
+  };
+  const isAllowed = (nodeId: string): boolean => addresses.declares(nodeId, address);
+  // The address can belong to another node after the member has caught up.
+  withOwnNode((ownNode) => bootHold.request(exchange, ownNode, isAllowed, () => withOwnNode(send)));
 }
 
 const isCache = (address: string, { caches }: PlainPortOptions): boolean => inNetworks(caches)(address);

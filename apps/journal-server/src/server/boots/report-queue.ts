@@ -14,6 +14,7 @@ import { isNotLeaderError, isRaftError, type NotLeaderError } from '@pact-journa
 import { RpcError } from '@pact-journal/rpc-server';
 import type { Logger } from '../lifecycle/log.ts';
 import { statusOf } from '../rpc/grpc-status.ts';
+import type { LagGuard } from '../rpc/lag-guard.ts';
 import type { ClientWriter } from '../rpc/node-names.ts';
 
 export type ReportNodes = Extract<JournalCommand, { readonly type: 'ReportNodes' }>;
@@ -26,6 +27,7 @@ export interface ReportQueueOptions {
   readonly journal: () => Pick<JournalState, 'reports'>;
   /** Resolves when this member has applied everything that was committed before the call. */
   readonly catchUp: () => Promise<unknown>;
+  readonly lag: Pick<LagGuard, 'catchUp'>;
   readonly log: Pick<Logger, 'warn'>;
 }
 
@@ -72,8 +74,15 @@ export class ReportQueue {
    * of the writer, or with RESOURCE_EXHAUSTED if too many reports wait.
    */
   async store(report: NodeReport): Promise<ReportOutcome> {
+    const { journal, lag } = this.#options;
+    const isKnown = (): boolean =>
+      !this.#lacksMajority && !this.#waiting.has(report.node_id) && !journal().reports.isNews(report);
+    if (isKnown()) {
+      // This member may lack the node, or its last report.
+      await lag.catchUp().catch(() => this.#hold());
+      if (isKnown()) return 'committed';
+    }
     const earlier = this.#waiting.get(report.node_id);
-    if (!this.#options.journal().reports.isNews(report) && earlier === undefined) return 'committed';
     const differences = canonicalJson(report.differences);
     const isFull = earlier === undefined && this.#waiting.size >= WAITING_REPORTS_MAX;
     if (isFull || this.#length + differences.length > WAITING_LENGTH_MAX)
@@ -126,8 +135,8 @@ export class ReportQueue {
     this.#lacksMajority = false;
     for (const waiting of this.#waiting.values()) {
       const { node_id, booted_version } = waiting.report;
-      if ((journal().reports.of(node_id).booted_version ?? -1) > (booted_version ?? Infinity))
-        this.#forget(waiting);
+      const isOlder = (journal().reports.of(node_id).booted_version ?? -1) > (booted_version ?? Infinity);
+      if (isOlder || !journal().reports.isNews(waiting.report)) this.#forget(waiting);
     }
     return true;
   }

@@ -3,7 +3,7 @@
  * follows. Every other request waits for its commit, because only the whole cluster knows whether the identity is free.
  */
 import { status } from '@grpc/grpc-js';
-import type { enrollment } from '@pact-journal/journal-proto';
+import { VALIDATION_CODE_KEY, type enrollment } from '@pact-journal/journal-proto';
 import {
   isJournalStateError,
   type HardwareIdentity,
@@ -22,8 +22,10 @@ import {
   serialNumber,
 } from '@pact-journal/journal-auth/internal/certs';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { statusOf } from '../rpc/grpc-status.ts';
+import type { LagGuard } from '../rpc/lag-guard.ts';
 import { invalid } from '../services/context.ts';
-import { TPM_CHALLENGE, weighEvidence, WRONG_ADDRESS, type Applicant, type Verdict } from './evidence.ts';
+import { weighEvidence, WRONG_ADDRESS, type Applicant, type Verdict } from './evidence.ts';
 import type { FailedAttempts } from './failed-attempts.ts';
 import type { IssuedCertificates } from './issued-certificates.ts';
 import type { OwnAuthority } from './own-authority.ts';
@@ -36,8 +38,7 @@ export interface NodeCertificatesOptions {
   readonly authority: OwnAuthority;
   readonly writer: RegistryWriter;
   readonly attempts: FailedAttempts;
-  /** Resolves when this member has applied everything that was committed before the call. */
-  readonly catchUp: () => Promise<unknown>;
+  readonly lag: Pick<LagGuard, 'catchUp' | 'catchUpIfPossible'>;
   /** Returns the addresses that a node itself declares, in the form `10.0.0.5/24`. */
   readonly addresses: (nodeId: string) => readonly string[];
   /** Returns true if the feature level allows to pin addresses and TPM keys. */
@@ -49,11 +50,13 @@ export interface NodeCertificatesOptions {
   readonly now: () => Timestamp;
 }
 
+const ALREADY_ACTIVE = 'ALREADY_ACTIVE';
 const VALID_MS = 3 * 86_400_000;
 /** New certificates are valid from a short time ago, because clocks of nodes are often wrong at boot. */
 const BACKDATE_MS = 300_000;
 
 type Issued = enrollment.RenewCertResponse;
+type Enrolled = Issued & { readonly nodeId: string };
 
 /** A certificate that is not signed yet. */
 interface Draft {
@@ -77,15 +80,11 @@ export class NodeCertificates {
   }
 
   /** Issues a certificate to the node with this hardware. */
-  async enroll(applicant: Applicant): Promise<Issued & { readonly nodeId: string }> {
+  async enroll(applicant: Applicant): Promise<Enrolled> {
     const { attempts } = this.#options;
-    const { address, csr } = applicant;
+    const { address } = applicant;
     try {
-      const admitted = await this.#admit(applicant);
-      const nodeId = admitted.node.node_id;
-      const { certificate, sign } = await this.#prepare(nodeId, csr);
-      await this.#recordEnrollment(admitted, certificate);
-      return { nodeId, ...sign() };
+      return await this.#enrollWhenCurrent(applicant);
     } catch (error) {
       const reason = refusalOf(error);
       if (reason === undefined) throw error;
@@ -111,7 +110,7 @@ export class NodeCertificates {
     { canProve }: { readonly canProve: boolean },
   ): Promise<Issued> {
     const { canDecideAlone, issued, writer } = this.#options;
-    const { certificate, sign } = await this.#prepare(node_id, csr);
+    const { certificate, sign } = await this.#prepare(node_id, await keyIn(csr));
     const node = issued.get(node_id);
     if (node?.pin !== undefined && canDecideAlone() && (canProve || issued.has(node_id)))
       this.#recordLater({ ...node, node_id }, { kind: 'Renewal', replaces, certificate });
@@ -146,15 +145,51 @@ export class NodeCertificates {
   }
 
   /** A member can be behind, so it reads again before it refuses a node. */
-  async #admit(applicant: Applicant): Promise<Admitted> {
-    const { attempts, catchUp } = this.#options;
+  async #enrollWhenCurrent(applicant: Applicant): Promise<Enrolled> {
+    const { attempts, issued, lag, registry } = this.#options;
     try {
-      return await this.#check(applicant);
+      return await this.#enroll(applicant);
     } catch (error) {
-      if (isStepOfBoot(error) || attempts.isLimited(applicant.address)) throw error;
-      await catchUp();
-      return this.#check(applicant);
+      const reason = refusalOf(error);
+      if (reason === undefined || statusOf(error)?.code === status.INVALID_ARGUMENT) throw error;
+      const isTaken =
+        reason === ALREADY_ACTIVE || statusOf(error)?.trailers[VALIDATION_CODE_KEY] === 'certificateReplaced';
+      if (isTaken && !attempts.isLimited(applicant.address))
+        await issued.collect(findNode(registry(), applicant.hardware).node.node_id);
+      // The first answer tells a node how to prove its identity. Neither that nor a repetition may need a majority.
+      const needsNoMajority =
+        reason === WRONG_ADDRESS || (isTaken && (await this.#repeated(applicant)) !== undefined);
+      await (needsNoMajority ? lag.catchUpIfPossible() : lag.catchUp());
     }
+    try {
+      return await this.#enroll(applicant);
+    } catch (error) {
+      const sign = refusalOf(error) === ALREADY_ACTIVE ? await this.#repeated(applicant) : undefined;
+      if (sign === undefined) throw error;
+      return sign();
+    }
+  }
+
+  async #enroll(applicant: Applicant): Promise<Enrolled> {
+    const admitted = await this.#check(applicant);
+    const nodeId = admitted.node.node_id;
+    const { certificate, sign } = await this.#prepare(nodeId, await keyIn(applicant.csr));
+    await this.#recordEnrollment(admitted, certificate);
+    return { nodeId, ...sign() };
+  }
+
+  /**
+   * Returns a function that signs the node's present certificate again, if the request is for its key. The registry stays
+   * as it is, so a copy of the request neither locks the node out nor pins another address.
+   */
+  async #repeated({ csr, hardware }: Applicant): Promise<(() => Promise<Enrolled>) | undefined> {
+    const { issued, registry } = this.#options;
+    const publicKey = await keyIn(csr);
+    const nodeId = findNode(registry(), hardware).node.node_id;
+    const present = issued.get(nodeId)?.certificates[0];
+    if (present?.key_hash !== keyHashOf(publicKey) || Date.parse(present.expires_at) <= Date.now())
+      return undefined;
+    return async () => ({ nodeId, ...(await this.#prepare(nodeId, publicKey, present)).sign() });
   }
 
   async #check(applicant: Applicant): Promise<Admitted> {
@@ -170,18 +205,19 @@ export class NodeCertificates {
       if (!hasExpired) registry().toEnroll(hardware);
       // The registry learns of connections only after some seconds.
       if ((await sessions.all(node_id)).has(node_id))
-        throw new RpcError(status.ALREADY_EXISTS, `ALREADY_ACTIVE: node ${node_id} is connected`);
+        throw new RpcError(status.ALREADY_EXISTS, `${ALREADY_ACTIVE}: node ${node_id} is connected`);
     }
     return { ...verdict, hardware, node, committed: stored.certificates[0]?.serial ?? '' };
   }
 
   /** No certificate may exist without its record, so the signature is a separate step. */
-  async #prepare(nodeId: string, csr: Uint8Array): Promise<Draft> {
+  async #prepare(nodeId: string, publicKey: Buffer, recorded?: NodeCertificate): Promise<Draft> {
     const { authority, clusterId, issued } = this.#options;
-    const publicKey = await keyIn(csr);
     const issuer = await authority.get();
-    const serial = serialNumber();
-    const notAfterMs = endAfter(issued.get(nodeId)?.certificates[0]);
+    const serial = recorded?.serial ?? serialNumber();
+    const notAfterMs = recorded
+      ? Date.parse(recorded.expires_at)
+      : endAfter(issued.get(nodeId)?.certificates[0]);
     const expires_at = new Date(notAfterMs).toISOString();
     const sign = (): Issued => ({
       signedCert: Buffer.from(
@@ -233,10 +269,6 @@ function refusalOf(error: unknown): string | undefined {
   const isRefusal = isJournalStateError(error) || (error instanceof RpcError && CAUSED.has(error.code));
   return isRefusal ? (/^[A-Z_]+(?=:)/.exec(error.message)?.[0] ?? 'INVALID_REQUEST') : undefined;
 }
-
-/** Returns true for the answers that tell a node how to prove its identity. They must not need a majority. */
-const isStepOfBoot = (error: unknown): boolean =>
-  error instanceof RpcError && [WRONG_ADDRESS, TPM_CHALLENGE].some((code) => error.message.startsWith(code));
 
 const CAUSED: ReadonlySet<status> = new Set([
   status.ALREADY_EXISTS,

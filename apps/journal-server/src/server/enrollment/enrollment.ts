@@ -10,6 +10,7 @@ import {
 import type { ServerConfig } from '../../config/index.ts';
 import type { ClusterFacts } from '../facts.ts';
 import type { Logger } from '../lifecycle/log.ts';
+import type { LagGuard } from '../rpc/lag-guard.ts';
 import type { LeaderClient } from '../rpc/leader-client.ts';
 import type { LeaderHold } from '../rpc/leader-hold.ts';
 import type { ClientWriter } from '../rpc/node-names.ts';
@@ -31,6 +32,7 @@ export interface EnrollmentOptions {
   readonly leaderClient: LeaderClient;
   readonly leaderHold: LeaderHold;
   readonly catchUp: () => Promise<unknown>;
+  readonly lag: LagGuard;
   /** Returns the addresses that a node itself declares, in the form `10.0.0.5/24`. */
   readonly addresses: (nodeId: string) => readonly string[];
   readonly featureLevel: () => number;
@@ -108,7 +110,7 @@ export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
       authority,
       writer,
       attempts,
-      catchUp,
+      lag: options.lag,
       addresses: options.addresses,
       hasProofs,
       canDecideAlone,

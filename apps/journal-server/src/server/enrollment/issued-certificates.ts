@@ -92,17 +92,25 @@ export class IssuedCertificates implements Pick<NodeRegistry, 'authorities' | 'g
    * stolen. Rejects if the answer needs a majority that is missing.
    */
   readonly find = async (nodeId: string, serial: string): Promise<void> => {
-    const { askOthers, catchUp } = this.#options;
+    const { catchUp } = this.#options;
     const isKnown = (): boolean => contains(this.get(nodeId), serial);
     // A member forgets a record only after its commit. So one of these two steps finds it, but only in this order.
-    const answers = askOthers(nodeId).map(async (answer) => this.#adopt(nodeId, await answer));
-    await untilOrAll(answers, isKnown);
+    await untilOrAll(this.#askOthers(nodeId), isKnown);
     if (isKnown()) return;
     await catchUp().catch((error: unknown) => {
       // A refusal makes the node enroll again, and with a pin, that needs no majority.
       if (this.get(nodeId)?.pin === undefined) throw error;
     });
   };
+
+  /** Takes over the records of a node that wait on other members. */
+  async collect(nodeId: string): Promise<void> {
+    await Promise.allSettled(this.#askOthers(nodeId));
+  }
+
+  #askOthers(nodeId: string): readonly Promise<void>[] {
+    return this.#options.askOthers(nodeId).map(async (answer) => this.#adopt(nodeId, await answer));
+  }
 
   /** Refuses new records, and tries once more to commit the others. Never rejects. */
   async close(): Promise<void> {

@@ -27,13 +27,29 @@ export function withoutRepeatedRecords(options: RepeatedRecordsOptions): Pick<Cl
       // The search must see all earlier records, also those of the previous leader.
       const receipt = previous.then(catchUp).then(async () => {
         const logged = await loggedSerials(journal(), nodesOutOfOrder(journal().registry, command.issued));
-        const issued = command.issued.filter(({ certificate }) => !logged.has(certificate.serial));
+        const issued = command.issued.filter(
+          (each) => !logged.has(each.certificate.serial) && !isOvertaken(journal().registry, each),
+        );
         return writer.submit({ ...command, issued }, ...whose);
       });
       previous = Promise.allSettled([receipt]);
       return receipt;
     },
   };
+}
+
+/** Returns true if the node has repeated this renewal at another member. The late record would end the certificate that it uses. */
+function isOvertaken(
+  registry: NodeRegistry,
+  { certificate, kind, node_id, replaces }: IssuedCertificate,
+): boolean {
+  const present = registry.get(node_id)?.certificates[0];
+  return (
+    kind === 'Renewal' &&
+    present?.key_hash === certificate.key_hash &&
+    present.serial !== replaces &&
+    present.expires_at > certificate.expires_at
+  );
 }
 
 /** Returns the nodes with a record that is neither the present certificate nor its successor. Usually there are none. */

@@ -18,6 +18,7 @@ import { enrollment, firstRelease, journal, policy, reportToWire } from '@pact-j
 import type { LokiShipper } from '../../loki/index.ts';
 import type { EnrollmentParts } from '../enrollment/enrollment.ts';
 import { HttpCertificates, isCertificatePath } from '../enrollment/http-certificates.ts';
+import type { BootHold } from '../boots/boot-hold.ts';
 import type { HttpBoots } from '../boots/http-boots.ts';
 import type { ChangeWaits } from '../boots/change-waits.ts';
 import { serveChanges } from '../boots/http-changes.ts';
@@ -29,6 +30,7 @@ import type { Fleet } from '../fleet/fleet.ts';
 import { fleetService } from '../fleet/fleet-service.ts';
 import { healthAndReflection, type HealthService } from '../health/health.ts';
 import { ClientForms } from './client-forms.ts';
+import type { LagGuard } from './lag-guard.ts';
 import { inNetworks } from './networks.ts';
 import { limitPerAddress } from './port-limits.ts';
 import type { ServiceMethods } from './rpc.ts';
@@ -63,6 +65,8 @@ export interface ClientPortOptions {
   readonly enrollment: EnrollmentParts;
   readonly bootServer: BootServer;
   readonly httpBoots: HttpBoots;
+  readonly bootHold: BootHold;
+  readonly lag: LagGuard;
   readonly waits: ChangeWaits;
   readonly driver: RolloutServiceOptions['driver'];
   readonly contacts: Contacts;
@@ -98,10 +102,10 @@ const EVERYTHING = [{ kind: 'everything' }] as const;
 export function createClientPort(options: ClientPortOptions): ClientPort {
   const { context, control, bootServer, httpBoots, limits, security, dataProtection, onBootEnd } = options;
   const { access, rpc } = context;
-  const { driver, waits, workers, contacts } = options;
+  const { bootHold, lag, driver, waits, workers, contacts } = options;
   const places = options.maxConnections;
   const { sessions, catchUp, issued } = options.enrollment;
-  const registry = { registry: () => issued, catchUp: issued.find };
+  const registry = { registry: () => issued, find: issued.find, catchUp: () => lag.catchUp() };
   const admitted = security.admit(
     () => context.journal().formerClusters,
     registry,
@@ -135,6 +139,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
   const queue = new ReportQueue({
     ...context,
     catchUp,
+    lag,
     forward: (command, reason) =>
       leaderClient.tell(reason, journal.NodeServiceDefinition.reportNodes, reportToWire(command)),
   });
@@ -173,6 +178,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     ...byPath(journal.MemberServiceDefinition, memberService(context, options.enrollment)),
     ...bootMethods<Caller>({
       bootServer,
+      hold: (call) => bootHold.call(call, access),
       authorize: (call: BootCall<Caller>) => {
         access.authorizeBoot(call);
         if (call.method === 'StreamBootConfig' && call.identity?.kind !== 'user')
@@ -190,29 +196,36 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
   const names = Object.keys(services).map((path) => path.split('/')[1] ?? '');
   const health = healthAndReflection([...new Set(names), firstRelease.READS_BOTH_FORMS]);
   const served = { methods: { ...services, ...health.methods }, statusOf: rpc.failure };
+  const route: GetOptions<Caller>['handle'] = (request) => {
+    if (request.method === 'POST' && isCertificatePath(request.path)) return httpCertificates.serve(request);
+    if (
+      request.method === 'POST' &&
+      serveCommit(request, { ...context, observer, methods: services, catchUp })
+    )
+      return;
+    if (request.method === 'POST') return httpReports.serve(request);
+    if (serveChanges(request, { access, sessions, waits, contacts })) return;
+    const { identity, share } = request;
+    const authorize = (nodeId: string): void => {
+      const { address } = request;
+      access.authorizeBoot({ method: 'StreamBootConfig', nodeId, vclusterId: '', identity, address });
+    };
+    // A role for a virtual cluster does not allow to read secret files.
+    const readsAll = identity?.kind === 'node' || access.canRead(access.callerOf(identity), EVERYTHING);
+    const ownNode = identity?.kind === 'node' ? identity.nodeId : undefined;
+    const isPerson = identity?.kind === 'user';
+    httpBoots.serve({ exchange: request, ownNode, share, authorize, onlyPublic: !readsAll, isPerson });
+  };
   const get: GetOptions<Caller> = {
     prefix: BOOT_PATHS,
     maxDurationMs: bootServer.limits.bootDurationMsMax,
     handle: (request) => {
-      if (request.method === 'POST' && isCertificatePath(request.path))
-        return httpCertificates.serve(request);
-      if (
-        request.method === 'POST' &&
-        serveCommit(request, { ...context, observer, methods: services, catchUp })
-      )
-        return;
-      if (request.method === 'POST') return httpReports.serve(request);
-      if (serveChanges(request, { access, sessions, waits, contacts })) return;
-      const { identity, share } = request;
-      const authorize = (nodeId: string): void => {
-        const { address } = request;
-        access.authorizeBoot({ method: 'StreamBootConfig', nodeId, vclusterId: '', identity, address });
-      };
-      // A role for a virtual cluster does not allow to read secret files.
-      const readsAll = identity?.kind === 'node' || access.canRead(access.callerOf(identity), EVERYTHING);
+      const { address, identity } = request;
+      const call = { method: 'StreamBootConfig', vclusterId: '', identity, address } as const;
+      const isAllowed = (nodeId: string): boolean =>
+        access.ifAllowed((quiet) => quiet.authorizeBoot({ ...call, nodeId })) !== undefined;
       const ownNode = identity?.kind === 'node' ? identity.nodeId : undefined;
-      const isPerson = identity?.kind === 'user';
-      httpBoots.serve({ exchange: request, ownNode, share, authorize, onlyPublic: !readsAll, isPerson });
+      bootHold.request(request, ownNode, isAllowed, () => route(request));
     },
   };
   const server = new RpcServer<Caller>({

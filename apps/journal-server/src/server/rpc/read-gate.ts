@@ -2,17 +2,12 @@
 import { status } from '@grpc/grpc-js';
 import { reads } from '@pact-journal/journal-proto';
 import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';
-
-/** How long a read waits for a majority, in milliseconds. This covers most elections. */
-const CONFIRM_MS = 2_000;
-/** A member that still has a leader then is only slow, and waits this much longer. */
-const SLOW_MS = 3_000;
+import type { LagGuard } from './lag-guard.ts';
 
 export interface ReadGateOptions {
   readonly raft: () => { readonly appliedIndex: number; readonly leaderId: number };
   readonly entryCount: () => number;
-  /** Resolves when this member has applied everything that was committed before. */
-  readonly catchUp: () => Promise<unknown>;
+  readonly lag: LagGuard;
 }
 
 export class ReadGate {
@@ -42,7 +37,7 @@ export class ReadGate {
     const isEnough = (): boolean => mode === 'local' && (seen === undefined || this.#has(seen));
     if (isEnough()) return undefined;
     // A confirmed state is always enough. After a restore, the journal lacks positions that clients have seen.
-    return this.#confirm(call).then((confirmed) => {
+    return this.#options.lag.isConfirmed(call.deadlineMs).then((confirmed) => {
       isConfirmed = confirmed;
       if (confirmed || isEnough()) return;
       const reason =
@@ -55,6 +50,15 @@ export class ReadGate {
     });
   }
 
+  /** Call this before a refusal that a newer commit could prevent. Rejects with `UNAVAILABLE`. */
+  async beforeRefusal(call: IncomingCall): Promise<void> {
+    const { lag } = this.#options;
+    const mode = call.header(reads.MODE_KEY);
+    if (mode === 'linearizable') return;
+    const wantsOwnState = mode === 'local' && seenBy(call) === undefined;
+    await (wantsOwnState ? lag.catchUpIfPossible(call.deadlineMs) : lag.catchUp(call.deadlineMs));
+  }
+
   /** Records that the leader has answered the call at this position, which this member might not have reached. */
   forwarded(call: IncomingCall, position: number): void {
     this.#forwarded.set(call, position);
@@ -62,28 +66,6 @@ export class ReadGate {
 
   #has({ index, entries }: reads.Seen): boolean {
     return this.#options.raft().appliedIndex >= index && this.#options.entryCount() >= entries;
-  }
-
-  /** Leaves half of the call's time to the client, so that it can try another member. */
-  #confirm({ deadlineMs }: IncomingCall): Promise<boolean> {
-    const maxMs = Math.max(1, (deadlineMs - performance.now()) / 2);
-    return new Promise((resolve) => {
-      const finish = (isConfirmed: boolean): void => {
-        clearTimeout(timer);
-        resolve(isConfirmed);
-      };
-      let timer = setTimeout(
-        () => {
-          if (maxMs <= CONFIRM_MS || this.#options.raft().leaderId === 0) finish(false);
-          else timer = setTimeout(finish, Math.min(SLOW_MS, maxMs - CONFIRM_MS), false);
-        },
-        Math.min(CONFIRM_MS, maxMs),
-      );
-      this.#options.catchUp().then(
-        () => finish(true),
-        () => finish(false),
-      );
-    });
   }
 }
 

@@ -23,6 +23,8 @@ import type { LeaderClient } from './leader-client.ts';
 import type { Attempt, HeldWrite, LeaderHold } from './leader-hold.ts';
 import { refusalReason, statusOf } from './grpc-status.ts';
 import type { Logger } from '../lifecycle/log.ts';
+import type { LagGuard } from './lag-guard.ts';
+import { answersFromJournal, dependsOnState, saysNo } from './refusals.ts';
 import type { ReadGate } from './read-gate.ts';
 import { decodeLimited, requestBytesMax } from './request-limits.ts';
 import { map, PAUSE, READ_TURNS, TURN_MS, type Pause } from '../services/pages.ts';
@@ -48,6 +50,9 @@ export interface RpcHostOptions {
   readonly leaderClient: LeaderClient;
   readonly leaderHold: LeaderHold;
   readonly readGate: ReadGate;
+  readonly lag: LagGuard;
+  /** Returns true if this member is the leader. */
+  readonly leads: () => boolean;
   readonly observer: CallObserver;
   readonly access: Access;
   /** Records every call that ends. */
@@ -99,8 +104,28 @@ export class RpcHost {
     this.#options = options;
   }
 
-  /** A call that this member answers itself. */
+  /** A call that this member answers itself. If the handler refuses it, the member catches up and calls the handler again. */
   unary<Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    handler: UnaryHandler<Request, Response>,
+  ): UnaryMethod<Caller> {
+    if (!answersFromJournal(method.path)) return this.#unary(method, handler);
+    const { access, readGate } = this.#options;
+    return this.#unary(method, async (request, context) => {
+      try {
+        const response = await handler(request, context);
+        if (!saysNo(response)) return response;
+      } catch (error) {
+        if (!dependsOnState(error)) throw error;
+      }
+      await readGate.beforeRefusal(context.call);
+      // What the request names may exist only now, and with it the reason to hide it.
+      access.authorize(context.caller, method.path, request, context.call);
+      return handler(request, context);
+    });
+  }
+
+  #unary<Request, Response>(
     method: MethodDefinition<Request, Response>,
     handler: UnaryHandler<Request, Response>,
     /** Calls `answer`, possibly several times. Each time, the rights of the caller are checked again. */
@@ -123,9 +148,10 @@ export class RpcHost {
           const answer = async (attempt?: Attempt): Promise<Response> => {
             chosenId = attempt?.requestId;
             const caller = access.callerOf(call.identity);
-            let grant: Grant;
+            let grant = access.ifAllowed((quiet) => quiet.authorize(caller, method.path, request, call));
+            if (grant === undefined) await readGate.beforeRefusal(call);
             try {
-              grant = access.authorize(caller, method.path, request, call);
+              grant ??= access.authorize(caller, method.path, request, call);
             } catch (error) {
               if (refusing === undefined || !isAuthError(error)) throw error;
               return refusing(error)(request, contextOf(call, { caller, author: undefined }, attempt));
@@ -154,11 +180,16 @@ export class RpcHost {
     handler: UnaryHandler<Request, Response>,
     { isRepeatable = true, onRefusal }: WriteOptions<Request> = {},
   ): UnaryMethod<Caller> {
-    const { leaderHold } = this.#options;
-    return this.unary(
+    const { lag, leaderHold } = this.#options;
+    return this.#unary(
       method,
-      this.#forwarding(method, handler),
-      (write) => leaderHold.write({ ...write, isRepeatable }),
+      this.#forwarding(method, this.#notAlone(method.path, handler)),
+      ({ answer, ...write }) =>
+        leaderHold.write({
+          ...write,
+          isRepeatable,
+          answer: (attempt) => lag.takeover?.then(() => answer(attempt)) ?? answer(attempt),
+        }),
       onRefusal &&
         ((refusal) =>
           this.#forwarding(method, async (request, context) => {
@@ -181,7 +212,31 @@ export class RpcHost {
     method: MethodDefinition<Request, Response>,
     handler: UnaryHandler<Request, Response>,
   ): UnaryMethod<Caller> {
-    return this.unary(method, this.#forwarding(method, handler));
+    const { lag } = this.#options;
+    return this.#unary(method, this.#forwarding(method, handler), async ({ answer }) => {
+      await lag.takeover;
+      return answer();
+    });
+  }
+
+  /** If a follower has refused a write or found nothing to do, it has proposed nothing. So it can catch up and decide again. */
+  #notAlone<Request, Response>(
+    path: string,
+    handler: UnaryHandler<Request, Response>,
+  ): UnaryHandler<Request, Response> {
+    const { access, lag, leads } = this.#options;
+    return async (request, context) => {
+      if (leads()) return handler(request, context);
+      try {
+        const response = await handler(request, context);
+        if (leads()) return response;
+      } catch (error) {
+        if (leads() || !dependsOnState(error)) throw error;
+      }
+      await lag.catchUp(context.call.deadlineMs);
+      access.authorize(context.caller, path, request, context.call);
+      return handler(request, context);
+    };
   }
 
   #forwarding<Request, Response>(
@@ -217,13 +272,31 @@ export class RpcHost {
     method: MethodDefinition<Request, Response>,
     handler: (request: Request, caller: Caller, call: IncomingCall<Caller>) => EncodedResponse,
   ): ServerStreamMethod<Caller> {
-    const { observer, readGate, requestSizeBytesMax } = this.#options;
+    const { access, observer, readGate, requestSizeBytesMax } = this.#options;
     const open: OpenStream = async (message, call, response) => {
       const current = readGate.enter(call);
       if (current !== undefined) await current;
       await READ_TURNS.turn(call.share);
       const request = decoded(method, message);
-      await this.#writeAll(method.path, request, (caller) => handler(request, caller, call), call, response);
+      const caller = access.callerOf(call.identity);
+      const sent = { messages: 0 };
+      const send = (): Promise<void> =>
+        this.#writeAll(method.path, request, () => handler(request, caller, call), call, response, sent);
+      try {
+        if (access.ifAllowed((quiet) => quiet.authorize(caller, method.path, request, call)))
+          return await send();
+      } catch (error) {
+        if (
+          sent.messages > 0 ||
+          isAuthError(error) ||
+          !dependsOnState(error) ||
+          !answersFromJournal(method.path)
+        )
+          throw error;
+      }
+      await readGate.beforeRefusal(call);
+      access.authorize(caller, method.path, request, call);
+      await send();
     };
     this.#streams.set(method.path, open);
     return {
@@ -262,17 +335,18 @@ export class RpcHost {
   async #writeAll(
     path: string,
     request: unknown,
-    answer: (caller: Caller) => EncodedResponse,
+    answer: () => EncodedResponse,
     call: IncomingCall<Caller>,
     response: Messages,
+    sent: { messages: number },
   ): Promise<void> {
     const { access } = this.#options;
     const caller = access.callerOf(call.identity);
-    access.authorize(caller, path, request, call);
     const slicer = new TimeSlicer(TURN_MS);
-    const { messages, beforeEnd } = answer(caller);
+    const { messages, beforeEnd } = answer();
     for (const message of messages) {
       if (response.closed) return;
+      if (message !== PAUSE) sent.messages += 1;
       if (message !== PAUSE && !response.write([framed(message)])) await response.drained();
       else if (message !== PAUSE && !slicer.isUsedUp) continue;
       await READ_TURNS.turn(call.share);

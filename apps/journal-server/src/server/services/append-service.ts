@@ -21,6 +21,7 @@ import {
   type Caller,
 } from '@pact-journal/journal-auth/internal/auth';
 import type { ClientForms } from '../rpc/client-forms.ts';
+import type { LagGuard } from '../rpc/lag-guard.ts';
 import type { LeaderClient, ReceivedCall } from '../rpc/leader-client.ts';
 import { refusalReason, statusOf } from '../rpc/grpc-status.ts';
 import { decoded, PASSED_ON_MESSAGE, type CallObserver } from '../rpc/rpc.ts';
@@ -38,6 +39,7 @@ const REQUEST_ID_LENGTH_MAX = 128;
 const WINDOW_BYTES = 1024 * 1024;
 
 export interface AppendServiceOptions {
+  readonly lag: Pick<LagGuard, 'takeover'>;
   readonly leaderClient: LeaderClient;
   /** Returns undefined while this member is the leader. */
   readonly whoLeads: () => NotLeaderError | undefined;
@@ -193,6 +195,8 @@ class AppendSession implements DuplexListener {
   }
 
   async #append(item: journal.AppendItem): Promise<void> {
+    const { takeover } = this.#options.lag;
+    if (takeover !== undefined) await takeover;
     try {
       const command = this.#commandOf(item);
       const value = await this.#context.writer.submit(command, requestIdOf(item));

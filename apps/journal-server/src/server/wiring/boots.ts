@@ -3,6 +3,8 @@ import { status } from '@grpc/grpc-js';
 import { BootServer, type BootCallEnd } from '@pact-journal/boot-stream';
 import { AddressIndex } from '../boots/address-index.ts';
 import { BootFailureLog } from '../boots/boot-failures.ts';
+import { BootHold } from '../boots/boot-hold.ts';
+import { LagGuard } from '../rpc/lag-guard.ts';
 import { BootLoad } from '../boots/boot-load.ts';
 import { ChangeWaits } from '../boots/change-waits.ts';
 import { EarlyRendering } from '../boots/early-rendering.ts';
@@ -29,6 +31,8 @@ export interface BootParts {
   readonly bootFiles: WaveFiles;
   readonly addresses: AddressIndex;
   readonly httpBoots: HttpBoots;
+  readonly lag: LagGuard;
+  readonly bootHold: BootHold;
   readonly waits: ChangeWaits;
   readonly earlyRendering: EarlyRendering;
   readonly driver: RolloutDriver;
@@ -102,7 +106,10 @@ export function createBoots(
     onBooted: (nodeId) => contacts.booted(nodeId),
     onEnd: onBootEnd,
   });
+  const lag = new LagGuard(node);
   return {
+    lag,
+    bootHold: new BootHold({ journal, lag, refusal }),
     overlays,
     source,
     bootServer,

@@ -45,7 +45,7 @@ export function createClients(
   const { config, group, machine, clock, security, log, tracing } = options;
   const { metrics, dataProtection, secrets } = served;
   const { leaderClient, leaderHold, levelWait } = served.writes;
-  const { bootServer, httpBoots, overlays, isRevoked, plainMounts, onBootEnd } = served.boots;
+  const { bootHold, lag, bootServer, httpBoots, overlays, isRevoked, plainMounts, onBootEnd } = served.boots;
   const { maxMessageSize } = config.limits;
   const now = (): Timestamp => clock.timestamp();
   const journal = (): JournalMachine['state'] => machine.state;
@@ -66,6 +66,7 @@ export function createClients(
     leaderClient,
     leaderHold,
     catchUp: () => group.node.linearizableRead(),
+    lag,
     addresses: (nodeId) => served.boots.bootFiles.addressesWithPrefixes(nodeId),
     featureLevel: () => group.level.levels.current,
     refusal: served.boots.refusal,
@@ -80,8 +81,10 @@ export function createClients(
     readGate: new ReadGate({
       raft: () => group.node.status(),
       entryCount: () => journal().entryCount,
-      catchUp: () => group.node.linearizableRead(),
+      lag,
     }),
+    lag,
+    leads: () => group.whoLeads() === undefined,
     observer,
     access,
     tracing,
@@ -117,6 +120,7 @@ export function createClients(
     loki: served.loki,
     enrollment,
     append: {
+      lag,
       leaderClient,
       whoLeads: () => group.whoLeads(),
       observer,
@@ -125,6 +129,8 @@ export function createClients(
     },
     bootServer,
     httpBoots,
+    bootHold,
+    lag,
     waits: served.boots.waits,
     driver: served.boots.driver,
     contacts,

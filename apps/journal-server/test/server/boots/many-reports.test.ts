@@ -28,7 +28,6 @@ afterAll(async () => {
 
 /** Sends one report per node to all members in turn, and returns the number of responses by HTTP status. */
 async function reportAll(textOf: (at: number) => string): Promise<Readonly<Record<string, number>>> {
-  await cluster.caughtUp();
   const sessions = cluster.places.map(({ grpc }) => connect(`http://${grpc}`));
   const report = async (name: string, at: number): Promise<unknown> => {
     const request = sessions[at % sessions.length]?.request({
