@@ -49,7 +49,7 @@ export class BootFiles {
   }
 
   /**
-   * Renders the node's templates that list other nodes, in small steps. Call this before `archive` or `cloudInit`, which
+   * Renders the node's Liquid templates in small steps. Call this before `archive` or `cloudInit`, which
    * would otherwise block the event loop for them. Rejects with `notAssigned`.
    */
   prepare(nodeId: ComputeNodeId): Promise<void> {

@@ -85,7 +85,7 @@ it.each([
 
 it.each([
   ['{% for a in (1..2000) %}{% for b in (1..2000) %}{% endfor %}{% endfor %}', 'more than 1000000 steps'],
-  ['{% for a in (1..999999999) %}{% endfor %}', 'memory alloc limit exceeded'],
+  ['{% for a in (1..999999999) %}{% endfor %}', 'more than 1000000 elements'],
   [`{% for a in (1..20000) %}${'x'.repeat(1000)}{% endfor %}`, 'larger than 16777216 bytes'],
   [
     '{% assign s = "x" %}{% for a in (1..40) %}{% capture s %}{{s}}{{s}}{% endcapture %}{% endfor %}',

@@ -1,7 +1,8 @@
 /** LiquidJS without a clock, randomness and files, and with limits that count work instead of time. */
 import { foldSteps, TemplateError } from '@pact-journal/journal-state';
 import { CaptureTag, Context, defaultOperators, filters, Liquid, toValue } from 'liquidjs';
-import type { Emitter, Template } from 'liquidjs';
+import type { Emitter, FilterImplOptions, Template } from 'liquidjs';
+import { isList, jsonLength, limitOf, weightOf } from './filter-limits.ts';
 import { asLiquidCall, liquidSteps, type Steps } from './steps.ts';
 
 export const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
@@ -10,8 +11,10 @@ export const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 const STEPS_MAX = 1_000_000;
 /** More steps for each node that the template sees. */
 export const STEPS_PER_NODE = 60;
-const STEPS_PER_ELEMENT = 1 / 4;
-const STEPS_PER_CHARACTER = 1 / 64;
+/** Work inside of steps has its own count: calls, lookups of fields, and elements of ranges. */
+const WORK_PER_STEP = 32;
+const WORK_PER_ELEMENT = 8;
+const RANGE_LENGTH_MAX = 1_000_000;
 
 /** Characters and elements that filters and ranges create. */
 const ALLOCATIONS_MAX = 4 * OUTPUT_BYTES_MAX;
@@ -27,9 +30,10 @@ const TESTING_FILTER = /^(?:where|reject|has|find|find_index|group_by)(?:_exp)?$
 /** Their cost does not depend on the size of the input. */
 const CHEAP_FILTER = /^(?:default|first|last|size)$/u;
 
+const JSON_FILTER = /^(?:json|jsonify|inspect)$/u;
+
 const OWN_NAMES: ReadonlySet<unknown> = new Set(['node', 'vcluster', 'variables', 'groups']);
 
-const isList = (value: unknown): value is readonly unknown[] => Array.isArray(value);
 const isMissing = (value: unknown): boolean => value === undefined || value === null;
 const nameOf = (value: unknown): unknown =>
   typeof value === 'object' && value !== null && 'name' in value ? value.name : value;
@@ -40,6 +44,14 @@ export class Rendering extends Context {
   stepsMax = STEPS_MAX;
   /** The name of the element in which the last lookup has failed. */
   lacking: unknown;
+  /** True while a filter runs that evaluates no expressions. Otherwise, LiquidJS allocates only lists. */
+  isInPlainFilter = false;
+  #work = 0;
+  /** The last two results that LiquidJS has got. Before it creates a range, these are its bounds. */
+  #low: unknown;
+  #high: unknown;
+  /** Counts characters, and throws beyond the limit. */
+  readonly allocate = this.memoryLimit.use.bind(this.memoryLimit);
 
   constructor(values: object) {
     super(values, liquid.options, { sync: true }, { liquid });
@@ -47,14 +59,43 @@ export class Rendering extends Context {
     this.renderLimit.check = () => {
       this.charge(1);
     };
+    this.memoryLimit.use = (count) => {
+      if (!this.isInPlainFilter) this.#beforeList(count);
+      this.allocate(count);
+    };
   }
 
-  charge(steps: number): void {
+  charge(steps: number, work = 0): void {
     this.steps += steps;
-    if (this.steps > this.stepsMax)
+    this.#work += work;
+    if (this.steps > this.stepsMax || this.#work > WORK_PER_STEP * this.stepsMax)
       throw new TemplateError(
         `the template needs more than ${String(this.stepsMax)} steps: replace loops in loops by groups or group_by`,
       );
+  }
+
+  #beforeList(length: number): void {
+    if (length > RANGE_LENGTH_MAX)
+      throw new TemplateError(`a range or a list has more than ${String(RANGE_LENGTH_MAX)} elements`);
+    this.charge(
+      0,
+      WORK_PER_ELEMENT * ((length > 0 ? length : 0) + weightOf(this.#low) + weightOf(this.#high)),
+    );
+    // Adding 1 does not change such a number, so the range would never end.
+    if (length > 0 && Math.abs(Number(this.#high)) > Number.MAX_SAFE_INTEGER - length)
+      throw new TemplateError('the numbers of a range are too large');
+  }
+
+  override readProperty(...[owner, key]: Parameters<Context['readProperty']>): unknown {
+    const value: unknown = super.readProperty(owner, key);
+    // LiquidJS counts the keys of a table for its size.
+    const isCounted =
+      key === 'size' &&
+      typeof owner === 'object' &&
+      !isList(owner) &&
+      !Object.hasOwn(Object(owner) as object, key);
+    this.charge(0, isCounted && typeof value === 'number' ? WORK_PER_ELEMENT * value : 1);
+    return value;
   }
 
   /** Filters create a context for each element. */
@@ -90,7 +131,11 @@ export class Rendering extends Context {
   /** Throws the errors of LiquidJS. */
   *run(templates: Template[]): Steps<Uint8Array> {
     const output = new Output();
-    yield* liquidSteps(liquid.renderer.renderTemplates(templates, this, output) as Generator);
+    yield* liquidSteps(liquid.renderer.renderTemplates(templates, this, output) as Generator, (value) => {
+      this.#low = this.#high;
+      this.#high = value;
+      this.charge(0, 1);
+    });
     const content = Buffer.from(output.buffer);
     if (content.length > OUTPUT_BYTES_MAX) throw tooLarge();
     return content;
@@ -113,20 +158,8 @@ function charge(context: Context, steps: number): void {
   if (context instanceof Rendering) context.charge(steps);
 }
 
-const weights = new WeakMap<object, number>();
-
-/** Returns the steps that it takes to read a value. A list can contain another list many times. */
-function weightOf(value: unknown): number {
-  if (typeof value === 'string') return value.length * STEPS_PER_CHARACTER;
-  if (!isList(value)) return 0;
-  const weight =
-    weights.get(value) ?? value.reduce<number>((sum, each) => sum + STEPS_PER_ELEMENT + weightOf(each), 0);
-  weights.set(value, weight);
-  return weight;
-}
-
 interface FilterCall {
-  readonly context: Context;
+  readonly context: Rendering;
 }
 
 /** LiquidJS would print nothing for a missing value, and `[object Object]` for a table. */
@@ -140,23 +173,38 @@ function printable(given: unknown): string {
   throw new TemplateError('a list or a table is not text: use join, hostlist, json or a loop');
 }
 
+const textOf = (value: unknown): string => (isList(value) ? value : [toValue(value)]).flat(Infinity).join('');
+
 type Filter = (this: FilterCall, ...values: unknown[]) => unknown;
 
 function limited(name: string, filter: Filter): Filter {
   const [isCheap, isTesting] = [CHEAP_FILTER.test(name), TESTING_FILTER.test(name)];
+  const isJson = JSON_FILTER.test(name);
+  const checkLimit = limitOf(name, isCheap || isTesting);
   return function* (...values): Generator<unknown, unknown, unknown> {
     const { context } = this;
     const [input] = values;
     if (name !== 'default' && isMissing(input))
       throw new TemplateError(`the filter ${name} gets no value: use default or a condition`);
-    charge(context, isCheap ? 1 : 1 + weightOf(values));
+    context.charge(isCheap ? 1 : 1 + weightOf(values));
+    checkLimit(values, context.stepsMax);
+    if (isJson) {
+      const length = yield* asLiquidCall(jsonLength(input, Boolean(values[1]), OUTPUT_BYTES_MAX));
+      if (length > OUTPUT_BYTES_MAX) throw tooLarge();
+      context.charge(0, length / 2);
+    }
+    // The pattern of LiquidJS for the space at the end takes quadratic time in a long run of spaces.
+    if (name === 'split' && textOf(values[1]) === ' ')
+      values[0] = textOf(input).replaceAll(/[ \t-\r]+/gu, ' ');
     if (name === 'join' && isList(input)) input.forEach(printable);
     const { strictVariables } = context;
     context.strictVariables &&= !isTesting;
+    context.isInPlainFilter = !isTesting;
     try {
       return yield filter.apply(this, values);
     } finally {
       context.strictVariables = strictVariables;
+      context.isInPlainFilter = false;
     }
   };
 }
@@ -177,10 +225,10 @@ function* distinctNames(nodes: readonly unknown[]): Generator<string, void, unde
 
 /** The text of a capture does not pass the limit of the output. */
 class LimitedCapture extends CaptureTag {
-  override *render(context: Context): Generator<unknown, void, string> {
+  override *render(context: Rendering): Generator<unknown, void, string> {
     const output = new Output();
     yield this.liquid.renderer.renderTemplates(this.templates, context, output);
-    context.memoryLimit.use(output.buffer.length);
+    context.allocate(output.buffer.length);
     Object.assign(context.bottom(), { [this.variable]: output.buffer });
   }
 }
@@ -215,5 +263,5 @@ for (const name of Object.keys(liquid.tags)) if (!TAGS.has(name)) Reflect.delete
 liquid.registerTag('capture', LimitedCapture);
 for (const [name, filter] of Object.entries({ ...filters, hostlist })) {
   if (UNSAFE_FILTER.test(name) || typeof filter !== 'function') Reflect.deleteProperty(liquid.filters, name);
-  else liquid.registerFilter(name, limited(name, filter));
+  else liquid.registerFilter(name, limited(name, filter) as FilterImplOptions);
 }

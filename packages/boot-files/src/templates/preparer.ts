@@ -1,17 +1,21 @@
-/** Renders the large templates of a node ahead of time, while the event loop keeps running. */
+/** Renders the templates of a node ahead of time, while the event loop keeps running. */
 import { setImmediate } from 'node:timers/promises';
 import type { ComputeNodeId } from '@pact-journal/journal-state';
 import type { Item } from '../system-file.ts';
-import { inSlices, type Steps } from './steps.ts';
-import { templatesOf } from './templates.ts';
+import { endsWithin, inSlices, type Steps } from './steps.ts';
+import { templatesOf, type Templates } from './templates.ts';
 import type { TemplateJournal } from './values.ts';
 
-/** After this many interruptions by commits, the caller renders at once. Otherwise, steady commits would stop all boots. */
+/** After this many interruptions by commits, a rendering begins with a long slice. Otherwise, steady commits would stop all boots. */
 const RESTARTS_MAX = 8;
+/** Well below an election timeout. */
+const LONG_SLICE_MS = 300;
+/** How long the quick templates of a node can take together, before they wait like a large one. */
+const QUICK_MS = 5;
 
 export class Preparer {
   readonly #view: () => TemplateJournal;
-  /** One template is rendered at a time, because the waiting nodes can usually share it. */
+  /** One node is served at a time, because the waiting nodes can usually share its results. */
   #running: Promise<void> | undefined;
   /** The waiting nodes continue one per turn of the event loop. Together, they would delay a heartbeat. */
   #lastTurn: Promise<void> = Promise.resolve();
@@ -26,40 +30,49 @@ export class Preparer {
     files: () => Iterable<readonly [string, Item]>,
     isWanted: () => boolean = () => true,
   ): Promise<void> {
-    const finished = new Set<string>();
-    let templates = templatesOf(this.#view());
-    for (let restarts = 0; restarts <= RESTARTS_MAX && isWanted();) {
-      const present = templates;
-      const work = firstOf(files(), ([path, item]) =>
-        finished.has(path) ? undefined : present.preparation(nodeId, path, item),
-      );
+    for (let restarts = 0; isWanted();) {
+      const templates = templatesOf(this.#view());
+      const given = [...files()];
+      const work = workFor(templates, nodeId, given);
       if (work === undefined) return;
-      if (this.#running === undefined) {
-        finished.add(work.path);
-        this.#running = inSlices(
-          work.steps,
-          () => isWanted() && templatesOf(this.#view()) === present,
-        ).finally(() => {
-          this.#running = undefined;
-        });
+      const isCurrent = (): boolean => templatesOf(this.#view()) === templates;
+      const isOwn = this.#running === undefined;
+      if (isOwn && restarts >= RESTARTS_MAX) {
+        restarts = 0;
+        if (endsWithin(work, LONG_SLICE_MS)) return;
       }
+      this.#running ??= inSlices(work, () => isWanted() && isCurrent()).finally(() => {
+        this.#running = undefined;
+      });
       await this.#running;
+      // The results for other nodes could replace these before a later turn.
+      if (isOwn && isCurrent() && hashesIn(given) === hashesIn([...files()])) return;
       await (this.#lastTurn = this.#lastTurn.then(() => setImmediate()));
-      templates = templatesOf(this.#view());
-      if (templates === present) continue;
-      finished.clear();
-      restarts += 1;
+      if (!isCurrent()) restarts += 1;
     }
   }
 }
 
-function firstOf(
-  files: Iterable<readonly [string, Item]>,
-  stepsOf: (file: readonly [string, Item]) => Steps<unknown> | undefined,
-): { readonly path: string; readonly steps: Steps<unknown> } | undefined {
-  for (const file of files) {
-    const steps = stepsOf(file);
-    if (steps !== undefined) return { path: file[0], steps };
+const hashesIn = (files: readonly (readonly [string, Item])[]): string =>
+  files.map(([, { value }]) => value).join();
+
+/** Renders the quick templates now, and returns the remaining work or undefined. */
+function workFor(
+  templates: Templates,
+  nodeId: ComputeNodeId,
+  files: readonly (readonly [string, Item])[],
+): Steps<void> | undefined {
+  function* rest(first: Steps<unknown> | undefined, next: number): Steps<void> {
+    yield* first ?? [];
+    for (const [path, item] of files.slice(next)) {
+      yield* templates.preparation(nodeId, path, item) ?? [];
+      yield;
+    }
+  }
+  const endMs = performance.now() + QUICK_MS;
+  for (const [at, [path, item]] of files.entries()) {
+    const steps = templates.preparation(nodeId, path, item);
+    if (steps !== undefined || performance.now() > endMs) return rest(steps, at + 1);
   }
   return undefined;
 }

@@ -5,7 +5,6 @@ export type Steps<Result> = Generator<void, Result, undefined>;
 
 /** A commit needs several turns of the event loop, and waits for one slice in each. */
 const SLICE_MS = 1;
-const CALLS_PER_PAUSE = 100;
 
 export function atOnce<Result>(steps: Steps<Result>): Result {
   for (;;) {
@@ -14,13 +13,17 @@ export function atOnce<Result>(steps: Steps<Result>): Result {
   }
 }
 
+/** Runs steps for about `ms`. Returns true if they have ended. */
+export function endsWithin(steps: Steps<unknown>, ms = SLICE_MS): boolean {
+  const endMs = performance.now() + ms;
+  do if (steps.next().done === true) return true;
+  while (performance.now() < endMs);
+  return false;
+}
+
 /** Lets other work run between the steps. Stops early if `isWanted` returns false. */
 export async function inSlices(steps: Steps<unknown>, isWanted: () => boolean): Promise<void> {
-  while (isWanted()) {
-    const endMs = performance.now() + SLICE_MS;
-    while (performance.now() < endMs) if (steps.next().done === true) return;
-    await setImmediate();
-  }
+  while (isWanted() && !endsWithin(steps)) await setImmediate();
 }
 
 type Call = Generator<unknown, unknown, unknown>;
@@ -28,24 +31,31 @@ type Call = Generator<unknown, unknown, unknown>;
 const isCall = (value: unknown): value is Call =>
   typeof value === 'object' && value !== null && Reflect.get(value, Symbol.toStringTag) === 'Generator';
 
-const PAUSE = Symbol('pause');
-
 /** Lets a filter of LiquidJS work in steps. */
 export function* asLiquidCall<Result>(steps: Steps<Result>): Generator<unknown, Result, unknown> {
   for (;;) {
     const step = steps.next();
     if (step.done === true) return step.value;
-    yield PAUSE;
+    yield;
   }
 }
 
-/** Runs a generator of LiquidJS, which yields the generators that it calls and expects their results. */
-export function* liquidSteps(first: Call): Steps<void> {
+/**
+ * Runs a generator of LiquidJS, which yields the generators that it calls and expects their results. `onResume` gets each of
+ * these results, and can throw.
+ */
+export function* liquidSteps(first: Call, onResume: (value: unknown) => void): Steps<void> {
   const stack = [first];
   let [value, hasFailed]: [unknown, boolean] = [undefined, false];
-  for (let calls = 1, call = stack.at(-1); call !== undefined; calls += 1, call = stack.at(-1)) {
-    if (calls % CALLS_PER_PAUSE === 0 || value === PAUSE) yield;
+  let pauseMs = performance.now() + SLICE_MS / 4;
+  for (let call = stack.at(-1); call !== undefined; call = stack.at(-1)) {
+    // A single call can take long, so their number says little.
+    if (performance.now() > pauseMs) {
+      yield;
+      pauseMs = performance.now() + SLICE_MS / 4;
+    }
     try {
+      if (!hasFailed) onResume(value);
       const step: IteratorResult<unknown, unknown> = hasFailed ? call.throw(value) : call.next(value);
       value = step.value;
       hasFailed = false;

@@ -1,9 +1,12 @@
 /** Parses Liquid templates, and words their problems. */
 import { isUtf8 } from 'node:buffer';
+import { createHash } from 'node:crypto';
 import { TemplateError, templateProblem, type FileSpec } from '@pact-journal/journal-state';
 import { closest } from 'fastest-levenshtein';
 import { LiquidError, UndefinedVariableError, type Template } from 'liquidjs';
-import { liquid } from './engine.ts';
+import { Cache, type Sized } from '../cache.ts';
+import { countIn, LIMITS, outsideNames, parseSteps, type Use } from './parser.ts';
+import { atOnce, type Steps } from './steps.ts';
 
 /** The names that a template sees, with their fields if these are fixed. */
 const NAMES: ReadonlyMap<string, readonly string[] | undefined> = new Map([
@@ -23,22 +26,55 @@ export function syntaxOf(template: Uint8Array): 'liquid' | undefined {
   return isPlain ? undefined : 'liquid';
 }
 
-/** Returns the parsed template, or what is wrong with it for every node. */
-export function parseLiquid(template: Uint8Array): Template[] | string {
-  if (!isUtf8(template)) return 'a template must be text in UTF-8';
-  try {
-    const parsed = liquid.parse(Buffer.from(template).toString());
-    return unknownName(parsed) ?? parsed;
-  } catch (error) {
-    return problemOf(error);
-  }
+/** A template that is parsed, or on its way. Callers share the work. */
+interface Parsing extends Sized {
+  sizeBytes: number;
+  readonly steps: Steps<void>;
+  result?: Template[] | string;
 }
 
-function unknownName(parsed: Template[]): string | undefined {
-  const { globals, locals } = liquid.analyzeSync(parsed, { partials: false });
-  for (const { segments, location } of Object.values(globals).flat()) {
+/** About the memory of a parsed word. */
+const WORD_BYTES = 200;
+/** Each change of a value or a node renders the templates again, but need not parse them. */
+const parsings = new Cache(64 * 1024 * 1024);
+
+/** Returns a function that parses a template, or returns what is wrong with it for every node. It keeps no content in memory. */
+export function parserOf(read: () => Uint8Array, isNew: boolean): () => Steps<Template[] | string> {
+  let key: string | undefined;
+  const begin = (): Parsing => {
+    const template = read();
+    const parsing: Parsing = { sizeBytes: template.length, steps: parse() };
+    function* parse(): Steps<void> {
+      try {
+        if (!isUtf8(template)) throw new TemplateError('a template must be text in UTF-8');
+        const text = Buffer.from(template).toString();
+        yield;
+        // An abandoned parse keeps its memory too.
+        parsing.sizeBytes += Math.min(text.length / 4, LIMITS.words) * WORD_BYTES;
+        const { templates, words } = yield* parseSteps(text, isNew);
+        parsing.sizeBytes = text.length + words * WORD_BYTES;
+        parsing.result = unknownName(yield* outsideNames(templates), text) ?? templates;
+      } catch (error) {
+        Object.assign(parsing, { sizeBytes: 0, result: problemOf(error) });
+      }
+    }
+    return parsing;
+  };
+  return function* () {
+    key ??= `${String(isNew)} ${createHash('sha256').update(read()).digest('hex')}`;
+    const parsing = parsings.get(key, begin);
+    while (parsing.result === undefined) {
+      parsing.steps.next();
+      yield;
+    }
+    return parsing.result;
+  };
+}
+
+function unknownName(uses: readonly Use[], text: string): string | undefined {
+  for (const { segments, offset } of uses) {
     const [root, field] = segments;
-    if (typeof root !== 'string' || Object.hasOwn(locals, root)) continue;
+    if (typeof root !== 'string' || NAMES.get(root)?.some((known) => known === field) === true) continue;
     const name = NAMES.has(root) ? root : closest(root.slice(0, 64), [...NAMES.keys()]);
     const fields = NAMES.get(name);
     const meant =
@@ -53,17 +89,35 @@ function unknownName(parsed: Template[]): string | undefined {
         .join('.')
         .slice(0, 80),
     );
-    return `line ${String(location.row)}: {{${String(given)}}} is not a known name; did you mean {{${String(known)}}}?`;
+    return `line ${String(1 + countIn(text.slice(0, offset), /\n/gu, Infinity))}: {{${String(given)}}} is not a known name; did you mean {{${String(known)}}}?`;
   }
   return undefined;
 }
 
-/** Returns what is wrong with a content for every node, or undefined. */
-export function problemOfContent(content: Uint8Array, { syntax, template }: FileSpec): string | undefined {
+/** Returns what is wrong with a new content for every node, or undefined. */
+export const problemOfContent = (content: Uint8Array, spec: FileSpec): string | undefined =>
+  atOnce(problemSteps(content, spec));
+
+export function* problemSteps(
+  content: Uint8Array,
+  { syntax, template }: FileSpec,
+): Steps<string | undefined> {
   if (syntax === undefined) return template === true ? templateProblem(content) : undefined;
-  if (syntax === 'json') return parseData(content) === undefined ? 'the content is not JSON' : undefined;
-  const parsed = parseLiquid(content);
+  if (syntax === 'json')
+    return (
+      excessOfData(content) ?? (parseData(content) === undefined ? 'the content is not JSON' : undefined)
+    );
+  const parsed = yield* parserOf(() => content, true)();
   return typeof parsed === 'string' ? parsed : undefined;
+}
+
+const DATA_VALUES_MAX = 500_000;
+
+/** Returns why a new variable is too large. The parser for JSON cannot pause. */
+export function excessOfData(content: Uint8Array): string | undefined {
+  if (countIn(Buffer.from(content).toString('latin1'), /[,[{]/gu, DATA_VALUES_MAX) <= DATA_VALUES_MAX)
+    return undefined;
+  return `the JSON has more than ${String(DATA_VALUES_MAX)} commas and opening brackets: split it into several variables`;
 }
 
 /** Returns undefined if the content is not JSON. The message of the parser could show a part of a secret. */

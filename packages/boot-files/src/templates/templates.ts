@@ -5,8 +5,8 @@ import type { Template } from 'liquidjs';
 import { LARGE_BYTES_MIN, share } from '../joined.ts';
 import { fileSpecOf, type Item } from '../system-file.ts';
 import { Rendering, STEPS_PER_NODE } from './engine.ts';
-import { atOnce, type Steps } from './steps.ts';
-import { parseLiquid, problemOf } from './syntax.ts';
+import { atOnce, endsWithin, type Steps } from './steps.ts';
+import { parserOf, problemOf } from './syntax.ts';
 import { Roster, Values, type TemplateInventory, type TemplateJournal } from './values.ts';
 
 /** Returns a text that is equal for two nodes if a value is. */
@@ -23,13 +23,16 @@ interface Branch {
 }
 
 interface Source {
-  readonly parsed: Template[] | string;
-  /** False if the template probably reads no other nodes. This only decides whether it is rendered in steps. */
+  readonly parse: () => Steps<Template[] | string>;
+  /** False if the template probably reads no other nodes. This only decides whether they are listed in steps. */
   readonly listsNodes: boolean;
+  /** True if its last run was short. Then the next one does not wait for other templates. */
+  isQuick: boolean;
 }
 
 /** A Liquid template for one node. */
-interface Job extends Source, Rights {
+interface Job extends Rights {
+  readonly source: Source;
   readonly nodeId: ComputeNodeId;
   readonly hash: string;
   /** Identifies the tree of results. */
@@ -37,7 +40,10 @@ interface Job extends Source, Rights {
   readonly values: Values;
 }
 
-const PREPARED_MAX = 8;
+const QUICK_STEPS_MAX = 500;
+/** Prepared results are kept for at least this many nodes, and for more while they are small. */
+const PREPARED_NODES = 8;
+const PREPARED_BYTES = 4 * 1024 * 1024;
 const CACHE_BYTES_MAX = 128 * 1024 * 1024;
 /** About the memory of a branch. */
 const BRANCH_BYTES = 400;
@@ -67,7 +73,8 @@ export class Templates {
   readonly #site: { readonly inventory: TemplateInventory; readonly values: Values } | undefined;
   readonly #sources = new Map<string, Source>();
   /** The last results of `preparation`, because the trees lack those that are for one node. */
-  readonly #prepared = new Map<string, FileResult>();
+  readonly #prepared = new Map<ComputeNodeId, Map<string, FileResult>>();
+  #preparedBytes = 0;
   readonly #trees = new Map<string, Branch>();
   readonly #steps = new Map<string, number>();
   /** Contents that the journal lacked when a template needed them. */
@@ -140,10 +147,12 @@ export class Templates {
     return result;
   }
 
-  /** Returns the work after which `file` returns at once, or undefined if there is little to do. */
+  /** Returns the work after which `file` returns at once, or undefined if it is done. */
   preparation(nodeId: ComputeNodeId, path: string, item: Item): Steps<unknown> | undefined {
     const job = this.#jobOf(nodeId, path, item);
-    return job?.listsNodes === true && this.#known(job) === undefined ? this.#prepare(job) : undefined;
+    if (job === undefined || this.#known(job) !== undefined) return undefined;
+    const steps = this.#prepare(job);
+    return job.source.isQuick && endsWithin(steps) ? undefined : steps;
   }
 
   #jobOf(nodeId: ComputeNodeId, path: string, item: Item): Job | undefined {
@@ -153,17 +162,18 @@ export class Templates {
       return undefined;
     let source = this.#sources.get(hash);
     if (source === undefined) {
-      const content = this.#journal.fileContent(hash) ?? Buffer.alloc(0);
+      const read = (): Uint8Array => this.#journal.fileContent(hash) ?? Buffer.alloc(0);
       source = {
-        parsed: parseLiquid(content),
-        listsNodes: /(?<![.\w])(?:nodes|groups)\b/u.test(Buffer.from(content).toString()),
+        parse: parserOf(read, this.#journal.isDraft === true),
+        isQuick: false,
+        listsNodes: /(?<![.\w])(?:nodes|groups)\b/u.test(Buffer.from(read()).toString()),
       };
       this.#sources.set(hash, source);
     }
     const { inventory, values } = this.#site;
     const isGlobal = inventory.isGlobalFile(nodeId, path);
     return {
-      ...source,
+      source,
       nodeId,
       hash,
       values,
@@ -176,22 +186,33 @@ export class Templates {
   #known({ key, nodeId }: Pick<Job, 'key' | 'nodeId'>): FileResult | undefined {
     let branch = this.#trees.get(key);
     while (branch?.question !== undefined) branch = branch.answers.get(branch.question(nodeId));
-    return branch?.result ?? this.#prepared.get(`${key} ${nodeId}`);
+    return branch?.result ?? this.#prepared.get(nodeId)?.get(key);
   }
 
   *#prepare(job: Job): Steps<void> {
     const vcluster = this.#journal.assignment(job.nodeId);
-    if (job.isGlobal || vcluster !== undefined) yield* job.values.roster(job.isGlobal ? undefined : vcluster);
-    this.#prepared.set(`${job.key} ${job.nodeId}`, yield* this.#render(job));
-    const [oldest = ''] = this.#prepared.keys();
-    if (this.#prepared.size > PREPARED_MAX) this.#prepared.delete(oldest);
+    if (job.source.listsNodes && (job.isGlobal || vcluster !== undefined))
+      yield* job.values.roster(job.isGlobal ? undefined : vcluster);
+    const result = yield* this.#render(job);
+    if (this.#known(job) !== undefined) return;
+    const own = this.#prepared.get(job.nodeId) ?? new Map<string, FileResult>();
+    this.#prepared.delete(job.nodeId);
+    this.#prepared.set(job.nodeId, own.set(job.key, result));
+    this.#preparedBytes += sizeOf(result);
+    for (const [oldest, results] of this.#prepared) {
+      if (this.#prepared.size <= PREPARED_NODES || this.#preparedBytes <= PREPARED_BYTES) break;
+      this.#prepared.delete(oldest);
+      for (const each of results.values()) this.#preparedBytes -= sizeOf(each);
+    }
   }
 
   *#render(job: Job): Steps<FileResult> {
-    const { hash, key, nodeId, parsed, values } = job;
+    const { hash, key, nodeId, source, values } = job;
+    const parsed = yield* source.parse();
     if (typeof parsed === 'string') return { problem: parsed };
     const run = new Run(this.#journal, values, nodeId, job);
     const result = yield* run.render(parsed);
+    source.isQuick = run.rendering.steps <= QUICK_STEPS_MAX && !source.listsNodes;
     this.#steps.set(hash, (this.#steps.get(hash) ?? 0) + run.rendering.steps);
     if (!run.isPersonal) this.#remember(key, nodeId, run.questions, result);
     return result;
@@ -222,6 +243,10 @@ export class Templates {
       ('content' in result ? result.content.length : 0) + (questions.size + 1) * BRANCH_BYTES;
   }
 }
+
+/** A small buffer keeps the pool that it comes from. */
+const sizeOf = (result: FileResult): number =>
+  Buffer.poolSize + ('content' in result ? result.content.length : 0);
 
 /** Drops the entry that has set an item, because it does not affect a template. */
 const declared = (item: Item | undefined): Item | undefined =>

@@ -9,7 +9,7 @@ import type {
 } from '@pact-journal/journal-state';
 import { fileSpecOf, type Item } from '../system-file.ts';
 import { atOnce, type Steps } from './steps.ts';
-import { parseData, UnreadableContent } from './syntax.ts';
+import { excessOfData, parseData, UnreadableContent } from './syntax.ts';
 
 export type TemplateInventory = Pick<
   InventoryQueries,
@@ -20,6 +20,8 @@ export interface TemplateJournal extends Pick<
   JournalState,
   'assignment' | 'effectiveConfig' | 'effectiveItem' | 'fileContent' | 'contentAccess'
 > {
+  /** True if the contents can be unchecked, as in a preview. Then the limits for new contents apply. */
+  readonly isDraft?: boolean;
   readonly changes?: Pick<JournalState['changes'], 'groupsOf'> & { readonly inventory: TemplateInventory };
 }
 
@@ -168,6 +170,9 @@ export class Values {
     const key = `${syntax} ${String(item.value)}`;
     if (!this.#variables.has(key)) {
       const content = this.#content(item.value ?? '');
+      const excess =
+        syntax === 'json' && this.#journal.isDraft === true ? content && excessOfData(content) : undefined;
+      if (excess !== undefined) throw new TemplateError(excess);
       const read =
         syntax === 'json'
           ? parseData

@@ -26,7 +26,10 @@ export class TemplateError extends Error {}
 export type FileResult = { readonly content: Uint8Array } | { readonly problem: string };
 
 /** Matches `{{name}}`, and `{{` without an end on the same line. */
-const PLACEHOLDER = /\{\{(?:[ \t]*([^{}\n]*?)[ \t]*\}\})?/gu;
+const PLACEHOLDER = /\{\{(?:([^{}\n]*)\}\})?/gu;
+/** Matches a text without the spaces at its ends. */
+const TRIMMED = /[^ \t](?:.*[^ \t])?/su;
+const TOO_LARGE = `with its values, the template is larger than ${String(FILE_CONTENT_SIZE_BYTES_MAX)} bytes`;
 
 /** Replaces all names by their values. */
 export function renderTemplate(template: Uint8Array, values: TemplateValues): FileResult {
@@ -36,27 +39,19 @@ export function renderTemplate(template: Uint8Array, values: TemplateValues): Fi
   } catch {
     return { problem: 'a template must be text in UTF-8' };
   }
-  let problem: string | undefined;
-  let addedLength = 0;
+  let [filled, end] = ['', 0];
   const known = new Map<string | undefined, ReturnType<typeof valueOf>>();
-  const filled = text.replace(PLACEHOLDER, (_placeholder, given: string | undefined, offset: number) => {
-    if (addedLength > FILE_CONTENT_SIZE_BYTES_MAX) return '';
-    const result = known.get(given) ?? valueOf(given, values);
+  for (const { 0: placeholder, 1: given, index } of text.matchAll(PLACEHOLDER)) {
+    if (filled.length + index - end > FILE_CONTENT_SIZE_BYTES_MAX) return { problem: TOO_LARGE };
+    const result = known.get(given) ?? valueOf(given && (TRIMMED.exec(given)?.[0] ?? ''), values);
+    if (typeof result !== 'string')
+      return { problem: `line ${String(text.slice(0, index).split('\n').length)}: ${result.problem}` };
     known.set(given, result);
-    if (typeof result === 'string') {
-      addedLength += result.length;
-      return result;
-    }
-    problem ??= `line ${String(text.slice(0, offset).split('\n').length)}: ${result.problem}`;
-    return '';
-  });
-  if (problem !== undefined) return { problem };
-  const content = encodeUtf8(filled);
-  if (Math.max(content.length, addedLength) > FILE_CONTENT_SIZE_BYTES_MAX)
-    return {
-      problem: `with its values, the template is larger than ${String(FILE_CONTENT_SIZE_BYTES_MAX)} bytes`,
-    };
-  return { content };
+    filled += text.slice(end, index) + result;
+    end = index + placeholder.length;
+  }
+  const content = encodeUtf8(filled + text.slice(end));
+  return content.length > FILE_CONTENT_SIZE_BYTES_MAX ? { problem: TOO_LARGE } : { content };
 }
 
 function valueOf(given: string | undefined, values: TemplateValues): string | { readonly problem: string } {
@@ -86,6 +81,7 @@ const ANY_VALUES: TemplateValues = {
 
 /** Returns what is wrong with a template for every node, or undefined. */
 export function templateProblem(template: Uint8Array): string | undefined {
+  if (template.length > 2 * FILE_CONTENT_SIZE_BYTES_MAX) return TOO_LARGE;
   const result = renderTemplate(template, ANY_VALUES);
   return 'problem' in result ? result.problem : undefined;
 }

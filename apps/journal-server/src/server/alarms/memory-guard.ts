@@ -79,7 +79,10 @@ export class MemoryGuard {
     if (usedBytes + this.#appliedBytes <= roomBytes || this.#heapWithGarbage() <= roomBytes) return undefined;
     const needed = mib(addedBytes + this.#waitingBytes + this.#appliedBytes);
     const reason = `this change and those just before it can need ${needed} of memory, but ${this.#describe('heap', this.#heap)}`;
-    return new RpcError(status.RESOURCE_EXHAUSTED, reason);
+    // Clients repeat a call after RESOURCE_EXHAUSTED, but waiting makes no room for a change of this size.
+    const isHopeless =
+      addedBytes > HEAP_SHARE_MAX * limitBytes - Math.min(usedBytes, SHARES.heap.full * limitBytes);
+    return new RpcError(isHopeless ? status.FAILED_PRECONDITION : status.RESOURCE_EXHAUSTED, reason);
   }
 
   /** Counts the memory of a proposal until a measurement includes it. Returns its outcome. */

@@ -65,7 +65,7 @@ export function* proposedEffect(
   return yield* effectOf(
     reader,
     new Side(state, before, rights),
-    new Side(state, after, rights, contents),
+    new Side(state, after, rights, contents ?? new Map()),
     changes,
   );
 }

@@ -102,8 +102,8 @@ export class FileComparer {
       const files = path === HOSTNAME_PATH && node !== undefined ? hostnameFile(node, side.journal) : [];
       return { items: fileItems(new Map(), { files, actions: [] }), problem: undefined };
     }
-    if (node !== undefined && !isOpaque && side.canReadOthers(item)) {
-      yield* side.listNodes(this.#named);
+    if (node !== undefined && !isOpaque) {
+      if (side.canReadOthers(item)) yield* side.listNodes(this.#named);
       yield* side.templates.preparation(node, path, item) ?? [];
     }
     const rules: FileRules = {

@@ -48,13 +48,15 @@ export class Side {
     state: JournalState,
     version: ConfigVersion,
     rights: Rights,
-    added: ReadonlyMap<string, ContentToStore> = new Map(),
+    /** Only for a change that is not committed: the contents that come with it. */
+    added?: ReadonlyMap<string, ContentToStore>,
   ) {
     this.version = version;
     this.#state = state;
     this.#rights = rights;
-    this.#added = added;
+    this.#added = added ?? new Map();
     this.journal = {
+      isDraft: added !== undefined,
       assignment: (id) => version.assignment(id),
       effectiveItem: (scope, kind, key) => version.config(scope).item(kind, key),
       effectiveConfig: (scope) => lazyConfig(version, scope),

@@ -1,15 +1,11 @@
 /** Refuses commands that are certain to fail, before they get into the log. */
-import { fileSpecOf, problemOfContent } from '@pact-journal/boot-files/internal/translation';
 import {
-  changesConfiguration,
   COMMAND_SIZE_BYTES_MAX,
   ENTRY_SIZE_BYTES_MAX,
   JournalState,
-  partsWithFiles,
   SIZE_LIMITS,
   type CommandEnvelope,
   type CommandResult,
-  type DeltaItem,
   type JournalCommand,
   type ValidationCode,
 } from '@pact-journal/journal-state';
@@ -59,8 +55,6 @@ export function precheck(
   const reason = leads ? unrecorded.refusal(envelope) : undefined;
   if (reason !== undefined) return { type: 'ValidationError', code: 'historyQuotaExceeded', reason };
   const result = journal.check(command, time);
-  // A follower can be behind, and not have the content yet.
-  if (result === undefined && leads) return wrongTemplate(journal, command);
   if (result?.type !== 'ValidationError') return undefined;
   if (CERTAIN.has(result.code)) return leads || isRefusedInAnyState(envelope, result) ? result : undefined;
   // A repeated request gets its first result, and that request can be the one that used up the quota.
@@ -72,36 +66,6 @@ function isRefusedInAnyState({ command, time }: CommandEnvelope, { reason }: Ref
   const result = new JournalState().check(command, time);
   return result?.type === 'ValidationError' && result.reason === reason;
 }
-
-/** Refuses a template that no node could use. */
-function wrongTemplate(journal: JournalState, command: JournalCommand): Refusal | undefined {
-  for (const item of templatesOf(journal, command)) {
-    const { key, value } = item;
-    const content = journal.fileContent(value ?? '');
-    const problem =
-      content === undefined
-        ? 'store the content of a template before the entry'
-        : problemOfContent(content, fileSpecOf(item));
-    const reason = `entry.state_delta.files: ${key}: ${String(problem)}`;
-    if (problem !== undefined) return { type: 'ValidationError', code: 'malformed', reason };
-  }
-  return undefined;
-}
-
-function templatesOf(journal: JournalState, command: JournalCommand): Iterable<DeltaItem> {
-  if (command.type === 'CommitChange' && command.change.undoes === undefined) {
-    const all = [...partsWithFiles(command.change)].flatMap(({ delta }) => delta.files.filter(isTemplate));
-    return new Map(
-      all.map((item) => [`${String(item.value)} ${String(fileSpecOf(item).syntax)}`, item]),
-    ).values();
-  }
-  if (command.type !== 'AppendEntry' || !changesConfiguration(command.entry.entry_type)) return [];
-  if (command.entry.state_delta?.files.some(isTemplate) !== true) return [];
-  return journal.wholeEntry(command.entry).state_delta?.files.filter(isTemplate) ?? [];
-}
-
-const isTemplate = ({ action, spec }: DeltaItem): boolean =>
-  (action === 'Add' || action === 'Modify') && spec !== undefined && 'template' in spec;
 
 function tooLarge(sizeBytes: number, sizeMax: number): Refusal {
   const reason = `entry: has ${String(sizeBytes)} bytes, but the maximum is ${String(sizeMax)}: split it into several commits`;

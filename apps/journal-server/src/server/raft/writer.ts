@@ -53,6 +53,8 @@ export class JournalWriter {
   readonly #precheck: Precheck;
   /** Checks each command of `submit` before it is proposed. Returns undefined, or a promise that rejects with the reason. */
   checkFirst: (command: JournalCommand) => Promise<void> | undefined = () => undefined;
+  /** Like `checkFirst`, but later commands wait for the result. It can also throw. */
+  checkInOrder: (command: JournalCommand) => Promise<void> | undefined = () => undefined;
   /** Returns a promise if a command of `submit` must wait for a higher feature level. */
   awaitLevel: (command: JournalCommand) => Promise<void> | undefined = () => undefined;
   /** Calls `propose`, or rejects if a valid command must not be proposed now. */
@@ -121,6 +123,7 @@ export class JournalWriter {
 
   /** Like `#put`, with time for heartbeats between the steps. For 250,000 nodes, they take a second together. */
   async #putInSteps(
+    check: Promise<void> | undefined,
     command: JournalCommand,
     requestId: string | undefined,
     caller?: string,
@@ -128,7 +131,7 @@ export class JournalWriter {
     let end = (): void => undefined;
     this.#steps = new Promise((resolve) => (end = resolve));
     try {
-      await delay(PAUSE_MS);
+      await (check ?? delay(PAUSE_MS));
       const envelope = this.#envelopeOf(command, requestId, caller);
       const encoded = this.#encode(envelope);
       await delay(PAUSE_MS);
@@ -210,9 +213,10 @@ export class JournalWriter {
     if (doubt !== undefined) await doubt;
     // The commands of a stream keep their order.
     while (this.#steps !== undefined) await this.#steps;
-    const { index, term, result } = await (exceedsSmallLimits(command) === undefined
+    const check = this.checkInOrder(command);
+    const { index, term, result } = await (check === undefined && exceedsSmallLimits(command) === undefined
       ? this.propose(command, requestId, caller)
-      : this.#proposed(command, requestId, this.#putInSteps(command, requestId, caller)));
+      : this.#proposed(command, requestId, this.#putInSteps(check, command, requestId, caller)));
     if (result.type === 'ValidationError') throw validationError(result);
     const { sequence, pending } = result.type === 'EntryAppended' ? result : { sequence: undefined };
     return { sequence, pendingApproval: pending === true, index, term };

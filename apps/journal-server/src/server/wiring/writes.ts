@@ -11,6 +11,7 @@ import { addedBy, MemoryGuard } from '../alarms/memory-guard.ts';
 import { oldObjectsBytes, watchMemory } from '../alarms/memory-use.ts';
 import { FIRST_LEVEL } from '../levels/feature-levels.ts';
 import { LevelWait } from '../levels/level-wait.ts';
+import { checkContents } from '../raft/content-check.ts';
 import { precheck } from '../raft/precheck.ts';
 import { LeaderClient } from '../rpc/leader-client.ts';
 import { LeaderHold } from '../rpc/leader-hold.ts';
@@ -91,6 +92,8 @@ export function createWrites(options: PartsOptions, metrics: ServerMetrics): Wri
     { log, tracing },
     (envelope, encoded) => precheck(machine, envelope, encoded, group.whoLeads() === undefined),
   );
+  writer.checkInOrder = (command) =>
+    group.whoLeads() === undefined ? checkContents(() => machine.state, command) : undefined;
   guardMemory(options, memory, writer);
   return { callerNames, leaderClient, leaderHold, levelWait: waitForLevels(options, writer), usage, writer };
 }
