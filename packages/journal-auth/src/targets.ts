@@ -259,26 +259,33 @@ const formerGroups = (
 
 /** Returns the scope of a pending change. A missing one contains no secret. */
 export const proposal = (
-  { approvalId }: policy.DecideApprovalRequest,
+  { approvalId, decision }: policy.DecideApprovalRequest,
   view: JournalView,
 ): readonly CallTarget[] => {
   const entry = /^\d{1,15}$/.test(approvalId) ? view.entry(Number(approvalId) as EntrySeq) : undefined;
-  return entry === undefined ? [] : approvalTargets(entry, view);
+  return entry === undefined ? [] : approvalScopes(entry, view, decision).flatMap(ofScope);
 };
 
 /** Returns the targets that the approver must be allowed to change. */
 export function approvalTargets(
-  entry: Pick<ConfigEntry, 'assignment' | 'change' | 'scope'>,
+  entry: Pick<ConfigEntry, 'assignment' | 'change' | 'scope' | 'sequence'>,
   view: Pick<JournalView, 'changes' | 'policy'>,
 ): readonly CallTarget[] {
-  return approvalScopes(entry, view).flatMap(ofScope);
+  return approvalScopes(entry, view, 'approved').flatMap(ofScope);
 }
 
-/**
- * Returns the scopes in which the approver needs a role. If the change moves compute nodes, these are the virtual
- * clusters that require approval, even if the nodes have moved since.
- */
+/** Returns the scopes in which a decision needs a role. Authors can withdraw a request that others see only through a template. */
 export function approvalScopes(
+  entry: Parameters<typeof approvalTargets>[0],
+  view: Pick<JournalView, 'changes' | 'policy'>,
+  decision: string,
+): readonly Scope[] {
+  const readers = decision === 'rejected' ? [] : (view.changes?.readersOf(entry.sequence) ?? []);
+  return [...changedScopes(entry, view), ...readers.map((VCluster) => ({ VCluster }))];
+}
+
+/** If the change moves compute nodes, these are the virtual clusters that require approval, even if the nodes have moved since. */
+function changedScopes(
   { assignment, change, scope }: Pick<ConfigEntry, 'assignment' | 'change' | 'scope'>,
   view: Pick<JournalView, 'changes' | 'policy'>,
 ): readonly Scope[] {

@@ -123,6 +123,7 @@ export interface ChangeView {
     wasStaged(sequence: number, nodeId: ComputeNodeId): boolean;
     effect(sequence: number, nodeId: ComputeNodeId, vclusterId: VClusterId): StateDelta | undefined;
   };
+  readersOf(pending: EntrySeq): readonly VClusterId[];
   reach(change: Change): readonly Scope[];
   nodesOf(group: string): readonly ComputeNodeId[];
   leftSince(sequence: number, nodeIds: readonly ComputeNodeId[]): readonly string[];

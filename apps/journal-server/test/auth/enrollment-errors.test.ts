@@ -153,6 +153,8 @@ describe('the registry', () => {
 });
 
 describe('a stranger', () => {
+  const withOtherKey = async () => ({ ...enrolling('ff:01', 'board'), csr: (await newKeyRequest()).csr });
+
   it('gets a certificate only for registered hardware that is not in use', async () => {
     await admin.call('registerNode', node('s1', 'ff:01', 'board'));
     expect(await stranger.refusal('enroll', enrolling('ff:99'))).toMatch(/^NOT_FOUND NODE_NOT_ENROLLED/);
@@ -163,9 +165,7 @@ describe('a stranger', () => {
       await stranger.refusal('enroll', { ...enrolling('ff:01', 'board'), csr: Buffer.from('x') }),
     ).toMatch(/^INVALID_ARGUMENT csr: must be a PKCS#10 request/);
     expect(await stranger.call('enroll', enrolling('FF:01', 'BOARD'))).toMatchObject({ nodeId: 's1' });
-    expect(await stranger.refusal('enroll', enrolling('ff:01', 'board'))).toMatch(
-      /^ALREADY_EXISTS ALREADY_ACTIVE/,
-    );
+    expect(await stranger.refusal('enroll', await withOtherKey())).toMatch(/^ALREADY_EXISTS ALREADY_ACTIVE/);
   });
 
   it('learns nothing after too many attempts, but nodes can still enroll', async () => {
@@ -174,7 +174,7 @@ describe('a stranger', () => {
     for (let count = 0; count <= ATTEMPTS_PER_ADDRESS_MAX; count += 1)
       refusals.add((await stranger.refusal('enroll', enrolling('ff:98'))).split(':')[0]);
     expect([...refusals]).toEqual(['NOT_FOUND NODE_NOT_ENROLLED', 'RESOURCE_EXHAUSTED RATE_LIMITED']);
-    expect(await stranger.refusal('enroll', enrolling('ff:01', 'board'))).toMatch(
+    expect(await stranger.refusal('enroll', await withOtherKey())).toMatch(
       /^RESOURCE_EXHAUSTED RATE_LIMITED/,
     );
     expect(await stranger.call('enroll', enrolling('ff:02'))).toMatchObject({ nodeId: 's2' });

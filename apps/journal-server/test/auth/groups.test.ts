@@ -23,6 +23,7 @@ beforeAll(async () => {
     admin: ['pact-platform-admin'],
     second: ['pact-platform-admin'],
     open: ['pact-ops-open'],
+    colleague: ['pact-ops-open'],
     closed: ['pact-ops-closed'],
   });
   const text = `
@@ -109,4 +110,23 @@ it('one approval covers a whole site, by a person who has rights wherever it has
   await done('second', `policy approve ${id}`);
   expect(await done('admin', 'boot o1')).toMatch(/vm\.f = 1\n.*vm\.g = 2/u);
   expect(await done('admin', 'group set own o1,c1')).toContain('policy approve');
+});
+
+it('an address that a global template shows needs an approver with rights in the protected virtual cluster', async () => {
+  const request = async (who: string, line: string) =>
+    /policy approve (\d+)/u.exec(await done(who, line))?.[1] ?? '';
+  const hosts = site('hosts', '{% for n in nodes %}{{ n.address | default: "none" }} {% endfor %}');
+  await done(
+    'second',
+    `policy approve ${await request('admin', `set files /etc/hosts --global --template --from ${hosts}`)}`,
+  );
+  const line = 'set network eth0 ip=10.0.1.9/24 --node o2';
+  expect(await done('open', `${line} --dry-run`)).toContain('second person');
+  await done('open', `policy deny ${await request('open', line)}`);
+  const id = await request('open', line);
+  expect(await done('admin', 'policy approvals closed')).toContain('eth0');
+  await refused('colleague', `policy approve ${id}`);
+  expect(await done('admin', 'file get /etc/hosts --node c1')).not.toContain('10.0.1.9');
+  await done('second', `policy approve ${id}`);
+  expect(await done('admin', 'file get /etc/hosts --node c1')).toContain('10.0.1.9');
 });

@@ -1,7 +1,7 @@
 /** LiquidJS without a clock, randomness and files, and with limits that count work instead of time. */
 import { foldSteps, TemplateError } from '@pact-journal/journal-state';
 import { CaptureTag, Context, defaultOperators, filters, Liquid, toValue } from 'liquidjs';
-import type { Emitter, FilterImplOptions, Template } from 'liquidjs';
+import type { Emitter, Template } from 'liquidjs';
 import { isList, jsonLength, limitOf, weightOf } from './filter-limits.ts';
 import { asLiquidCall, liquidSteps, type Steps } from './steps.ts';
 
@@ -159,7 +159,7 @@ function charge(context: Context, steps: number): void {
 }
 
 interface FilterCall {
-  readonly context: Rendering;
+  readonly context: Context;
 }
 
 /** LiquidJS would print nothing for a missing value, and `[object Object]` for a table. */
@@ -182,7 +182,7 @@ function limited(name: string, filter: Filter): Filter {
   const isJson = JSON_FILTER.test(name);
   const checkLimit = limitOf(name, isCheap || isTesting);
   return function* (...values): Generator<unknown, unknown, unknown> {
-    const { context } = this;
+    const context = this.context as Rendering;
     const [input] = values;
     if (name !== 'default' && isMissing(input))
       throw new TemplateError(`the filter ${name} gets no value: use default or a condition`);
@@ -263,5 +263,5 @@ for (const name of Object.keys(liquid.tags)) if (!TAGS.has(name)) Reflect.delete
 liquid.registerTag('capture', LimitedCapture);
 for (const [name, filter] of Object.entries({ ...filters, hostlist })) {
   if (UNSAFE_FILTER.test(name) || typeof filter !== 'function') Reflect.deleteProperty(liquid.filters, name);
-  else liquid.registerFilter(name, limited(name, filter) as FilterImplOptions);
+  else liquid.registerFilter(name, limited(name, filter));
 }

@@ -5,6 +5,7 @@ import { JournalStateError } from '../errors.ts';
 import { APPROVAL_WINDOW_SECONDS } from '../limits.ts';
 import type { EntryExtras } from '../log/entry-log.ts';
 import { convergesByItself } from '../policy/converging.ts';
+import { entryChangesInputs, protectedReaders } from '../policy/reach.ts';
 import { couldBeAnyone } from '../principals.ts';
 import type { PendingApproval } from '../tables/approvals.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -52,9 +53,18 @@ export function twoPersonVCluster(tables: Tables, scope: EntryScope): VClusterId
 export function proposedType(tables: Tables, entry: NewConfigEntry): EntryType | undefined {
   if (entry.entry_type === 'PendingApproval') return 'Commit';
   if (entry.expires !== undefined || !changesConfiguration(entry.entry_type)) return undefined;
-  const vcluster = twoPersonVCluster(tables, entry.scope);
-  if (vcluster === undefined) return undefined;
-  return convergesByItself(tables.policies.get(vcluster), entry, tables.rules) ? undefined : entry.entry_type;
+  return askingVCluster(tables, entry) === undefined ? undefined : entry.entry_type;
+}
+
+/** Returns a virtual cluster that an entry reaches, and whose policy requires a second person for it. */
+export function askingVCluster(
+  tables: Tables,
+  entry: Pick<NewConfigEntry, 'author' | 'entry_type' | 'parent' | 'scope' | 'state_delta'>,
+): VClusterId | undefined {
+  const asks = (id: VClusterId): boolean => !convergesByItself(tables.policies.get(id), entry, tables.rules);
+  const own = twoPersonVCluster(tables, entry.scope);
+  if (own !== undefined && asks(own)) return own;
+  return protectedReaders(tables, () => entryChangesInputs(tables, entry)).find(asks);
 }
 
 /** Returns the proposal of a change that is requested now. */

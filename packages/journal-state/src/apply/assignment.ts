@@ -6,6 +6,7 @@ import { JournalStateError } from '../errors.ts';
 import { parseStateDelta } from '../parse/delta.ts';
 import { refuse } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
+import { protectedReaders } from '../policy/reach.ts';
 import { checkMovedAgainstRollouts } from '../rollouts/guards.ts';
 import type { Tables } from '../tables/tables.ts';
 import type {
@@ -74,9 +75,10 @@ export function needsApproval(tables: Tables, command: AssignNodes): boolean {
   return from !== command.vcluster_id && isProtected(tables, from, command.vcluster_id);
 }
 
-/** Returns true if one of the virtual clusters requires a second person. */
-const isProtected = ({ policies }: Tables, ...vclusters: readonly (VClusterId | null)[]): boolean =>
-  vclusters.some((id) => id !== null && policies.twoPersons.has(id));
+/** Returns true if one of the virtual clusters requires a second person, or one whose templates list all nodes. */
+const isProtected = (tables: Tables, ...vclusters: readonly (VClusterId | null)[]): boolean =>
+  vclusters.some((id) => id !== null && tables.policies.twoPersons.has(id)) ||
+  protectedReaders(tables, () => true).length > 0;
 
 /** Removes nodes and all that they declare. Removing them again changes nothing. */
 function removeNodes(tables: Tables, command: AssignNodes): Appended | { readonly changes: StateChanges } {

@@ -1,6 +1,7 @@
 /** The registry of nodes: who can get certificates from the journal, and which of them are valid. */
 import { JournalStateError } from '../errors.ts';
 import { NODE_AUTHORITIES_MAX } from '../limits.ts';
+import { isUnlisted, protectedReaders } from '../policy/reach.ts';
 import type { NodeRecord } from '../tables/nodes.ts';
 import type { Tables } from '../tables/tables.ts';
 import type {
@@ -32,6 +33,13 @@ export function checkRegistration(
   const known = tables.nodes.get(node_id)?.enrollment;
   if (known !== undefined && known.state !== 'Revoked')
     refuse('nodeAlreadyEnrolled', `NODE_ALREADY_ENROLLED: node ${node_id} is already enrolled`);
+  // A registration is no entry, so it cannot wait for an approval.
+  const [reader] = protectedReaders(tables, () => isUnlisted(tables, node_id));
+  if (reader !== undefined)
+    refuse(
+      'policyForbids',
+      `node ${node_id} would appear in a global template of vcluster ${reader}, which requires a second person: assign the node first`,
+    );
   const other = tables.nodes.withMacAddress(hardware.mac_address);
   if (other === undefined || other.node_id === node_id || other.enrollment?.state === 'Revoked') return;
   const what = `MAC address ${hardware.mac_address} is already registered for node ${other.node_id}`;

@@ -3,6 +3,7 @@ import { hasLiquid } from '../config/liquid.ts';
 import { JournalStateError } from '../errors.ts';
 import { GROUPS_MAX } from '../limits.ts';
 import { foldNames } from '../parse/fold-names.ts';
+import { protectedReaders } from '../policy/reach.ts';
 import { wantsApproval } from '../query/changes.ts';
 import { checkOverlap, checkRequired } from '../rollouts/guards.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -32,7 +33,8 @@ export function setGroup(tables: Tables, command: SetGroup): Appended | { readon
   // The nodes get other values, or other output of a template, so this is a change of their configuration.
   if (
     tables.scopes.groups.get(name)?.allCells().length ||
-    (wantsApproval(tables, change) && hasLiquid(tables.scopes))
+    (wantsApproval(tables, change) && hasLiquid(tables.scopes)) ||
+    protectedReaders(tables, () => true).length > 0
   )
     return commitChange(tables, { author, change, message: text, type: 'CommitChange' });
   return appendSpecial(

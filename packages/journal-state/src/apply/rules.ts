@@ -22,8 +22,10 @@
  *   A list can have 250,000 nodes, and is stored as ranges. One operation can name several nodes.
  *   Old operations can be archived. Authors can have readable names.
  *   The certificates of a user can be revoked. A request with a certificate, or by root on a member, needs two approvals.
+ * - 8: a change needs approval if a global template shows it to a virtual cluster that requires one. For approvals and
+ *   required rollouts, only global templates that can list nodes count.
  */
-export const RULES_NEWEST = 7;
+export const RULES_NEWEST = 8;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -42,6 +44,9 @@ export const RULES_FOR_LARGE_SITES = 6;
 
 /** Version 7. From this level on, a member can keep the history on disk. */
 export const RULES_FOR_LONG_HISTORIES = 7;
+
+/** Version 8. */
+export const RULES_FOR_TEMPLATE_APPROVALS = 8;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {

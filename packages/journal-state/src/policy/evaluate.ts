@@ -2,7 +2,7 @@
  * Returns whether an author may do something. The answer depends only on the state, so every member gives the same one.
  */
 import { checkEntry } from '../apply/entry.ts';
-import { twoPersonVCluster } from '../apply/approval.ts';
+import { askingVCluster } from '../apply/approval.ts';
 import { canonicalJson } from '../canonical.ts';
 import { isJournalStateError } from '../errors.ts';
 import { formatScope, sameScope } from '../parse/scope.ts';
@@ -18,7 +18,7 @@ import type {
 } from '../types.ts';
 import { actionNamed, POLICY_ACTIONS, roleMay } from './actions.ts';
 import type { PolicyAction } from './actions.ts';
-import { convergesByItself, convergingObjection, enforcedObjection } from './converging.ts';
+import { convergingObjection, enforcedObjection } from './converging.ts';
 import { isWhitelisted } from './whitelist.ts';
 
 export interface EvaluationRequest {
@@ -87,17 +87,10 @@ export function evaluate(tables: Tables, request: EvaluationRequest): Evaluation
     return { authorized: false, policy_ref, reason: objection };
   const warning = objection !== undefined && policy.enforcement_mode === 'warn' ? { reason: objection } : {};
   const type = PROPOSED[action];
-  const needing = type === undefined ? undefined : twoPersonVCluster(tables, scope);
-  const delta = request.proposed_change ?? null;
-  const asked =
-    type !== undefined &&
-    needing !== undefined &&
-    !convergesByItself(
-      tables.policies.get(needing),
-      { author, entry_type: type, scope, state_delta: delta },
-      tables.rules,
-    );
-  if (!asked) return { authorized: true, policy_ref, ...warning };
+  const state_delta = request.proposed_change ?? null;
+  const needing =
+    type && askingVCluster(tables, { author, entry_type: type, parent: null, scope, state_delta });
+  if (type === undefined || needing === undefined) return { authorized: true, policy_ref, ...warning };
   return {
     authorized: false,
     policy_ref: tables.policies.get(needing).policy_id,

@@ -2,6 +2,7 @@
 import { retentionDays } from '../apply/archive.ts';
 import type { ArchivedRange } from '../archive-types.ts';
 import { twoPersonVCluster } from '../apply/approval.ts';
+import { changesInputs, entryChangesInputs, protectedReaders } from '../policy/reach.ts';
 import { checkSteps } from '../apply/check-steps.ts';
 import { keysOf, packParts, type ChangePart } from '../config/change-parts.ts';
 import type { ConfigKey } from '../config/cell.ts';
@@ -77,7 +78,8 @@ export function reachOf({ groups }: Pick<Tables, 'groups'>, change: Change): rea
 export function wantsApproval(tables: Tables, change: Change): boolean {
   return (
     tables.policies.twoPersons.size > 0 &&
-    reachOf(tables, change).some((scope) => twoPersonVCluster(tables, scope) !== undefined)
+    (reachOf(tables, change).some((scope) => twoPersonVCluster(tables, scope) !== undefined) ||
+      protectedReaders(tables, () => changesInputs(tables, change)).length > 0)
   );
 }
 
@@ -236,6 +238,16 @@ export class ChangeQueries {
   /** See `reachOf`. */
   reach(change: Change): readonly Scope[] {
     return reachOf(this.#tables, change);
+  }
+
+  /** Returns the virtual clusters that require a second person, and see a pending request through a global template. */
+  readersOf(pending: EntrySeq): readonly VClusterId[] {
+    const tables = this.#tables;
+    const entry_type = tables.approvals.get(pending)?.entry_type;
+    if (entry_type === undefined) return [];
+    return protectedReaders(tables, () =>
+      entryChangesInputs(tables, { ...tables.entries.get(pending), entry_type }),
+    );
   }
 
   wantsApproval(change: Change): boolean {

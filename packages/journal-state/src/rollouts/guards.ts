@@ -1,74 +1,16 @@
 /** Refuses changes that overlap a rollout, and changes that lack the rollout which a policy requires. */
-import { hasLiquid, isLiquid } from '../config/liquid.ts';
-import { scopeKey, type LayerScope } from '../config/layer.ts';
-import { VARIABLES_FOLDER } from '../config/template.ts';
 import { JournalStateError } from '../errors.ts';
-import { canonicalKey } from '../parse/canonical-key.ts';
 import { EMPTY_DELTA, restoredKeys } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
-import { nodesIn, scopesIn } from '../parse/scope.ts';
+import { nodesIn } from '../parse/scope.ts';
+import { footprintOf, keysOf, nodesSeeing, reachesTemplates, rearranges } from '../policy/reach.ts';
 import type { Tables } from '../tables/tables.ts';
-import { DELTA_KINDS } from '../types.ts';
 import type { Change, ComputeNodeId, NewConfigEntry, RolloutPlan, VClusterId } from '../types.ts';
 import { rolloutName } from './table.ts';
 import { waveSizes } from './waves.ts';
 
-/** The scopes of a change with their nodes. */
-interface Footprint {
-  readonly isGlobal: boolean;
-  readonly scopes: ReadonlySet<string>;
-  readonly nodes: ReadonlySet<ComputeNodeId>;
-}
-
-function footprintOf({ groups, nodes }: Tables, change: Change): Footprint {
-  const scopes = [
-    ...change.values.flatMap(({ scope }): readonly LayerScope[] =>
-      scope !== 'Global' && 'Group' in scope ? [scope] : scopesIn(scope),
-    ),
-    ...change.groups.map(({ name }) => ({ Group: name })),
-  ];
-  const members = scopes.flatMap((scope) => {
-    if (scope === 'Global') return [];
-    if ('VCluster' in scope) return Array.from(nodes.membersOf(scope.VCluster), ({ node_id }) => node_id);
-    if ('Node' in scope) return scope.Node;
-    const group = change.groups.find(({ name }) => name === scope.Group);
-    const hasValues = change.values.some((part) => part.scope === scope);
-    return group === undefined || hasValues ? (groups.get(scope.Group) ?? []) : groups.changedBy(group);
-  });
-  return {
-    isGlobal: scopes.includes('Global'),
-    scopes: new Set(scopes.map(scopeKey)),
-    nodes: new Set([...members, ...change.moves.flatMap((move) => move.nodes)]),
-  };
-}
-
 const meet = (a: ReadonlySet<string>, b: ReadonlySet<string>): boolean =>
   a.size > b.size ? meet(b, a) : [...a].some((each) => b.has(each));
-
-const rearranges = ({ groups, moves }: Change): boolean => groups.length + moves.length > 0;
-
-const knownKeys = new WeakMap<Change, ReadonlySet<string>>();
-
-function keysOf(change: Change): ReadonlySet<string> {
-  const keys =
-    knownKeys.get(change) ??
-    new Set(
-      change.values.flatMap(({ state_delta }) =>
-        DELTA_KINDS.flatMap((kind) =>
-          state_delta[kind].map(({ key }) => `${kind} ${canonicalKey(kind, key)}`),
-        ),
-      ),
-    );
-  knownKeys.set(change, keys);
-  return keys;
-}
-
-/** Returns true if a change can alter the output of templates on nodes outside of its scopes. */
-export function reachesTemplates(tables: Tables, change: Change): boolean {
-  const isInput = (key: string): boolean =>
-    key.startsWith('network ') || key.startsWith(`files ${VARIABLES_FOLDER}`);
-  return (rearranges(change) || [...keysOf(change)].some(isInput)) && hasLiquid(tables.scopes);
-}
 
 /**
  * `keys`: the change overlaps if it has a node and a key of a rollout. `nodes`: a common node is enough. `rollout`: it is
@@ -122,21 +64,6 @@ export function checkRequired(tables: Tables, change: Change, plan: RolloutPlan 
       `the policy of vcluster ${vclusterId} requires a rollout with the waves ${waves}, or smaller ones: add --rollout, or use "apply" if the command has no such option`,
     );
   }
-}
-
-/** Returns the nodes of a change, and the nodes whose templates can read them. A global template reads all nodes. */
-function nodesSeeing(tables: Tables, change: Change): readonly ComputeNodeId[] {
-  const { nodes: table, scopes } = tables;
-  const { isGlobal, nodes } = footprintOf(tables, change);
-  const isRead = reachesTemplates(tables, change);
-  const vclusters = new Set(
-    isRead ? Array.from(nodes, (nodeId) => table.assignment(nodeId) ?? []).flat() : [],
-  );
-  const others =
-    isGlobal || (isRead && scopes.global.cells('files').some(isLiquid))
-      ? [...table.all()]
-      : [...vclusters].flatMap((id) => [...table.membersOf(id)]);
-  return [...new Set([...nodes, ...others.map(({ node_id }) => node_id)])];
 }
 
 /** Checks an ordinary entry. The end of a TTL is never refused. */

@@ -10,7 +10,7 @@ import type { ComputeNodeId, RolloutStatus, Scope, StateDelta, VClusterId } from
 import type { EffectiveConfig, NodeDelta } from '../view.ts';
 import { differenceOf, stagedAt, type Staged } from './as-if.ts';
 import { NODES_PER_STEP, type NodeVerdict, type RolloutVerdict, type Sliced } from './decide.ts';
-import { reachesTemplates } from './guards.ts';
+import { reachesTemplates } from '../policy/reach.ts';
 import { stagedTables } from './staged-tables.ts';
 import { rolloutName, type ActiveRollout, type RolloutRecord } from './table.ts';
 import { waveSizes } from './waves.ts';

@@ -73,9 +73,15 @@ export function policyService(
     }),
     listPendingApprovals: rpc.unary(methods.listPendingApprovals, ({ scopeFilter = '' }, { caller }) => {
       const view = state();
+      const readersOf = ({ sequence }: ApprovalStatus): readonly Pick<ApprovalStatus, 'scope'>[] =>
+        view.changes.readersOf(sequence).map((VCluster) => ({ scope: { VCluster } }));
       const listed = view
         .approvals(now())
-        .filter((each) => scopeFilter === '' || namesOf(each, view).includes(scopeFilter))
+        .filter(
+          (each) =>
+            scopeFilter === '' ||
+            [each, ...readersOf(each)].some((part) => namesOf(part, view).includes(scopeFilter)),
+        )
         .filter((each) => access.canRead(caller, readingTargets(each, view)));
       return { approvals: listed.map(approvalToWire) };
     }),
@@ -84,7 +90,7 @@ export function policyService(
       const approver = author ?? identityFromWire(request.approver, 'approver');
       const decision = decisionGivenFromWire(request.decision);
       if (decision === 'approved' && couldBeAnyone(approver.principal)) throw noSecondPerson(approver);
-      checkMayApprove(state(), pending, author === undefined ? approver : undefined);
+      checkMayApprove(state(), pending, decision, author === undefined ? approver : undefined);
       if (decision === 'approved') checkLevelOfRequest(state(), pending);
       const reason = request.reason === undefined ? {} : { reason: request.reason };
       const command = { type: 'DecideApproval', pending, approver, decision, ...reason } as const;
@@ -202,7 +208,12 @@ function approvalIdOf(text: string): EntrySeq {
  * Checks that the approval exists, and the rights of an approver without a token. The table of roles has already checked
  * all roles in a token. The state machine checks the rest.
  */
-function checkMayApprove(state: JournalState, pending: EntrySeq, claimed: Identity | undefined): void {
+function checkMayApprove(
+  state: JournalState,
+  pending: EntrySeq,
+  decision: string,
+  claimed: Identity | undefined,
+): void {
   const entry = state.entry(pending);
   if (entry?.proposal === undefined) {
     throw notFound(
@@ -210,7 +221,7 @@ function checkMayApprove(state: JournalState, pending: EntrySeq, claimed: Identi
     );
   }
   if (claimed === undefined) return;
-  for (const scope of approvalScopes(entry, state)) {
+  for (const scope of approvalScopes(entry, state, decision)) {
     const { authorized, reason } = state.evaluate({ author: claimed, scope, action: 'approve' });
     if (!authorized) throw new RpcError(status.PERMISSION_DENIED, reason ?? 'the policy does not allow it');
   }

@@ -1,4 +1,5 @@
 /** Fills the small heap of a real member. */
+import { status } from '@grpc/grpc-js';
 import { JournalClient } from '@pact-journal/journal-client';
 import { aCommit, anOperation } from '@pact-journal/journal-state/testing';
 import { expect, onTestFinished, test } from 'vitest';
@@ -50,6 +51,11 @@ test('the leader refuses for a voter that lacks memory, and changes that would n
   expect([refusal(80), refusal(40)]).toEqual([expect.stringContaining('can need 80 MiB'), undefined]);
   const applied = guard.reserve(40 * MIB, Promise.resolve());
   expect(refusal(40)).toContain('can need 80 MiB');
+  const codes = [80, 40].map((mib) => guard.refusal(mib * MIB, () => [1])?.code);
+  expect(codes, 'only the second can fit later').toEqual([
+    status.FAILED_PRECONDITION,
+    status.RESOURCE_EXHAUSTED,
+  ]);
   await applied;
   expect(refusal(40), 'the first change has only replaced values').toBeUndefined();
   heapWithGarbage = 40 * MIB;

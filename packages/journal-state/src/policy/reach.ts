@@ -1,0 +1,168 @@
+/** Finds the nodes that a change reaches: through its scopes, and through templates. Approvals and rollouts both depend on it. */
+import { RULES_FOR_TEMPLATE_APPROVALS } from '../apply/rules.ts';
+import { scopeKey, type LayerScope } from '../config/layer.ts';
+import { canListNodes, hasLiquid, isLiquid } from '../config/liquid.ts';
+import { VARIABLES_FOLDER } from '../config/template.ts';
+import { canonicalKey } from '../parse/canonical-key.ts';
+import { EMPTY_DELTA, restoredKeys } from '../parse/delta.ts';
+import { nodesIn, scopesIn } from '../parse/scope.ts';
+import { wayBack } from '../query/way-back.ts';
+import type { Tables } from '../tables/tables.ts';
+import { DELTA_KINDS } from '../types.ts';
+import type { Change, ComputeNodeId, ConfigEntry, StateDelta, VClusterId } from '../types.ts';
+
+/** The scopes of a change with their nodes. */
+interface Footprint {
+  readonly isGlobal: boolean;
+  readonly scopes: ReadonlySet<string>;
+  readonly nodes: ReadonlySet<ComputeNodeId>;
+}
+
+export function footprintOf({ groups, nodes }: Tables, change: Change): Footprint {
+  const scopes = [
+    ...change.values.flatMap(({ scope }): readonly LayerScope[] =>
+      scope !== 'Global' && 'Group' in scope ? [scope] : scopesIn(scope),
+    ),
+    ...change.groups.map(({ name }) => ({ Group: name })),
+  ];
+  const members = scopes.flatMap((scope) => {
+    if (scope === 'Global') return [];
+    if ('VCluster' in scope) return Array.from(nodes.membersOf(scope.VCluster), ({ node_id }) => node_id);
+    if ('Node' in scope) return scope.Node;
+    const group = change.groups.find(({ name }) => name === scope.Group);
+    const hasValues = change.values.some((part) => part.scope === scope);
+    return group === undefined || hasValues ? (groups.get(scope.Group) ?? []) : groups.changedBy(group);
+  });
+  return {
+    isGlobal: scopes.includes('Global'),
+    scopes: new Set(scopes.map(scopeKey)),
+    nodes: new Set([...members, ...change.moves.flatMap((move) => move.nodes)]),
+  };
+}
+
+export const rearranges = ({ groups, moves }: Change): boolean => groups.length + moves.length > 0;
+
+const knownKeys = new WeakMap<Change, ReadonlySet<string>>();
+
+export function keysOf(change: Change): ReadonlySet<string> {
+  const keys =
+    knownKeys.get(change) ??
+    new Set(
+      change.values.flatMap(({ state_delta }) =>
+        DELTA_KINDS.flatMap((kind) =>
+          state_delta[kind].map(({ key }) => `${kind} ${canonicalKey(kind, key)}`),
+        ),
+      ),
+    );
+  knownKeys.set(change, keys);
+  return keys;
+}
+
+/** Returns true if a delta has values that templates see of other nodes. */
+const hasInputs = ({ files, network }: StateDelta): boolean =>
+  network.length > 0 || files.some(({ key }) => canonicalKey('files', key).startsWith(VARIABLES_FOLDER));
+
+/** Templates list a node that is neither assigned nor registered only while it has values. */
+const isLoose = ({ nodes }: Tables, id: ComputeNodeId): boolean =>
+  nodes.assignment(id) === null && nodes.get(id)?.enrollment === undefined;
+
+export const isUnlisted = (tables: Tables, id: ComputeNodeId): boolean =>
+  isLoose(tables, id) && (tables.scopes.findNode(id)?.itemCount ?? 0) === 0;
+
+function changesList(tables: Tables, { scope, state_delta }: Change['values'][number]): boolean {
+  const actions = DELTA_KINDS.flatMap((kind) => state_delta[kind].map(({ action }) => action));
+  const canEmpty = actions.includes('Unset') || actions.includes('Remove');
+  return actions.length > 0 && nodesIn(scope).some((id) => (canEmpty ? isLoose : isUnlisted)(tables, id));
+}
+
+/** Returns true if a change alters what templates see of other nodes. */
+export const changesInputs = (tables: Tables, change: Change): boolean =>
+  rearranges(change) ||
+  change.values.some(
+    (part) =>
+      hasInputs(part.state_delta) ||
+      (tables.rules >= RULES_FOR_TEMPLATE_APPROVALS && changesList(tables, part)),
+  );
+
+/** A change in the form of an entry. */
+type Requested = Pick<ConfigEntry, 'entry_type' | 'scope' | 'state_delta'> &
+  Partial<Pick<ConfigEntry, 'assignment' | 'change' | 'parent'>>;
+
+/** Like `changesInputs`, for an entry. */
+export function entryChangesInputs(tables: Tables, entry: Requested): boolean {
+  const { assignment, change, entry_type, parent = null, scope, state_delta } = entry;
+  if (assignment !== undefined) return true;
+  if (change !== undefined) return changesInputs(tables, change);
+  const isRollback = entry_type === 'Rollback';
+  if (isRollback && nodesIn(scope).some((id) => isLoose(tables, id))) return true;
+  if (!isRollback || restoredKeys(state_delta) !== undefined)
+    return changesInputs(tables, {
+      groups: [],
+      moves: [],
+      values: [{ scope, state_delta: state_delta ?? EMPTY_DELTA }],
+    });
+  if (parent === null || parent >= tables.entries.length) return true;
+  const undone = wayBack(tables, parent);
+  return scopesIn(scope).some((each) => hasInputs(undone(each)));
+}
+
+/** Returns true if a change can alter the output of templates on nodes outside of its scopes. */
+export const reachesTemplates = (tables: Tables, change: Change): boolean =>
+  changesInputs(tables, change) && hasLiquid(tables.scopes);
+
+/** Returns a test whether a virtual cluster gets a template that can read all nodes. Only a global template can. */
+function readersOfAll(tables: Tables): ((vcluster: VClusterId | null) => boolean) | undefined {
+  const { contents, rollouts, scopes } = tables;
+  const committed = scopes.global.cells('files').filter(isLiquid);
+  if (tables.rules < RULES_FOR_TEMPLATE_APPROVALS) return committed.length === 0 ? undefined : () => true;
+  const staged = [...rollouts.active.values()].flatMap(({ change }) =>
+    change.values.flatMap(({ scope, state_delta }) => (scope === 'Global' ? state_delta.files : [])),
+  );
+  const keys = [
+    ...committed.map(({ declared, of }) => ({ key: of.key, value: declared?.value })),
+    ...staged.filter((declared) => isLiquid({ declared })),
+  ]
+    .filter(({ value }) => canListNodes(contents, value ?? ''))
+    .map(({ key }) => scopes.keys.find('files', key));
+  if (keys.length === 0) return undefined;
+  return (VCluster) => {
+    const own = VCluster === null ? undefined : scopes.find({ VCluster });
+    return keys.some((of) => {
+      const override = of && own?.cell(of);
+      // Without an approval, the template would return at the end of a TTL.
+      return (
+        override === undefined ||
+        override.isUnset ||
+        override.isKept ||
+        tables.expiryOf(override.setBy) !== undefined
+      );
+    });
+  };
+}
+
+/** Returns the nodes of a change, and the nodes whose templates can read them. */
+export function nodesSeeing(tables: Tables, change: Change): readonly ComputeNodeId[] {
+  const { nodes: table } = tables;
+  const { isGlobal, nodes } = footprintOf(tables, change);
+  const isRead = reachesTemplates(tables, change);
+  const vclusters = new Set(
+    isRead ? Array.from(nodes, (nodeId) => table.assignment(nodeId) ?? []).flat() : [],
+  );
+  const readsAll = isGlobal ? () => true : isRead ? readersOfAll(tables) : undefined;
+  const others = [
+    ...[...vclusters].flatMap((id) => [...table.membersOf(id)]),
+    ...(readsAll === undefined
+      ? []
+      : [...table.all()].filter(({ node_id }) => readsAll(table.assignment(node_id)))),
+  ];
+  return [...new Set([...nodes, ...others.map(({ node_id }) => node_id)])];
+}
+
+/** Returns the virtual clusters that require a second person, and whose nodes see a change through a global template. */
+export function protectedReaders(tables: Tables, isInputChanged: () => boolean): readonly VClusterId[] {
+  const { nodes, policies, rules } = tables;
+  if (rules < RULES_FOR_TEMPLATE_APPROVALS || policies.twoPersons.size === 0) return [];
+  const readsAll = readersOfAll(tables);
+  if (readsAll === undefined || !isInputChanged()) return [];
+  return [...policies.twoPersons].filter((id) => nodes.memberCount(id) > 0 && readsAll(id));
+}
