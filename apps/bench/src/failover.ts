@@ -113,13 +113,23 @@ async function etcd(): Promise<Contender> {
   const { leaderPid, follower } = rolesIn(cluster);
   const client = new EtcdPutClient(follower);
   const put = encodePut('bench/key', new Uint8Array(ENTRY_SIZE_BYTES));
-  const post = (path: string, body: object): Promise<Response> =>
-    fetch(`http://${follower}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
+  const post = (path: string, body: object, to = follower): Promise<Response> =>
+    fetch(`http://${to}/v3/${path}`, { method: 'POST', body: JSON.stringify(body) });
   return {
     leaderPid,
     commit: () => client.put(put),
     removeLeader: async () => {
-      const { leader } = (await (await post('maintenance/status', {})).json()) as { readonly leader: string };
+      const { header, leader } = (await (await post('maintenance/status', {})).json()) as {
+        readonly header: { readonly member_id: string };
+        readonly leader: string;
+      };
+      // The journal also hands over its leadership before the removal.
+      const moved = await post(
+        'maintenance/transfer-leadership',
+        { targetID: header.member_id },
+        cluster.leader,
+      );
+      if (!moved.ok) throw new Error(`etcd keeps its leader: ${await moved.text()}`);
       // etcd refuses this during the first seconds of a cluster.
       await waitFor(
         'etcd removes its leader',

@@ -88,8 +88,12 @@ function configuration(folder: string, port: number, tls: Tls | undefined): stri
     }`;
 }
 
+/** A member issues no session tickets, and takes the cipher that the client prefers. */
+export const TLS_LIKE_A_MEMBER =
+  'ssl_protocols TLSv1.3; ssl_session_tickets off; ssl_session_cache off; ssl_prefer_server_ciphers off;';
+
 function encryption(tls: Tls | undefined): string {
   if (tls === undefined) return '';
   const { cert, key, cipher } = tls;
-  return `ssl_certificate ${cert}; ssl_certificate_key ${key}; ssl_protocols TLSv1.3; ssl_conf_command Ciphersuites ${cipher};`;
+  return `ssl_certificate ${cert}; ssl_certificate_key ${key}; ${TLS_LIKE_A_MEMBER} ssl_conf_command Ciphersuites ${cipher};`;
 }

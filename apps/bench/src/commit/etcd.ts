@@ -4,6 +4,7 @@ import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Client, credentials } from '@grpc/grpc-js';
 import { freePorts, waitFor } from './processes.ts';
 
@@ -94,18 +95,41 @@ function lengthDelimited(field: number, bytes: Uint8Array): Buffer {
   return Buffer.concat([Buffer.from(head), bytes]);
 }
 
+/** The default of etcd for the operations in a transaction. */
+const PUTS_PER_CALL_MAX = 128;
+
 /** Sends encoded Put requests with grpc-js. */
 export class EtcdPutClient {
   readonly #client: Client;
+  #batch: { readonly puts: Buffer[]; readonly sent: Promise<void> } | undefined;
 
   constructor(address: string) {
     this.#client = new Client(address, credentials.createInsecure());
   }
 
   put(request: Buffer): Promise<void> {
+    return this.#call(ETCD_PUT_PATH, request);
+  }
+
+  /** Like our clients, sends the writes of one turn in one message. Their keys must differ, because it is a transaction. */
+  putWithOthers(request: Buffer): Promise<void> {
+    if (this.#batch === undefined || this.#batch.puts.length === PUTS_PER_CALL_MAX) {
+      const puts: Buffer[] = [];
+      const sent = nextTurn().then(() => {
+        if (this.#batch?.puts === puts) this.#batch = undefined;
+        return this.#call('/etcdserverpb.KV/Txn', Buffer.concat(puts));
+      });
+      this.#batch = { puts, sent };
+    }
+    // TxnRequest { success = 2: RequestOp { request_put = 2 } }
+    this.#batch.puts.push(lengthDelimited(2, lengthDelimited(2, request)));
+    return this.#batch.sent;
+  }
+
+  #call(path: string, request: Buffer): Promise<void> {
     return new Promise((resolve, reject) => {
       const same = (bytes: Buffer) => bytes;
-      this.#client.makeUnaryRequest(ETCD_PUT_PATH, same, same, request, (error) => {
+      this.#client.makeUnaryRequest(path, same, same, request, (error) => {
         if (error === null) resolve();
         else reject(error);
       });

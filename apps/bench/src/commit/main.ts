@@ -42,7 +42,8 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
   const etcd = await startEtcd();
   const journal = await startJournal(3);
   const entry = benchEntry();
-  const put = encodePut('bench/key', new Uint8Array(ENTRY_SIZE_BYTES).fill(120));
+  const value = new Uint8Array(ENTRY_SIZE_BYTES).fill(120);
+  let written = 0;
   const etcdClient = new EtcdPutClient(etcd.leader);
   const journalClient = new JournalClient({ endpoints: [journal.leader] });
   const ours: Contender = {
@@ -59,8 +60,8 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     pids: etcd.pids,
     address: etcd.leader,
     path: ETCD_PUT_PATH,
-    message: put,
-    commit: () => etcdClient.put(put),
+    message: encodePut('bench/key', value),
+    commit: () => etcdClient.putWithOthers(encodePut(`bench/${(written += 1) % 1_000}`, value)),
     samples: new Map(),
   };
 

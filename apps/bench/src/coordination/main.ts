@@ -36,7 +36,7 @@ async function compareRates(group: SharingGroup, rounds: number, ms: number): Pr
   const clients = [client, group.connect(), group.connect()];
   let written = 0;
   const put = (): Promise<void> =>
-    putter.put(encodePut(`key-${(written += 1) % 1_000}`, Buffer.alloc(100, 'x')));
+    putter.putWithOthers(encodePut(`key-${(written += 1) % 1_000}`, Buffer.alloc(100, 'x')));
   const rateOf = async (callers: number, call: () => Promise<void>): Promise<number> =>
     (await runCallers(callers, ms, [], call)).commitsPerSecond;
   const measurements = {

@@ -1,5 +1,5 @@
 /** Runs nginx with one worker per core and mutual TLS. It answers the requests of a boot with recorded bodies. */
-import { runNginx, scratchPaths, type NginxProcess } from '../boot/nginx.ts';
+import { runNginx, scratchPaths, TLS_LIKE_A_MEMBER, type NginxProcess } from '../boot/nginx.ts';
 
 /** `certs` is a folder of `certs init`. `bodies` has a file for each path, and the files can change. */
 export function startReplay(certs: string, bodies: string): Promise<NginxProcess> {
@@ -17,9 +17,7 @@ export function startReplay(certs: string, bodies: string): Promise<NginxProcess
         ssl_certificate_key ${certs}/member-1/server.key;
         ssl_client_certificate ${certs}/client-ca.pem;
         ssl_verify_client optional;
-        ssl_protocols TLSv1.3;
-        # Like Node, nginx then chooses AES-256, which curl prefers too.
-        ssl_prefer_server_ciphers on;
+        ${TLS_LIKE_A_MEMBER}
         root ${bodies};
         # A file is also the response to a POST.
         error_page 405 =200 $uri;
