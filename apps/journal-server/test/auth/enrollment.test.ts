@@ -174,7 +174,7 @@ describe('a registered node', () => {
     const again = { hardwareIdentity: hardware('aa:00:03'), csr };
     expect(await clientOf(1).refusal('enroll', again)).toMatch(/^PERMISSION_DENIED NODE_REVOKED/);
     await asAdmin().call('registerNode', { nodeId: 'e3', hardwareIdentity: hardware('aa:00:03') });
-    await eventually(async () => expect(await boot(1, 'e3', identity)).toBe('UNAUTHENTICATED'));
+    expect(await boot(1, 'e3', identity)).toBe('UNAUTHENTICATED');
     expect(await clientOf(1).call('enroll', again)).toMatchObject({ nodeId: 'e3' });
   });
 });
@@ -217,7 +217,7 @@ it('a decommissioned node cannot use an older certificate of the site, until it 
   await asAdmin().call('decommissionNode', { nodeId: 'n1', force: false });
   await eventually(async () => expect(await boot(3, 'n1', identity)).toBe('PERMISSION_DENIED'));
   await asAdmin().call('registerNode', { nodeId: 'n1', hardwareIdentity: hardware('aa:00:04') });
-  await eventually(async () => expect(await boot(3, 'n1', identity)).toBe('OK'));
+  expect(await boot(3, 'n1', identity)).toBe('OK');
 });
 
 it('certificates stay valid when all members restart, and members can issue new ones', async () => {

@@ -49,7 +49,7 @@ it('a change that needs a second person fails with its ID, and waits', async () 
   const { code, details } = await append('pact-ops-two', rollback);
   expect(code).toBe(status.FAILED_PRECONDITION);
   const id = Number(/^APPROVAL_REQUIRED: .* (\d+)$/u.exec(details)?.[1]);
-  await expect.poll(() => admin.entry(id as never)).toMatchObject({ entry_type: 'PendingApproval' });
+  expect(await admin.entry(id as never)).toMatchObject({ entry_type: 'PendingApproval' });
 });
 
 it('the audit log has the refused record of a reboot, but no refused commit', async () => {
@@ -95,7 +95,7 @@ it.each([
   onTestFinished(() => registry.close());
   const inspect = () =>
     new Promise((resolve) => registry.inspectNode({ nodeId }, metadata, (_, node) => resolve(node)));
-  await expect.poll(inspect).toMatchObject({ hardwareIdentity: { macAddress: stored } });
+  expect(await inspect()).toMatchObject({ hardwareIdentity: { macAddress: stored } });
 });
 
 it('a decoder that knows no lists of nodes reads a host list, and all others read the list', () => {
