@@ -45,7 +45,7 @@ export class FileCalls extends ClusterCalls {
     author: Identity,
     options: StoreContentOptions = {},
   ): Promise<string> {
-    const { path = '', secret = false, notSecret = false, ...others } = options;
+    const { path = '', secret = false, notSecret = false, targetsChecked, ...others } = options;
     const doing = `storing the content of ${path || 'a file'}`;
     const request = {
       content: Buffer.from(content),
@@ -53,6 +53,7 @@ export class FileCalls extends ClusterCalls {
       path,
       secret,
       notSecret,
+      targetsChecked,
     };
     // A second attempt changes nothing, so it can be repeated like a read.
     const call = { ...timeoutsFor(content), ...others, doing, repeat: 'read', consistency: 'local' } as const;

@@ -148,15 +148,20 @@ export interface AssignOptions extends WriteOptions {
 
 /** Options of {@link JournalClient.storeContent}. */
 export interface StoreContentOptions extends CallOptions {
-  /** The path that the file will have. Some names show that a file is secret. */
+  /**
+   * The path that the file will have. Some names show that a file is secret. Pass it for a content that can replace a
+   * secret: otherwise, the journal encrypts the content only when it is committed.
+   */
   readonly path?: string;
   /**
    * Only administrators, and nodes with this file, can read the content. Without this, a content that looks like a secret
    * is refused.
    */
   readonly secret?: boolean;
-  /** Stores a content as public although it looks like a secret. `secret` overrides it. */
+  /** Stores a content as public although it looks like a secret, or replaces one. `secret` overrides it. */
   readonly notSecret?: boolean;
+  /** The journal has found that the content replaces no secret. @internal */
+  readonly targetsChecked?: boolean;
 }
 
 export interface ResolvedClientOptions extends Required<Omit<JournalClientOptions, 'token'>> {

@@ -1,8 +1,9 @@
 import { identityToWire, journal } from '@pact-journal/journal-proto';
-import type { Identity } from '@pact-journal/journal-state';
+import type { FileTarget, Identity } from '@pact-journal/journal-state';
 import type { Calls } from './calls.ts';
 
 const secrets = journal.SecretServiceDefinition;
+const TARGETS_PER_CALL = 5_000;
 /** A member can need a key before it has a majority. */
 const REPEATED = { repeat: 'read', consistency: 'local' } as const;
 
@@ -12,6 +13,29 @@ export class SecretCalls {
 
   constructor(calls: Calls) {
     this.#calls = calls;
+  }
+
+  /** Returns one verdict per asked file, or fewer if the server is too old. `secret`: the secret files of the same change. */
+  async verdicts(
+    asked: readonly FileTarget[],
+    secret: readonly FileTarget[],
+  ): Promise<readonly journal.TargetVerdict[]> {
+    const toWire = (target: FileTarget): journal.FileTarget => ({ ...target, scopes: [...target.scopes] });
+    const call = { doing: 'finding replaced secrets', ...REPEATED } as const;
+    const { findMissingContents } = journal.FileServiceDefinition;
+    const ask = (targets: journal.FileTargets): Promise<journal.TargetVerdicts | undefined> =>
+      this.#calls.unary(findMissingContents, { hashes: [], targets }, call, ({ verdicts }) => verdicts);
+    const found: journal.TargetVerdict[] = [];
+    // An older server would refuse a large request.
+    if (asked.length === 0 || (await ask({ asked: [], secret: [] })) === undefined) return found;
+    for (let at = 0; at < asked.length && at === found.length; at += TARGETS_PER_CALL) {
+      const answer = await ask({
+        asked: asked.slice(at, at + TARGETS_PER_CALL).map(toWire),
+        secret: secret.map(toWire),
+      });
+      found.push(...(answer?.each ?? []));
+    }
+    return found;
   }
 
   /** Returns the ID of the key. */

@@ -183,3 +183,7 @@ export type { EvictOptions, HistoryOptions, HistorySource } from './past/cold-st
 export { addedInVersion7 } from './apply/content-features.ts';
 /** @internal */
 export type { Decrypt, SecretCommand } from './secret-types.ts';
+/** @internal */
+export { fileTargets, type FilePlan, type FileTarget } from './query/file-targets.ts';
+/** @internal */
+export { filePlanOf } from './query/secrecy.ts';

@@ -5,6 +5,7 @@ import { NewFiles } from '@pact-journal/site-config/internal/files';
 import { Omissions, siteOf, type Wanted } from '@pact-journal/site-config/internal/import';
 import { planSite, type Rehearsal } from '@pact-journal/site-config/internal/plan';
 import { checkReadable, knownVClusters } from '../input/unknown-vcluster.ts';
+import { keepSecrets } from '../input/kept-secrets.ts';
 import { checkSteps, stepsOf, type Reason, type Step } from '../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, type RehearsalFlags } from '../site/omissions.ts';
 import { hasSites, levelOf, readPresent } from '../site/present.ts';
@@ -46,6 +47,7 @@ export async function planImport(
       force: flags.force === true,
     });
     const plan = planSite(site, present, { prune: false, hasSites: hasSites(level) });
+    await keepSecrets(journal, files, plan);
     const rehearsal = await rehearseOn(journal, present, plan, files);
     checkRehearsal(rehearsal, flags);
     const steps = stepsOf(journal, rehearsal.plan, reason, level);

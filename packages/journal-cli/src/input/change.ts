@@ -1,6 +1,7 @@
 /** Commits a delta to one scope or to several nodes with one entry, or previews it. */
 import {
   DELTA_KINDS,
+  filePlanOf,
   TTL_SECONDS_MAX,
   TTL_SECONDS_MIN,
   type EntrySeq,
@@ -35,6 +36,7 @@ import { rehearsedEntries } from '../site/rehearsed-entries.ts';
 import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from '../site/rollout.ts';
 import { addWaitOptions, waitForNodes, type WaitFlags } from '../site/wait.ts';
 import { storeContents } from './contents.ts';
+import { keepSecrets } from './kept-secrets.ts';
 import { selectScope } from './nodes.ts';
 import { parseDuration } from './parse.ts';
 import { readableSecrets } from './secret-modes.ts';
@@ -103,6 +105,7 @@ export async function commitChange(
     await checkNewNames(journal, [entry.scope], flags);
     await checkUnset(journal, entry.scope, delta);
     const options = flags.replace === true ? { replace: true } : {};
+    for (const note of await keepSecrets(journal, files, filePlanOf(entry))) context.out.warn(note);
     const contents = await files.checked(journal);
     const { entries, ...rehearsal } = await rehearsedEntries(
       journal,

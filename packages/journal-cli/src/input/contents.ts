@@ -19,8 +19,19 @@ export async function storeContents(
   contents: readonly MissingFile[],
   author: Identity,
 ): Promise<void> {
-  const store = ({ content, path, secret = false, notSecret = false }: MissingFile): Promise<string> =>
-    journal.storeContent(content, author, { path, secret, notSecret });
+  const store = ({
+    content,
+    path,
+    replacesSecret,
+    secret = false,
+    notSecret = false,
+  }: MissingFile): Promise<string> =>
+    journal.storeContent(content, author, {
+      path,
+      secret,
+      notSecret,
+      targetsChecked: replacesSecret === false,
+    });
   for (const file of contents) if (file.content.length > SMALL_BYTES_MAX) await store(file);
   const small = contents.filter(({ content }) => content.length <= SMALL_BYTES_MAX);
   for (let first = 0; first < small.length; first += STORED_TOGETHER)

@@ -6,6 +6,7 @@ import { byScope, deltaFrom, itemsIn, nameOfKey } from '@pact-journal/site-confi
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { storeContents } from '../input/contents.ts';
+import { keepSecrets } from '../input/kept-secrets.ts';
 import { withWholeInterfaces } from '../input/network-attributes.ts';
 import type { CreateFlags } from '../input/new-names.ts';
 import { similar } from '../input/suggestions.ts';
@@ -66,6 +67,8 @@ export async function commitToGroup(
   if (deltaSize(wanted) === 0)
     throw new CliError('refused', `nothing to change: ${formatScope(scope)} has none of these keys`);
 
+  for (const note of await keepSecrets(journal, files, { parts: [{ scope, delta: wanted }] }))
+    context.out.warn(note);
   const contents = await files.checked(journal);
   const rehearsal = await rehearseOn(
     journal,

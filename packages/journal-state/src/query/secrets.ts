@@ -3,8 +3,11 @@ import { ERASED, PLAIN_SECRET } from '../tables/content-index.ts';
 import type { ContentTable } from '../tables/contents.ts';
 import type { Tables } from '../tables/tables.ts';
 import { fileUses } from './content-use.ts';
+import { Secrecy } from './secrecy.ts';
 
 const PATHS_MAX = 100;
+
+const secrecies = new WeakMap<Tables, { readonly version: string; readonly found: Secrecy }>();
 
 const words = (found: ReadonlyMap<string, { readonly where: string; readonly more: number }>): string[] =>
   Array.from(
@@ -35,6 +38,28 @@ export class SecretQueries {
     return this.#tables.contents
       .keys()
       .filter(({ contents, key_id }) => contents > 0 || key_id === this.keyId);
+  }
+
+  /** Which files and nodes have secrets now. Do not keep a reference. */
+  get secrecy(): Secrecy {
+    const version = [this.#tables.entries.length, this.count, this.removals].join();
+    const known = secrecies.get(this.#tables);
+    const found = known?.version === version ? known.found : new Secrecy(this.#tables, known?.found);
+    secrecies.set(this.#tables, { version, found });
+    return found;
+  }
+
+  /** Returns those of the contents that are in use. It reads every declared file. */
+  usedAmong(hashes: Pick<ReadonlySet<string>, 'has' | 'size'>): ReadonlySet<string> {
+    const used = new Set<string>();
+    for (const { hash } of hashes.size === 0 ? [] : fileUses(this.#tables))
+      if (hashes.has(hash)) used.add(hash);
+    return used;
+  }
+
+  /** The number of secret contents. */
+  get count(): number {
+    return this.#tables.contents.secretCount;
   }
 
   /** The number of secrets that are not encrypted. */

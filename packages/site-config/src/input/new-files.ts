@@ -24,6 +24,8 @@ interface NewFile extends FileOptions {
   readonly content: Uint8Array;
   /** The author has written `secret = false`. */
   readonly notSecret?: boolean;
+  /** The content replaces or overrides a secret. Undefined if the journal was not asked. */
+  readonly replacesSecret?: boolean;
 }
 
 export interface MissingFile extends NewFile {
@@ -52,10 +54,10 @@ export function checkFilePath(path: string, where: string): void {
 
 export class NewFiles {
   readonly #files = new Map<string, NewFile>();
-  readonly #allowSecret: boolean;
+  readonly allowsSecrets: boolean;
 
   constructor({ allowSecret = false }: SecretFlags = {}) {
-    this.#allowSecret = allowSecret;
+    this.allowsSecrets = allowSecret;
   }
 
   /**
@@ -79,8 +81,16 @@ export class NewFiles {
   }
 
   /** The contents that were read, by their hashes. */
-  get contents(): ReadonlyMap<string, Pick<NewFile, 'content' | 'secret'>> {
+  get contents(): ReadonlyMap<string, Pick<NewFile, 'content' | 'notSecret' | 'secret'>> {
     return this.#files;
+  }
+
+  /** Makes a content secret if it replaces a secret in any of its files, unless the author has stated otherwise. */
+  noteVerdict(hash: string, replacesSecret: boolean): void {
+    const file = this.#files.get(hash);
+    if (file === undefined || file.replacesSecret === true) return;
+    const secret = file.secret === true || (replacesSecret && file.notSecret !== true);
+    this.#files.set(hash, { ...file, replacesSecret, secret });
   }
 
   /** Returns the syntax that a content needs if it is a template. */
@@ -101,14 +111,16 @@ export class NewFiles {
 
   /**
    * Returns the files whose contents the journal does not have, and all with secret contents: storing a public content
-   * again as a secret makes it secret.
+   * again as a secret makes it secret. A public content that replaces a secret is included too, to send `notSecret`.
    */
   async missing(journal: ContentHolder): Promise<readonly MissingFile[]> {
     if (this.#files.size === 0) return [];
     const missing = new Set(await journal.missingContents([...this.#files.keys()]));
     return [...this.#files]
       .map(([hash, file]) => ({ ...file, hash, isPublic: !missing.has(hash) }))
-      .filter(({ secret, isPublic }) => secret === true || !isPublic);
+      .filter(
+        ({ replacesSecret, secret, isPublic }) => secret === true || replacesSecret === true || !isPublic,
+      );
   }
 
   /** Returns the contents to store. Throws if one of them looks like a secret. */
@@ -158,7 +170,7 @@ export class NewFiles {
     const isSecret =
       options.secret === true ||
       this.#files.get(hash)?.secret === true ||
-      (this.#allowSecret && !notSecret && looksSecret(options, content) !== undefined);
+      (this.allowsSecrets && !notSecret && looksSecret(options, content) !== undefined);
     const secret = isSecret && content.length > 0;
     this.#files.set(hash, { ...options, content, secret, notSecret });
     return hash;

@@ -27,7 +27,10 @@ export function exportSite(
   { assignments, declarations, groups }: Present,
   contents: ReadonlyMap<string, KnownContent>,
 ): SiteExport {
-  const sources = new Sources(contents);
+  const secrets = declarations.filter(
+    ({ kind, item }) => kind === 'files' && contents.get(item.value ?? '')?.secret === true,
+  );
+  const sources = new Sources(contents, new Set(secrets.map(({ item }) => item.key)));
   const tables = { vclusters: new Map<string, Table>(), groups: new Map<string, Table>() };
   const members = new Map<string, ComputeNodeId[]>();
   for (const [node, vcluster] of assignments)
@@ -102,8 +105,11 @@ class Sources {
   readonly #contents: ReadonlyMap<string, KnownContent>;
   readonly #paths = new Map<string, string>();
   readonly #folders = new Set<string>();
+  /** A public file with one of these paths needs `secret = false`, or it would become secret. */
+  readonly #secretPaths: ReadonlySet<string>;
 
-  constructor(contents: ReadonlyMap<string, KnownContent>) {
+  constructor(contents: ReadonlyMap<string, KnownContent>, secretPaths: ReadonlySet<string>) {
+    this.#secretPaths = secretPaths;
     this.#contents = contents;
   }
 
@@ -115,7 +121,10 @@ class Sources {
       const { hash, ...fields } = isTable(file) ? file : { hash: file };
       const { content, secret = false } = this.#contents.get(String(hash)) ?? {};
       const name = path.startsWith(VARIABLES_FOLDER) ? path.slice(VARIABLES_FOLDER.length) : '';
-      const isDoubted = secret || (content !== undefined && signOfSecret(path, content) !== undefined);
+      const isDoubted =
+        secret ||
+        this.#secretPaths.has(path) ||
+        (content !== undefined && signOfSecret(path, content) !== undefined);
       const variable =
         content !== undefined && !isDoubted && /^[\w-]+$/u.test(name)
           ? variableIn(content, fields)

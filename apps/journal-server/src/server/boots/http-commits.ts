@@ -67,7 +67,7 @@ async function commit(
   for (const each of contents)
     await call(journal.FileServiceDefinition.storeContent, {
       ...each,
-      notSecret: true,
+      targetsChecked: true,
       author: identityToWire(UNNAMED),
     });
   const { sequence } = await call(appendEntry, {

@@ -8,7 +8,7 @@ import {
   type JournalState,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import { nativeSha256 } from '@pact-journal/journal-state/node';
+import { hashOf } from '../secrets/store-command.ts';
 import { invalid } from '../services/context.ts';
 import { runWithPauses } from '../services/pages.ts';
 
@@ -16,6 +16,7 @@ export interface NewContent {
   readonly path: string;
   readonly content: Buffer;
   readonly secret: boolean;
+  readonly notSecret: boolean;
 }
 
 export interface ManualChanges {
@@ -26,7 +27,7 @@ export interface ManualChanges {
   readonly notes: readonly string[];
 }
 
-type Journal = Pick<JournalState, 'contentAccess' | 'effectiveItem'>;
+type Journal = Pick<JournalState, 'contentAccess' | 'effectiveItem' | 'secrets'>;
 
 const PATHS_MAX = 100;
 const SYSCTLS = '/proc/sys/';
@@ -73,9 +74,9 @@ export async function manualChangesIn(body: string, Node: string, journal: Journ
       throw invalid(`${JSON.stringify(path)} is neither on the node nor declared: check the path`);
     if (type === 'file') {
       const content = Buffer.from(data, 'base64');
-      const hash = `sha256:${String(nativeSha256(content))}`;
+      const hash = await hashOf(content);
       const isPrivate =
-        journal.contentAccess(present?.value ?? '') === 'secret' ||
+        journal.secrets.secrecy.judge([])({ path, hash, scopes: [`node/${Node}`] }) === 'secret' ||
         (attributes.mode & READABLE_BY_ALL) === 0 ||
         privateMark !== undefined;
       // A content is public or secret in all files that have it, so only the administrator changes that.
@@ -86,7 +87,7 @@ export async function manualChangesIn(body: string, Node: string, journal: Journ
       if (sign !== undefined)
         throw invalid(`${path} looks like a secret because of ${sign}: pass --secret or --no-secret`);
       if (secret) notes.push(`${path} is stored as a secret`);
-      contents.push({ path, content, secret });
+      contents.push({ path, content, secret, notSecret: access === 'public' });
       declare(hash, { ...attributes, ...(syntax === 'json' && { syntax }) });
     } else {
       declare(null, {

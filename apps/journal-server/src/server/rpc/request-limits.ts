@@ -18,6 +18,7 @@ export const SMALL_REQUEST_NUMBERS_MAX = 100_000;
 const ENTRY_REQUESTS: ReadonlySet<string> = new Set(
   [
     journal.ConfigServiceDefinition.appendEntry,
+    journal.FileServiceDefinition.findMissingContents,
     journal.JournalAppendServiceDefinition.appendStream,
     journal.JournalQueryServiceDefinition.previewEntry,
     journal.JournalQueryServiceDefinition.searchOperations,
@@ -48,6 +49,7 @@ const LARGEST_REQUESTS: ReadonlySet<string> = new Set(
     journal.ChangeServiceDefinition.describeEffect,
     journal.ChangeServiceDefinition.previewChange,
     journal.ConfigServiceDefinition.appendEntry,
+    journal.FileServiceDefinition.findMissingContents,
     journal.JournalQueryServiceDefinition.searchOperations,
     journal.RolloutServiceDefinition.previewRollout,
     journal.RolloutServiceDefinition.startRollout,

@@ -1,5 +1,5 @@
 /** The keys of this member, one file each, and the encryption of contents: AES-256-GCM with a random nonce. */
-import { createCipheriv, createDecipheriv, createHmac, randomBytes, randomUUID } from 'node:crypto';
+import { createDecipheriv, createHmac, randomBytes, randomUUID, subtle } from 'node:crypto';
 import { mkdir, open, readdir, readFile, rename } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { status } from '@grpc/grpc-js';
@@ -64,13 +64,16 @@ export class KeyRing {
     return keyId;
   }
 
-  /** Returns nonce, ciphertext and tag in base64. The hash is the associated data. Throws UNAVAILABLE without the key. */
-  encrypt(keyId: string, hash: string, content: Uint8Array): string {
-    const nonce = randomBytes(NONCE_BYTES);
-    const cipher = createCipheriv(CIPHER, this.#required(keyId), nonce).setAAD(Buffer.from(hash));
-    return Buffer.concat([nonce, cipher.update(content), cipher.final(), cipher.getAuthTag()]).toString(
-      'base64',
-    );
+  /** Returns nonce, ciphertext and tag in base64. The hash is the associated data. Rejects with UNAVAILABLE without the key. */
+  async encrypt(keyId: string, hash: string, content: Uint8Array): Promise<string> {
+    const key = await subtle.importKey('raw', Buffer.from(this.#required(keyId)), 'AES-GCM', false, [
+      'encrypt',
+    ]);
+    const iv = randomBytes(NONCE_BYTES);
+    const cipher = { name: 'AES-GCM', iv, additionalData: Buffer.from(hash), tagLength: 8 * TAG_BYTES };
+    // Unlike `createCipheriv`, this works in the thread pool.
+    const sealed = await subtle.encrypt(cipher, key, content as Uint8Array<ArrayBuffer>);
+    return Buffer.concat([iv, new Uint8Array(sealed)]).toString('base64');
   }
 
   /** Throws UNAVAILABLE without the key, so that the caller tries another member, and DATA_LOSS for changed data. */

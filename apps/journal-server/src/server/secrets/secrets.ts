@@ -13,6 +13,7 @@ import type { PartsOptions } from '../wiring/options.ts';
 import type { Writes } from '../wiring/writes.ts';
 import { DiskPurge } from './disk-purge.ts';
 import { keyIdOf, KeyRing } from './key-ring.ts';
+import { SecrecyGuard } from './secrecy-guard.ts';
 
 export type SecretsOptions = Pick<PartsOptions, 'alarms' | 'config' | 'group' | 'log' | 'machine'> &
   Pick<Writes, 'leaderClient' | 'writer'> & { readonly backup: Pick<BackupExport, 'hurry' | 'status'> };
@@ -28,16 +29,19 @@ const EXPORT_POLL_MS = 100;
 
 export class Secrets {
   readonly keys: KeyRing;
+  readonly guard: SecrecyGuard;
   readonly purge: DiskPurge;
   readonly #options: SecretsOptions;
   readonly #stopping = new AbortController();
   #removals = 0;
 
   constructor(options: SecretsOptions) {
-    const { config, group, machine } = options;
+    const { config, group, machine, writer } = options;
     const { dataDir } = config.node;
     this.#options = options;
     this.keys = new KeyRing(config.storage.secretKeyDir || join(dataDir, 'secret-keys'));
+    const leads = (): boolean => group.whoLeads() === undefined;
+    this.guard = new SecrecyGuard({ journal: () => machine.state, keys: this.keys, leads, writer });
     this.purge = new DiskPurge({ dataDir, group, exported: (index) => this.#exported(index) });
     const attach = (): void => {
       machine.state.secrets.decryptWith(this.keys.decrypt);
@@ -58,6 +62,18 @@ export class Secrets {
   /** It does not wait for a command or a snapshot, because they end only with the Raft node. */
   stop(): void {
     this.#stopping.abort();
+  }
+
+  hasLeader(): boolean {
+    return this.#options.group.whoLeads()?.leaderId !== 0;
+  }
+
+  /** Resolves when this member leads and has applied all commits. Otherwise rejects with `NotLeaderError`, so the call is forwarded. */
+  async requireLeader(): Promise<void> {
+    const { group } = this.#options;
+    if (group.whoLeads() === undefined) await group.node.linearizableRead();
+    const elsewhere = group.whoLeads();
+    if (elsewhere !== undefined) throw elsewhere;
   }
 
   /** Returns the keys that this member needs and lacks. */
@@ -105,7 +121,7 @@ export class Secrets {
   async #clean(): Promise<void> {
     const { group, machine, writer } = this.#options;
     while (group.whoLeads() === undefined && !this.#stopping.signal.aborted) {
-      const command = this.#nextReseal();
+      const command = await this.#nextReseal();
       if (command === undefined) break;
       await writer.submit(command, undefined);
     }
@@ -117,7 +133,7 @@ export class Secrets {
     if (!(await this.purge.run(removals))) await this.#pause(RETRY_MS);
   }
 
-  #nextReseal(): SecretCommand | undefined {
+  async #nextReseal(): Promise<SecretCommand | undefined> {
     const { state } = this.#options.machine;
     const { secrets } = state;
     const { keyId } = secrets;
@@ -132,7 +148,7 @@ export class Secrets {
       sizeBytes += secrets.sizeOf(hash);
       if (contents.length > 0 && (contents.length === RESEALED_MAX || sizeBytes > RESEALED_BYTES_MAX)) break;
       const content = state.fileContent(hash);
-      if (content !== undefined) contents.push({ hash, data: this.keys.encrypt(keyId, hash, content) });
+      if (content !== undefined) contents.push({ hash, data: await this.keys.encrypt(keyId, hash, content) });
     }
     return { type: 'ResealContents', key_id: keyId, contents };
   }

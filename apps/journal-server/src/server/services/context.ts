@@ -7,6 +7,7 @@ import type { OverlayManager } from '@pact-journal/overlay-builder';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { HistoryIndex } from '../index/history-index.ts';
 import type { KeyRing } from '../secrets/key-ring.ts';
+import type { SecrecyGuard } from '../secrets/secrecy-guard.ts';
 import type { RpcHost } from '../rpc/rpc.ts';
 import type { ClientWriter } from '../rpc/node-names.ts';
 
@@ -22,7 +23,10 @@ export interface ServiceContext {
   readonly overlays: OverlayManager;
   readonly secrets: {
     readonly keys: KeyRing;
+    readonly guard: SecrecyGuard;
     readonly purge: { finished(): Promise<number> };
+    hasLeader(): boolean;
+    requireLeader(): Promise<void>;
     missingKeys(): readonly string[];
   };
   /** Rejects with `RpcError` if the command needs a higher feature level for a site. Waits if the level is rising. */

@@ -1,37 +1,29 @@
 /** FileService: the contents of files. */
 import { status } from '@grpc/grpc-js';
-import { identityFromWire, journal, scopeFromWire } from '@pact-journal/journal-proto';
+import { journal, scopeFromWire } from '@pact-journal/journal-proto';
 import { Preparer, templatesOf } from '@pact-journal/boot-files/internal/translation';
 import {
   journalOfWave,
   type JournalState,
-  SIZE_LIMITS,
   type EffectiveItem,
   type Scope,
 } from '@pact-journal/journal-state';
-import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
-import { secretRefusal, secretSteps } from '@pact-journal/host-capture/internal/secrets';
 import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { versionAt } from '../effect/describe.ts';
 import { Side, type Rights, type Stepwise } from '../effect/side.ts';
-import { invalid, notFound, notPossible, requiredId, type ServiceContext } from './context.ts';
+import { checkHashCount, uploadMethods } from '../secrets/upload-methods.ts';
+import { notFound, notPossible, requiredId, type ServiceContext } from './context.ts';
 import { runWithPauses } from './pages.ts';
 import { checkKnown } from './query-service.ts';
 
 const methods = journal.FileServiceDefinition;
-const HASHES_MAX = 500;
 /** A template lists the same nodes as in a boot, for every caller. */
 const ALL_NODES: Rights = { readsEverything: true, readsScope: () => true, readsNode: () => true };
 
-export function fileService({
-  access,
-  rpc,
-  writer,
-  secrets,
-  journal: state,
-}: ServiceContext): ServiceMethods<typeof methods> {
+export function fileService(context: ServiceContext): ServiceMethods<typeof methods> {
+  const { access, rpc, journal: state } = context;
   /** Throws if the content is secret, and the caller is neither an administrator nor a node with this file. */
   const checkSecret = (hash: string, path: string, caller: Caller): void => {
     if (state().contentAccess(hash) !== 'secret') return;
@@ -88,45 +80,9 @@ export function fileService({
   }
 
   return {
-    storeContent: rpc.write(methods.storeContent, async (request, { author }) => {
-      const { content, path } = request;
-      // Many nodes have an empty file, so it would change the access to theirs.
-      const secret = request.secret && content.length > 0;
-      const hash = hashOf(content);
-      const known = state().contentAccess(hash);
-      if (known === 'public' && !secret) return { hash };
-      if (content.length > SIZE_LIMITS.contentBytes)
-        throw invalid(
-          `content: has ${String(content.length)} bytes, but a file can have only ${String(SIZE_LIMITS.contentBytes)}`,
-        );
-      const sign =
-        secret || request.notSecret === true ? undefined : await runWithPauses(secretSteps(path, content));
-      if (sign !== undefined) throw invalid(`content: ${secretRefusal(path, sign)}`);
-      const { keyId } = state().secrets;
-      // A copy of a stored secret must not reach the log in plain either.
-      const key_id = secret || state().contentAccess(hash) === 'secret' ? keyId : undefined;
-      const command = {
-        type: 'StoreContent',
-        author: author ?? identityFromWire(request.author),
-        ...(key_id === undefined
-          ? { data: Buffer.from(content).toString('base64'), ...(secret && { secret }) }
-          : ({
-              data: secrets.keys.encrypt(key_id, hash, content),
-              sealed: { hash, key_id },
-              secret: true,
-            } as const)),
-      } as const;
-      // A repeated request changes nothing, so it needs no request ID.
-      await writer.submit(command, undefined);
-      return { hash };
-    }),
-    findMissingContents: rpc.unary(methods.findMissingContents, ({ hashes }) => {
-      if (hashes.length > HASHES_MAX) throw invalid(`hashes: at most ${String(HASHES_MAX)} are allowed`);
-      // Otherwise, anybody could find out if a short secret has a certain value.
-      return { hashes: hashes.filter((hash) => state().contentAccess(hash) !== 'public') };
-    }),
+    ...uploadMethods(context),
     getContents: rpc.stream(methods.getContents, function* ({ hashes, withPublic, withSecrets }, caller) {
-      if (hashes.length > HASHES_MAX) throw invalid(`hashes: at most ${String(HASHES_MAX)} are allowed`);
+      checkHashCount(hashes);
       const isAdministrator = access.canRead(caller, [{ kind: 'everything' }]);
       for (const hash of hashes) {
         const known = state().contentAccess(hash);
@@ -161,5 +117,3 @@ export function fileService({
 }
 
 const isNode = (scope: Scope): scope is { readonly Node: string } => scope !== 'Global' && 'Node' in scope;
-
-const hashOf = (content: Uint8Array): string => `sha256:${String(nativeSha256(content))}`;

@@ -1,13 +1,13 @@
 /** Follows secrets through three members and their backup. Each test continues the one before. */
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { zstdDecompressSync } from 'node:zlib';
 import { JournalClient } from '@pact-journal/journal-client';
 import { aCommit, anIdentity, node } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { runHere } from '../../cli/run-cli.ts';
 import { TestCluster } from '../../support/test-cluster.ts';
+import { filesWith } from './disk-search.ts';
 
 const [EARLY, LATE, ERASED] = ['before-the-key-123', 'after-the-key-4567', 'to-be-erased-89012'];
 const WAIT = { timeout: 60_000, interval: 200 };
@@ -30,24 +30,6 @@ async function declare(path: string, text: string, secret: boolean, spec = {}): 
   const value = await journal.storeContent(Buffer.from(text), anIdentity(), { secret });
   await journal.append(aCommit(node('n1'), { files: { [path]: { value, spec } } }));
   return value;
-}
-
-/** Returns the text of a file, and of all that is packed in it. */
-function unpacked(bytes: Buffer, depth = 2): string {
-  const texts = [bytes.toString('latin1')];
-  const magic = Buffer.from([0x28, 0xb5, 0x2f, 0xfd]);
-  for (let at = bytes.indexOf(magic); at >= 0; at = bytes.indexOf(magic, at + 1))
-    texts.push(unpacked(zstdDecompressSync(bytes.subarray(at)), depth));
-  for (const [word] of depth === 0 ? [] : (texts[0]?.matchAll(/[A-Za-z0-9+/]{100,}/gu) ?? []))
-    texts.push(unpacked(Buffer.from(word, 'base64'), depth - 1));
-  return texts.join('\n');
-}
-
-function filesWith(secret: string, ...directories: string[]): string[] {
-  return directories
-    .flatMap((directory) => readdirSync(directory, { recursive: true, withFileTypes: true }))
-    .flatMap((item) => (item.isFile() ? join(item.parentPath, item.name) : []))
-    .filter((path) => new RegExp(`${secret}|${btoa(secret)}`, 'u').test(unpacked(readFileSync(path))));
 }
 
 const dataDirs = (): string[] => cluster.places.map(({ dataDir }) => dataDir);

@@ -8,6 +8,7 @@ import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { storeContents } from '../../input/contents.ts';
+import { keepSecrets } from '../../input/kept-secrets.ts';
 import { checkPatterns } from '../../input/known-nodes.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
@@ -82,6 +83,9 @@ async function apply(
     ...(flags.prune === true ? { ownGroups: await ownGroups(journal, site, present, level) } : {}),
   });
   await checkNames(journal, wanted, flags);
+  // Unchanged files count too: a site need not state that a file has become secret.
+  const declared = present.declarations.filter(({ kind }) => kind === 'files');
+  for (const note of await keepSecrets(journal, files, wanted, declared)) context.out.warn(note);
   const rehearsal = await rehearseOn(journal, present, wanted, files);
   checkRehearsal(rehearsal, flags);
   const author = authorOf(flags);
@@ -96,7 +100,7 @@ async function apply(
   const isWaiting = await checkSteps(steps);
 
   // The journal can have the hash of a file, but not its content. It does not tell everyone which secrets it has.
-  const missing = contents.filter(({ secret, isPublic }) => secret !== true || isPublic);
+  const missing = contents.filter(({ secret, isPublic }) => (secret === true) === isPublic);
   const effect = flags.plan === true ? await effectOfPlan(journal, rehearsal.plan, contents) : undefined;
   const shown = new Set(effect?.parts.flatMap(({ items }) => items.map(({ key }) => key)));
   const notes = [

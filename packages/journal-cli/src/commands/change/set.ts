@@ -106,7 +106,7 @@ export function register(program: Command, context: CliContext): void {
     )
     .option('--force', 'accept a value that no node can use')
     .option('--secret', 'only administrators and nodes with the file can read the new content')
-    .option('--no-secret', 'the new content is public, although it looks like a secret');
+    .option('--no-secret', 'the new content is public, although it looks like a secret or replaces one');
   addSecretOption(command);
   addChangeOptions(command);
   command.action(async (kind: DeltaKind, key: string, text: string | undefined, flags: SetFlags) => {

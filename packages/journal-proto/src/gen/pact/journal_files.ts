@@ -33,10 +33,20 @@ export interface StoreContentRequest {
    * secret is refused, for example a private key.
    */
   secret: boolean;
-  /** The path that the file will have, if it is known. Some names show that a file is secret. */
+  /**
+   * The path that the file will have, if it is known. Some names show that a file is secret. With encryption, a
+   * content for the path of a secret is secret too. Without the path, it becomes secret only when it is committed.
+   */
   path: string;
-  /** The author states that the content is no secret, so the server does not refuse it for its looks. */
-  notSecret?: boolean | undefined;
+  /**
+   * The author states that the content is no secret, so the server does not refuse it for its looks. It stays public
+   * if it replaces a secret.
+   */
+  notSecret?:
+    | boolean
+    | undefined;
+  /** FindMissingContents has found that the content replaces no secret, so secrets with its path in other scopes do not count. */
+  targetsChecked?: boolean | undefined;
 }
 
 /** The result of StoreContent. */
@@ -49,12 +59,51 @@ export interface StoreContentResponse {
 export interface FindMissingContentsRequest {
   /** `sha256:<hex>` of each content. At most 500. */
   hashes: string[];
+  /** Asks which contents of a change replace or override secrets. */
+  targets?: FileTargets | undefined;
+}
+
+/** Where a change declares contents. */
+export interface FileTargets {
+  /** The files to judge. */
+  asked: FileTarget[];
+  /** The secret files of the same change. */
+  secret: FileTarget[];
+}
+
+/** One file in one scope. */
+export interface FileTarget {
+  /** The absolute path. */
+  path: string;
+  /** `sha256:<hex>` of the new content. */
+  hash: string;
+  /**
+   * `global`, `vcluster/NAME`, `group/NAME` or `node/NAME`. The first one declares the file. It overrides the others
+   * because the same change moves nodes or changes groups.
+   */
+  scopes: string[];
+}
+
+/** The answers to FileTargets. */
+export interface TargetVerdicts {
+  /** One per asked file, in the same order. */
+  each: TargetVerdict[];
+}
+
+/** Whether a file must be secret. */
+export interface TargetVerdict {
+  /** The content must be stored with `secret` or `not_secret`. */
+  secret: boolean;
+  /** If this is not empty, the author must choose between them, for this reason. */
+  refusal: string;
 }
 
 /** The contents that the client must store first. */
 export interface FindMissingContentsResponse {
   /** Those of the request that the journal does not have. Secret ones are always included. */
   hashes: string[];
+  /** Missing if the request has no targets, if there is no leader, and from a server before version 0.7.0. */
+  verdicts?: TargetVerdicts | undefined;
 }
 
 /** The file to read. */
@@ -102,7 +151,14 @@ export interface GetContentsResponse {
 }
 
 function createBaseStoreContentRequest(): StoreContentRequest {
-  return { content: new Uint8Array(0), author: undefined, secret: false, path: "", notSecret: undefined };
+  return {
+    content: new Uint8Array(0),
+    author: undefined,
+    secret: false,
+    path: "",
+    notSecret: undefined,
+    targetsChecked: undefined,
+  };
 }
 
 export const StoreContentRequest: MessageFns<StoreContentRequest> = {
@@ -121,6 +177,9 @@ export const StoreContentRequest: MessageFns<StoreContentRequest> = {
     }
     if (message.notSecret !== undefined) {
       writer.uint32(40).bool(message.notSecret);
+    }
+    if (message.targetsChecked !== undefined) {
+      writer.uint32(48).bool(message.targetsChecked);
     }
     return writer;
   },
@@ -178,6 +237,14 @@ export const StoreContentRequest: MessageFns<StoreContentRequest> = {
             message.notSecret = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.targetsChecked = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -202,6 +269,7 @@ export const StoreContentRequest: MessageFns<StoreContentRequest> = {
     message.secret = object.secret ?? false;
     message.path = object.path ?? "";
     message.notSecret = object.notSecret ?? undefined;
+    message.targetsChecked = object.targetsChecked ?? undefined;
     return message;
   },
 };
@@ -262,13 +330,16 @@ export const StoreContentResponse: MessageFns<StoreContentResponse> = {
 };
 
 function createBaseFindMissingContentsRequest(): FindMissingContentsRequest {
-  return { hashes: [] };
+  return { hashes: [], targets: undefined };
 }
 
 export const FindMissingContentsRequest: MessageFns<FindMissingContentsRequest> = {
   encode(message: FindMissingContentsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.hashes ?? []) {
       writer.uint32(10).string(v!);
+    }
+    if (message.targets !== undefined) {
+      FileTargets.encode(message.targets, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -294,6 +365,14 @@ export const FindMissingContentsRequest: MessageFns<FindMissingContentsRequest> 
             message.hashes.push(reader.string());
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.targets = FileTargets.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -312,18 +391,292 @@ export const FindMissingContentsRequest: MessageFns<FindMissingContentsRequest> 
   fromPartial(object: DeepPartial<FindMissingContentsRequest>): FindMissingContentsRequest {
     const message = createBaseFindMissingContentsRequest();
     message.hashes = object.hashes?.map((e) => e) || [];
+    message.targets = (object.targets !== undefined && object.targets !== null)
+      ? FileTargets.fromPartial(object.targets)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseFileTargets(): FileTargets {
+  return { asked: [], secret: [] };
+}
+
+export const FileTargets: MessageFns<FileTargets> = {
+  encode(message: FileTargets, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.asked ?? []) {
+      FileTarget.encode(v!, writer.uint32(10).fork()).join();
+    }
+    for (const v of message.secret ?? []) {
+      FileTarget.encode(v!, writer.uint32(18).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FileTargets {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFileTargets();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.asked.push(FileTarget.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.secret.push(FileTarget.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FileTargets>): FileTargets {
+    return FileTargets.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FileTargets>): FileTargets {
+    const message = createBaseFileTargets();
+    message.asked = object.asked?.map((e) => FileTarget.fromPartial(e)) || [];
+    message.secret = object.secret?.map((e) => FileTarget.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseFileTarget(): FileTarget {
+  return { path: "", hash: "", scopes: [] };
+}
+
+export const FileTarget: MessageFns<FileTarget> = {
+  encode(message: FileTarget, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.path !== "") {
+      writer.uint32(10).string(message.path);
+    }
+    if (message.hash !== "") {
+      writer.uint32(18).string(message.hash);
+    }
+    for (const v of message.scopes ?? []) {
+      writer.uint32(26).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): FileTarget {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseFileTarget();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.path = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.scopes.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<FileTarget>): FileTarget {
+    return FileTarget.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<FileTarget>): FileTarget {
+    const message = createBaseFileTarget();
+    message.path = object.path ?? "";
+    message.hash = object.hash ?? "";
+    message.scopes = object.scopes?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseTargetVerdicts(): TargetVerdicts {
+  return { each: [] };
+}
+
+export const TargetVerdicts: MessageFns<TargetVerdicts> = {
+  encode(message: TargetVerdicts, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.each ?? []) {
+      TargetVerdict.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TargetVerdicts {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTargetVerdicts();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.each.push(TargetVerdict.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TargetVerdicts>): TargetVerdicts {
+    return TargetVerdicts.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TargetVerdicts>): TargetVerdicts {
+    const message = createBaseTargetVerdicts();
+    message.each = object.each?.map((e) => TargetVerdict.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseTargetVerdict(): TargetVerdict {
+  return { secret: false, refusal: "" };
+}
+
+export const TargetVerdict: MessageFns<TargetVerdict> = {
+  encode(message: TargetVerdict, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.secret !== false) {
+      writer.uint32(8).bool(message.secret);
+    }
+    if (message.refusal !== "") {
+      writer.uint32(18).string(message.refusal);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TargetVerdict {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTargetVerdict();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.secret = reader.bool();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.refusal = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TargetVerdict>): TargetVerdict {
+    return TargetVerdict.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TargetVerdict>): TargetVerdict {
+    const message = createBaseTargetVerdict();
+    message.secret = object.secret ?? false;
+    message.refusal = object.refusal ?? "";
     return message;
   },
 };
 
 function createBaseFindMissingContentsResponse(): FindMissingContentsResponse {
-  return { hashes: [] };
+  return { hashes: [], verdicts: undefined };
 }
 
 export const FindMissingContentsResponse: MessageFns<FindMissingContentsResponse> = {
   encode(message: FindMissingContentsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.hashes ?? []) {
       writer.uint32(10).string(v!);
+    }
+    if (message.verdicts !== undefined) {
+      TargetVerdicts.encode(message.verdicts, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -349,6 +702,14 @@ export const FindMissingContentsResponse: MessageFns<FindMissingContentsResponse
             message.hashes.push(reader.string());
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.verdicts = TargetVerdicts.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -367,6 +728,9 @@ export const FindMissingContentsResponse: MessageFns<FindMissingContentsResponse
   fromPartial(object: DeepPartial<FindMissingContentsResponse>): FindMissingContentsResponse {
     const message = createBaseFindMissingContentsResponse();
     message.hashes = object.hashes?.map((e) => e) || [];
+    message.verdicts = (object.verdicts !== undefined && object.verdicts !== null)
+      ? TargetVerdicts.fromPartial(object.verdicts)
+      : undefined;
     return message;
   },
 };
@@ -714,7 +1078,7 @@ export const FileServiceDefinition = {
     responseSerialize: (value: GetContentsResponse): Buffer => asBuffer(GetContentsResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): GetContentsResponse => GetContentsResponse.decode(value),
   },
-  /** Returns which contents this member does not have, so that a client sends only those. */
+  /** Returns which contents the journal does not have, so that a client sends only those. Forwarded to the leader. */
   findMissingContents: {
     path: "/pact.journal.FileService/FindMissingContents" as const,
     requestStream: false as const,
@@ -749,7 +1113,7 @@ export interface FileServiceServer extends UntypedServiceImplementation {
    * administrator.
    */
   getContents: handleServerStreamingCall<GetContentsRequest, GetContentsResponse>;
-  /** Returns which contents this member does not have, so that a client sends only those. */
+  /** Returns which contents the journal does not have, so that a client sends only those. Forwarded to the leader. */
   findMissingContents: handleUnaryCall<FindMissingContentsRequest, FindMissingContentsResponse>;
   /**
    * Returns a file that a scope declares or inherits. NOT_FOUND if there is no such file, or if the journal has only its
@@ -785,7 +1149,7 @@ export interface FileServiceClient extends Client {
     metadata?: Metadata,
     options?: Partial<CallOptions>,
   ): ClientReadableStream<GetContentsResponse>;
-  /** Returns which contents this member does not have, so that a client sends only those. */
+  /** Returns which contents the journal does not have, so that a client sends only those. Forwarded to the leader. */
   findMissingContents(
     request: FindMissingContentsRequest,
     callback: (error: ServiceError | null, response: FindMissingContentsResponse) => void,
