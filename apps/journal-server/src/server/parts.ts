@@ -41,7 +41,7 @@ export function createParts(options: PartsOptions): Parts {
   const { leaderClient, writer } = writes;
   const dataProtection = new DataProtection({ ...options, leaderClient, writer });
   const secrets = new Secrets({ ...options, leaderClient, writer, backup: dataProtection.backup });
-  const boots = createBoots(options, metrics, writes, dataProtection);
+  const boots = createBoots(options, metrics, writes, dataProtection, secrets.outputs);
   const loki = createLoki(options, { source: boots.source, writer, observer: metrics.loki });
   const alarms = watchAlarms(options, writes.usage, boots.overlays.manager, loki);
   const clients = createClients(options, { metrics, writes, dataProtection, secrets, boots, loki, alarms });

@@ -1,7 +1,9 @@
 /** Staged rollouts with three secured members, and nodes that run `pact-node watch`. */
+import { createHash } from 'node:crypto';
 import type { RolloutStatus } from '@pact-journal/journal-state';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { runHere, startCli } from '../cli/run-cli.ts';
+import { filesWith } from '../server/secrets/disk-search.ts';
 import { needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 import { admin, Image, run } from './image.ts';
@@ -19,7 +21,7 @@ beforeEach((context) => {
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
     nodes: 3,
-    computeNodes: ['a1', 'a2', 'b1', 'b2', 'c1', 'c2', 'd1', 'e1'],
+    computeNodes: ['a1', 'a2', 'b1', 'b2', 'c1', 'c2', 'd1', 'e1', 'f1'],
   });
 }, 90_000);
 
@@ -57,7 +59,7 @@ function archives(node: string, path: string): Promise<readonly string[]> {
   );
 }
 
-it('a failed health hook undoes a required rollout at its first node, and the entry has the output', async () => {
+it('a failed health hook undoes a required rollout at its first node, and the status has the output', async () => {
   const [first, second] = await watching('a');
   const health =
     '#!/bin/sh\n! grep bad "${0%/pact/*}/motd" || { printf "\\033[1m$(seq 999)"; echo "NHC: \'no\' $"; exit 3; }\n';
@@ -73,13 +75,17 @@ it('a failed health hook undoes a required rollout at its first node, and the en
     1,
     expect.stringContaining('a1: failed: the hook health has ended with status 3\n'),
   ]);
+  expect(stdout).toContain("999NHC: 'no' $");
   const entry = await pact('show', String((await status()).ended_by), '--json');
   expect(JSON.parse(entry)).toMatchObject({
     entry_type: 'Rollback',
     scope: { Node: 'a1' },
     rollout: {
       failures: [
-        { nodes: ['a1'], output: expect.stringMatching(/^[^]{100,900}999NHC: 'no' \$$/u) as string },
+        {
+          nodes: ['a1'],
+          output: expect.stringMatching(/^the hook .* 3 \(output: sha256:\w{64}\)$/u) as string,
+        },
       ],
     },
   });
@@ -189,4 +195,29 @@ it('boots and subscriptions follow the wave and its undoing, and a silent node f
   await vi.waitFor(async () => expect((await status()).wave).toBe(1), PATIENCE_MS);
   await first.stop();
   expect((await attempt('rollout', 'status', '--wait')).stdout).toContain('c1: failed: silent for 5 s');
+}, 180_000);
+
+it('output that quotes a secret stays out of the entries, is encrypted, and is erased with the secret', async () => {
+  await pact('secret', 'encrypt', cluster.file('1.key'));
+  await pact('node', 'assign', 'f1', 'f', '--create');
+  const image = new Image(cluster, 'f1');
+  image.put('/etc/pact/hooks/health', '#!/bin/sh\ncat "${0%/pact/*}/db.env"; exit 2\n', 0o755);
+  image.watch();
+  const set = 'set files /etc/db.env --content quietmeadows --secret --vcluster f --rollout 1 --wait';
+  expect((await attempt(...set.split(' '), ...QUICK)).stdout).toContain('quietmeadows');
+  expect((await as('pact-viewer-f', 'rollout', 'status')).stdout).toMatch(
+    /status 2 \(only administrators .*\)\n$/u,
+  );
+  expect(await pact('log', '--json')).not.toContain('quietmeadows');
+  expect(cluster.nodes.flatMap(({ log }) => log).join()).not.toContain('quietmeadows');
+  expect(filesWith('quietmeadows', ...cluster.nodes.map(({ id }) => cluster.dataDir(id)))).toEqual([]);
+
+  await pact(
+    'secret',
+    'erase',
+    `sha256:${createHash('sha256').update('quietmeadows\n').digest('hex')}`,
+    '--yes',
+  );
+  expect(await pact('rollout', 'status')).toContain('status 2 (the output was erased)');
+  expect(await pact('rollout', 'status', '--all')).toContain('swordfish');
 }, 180_000);

@@ -80,6 +80,12 @@ export class SecretQueries {
     return this.#tables.contents.isErased(hash);
   }
 
+  /** Returns true if the journal has first stored `hash` after `other`. Erased contents count too. */
+  isNewer(hash: string, other: string): boolean {
+    const { index } = this.#tables.contents;
+    return (index.find(hash) ?? -1) > (index.find(other) ?? Infinity);
+  }
+
   /** Returns the size of a file in bytes, or 0 if it is not stored. */
   sizeOf(hash: string): number {
     return this.#tables.contents.sizeOf(hash);

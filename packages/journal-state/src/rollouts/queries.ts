@@ -35,6 +35,11 @@ export class RolloutQueries {
     return [...this.#tables.rollouts.all.keys()];
   }
 
+  /** Returns the last entry of a rollout, or undefined if it has not ended. */
+  endOf(id: number): number | undefined {
+    return this.#tables.rollouts.all.get(id)?.end;
+  }
+
   /** Returns the rollout whose change a node gets now. */
   of(nodeId: ComputeNodeId): ActiveRollout | undefined {
     return this.#tables.rollouts.of(nodeId);
@@ -129,12 +134,13 @@ export class RolloutQueries {
 
   /**
    * Returns undefined if there is no such rollout. `verdict`: the leader's newest one, for a rollout that has not ended.
-   * The status lists only the nodes for which `isShown` returns true.
+   * The status lists only the nodes for which `isShown` returns true, with the texts of `outputOf`.
    */
   *statusSteps(
     id: number,
     verdict?: RolloutVerdict,
     isShown: (nodeId: ComputeNodeId) => boolean = () => true,
+    outputOf: (nodeId: ComputeNodeId, output: string) => string = (_, output) => output,
   ): Sliced<RolloutStatus | undefined> {
     const { entries, rollouts } = this.#tables;
     const record = rollouts.all.get(id);
@@ -169,7 +175,7 @@ export class RolloutQueries {
       wave_count: waves.length + later.length,
       reason: active ? (verdict?.waitsFor ?? '') : undo ? (undo.reason ?? 'aborted') : '',
       ...(end === undefined ? {} : { ended_by: end }),
-      nodes: yield* grouped(nodes, isShown),
+      nodes: yield* grouped(nodes, isShown, outputOf),
     };
   }
 }
@@ -177,12 +183,14 @@ export class RolloutQueries {
 function* grouped(
   nodes: RolloutVerdict['nodes'],
   isShown: (nodeId: ComputeNodeId) => boolean,
+  outputOf: (nodeId: ComputeNodeId, output: string) => string,
 ): Sliced<RolloutStatus['nodes']> {
   let count = 0;
   const groups = new Map<string, NodeVerdict & { readonly alike: ComputeNodeId[] }>();
-  for (const [nodeId, { state, output: own }] of nodes) {
+  for (const [nodeId, { state, output: whole }] of nodes) {
     if ((count += 1) % NODES_PER_STEP === 0) yield;
     if (!isShown(nodeId)) continue;
+    const own = outputOf(nodeId, whole);
     const output = groups.size < OUTPUTS_MAX || groups.has(`${state} ${own}`) ? own : '';
     const group = groups.get(`${state} ${output}`) ?? { state, output, alike: [] };
     group.alike.push(nodeId);

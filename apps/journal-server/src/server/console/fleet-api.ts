@@ -4,6 +4,7 @@ import { rolloutName, type JournalState } from '@pact-journal/journal-state';
 import { isSiteConfigError, nodesNamed, parseHostList } from '@pact-journal/site-config/internal/host-list';
 import { conditionOf, CONDITIONS, WITHIN_MS, type NodeFacts } from '../fleet/condition.ts';
 import { NODES_PER_STEP, nodesAfter } from '../fleet/fleet.ts';
+import { outputFilter, type OutputFilter } from '../secrets/node-output.ts';
 import { invalid, notFound } from '../services/context.ts';
 import { runWithPauses } from '../services/pages.ts';
 import { readableBy } from '../services/readable.ts';
@@ -41,12 +42,12 @@ export async function nodesAnswer(
   ];
   if (condition !== null && !CONDITIONS.some((each) => each === condition))
     throw invalid(`condition: must be one of ${CONDITIONS.join(', ')}`);
-  const { nodes } = await selected(calls, parameters, sources);
+  const { nodes, filter } = await selected(calls, parameters, sources);
   function* page(): Generator<void, answers.NodeRow[], undefined> {
     const rows: answers.NodeRow[] = [];
     for (const [at, facts] of nodesAfter(nodes, after ?? undefined).entries()) {
       if (at % NODES_PER_STEP === 0) yield;
-      const verdict = conditionOf(facts, withinMs);
+      const verdict = conditionOf(facts, withinMs, filter);
       if (condition !== null && (verdict.condition !== condition || facts.isDecommissioned)) continue;
       const enrollment = sources.context.journal().registry.get(facts.summary.node_id);
       const registered = enrollment === undefined ? {} : { enrollment_state: enrollment.state };
@@ -102,13 +103,15 @@ async function selected(
   calls: ServiceCalls,
   parameters: URLSearchParams,
   { context, fleet }: ApiSources,
-): Promise<{ readonly nodes: readonly NodeFacts[]; readonly silentMembers: readonly number[] }> {
+): Promise<{
+  readonly nodes: readonly NodeFacts[];
+  readonly silentMembers: readonly number[];
+  readonly filter: OutputFilter;
+}> {
   const [vclusterId, state] = [parameters.get('vcluster') ?? undefined, parameters.get('state')];
   const request = { vclusterId, deviatingOnly: false, outdatedOnly: false };
-  const isReadable = readableBy(
-    await calls.authorize(journal.NodeServiceDefinition.listNodes, request),
-    context,
-  );
+  const caller = await calls.authorize(journal.NodeServiceDefinition.listNodes, request);
+  const isReadable = readableBy(caller, context);
   const wantedState = state === null ? undefined : configStateFromWire(state);
   const [onlyDeviating, onlyOutdated] = [parameters.has('deviating'), parameters.has('outdated')];
   const filter = nameFilter(parameters.get('search') ?? '', context.journal(), (VCluster) =>
@@ -131,7 +134,7 @@ async function selected(
     }
     return found;
   }
-  return { nodes: await runWithPauses(matching()), silentMembers };
+  return { nodes: await runWithPauses(matching()), silentMembers, filter: outputFilter(caller, context) };
 }
 
 /** A page repeats its search every few seconds, and parsing 100,000 names cannot be done in steps. */

@@ -2,6 +2,7 @@
 import type { journal } from '@pact-journal/journal-proto';
 import { rolloutName, type NodeSummary } from '@pact-journal/journal-state';
 import { parseCheck } from '../rollouts/sightings.ts';
+import { summaryOf, type OutputFilter } from '../secrets/node-output.ts';
 
 export const CONDITIONS = ['current', 'outdated', 'drifted', 'failed', 'silent'] as const;
 export type Condition = (typeof CONDITIONS)[number];
@@ -30,7 +31,11 @@ export interface NodeCondition {
 const POSTPONED = /needs reboot$|has an emergency$/u;
 
 /** A node without a lasting connection is silent if it has not booted or reported within `withinMs`. */
-export function conditionOf(facts: NodeFacts, withinMs = WITHIN_MS): NodeCondition {
+export function conditionOf(
+  facts: NodeFacts,
+  withinMs = WITHIN_MS,
+  filter: OutputFilter = (_, text) => summaryOf(text),
+): NodeCondition {
   const { summary, version, contact } = facts;
   if (facts.isDecommissioned) return { condition: 'silent', reason: 'decommissioned' };
   if (contact === undefined) return { condition: 'silent', reason: 'no contact since the members started' };
@@ -38,7 +43,7 @@ export function conditionOf(facts: NodeFacts, withinMs = WITHIN_MS): NodeConditi
   if (contact.agoMs > withinMs) return { condition: 'silent', reason: 'no recent boot or report' };
 
   const failure = contact.problems.find((text) => !POSTPONED.test(text));
-  if (failure !== undefined) return { condition: 'failed', reason: failure };
+  if (failure !== undefined) return { condition: 'failed', reason: filter(summary.node_id, failure) };
   // A node also reports each postponed change as a difference.
   const { drift, config_state: state } = summary;
   const isPostponed = (name: string): boolean =>
@@ -46,7 +51,7 @@ export function conditionOf(facts: NodeFacts, withinMs = WITHIN_MS): NodeConditi
   const manual = drift?.first.find((name) => !isPostponed(name));
   if (manual !== undefined) return { condition: 'drifted', reason: `${manual} differs` };
   const [postponed] = contact.problems;
-  if (postponed !== undefined) return { condition: 'outdated', reason: postponed };
+  if (postponed !== undefined) return { condition: 'outdated', reason: filter(summary.node_id, postponed) };
   if (state === 'Drifted') return { condition: 'drifted', reason: '' };
 
   const lacksEntry = (contact.entryCount ?? 0) <= version;

@@ -2,6 +2,7 @@
 import { journal } from '@pact-journal/journal-proto';
 import { DELTA_KINDS, type JournalState, type Scope } from '@pact-journal/journal-state';
 import type { ServiceMethods } from '../rpc/rpc.ts';
+import { outputFilter, type OutputFilter } from '../secrets/node-output.ts';
 import { requiredId, unknownNode, type ServiceContext } from '../services/context.ts';
 import { runWithPauses } from '../services/pages.ts';
 import { readableBy, type Readable } from '../services/readable.ts';
@@ -20,9 +21,11 @@ export function fleetService(
   const { rpc, journal: state } = context;
   return {
     listConditions: rpc.unary(methods.listConditions, async (request, { caller }) =>
-      runWithPauses(conditions(await fleet.all(), request, readableBy(caller, context))),
+      runWithPauses(
+        conditions(await fleet.all(), request, readableBy(caller, context), outputFilter(caller, context)),
+      ),
     ),
-    explainNode: rpc.unary(methods.explainNode, async (request) => {
+    explainNode: rpc.unary(methods.explainNode, async (request, { caller }) => {
       const nodeId = requiredId(request.nodeId, 'node_id');
       const config_state = state().nodeState(nodeId);
       if (config_state === undefined) throw unknownNode(nodeId);
@@ -32,7 +35,7 @@ export function fleetService(
       const includesNode = (scope: Scope): boolean =>
         scope === 'Global' || ('Node' in scope ? scope.Node === nodeId : scope.VCluster === vcluster_id);
       return {
-        ...conditionOf(facts),
+        ...conditionOf(facts, undefined, outputFilter(caller, context)),
         heardAgoMs: facts.contact?.agoMs,
         silentMembers: [...silentMembers],
         groups: [...state().changes.inventory.groupsOf(nodeId)],
@@ -56,6 +59,7 @@ function* conditions(
   { nodes, silentMembers }: FleetFacts,
   { nodeIds, withinMs, after }: journal.ListConditionsRequest,
   isReadable: Readable | undefined,
+  filter: OutputFilter,
 ): Generator<void, journal.ListConditionsResponse, undefined> {
   const wanted = nodeIds.length === 0 ? undefined : new Set(nodeIds);
   const found = new Map<string, journal.NodesInCondition>();
@@ -65,7 +69,7 @@ function* conditions(
     const Node = facts.summary.node_id;
     if (facts.isDecommissioned || wanted?.has(Node) === false || isReadable?.({ scope: { Node } }) === false)
       continue;
-    const verdict = conditionOf(facts, withinMs);
+    const verdict = conditionOf(facts, withinMs, filter);
     const key = `${verdict.condition} ${verdict.reason}`;
     const same = found.get(key) ?? { ...verdict, nodeIds: [] };
     found.set(key, same);

@@ -9,15 +9,15 @@ import {
   type Sighting,
 } from '@pact-journal/journal-state';
 import type { Logger } from '../lifecycle/log.ts';
-import type { JournalWriter } from '../raft/writer.ts';
 import { runWithPauses } from '../services/pages.ts';
+import type { FailureOutputs } from './failure-outputs.ts';
 import { updateSightings, type SightingsOptions } from './sightings.ts';
 import type { WaveFiles } from './wave-files.ts';
 
 export interface RolloutDriverOptions extends SightingsOptions {
   readonly journal: () => JournalState;
   readonly files: Pick<WaveFiles, 'affectedBy'>;
-  readonly writer: Pick<JournalWriter, 'submit'>;
+  readonly outputs: Pick<FailureOutputs, 'submit'>;
   /** The time of the journal. Nothing is decided while it is in doubt. */
   readonly clock: { now(): number; readonly isDecided: boolean };
   readonly log: Logger;
@@ -78,7 +78,7 @@ export class RolloutDriver {
   }
 
   async #round(memory: Memory): Promise<void> {
-    const { clock, files, journal, log, writer } = this.#options;
+    const { clock, files, journal, log, outputs } = this.#options;
     const { sightings, watched } = memory;
     const { active } = journal().changes.rollouts;
     if (active.length === 0 || !clock.isDecided) return sightings.clear();
@@ -96,7 +96,7 @@ export class RolloutDriver {
       const { command } = known.verdict;
       if (command?.type !== 'StepRollout' || memory !== this.#memory) continue;
       const fields = { rollout: rolloutName(rollout.id), step: command.rollout.step };
-      await writer.submit(command, undefined).then(
+      await outputs.submit(command).then(
         ({ sequence }) => {
           if (fields.step === 'undo')
             log.warn({ ...fields, sequence }, 'a rollout has failed and was undone');

@@ -26,7 +26,7 @@ export function parseCheck(header: string): NodeCheck | undefined {
   const [, id, state, encoded = ''] =
     /^(\d{1,15}) (checking|passed|failed)(?: ([\w+/=]*))?$/u.exec(header) ?? [];
   if (state === undefined) return undefined;
-  // The output gets into an entry and onto terminals.
+  // The output gets onto terminals.
   const text = Buffer.from(encoded, 'base64')
     .toString()
     .replaceAll('\t', ' ')

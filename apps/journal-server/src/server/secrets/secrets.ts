@@ -9,6 +9,7 @@ import type { SecretCommand } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { BackupExport } from '../data-protection/backup-export.ts';
 import { otherMembers } from '../enrollment/other-members.ts';
+import { FailureOutputs } from '../rollouts/failure-outputs.ts';
 import type { PartsOptions } from '../wiring/options.ts';
 import type { Writes } from '../wiring/writes.ts';
 import { DiskPurge } from './disk-purge.ts';
@@ -30,18 +31,20 @@ const EXPORT_POLL_MS = 100;
 export class Secrets {
   readonly keys: KeyRing;
   readonly guard: SecrecyGuard;
+  readonly outputs: FailureOutputs;
   readonly purge: DiskPurge;
   readonly #options: SecretsOptions;
   readonly #stopping = new AbortController();
   #removals = 0;
 
   constructor(options: SecretsOptions) {
-    const { config, group, machine, writer } = options;
+    const { config, group, log, machine, writer } = options;
     const { dataDir } = config.node;
     this.#options = options;
     this.keys = new KeyRing(config.storage.secretKeyDir || join(dataDir, 'secret-keys'));
     const leads = (): boolean => group.whoLeads() === undefined;
     this.guard = new SecrecyGuard({ journal: () => machine.state, keys: this.keys, leads, writer });
+    this.outputs = new FailureOutputs({ journal: () => machine.state, keys: this.keys, log, writer });
     this.purge = new DiskPurge({ dataDir, group, exported: (index) => this.#exported(index) });
     const attach = (): void => {
       machine.state.secrets.decryptWith(this.keys.decrypt);

@@ -6,6 +6,7 @@ import type { Author, Identity, JournalCommand, JournalState, Timestamp } from '
 import type { OverlayManager } from '@pact-journal/overlay-builder';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { HistoryIndex } from '../index/history-index.ts';
+import type { FailureOutputs } from '../rollouts/failure-outputs.ts';
 import type { KeyRing } from '../secrets/key-ring.ts';
 import type { SecrecyGuard } from '../secrets/secrecy-guard.ts';
 import type { RpcHost } from '../rpc/rpc.ts';
@@ -24,6 +25,7 @@ export interface ServiceContext {
   readonly secrets: {
     readonly keys: KeyRing;
     readonly guard: SecrecyGuard;
+    readonly outputs: FailureOutputs;
     readonly purge: { finished(): Promise<number> };
     hasLeader(): boolean;
     requireLeader(): Promise<void>;

@@ -10,6 +10,7 @@ import {
 } from '@pact-journal/journal-state';
 import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { ChangeWaits, Follower } from '../boots/change-waits.ts';
+import { outputFilter } from '../secrets/node-output.ts';
 import type { ClusterControl } from './cluster-service.ts';
 import { invalid, notFound, type ServiceContext } from './context.ts';
 import { readableBy } from './readable.ts';
@@ -70,8 +71,10 @@ export async function progressOf(
   }
   const isReadable = caller.kind === 'member' ? undefined : readableBy(caller, context);
   const groups = new Map<string, journal.NodesInProgress>();
-  for (const [Node, each] of found) {
+  const filter = outputFilter(caller, context);
+  for (const [Node, whole] of found) {
     if (isReadable?.({ scope: { Node } }) === false) continue;
+    const each = { ...whole, problem: filter(Node, whole.problem) };
     const key = [each.progress, each.entryCount, each.throughTemplate, each.problem].join();
     const group = groups.get(key) ?? { ...each, nodeIds: [] };
     groups.set(key, group);

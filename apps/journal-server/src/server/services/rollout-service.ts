@@ -16,6 +16,7 @@ import type { ChangeWaits } from '../boots/change-waits.ts';
 import type { RolloutDriver } from '../rollouts/rollout-driver.ts';
 import { ownFollowers } from '../rollouts/sightings.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
+import { outputFilter } from '../secrets/node-output.ts';
 import type { ClusterControl } from './cluster-service.ts';
 import { invalid, notFound, type ServiceContext } from './context.ts';
 import { runWithPauses } from './pages.ts';
@@ -85,8 +86,11 @@ export function rolloutService(
         const start = active === undefined && endedLeft === 0 ? undefined : state().entry(entrySeq(id));
         if (start === undefined || isReadable?.(start) === false) continue;
         const isShown = (Node: string): boolean => isReadable?.({ scope: { Node } }) !== false;
+        const filter = outputFilter(caller, context);
+        // Without a pause, an active rollout cannot end before its status is read.
+        const outputOf = active ? filter : await context.secrets.outputs.readerOf(id, filter);
         const status = await runWithPauses(
-          rollouts.statusSteps(id, active && driver.verdictOf(active), isShown),
+          rollouts.statusSteps(id, active && driver.verdictOf(active), isShown, outputOf),
         );
         if (status !== undefined) found.push(status);
         if (active === undefined) endedLeft -= 1;

@@ -112,6 +112,11 @@ export function secretService(
       const author = context.author ?? identityFromWire(claimed);
       const command = { type: 'EraseContent', author, hash, ...(message && { message }) } as const;
       const { sequence } = await writer.submit(command, context.requestId);
+      for (const output of await secrets.outputs.quoting(hash))
+        await writer.submit(
+          { ...command, hash: output, message: `output of nodes, which can quote ${hash}` },
+          undefined,
+        );
       return { sequence };
     }),
   };

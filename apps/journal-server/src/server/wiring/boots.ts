@@ -18,6 +18,7 @@ import { ReplicaSource } from '../boots/replica-source.ts';
 import { clientPlaces } from '../rpc/port-limits.ts';
 import type { DataProtection } from '../data-protection/data-protection.ts';
 import type { Tracing } from '../traces/tracing.ts';
+import type { FailureOutputs } from '../rollouts/failure-outputs.ts';
 import { RolloutDriver } from '../rollouts/rollout-driver.ts';
 import { WaveFiles } from '../rollouts/wave-files.ts';
 import { Contacts } from '../fleet/contacts.ts';
@@ -50,6 +51,7 @@ export function createBoots(
   metrics: ServerMetrics,
   { leaderClient, writer }: Pick<Writes, 'leaderClient' | 'writer'>,
   dataProtection: DataProtection,
+  outputs: FailureOutputs,
 ): BootParts {
   const { node } = group;
   const plainMounts = (): boolean => group.level.levels.current === FIRST_LEVEL;
@@ -122,7 +124,7 @@ export function createBoots(
       journal,
       files,
       waits,
-      writer,
+      outputs,
       clock,
       log,
       leaderClient,

@@ -1,0 +1,42 @@
+/** Separates the fixed words in the texts of compute nodes from the output of programs, which can quote a secret. */
+import type { Access, Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { JournalState } from '@pact-journal/journal-state';
+import { maskPasswords } from './mask.ts';
+
+/** The whole texts of the journal and of `pact-node`. A text that is missing here is only hidden from more readers. */
+const FIXED = [
+  String.raw`the hook (?:idle|health|resume) has ended with status \d{1,3}`,
+  String.raw`[\w:.@\\-]+ (?:does not run|starts)`,
+  String.raw`silent for \d+ s`,
+  'the node has an emergency|(?:the node )?waits until it is idle|is healthy so far',
+  'not connected|applies the change|did not pass in time|other output',
+].join('|');
+/** A kind and a key, and the beginning of a reason. */
+const PROBLEM = [
+  String.raw`(?:mounts|files|network|services|kernel|packages|gpu) .+?(?=: )(?:: (?:`,
+  'failed(?:: (?:cannot mount it|the node has no such unit|the node does not know the owner|the kernel refuses the value',
+  '|the kernel has no such setting|the path is (?:not )?a directory))?',
+  '|left out|needs reboot|does not run|runs|not mounted(?: yet)?|the node has no such interface))?',
+].join('');
+const SUMMARY = new RegExp(String.raw`^(?:(?:${FIXED})(?=\n|$)|${PROBLEM})`, 'u');
+const SUMMARY_LENGTH_MAX = 300;
+
+/** Returns the beginning of a text up to the first output of a program. It can be empty. */
+export const summaryOf = (text: string): string => SUMMARY.exec(text)?.[0].slice(0, SUMMARY_LENGTH_MAX) ?? '';
+
+/** Returns what a caller can read of a node's text. `hadSecrets`: the node had secrets when it wrote the text. */
+export type OutputFilter = (nodeId: string, text: string, hadSecrets?: boolean) => string;
+
+export function outputFilter(
+  caller: Caller,
+  { access, journal }: { readonly access: Access; readonly journal: () => JournalState },
+): OutputFilter {
+  if (caller.kind === 'member' || access.canRead(caller, [{ kind: 'everything' }])) return (_, text) => text;
+  return (nodeId, text, hadSecrets = false) => {
+    const summary = summaryOf(text);
+    if (summary === text) return text;
+    return hadSecrets || journal().secrets.secrecy.hasSecrets(nodeId)
+      ? `${summary} (only administrators see the output, because the node has secrets)`.trimStart()
+      : maskPasswords(text);
+  };
+}
