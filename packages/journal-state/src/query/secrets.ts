@@ -96,6 +96,18 @@ export class SecretQueries {
     return this.#tables.contents.unsealed();
   }
 
+  /** Returns the key that has encrypted a content, or undefined. */
+  keyOf(hash: string): string | undefined {
+    return this.#tables.contents.keyOf(hash);
+  }
+
+  /** Returns the hashes of the contents that need this key, and are not in use. */
+  unusedWith(keyId: string): readonly string[] {
+    const hashes = new Set(this.#tables.contents.withKey(keyId));
+    for (const hash of this.usedAmong(hashes)) hashes.delete(hash);
+    return [...hashes];
+  }
+
   /** Returns the files in use that need one of these keys, each path once: `/etc/a of global and 2 more`. */
   filesWith(keyIds: readonly string[]): string[] {
     const found = new Map<string, { readonly where: string; more: number }>();

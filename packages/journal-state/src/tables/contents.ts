@@ -216,6 +216,12 @@ export class ContentTable {
     }
   }
 
+  /** Returns the hashes of the contents that a key has encrypted. */
+  *withKey(keyId: string): Generator<string, void, undefined> {
+    for (let row = 0; row < this.size; row += 1)
+      if (this.#keyIds[this.index.formOf(row) - FIRST_KEY] === keyId) yield this.index.hashOf(row);
+  }
+
   /** Returns all but the records, as rows of JSON for a snapshot. Later changes do not affect the result. */
   capturePresent(): Iterable<object> {
     const digest = this.digest.toString();

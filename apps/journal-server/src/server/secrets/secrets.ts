@@ -58,7 +58,7 @@ export class Secrets {
     await this.keys.loadAll((error) => {
       this.#options.log.warn(`cannot read a key for secret files: ${reasonOf(error)}`);
     });
-    void this.#repeat('get the keys for secret files', () => this.#findKeys());
+    void this.#repeat('get the keys for secret files', () => this.findKeys());
     void this.#repeat('encrypt secrets, or remove old copies', () => this.#clean());
   }
 
@@ -100,7 +100,8 @@ export class Secrets {
     return sleep(ms, undefined, { signal: this.#stopping.signal, ref: false }).catch(() => undefined);
   }
 
-  async #findKeys(): Promise<void> {
+  /** Gets the missing keys from the other members and from the disk, and updates the alarm. */
+  async findKeys(): Promise<void> {
     const { alarms, group, leaderClient } = this.#options;
     try {
       for (const keyId of this.missingKeys()) {

@@ -18,7 +18,7 @@ export async function storeCommand(
   { author, content, hash, secret }: NewContent,
   journal: () => JournalState,
   keys: KeyRing,
-): Promise<JournalCommand> {
+): Promise<Extract<JournalCommand, { readonly type: 'StoreContent' }>> {
   // A copy of a stored secret must not reach the log in plain either.
   const key_id = secret || journal().contentAccess(hash) === 'secret' ? journal().secrets.keyId : undefined;
   if (key_id === undefined)

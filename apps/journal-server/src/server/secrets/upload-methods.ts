@@ -74,11 +74,16 @@ export function uploadMethods(
       if (sign !== undefined) throw invalid(`content: ${secretRefusal(path, sign)}`);
       if (secret || known !== 'public') {
         const author = proven ?? identityFromWire(request.author);
+        const command = await storeCommand({ author, content, hash, secret }, state, secrets.keys);
         // A repeated request changes nothing, so it needs no request ID.
-        await writer.submit(
-          await storeCommand({ author, content, hash, secret }, state, secrets.keys),
-          undefined,
-        );
+        await writer.submit(command, undefined);
+        // The copy replaces a stored content whose key is lost.
+        const { data, sealed } = command;
+        if (sealed && secrets.missingKeys().includes(state().secrets.keyOf(hash) ?? ''))
+          await writer.submit(
+            { type: 'ResealContents', key_id: sealed.key_id, contents: [{ hash, data }] },
+            undefined,
+          );
       }
       if (!secret && (notSecret || known === undefined))
         guard.note(hash, (proven ?? request.author)?.principal ?? '', notSecret ? 'public' : 'undecided');

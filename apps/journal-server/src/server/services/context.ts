@@ -27,6 +27,7 @@ export interface ServiceContext {
     readonly guard: SecrecyGuard;
     readonly outputs: FailureOutputs;
     readonly purge: { finished(): Promise<number> };
+    findKeys(): Promise<void>;
     hasLeader(): boolean;
     requireLeader(): Promise<void>;
     missingKeys(): readonly string[];

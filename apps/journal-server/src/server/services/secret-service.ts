@@ -10,6 +10,7 @@ import { invalid, notFound, notPossible, type ServiceContext } from './context.t
 
 const methods = journal.SecretServiceDefinition;
 const ASK_TIMEOUT_MS = 5_000;
+const LISTED_MAX = 1_000;
 
 function checkedKey(key: Uint8Array): string {
   if (key.length !== KEY_BYTES)
@@ -19,13 +20,9 @@ function checkedKey(key: Uint8Array): string {
 
 export function secretService(
   { rpc, writer, secrets, checkLevel, journal: state }: ServiceContext,
-  control: Pick<ClusterControl, 'facts' | 'leaderClient' | 'whoLeads'>,
+  control: Pick<ClusterControl, 'facts' | 'leaderClient'>,
   backupUrl: () => string,
 ): ServiceMethods<typeof methods> {
-  const requireLeader = (): void => {
-    const elsewhere = control.whoLeads();
-    if (elsewhere !== undefined) throw elsewhere;
-  };
   const askOthers = <Request, Response>(method: MethodDefinition<Request, Response>, request: Request) => {
     const { members, nodeId } = control.facts();
     const others = members.filter(({ id }) => id !== nodeId);
@@ -38,17 +35,32 @@ export function secretService(
       ),
     );
   };
-  /** Returns the members that have not confirmed the key. */
-  const addKey = async (key: Uint8Array, onlyThisMember: boolean): Promise<string[]> => {
+  const addKey = async (key: Uint8Array, onlyThisMember: boolean): Promise<journal.AddSecretKeyResponse> => {
+    const keyId = checkedKey(key);
     await secrets.keys.add(key).catch((error: unknown) => {
       throw notPossible(`cannot store the key in ${secrets.keys.directory}: ${reasonOf(error)}`);
     });
     const answers = onlyThisMember
       ? []
       : await askOthers(methods.addSecretKey, { key, onlyThisMember: true });
-    return answers.flatMap(({ id, failure }) =>
-      failure === undefined ? [] : `member ${String(id)}: ${failure}`,
-    );
+    // A key file that cannot be read stays missing, and the background search logs the reason.
+    await secrets.findKeys().catch(() => undefined);
+    // This member can be behind, so the needs of the others count too.
+    const missing = [
+      ...secrets.missingKeys(),
+      ...answers.flatMap(({ answer }) => answer?.missingKeyIds ?? []),
+    ];
+    const isNeededHere = state()
+      .secrets.keys()
+      .some(({ key_id }) => key_id === keyId);
+    return {
+      keyId,
+      failures: answers.flatMap(({ id, failure }) =>
+        failure === undefined ? [] : `member ${String(id)}: ${failure}`,
+      ),
+      missingKeyIds: [...new Set(missing)],
+      isNeeded: isNeededHere || answers.some(({ answer }) => answer?.isNeeded),
+    };
   };
 
   return {
@@ -59,9 +71,9 @@ export function secretService(
         author: author ?? identityFromWire(request.author),
         key_id,
       } as const;
-      requireLeader();
+      await secrets.requireLeader();
       await checkLevel(command);
-      const failures = await addKey(request.key, false);
+      const { failures } = await addKey(request.key, false);
       if (failures.length > 0)
         throw notPossible(
           `not all members have the key, so it is not used yet: start or remove them, and try again: ${failures.join('; ')}`,
@@ -69,10 +81,7 @@ export function secretService(
       await writer.submit(command, undefined);
       return { keyId: key_id };
     }),
-    addSecretKey: rpc.unary(methods.addSecretKey, async ({ key, onlyThisMember }) => ({
-      keyId: checkedKey(key),
-      failures: await addKey(key, onlyThisMember),
-    })),
+    addSecretKey: rpc.unary(methods.addSecretKey, ({ key, onlyThisMember }) => addKey(key, onlyThisMember)),
     getSecretKey: rpc.unary(methods.getSecretKey, ({ keyId }, { caller }) => {
       if (caller.kind === 'user') throw new RpcError(status.PERMISSION_DENIED, 'only members can read a key');
       const key = secrets.keys.get(keyId);
@@ -80,7 +89,7 @@ export function secretService(
       return { key: Buffer.from(key) };
     }),
     getSecretStatus: rpc.leader(methods.getSecretStatus, async ({ onlyThisMember }) => {
-      if (!onlyThisMember) requireLeader();
+      if (!onlyThisMember) await secrets.requireLeader();
       const answers = onlyThisMember
         ? []
         : await askOthers(methods.getSecretStatus, { onlyThisMember: true });
@@ -95,15 +104,22 @@ export function secretService(
         ...answers.map(({ id, answer }) => answer?.members[0] ?? journal.MemberSecrets.create({ id })),
       ].sort((a, b) => a.id - b.id);
       const stored = state().secrets;
+      const missing = onlyThisMember
+        ? []
+        : [...new Set(members.flatMap(({ missingKeyIds }) => missingKeyIds))];
       return {
         keyId: stored.keyId ?? '',
         plainContents: stored.plainCount,
         erasedContents: stored.erasedCount,
         keys: stored.keys().map(({ key_id, contents }) => ({ keyId: key_id, contents })),
         members,
-        filesWithoutKey: onlyThisMember
-          ? []
-          : stored.filesWith(members.flatMap(({ missingKeyIds }) => missingKeyIds)),
+        filesWithoutKey: stored.filesWith(missing),
+        contentsWithoutKey: missing.flatMap((keyId) =>
+          stored
+            .unusedWith(keyId)
+            .slice(0, LISTED_MAX)
+            .map((hash) => ({ hash, keyId })),
+        ),
         backupUrl: backupUrl(),
         removals: stored.removals,
       };

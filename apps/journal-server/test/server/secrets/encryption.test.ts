@@ -1,15 +1,17 @@
 /** Follows secrets through three members and their backup. Each test continues the one before. */
-import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { JournalClient } from '@pact-journal/journal-client';
 import { aCommit, anIdentity, node } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { keyIdOf } from '../../../src/server/secrets/key-ring.ts';
 import { runHere } from '../../cli/run-cli.ts';
 import { TestCluster } from '../../support/test-cluster.ts';
 import { filesWith } from './disk-search.ts';
 
 const [EARLY, LATE, ERASED] = ['before-the-key-123', 'after-the-key-4567', 'to-be-erased-89012'];
+const NEXT_ID = keyIdOf(Buffer.alloc(32, 7));
 const WAIT = { timeout: 60_000, interval: 200 };
 const scratch = mkdtempSync(join(tmpdir(), 'pact-secrets-'));
 const [backup, firstKey, nextKey] = [join(scratch, 'backup'), join(scratch, '1.key'), join(scratch, '2.key')];
@@ -99,6 +101,24 @@ test('erasing and rotating continue after a crash, and a member gets the keys th
   expect((await runHere(['backup', 'verify', `file://${backup}`])).code).toBe(0);
 }, 120_000);
 
+test('erasing with a member down creates a restore point, and warns of the older ones', async () => {
+  const hash = await declare('/etc/rotated', 'first', true);
+  for (const text of ['second', 'third']) await declare('/etc/rotated', text, true);
+  const leader = await cluster.leader();
+  await cluster.running.find((member) => member !== leader)?.kill('SIGKILL');
+  const points = (): string[] =>
+    readdirSync(backup, { recursive: true })
+      .map(String)
+      .filter((path) => path.includes('snapshots/'));
+  const before = points();
+  const { code, stderr } = await cli('secret', 'erase', hash, '--yes');
+  expect([code, stderr]).toEqual([
+    1,
+    expect.stringMatching(/still contains this content[^]*does not answer/u),
+  ]);
+  expect(points()).not.toEqual(before);
+}, 120_000);
+
 test('a restore without the key names the files, and boots only the nodes without them', async () => {
   await cluster.stop();
   cluster = await TestCluster.prepare({ nodes: 1 });
@@ -112,6 +132,31 @@ test('a restore without the key names the files, and boots only the nodes withou
   expect((await boot(grpc)).status).toBe(503);
   await vi.waitFor(async () => expect((await cli('status')).stdout).toContain('lacks the key'), WAIT);
   expect((await succeeds('secret', 'status')).stdout).toContain('/etc/late of node n1');
+  const other = await cli('secret', 'add-key', firstKey);
+  expect([other.code, other.stderr]).toEqual([
+    1,
+    expect.stringContaining(`the key ${NEXT_ID} is still missing`),
+  ]);
   await succeeds('secret', 'add-key', nextKey);
   await expectBoots();
+}, 120_000);
+
+test('the alarm for a lost key ends when its files are set again and its other contents are erased', async () => {
+  const erase = ['secret', 'erase', '--key', NEXT_ID, '--yes'];
+  expect((await cli(...erase)).code).toBe(4);
+  await cluster.stopAll('SIGTERM');
+  rmSync(join(cluster.node(1).place.dataDir, 'secret-keys'), { recursive: true });
+  await cluster.startAll();
+  journal.close();
+  journal = new JournalClient({ endpoints: cluster.places.map(({ grpc }) => grpc) });
+  expect((await cli('secret', 'encrypt', firstKey)).stderr).toContain(`secret erase --key ${NEXT_ID}`);
+  expect((await succeeds('secret', 'status')).stdout).toMatch(/unused, needs the key \w+ +sha256:/u);
+  for (const text of [EARLY, LATE, 'value {{ variables.late }}'])
+    await journal.storeContent(Buffer.from(text), anIdentity(), { secret: true });
+  expect((await cli(...erase)).stderr).toContain('still in use: set or unset /etc/rotated of node n1,');
+  await declare('/etc/rotated', 'fourth', true);
+  await succeeds(...erase);
+  await succeeds('secret', 'encrypt', firstKey);
+  await expectBoots();
+  await vi.waitFor(async () => expect((await cli('status')).stdout).not.toContain('lacks the key'), WAIT);
 }, 120_000);

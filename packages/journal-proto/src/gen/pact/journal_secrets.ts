@@ -46,6 +46,10 @@ export interface AddSecretKeyResponse {
   keyId: string;
   /** The members that have not confirmed the key, each with the reason. */
   failures: string[];
+  /** The keys that the members still need and lack. */
+  missingKeyIds: string[];
+  /** The journal needs the added key. */
+  isNeeded: boolean;
 }
 
 /** The key that a member lacks. */
@@ -84,6 +88,16 @@ export interface GetSecretStatusResponse {
   backupUrl: string;
   /** Increases when data must leave the disks of the members. */
   removals: number;
+  /** For each key that a member lacks, up to 1,000 of its contents that are not in use. */
+  contentsWithoutKey: ContentWithoutKey[];
+}
+
+/** An encrypted content. */
+export interface ContentWithoutKey {
+  /** `sha256:<hex>` of the content. */
+  hash: string;
+  /** The key that it needs. */
+  keyId: string;
 }
 
 /** A key, without its bytes. */
@@ -316,7 +330,7 @@ export const AddSecretKeyRequest: MessageFns<AddSecretKeyRequest> = {
 };
 
 function createBaseAddSecretKeyResponse(): AddSecretKeyResponse {
-  return { keyId: "", failures: [] };
+  return { keyId: "", failures: [], missingKeyIds: [], isNeeded: false };
 }
 
 export const AddSecretKeyResponse: MessageFns<AddSecretKeyResponse> = {
@@ -326,6 +340,12 @@ export const AddSecretKeyResponse: MessageFns<AddSecretKeyResponse> = {
     }
     for (const v of message.failures ?? []) {
       writer.uint32(18).string(v!);
+    }
+    for (const v of message.missingKeyIds ?? []) {
+      writer.uint32(26).string(v!);
+    }
+    if (message.isNeeded !== false) {
+      writer.uint32(32).bool(message.isNeeded);
     }
     return writer;
   },
@@ -359,6 +379,22 @@ export const AddSecretKeyResponse: MessageFns<AddSecretKeyResponse> = {
             message.failures.push(reader.string());
             continue;
           }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.missingKeyIds.push(reader.string());
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.isNeeded = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -378,6 +414,8 @@ export const AddSecretKeyResponse: MessageFns<AddSecretKeyResponse> = {
     const message = createBaseAddSecretKeyResponse();
     message.keyId = object.keyId ?? "";
     message.failures = object.failures?.map((e) => e) || [];
+    message.missingKeyIds = object.missingKeyIds?.map((e) => e) || [];
+    message.isNeeded = object.isNeeded ?? false;
     return message;
   },
 };
@@ -557,6 +595,7 @@ function createBaseGetSecretStatusResponse(): GetSecretStatusResponse {
     filesWithoutKey: [],
     backupUrl: "",
     removals: 0,
+    contentsWithoutKey: [],
   };
 }
 
@@ -585,6 +624,9 @@ export const GetSecretStatusResponse: MessageFns<GetSecretStatusResponse> = {
     }
     if (message.removals !== 0) {
       writeUint64(writer.uint32(64), message.removals);
+    }
+    for (const v of message.contentsWithoutKey ?? []) {
+      ContentWithoutKey.encode(v!, writer.uint32(74).fork()).join();
     }
     return writer;
   },
@@ -666,6 +708,14 @@ export const GetSecretStatusResponse: MessageFns<GetSecretStatusResponse> = {
             message.removals = readUint64(reader);
             continue;
           }
+          case 9: {
+            if (tag !== 74) {
+              break;
+            }
+
+            message.contentsWithoutKey.push(ContentWithoutKey.decode(reader, reader.uint32()));
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -691,6 +741,74 @@ export const GetSecretStatusResponse: MessageFns<GetSecretStatusResponse> = {
     message.filesWithoutKey = object.filesWithoutKey?.map((e) => e) || [];
     message.backupUrl = object.backupUrl ?? "";
     message.removals = object.removals ?? 0;
+    message.contentsWithoutKey = object.contentsWithoutKey?.map((e) => ContentWithoutKey.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseContentWithoutKey(): ContentWithoutKey {
+  return { hash: "", keyId: "" };
+}
+
+export const ContentWithoutKey: MessageFns<ContentWithoutKey> = {
+  encode(message: ContentWithoutKey, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.hash !== "") {
+      writer.uint32(10).string(message.hash);
+    }
+    if (message.keyId !== "") {
+      writer.uint32(18).string(message.keyId);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ContentWithoutKey {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseContentWithoutKey();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.hash = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.keyId = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ContentWithoutKey>): ContentWithoutKey {
+    return ContentWithoutKey.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ContentWithoutKey>): ContentWithoutKey {
+    const message = createBaseContentWithoutKey();
+    message.hash = object.hash ?? "";
+    message.keyId = object.keyId ?? "";
     return message;
   },
 };
