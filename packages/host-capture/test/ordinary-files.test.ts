@@ -47,3 +47,40 @@ test.each([
 ])('%s is a secret', (path, text, sign) => {
   expect(signOfSecret(path, Buffer.from(`${text}\n`))).toBe(sign);
 });
+
+test.each([
+  'Licenses=ansys_token:50,matlab:10',
+  'licenses = matlab,ansys_token:50',
+  'Licenses=matlab:10,\\\n  ansys_token:50',
+  `Licenses=${'a_long_name_of_a_token:50,'.repeat(4000)}last:1`,
+  'NodeName=n[1-4] Gres=gpu:a100:4,token:no_consume:2K State=UNKNOWN',
+  'NodeName=n1 Features=bigmem,secret State=UNKNOWN',
+  'NodeName=n1 Feature="ib,token" Weight=1',
+  'GresTypes=gpu,token # and more',
+  'AccountingStorageTRES=gres/gpu,license/ansys_token',
+  'PartitionName=a TRESBillingWeights="CPU=1.0,License/ansys_token=2.5"',
+  'PartitionName=community Nodes=ALL',
+  'Name=token Count=4',
+  'sbatch -L ansys_token:2 --gres=token:1 job.sh',
+  'community:x:1200:ann,bob',
+  '10.0.0.9 token token.cluster',
+])('the name in list %# is no secret, and hides none', (text) => {
+  const signOf = (content: string): string | undefined =>
+    signOfSecret('/etc/slurm/slurm.conf', Buffer.from(content));
+  expect(signOf(`${text}\n`)).toBeUndefined();
+  for (const gap of ['\n', ' ']) expect(signOf(`${text}${gap}StoragePass=1234\n`)).toBeDefined();
+});
+
+test.each([
+  'token:123456',
+  'license_token=123456',
+  'License=token:abc123',
+  'Licenses=a:1,password=1234',
+  'Name=token StoragePass=hunter2',
+  'options=user:ann,password:1234',
+  'postgres=user:ann,password:1234',
+  'hosts=db:5432,password:1234',
+  'ARGS=--password hunter2',
+])('%s is still a secret', (text) => {
+  expect(signOfSecret('/etc/app.conf', Buffer.from(`${text}\n`))).toBe('line 1');
+});

@@ -39,6 +39,9 @@ const PUBLIC_KEY = /(?:^|\s)(?:ssh-|ecdsa-|sk-)[\w@.-]+ AAAA/u;
 /** First bytes of a public key of OpenPGP (RFC 9580). */
 const OPENPGP_PUBLIC: ReadonlySet<number | undefined> = new Set([0x98, 0x99, 0x9a, 0xc6]);
 
+/** This is enough to tell one value from several, and takes a few milliseconds. */
+const EXAMINED_BYTES = 64 * 1024;
+
 /** `path` is the absolute path in the captured root. */
 export function isSecretName(path: string): boolean {
   const original = withoutCopySuffix(path);
@@ -56,10 +59,12 @@ export function isKeyFile(path: string, content: Uint8Array): boolean {
   return !((SETTINGS_NAME.test(name) || RULES_FOLDER.test(path)) && /\S[\s=:]+\S/u.test(line));
 }
 
-/** Returns undefined for binary data. */
+/** Returns the beginning of a text, or undefined for binary data. */
 function textOf(content: Uint8Array): string | undefined {
   try {
-    const text = new TextDecoder('utf-8', { fatal: true }).decode(content);
+    const text = new TextDecoder('utf-8', { fatal: true }).decode(content.subarray(0, EXAMINED_BYTES), {
+      stream: content.length > EXAMINED_BYTES,
+    });
     return /[^\P{Cc}\t\n\f\r]/u.test(text) ? undefined : text;
   } catch {
     return undefined;

@@ -4,6 +4,7 @@
  */
 import { isComment, lineAround } from '../lines.ts';
 import { isChanceMatch } from './chance-matches.ts';
+import { isListedName, LIST_CONTEXT } from './listed-names.ts';
 import { findPasswordArgument } from './secret-commands.ts';
 
 /** Patterns of secrets. They match text with one byte per character. */
@@ -21,7 +22,7 @@ const SECRET_CONTENT: readonly RegExp[] = [
   // WireGuard keys, and other base64 keys of 32 bytes.
   /^[ \t]*(?:PrivateKey|PresharedKey)[ \t]*=[ \t]*[A-Za-z0-9+/]{43}=/m,
   // JSON web tokens, and tokens of well-known services.
-  /\beyJ[A-Za-z0-9_-]{8,}\.eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]{8,}/,
+  /(?:(?<![\w-])eyJ[\w-]{8,}|-eyJ[\w-]{8,256})\.eyJ[A-Za-z0-9_-]{8,}\.[A-Za-z0-9_-]{8,}/,
   /\b(?:gh[pousr]_[A-Za-z0-9]{36}|github_pat_[A-Za-z0-9_]{40}|glpat-[A-Za-z0-9_-]{20}|npm_[A-Za-z0-9]{36}|hf_[A-Za-z0-9]{30}|xox[abprs]-[A-Za-z0-9-]{10}|AIza[A-Za-z0-9_-]{35}|(?:AKIA|ASIA)[A-Z0-9]{16}\b)/,
   // user:password@ in a URL.
   /\b[a-z][a-z0-9+.-]{1,20}:\/\/[^\s/:@'"<>${}]{1,64}:[^\s/@'"<>${}]{3,128}@[A-Za-z0-9[]/,
@@ -130,7 +131,8 @@ export class SecretScanner {
     const bytes = Buffer.from(chunk.buffer, chunk.byteOffset, chunk.byteLength).toString('latin1');
     this.#isUtf16 ??= /^(?:\xff\xfe|\xfe\xff)/u.test(bytes);
     const text = this.#tail + (this.#isUtf16 ? bytes.replaceAll('\0', '') : bytes);
-    const offset = findSecret(text);
+    // The last search has seen the beginning of a full tail, together with the text before it.
+    const offset = findSecret(text, this.#tail.length === OVERLAP_BYTES ? LIST_CONTEXT : 0);
     if (offset !== undefined) this.#line = this.#tailLine + lineEnds(text.slice(0, offset + 1));
     this.#tail = text.slice(-OVERLAP_BYTES);
     this.#tailLine += lineEnds(text.slice(0, -OVERLAP_BYTES));
@@ -142,22 +144,27 @@ const lineEnds = (text: string): number => text.split('\n').length - 1;
 /** Returns true if the text contains a private key, a password hash, a token or a password. */
 export const hasSecret = (text: string): boolean => findSecret(text) !== undefined;
 
-function findSecret(text: string): number | undefined {
+function findSecret(text: string, assignmentsFrom = 0): number | undefined {
   for (const pattern of [...SECRET_CONTENT, SECRET_DIRECTIVE]) {
     const offset = text.search(pattern);
     if (offset >= 0) return offset;
   }
-  return findPasswordArgument(text) ?? findAssignment(text);
+  return findPasswordArgument(text) ?? findAssignment(text, assignmentsFrom);
 }
 
-function findAssignment(text: string): number | undefined {
+function findAssignment(text: string, from: number): number | undefined {
   const pattern = new RegExp(SECRET_ASSIGNMENT);
+  pattern.lastIndex = from;
   for (let match = pattern.exec(text); match !== null; match = pattern.exec(text)) {
     const { name = '', sign, value = '' } = match.groups ?? {};
     if (ORDINARY_WORD.test(name) || !isSecretValue(value, name, sign)) continue;
-    if (SHORT_SECRET_NAME.test(name) && isChanceMatch(text, match.index)) {
+    const end = match.index + name.length;
+    if (
+      (SHORT_SECRET_NAME.test(name) && isChanceMatch(text, match.index)) ||
+      isListedName(text, match.index, end)
+    ) {
       // The supposed value can contain a real assignment.
-      pattern.lastIndex = match.index + name.length;
+      pattern.lastIndex = end;
       continue;
     }
     const line = lineAround(text, match.index, match[0].length);
