@@ -37,8 +37,13 @@ interface ContentFacts {
   readonly removals: number;
 }
 
-const encode = ({ author, data, hash, key_id, secret, timestamp }: ContentRecord): Uint8Array =>
-  encodeUtf8(JSON.stringify({ author, data, hash, key_id, secret, timestamp }));
+/** Base64 needs no escapes, and `JSON.stringify` would search 16 MiB for them for 100 ms. */
+function encode({ author, data, hash, key_id, secret, timestamp }: ContentRecord): Uint8Array {
+  const rest = JSON.stringify({ hash, key_id, secret, timestamp }).slice(1);
+  return encodeUtf8(
+    `{"author":${JSON.stringify(author)},${data === undefined ? '' : `"data":"${data}",`}${rest}`,
+  );
+}
 
 /** Returns the size of the file in a record or a command. */
 export const plainSize = (data: string, keyId: string | undefined): number =>
