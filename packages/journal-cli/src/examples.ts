@@ -118,6 +118,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
     'secret erase sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 -m leaked',
     'secret erase --key 3f9a0c41d27be865',
   ],
+  'secret exposed': ['secret exposed'],
   'secret status': ['secret status'],
   'loki resend': ['loki resend --from 4711'],
   'backup audit': ['backup audit file:///mnt/backup/journal --node n1 --since 2026-03-01'],

@@ -143,6 +143,9 @@ describe.each([true, false])('with encryption: %s', { timeout: 90_000 }, (isEncr
     await pact(`set files ${path} --content ${value} --node v1 --no-secret`);
     await pact(`set files ${path} --content ${value}b --node v1`);
     expect([await viewed(path), await viewed(path, 'v2')]).toEqual([`${value}b`, 'secret']);
+    expect((await pact('secret exposed')).match(/\/.*/gu)).toEqual(
+      [`${value}\n`, `${value}b\n`].map((text) => `${path} of node v1 is public: ${hashOf(text)}`),
+    );
   });
 
   test('the same path stays public in another virtual cluster, and --allow-secret warns of that', async () => {

@@ -9,6 +9,7 @@ import { confirm } from '../../input/confirm.ts';
 import { createKeyFile, readKeyFile } from '../../input/key-file.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { printFields } from '../../output/tables.ts';
+import { listExposed } from './secret-exposed.ts';
 
 type Status = Awaited<ReturnType<JournalClient['secrets']['status']>>;
 type Member = Status['members'][number];
@@ -103,6 +104,11 @@ export function register(program: Command, context: CliContext): void {
       await report(context, journal, await settled(journal), { done, old: 'this content' });
     });
   });
+
+  secret
+    .command('exposed')
+    .description('List public versions of secret files, and entries with the output of nodes.')
+    .action(() => withJournal(context, (journal) => listExposed(context, journal)));
 
   secret
     .command('status')
