@@ -46,7 +46,7 @@ describe.each([true, false])('with encryption: %s', { timeout: 90_000 }, (isEncr
     path: string,
     text: string,
     options: StoreContentOptions,
-    scope = V,
+    scope: Scope = V,
   ): Promise<unknown> =>
     program.append(
       aCommit(scope, {
