@@ -9,6 +9,7 @@ import type { SecretCommand } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { BackupExport } from '../data-protection/backup-export.ts';
 import { otherMembers } from '../enrollment/other-members.ts';
+import { FIRST_LEVEL } from '../levels/feature-levels.ts';
 import { FailureOutputs } from '../rollouts/failure-outputs.ts';
 import type { PartsOptions } from '../wiring/options.ts';
 import type { Writes } from '../wiring/writes.ts';
@@ -65,6 +66,11 @@ export class Secrets {
   /** It does not wait for a command or a snapshot, because they end only with the Raft node. */
   stop(): void {
     this.#stopping.abort();
+  }
+
+  /** Returns false if the leader can be too old to know contents. The writer then names the members to upgrade. */
+  hasContents(): boolean {
+    return this.#options.group.level.levels.current > FIRST_LEVEL;
   }
 
   hasLeader(): boolean {

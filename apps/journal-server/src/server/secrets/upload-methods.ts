@@ -64,7 +64,7 @@ export function uploadMethods(
         throw invalid(
           `content: has ${String(content.length)} bytes, but a file can have only ${String(SIZE_LIMITS.contentBytes)}`,
         );
-      await secrets.requireLeader();
+      if (secrets.hasContents()) await secrets.requireLeader();
       const hash = await hashOf(content);
       const known = state().contentAccess(hash);
       const isOpen = !notSecret && known !== 'public';
@@ -92,7 +92,7 @@ export function uploadMethods(
     findMissingContents: rpc.write(methods.findMissingContents, async (request, { caller }) => {
       checkHashCount(request.hashes);
       // A preview works without a leader. It gets no verdicts then, and the leader still checks the upload and the commit.
-      const hasLeader = secrets.hasLeader();
+      const hasLeader = secrets.hasContents() && secrets.hasLeader();
       if (hasLeader) await secrets.requireLeader();
       // Secrets are always missing, or anybody could find out if a short one has a certain value. A refused content is
       // missing once, because an older client sends `not_secret` only with a missing content.

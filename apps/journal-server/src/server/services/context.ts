@@ -28,6 +28,7 @@ export interface ServiceContext {
     readonly outputs: FailureOutputs;
     readonly purge: { finished(): Promise<number> };
     findKeys(): Promise<void>;
+    hasContents(): boolean;
     hasLeader(): boolean;
     requireLeader(): Promise<void>;
     missingKeys(): readonly string[];
