@@ -4,15 +4,12 @@ const PADDING = 0x3d;
 
 const CODE_OF = encodeUtf8('ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/');
 
-/** Node's codec gives the same results, and decodes 16 MiB of binary data about ten times as fast. Browsers lack it. */
-const { Buffer: native } = globalThis as {
-  readonly Buffer?: {
-    from(memory: ArrayBuffer): {
-      write(text: string, encoding: 'base64'): number;
-      toString(encoding: 'base64'): string;
-    };
-  };
-};
+let faster: typeof decodeBase64 | undefined;
+
+/** Lets `decodeBase64` use the host's decoder, which must give the same results. @internal */
+export function decodeBase64With(decode: typeof decodeBase64): void {
+  faster = decode;
+}
 
 /** Returns the length of the decoded text, so that you can check a limit before decoding. */
 export function base64DecodedLength(text: string): number {
@@ -25,12 +22,7 @@ export function base64DecodedLength(text: string): number {
  * all members accept the same texts. Returns undefined if the text is invalid.
  */
 export function decodeBase64(text: string): Uint8Array | undefined {
-  if (native !== undefined) {
-    const bytes = new Uint8Array(base64DecodedLength(text));
-    const view = native.from(bytes.buffer);
-    view.write(text, 'base64');
-    return view.toString('base64') === text ? bytes : undefined;
-  }
+  if (faster !== undefined) return faster(text);
   let binary: string;
   try {
     binary = atob(text);
@@ -39,7 +31,12 @@ export function decodeBase64(text: string): Uint8Array | undefined {
   }
   // `atob` is lenient, and `btoa` writes only the strict form.
   if (btoa(binary) !== text) return undefined;
-  return Uint8Array.from(binary, (character) => character.charCodeAt(0));
+  // Most large contents are ASCII. For 12 MB, a loop can block for 400 ms until V8 has compiled it.
+  const utf8 = encodeUtf8(binary);
+  if (utf8.length === binary.length) return utf8;
+  const bytes = new Uint8Array(binary.length);
+  for (let at = 0; at < bytes.length; at += 1) bytes[at] = binary.charCodeAt(at);
+  return bytes;
 }
 
 /** Encodes bytes as base64 (RFC 4648, section 4) with padding. */

@@ -10,7 +10,7 @@ import type { ConfigEntry } from '../types.ts';
 import { fileTargets, scopeOfKey, type FilePlan, type FileTarget } from './file-targets.ts';
 
 /** `unclear`: the path is secret in some scopes, and only the author knows whether the new content is secret too. */
-export type Verdict = 'public' | 'secret' | 'unclear';
+export type SecrecyVerdict = 'public' | 'secret' | 'unclear';
 
 type Access = 'public' | 'secret' | undefined;
 
@@ -64,7 +64,7 @@ export class Secrecy {
   judge(
     secrets: readonly FileTarget[],
     isSeen: (scope: LayerScope) => boolean = () => true,
-  ): (target: FileTarget) => Verdict {
+  ): (target: FileTarget) => SecrecyVerdict {
     const planned = [this.#planned(), plannedBy(secrets)];
     const reader = new VersionReader(this.#tables.entries);
     return ({ path, scopes }) => {
@@ -112,7 +112,7 @@ export class Secrecy {
     );
   }
 
-  #inAnyScope(path: string, isSeen: (scope: LayerScope) => boolean): Verdict {
+  #inAnyScope(path: string, isSeen: (scope: LayerScope) => boolean): SecrecyVerdict {
     const has = (access: 'public' | 'secret'): boolean =>
       this.#cellsAt(path)[access].some(({ scope }) => isSeen(scope));
     if (!has('secret') && !Array.from(this.#planned().get(path) ?? [], scopeOfKey).some(isSeen))

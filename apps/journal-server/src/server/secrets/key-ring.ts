@@ -72,7 +72,7 @@ export class KeyRing {
     const iv = randomBytes(NONCE_BYTES);
     const cipher = { name: 'AES-GCM', iv, additionalData: Buffer.from(hash), tagLength: 8 * TAG_BYTES };
     // Unlike `createCipheriv`, this works in the thread pool.
-    const sealed = await subtle.encrypt(cipher, key, content as Uint8Array<ArrayBuffer>);
+    const sealed = await subtle.encrypt(cipher, key, content);
     return Buffer.concat([iv, new Uint8Array(sealed)]).toString('base64');
   }
 

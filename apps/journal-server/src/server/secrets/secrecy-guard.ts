@@ -59,7 +59,10 @@ export class SecrecyGuard {
   }
 
   note(hash: string, principal: string, note: Note): void {
-    if (this.#notes.size >= NOTES_MAX) [this.#older, this.#notes] = [this.#notes, new Map()];
+    if (this.#notes.size >= NOTES_MAX) {
+      this.#older = this.#notes;
+      this.#notes = new Map();
+    }
     this.#notes.set(hash, { note, principal });
   }
 

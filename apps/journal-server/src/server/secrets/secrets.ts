@@ -5,7 +5,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { journal } from '@pact-journal/journal-proto';
-import type { SecretCommand } from '@pact-journal/journal-state';
+import { decodeBase64With, type SecretCommand } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { BackupExport } from '../data-protection/backup-export.ts';
 import { otherMembers } from '../enrollment/other-members.ts';
@@ -15,6 +15,7 @@ import type { PartsOptions } from '../wiring/options.ts';
 import type { Writes } from '../wiring/writes.ts';
 import { DiskPurge } from './disk-purge.ts';
 import { keyIdOf, KeyRing } from './key-ring.ts';
+import { nativeBase64 } from './native-base64.ts';
 import { SecrecyGuard } from './secrecy-guard.ts';
 
 export type SecretsOptions = Pick<PartsOptions, 'alarms' | 'config' | 'group' | 'log' | 'machine'> &
@@ -47,6 +48,7 @@ export class Secrets {
     this.guard = new SecrecyGuard({ journal: () => machine.state, keys: this.keys, leads, writer });
     this.outputs = new FailureOutputs({ journal: () => machine.state, keys: this.keys, log, writer });
     this.purge = new DiskPurge({ dataDir, group, exported: (index) => this.#exported(index) });
+    decodeBase64With(nativeBase64);
     const attach = (): void => {
       machine.state.secrets.decryptWith(this.keys.decrypt);
     };

@@ -11,7 +11,7 @@ interface NewContent {
 }
 
 export const hashOf = async (content: Uint8Array): Promise<string> =>
-  `sha256:${Buffer.from(await subtle.digest('SHA-256', content as Uint8Array<ArrayBuffer>)).toString('hex')}`;
+  `sha256:${Buffer.from(await subtle.digest('SHA-256', content)).toString('hex')}`;
 
 /** Returns the command that stores a content. Rejects with UNAVAILABLE if this member lacks the key for a secret. */
 export async function storeCommand(

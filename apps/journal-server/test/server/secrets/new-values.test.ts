@@ -115,7 +115,7 @@ describe.each([true, false])('with encryption: %s', { timeout: 90_000 }, (isEncr
     ]);
   });
 
-  test('a site keeps variables secret, and overrides of its own secrets on new nodes', async () => {
+  test('a site keeps variables secret, and overrides of its secrets on new nodes', async () => {
     const [path, value] = await aSecret('--vcluster v', '/etc/pact/variables');
     const site = written(`
       vclusters.v.variables.${path.replace(/.*\//u, '')} = "${value}"

@@ -1,4 +1,5 @@
 /** `pact-journal secret exposed`: searches the history for public data that can be a secret. */
+import { createHash } from 'node:crypto';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { filePlanOf, fileTargets, type FileTarget } from '@pact-journal/journal-state';
 import type { CliContext } from '../../context.ts';
@@ -7,6 +8,8 @@ import type { CliContext } from '../../context.ts';
 interface FirstUse extends FileTarget {
   readonly sequence: number;
 }
+
+const EMPTY_FILE = `sha256:${createHash('sha256').digest('hex')}`;
 
 /** The texts of a failed rollout that contain no output of a program. */
 const WITHOUT_OUTPUT =
@@ -20,7 +23,7 @@ export async function listExposed({ globals, out }: CliContext, journal: Journal
   const outputs: number[] = [];
   for await (const entry of journal.entries()) {
     const { message = '', rollout, sequence } = entry;
-    for (const target of fileTargets(filePlanOf(entry), () => true))
+    for (const target of fileTargets(filePlanOf(entry), (_, hash) => hash !== EMPTY_FILE))
       if (!uses.has(target.hash + target.path)) uses.set(target.hash + target.path, { ...target, sequence });
     const erased = /^erased the content (sha256:\w+)/u.exec(message)?.[1];
     if (erased !== undefined) secrets.add(erased);
