@@ -116,7 +116,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'secret add-key': ['secret add-key pact-1.key'],
   'secret erase': [
     'secret erase sha256:9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08 -m leaked',
-    'secret erase --key 3f9a0c41d27be865',
+    'secret erase --lost-key 3f9a0c41d27be865',
   ],
   'secret exposed': ['secret exposed'],
   'secret status': ['secret status'],

@@ -186,6 +186,6 @@ export type { Decrypt, SecretCommand } from './secret-types.ts';
 /** @internal */
 export { fileTargets, type FilePlan, type FileTarget } from './query/file-targets.ts';
 /** @internal */
-export { decodeBase64With } from './base64.ts';
+export { decodeBase64, decodeBase64With } from './base64.ts';
 /** @internal */
 export { filePlanOf } from './query/secrecy.ts';

@@ -142,14 +142,14 @@ test('a restore without the key names the files, and boots only the nodes withou
 }, 120_000);
 
 test('the alarm for a lost key ends when its files are set again and its other contents are erased', async () => {
-  const erase = ['secret', 'erase', '--key', NEXT_ID, '--yes'];
+  const erase = ['secret', 'erase', '--lost-key', NEXT_ID, '--yes'];
   expect((await cli(...erase)).code).toBe(4);
   await cluster.stopAll('SIGTERM');
   rmSync(join(cluster.node(1).place.dataDir, 'secret-keys'), { recursive: true });
   await cluster.startAll();
   journal.close();
   journal = new JournalClient({ endpoints: cluster.places.map(({ grpc }) => grpc) });
-  expect((await cli('secret', 'encrypt', firstKey)).stderr).toContain(`secret erase --key ${NEXT_ID}`);
+  expect((await cli('secret', 'encrypt', firstKey)).stderr).toContain(`secret erase --lost-key ${NEXT_ID}`);
   expect((await succeeds('secret', 'status')).stdout).toMatch(/unused, needs the key \w+ +sha256:/u);
   for (const text of [EARLY, LATE, 'value {{ variables.late }}'])
     await journal.storeContent(Buffer.from(text), anIdentity(), { secret: true });

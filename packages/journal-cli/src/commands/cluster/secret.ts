@@ -21,7 +21,7 @@ interface Outcome {
 }
 
 interface EraseFlags extends AuthorFlags {
-  readonly key?: string;
+  readonly lostKey?: string;
   readonly message: string;
   readonly yes?: true;
 }
@@ -82,13 +82,13 @@ export function register(program: Command, context: CliContext): void {
     .command('erase')
     .description('Remove one content from the members for good. The history keeps its hash.')
     .argument('[hash]', 'the content: the value of the file in "history files PATH --json"')
-    .option('--key <id>', 'instead of one content: all unused contents that need this lost key')
+    .option('--lost-key <id>', 'instead of one content: all unused contents that need this lost key')
     .option('-m, --message <text>', 'the reason, for the log', '')
     .option('-y, --yes', 'do not ask');
   addAuthorOptions(erase).action(async (hash: string | undefined, flags: EraseFlags) => {
-    const { key } = flags;
+    const { lostKey: key } = flags;
     if ((hash === undefined) === (key === undefined))
-      throw new CliError('usage', 'pass either a hash or --key ID');
+      throw new CliError('usage', 'pass either a hash or --lost-key ID');
     if (key !== undefined)
       return withJournal(context, (journal) => eraseWithKey(context, journal, key, flags));
     if (hash === undefined || !/^sha256:[0-9a-f]{64}$/u.test(hash))
@@ -149,7 +149,7 @@ async function eraseWithKey(
   if (!isLost(status, keyId) || status.members.some(({ answered }) => !answered))
     throw new CliError(
       'refused',
-      `--key: not all members report that they lack the key ${keyId}: see "pact-journal secret status"`,
+      `--lost-key: not all members report that they lack the key ${keyId}: see "pact-journal secret status"`,
     );
   if (flags.yes !== true)
     await confirm(
@@ -205,7 +205,7 @@ async function settled(journal: JournalClient, reseals = false): Promise<Outcome
       if (left > 0) problems.unshift(`${String(left)} secrets do not have the new key yet`);
       for (const { keyId } of lost)
         problems.push(
-          `if the key ${keyId} is lost, set its files again, and run "secret erase --key ${keyId}"`,
+          `if the key ${keyId} is lost, set its files again, and run "secret erase --lost-key ${keyId}"`,
         );
       return { status, problems };
     }
