@@ -22,7 +22,7 @@ interface Work<Held> {
 export class LeaseContext<Held extends Lease> {
   readonly #storage = new AsyncLocalStorage<readonly Work<Held>[]>();
 
-  /** Runs a function under a lease, and under those of the surrounding work. */
+  /** Runs a function under a lease, and under the leases of the surrounding work. */
   async run<Result>(
     lease: Held,
     call: () => Promise<Result> | Result,
@@ -59,7 +59,7 @@ export class LeaseContext<Held extends Lease> {
       works.some(isActive) ? this.#storage.run(works.filter(isActive), call) : this.outside(call);
   }
 
-  /** A program that takes a lock again, or from a timer of earlier work, starts anew. */
+  /** A program that takes a lock again, or from a timer of earlier work, gets no earlier lease. */
   #around({ request }: Held): readonly Work<Held>[] {
     return this.#works().filter((work) => isActive(work) && work.lease.request.lock !== request.lock);
   }

@@ -12,7 +12,7 @@ import { replacingGroup } from './hello.ts';
 
 /** A recovery skips at least this many, whatever the clock shows. */
 const SKIPPED = { indexes: 2 ** 32, terms: 2 ** 20 };
-/** No group is faster, so numbers from the time of day also exceed those of a recovery that was lost itself. */
+/** No group is faster, so numbers from the time of day also exceed the numbers of a recovery that was lost itself. */
 const PER_SECOND = { indexes: 1_000_000, terms: 10 };
 const TIME_ORIGIN_MS = Date.UTC(2025, 0);
 /** Keeps indexes below 2^53 if the clock is wrong. */
