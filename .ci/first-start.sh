@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The README's first five minutes, as printed, in a folder that was just cloned: a terminal for the journal and one for
-# the commands. Then the journal is stopped and started again.
+# the commands. Then the journal is stopped and started again, gets the example site, and a node boots from it.
 set -euo pipefail
 cd "$1"
 
@@ -40,6 +40,10 @@ started=$EPOCHREALTIME
 start
 echo "ready again after $(since) s"
 [ "$(./pact-journal log --json | wc -l)" = 2 ] || { echo 'The entries are gone.'; exit 1; }
+site=$(mktemp -d)/site
+./pact-journal init "$site"
+./pact-journal apply "$site" -m 'the example site' | tail -n 3
+./pact-journal boot login1 --full | grep /etc/slurm/slurm.conf
 stop
 
 # "kill one with kill -9 and go on committing"

@@ -1,7 +1,7 @@
 /**
  * `npm test`, `npm run test:system` and `npm run test:upgrade`: installs, then runs one tier of the tests from the
- * sources. Files that are named as arguments run in any tier. `npm run test:cluster` has its own runner. The last
- * line is `N passed, N failed`.
+ * sources. Files that are named as arguments run in any tier, whereas `--under=PATH` selects a part of this tier.
+ * `npm run test:cluster` has its own runner. The last line is `N passed, N failed`.
  */
 import { join } from 'node:path';
 import { command, ensureInstalled, pinnedNode, root, run, scriptArgs, sourceArgs } from './lib/workspace.mjs';
@@ -17,4 +17,5 @@ if (!namesFiles) {
 }
 if (tier === 'cluster') process.exit(await run(pinnedNode(), sourceArgs('scripts/cluster/main.ts', ...args)));
 const reporters = ['--reporter=default', '--reporter=./scripts/lib/summary-reporter.mjs'];
-process.exitCode = await run('vitest', ['run', ...tiers, ...reporters, ...args]);
+const filters = args.map((arg) => arg.replace(/^--under=/, ''));
+process.exitCode = await run('vitest', ['run', ...tiers, ...reporters, ...filters]);

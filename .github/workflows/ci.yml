@@ -9,7 +9,22 @@ permissions:
   contents: read
 
 jobs:
-  run:
+  list:
+    runs-on: ubuntu-24.04
+    outputs:
+      suites: ${{ steps.list.outputs.suites }}
+    steps:
+      - uses: actions/checkout@v6
+      - id: list
+        run: echo "suites=$(.ci/run --list | jq -Rnc '[inputs]')" >>"$GITHUB_OUTPUT"
+
+  suite:
+    name: ${{ matrix.suite }}
+    needs: list
+    strategy:
+      fail-fast: false
+      matrix:
+        suite: ${{ fromJSON(needs.list.outputs.suites) }}
     runs-on: ubuntu-24.04
     steps:
       - uses: actions/checkout@v6
@@ -20,4 +35,12 @@ jobs:
         with:
           node-version-file: .nvmrc
       - uses: mamba-org/setup-micromamba@v2
-      - run: sudo env "PATH=$PATH" .ci/run
+      - run: sudo env "PATH=$PATH" .ci/run ${{ matrix.suite }}
+
+  # The one check that a branch rule must require.
+  run:
+    if: always()
+    needs: suite
+    runs-on: ubuntu-24.04
+    steps:
+      - run: test ${{ needs.suite.result }} = success

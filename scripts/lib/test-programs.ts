@@ -4,7 +4,7 @@ import { delimiter, join } from 'node:path';
 import type { TestContext } from 'vitest';
 
 /** The Debian package of each program. */
-const PACKAGES = {
+export const PACKAGES = {
   'ansible-inventory': 'ansible-core',
   chromium: 'chromium',
   'cloud-init': 'cloud-init',
