@@ -401,10 +401,10 @@ importers:
         specifier: 'catalog:'
         version: 1.0.4(@grpc/grpc-js@1.14.7)
       '@pact-journal/boot-files':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/boot-files
       '@pact-journal/boot-stream':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/boot-stream
       '@pact-journal/host-capture':
         specifier: workspace:*
@@ -422,19 +422,19 @@ importers:
         specifier: workspace:*
         version: link:../../packages/journal-proto
       '@pact-journal/journal-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/journal-state
       '@pact-journal/outgoing-http':
         specifier: workspace:*
         version: link:../../packages/outgoing-http
       '@pact-journal/overlay-builder':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/overlay-builder
       '@pact-journal/raft-core':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/raft-core
       '@pact-journal/raft-grpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/raft-grpc
       '@pact-journal/rpc-server':
         specifier: workspace:*
@@ -443,10 +443,10 @@ importers:
         specifier: workspace:*
         version: link:../../packages/site-config
       '@pact-journal/wal-storage':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/wal-storage
       '@pact-journal/zstd':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/zstd
       commander:
         specifier: 'catalog:'
@@ -483,7 +483,7 @@ importers:
         version: 4.6.7
     devDependencies:
       '@pact-journal/journal-client':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../../packages/journal-client
       '@types/oidc-provider':
         specifier: 'catalog:'
@@ -500,7 +500,6 @@ importers:
       yaml:
         specifier: 'catalog:'
         version: 2.9.1
-    optionalDependencies:
       zstd-napi:
         specifier: 'catalog:'
         version: 0.0.13
@@ -508,10 +507,10 @@ importers:
   packages/boot-files:
     dependencies:
       '@pact-journal/journal-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-state
       '@pact-journal/zstd':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../zstd
       fastest-levenshtein:
         specifier: 'catalog:'
@@ -529,16 +528,16 @@ importers:
         specifier: workspace:*
         version: link:../journal-proto
       '@pact-journal/journal-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-state
       '@pact-journal/overlay-builder':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../overlay-builder
       '@pact-journal/rpc-server':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../rpc-server
       '@pact-journal/zstd':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../zstd
       fast-json-stable-stringify:
         specifier: 'catalog:'
@@ -557,7 +556,7 @@ importers:
         specifier: workspace:*
         version: link:../boot-files
       '@pact-journal/journal-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-state
 
   packages/journal-auth:
@@ -566,19 +565,19 @@ importers:
         specifier: 'catalog:'
         version: 1.14.7
       '@pact-journal/boot-stream':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../boot-stream
       '@pact-journal/journal-proto':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-proto
       '@pact-journal/journal-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-state
       '@pact-journal/outgoing-http':
         specifier: workspace:*
         version: link:../outgoing-http
       '@pact-journal/raft-grpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft-grpc
       '@pact-journal/rpc-server':
         specifier: workspace:*
@@ -602,22 +601,22 @@ importers:
         specifier: 'catalog:'
         version: 3.1175.0(@aws-sdk/client-s3@3.1175.0)
       '@pact-journal/journal-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-state
       '@pact-journal/outgoing-http':
         specifier: workspace:*
         version: link:../outgoing-http
       '@pact-journal/overlay-builder':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../overlay-builder
       '@pact-journal/raft-core':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft-core
       '@pact-journal/wal-storage':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wal-storage
       '@pact-journal/zstd':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../zstd
 
   packages/journal-cli:
@@ -626,19 +625,19 @@ importers:
         specifier: 'catalog:'
         version: 1.14.7
       '@pact-journal/boot-stream':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../boot-stream
       '@pact-journal/host-capture':
         specifier: workspace:*
         version: link:../host-capture
       '@pact-journal/journal-client':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-client
       '@pact-journal/journal-proto':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-proto
       '@pact-journal/journal-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-state
       '@pact-journal/outgoing-http':
         specifier: workspace:*
@@ -684,7 +683,7 @@ importers:
         specifier: workspace:*
         version: link:../journal-proto
       '@pact-journal/journal-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-state
     devDependencies:
       '@grpc/grpc-js':
@@ -700,7 +699,7 @@ importers:
         specifier: 'catalog:'
         version: 2.17.0
       '@pact-journal/journal-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-state
     devDependencies:
       '@grpc/grpc-js':
@@ -735,10 +734,10 @@ importers:
   packages/overlay-builder:
     dependencies:
       '@pact-journal/journal-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-state
       '@pact-journal/zstd':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../zstd
       fast-json-stable-stringify:
         specifier: 'catalog:'
@@ -754,13 +753,13 @@ importers:
         specifier: 'catalog:'
         version: 1.14.7
       '@pact-journal/raft-core':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft-core
       '@pact-journal/raft-grpc':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft-grpc
       '@pact-journal/wal-storage':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../wal-storage
       node-cron:
         specifier: 'catalog:'
@@ -778,7 +777,7 @@ importers:
         specifier: 'catalog:'
         version: 2.17.0
       '@pact-journal/raft-core':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft-core
     devDependencies:
       '@grpc/grpc-js':
@@ -803,7 +802,7 @@ importers:
         specifier: workspace:*
         version: link:../host-capture
       '@pact-journal/journal-state':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../journal-state
       csv-parse:
         specifier: 'catalog:'
@@ -830,10 +829,10 @@ importers:
         specifier: 'catalog:'
         version: 1.10.8
       '@pact-journal/raft-core':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../raft-core
       '@pact-journal/zstd':
-        specifier: workspace:^
+        specifier: workspace:*
         version: link:../zstd
     devDependencies:
       fast-check:

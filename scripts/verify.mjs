@@ -13,6 +13,7 @@ const SLOWEST = {
 };
 const OTHERS = {
   'house rules': node('scripts/tidy.mjs'),
+  'exact versions between the packages': node('scripts/check-dependencies.ts'),
   'languages of scripts, ShellCheck': node('scripts/check-scripts.ts'),
   'prose and commit subjects': node('scripts/prose.mjs'),
   formatting: ['prettier', ['--check', '--log-level=warn', '.']],

@@ -60,7 +60,9 @@ const TEST_TOOLS = {
 /** `module` of a tsconfig, with the `moduleResolution` that belongs to it. */
 const MODULES = { node16: 'node16', nodenext: 'nodenext', esnext: 'bundler' };
 /** These packages must not install zstd-napi. */
-const WITHOUT_ZSTD = ['journal-client', 'raft-core', 'journal-state'].map((name) => `@pact-journal/${name}`);
+const WITHOUT_ZSTD = ['journal-client', 'raft-core', 'journal-state', 'journal-server'].map(
+  (name) => `@pact-journal/${name}`,
+);
 
 /** The projects must not find the tools of the workspace. */
 const { env } = process;
@@ -285,6 +287,10 @@ export async function dryRun() {
   publishPackages(staged, ['--registry', url]);
   const background = new Background();
   checkFiles(storage, background);
+  const globally = [join(root, 'scripts', 'publish', 'global-install.ts'), join(scratch, 'global'), url];
+  background.add(pinnedNode(), globally, { env }, ({ code, output }) =>
+    report(code === 0, 'the server replaces a global journal-cli', output),
+  );
 
   const project = join(scratch, 'project');
   writeProject(project, url, staged);
@@ -336,8 +342,8 @@ export async function dryRun() {
   const pnpm = [...noScripts, '--prod', '--config.minimum-release-age=0'];
   check(`pnpm ${TOOLS.pnpm} installs the packages`, tool('.bin', 'pnpm'), pnpm, { cwd: strict });
   checkOn('24 with pnpm', all[24], ['load.mjs'], strict);
-  stop();
   await background.finish();
+  stop();
 
   console.log(`${passed} passed, ${failed} failed`);
   return failed === 0;

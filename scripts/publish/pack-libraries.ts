@@ -16,7 +16,7 @@ for (const path of PUBLISHED) {
   const file = join(staged, path, 'package.json');
   const text = readFileSync(file, 'utf8');
   const { version } = JSON.parse(text) as { readonly version: string };
-  writeFileSync(file, text.replaceAll('"workspace:^"', `"^${version}"`));
+  writeFileSync(file, text.replaceAll('"workspace:*"', `"${version}"`));
 }
 rmSync(folder, { recursive: true, force: true });
 command('pnpm', ['--filter=./packages/*', 'pack', '--pack-destination', folder], { cwd: staged });

@@ -32,7 +32,13 @@ export class CliError extends Error {
 
 /** Returns the error for a command that only the server's package has. */
 export function needsServer(command: string): CliError {
-  return new CliError('usage', `${command} needs the server: install @pact-journal/journal-server`);
+  // npm refuses a second global package with the command `pact-journal`.
+  const globally =
+    'npm uninstall --global @pact-journal/journal-cli && npm install --global @pact-journal/journal-server';
+  return new CliError(
+    'usage',
+    `${command} needs the server: install @pact-journal/journal-server in this project, or run: ${globally}`,
+  );
 }
 
 export interface Failure {

@@ -6,7 +6,9 @@ test.each([['serve'], ['backup', 'list'], ['help', 'wal'], ['verify', '/var/lib/
   async (...args) => {
     const result = await runHere(args);
     expect(result.code).toBe(2);
-    expect(failureLine(result)).toMatch(/needs the server: install @pact-journal\/journal-server$/u);
+    expect(failureLine(result)).toMatch(
+      /needs the server: install @pact-journal\/journal-server .* npm uninstall --global /u,
+    );
   },
 );
 
