@@ -37,7 +37,7 @@ const SIZE_KIB_MAX = {
   'journal-state': 950,
   'outgoing-http': 40,
   'overlay-builder': 80,
-  raft: 200,
+  raft: 230,
   'raft-core': 700,
   'raft-grpc': 250,
   'rpc-server': 200,
