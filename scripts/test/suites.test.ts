@@ -7,7 +7,11 @@ import { TIERS } from '../lib/test-tiers.ts';
 import { root } from '../lib/workspace.mjs';
 
 const wordsOf = (command: string, input?: string): string[] =>
-  execFileSync('bash', ['-uc', `. .ci/selection.sh; ${command}`], { cwd: root, input, encoding: 'utf8' })
+  execFileSync('bash', ['--norc', '-uc', `. .ci/selection.sh; ${command}`], {
+    cwd: root,
+    input,
+    encoding: 'utf8',
+  })
     .split(/\s+/u)
     .filter((word) => word !== '');
 const read = (file: string): string => readFileSync(join(root, file), 'utf8');
