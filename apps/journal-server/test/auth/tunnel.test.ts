@@ -74,8 +74,7 @@ it('an agent with its own certificate leaves a member that hangs', async () => {
   const agent = new stream.BootConfigServiceClient(`localhost:${port}`, channel);
   const boot = (): Promise<stream.ConfigChunk[]> =>
     all(agent.streamBootConfig({ nodeId: 'node-1', vclusterId: 'default', lastKnownVersion: undefined }));
-  // This member can be a moment behind.
-  const before = await vi.waitFor(boot, 20_000);
+  const before = await boot();
   const subscription = agent.subscribeConfigUpdates({
     nodeId: 'node-1',
     vclusterId: 'default',

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { JournalClient } from '@pact-journal/journal-client';
 import { aCommit, anIdentity, node } from '@pact-journal/journal-state/testing';
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { runHere } from '../../cli/run-cli.ts';
 import { TestCluster } from '../../support/test-cluster.ts';
 
@@ -66,11 +66,8 @@ async function expectFiles(members: readonly number[]): Promise<void> {
     await at(id, async (journal) => {
       const textOf = async (path: string): Promise<string> =>
         new TextDecoder().decode((await journal.file({ Node: 'n1' }, path)).content);
-      // A follower can be slightly behind.
-      await vi.waitFor(async () => {
-        const { content } = await journal.file({ Node: 'n1' }, '/etc/large');
-        expect(Buffer.from(LARGEST).equals(content)).toBe(true);
-      }, 10_000);
+      const { content } = await journal.file({ Node: 'n1' }, '/etc/large');
+      expect(Buffer.from(LARGEST).equals(content)).toBe(true);
       for (const by of [1, 2, 3])
         expect(await textOf(`/etc/${String(by)}`)).toBe(`n1 by member ${String(by)}`);
     });
