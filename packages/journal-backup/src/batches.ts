@@ -5,20 +5,27 @@ import type { LogBatch } from './format/log-batch.ts';
 /** Number of objects that are loaded in advance. This hides the latency of the store, and limits the memory. */
 const FETCHED_AHEAD = 8;
 
-export interface FetchedBatch {
+export interface FetchedBatch<Batch = LogBatch> {
   readonly listed: ListedBatch;
   /** Rejects if the object is damaged or cannot be read. */
-  readonly batch: Promise<LogBatch>;
+  readonly batch: Promise<Batch>;
 }
 
-export async function* fetchBatches(
+export function fetchBatches(
   repository: Repository,
   listed: readonly ListedBatch[],
   clusterId: string,
 ): AsyncGenerator<FetchedBatch> {
-  const ahead: FetchedBatch[] = [];
+  return fetchAhead(listed, (key) => repository.batch(key, clusterId));
+}
+
+export async function* fetchAhead<Batch>(
+  listed: readonly ListedBatch[],
+  read: (key: string) => Promise<Batch>,
+): AsyncGenerator<FetchedBatch<Batch>> {
+  const ahead: FetchedBatch<Batch>[] = [];
   for (const item of listed) {
-    const batch = repository.batch(item.key, clusterId);
+    const batch = read(item.key);
     // The reader of the batch gets the error. If there is none, ignore it.
     batch.catch(() => undefined);
     ahead.push({ listed: item, batch });

@@ -1,7 +1,7 @@
 /** Lists the content of a backup in order: snapshots, and runs of the log without gaps. */
 import { BackupError, damagedObject } from './errors.ts';
 import type { BackupIdentity, ListedBatch, ListedSnapshot, Repository } from './format/repository.ts';
-import type { LogBatch } from './format/log-batch.ts';
+import type { LogBatch, SealedHeader } from './format/log-batch.ts';
 
 export interface Timeline {
   readonly identity: BackupIdentity;
@@ -31,7 +31,7 @@ export function batchesAfter({ batches }: Timeline, index: number): readonly Lis
  * Compares a batch with the one before it. Returns true if a new run starts, because part of the log was not exported
  * and a snapshot replaces it. Throws `damaged` if the batch should continue the one before it, but does not.
  */
-export function checkSuccession(key: string, batch: LogBatch, before: LogBatch | undefined): boolean {
+export function checkSuccession(key: string, batch: SealedHeader, before: SealedHeader | undefined): boolean {
   if (batch.previous === null) {
     if (batch.runFirstIndex !== batch.firstIndex)
       throw damagedObject(key, 'has no predecessor, although its run started earlier');

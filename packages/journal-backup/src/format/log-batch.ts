@@ -40,9 +40,12 @@ export interface BatchHeader {
   readonly checkpoint: Omit<Checkpoint, 'index'> | null;
 }
 
-export interface LogBatch extends BatchHeader {
+export interface SealedHeader extends BatchHeader {
   /** The next object contains this as `previous`. */
   readonly sha256: string;
+}
+
+export interface LogBatch extends SealedHeader {
   readonly entries: readonly Entry[];
 }
 
@@ -102,19 +105,31 @@ function encodeEntry({ index, term, type, data }: Entry): Uint8Array[] {
   return [Buffer.from(`${head},"data":"${Buffer.from(data).toString('base64')}"}\n`)];
 }
 
-/** Reads a batch. Throws `damaged` if any byte is wrong. */
-export function decodeBatch(key: string, bytes: Uint8Array): LogBatch {
+/** Checks all bytes of a batch, but leaves its entries compressed. Throws `damaged`. */
+export function openBatch(
+  key: string,
+  bytes: Uint8Array,
+): { readonly header: SealedHeader; readonly body: Uint8Array; readonly rawSizeBytes: number } {
   const { document, body, sha256 } = openObject(key, 'log', bytes);
   const fields = new Fields(key, document);
-  const header = decodeHeader(fields);
+  const header = {
+    ...decodeHeader(fields),
+    sha256: 'replaces' in document ? fields.sha256('replaces') : sha256,
+  };
   if (parseLogKey(key) !== header.firstIndex)
     throw damagedObject(key, `starts with entry ${String(header.firstIndex)}`);
-  const entries = decodeEntries(key, body, fields.count('raw_size_bytes'));
+  return { header, body, rawSizeBytes: fields.count('raw_size_bytes') };
+}
+
+/** Reads a batch. Throws `damaged` if any byte is wrong. */
+export function decodeBatch(key: string, bytes: Uint8Array): LogBatch {
+  const { header, body, rawSizeBytes } = openBatch(key, bytes);
+  const entries = decodeEntries(key, body, rawSizeBytes);
   const { firstIndex, lastIndex } = header;
   const wrong = entries.findIndex(({ index }, at) => index !== firstIndex + at);
   if (wrong >= 0 || entries.length !== lastIndex - firstIndex + 1)
     throw damagedObject(key, `does not contain the entries ${String(firstIndex)} to ${String(lastIndex)}`);
-  return { ...header, sha256: 'replaces' in document ? fields.sha256('replaces') : sha256, entries };
+  return { ...header, entries };
 }
 
 function decodeHeader(fields: Fields): BatchHeader {

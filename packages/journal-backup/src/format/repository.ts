@@ -18,7 +18,13 @@ import {
   writerKey,
   WRITERS,
 } from './keys.ts';
-import { BATCH_SIZE_BYTES_MAX, decodeBatch, type LogBatch } from './log-batch.ts';
+import {
+  BATCH_SIZE_BYTES_MAX,
+  decodeBatch,
+  openBatch,
+  type LogBatch,
+  type SealedHeader,
+} from './log-batch.ts';
 import {
   decodeSnapshotRecord,
   encodeSnapshotRecord,
@@ -196,6 +202,13 @@ export class Repository {
     const batch = decodeBatch(key, await this.#get(key, BATCH_SIZE_BYTES_MAX));
     this.#requireCluster(key, batch.clusterId, clusterId);
     return batch;
+  }
+
+  /** Finds the same damage of the store as `batch`, with much less work. */
+  async batchHeader(key: string, clusterId: string): Promise<SealedHeader> {
+    const { header } = openBatch(key, await this.#get(key, BATCH_SIZE_BYTES_MAX));
+    this.#requireCluster(key, header.clusterId, clusterId);
+    return header;
   }
 
   /** Lists the chunks of all snapshots. */

@@ -1,9 +1,9 @@
 /** Reads the exported log, and fills its holes from the log of this member. */
-import { fetchBatches } from '../batches.ts';
+import { fetchAhead } from '../batches.ts';
 import { anotherHistory } from '../errors.ts';
 import { contradicts } from '../export/committed-log.ts';
 import { logKey } from '../format/keys.ts';
-import { BATCH_RAW_SIZE_BYTES, encodeBatch, type LogBatch } from '../format/log-batch.ts';
+import { BATCH_RAW_SIZE_BYTES, encodeBatch, type SealedHeader } from '../format/log-batch.ts';
 import type { ListedBatch } from '../format/repository.ts';
 import { sourceOf } from '../store/object-store.ts';
 import { batchesAfter, checkSuccession, type Timeline } from '../timeline.ts';
@@ -13,24 +13,38 @@ import { repair, type ScrubPass } from './pass.ts';
 /** The entries from `firstIndex` until the intact object `next`. */
 interface Hole {
   readonly firstIndex: number;
-  readonly before: LogBatch | undefined;
-  readonly next: LogBatch;
+  readonly before: SealedHeader | undefined;
+  readonly next: SealedHeader;
   readonly damaged: readonly ListedBatch[];
 }
 
-/** Checks the log after the restore point at `index`. Rejects with `foreignCluster` if it is another history. */
+/** Rejects with `foreignCluster` if the newest entry that both logs have is not the same. */
+export async function requireSameLog(
+  { repository, clusterId, log }: ScrubPass,
+  { batches }: Timeline,
+): Promise<void> {
+  for (const { key, firstIndex } of batches.toReversed()) {
+    if (firstIndex > log.appliedIndex()) continue;
+    const batch = await unlessDamaged(repository.batch(key, clusterId));
+    if (batch === undefined) continue;
+    if (contradicts(log, batch.entries)) throw anotherHistory(repository.url, batch.lastIndex);
+    return;
+  }
+}
+
+/** Checks the log after the restore point at `index`. */
 export async function scrubLog(pass: ScrubPass, timeline: Timeline, index: number): Promise<void> {
   const { repository, clusterId, log, signal } = pass;
-  let before: LogBatch | undefined;
+  let before: SealedHeader | undefined;
   let damaged: ListedBatch[] = [];
-  for await (const { listed, batch } of fetchBatches(repository, batchesAfter(timeline, index), clusterId)) {
+  const read = (key: string): Promise<SealedHeader> => repository.batchHeader(key, clusterId);
+  for await (const { listed, batch } of fetchAhead(batchesAfter(timeline, index), read)) {
     signal.throwIfAborted();
     const next = await unlessDamaged(batch);
     if (next === undefined) {
       damaged.push(listed);
       continue;
     }
-    if (contradicts(log, next.entries)) throw anotherHistory(repository.url, next.lastIndex);
     const firstIndex =
       before === undefined ? Math.min(index + 1, (damaged[0] ?? next).firstIndex) : before.lastIndex + 1;
     const isGap = next.previous === null && damaged.length === 0;
@@ -46,7 +60,7 @@ export async function scrubLog(pass: ScrubPass, timeline: Timeline, index: numbe
   }
 }
 
-function checkLink({ onLoss }: ScrubPass, batch: LogBatch, before: LogBatch | undefined): void {
+function checkLink({ onLoss }: ScrubPass, batch: SealedHeader, before: SealedHeader | undefined): void {
   try {
     checkSuccession(logKey(batch.firstIndex), batch, before);
   } catch (error) {
@@ -57,7 +71,7 @@ function checkLink({ onLoss }: ScrubPass, batch: LogBatch, before: LogBatch | un
 
 /** Reads an object again, because the store can have changed since the listing. */
 async function isReadable({ repository, clusterId }: ScrubPass, key: string): Promise<boolean> {
-  return (await unlessDamaged(repository.batch(key, clusterId))) !== undefined;
+  return (await unlessDamaged(repository.batchHeader(key, clusterId))) !== undefined;
 }
 
 async function mend(pass: ScrubPass, hole: Hole): Promise<void> {

@@ -12,7 +12,7 @@ import { CHAIN_START } from '../history/chains.ts';
 import { listAll } from '../store/object-store.ts';
 import { readTimeline } from '../timeline.ts';
 import { isChunkIntact, isDamage, putChunk, unlessDamaged } from './chunks.ts';
-import { scrubLog } from './log.ts';
+import { requireSameLog, scrubLog } from './log.ts';
 import { repair, type ScrubPass } from './pass.ts';
 
 /** `recent` reads the newest restore points, the log after them, and the end of the archive. */
@@ -30,15 +30,16 @@ export async function scrubBackup(
   const { createdAt } = await pass.claim.confirm();
   const timeline = await readTimeline(pass.repository);
   const points = timeline.snapshots.slice(depth === 'all' ? 0 : -RECENT_POINTS);
-  // The log comes first, because it shows whether the backup has another history.
+  await requireSameLog(pass, timeline);
   await scrubLog(pass, timeline, points[0]?.index ?? 0);
   const checked = new Set<string>();
   for (const point of points.toReversed()) await scrubPoint(pass, point, checked);
   await scrubWriters(pass);
   if (depth === 'all') await scrubUnusedChunks(pass, checked);
   await checkArchive(pass, depth, archive, createdAt).catch((error: unknown) => {
-    if (!isDamage(error)) throw error;
-    pass.onLoss({ message: error.message, index: 0 });
+    if (isDamage(error)) pass.onLoss({ message: error.message, index: 0 });
+    // A restore point does not need the archive, which can be in an offline storage class.
+    else if (depth === 'all') throw error;
   });
 }
 
