@@ -194,3 +194,16 @@ test('damage in the archive raises the alarm until the object is back', async ()
     await expect.poll(() => cluster.alarms(), WAIT).toEqual([]);
   }
 });
+
+test('a bucket that returns wrong bytes once raises the alarm, and loses nothing', async () => {
+  const url = places.s3.url('one-bad-read');
+  const { cluster } = await exporting(url);
+  places.s3.fault = ({ method, url: path = '' }) => {
+    if (method !== 'GET' || !path.includes('/chunks/')) return undefined;
+    places.s3.fault = () => undefined;
+    return { kind: 'corrupt' };
+  };
+  await cluster.journal.createBackup();
+  await expect.poll(() => cluster.alarms(), WAIT).toEqual(['backupDamaged']);
+  expect(await verified(url)).toMatchObject({ findings: [] });
+});

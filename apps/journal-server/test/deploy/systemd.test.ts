@@ -84,6 +84,7 @@ test('the service notifies systemd when it is ready, alive and stopping', async 
   const at = (offset: number): string => `127.0.0.1:${String(base + offset)}`;
   const place = { id: 1, grpc: at(0), raft: at(1), metrics: at(2), dataDir: join(directory, 'data') };
   const node = new TestNode(place, [], { env: { NOTIFY_SOCKET: socket, WATCHDOG_USEC: '900000' } });
+  await node.ready();
   await expect
     .poll(() => heard, { timeout: 15_000 })
     .toMatch(/READY=1\nSTATUS=serving as leader, member 1 of pact\n[^]*WATCHDOG=1\n[^]*WATCHDOG=1\n/u);
