@@ -152,7 +152,7 @@ export class Authenticator {
     }
   }
 
-  /** A member publishes its authority right before its first certificate, so this member may not know it yet. */
+  /** A member publishes its authority right before its first certificate, so this member might not know it yet. */
   #identifyWhenCurrent(request: CallHead): Caller | Promise<Caller> {
     try {
       return this.#identify(request);

@@ -130,14 +130,14 @@ export function* parseSteps(
 }
 
 /** A name that a template reads. `offset`: its position in the text. */
-export interface Use {
+export interface NameUse {
   readonly segments: Variable['segments'];
   readonly offset: number;
 }
 
 /** Returns the names that a template reads but does not define. */
-export function* outsideNames(templates: readonly Template[]): Steps<readonly Use[]> {
-  const uses: Use[] = [];
+export function* outsideNames(templates: readonly Template[]): Steps<readonly NameUse[]> {
+  const uses: NameUse[] = [];
   const assigned = new Set<unknown>();
   function* visit(block: readonly Template[], looped: readonly unknown[]): Steps<void> {
     for (const template of block) {
@@ -167,7 +167,7 @@ function offsetOf(this: Token): number[] {
 }
 
 /** LiquidJS would count the lines before each name. For this call, a token reports its offset as its line. */
-function usesIn(template: Template): readonly Use[] {
+function usesIn(template: Template): readonly NameUse[] {
   const getPosition = Reflect.get(Token.prototype, 'getPosition');
   Token.prototype.getPosition = offsetOf;
   try {

@@ -5,7 +5,7 @@ import { TemplateError, templateProblem, type FileSpec } from '@pact-journal/jou
 import { closest } from 'fastest-levenshtein';
 import { LiquidError, UndefinedVariableError, type Template } from 'liquidjs';
 import { Cache, type Sized } from '../cache.ts';
-import { countIn, LIMITS, outsideNames, parseSteps, type Use } from './parser.ts';
+import { countIn, LIMITS, outsideNames, parseSteps, type NameUse } from './parser.ts';
 import { atOnce, type Steps } from './steps.ts';
 
 /** The names that a template sees, with their fields if these are fixed. */
@@ -71,7 +71,7 @@ export function parserOf(read: () => Uint8Array, isNew: boolean): () => Steps<Te
   };
 }
 
-function unknownName(uses: readonly Use[], text: string): string | undefined {
+function unknownName(uses: readonly NameUse[], text: string): string | undefined {
   for (const { segments, offset } of uses) {
     const [root, field] = segments;
     if (typeof root !== 'string' || NAMES.get(root)?.some((known) => known === field) === true) continue;

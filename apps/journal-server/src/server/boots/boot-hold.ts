@@ -23,7 +23,7 @@ export class BootHold {
     this.#options = options;
   }
 
-  /** Returns undefined if the call can go on at once. The promise rejects with `UNAVAILABLE`. */
+  /** Returns undefined if the call can continue at once. The promise rejects with `UNAVAILABLE`. */
   call(call: BootCall<Caller>, access: Access): Promise<void> | undefined {
     const { method, nodeId, vclusterId } = call;
     const isKnown =

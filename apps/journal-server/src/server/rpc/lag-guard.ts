@@ -41,7 +41,7 @@ export class LagGuard {
     return this.#inTime(this.#node.linearizableRead(), deadlineMs);
   }
 
-  /** Like `isConfirmed`, for requests that anybody can send in large numbers. Rejects with `UNAVAILABLE`. */
+  /** Like `isConfirmed`, for requests that any client can send in large numbers. Rejects with `UNAVAILABLE`. */
   async catchUp(deadlineMs = Infinity): Promise<void> {
     this.#collecting ??= sleep(COLLECT_MS).then(() => {
       this.#collecting = undefined;

@@ -68,6 +68,8 @@ export type UnaryHandler<Request, Response> = (
 
 interface WriteOptions<Request> {
   readonly isRepeatable?: boolean;
+  /** The handler prefers the leader, but its own response is good enough if there is none. */
+  readonly worksAlone?: boolean;
   /** Runs if the table of roles refuses a request, before the caller gets the refusal. It can write too. */
   readonly onRefusal?: (request: Request, context: CallContext) => Promise<void>;
 }
@@ -178,12 +180,12 @@ export class RpcHost {
   write<Request, Response>(
     method: MethodDefinition<Request, Response>,
     handler: UnaryHandler<Request, Response>,
-    { isRepeatable = true, onRefusal }: WriteOptions<Request> = {},
+    { isRepeatable = true, worksAlone = false, onRefusal }: WriteOptions<Request> = {},
   ): UnaryMethod<Caller> {
     const { lag, leaderHold } = this.#options;
     return this.#unary(
       method,
-      this.#forwarding(method, this.#notAlone(method.path, handler)),
+      this.#forwarding(method, worksAlone ? handler : this.#notAlone(method.path, handler)),
       ({ answer, ...write }) =>
         leaderHold.write({
           ...write,

@@ -89,20 +89,24 @@ export function uploadMethods(
         guard.note(hash, (proven ?? request.author)?.principal ?? '', notSecret ? 'public' : 'undecided');
       return { hash };
     }),
-    findMissingContents: rpc.write(methods.findMissingContents, async (request, { caller }) => {
-      checkHashCount(request.hashes);
-      // A preview works without a leader. It gets no verdicts then, and the leader still checks the upload and the commit.
-      const hasLeader = secrets.hasContents() && secrets.hasLeader();
-      if (hasLeader) await secrets.requireLeader();
-      // Secrets are always missing, or anybody could find out if a short one has a certain value. A refused content is
-      // missing once, because an older client sends `not_secret` only with a missing content.
-      const isMissing = (hash: string): boolean =>
-        state().contentAccess(hash) !== 'public' || guard.take(hash, 'refused');
-      const verdicts =
-        hasLeader && request.targets
-          ? { each: await runWithPauses(verdictsOf(request.targets, caller)) }
-          : undefined;
-      return { hashes: request.hashes.filter(isMissing), verdicts };
-    }),
+    findMissingContents: rpc.write(
+      methods.findMissingContents,
+      async (request, { caller }) => {
+        checkHashCount(request.hashes);
+        // A preview works without a leader. It gets no verdicts then, and the leader still checks the upload and the commit.
+        const hasLeader = secrets.hasContents() && secrets.hasLeader();
+        if (hasLeader) await secrets.requireLeader();
+        // Secrets are always missing, or anybody could find out if a short one has a certain value. A refused content is
+        // missing once, because an older client sends `not_secret` only with a missing content.
+        const isMissing = (hash: string): boolean =>
+          state().contentAccess(hash) !== 'public' || guard.take(hash, 'refused');
+        const verdicts =
+          hasLeader && request.targets
+            ? { each: await runWithPauses(verdictsOf(request.targets, caller)) }
+            : undefined;
+        return { hashes: request.hashes.filter(isMissing), verdicts };
+      },
+      { worksAlone: true },
+    ),
   };
 }

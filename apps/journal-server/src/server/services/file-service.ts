@@ -68,8 +68,8 @@ export function fileService(context: ServiceContext): ServiceMethods<typeof meth
     if (item === undefined)
       throw notFound(`there was no file ${path} in this scope after entry ${String(asOf)}`);
     const hash = readableHash(item, path, caller);
-    if (isNode(scope) && side.canReadOthers(item)) {
-      yield* side.listNodes([]);
+    if (isNode(scope)) {
+      if (side.canReadOthers(item)) yield* side.listNodes([]);
       yield* side.templates.preparation(scope.Node, path, item) ?? [];
     }
     const file = isNode(scope)
