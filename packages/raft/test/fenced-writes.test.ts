@@ -115,3 +115,27 @@ it('a release and a stop come after the writes that the work did not wait for', 
   await Promise.all([...writes, stopped]);
   expect(await shared.map('m').get('k')).toBe(4999);
 });
+
+it('the work of a leader cannot write after one of its timers has resigned', async () => {
+  const [leader, map] = [shared.leader('a'), shared.map('m')];
+  let late: Promise<unknown> | undefined;
+  const work = async (): Promise<void> => {
+    await new Promise((resolve) => setImmediate(() => resolve(leader.resign())));
+    late = Promise.allSettled([map.set('k', 1)]);
+  };
+  leader.once('elected', () => void work()).campaign();
+  await expect.poll(() => late).toMatchObject([{ reason: REFUSED }]);
+});
+
+it('a listener of a map that a leader has added writes only while its process leads', async () => {
+  const [leader, tasks] = [shared.leader('a'), shared.map('tasks')];
+  const writes: Promise<unknown>[] = [];
+  const write = (): unknown => shared.map('m').set('k', 1);
+  leader.once('elected', () => tasks.watch(() => writes.push(Promise.allSettled([write()])))).campaign();
+  await once(leader, 'elected');
+  await tasks.set('first', 1);
+  await expect.poll(() => writes[0]).toMatchObject([{ value: true }]);
+  await leader.resign();
+  await tasks.set('second', 1);
+  await expect.poll(() => writes[1]).toMatchObject([{ reason: REFUSED }]);
+});

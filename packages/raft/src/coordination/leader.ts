@@ -52,7 +52,7 @@ export class Leader extends EventEmitter<LeaderEvents> {
     const campaign = this.#campaign;
     this.#campaign = undefined;
     if (campaign === undefined) return;
-    if (this.#held?.isHeld === true) leaseContext.leave(this.#held);
+    if (this.#held?.isHeld === true) leaseContext.leaveAlone(this.#held);
     campaign.abort();
     const { name, group } = this.#lock;
     await waitFor(this.#ended, options, () => `waiting to give up ${describeLock(name)}: ${group.explain()}`);

@@ -47,16 +47,21 @@ export class LeaseContext<Held extends Lease> {
     for (const work of this.#works()) if (leaseOf(work) === lease) work.phase = 'left';
   }
 
+  /** Like `leave`, but only for the caller and what it starts. Concurrent parts of the same work still need the lease. */
+  leaveAlone(lease: Held): void {
+    const others = this.#works().filter((work) => leaseOf(work) !== lease);
+    if (others.length < this.#works().length) this.#storage.enterWith(others);
+  }
+
   /** Runs code of the library. Its timers and sockets serve all callers, so they must not keep the leases of one. */
   outside<Result>(call: () => Result): Result {
     return this.#works().length === 0 ? call() : this.#storage.run([], call);
   }
 
-  /** Returns a function that runs listeners under the present leases, as long as these last. */
+  /** Returns a function that runs listeners under the present leases, as a timer does. */
   capture(): <Result>(call: () => Result) => Result {
     const works = this.#works();
-    return (call) =>
-      works.some(isActive) ? this.#storage.run(works.filter(isActive), call) : this.outside(call);
+    return (call) => (works.length === 0 ? this.outside(call) : this.#storage.run(works, call));
   }
 
   /** A program that takes a lock again, or from a timer of earlier work, gets no earlier lease. */
