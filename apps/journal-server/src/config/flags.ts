@@ -2,11 +2,12 @@ import { Option, type Command } from 'commander';
 import type { ConfigSources } from './load.ts';
 import { settingRows, type SettingRow } from './settings.ts';
 
-/** Adds `--config` and one flag per setting to a command. `sections` limits the settings. */
-export function addSettingFlags(command: Command, sections?: readonly string[]): Command {
+/** Adds `--config` and one flag per setting to a command. `only` limits them to these sections and keys. */
+export function addSettingFlags(command: Command, only?: readonly string[]): Command {
   command.addOption(new Option('--config <file>', 'TOML file (PACT_JOURNAL_CONFIG)'));
   for (const row of settingRows)
-    if (sections?.includes(row.section) ?? true) command.addOption(settingOption(row));
+    if (only?.some((name) => name === row.section || name === row.key) ?? true)
+      command.addOption(settingOption(row));
   return command;
 }
 

@@ -60,6 +60,9 @@ test('a restore from a directory copies the keys, so nodes with secrets boot at 
   expect(await restore(old, restored)).toEqual([]);
   const keys = join(restored, 'secret-keys');
   expect(readdirSync(keys).map((name) => statSync(join(keys, name)).mode & 0o777)).toEqual([0o600]);
+  const outside = newPlace();
+  expect(await restore(old, newPlace(), '--secret-key-dir', outside)).toEqual([]);
+  expect(readdirSync(outside)).toEqual(readdirSync(keys));
   await cluster.startMember(1, { 'data-dir': restored });
   expect(await (await fetch(`http://${cluster.address(1)}/boot/n1.tar`)).text()).toContain('riverstone');
 });

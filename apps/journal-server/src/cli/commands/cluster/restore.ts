@@ -43,7 +43,7 @@ interface RestoreFlags {
 }
 
 /** The settings that determine the restored member and its cluster. */
-const SECTIONS = ['node', 'cluster', 'listen', 'advertise'] as const;
+const SETTINGS = ['node', 'cluster', 'listen', 'advertise', 'storage.secret_key_dir'] as const;
 
 export function register(program: Command, context: CliContext): void {
   const command = program
@@ -74,7 +74,7 @@ export function register(program: Command, context: CliContext): void {
     .option('--from-cluster <id>', 'refuse a backup of any other cluster')
     .option('--only-needed', 'ignore damage in objects that this restore does not need')
     .option('--dry-run', 'check everything and show what would be restored; write nothing');
-  addSettingFlags(command, SECTIONS).action((flags: RestoreFlags & Readonly<Record<string, unknown>>) =>
+  addSettingFlags(command, SETTINGS).action((flags: RestoreFlags & Readonly<Record<string, unknown>>) =>
     run(context, flags),
   );
 }
