@@ -36,6 +36,13 @@ const LEASES: Record<string, (client: CoordinationClient, work: Work) => unknown
       .once('elected', () => setImmediate(work))
       .campaign(),
   'a job': (client, work) => client.cron('a', '0 0 1 1 *', () => work()).execute(),
+  'a check of isHeld': async (client, work) => (await client.lock('a').acquire()).isHeld && work(),
+  'a check of isLeader': async (client, work) => {
+    const leader = client.leader('a');
+    leader.campaign();
+    await once(leader, 'elected');
+    return leader.isLeader && work();
+  },
   'the option lock': async (client, work) => work({ lock: await client.lock('a').acquire() }),
   'the signal of a lock': async (client, work) => work({ signal: (await client.lock('a').acquire()).signal }),
 };
@@ -56,6 +63,19 @@ it.each(Object.keys(LEASES))('changes under %s are refused if they arrive after 
   link.heal();
   expect(await late).toMatchObject([{ reason: { name: 'AbortError' } }, { reason: { name: 'AbortError' } }]);
   expect([await shared.map('m').get('k'), await client.map('m').get('k')]).toEqual([10, 10]);
+});
+
+it('a check binds no change after a release or an await', async () => {
+  const map = shared.map('m');
+  const first = await shared.lock('a').acquire();
+  expect(await Promise.all([first.isHeld, first.release(), map.set('k', 1)])).toEqual([
+    true,
+    undefined,
+    true,
+  ]);
+  expect((await shared.lock('a').acquire()).isHeld).toBe(true);
+  await expire();
+  expect(await map.set('k', 2)).toBe(true);
 });
 
 it('work under two locks needs both, and lock: null needs none', async () => {

@@ -12,7 +12,7 @@ export async function proposeFenced(group: Group, command: SetCommand, options: 
   const locks = locksOf(options);
   if (locks.length === 0) return (await group.propose(command, options)).answer;
   options.signal?.throwIfAborted();
-  const over = locks.filter(({ isHeld, isInState }) => !isHeld || !isInState);
+  const over = locks.filter(({ isValid, isInState }) => !isValid || !isInState);
   if (over.length > 0) throw refusal(command, over);
   // The state cannot check a lock of another group.
   const own = locks.filter(({ request }) => group.state.sessions.has(request.session));

@@ -47,6 +47,12 @@ export class HeldLock {
 
   /** True while no other process can have the lock. */
   get isHeld(): boolean {
+    if (this.isValid) leaseContext.noteCheck(this);
+    return this.isValid;
+  }
+
+  /** Like `isHeld`, for the library. Later changes do not depend on this check. @internal */
+  get isValid(): boolean {
     return this.#state === 'held' && this.#session.isValid;
   }
 
@@ -64,7 +70,7 @@ export class HeldLock {
   async release(options: WaitingOptions = {}): Promise<void> {
     checkWait('release', options, WAIT_OPTIONS);
     this.#session.endIfExpired();
-    if (this.isHeld) leaseContext.leave(this);
+    if (this.isValid) leaseContext.leave(this);
     this.#end('released', 'was released');
     this.#released ??= withdraw(this.#group, this.#session, this.request);
     const why = (): string =>

@@ -36,7 +36,7 @@ export class Leader extends EventEmitter<LeaderEvents> {
 
   /** True while this process leads. */
   get isLeader(): boolean {
-    return this.#held?.signal.aborted === false;
+    return this.#held?.signal.aborted === false && this.#held.isHeld;
   }
 
   /** Takes part in the election, until `resign` is called. */
@@ -52,7 +52,7 @@ export class Leader extends EventEmitter<LeaderEvents> {
     const campaign = this.#campaign;
     this.#campaign = undefined;
     if (campaign === undefined) return;
-    if (this.#held?.isHeld === true) leaseContext.leaveAlone(this.#held);
+    if (this.#held?.isValid === true) leaseContext.leaveAlone(this.#held);
     campaign.abort();
     const { name, group } = this.#lock;
     await waitFor(this.#ended, options, () => `waiting to give up ${describeLock(name)}: ${group.explain()}`);
@@ -91,7 +91,7 @@ export class Leader extends EventEmitter<LeaderEvents> {
     const cleanUp = this.#tell('lost', held, () => undefined);
     // `resign` does not wait for the work, because the work itself may wait for `resign`.
     if (leases.stopping.aborted) await Promise.all([work, cleanUp]);
-    else if (held.isHeld)
+    else if (held.isValid)
       await waitUntil<void>({}, group.explain, (resolve) => {
         void Promise.all(campaign.aborted ? [cleanUp] : [work, cleanUp]).then(() => resolve());
         return group.clock.setTimer(DRAIN_TIMEOUT_MS, resolve);
@@ -113,7 +113,7 @@ export class Leader extends EventEmitter<LeaderEvents> {
               () => listener.call(this, held),
               () => this.#held,
             );
-          else if (held.isHeld) await leaseContext.run(held, () => listener.call(this));
+          else if (held.isValid) await leaseContext.run(held, () => listener.call(this));
           else await leaseContext.outside(() => listener.call(this));
         } catch (error) {
           if (held.signal.aborted && error instanceof Error && error.name === 'AbortError') return;

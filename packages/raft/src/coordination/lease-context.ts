@@ -5,7 +5,7 @@ import type { LockRequest } from './state/commands.ts';
 /** What this module needs of a `HeldLock`. */
 export interface Lease {
   readonly request: LockRequest;
-  readonly isHeld: boolean;
+  readonly isValid: boolean;
   /** True if it was released before it could be lost. */
   readonly wasReleased: boolean;
 }
@@ -21,6 +21,8 @@ interface Work<Held> {
 
 export class LeaseContext<Held extends Lease> {
   readonly #storage = new AsyncLocalStorage<readonly Work<Held>[]>();
+  /** The leases that the running code has found to be held. */
+  readonly #checked = new Set<Held>();
 
   /** Runs a function under a lease, and under the leases of the surrounding work. */
   async run<Result>(
@@ -39,16 +41,26 @@ export class LeaseContext<Held extends Lease> {
   /** Returns the leases of the calling code, with the one that it has passed. */
   leases(passed: Held | undefined): readonly Held[] {
     const works = passed === undefined ? this.#works() : this.#around(passed);
-    return [...works.map(leaseOf), passed].filter((lease) => lease !== undefined);
+    return [...new Set([...works.map(leaseOf), ...this.#checked, passed])].filter(
+      (lease) => lease !== undefined,
+    );
+  }
+
+  /** A program that checks a lease relies on it. So its changes need the lease until its next `await`. */
+  noteCheck(lease: Held): void {
+    if (this.#checked.size === 0) queueMicrotask(() => this.#checked.clear());
+    this.#checked.add(lease);
   }
 
   /** Lets the calling work continue without a lease that it gives up. */
   leave(lease: Held): void {
+    this.#checked.delete(lease);
     for (const work of this.#works()) if (leaseOf(work) === lease) work.phase = 'left';
   }
 
   /** Like `leave`, but only for the caller and what it starts. Concurrent parts of the same work still need the lease. */
   leaveAlone(lease: Held): void {
+    this.#checked.delete(lease);
     const others = this.#works().filter((work) => leaseOf(work) !== lease);
     if (others.length < this.#works().length) this.#storage.enterWith(others);
   }
@@ -80,5 +92,5 @@ function leaseOf<Held>({ phase, lease, afterwards }: Work<Held>): Held | undefin
 }
 
 function isActive(work: Work<Lease>): boolean {
-  return work.phase === 'running' || leaseOf(work)?.isHeld === true;
+  return work.phase === 'running' || leaseOf(work)?.isValid === true;
 }
