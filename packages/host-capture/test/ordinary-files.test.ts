@@ -50,6 +50,10 @@ test.each([
 
 test.each([
   'Licenses=ansys_token:50,matlab:10',
+  'Licenses=ansys_token:50;abaqus_token:5',
+  'Licenses    = ansys_token:50',
+  'Licenses=matlab:{{ variables.matlab | default: 10 }},ansys_token:50',
+  'sbatch --licenses="ansys_token:2|matlab:1" job.sh',
   'licenses = matlab,ansys_token:50',
   'Licenses=matlab:10,\\\n  ansys_token:50',
   `Licenses=${'a_long_name_of_a_token:50,'.repeat(4000)}last:1`,
@@ -75,6 +79,7 @@ test.each([
   'token:123456',
   'license_token=123456',
   'License=token:abc123',
+  'license token abc123',
   'Licenses=a:1,password=1234',
   'Name=token StoragePass=hunter2',
   'options=user:ann,password:1234',

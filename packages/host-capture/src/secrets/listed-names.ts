@@ -5,14 +5,16 @@ export const LIST_CONTEXT = 1024;
 
 /** Looks back from a name to the Slurm setting or option whose list contains it. A list can continue after a backslash. */
 const IN_LIST =
-  /(?<=(?:(?:licenses?|(?:\bg|t)res\w{0,16}|features?|constraint)["']?(?: ?[=:] ?| )| -L ?)["']?(?:[\w.:,=@/*&|+-]|, |\\\n[ \t]{0,64}){0,900})/iy;
+  /(?<=(?:(?:licenses?|(?:\bg|t)res\w{0,16}|features?|constraint)["']?(?:[ \t]{0,32}[=:][ \t]{0,32}| )| -L ?)["']?(?:[\w.:,;=@/*&|+-]|, |\{\{[^{}\n]{0,128}\}\}|\\\n[ \t]{0,64}){0,900})/iy;
 /** In a long list, the setting is too far back. */
 const AFTER_COUNTS = /(?<=(?:,(?:\\\n[ \t]{0,64})?[\w.@-]{1,64}:\d{1,10}){4},(?:\\\n[ \t]{0,64})?)/y;
 const IN_VALUE = /(?<=[=,/:@])/y;
+/** `license token VALUE` is a directive, and no list. `--licenses token job.sh` is a list. */
+const AFTER_WORD = /(?<=(?<![\w-])\w{1,64} )/y;
 const IN_HOSTS = /(?<=^\d{1,3}(?:\.\d{1,3}){3}[ \t][\w. \t-]{0,256})/my;
 
 /** A count or a weight. A generic resource can have a type and flags before it. */
-const COUNT = /^(?::(?:[\w.-]+:){0,3}|=)\d+(?:\.\d+)?[KMGTP]?(?![^\s,"'\\])/i;
+const COUNT = /^(?::(?:[\w.-]+:){0,3}|=)\d+(?:\.\d+)?[KMGTP]?(?![^\s,;|"'\\])/i;
 const NEXT_SETTING = /^[ \t]+(?:[A-Z][A-Za-z]+=[^\s=]|[\\#])/;
 /** The rest of a line of /etc/passwd or /etc/group without a password. */
 const ACCOUNT = /^:[x*!]:\d+:/;
@@ -29,7 +31,7 @@ export function isListedName(text: string, start: number, end: number): boolean 
   if (/^["']?[ \t]+[^\s=:]/.test(rest))
     return (
       (follows(IN_VALUE) && NEXT_SETTING.test(rest)) ||
-      (text[start] !== '-' && follows(IN_LIST)) ||
+      (text[start] !== '-' && !follows(AFTER_WORD) && follows(IN_LIST)) ||
       follows(IN_HOSTS)
     );
   return ACCOUNT.test(rest);
