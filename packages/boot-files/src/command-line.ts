@@ -3,6 +3,9 @@ import { BootFilesError } from './errors.ts';
 
 export const COMMAND_LINE_PATH = '/etc/pact/cmdline';
 
+/** Linux takes only a few KiB. Splitting a file of 16 MiB into words would block a member for seconds. */
+export const KERNEL_SETTING_BYTES_MAX = 64 * 1024;
+
 /** iPXE would end the command at these words, or continue it in the next line. */
 const SPECIAL_WORD = /^(?:\|\||&&|;|#.*|.*\\|.*\p{Cc}.*)$/u;
 
@@ -16,6 +19,8 @@ function wordsIn(content: Uint8Array): readonly string[] {
 
 /** Returns why a boot loader cannot pass on this command line, or undefined. */
 export function problemOfCommandLine(content: Uint8Array): string | undefined {
+  if (content.length > KERNEL_SETTING_BYTES_MAX)
+    return `the kernel command line is larger than ${String(KERNEL_SETTING_BYTES_MAX)} bytes: shorten it`;
   const word = wordsIn(content).find((each) => SPECIAL_WORD.test(each));
   return (
     word &&

@@ -61,3 +61,11 @@ it('a kernel command line is refused if it is not public, or if iPXE would run a
   site.declare('Global', '/etc/pact/cmdline', 'quiet || shell');
   expect(() => files.commandLine('n1')).toThrow('iPXE cannot pass "||"');
 });
+
+it('a kernel command line is refused if it is larger than 64 KiB', () => {
+  const largest = 'a\n'.repeat(32 * 1024);
+  site.declare('Global', '/etc/pact/cmdline', largest);
+  expect(files.commandLine('n1')).toHaveLength(largest.length - 1);
+  site.declare('Global', '/etc/pact/cmdline', `${largest}a`);
+  expect(() => files.commandLine('n1')).toThrow('larger than 65536 bytes');
+});

@@ -1,5 +1,5 @@
 /** The items of a manifest that are paths. */
-import { COMMAND_LINE_PATH, commandLineOf } from '../command-line.ts';
+import { COMMAND_LINE_PATH, commandLineOf, KERNEL_SETTING_BYTES_MAX } from '../command-line.ts';
 import { cachedSha256 } from '../delivered.ts';
 import { isReadableByAll, type declaredFiles } from '../kinds/files.ts';
 import { HOSTNAME_PATH } from '../kinds/hostname.ts';
@@ -66,6 +66,7 @@ export function fileItems(
 
 function kernelSettingIn({ path, content }: SystemFile, name: string): readonly ManifestItem[] {
   if (!(content instanceof Uint8Array) || (path !== HOSTNAME_PATH && path !== COMMAND_LINE_PATH)) return [];
+  if (content.length > KERNEL_SETTING_BYTES_MAX) return [];
   const words = commandLineOf(content);
   if (words === '' || /\p{Cc}/u.test(words)) return [];
   return [{ type: path === HOSTNAME_PATH ? 'hostname' : 'cmdline', key: path, name, args: [words] }];
