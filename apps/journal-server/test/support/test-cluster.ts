@@ -5,7 +5,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { SOURCE_MAIN, startCli, type CliOptions } from '../cli/run-cli.ts';
+import { MAIN, SOURCE_MAIN, startCli, type CliOptions } from '../cli/run-cli.ts';
 
 export interface ReadyLine {
   readonly id: number;
@@ -73,12 +73,12 @@ export async function killAllNodes(): Promise<void> {
   started.clear();
 }
 
-/** The delay changes modules of the sources, and a bundle has its own copies. */
+/** A bundle already contains the delay. */
 function withFollowerDelay(options: CliOptions): CliOptions {
-  const { env = {}, program = SOURCE_MAIN } = options;
+  const { env = {}, program = MAIN } = options;
   if (!('PACT_TEST_FOLLOWER_DELAY_MS' in process.env) || program !== SOURCE_MAIN) return options;
   const NODE_OPTIONS = `${env['NODE_OPTIONS'] ?? ''} --import=${new URL('follower-delay.ts', import.meta.url).href}`;
-  return { ...options, program, env: { ...env, NODE_OPTIONS } };
+  return { ...options, env: { ...env, NODE_OPTIONS } };
 }
 
 /** A running `serve` process. */
