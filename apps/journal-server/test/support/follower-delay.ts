@@ -13,7 +13,9 @@ function delayCommits(loop: NodeLoop<unknown>): void {
     loop.wake();
   };
   worker.enqueue = (request) => {
-    const isOnTime = followerDelay.ms === 0 || loop.core.basicStatus().role === 'leader';
+    // Without a leader, the member applies its own log after a start.
+    const { id, leader } = loop.core.basicStatus();
+    const isOnTime = followerDelay.ms === 0 || leader === id || leader === 0;
     if (isOnTime && late.length === 0) return enqueue(request);
     late.push(request);
     setTimeout(() => release(late.indexOf(request) + 1), isOnTime ? 0 : followerDelay.ms).unref();

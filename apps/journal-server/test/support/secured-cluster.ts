@@ -234,10 +234,16 @@ async function startNode({ id, addresses, directory, issuer, flags }: NodePlan):
 
 /** Waits until the server has a leader. It already responds before. */
 async function ready({ metrics }: SecuredNode): Promise<void> {
-  await vi.waitFor(async () => expect((await fetch(`http://${metrics}/ready`)).status).toBe(200), {
-    timeout: 30_000,
-    interval: 20,
-  });
+  await vi.waitFor(
+    async () => {
+      const response = await fetch(`http://${metrics}/ready`);
+      expect(response.status, await response.text()).toBe(200);
+    },
+    {
+      timeout: 30_000,
+      interval: 20,
+    },
+  );
 }
 
 export function bearer(token: string): Metadata {
