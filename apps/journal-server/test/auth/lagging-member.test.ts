@@ -27,7 +27,7 @@ beforeAll(async () => {
   plainPorts = await freePorts(4);
   cluster = await SecuredCluster.start({
     nodes: 3,
-    computeNodes: ['r1', 'r2', 'b1', 'b2', 'stranger'],
+    computeNodes: ['r1', 'r2', 'r3', 'b1', 'b2', 'stranger'],
     flagsOf: (id) => ({ 'listen-boot-http': `127.0.0.1:${String(plainPorts + id)}` }),
   });
   const { leader_id } = (await (await fetch(`http://${cluster.only.metrics}/ready`)).json()) as {
@@ -118,6 +118,16 @@ describe('a follower that lags', () => {
     await pact('node assign r2 v --create');
     expect(await report(follower, 'r2', 'files /etc/y\n')).toBe(204);
     expect(await stateOf('r2')).toBe('Drifted');
+  });
+
+  it('answers a report without a body after it has caught up', async () => {
+    await pact('node assign r3 v --create');
+    const session = kept(connect(`https://${follower.grpc}`, cluster.tls(nodeOf('r3'))));
+    const request = session.request({ ':path': '/boot/self/report', ':method': 'POST' });
+    request.end().resume();
+    expect((await once(request, 'response', { signal: AbortSignal.timeout(20_000) }))[0]).toMatchObject({
+      ':status': 204,
+    });
   });
 
   it('boots a new node in every way, and counts no refusal', async () => {

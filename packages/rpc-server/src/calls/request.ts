@@ -92,6 +92,8 @@ export function readRequest(
   stream.on('end', onEnd);
   stream.on('close', stop);
   incomplete.add(fail);
+  // An empty request can have ended while its call waited.
+  if (stream.readableEnded) onEnd();
 }
 
 /**
