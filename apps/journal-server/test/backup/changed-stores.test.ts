@@ -173,11 +173,20 @@ test('a running leader replaces chunks that disappear', async () => {
   const place = newPlace();
   const cluster = await exporting(1, place);
   rmSync(join(place, 'chunks'), { recursive: true });
-  await expect.poll(() => cluster.log, { timeout: 40_000 }).toContain('a part of its restore point');
+  const repository = new Repository(await openStore(place));
+  const search = { repository, clusterId: 'pact', readsLog: true, signal: new AbortController().signal };
+  // The export or the check in the background can find the loss first.
+  await expect.poll(() => findLoss(search), { timeout: 40_000 }).toBeUndefined();
   await cluster.exported();
   expect(await cluster.alarms()).toEqual(['backupDamaged']);
-  const repository = new Repository(await openStore(place));
-  expect(
-    await findLoss({ repository, clusterId: 'pact', readsLog: true, signal: new AbortController().signal }),
-  ).toBeUndefined();
+  const restored = await runHere([
+    'restore',
+    '--from',
+    place,
+    '--data-dir',
+    `${place}.restored`,
+    '--only-needed',
+    '--json',
+  ]);
+  expect(JSON.parse(restored.stdout || '{}'), restored.stderr).toMatchObject({ entries: 3 });
 });
