@@ -35,7 +35,7 @@ const keepLocations: Plugin = {
 
 /** `main.ts` awaits at its top level, which a script cannot do. */
 const MAIN = `
-${'PACT_TEST_FOLLOWER_DELAY_MS' in process.env ? "import '../../test/support/follower-delay.ts';" : ''}
+${'PACT_TEST_FOLLOWER_DELAY_MS' in process.env ? "import '../../../../packages/raft-core/test/follower-delay.ts';" : ''}
 import { main } from '@pact-journal/journal-cli/internal/program';
 import { SERVER_COMMANDS } from './registry.ts';
 void main(SERVER_COMMANDS);`;

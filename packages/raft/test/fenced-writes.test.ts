@@ -68,11 +68,8 @@ it.each(Object.keys(LEASES))('changes under %s are refused if they arrive after 
 it('a check binds no change after a release or an await', async () => {
   const map = shared.map('m');
   const first = await shared.lock('a').acquire();
-  expect(await Promise.all([first.isHeld, first.release(), map.set('k', 1)])).toEqual([
-    true,
-    undefined,
-    true,
-  ]);
+  expect(first.isHeld).toBe(true);
+  expect(await Promise.all([first.release(), map.set('k', 1)])).toEqual([undefined, true]);
   expect((await shared.lock('a').acquire()).isHeld).toBe(true);
   await expire();
   expect(await map.set('k', 2)).toBe(true);

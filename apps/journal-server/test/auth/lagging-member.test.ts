@@ -9,7 +9,7 @@ import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { runHere } from '../cli/run-cli.ts';
 import { call, endOf } from '../support/calls.ts';
 import { EnrollmentClient, hardware, newKeyRequest, type KeyRequest } from '../support/enrolling.ts';
-import { followerDelay } from '../support/follower-delay.ts';
+import { followerDelay } from '../../../../packages/raft-core/test/follower-delay.ts';
 import { bearer, SecuredCluster, type SecuredNode } from '../support/secured-cluster.ts';
 import { freePorts } from '../support/test-cluster.ts';
 

@@ -12,7 +12,7 @@ import { initCerts } from '@pact-journal/journal-auth';
 import { localSocketPath } from '@pact-journal/rpc-server/internal/host';
 import { formatAddress, loadConfig } from '../../src/config/index.ts';
 import { startServer, type RunningServer } from '../../src/server/server.ts';
-import './follower-delay.ts';
+import '../../../../packages/raft-core/test/follower-delay.ts';
 import { OpenIdProvider } from './openid-provider.ts';
 import { freePorts } from './test-cluster.ts';
 

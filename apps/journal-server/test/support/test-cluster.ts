@@ -77,7 +77,8 @@ export async function killAllNodes(): Promise<void> {
 function withFollowerDelay(options: CliOptions): CliOptions {
   const { env = {}, program = MAIN } = options;
   if (!('PACT_TEST_FOLLOWER_DELAY_MS' in process.env) || program !== SOURCE_MAIN) return options;
-  const NODE_OPTIONS = `${env['NODE_OPTIONS'] ?? ''} --import=${new URL('follower-delay.ts', import.meta.url).href}`;
+  const delay = new URL('../../../../packages/raft-core/test/follower-delay.ts', import.meta.url);
+  const NODE_OPTIONS = `${env['NODE_OPTIONS'] ?? ''} --import=${delay.href}`;
   return { ...options, env: { ...env, NODE_OPTIONS } };
 }
 

@@ -34,9 +34,9 @@ const SYSCTL = { kernel: { 'vm.swappiness': '1' } };
 class ProtectedSite extends Site {
   constructor({
     template = '{{ nodes | json }}',
-    policy = { two_person_approval: true } as object,
+    policy = { two_person_approval: true },
     isOverridden = false,
-  } = {}) {
+  }: { template?: string; policy?: object; isOverridden?: boolean } = {}) {
     super();
     this.move('l1', 'lab');
     this.append(aCommit(node('l1'), { network: { eth0: 'ip=10.0.1.1/24' } }));

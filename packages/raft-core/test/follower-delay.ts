@@ -1,6 +1,6 @@
 /** Lets the followers and learners in this process apply each commit late. Another process loads this with `--import`. */
-import { NodeLoop } from '../../../../packages/raft-core/src/runtime/node-loop.ts';
-import type { ApplyRequest } from '../../../../packages/raft-core/src/runtime/storage/apply-worker.ts';
+import { NodeLoop } from '../src/runtime/node-loop.ts';
+import type { ApplyRequest } from '../src/runtime/storage/apply-worker.ts';
 
 export const followerDelay = { ms: Number(process.env['PACT_TEST_FOLLOWER_DELAY_MS'] ?? 0) };
 
