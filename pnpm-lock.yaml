@@ -504,6 +504,24 @@ importers:
         specifier: 'catalog:'
         version: 0.0.13
 
+  apps/pact-node:
+    dependencies:
+      '@pact-journal/boot-files':
+        specifier: workspace:*
+        version: link:../../packages/boot-files
+      '@pact-journal/host-capture':
+        specifier: workspace:*
+        version: link:../../packages/host-capture
+      '@pact-journal/journal-cli':
+        specifier: workspace:*
+        version: link:../../packages/journal-cli
+      '@pact-journal/journal-state':
+        specifier: workspace:*
+        version: link:../../packages/journal-state
+      diff:
+        specifier: 'catalog:'
+        version: 10.0.1
+
   packages/boot-files:
     dependencies:
       '@pact-journal/journal-state':

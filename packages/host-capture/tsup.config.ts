@@ -5,6 +5,7 @@ export default defineConfig(
   libraryOptions({
     index: 'src/index.ts',
     'internal-fstab': 'src/internal/fstab.ts',
+    'internal-readers': 'src/internal/readers.ts',
     'internal-secrets': 'src/internal/secrets.ts',
   }),
 );

@@ -1,0 +1,45 @@
+/** The configuration of this node. docs/internals/node-protocol.md describes the format. */
+
+export interface BundleHeader {
+  /** Encoded as in a URL. */
+  readonly node: string;
+  readonly sequence: number;
+  readonly tag: string;
+  readonly stamp: string;
+  /** `observe`, `warn`, `enforce` or `emergency`. */
+  readonly mode: string;
+  /** The bundle lacks the secrets. */
+  readonly isPartial: boolean;
+  readonly rollout?: {
+    readonly id: number;
+    readonly healthySeconds: number;
+    /** The names of the items that the rollout changes, unless the member has not listed them. */
+    readonly names?: ReadonlySet<string>;
+  };
+}
+
+export interface BundleItem {
+  readonly line: string;
+  readonly id: string;
+  readonly type: string;
+  /** For reports. An item without a name is only bookkeeping. */
+  readonly name: string;
+  readonly jobs: readonly string[];
+  readonly args: readonly string[];
+}
+
+export interface Bundle {
+  readonly header: BundleHeader;
+  /** In the order of their lists. */
+  readonly items: readonly BundleItem[];
+  /** By SHA-256, with the joined contents. */
+  readonly contents: ReadonlyMap<string, Buffer>;
+}
+
+export const SEPARATOR = '\u001F';
+
+export function parseItem(line: string): BundleItem {
+  const fields = line.split(SEPARATOR);
+  const [id = '', type = '', name = '', jobs = ''] = fields;
+  return { line, id, type, name, jobs: jobs === '' ? [] : jobs.split(' '), args: fields.slice(4) };
+}

@@ -1,0 +1,62 @@
+/** Reads and writes the program's own files. The umask of the process is 077. */
+import {
+  chmodSync,
+  closeSync,
+  existsSync,
+  fsyncSync,
+  mkdirSync,
+  openSync,
+  realpathSync,
+  renameSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname } from 'node:path';
+import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
+import type { Host } from './host.ts';
+
+/** Returns the lines that are not empty, and none for a missing file. */
+export const readLines = (path: string): readonly string[] =>
+  readText(path)
+    ?.split('\n')
+    .filter((line) => line !== '') ?? [];
+
+export function syncPath(path: string): void {
+  const descriptor = openSync(path, 'r');
+  try {
+    fsyncSync(descriptor);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+/** After a power cut, the file has the old or the new content. */
+export function writeDurably(path: string, content: string | Uint8Array): void {
+  const temporary = `${path}.new`;
+  try {
+    writeFileSync(temporary, content, { mode: 0o600, flush: true });
+    renameSync(temporary, path);
+  } catch (error) {
+    if (existsSync(temporary)) rmSync(temporary);
+    throw error;
+  }
+  syncPath(dirname(path));
+}
+
+/** Creates a folder and its missing parents, so that every user can enter them. */
+export function makeOpenFolder(path: string): void {
+  if (existsSync(path)) return;
+  makeOpenFolder(dirname(path));
+  mkdirSync(path, { recursive: true });
+  chmodSync(path, (statSync(path).mode & 0o2000) | 0o755);
+}
+
+/** Returns true if every user can read a file of the node, and enter all folders above it. */
+export function isReadableByAll({ root }: Host, path: string): boolean {
+  const real = ifReadable(() => realpathSync(root + path));
+  if (real === undefined || (statSync(real).mode & 0o004) === 0) return false;
+  for (let step = dirname(real); step.length > Math.max(root.length, 1); step = dirname(step))
+    if ((statSync(step).mode & 0o001) === 0) return false;
+  return true;
+}

@@ -1,0 +1,33 @@
+/** The system on which the program works: the running one, or an image. */
+import { existsSync } from 'node:fs';
+
+export interface Host {
+  /** The real path of an image, or an empty text. It precedes each path of the node. */
+  readonly root: string;
+  /** The state folder. It is on the root file system, because the initramfs has mounted no other. */
+  readonly state: string;
+  /** A folder that lasts until the next boot. */
+  readonly run: string;
+  /** The system has not started yet, as in a chroot of the initramfs. */
+  readonly isOffline: boolean;
+  /** Other units wait for this process. */
+  readonly isBooting: boolean;
+  /** This is the system that runs. */
+  readonly isLive: boolean;
+  readonly hasSystemd: boolean;
+  readonly isRoot: boolean;
+}
+
+export function hostAt(root: string, { isOffline = false, isBooting = false } = {}): Host {
+  const isLive = root === '' && !isOffline;
+  return {
+    root,
+    state: `${root}/etc/pact/state`,
+    run: `${root}/run/pact-node`,
+    isOffline,
+    isBooting,
+    isLive,
+    hasSystemd: isLive && existsSync('/run/systemd/system'),
+    isRoot: process.getuid?.() === 0,
+  };
+}

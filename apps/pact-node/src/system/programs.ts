@@ -1,0 +1,109 @@
+/** Runs programs of the node, without a shell. No wait for a program that has got a signal is unbounded. */
+import { spawn } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { constants } from 'node:os';
+
+export interface ProgramResult {
+  /** As in a shell: 124 after the time limit or an abort, 126 or 127 if it cannot start, and 128 plus a signal. */
+  readonly status: number;
+  readonly stdout: string;
+  /** The end of both streams. */
+  readonly output: string;
+}
+
+export interface ProgramOptions {
+  /** Default: one minute. `Infinity` sets no limit. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+  /** Becomes descriptor 3 of the program. */
+  readonly descriptor?: number;
+  /** For a program that can print without end: `stdout` stays empty. */
+  readonly onlyTail?: boolean;
+}
+
+const KILL_AFTER_MS = 2_000;
+/** A daemon that the program has started can keep the pipes open. */
+const DRAIN_MS = 200;
+const TAIL_LENGTH = 4_096;
+
+const groups = new Set<number>();
+
+function signalGroup(pid: number | undefined, signal: NodeJS.Signals): void {
+  try {
+    if (pid !== undefined) process.kill(-pid, signal);
+  } catch {
+    // All its processes have ended.
+  }
+}
+
+/** Call this before the process exits. */
+export function endPrograms(): void {
+  for (const pid of groups) signalGroup(pid, 'SIGTERM');
+}
+
+export const hasProgram = (name: string): boolean =>
+  (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(`${folder}/${name}`));
+
+/** Never rejects. The time limit and an abort end the program with all its children. */
+export function runProgram(
+  program: string,
+  args: readonly string[],
+  { timeoutMs = 60_000, signal, descriptor, onlyTail = false }: ProgramOptions = {},
+): Promise<ProgramResult> {
+  return new Promise<ProgramResult>((resolve) => {
+    const child = spawn(program, args, {
+      detached: true,
+      stdio: ['ignore', 'pipe', 'pipe', ...(descriptor === undefined ? [] : [descriptor])],
+      env: { ...process.env, LC_ALL: 'C', SYSTEMD_COLORS: '0' },
+    });
+    const { pid } = child;
+    const timers: NodeJS.Timeout[] = [];
+    let [stdout, output, isEnded] = ['', '', false];
+    const finish = (status: number): void => {
+      for (const timer of timers) clearTimeout(timer);
+      signal?.removeEventListener('abort', end);
+      if (groups.delete(pid ?? 0) && isEnded) signalGroup(pid, 'SIGKILL');
+      child.unref();
+      for (const stream of [child.stdout, child.stderr]) (stream as { unref?: () => void } | null)?.unref?.();
+      resolve({ status: isEnded ? 124 : status, stdout, output });
+    };
+    const end = (): void => {
+      isEnded = true;
+      signalGroup(pid, 'SIGTERM');
+      timers.push(setTimeout(finish, KILL_AFTER_MS, 124));
+    };
+    const note = (text: string): void => void (output = (output + text).slice(-TAIL_LENGTH));
+    if (pid !== undefined) groups.add(pid);
+    if (timeoutMs !== Infinity) timers.push(setTimeout(end, timeoutMs));
+    signal?.addEventListener('abort', end);
+    child.stderr?.setEncoding('utf8').on('data', note);
+    child.stdout?.setEncoding('utf8').on('data', (text: string) => {
+      if (!onlyTail) stdout += text;
+      note(text);
+    });
+    child.on('error', ({ code }: NodeJS.ErrnoException) => {
+      note(`cannot run ${program}: ${String(code)}`);
+      finish(code === 'ENOENT' ? 127 : 126);
+    });
+    child.on('exit', (code, killer) => {
+      const status = code ?? 128 + (killer === null ? 0 : constants.signals[killer]);
+      child.on('close', () => finish(status));
+      timers.push(setTimeout(() => setImmediate(finish, status), DRAIN_MS));
+    });
+  }).catch((error: unknown) => ({
+    status: 126,
+    stdout: '',
+    output: `cannot run ${program}: ${String(error)}`,
+  }));
+}
+
+/** Returns what the program has printed. If it fails, throws the first line of its output. */
+export async function mustRun(
+  program: string,
+  args: readonly string[],
+  options?: ProgramOptions,
+): Promise<string> {
+  const { status, stdout, output } = await runProgram(program, args, options);
+  if (status !== 0) throw new Error(/.+/u.exec(output)?.[0] ?? program);
+  return stdout;
+}
