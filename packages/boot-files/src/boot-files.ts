@@ -3,6 +3,7 @@ import type { ComputeNodeId } from '@pact-journal/journal-state';
 import { planArchive } from './archive/node-archive.ts';
 import { buildArchive, type ArchivePlan, type BootArchive } from './archive/own-parts.ts';
 import type { ArchiveFormat } from './archive/part.ts';
+import { changedNames, nodeItems, type NodeItems } from './bundle/changed-items.ts';
 import { bundleOf, type BootBundle } from './bundle/node-bundle.ts';
 import { cloudInit } from './cloud-init.ts';
 import type { CloudInit, CloudInitFiles } from './cloud-init.ts';
@@ -104,6 +105,20 @@ export class BootFiles {
   bundle(nodeId: ComputeNodeId, { onlyPublic = false }: ArchiveOptions = {}): BootBundle {
     const config = this.#configOf(nodeId);
     return bundleOf(config, identityFiles(config), onlyPublic, this.#slicer.lasting);
+  }
+
+  /**
+   * Returns the names of the items in which the node's bundle differs from its bundle in `other`, or undefined for more than 2,000.
+   * Call `prepare` of both first.
+   * @internal
+   */
+  changesFrom(
+    other: BootFiles,
+    nodeId: ComputeNodeId,
+    { onlyPublic = false }: ArchiveOptions = {},
+  ): readonly string[] | undefined {
+    const itemsIn = (config: SlicedConfig): NodeItems => nodeItems(config, identityFiles(config), onlyPublic);
+    return changedNames(itemsIn(other.#configOf(nodeId)), itemsIn(this.#configOf(nodeId)));
   }
 
   /**

@@ -21,7 +21,14 @@ export interface Parts
     Clients,
     Pick<
       BootParts,
-      'overlays' | 'bootServer' | 'addresses' | 'httpBoots' | 'bootHold' | 'waits' | 'earlyRendering'
+      | 'nodeView'
+      | 'overlays'
+      | 'bootServer'
+      | 'addresses'
+      | 'httpBoots'
+      | 'bootHold'
+      | 'waits'
+      | 'earlyRendering'
     > {
   readonly group: RaftGroup;
   /** Returns all alarms that are raised on this member. */

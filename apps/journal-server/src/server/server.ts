@@ -248,6 +248,7 @@ export class RunningServer {
     await clientPort.server.listen(clients.host, clients.port).catch(async (error: unknown) => {
       throw await listenError(listeners.grpc, error);
     });
+    parts.nodeView.opened();
     this.#plainPort = await this.#listenPlain(parts, security);
     this.#localSocket = await openLocalSocket({
       dataDir: this.#config.node.dataDir,

@@ -169,7 +169,7 @@ export class HttpBoots {
   ): Promise<Planned> {
     const { files, view } = this.#options;
     if (file === 'bundle') {
-      await view.prepare(nodeId, appliedBy(exchange));
+      await view.prepareBundle(nodeId, appliedBy(exchange));
       const plan = await view.bundle(nodeId, options, exchange);
       return plannedTask(exchange, { name: 'bundleResponse', build: bundleResponse, plan }, listener);
     }

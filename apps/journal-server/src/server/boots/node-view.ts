@@ -1,13 +1,13 @@
 /** What `pact-node` gets from this member: its bundle, and the stamp that tells when it needs another one. */
 import { status } from '@grpc/grpc-js';
-import type { ArchiveOptions } from '@pact-journal/boot-files';
+import { isBootFilesError, type ArchiveOptions } from '@pact-journal/boot-files';
 import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import type { WaveFiles } from '../rollouts/wave-files.ts';
 import type { BundleRequest } from './responses.ts';
 
 export interface NodeViewOptions {
-  readonly files: Pick<WaveFiles, 'of'>;
+  readonly files: Pick<WaveFiles, 'of' | 'committed'>;
   readonly journal: () => JournalState;
   /** Resolves when this member has applied everything that was committed before the call. */
   readonly catchUp: () => Promise<unknown>;
@@ -19,11 +19,21 @@ export function appliedBy(exchange: HttpExchange): number {
   return /^\d{1,15}$/u.test(text) ? Number(text) : -1;
 }
 
+function ignoreUnassigned(error: unknown): void {
+  if (!isBootFilesError(error)) throw error;
+}
+
 export class NodeView {
   readonly #options: NodeViewOptions;
+  #openedMs: number | undefined;
 
   constructor(options: NodeViewOptions) {
     this.#options = options;
+  }
+
+  /** Call this when the client port has opened. A node tells an outage from a lockout by the time since then. */
+  opened(): void {
+    this.#openedMs = performance.now();
   }
 
   /** The newest entry of this member, or -1. */
@@ -47,6 +57,13 @@ export class NodeView {
     await files.of(nodeId).prepare(nodeId);
   }
 
+  /** Like `prepare`. The bundle of a node in a wave also needs the committed outputs of its templates. */
+  async prepareBundle(nodeId: string, applied: number): Promise<void> {
+    const { files } = this.#options;
+    if (files.of(nodeId) !== files.committed) await files.committed.prepare(nodeId).catch(ignoreUnassigned);
+    await this.prepare(nodeId, applied);
+  }
+
   stamp(nodeId: string): string {
     const { files, journal } = this.#options;
     const rollout = journal().changes.rollouts.of(nodeId);
@@ -61,19 +78,38 @@ export class NodeView {
     const fields = { format: 1, node, sequence: this.sequence, stamp, tag: stamp, mode: this.#mode(nodeId) };
     const partial = options.onlyPublic === true ? { partial: 'yes' } : {};
     const rollout = this.#options.journal().changes.rollouts.of(nodeId);
-    const wave = rollout && { rollout: [rollout.id, rollout.plan.healthy_seconds].join(' ') };
+    const wave = rollout && {
+      rollout: [rollout.id, rollout.plan.healthy_seconds].join(' '),
+      ...this.#changes(nodeId, options),
+    };
     const ifNoneMatch = appliedBy(exchange) <= this.sequence ? exchange.header('if-none-match') : undefined;
     const known = new Set(exchange.header('pact-parts')?.split(' '));
     const hasCache = exchange.header('pact-cache') === 'yes';
     const { shared, own } = await bundle.plan(
       ({ hash, access }) => known.has(hash) || (hasCache && access === 'public'),
     );
-    return { shared, own: { ...own, ifNoneMatch, fields: { ...fields, ...partial, ...wave } } };
+    const uptimeS =
+      this.#openedMs === undefined ? 0 : Math.floor((performance.now() - this.#openedMs) / 1000);
+    return { shared, own: { ...own, ifNoneMatch, uptimeS, fields: { ...fields, ...partial, ...wave } } };
   }
 
   /** Returns a public part of the node's present bundle, or undefined. Call `prepare` first. */
   publicPart(nodeId: string, hash: string): Promise<readonly Uint8Array[]> | undefined {
     return this.#options.files.of(nodeId).bundle(nodeId).publicPart(hash);
+  }
+
+  #changes(nodeId: string, options: ArchiveOptions): { readonly changes?: string } {
+    const { files } = this.#options;
+    try {
+      const names = files.of(nodeId).changesFrom(files.committed, nodeId, options);
+      // As in the lists, UTF-8 replaces half of a surrogate pair.
+      return names
+        ? { changes: names.map((name) => encodeURIComponent(Buffer.from(name).toString())).join(' ') }
+        : {};
+    } catch (error) {
+      ignoreUnassigned(error);
+      return {};
+    }
   }
 
   #mode(nodeId: string): EnforcementMode | 'emergency' {

@@ -22,7 +22,10 @@ export type ArchiveRequest = Requested<
 /** `fields`: the header of the bundle. Its `tag` lacks the part that describes the content. */
 export type BundleRequest = Requested<
   NodeBundlePlan,
-  { readonly fields: Readonly<Record<string, string | number>> & { readonly tag: string } }
+  {
+    readonly fields: Readonly<Record<string, string | number>> & { readonly tag: string };
+    readonly uptimeS: number;
+  }
 >;
 
 const CONTENT_TYPES: Readonly<Record<ArchiveFormat, string>> = {
@@ -46,10 +49,10 @@ export async function archiveResponse(plan: ArchiveRequest): Promise<ArchiveResp
 }
 
 export async function bundleResponse(plan: BundleRequest): Promise<ArchiveResponse> {
-  const { fields, ifNoneMatch } = plan.own;
+  const { fields, ifNoneMatch, uptimeS } = plan.own;
   const bundle = buildBundle(plan);
   const tag = `${bundle.tag}.${fields.tag}`;
-  const headers = { etag: `"${tag}"`, 'cache-control': 'private, no-cache' };
+  const headers = { etag: `"${tag}"`, 'cache-control': 'private, no-cache', 'pact-uptime': String(uptimeS) };
   if (hasTag(ifNoneMatch, headers.etag)) return { status: 304, headers, pieces: [] };
   const lines = Object.entries({ ...fields, tag }).map((field) => `${field.join(' ')}\n`);
   return withArchive(headers, 'tar.gz', await bundle.read(lines.join('')));

@@ -32,6 +32,7 @@ export interface BootParts {
   readonly bootFiles: WaveFiles;
   readonly addresses: AddressIndex;
   readonly httpBoots: HttpBoots;
+  readonly nodeView: NodeView;
   readonly lag: LagGuard;
   readonly bootHold: BootHold;
   readonly waits: ChangeWaits;
@@ -117,6 +118,7 @@ export function createBoots(
     bootServer,
     bootFiles: files,
     addresses: new AddressIndex(journal, files),
+    nodeView: view,
     httpBoots,
     waits,
     earlyRendering: renderEarly({ machine, log }, files),

@@ -1,0 +1,65 @@
+/** A compute node that sends the requests of `pact-node` one at a time, to a member without TLS. */
+import { connect, type ClientHttp2Session, type IncomingHttpHeaders } from 'node:http2';
+import { gunzipSync } from 'node:zlib';
+import { onTestFinished } from 'vitest';
+
+type Fields = Readonly<Record<string, string>>;
+
+export class ScriptedNode {
+  /** The header of its last bundle. */
+  header: Fields = {};
+  readonly #name: string;
+  readonly #member: string;
+  #session: ClientHttp2Session | undefined;
+
+  constructor(name: string, member: string) {
+    this.#name = name;
+    this.#member = member;
+    onTestFinished(() => this.switchOff());
+  }
+
+  /** Fetches a bundle that has at least this entry. */
+  async fetch(sequence = 0): Promise<void> {
+    const { body } = await this.request('bundle', { 'pact-applied': String(sequence) });
+    const lines = /format 1\n[^\0]*/u.exec(gunzipSync(body).toString())?.[0].split('\n') ?? [];
+    this.header = Object.fromEntries(
+      lines.map((line) => [line.replace(/ .*/u, ''), line.replace(/^\S* /u, '')]),
+    );
+  }
+
+  /** Waits in the background, until the configuration changes or the node sends another long poll. */
+  poll(fields: Fields = {}): void {
+    const { stamp = '', sequence = '' } = this.header;
+    this.request('changes', { 'if-match': `"${stamp}"`, 'pact-applied': sequence, ...fields }).then(
+      ({ status }) => status === 204 && this.poll(fields),
+      () => undefined,
+    );
+  }
+
+  async report(version: number, ...differences: readonly string[]): Promise<void> {
+    await this.request(
+      'report',
+      { ':method': 'POST' },
+      [`version ${String(version)}`, ...differences].join('\n'),
+    );
+  }
+
+  async request(
+    file: string,
+    fields: Fields = {},
+    text?: string,
+  ): Promise<{ readonly status: number; readonly headers: IncomingHttpHeaders; readonly body: Buffer }> {
+    this.#session ??= connect(`http://${this.#member}`).on('error', () => undefined);
+    const stream = this.#session.request({ ':path': `/boot/${this.#name}/${file}`, ...fields });
+    let headers: IncomingHttpHeaders = {};
+    stream.once('response', (response) => (headers = response));
+    if (text !== undefined) stream.end(text);
+    const body = Buffer.concat((await stream.toArray()) as Buffer[]);
+    return { status: Number(headers[':status']), headers, body };
+  }
+
+  switchOff(): void {
+    this.#session?.destroy();
+    this.#session = undefined;
+  }
+}
