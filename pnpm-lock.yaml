@@ -512,6 +512,9 @@ importers:
       '@pact-journal/host-capture':
         specifier: workspace:*
         version: link:../../packages/host-capture
+      '@pact-journal/journal-auth':
+        specifier: workspace:*
+        version: link:../../packages/journal-auth
       '@pact-journal/journal-cli':
         specifier: workspace:*
         version: link:../../packages/journal-cli

@@ -80,7 +80,7 @@ async function prepare() {
 async function buildTree(tree) {
   requireLinux();
   await ensureInstalled({ nativeZstd: false });
-  command('pnpm', ['--filter=@pact-journal/console', 'run', 'build']);
+  command('pnpm', ['--filter=@pact-journal/console', '--filter=@pact-journal/pact-node', 'run', 'build']);
   command('pnpm', ['--filter=@pact-journal/journal-server...', 'exec', 'tsup', '--no-dts']);
   writeTree(tree);
 }

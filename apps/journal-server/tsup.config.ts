@@ -1,4 +1,4 @@
-import { copyFile } from 'node:fs/promises';
+import { copyFile, cp } from 'node:fs/promises';
 import { defineConfig } from 'tsup';
 
 /** The application: ESM only, dependencies left external, one chunk a command so that `--help` loads almost nothing. */
@@ -15,5 +15,8 @@ export default defineConfig({
   clean: true,
   splitting: true,
   treeshake: true,
-  onSuccess: () => copyFile('../console/dist/console.html', 'dist/console.html'),
+  onSuccess: async () => {
+    await copyFile('../console/dist/console.html', 'dist/console.html');
+    await cp('../pact-node/dist', 'dist/pact-node', { recursive: true });
+  },
 });

@@ -6,6 +6,7 @@ const library = libraryOptions({
   index: 'src/index.ts',
   'internal-auth': 'src/internal/auth.ts',
   'internal-certs': 'src/internal/certs.ts',
+  'internal-der': 'src/internal/der.ts',
   'internal-helpers': 'src/internal/helpers.ts',
 });
 

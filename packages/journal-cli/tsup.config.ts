@@ -9,6 +9,7 @@ export default defineConfig({
     bin: 'src/bin.ts',
     index: 'src/index.ts',
     'internal-commands': 'src/internal/commands.ts',
+    'internal-login': 'src/internal/login.ts',
     'internal-program': 'src/internal/program.ts',
   }),
   format: ['esm'],

@@ -21,18 +21,13 @@ import { runHere } from '../cli/run-cli.ts';
 import { faketimeLibrary, needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 
-const LIB = fileURLToPath(new URL('../../deploy/pact-node/lib', import.meta.url));
-/** One attempt, because the commands of pact-node wait after a refusal. */
-const ONE_REQUEST = `
-  for part in "$1"/*.sh; do . "$part"; done
-  config='' && use_root "$2" && prepare && read_settings
-  request_as_node "$work/archive" /boot/self.tar || fail 3 "$reason"`;
+const FETCH_ONCE = fileURLToPath(new URL('../../../pact-node/test/fetch-once.ts', import.meta.url));
 
 let cluster: SecuredCluster;
 let count = 0;
 
 beforeEach((context) => {
-  needs(context, 'curl', 'openssl', 'faketime');
+  needs(context, 'faketime');
 });
 beforeAll(async () => {
   cluster = await SecuredCluster.start({ computeNodes: ['site-1'] });
@@ -82,7 +77,8 @@ async function registered(): Promise<{ readonly name: string; readonly mac: stri
 
 /** Returns the exit status and the messages. */
 async function fetchAs(root: string, env: NodeJS.ProcessEnv = {}): Promise<string> {
-  const child = spawn('sh', ['-c', ONE_REQUEST, 'sh', LIB, root], { env: { ...process.env, ...env } });
+  const args = ['--conditions=@pact-journal/source', FETCH_ONCE, root];
+  const child = spawn(process.execPath, args, { env: { ...process.env, ...env } });
   const [messages] = await Promise.all([text(child.stderr), once(child, 'close')]);
   return `${String(child.exitCode)} ${messages}`.trim();
 }
@@ -162,7 +158,8 @@ describe('with the clock in 1970', () => {
       'etc/pact/node.conf',
       `MEMBERS="other.localhost:${cluster.only.grpc.split(':')[1] ?? ''}"\n`,
     );
-    for (const root of [first, second]) expect(await fetchAs(root, past)).toMatch(/^3 .*curl: \(60\)/u);
+    for (const root of [first, second])
+      expect(await fetchAs(root, past)).toMatch(/^3 .*cannot verify its certificate/u);
   });
 });
 

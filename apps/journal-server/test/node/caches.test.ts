@@ -181,8 +181,8 @@ it('a node asks a member if the cache is down or poisoned', async () => {
   const poisoned = await boot(imageOf('cpu002', cache));
   expect(poisoned.output).toMatch(/^pact-node: asking a member instead of a cache: .* has wrong content\n$/u);
   const down = await boot(imageOf('cpu002', `http://${local(await freePorts(1))}`));
-  expect(down.output).toMatch(/^pact-node: asking a member instead of a cache: .*curl: \(7\)/u);
-  expect([poisoned.connections, down.connections]).toEqual([2, 2]);
+  expect(down.output).toMatch(/^pact-node: asking a member instead of a cache: .*ECONNREFUSED/u);
+  expect([poisoned.connections, down.connections]).toEqual([1, 1]);
 });
 
 it('a member serves a part only to a cache, and only while it is public', async () => {

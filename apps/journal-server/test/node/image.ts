@@ -1,14 +1,29 @@
 /** The root file system of a compute node in a folder, on which `pact-node --root` works. */
-import { execFile, spawn, type ChildProcess } from 'node:child_process';
+import { execFile, execFileSync, spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  mkdtempSync,
+  readFileSync,
+  rmSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { expect, onTestFinished } from 'vitest';
+import { afterAll, expect, onTestFinished } from 'vitest';
 import { runHere } from '../cli/run-cli.ts';
 import type { SecuredCluster } from '../support/secured-cluster.ts';
 
-export const PACT_NODE = join(import.meta.dirname, '../../deploy/pact-node/pact-node');
+/** The present sources, built and laid out as in the package. */
+const installed = mkdtempSync(join(tmpdir(), 'pact-node-'));
+export const PACT_NODE = join(installed, 'bin/pact-node');
+execFileSync(process.execPath, [join(import.meta.dirname, '../../../pact-node/bundle.ts'), installed]);
+cpSync(join(import.meta.dirname, '../../deploy/pact-node/pact-node'), PACT_NODE);
+symlinkSync(process.execPath, join(installed, 'bin/node'));
+afterAll(() => rmSync(installed, { recursive: true }));
 
 export interface Result {
   readonly code: number;

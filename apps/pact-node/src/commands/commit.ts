@@ -1,0 +1,70 @@
+/** The command commit. The journal decides what becomes of each path. */
+import { randomBytes } from 'node:crypto';
+import { appendFileSync, lstatSync, readFileSync, readlinkSync, type Stats } from 'node:fs';
+import { loadStored } from '../bundle/store.ts';
+import { findToken } from '../identity/token.ts';
+import type { Invocation } from '../invocation.ts';
+import { Members } from '../journal/members.ts';
+import { ExitError, messageOf, say } from '../messages.ts';
+import { readSettings } from '../settings.ts';
+import { isReadableByAll } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
+import { runProgram } from '../system/programs.ts';
+
+const FILE_BYTES_MAX = 16 * 1024 ** 2;
+
+const base64 = (text: string): string => Buffer.from(text).toString('base64');
+
+export async function commandCommit(invocation: Invocation): Promise<number> {
+  const { host, paths, message, tokenFile, access = 'auto' } = invocation;
+  const settings = await readSettings(invocation);
+  if (paths.length === 0)
+    throw new ExitError(
+      2,
+      'missing path: run pact-node commit PATH -m WHY. pact-node diff lists the manual changes',
+    );
+  if (message === undefined) throw new ExitError(2, 'missing reason: pass -m WHY');
+  const members = new Members(settings);
+  const node = loadStored(host)?.bundle.header.node;
+  if (node === undefined) throw new ExitError(3, 'this node has no configuration yet: run pact-node apply');
+  let body = `commit ${access} ${base64(message)}\n`;
+  for (const path of paths) body += `${await describe(host, path)}\n`;
+  const token = await findToken(tokenFile, members);
+  try {
+    // The applier must not take these versions for the state before the commit.
+    appendFileSync(`${host.state}/committed`, `${paths.join('\n')}\n`);
+  } catch (error) {
+    say(messageOf(error));
+  }
+  // The ID lets the next member repeat the request safely.
+  const headers = { authorization: `Bearer ${token}`, 'x-pact-request-id': randomBytes(16).toString('hex') };
+  process.stdout.write((await members.request({ path: `/boot/${node}/commit`, headers, body })).body);
+  return 0;
+}
+
+async function describe(host: Host, path: string): Promise<string> {
+  if (path.includes('\n')) throw new ExitError(2, `${JSON.stringify(path)} has a line break`);
+  const file = host.root + path;
+  try {
+    const stats = lstatSync(file);
+    const fields = `${base64(path)} ${(stats.mode & 0o7777).toString(8)} ${await ownerOf(host, stats)}`;
+    if (stats.isSymbolicLink()) return `link ${fields} ${readlinkSync(file, 'base64')}`;
+    if (stats.isDirectory()) return `directory ${fields} `;
+    if (!stats.isFile()) throw new ExitError(2, `${path} is neither a file, a link nor a directory`);
+    if (stats.size > FILE_BYTES_MAX)
+      throw new ExitError(2, `${path} has more than 16 MiB: put it into the image`);
+    return `file ${fields} ${readFileSync(file, 'base64')}${isReadableByAll(host, path) ? '' : ' private'}`;
+  } catch (error) {
+    const { code } = error as NodeJS.ErrnoException;
+    if (code === 'ENOENT' || code === 'ENOTDIR') return `absent ${base64(path)} 0 0:0 `;
+    throw error instanceof ExitError ? error : new ExitError(2, `cannot read ${path}`);
+  }
+}
+
+/** Names are the same in the next image, and numbers need not be. But only the running system can look them up. */
+async function ownerOf({ root }: Host, { uid, gid }: Stats): Promise<string> {
+  const nameIn = async (database: string, id: number): Promise<string | undefined> =>
+    /^[^\s:]+(?=:)/u.exec((await runProgram('getent', [database, String(id)])).stdout)?.[0];
+  const names = root === '' ? [await nameIn('passwd', uid), await nameIn('group', gid)] : [undefined];
+  return (names.includes(undefined) ? [uid, gid] : names).join(':');
+}

@@ -1,0 +1,114 @@
+/** Gets a certificate for the hardware of this machine. */
+import { isIPv6 } from 'node:net';
+import { JournalError, type MemberRequest } from '../journal/members.ts';
+import { openSocket, type KeyPair } from '../journal/sockets.ts';
+import { messageOf, say } from '../messages.ts';
+import type { Host } from '../system/host.ts';
+import { hasProgram, mustRun, runProgram, type ProgramResult } from '../system/programs.ts';
+import { boardSerial, macAddresses } from './hardware.ts';
+import { closeTpmKey, hasTpm, openTpmKey, signWithTpm } from './tpm.ts';
+
+type Send = (fromAddress?: string) => Promise<KeyPair>;
+
+/** A borrowed address also ends if this program is killed. */
+const BORROWED = ['valid_lft', '60', 'preferred_lft', '60'];
+const PROBE_LINK = 'pact-probe';
+
+const ip = (...args: readonly string[]): Promise<ProgramResult> => runProgram('ip', args);
+const lastWord = (text: string): string => text.slice(text.lastIndexOf(' ') + 1);
+
+/** `ask` adds the key to the request, and installs the certificate. */
+export async function enroll(
+  host: Host,
+  ask: (request: MemberRequest) => Promise<KeyPair>,
+): Promise<KeyPair> {
+  const macs = macAddresses(host).join(' ');
+  if (macs === '')
+    throw new JournalError(`cannot enroll: ${host.root}/sys/class/net has no network interface`);
+  const headers = { 'mac-address': macs, 'board-serial': boardSerial(host), 'tpm-key': '' };
+  try {
+    if (hasTpm(host)) headers['tpm-key'] = await openTpmKey(host);
+  } catch (error) {
+    say(messageOf(error));
+  }
+  const send: Send = (address) => {
+    // A privileged port shows the member that no user of this node is asking.
+    const request = { path: '/boot/enroll', headers, source: { address, hasPrivilegedPort: host.isRoot } };
+    return ask(request).catch(async (error: unknown) => {
+      if (!messageOf(error).includes(': TPM_CHALLENGE: ')) throw error;
+      const signature = await signWithTpm(host, lastWord(messageOf(error)));
+      return ask({ ...request, headers: { ...headers, 'tpm-signature': signature } });
+    });
+  };
+  try {
+    return await send();
+  } catch (error) {
+    const reason = messageOf(error);
+    if (reason.includes(': WRONG_ADDRESS: ') && host.root === '' && hasProgram('ip'))
+      return await sendFromDeclaredAddress(reason, send);
+    if (!reason.includes(': NODE_NOT_ENROLLED: ')) throw error;
+    throw new JournalError(`${reason}: this machine has the MAC addresses ${macs}`);
+  } finally {
+    closeTpmKey(host);
+  }
+}
+
+const linkWith = async (address: string): Promise<string | undefined> =>
+  /^\d+: (\S+)/u.exec((await ip('-o', 'address', 'show', 'to', address)).stdout)?.[1];
+
+/** DHCP can offer another address than the declared one, and the network is configured only after the enrollment. */
+async function sendFromDeclaredAddress(refusal: string, send: Send): Promise<KeyPair> {
+  const link = await linkWith(lastWord(refusal));
+  let reason = refusal;
+  for (const network of /.*declared address ([^,]+)/u.exec(refusal)?.[1]?.split(' or ') ?? []) {
+    const address = network.replace(/\/.*/u, '');
+    try {
+      if ((await linkWith(address)) !== undefined) return await send(address);
+      if (link === undefined) continue;
+      if (!(await isTaken(address, link))) return await withBorrowed(network, link, () => send(address));
+      reason = `${refusal}, and another machine has ${address}`;
+    } catch (error) {
+      reason = messageOf(error);
+    }
+  }
+  throw new JournalError(reason);
+}
+
+/** A switch delivers no answer from a clone with the same MAC address, so the probe has another one if the link allows it. */
+async function isTaken(address: string, link: string): Promise<boolean> {
+  await ip('link', 'delete', PROBE_LINK);
+  const added = await ip('link', 'add', PROBE_LINK, 'link', link, 'up', 'type', 'macvlan');
+  const target = [address, 'dev', added.status === 0 ? PROBE_LINK : link];
+  await ip('neighbour', 'flush', 'to', ...target);
+  await ip('route', 'add', ...target, 'metric', '7');
+  try {
+    // This makes the kernel ask for the owner of the address.
+    const url = new URL(`http://${isIPv6(address) ? `[${address}]` : address}:9`);
+    (await openSocket(url, { connectSeconds: 3.5 })).destroy();
+  } catch {
+    // The table of neighbors has the result.
+  }
+  const { stdout } = await ip('neighbour', 'show', 'to', ...target);
+  await ip('route', 'delete', ...target, 'metric', '7');
+  if (added.status === 0) await ip('link', 'delete', PROBE_LINK);
+  return stdout.includes('lladdr');
+}
+
+async function withBorrowed(network: string, link: string, send: Send): Promise<KeyPair> {
+  await mustRun('ip', [
+    'address',
+    'add',
+    network,
+    'dev',
+    link,
+    ...BORROWED,
+    ...(network.includes(':') ? ['nodad'] : []),
+  ]);
+  try {
+    return await send();
+  } finally {
+    await ip('address', 'del', network, 'dev', link);
+    // The next request then corrects the neighbors, which have learned the MAC address of the probe.
+    await ip('neighbour', 'flush', 'dev', link);
+  }
+}

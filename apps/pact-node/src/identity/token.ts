@@ -1,0 +1,40 @@
+/** Finds the token of the administrator. It is never stored on the node. */
+import { readFileSync } from 'node:fs';
+import type { ProviderFacts } from '@pact-journal/journal-cli/internal/login';
+import type { Members } from '../journal/members.ts';
+import { ExitError, say } from '../messages.ts';
+
+export async function findToken(file: string | undefined, members: Members): Promise<string> {
+  const token = (file === undefined ? (process.env['PACT_TOKEN'] ?? '') : readToken(file)).replace(
+    /\s/gu,
+    '',
+  );
+  if (/[^!-~]/u.test(token)) throw new ExitError(2, `${file ?? 'PACT_TOKEN'} does not contain a token`);
+  return token === '' ? logIn(members) : token;
+}
+
+function readToken(file: string): string {
+  try {
+    return readFileSync(file === '-' ? 0 : file, 'utf8');
+  } catch {
+    throw new ExitError(2, `cannot read ${file}`);
+  }
+}
+
+async function logIn(members: Members): Promise<string> {
+  const { body } = await members.request({ path: '/auth/discovery' });
+  const facts = JSON.parse(body.toString()) as ProviderFacts;
+  if ((facts.issuer ?? '') === '')
+    throw new ExitError(2, 'the journal has no login provider: pass --token-file FILE');
+  const { loginWithCode, providerError } = await import('@pact-journal/journal-cli/internal/login');
+  let failure = 'the provider refuses the login';
+  try {
+    const tokens = await loginWithCode(facts, (url, code) => {
+      failure = 'the login has failed';
+      say(`to log in, open this address, and confirm the code ${code}:\n${url}`);
+    });
+    return tokens.access_token;
+  } catch (error) {
+    throw new ExitError(3, `${failure}: ${providerError(error)}`);
+  }
+}

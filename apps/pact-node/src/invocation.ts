@@ -1,0 +1,94 @@
+/** Reads the arguments of the program. */
+import { realpathSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { ExitError } from './messages.ts';
+import { hostAt, type Host } from './system/host.ts';
+
+export const USAGE = `Usage: pact-node COMMAND [OPTION]...
+
+  diff [PATH]...         show how this node differs from its configuration. Changes nothing, and needs no network
+  commit PATH... -m WHY  commit files as they are on this node, under your own identity
+  apply                  fetch the configuration, apply it, and undo manual changes
+  boot                   the same while the node boots. It waits for the journal, and activates the network
+  fetch                  for the initramfs: only wait for the configuration, and leave it in /run/pact-node/download
+  watch                  apply each commit when it arrives. The policy decides about manual changes
+
+  --config FILE  the settings. Default: /etc/pact/node.conf
+  --root DIR     work on the system in this directory, for example an image. No service starts
+  --bundle FILE  for apply: use this download instead of asking the journal
+  --offline      for apply: the system has not started yet, as in a chroot of the initramfs
+  --token-file FILE  for commit: your token. Default: the variable PACT_TOKEN, or else a login with a code
+  --secret, --no-secret  for commit: who can read the content. Default: secret unless every user can read the file
+
+Exit status: 0 if nothing differs, 1 if something differs, 2 for wrong arguments or settings, 3 if the journal does
+not answer or refuses.`;
+
+const COMMANDS = ['diff', 'commit', 'apply', 'boot', 'fetch', 'watch'] as const;
+export type Command = (typeof COMMANDS)[number];
+
+export interface Invocation {
+  readonly host: Host;
+  readonly config: string | undefined;
+  readonly bundle: string | undefined;
+  /** Absolute, and without the root. Links are not resolved. */
+  readonly paths: readonly string[];
+  readonly message?: string | undefined;
+  readonly tokenFile?: string | undefined;
+  /** Who can read a committed content. */
+  readonly access?: 'secret' | 'public' | undefined;
+}
+
+const WITH_VALUE = ['--config', '--root', '--bundle', '--token-file', '-m', '--message'];
+
+const wrong = (what: string): ExitError => new ExitError(2, `${what}: see --help`);
+
+/** Returns undefined if the arguments ask for the usage. */
+export function parseArguments(args: readonly string[]): readonly [Command, Invocation] | undefined {
+  const [name = '', ...rest] = args;
+  const values = new Map<string, string | undefined>();
+  const paths: string[] = [];
+  let [root, isOffline, wantsHelp] = ['', false, ['--help', '-h', 'help'].includes(name)];
+  let access: Invocation['access'];
+  for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
+    if (WITH_VALUE.includes(word)) {
+      const value = rest.shift();
+      if (value === undefined) throw wrong(`${word} needs a value`);
+      if (word === '--root') root = realRoot(value);
+      else values.set(word === '-m' ? '--message' : word, value === '' ? undefined : value);
+    } else if (word === '--help' || word === '-h') wantsHelp = true;
+    else if (word === '--secret') access = 'secret';
+    else if (word === '--no-secret') access = 'public';
+    else if (word === '--offline') isOffline = true;
+    else paths.push(pathOf(word));
+  }
+  if (wantsHelp) return undefined;
+  const command = commandOf(name, paths);
+  const host = hostAt(root, { isOffline, isBooting: command === 'boot' });
+  const [config, bundle] = [values.get('--config'), values.get('--bundle')];
+  const [message, tokenFile] = [values.get('--message'), values.get('--token-file')];
+  return [command, { host, config, bundle, paths, message, tokenFile, access }];
+}
+
+function commandOf(name: string, paths: readonly string[]): Command {
+  const command = COMMANDS.find((each) => each === name);
+  if (command === undefined) throw wrong(name === '' ? 'missing command' : `unknown command ${name}`);
+  if (paths.length > 0 && command !== 'diff' && command !== 'commit')
+    throw wrong(`${command} takes no paths`);
+  return command;
+}
+
+function pathOf(word: string): string {
+  if (word === '') throw new ExitError(2, 'a path is empty');
+  if (word.startsWith('-')) throw wrong(`unknown option ${word}`);
+  return resolve(word);
+}
+
+function realRoot(folder: string): string {
+  // An unset variable in a script must not select the running system.
+  if (folder === '') throw wrong('--root needs a value');
+  try {
+    return realpathSync.native(`${folder}/.`).replace(/\/$/u, '');
+  } catch {
+    throw new ExitError(2, `${folder} is not a directory`);
+  }
+}

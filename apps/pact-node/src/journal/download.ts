@@ -1,0 +1,112 @@
+/** Fetches the bundle. A member sends only the parts that are neither in the stored bundle nor in a cache. */
+import { hash } from 'node:crypto';
+import { constants, gunzipSync, gzipSync } from 'node:zlib';
+import {
+  FormatError,
+  openEnvelope,
+  partsOf,
+  readEnvelope,
+  type Download,
+  type Envelope,
+} from '../bundle/read.ts';
+import { tarEntry } from '../bundle/tar.ts';
+import { messageOf, say } from '../messages.ts';
+import { Connection, type Answer, type Request } from './connection.ts';
+
+type Parts = Map<string, Buffer>;
+
+/** So many hashes fit into a header. */
+const NAMED_PARTS_MAX = 64;
+
+/** Returns `stored` if it is still current. */
+export async function download(
+  ask: (request: Request) => Promise<Answer>,
+  stored: Download | undefined,
+  caches: readonly string[],
+): Promise<Download> {
+  const known: Parts = new Map(stored === undefined ? [] : partsOf(stored));
+  const { tag = '', sequence } = stored?.bundle.header ?? {};
+  let reason = '';
+  // The second answer has all that the caches and the stored bundle have failed to deliver.
+  for (const sources of [caches, []]) {
+    const headers = {
+      'if-none-match': `"${tag}"`,
+      'pact-applied': sequence,
+      'pact-parts': [...known.keys()].slice(-NAMED_PARTS_MAX).join(' '),
+      'pact-cache': sources.length > 0 ? 'yes' : '',
+    };
+    const { status, body } = await ask({ path: '/boot/self/bundle', headers });
+    if (status === 304 && stored !== undefined) return stored;
+    const envelope = envelopeIn(body);
+    updateParts(known, envelope);
+    reason = 'the member has left out a part';
+    for (const cache of sources)
+      reason = await askCache(cache, envelope, known).then(
+        () => reason,
+        (error: unknown) => `${cache}: ${messageOf(error)}`,
+      );
+    if ([...envelope.sizes.keys()].every((name) => known.has(name))) return complete(body, envelope, known);
+    if (sources.length > 0) say(`asking a member instead of a cache: ${reason}`);
+  }
+  throw new Error(reason);
+}
+
+function envelopeIn(body: Buffer): Envelope {
+  try {
+    return readEnvelope(body);
+  } catch (cause) {
+    const what =
+      cause instanceof FormatError ? `cannot use the download: ${cause.message}` : 'the download is damaged';
+    throw new Error(what, { cause });
+  }
+}
+
+/** Leaves the intact parts of this bundle in `known`. */
+function updateParts(known: Parts, { sizes, parts }: Envelope): void {
+  for (const [name, part] of known) {
+    // A view would keep the whole former bundle in memory.
+    if (sizes.has(name) && hash('sha256', part) === name) known.set(name, Buffer.from(part));
+    else known.delete(name);
+  }
+  for (const [name, part] of parts) known.set(name, part);
+}
+
+/** Joined gzip files are one gzip file, so the answer of the member is not packed again. */
+function complete(body: Buffer, envelope: Envelope, parts: Parts): Download {
+  const added = [...parts].flatMap(([name, part]) =>
+    envelope.parts.has(name) ? [] : tarEntry(`parts/${name}`, part),
+  );
+  const bytes =
+    added.length === 0 ? body : Buffer.concat([gzipSync(Buffer.concat(added), { level: 1 }), body]);
+  return { bytes, bundle: openEnvelope({ ...envelope, parts }) };
+}
+
+/** Adds the missing parts to `known`. A cache is not trusted: a part counts only with the right hash. */
+async function askCache(cache: string, { header, sizes }: Envelope, known: Parts): Promise<void> {
+  const headers = { 'pact-node': header.node, 'pact-applied': header.sequence };
+  let connection: Connection | undefined;
+  let wrong: string | undefined;
+  try {
+    for (const [name, size] of sizes) {
+      if (known.has(name)) continue;
+      if (connection?.isUsable !== true) connection = await Connection.open(cache, { connectSeconds: 3 });
+      const limits = { silentSeconds: 30, minBytes: 30_000, maxBytes: 2 * size + 4_096 };
+      const { status, body } = await connection.send({ path: `/parts/${name}`, headers, ...limits });
+      if (status !== 200) throw new Error(`status ${String(status)}`);
+      const part = inflate(body, size);
+      if (part !== undefined && hash('sha256', part) === name) known.set(name, part);
+      else wrong = name;
+    }
+  } finally {
+    connection?.destroy();
+  }
+  if (wrong !== undefined) throw new Error(`the part ${wrong} has wrong content`);
+}
+
+function inflate(packed: Buffer, size: number): Buffer | undefined {
+  try {
+    return gunzipSync(packed, { maxOutputLength: size, chunkSize: size + constants.Z_MIN_CHUNK });
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,142 @@
+/** The requests of this node, with its certificate. TLS and HTTP are loaded with the first one. */
+import type { Download } from '../bundle/read.ts';
+import type { Identity } from '../identity/identity.ts';
+import { messageOf } from '../messages.ts';
+import type { Settings } from '../settings.ts';
+import type { Host } from '../system/host.ts';
+import type { Answer, Request } from './connection.ts';
+import { JournalError, Members, refusalOf, shuffled } from './members.ts';
+import { Pauses, sleep } from './patience.ts';
+import type { Reach } from './probe.ts';
+
+/** What a waiting node reports about itself. */
+export interface Progress {
+  readonly stamp: string;
+  readonly applied: number | undefined;
+  readonly problems: string;
+  readonly rollout: string;
+  readonly booted?: number | undefined;
+}
+
+/** `refused`: the node needs another certificate, which the next fetch gets. */
+export type WaitResult = 'changed' | 'unchanged' | 'refused';
+
+/** A member answers 204 if nothing happens for 45 s. */
+const POLL_SECONDS = 55;
+const LONG_WAIT_SECONDS = 5;
+
+export class Journal {
+  /** From the last answer to a request for the bundle. Older members do not send it. */
+  memberUptimeSeconds: number | undefined;
+  readonly #host: Host;
+  readonly #members: Members;
+  #caches: readonly string[];
+  #identity: Identity | undefined;
+
+  /** Throws ExitError if the settings lack the members or their authority. */
+  constructor(host: Host, settings: Settings) {
+    this.#host = host;
+    this.#members = new Members(settings);
+    this.#caches = shuffled(settings.caches);
+  }
+
+  /** Keeps the preferred member if it is still listed. Throws like the constructor, and then changes nothing. */
+  reconfigure(settings: Settings): void {
+    this.#members.reconfigure(settings);
+    this.#caches = shuffled(settings.caches);
+  }
+
+  /** Returns `stored` itself if it is still current. */
+  async fetchBundle(stored: Download | undefined): Promise<Download> {
+    const { download } = await import('./download.ts');
+    const ask = async (request: Request): Promise<Answer> => {
+      const answer = await this.#request(request);
+      const uptime = Number(answer.headers['pact-uptime']);
+      this.memberUptimeSeconds = Number.isFinite(uptime) ? uptime : undefined;
+      return answer;
+    };
+    return download(ask, stored, this.#caches).catch(throwJournalError);
+  }
+
+  async report(text: string): Promise<void> {
+    await this.#request({ path: '/boot/self/report', body: text }).catch(throwJournalError);
+  }
+
+  /** Never rejects. Returns `unchanged` after the seconds or an abort. */
+  async waitForChange(progress: Progress, seconds: number, signal?: AbortSignal): Promise<WaitResult> {
+    if (seconds <= 0 || signal?.aborted === true) return 'unchanged';
+    const end = new AbortController();
+    const abort = (): void => end.abort();
+    signal?.addEventListener('abort', abort);
+    void sleep(seconds, end.signal).then(abort);
+    const pauses = new Pauses();
+    try {
+      for (;;) {
+        const [url, began] = [this.#members.preferred, process.uptime()];
+        try {
+          return await this.#poll(url, progress, end.signal);
+        } catch (error) {
+          if (end.signal.aborted) return 'unchanged';
+          // After a long wait, only this member has failed, and the node moves at once.
+          if (process.uptime() - began >= LONG_WAIT_SECONDS) pauses.shorten();
+          this.#members.avoid(url);
+          await sleep(pauses.after(messageOf(error)), end.signal);
+        }
+      }
+    } finally {
+      signal?.removeEventListener('abort', abort);
+      abort();
+    }
+  }
+
+  /** Tries new connections for at most 5 s. Any answer of a verified member counts. */
+  async probe(): Promise<Reach> {
+    return this.#members.probe((await this.#loadIdentity()).current());
+  }
+
+  close(): void {
+    this.#members.close();
+  }
+
+  async #poll(url: string, progress: Progress, signal: AbortSignal): Promise<WaitResult> {
+    const identity = await this.#loadIdentity();
+    const headers = {
+      'if-match': `"${progress.stamp}"`,
+      'pact-applied': progress.applied,
+      'pact-problems': progress.problems,
+      'pact-rollout': progress.rollout,
+      'pact-booted': progress.booted,
+    };
+    const request = { path: '/boot/self/changes', headers, silentSeconds: POLL_SECONDS, signal };
+    for (let followsAnswer = false; ; followsAnswer = true) {
+      const began = process.uptime();
+      const answer = await this.#members.send(url, { ...request, followsAnswer, pair: identity.current() });
+      if (answer.status === 412) return 'changed';
+      if (answer.status === 401) return 'refused';
+      if (answer.status !== 204) throw refusalOf(url, answer);
+      // A proxy that answers at once must not cause a busy loop.
+      if (process.uptime() - began < 1) await sleep(1, signal);
+    }
+  }
+
+  async #request(request: Request): Promise<Answer> {
+    const identity = await this.#loadIdentity();
+    const pair = await identity.ensure();
+    try {
+      return await this.#members.request({ ...request, pair });
+    } catch (error) {
+      if (!(error instanceof JournalError) || error.status !== 401) throw error;
+      return this.#members.request({ ...request, pair: await identity.replace(pair) });
+    }
+  }
+
+  async #loadIdentity(): Promise<Identity> {
+    const { Identity } = await import('../identity/identity.ts');
+    return (this.#identity ??= new Identity(this.#host, this.#members));
+  }
+}
+
+/** Local trouble, such as a full disk, can pass too. */
+function throwJournalError(error: unknown): never {
+  throw error instanceof JournalError ? error : new JournalError(messageOf(error));
+}

@@ -1,0 +1,170 @@
+/** Sends requests to the members. Each node has its own random order of them, so the nodes spread evenly. */
+import { readFileSync } from 'node:fs';
+import { ExitError, messageOf } from '../messages.ts';
+import type { Settings } from '../settings.ts';
+import type { Answer, Connection, Request } from './connection.ts';
+import type { Reach } from './probe.ts';
+import type { KeyPair, Source } from './sockets.ts';
+
+/** A request has failed, and can succeed later. */
+export class JournalError extends Error {
+  /** The HTTP status, if a member has refused. */
+  readonly status: number | undefined;
+
+  constructor(message: string, status?: number) {
+    super(message);
+    this.status = status;
+  }
+}
+
+export interface MemberRequest extends Request {
+  readonly pair?: KeyPair | undefined;
+  /** Such a request gets its own connection. */
+  readonly source?: Source;
+  /** The connection has just delivered an answer, so it needs no check. */
+  readonly followsAnswer?: boolean;
+}
+
+interface Kept {
+  readonly url: string;
+  readonly pair: KeyPair | undefined;
+  readonly connection: Connection;
+}
+
+export const PAUSE_SECONDS_MAX = 15;
+export const nextPause = (seconds: number): number => Math.min(2 * seconds, PAUSE_SECONDS_MAX);
+
+/** All members would give the same answer. */
+const FINAL_STATUSES = [400, 403, 409];
+
+export const shuffled = (urls: readonly string[]): readonly string[] =>
+  Array.from(new Set(urls), (url) => ({ url, rank: Math.random() }))
+    .sort((a, b) => a.rank - b.rank)
+    .map(({ url }) => url);
+
+export function refusalOf(url: string, { status, body }: Answer): JournalError {
+  const line = /^.+/u.exec(body.toString('utf8', 0, 1_000))?.[0] ?? `status ${String(status)}`;
+  return new JournalError(`${url}: ${line}`, status);
+}
+
+export class Members {
+  #urls: readonly string[] = [];
+  #ca = '';
+  #kept: Kept | undefined;
+  /** The time to connect includes the wait in a busy member's queue, so it grows like the pauses between attempts. */
+  #pauseSeconds = 1;
+
+  constructor(settings: Settings) {
+    this.reconfigure(settings);
+  }
+
+  get preferred(): string {
+    return this.#urls[0] ?? '';
+  }
+
+  /** Throws ExitError, and changes nothing, if the settings lack the members or their authority. */
+  reconfigure({ members, caFile, file }: Settings): void {
+    if (members.length === 0)
+      throw new ExitError(2, `no member is known: set MEMBERS="10.0.0.1 10.0.0.2" in ${file}`);
+    const [formerCa, preferred] = [this.#ca, this.preferred];
+    try {
+      // An empty text would select the public authorities of Node.
+      this.#ca = readFileSync(caFile, 'utf8') || '\n';
+    } catch {
+      throw new ExitError(2, `cannot read ${caFile}: copy server-ca.pem of the journal there`);
+    }
+    this.#urls = shuffled(members);
+    this.#prefer(preferred);
+    if (this.#ca !== formerCa || this.preferred !== preferred) this.#keep(undefined);
+  }
+
+  /** Asks one member after the other, until one accepts. A refusal explains more than a member that is off. */
+  async request(request: MemberRequest): Promise<Answer> {
+    let [refusal, silence]: (JournalError | undefined)[] = [];
+    for (const url of this.#urls) {
+      try {
+        const answer = await this.send(url, request);
+        if (answer.status < 300 || answer.status === 304) {
+          this.#prefer(url);
+          this.#pauseSeconds = 1;
+          return answer;
+        }
+        refusal = refusalOf(url, answer);
+        if (FINAL_STATUSES.includes(answer.status)) break;
+      } catch (error) {
+        silence = new JournalError(messageOf(error));
+      }
+    }
+    this.#pauseSeconds = nextPause(this.#pauseSeconds);
+    throw refusal ?? silence ?? new JournalError('no member is known');
+  }
+
+  /** Returns any answer of one member. If the kept connection turns out to be dead, uses a new one. */
+  async send(url: string, request: MemberRequest): Promise<Answer> {
+    const { Connection, SilenceError } = await import('./connection.ts');
+    const { pair, source, signal } = request;
+    try {
+      const kept = this.#reusable(url, request);
+      try {
+        if (kept !== undefined) return await exchange(kept, request);
+      } catch (error) {
+        if (error instanceof SilenceError) throw error;
+      }
+      const connectSeconds = 1 + 2 * this.#pauseSeconds;
+      const connection = await Connection.open(url, { ca: this.#ca, pair, source, signal, connectSeconds });
+      const answer = exchange(connection, request);
+      if (source === undefined) this.#keep({ url, pair, connection });
+      else connection.retire();
+      return await answer;
+    } catch (error) {
+      throw new JournalError(`${url}: ${messageOf(error).replace(/\n.*/su, '')}`);
+    }
+  }
+
+  async probe(pair: KeyPair | undefined): Promise<Reach> {
+    this.#keep(undefined);
+    const { probeMembers } = await import('./probe.ts');
+    const found = await probeMembers(this.#urls, { ca: this.#ca, pair });
+    if (typeof found === 'string') return found;
+    this.#prefer(found.url);
+    this.#keep({ ...found, pair });
+    return 'reached';
+  }
+
+  /** Makes a member the last one. */
+  avoid(url: string): void {
+    this.#urls = this.#urls.toSorted((a, b) => Number(a === url) - Number(b === url));
+  }
+
+  close(): void {
+    this.#keep(undefined);
+  }
+
+  #prefer(url: string): void {
+    this.#urls = this.#urls.toSorted((a, b) => Number(b === url) - Number(a === url));
+  }
+
+  #keep(kept: Kept | undefined): void {
+    this.#kept?.connection.retire();
+    this.#kept = kept;
+  }
+
+  #reusable(url: string, { pair, source, followsAnswer = false }: MemberRequest): Connection | undefined {
+    const kept = this.#kept;
+    if (source !== undefined || kept?.url !== url || kept.pair?.cert !== pair?.cert) return undefined;
+    const { connection } = kept;
+    return connection.isUsable && (followsAnswer || connection.check()) ? connection : undefined;
+  }
+}
+
+/** After a refusal, a new connection lets a balancer choose another member. */
+async function exchange(connection: Connection, request: Request): Promise<Answer> {
+  try {
+    const answer = await connection.send(request);
+    if (answer.status >= 400 && answer.status !== 412) connection.retire();
+    return answer;
+  } catch (error) {
+    if (request.signal?.aborted !== true) connection.retire();
+    throw error;
+  }
+}

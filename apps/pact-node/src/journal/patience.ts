@@ -1,0 +1,49 @@
+/** Repeats requests. All times are monotonic, because the clock can jump during a boot. */
+import { say } from '../messages.ts';
+import { JournalError, nextPause, PAUSE_SECONDS_MAX } from './members.ts';
+
+/** Also resolves after an abort. */
+export function sleep(seconds: number, signal?: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      signal?.removeEventListener('abort', end);
+      resolve();
+    };
+    const timer = setTimeout(end, signal?.aborted === true ? 0 : Math.min(seconds * 1_000, 2 ** 31 - 1));
+    signal?.addEventListener('abort', end);
+  });
+}
+
+/** Random pauses that grow to 15 s on average. */
+export class Pauses {
+  #seconds = 1;
+  #printed = '';
+
+  /** Prints why the node waits, and returns the seconds until the next attempt. */
+  after(reason: string): number {
+    const [gist, seconds] = [reason.replace(/\d/gu, ''), this.#seconds];
+    if (gist !== this.#printed || seconds === PAUSE_SECONDS_MAX) say(`waiting for the journal: ${reason}`);
+    this.#printed = gist;
+    this.#seconds = nextPause(seconds);
+    return 1 + Math.random() * (2 * seconds - 1);
+  }
+
+  shorten(): void {
+    this.#seconds = 1;
+  }
+}
+
+/** Repeats an attempt that throws JournalError. After the seconds, throws the last one. */
+export async function patiently<T>(seconds: number, attempt: () => Promise<T>): Promise<T> {
+  const [deadline, pauses] = [process.uptime() + seconds, new Pauses()];
+  for (;;) {
+    try {
+      return await attempt();
+    } catch (error) {
+      const left = deadline - process.uptime();
+      if (!(error instanceof JournalError) || left <= 0) throw error;
+      await sleep(Math.min(pauses.after(error.message), Math.ceil(left)));
+    }
+  }
+}
