@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { command } from '../lib/workspace.mjs';
 import { sortableVersion, type SystemPackage } from './system-package.ts';
 
-const ARCHITECTURES = { any: 'all', x64: 'amd64', arm64: 'arm64' };
+const ARCHITECTURES = { x64: 'amd64', arm64: 'arm64' };
 
 /** Writes the package to the folder `output`, and returns its path. */
 export function writeDeb(contents: SystemPackage, output: string): string {

@@ -1,15 +1,15 @@
 /** The package `pact-node`, for the compute nodes. */
-import { cpSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { command, root } from '../lib/workspace.mjs';
-import type { SystemPackage } from './system-package.ts';
+import { command, pinnedNode, root } from '../lib/workspace.mjs';
+import { ARCHITECTURE, NODE_LIBRARIES, type SystemPackage } from './system-package.ts';
 
 const SOURCES = 'apps/journal-server/deploy/pact-node';
+const HOME = 'usr/lib/pact-node';
 
-/** Where the files of the repository are installed. */
+/** Where the files of the repository are installed. In a folder named bin, a program gets the SELinux type bin_t, which a service needs. */
 const LAYOUT = {
-  [`${SOURCES}/pact-node`]: 'usr/lib/pact-node/pact-node',
-  [`${SOURCES}/lib`]: 'usr/lib/pact-node/lib',
+  [`${SOURCES}/pact-node`]: `${HOME}/bin/pact-node`,
   [`${SOURCES}/systemd`]: 'usr/lib/systemd/system',
   [`${SOURCES}/dracut`]: 'usr/lib/dracut/modules.d/95pact-node',
   [`${SOURCES}/node.conf`]: 'etc/pact/node.conf',
@@ -20,10 +20,15 @@ const LAYOUT = {
 const UNITS = ['pact-node-boot.service', 'pact-node.service'];
 const WANTS = '/etc/systemd/system/multi-user.target.wants';
 
-/** Fills the new folder `files`. */
+/** Builds the program, and fills the new folder `files`. */
 export function stageNode(files: string, version: string): SystemPackage {
   for (const [source, target] of Object.entries(LAYOUT))
     cpSync(join(root, source), join(files, target), { recursive: true });
+  const node = realpathSync(pinnedNode());
+  command(node, [join(root, 'apps/pact-node/bundle.ts'), join(files, HOME)]);
+  cpSync(node, join(files, HOME, 'bin/node'));
+  cpSync(join(node, '../../LICENSE'), join(files, HOME, 'LICENSE-node'));
+  symlinkSync('bin/pact-node', join(files, HOME, 'pact-node'));
   for (const folder of ['usr/sbin', 'usr/lib/systemd/system-preset'])
     mkdirSync(join(files, folder), { recursive: true });
   symlinkSync('../lib/pact-node/pact-node', join(files, 'usr/sbin/pact-node'));
@@ -37,15 +42,15 @@ export function stageNode(files: string, version: string): SystemPackage {
     name: 'pact-node',
     version,
     summary: 'keeps a compute node as pact-journal declares it',
-    architecture: 'any',
+    architecture: ARCHITECTURE,
     files,
     configFile: '/etc/pact/node.conf',
     requires: {
-      // Every Debian has coreutils, grep, sed, tar, gzip and flock.
-      deb: ['curl', 'openssl', 'iproute2'],
-      rpm: ['curl', 'openssl', 'coreutils', 'grep', 'sed', 'tar', 'gzip', '/usr/bin/flock', 'iproute'],
+      // Every Debian has flock, and the chcon of coreutils.
+      deb: [...NODE_LIBRARIES.deb, 'iproute2'],
+      rpm: [...NODE_LIBRARIES.rpm, 'coreutils', '/usr/bin/flock', 'iproute'],
     },
-    suggests: ['tpm2-tools', 'diffutils'],
+    suggests: ['tpm2-tools'],
     hooks: {
       // An image can get systemd after this package, so this does not use systemctl.
       beforeFirstInstall: `mkdir -p ${WANTS}

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { command, workspaceEnv } from '../lib/workspace.mjs';
 import { sortableVersion, type SystemPackage } from './system-package.ts';
 
-const ARCHITECTURES = { any: 'noarch', x64: 'x86_64', arm64: 'aarch64' };
+const ARCHITECTURES = { x64: 'x86_64', arm64: 'aarch64' };
 
 /** With these, the package does not depend on the machine that builds it, and its files stay as they are. */
 const MACROS = {

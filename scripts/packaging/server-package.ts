@@ -2,7 +2,7 @@
 import { cpSync } from 'node:fs';
 import { join } from 'node:path';
 import { command, root, workspaceEnv } from '../lib/workspace.mjs';
-import type { SystemPackage } from './system-package.ts';
+import { ARCHITECTURE, NODE_LIBRARIES, type SystemPackage } from './system-package.ts';
 
 /** Fills the new folder `files` from the files of a release in `tree`. */
 export function stageServer(tree: string, files: string, version: string): SystemPackage {
@@ -12,19 +12,12 @@ export function stageServer(tree: string, files: string, version: string): Syste
     name: 'pact-journal',
     version,
     summary: 'replicated configuration journal for HPC management nodes',
-    architecture: process.arch === 'arm64' ? 'arm64' : 'x64',
+    architecture: ARCHITECTURE,
     files,
     configFile: '/etc/pact/journal.toml',
-    // The libraries of the bundled Node, and useradd.
     requires: {
-      deb: ['libc6 (>= 2.28)', 'libstdc++6 (>= 6)', 'libgcc-s1 | libgcc1', 'passwd'],
-      rpm: [
-        'glibc >= 2.28',
-        'libstdc++.so.6()(64bit)',
-        'libgcc_s.so.1()(64bit)',
-        'coreutils',
-        '/usr/sbin/useradd',
-      ],
+      deb: [...NODE_LIBRARIES.deb, 'passwd'],
+      rpm: [...NODE_LIBRARIES.rpm, 'coreutils', '/usr/sbin/useradd'],
     },
     suggests: [],
     hooks: {

@@ -2,6 +2,15 @@
 
 export type PackageFormat = 'deb' | 'rpm';
 
+/** A package contains the Node of the machine that builds it. */
+export const ARCHITECTURE = process.arch === 'arm64' ? 'arm64' : 'x64';
+
+/** The libraries that this Node needs. */
+export const NODE_LIBRARIES = {
+  deb: ['libc6 (>= 2.28)', 'libstdc++6 (>= 6)', 'libgcc-s1 | libgcc1'],
+  rpm: ['glibc >= 2.28', 'libstdc++.so.6()(64bit)', 'libgcc_s.so.1()(64bit)'],
+};
+
 /** Shell commands that the package manager runs. */
 export interface PackageHooks {
   /** Runs if the package is not installed yet, before its files are unpacked. */
@@ -17,7 +26,7 @@ export interface SystemPackage {
   readonly name: string;
   readonly version: string;
   readonly summary: string;
-  readonly architecture: 'any' | 'x64' | 'arm64';
+  readonly architecture: 'x64' | 'arm64';
   /** The folder with the files, as they will be below `/`. */
   readonly files: string;
   /** An upgrade keeps the changes that an administrator has made to this file. */
