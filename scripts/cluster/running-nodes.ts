@@ -139,7 +139,7 @@ export const RUNNING_NODES: Checks = {
   async 'an upgrade of the package restarts the watcher, and keeps the settings'({ admin }) {
     const watcher = 'systemctl is-active --quiet pact-node && systemctl show --property=MainPID pact-node';
     const before = await admin.on('cpu003', watcher);
-    await admin.run("ssh root@cpu003 'cat >new.deb && dpkg --install new.deb' <pact-node_*_all.deb");
+    await admin.run("ssh root@cpu003 'cat >new.deb && dpkg --install new.deb' <pact-node_*.deb");
     assert.notEqual(await admin.on('cpu003', watcher), before);
     assert.equal(
       await admin.on('cpu003', 'cat /etc/pact/node.conf'),

@@ -24,7 +24,7 @@ const ADD_PACKAGES = [
 /** With only the drivers of QEMU, the initramfs is quick to build and to start. */
 const BUILD_DISK = `mkdir -p vm/upper vm/work vm/root; cd vm
 mount -t overlay -o "lowerdir=$1,upperdir=upper,workdir=work" overlay root; ${ENTER}
-cp ../pact-node_*_all.deb root/node.deb; chroot root dpkg --install /node.deb >/dev/null; rm root/node.deb
+cp ../pact-node_*.deb root/node.deb; chroot root dpkg --install /node.deb >/dev/null; rm root/node.deb
 cp ../image/etc/pact/server-ca.pem ../image/etc/pact/node.conf root/etc/pact/
 chroot root dracut --quiet --force --no-hostonly --no-compress --nostrip --no-early-microcode \\
   --drivers 'virtio_pci virtio_blk virtio_net ext4 crc32c_generic' /initramfs "$(ls root/lib/modules)"

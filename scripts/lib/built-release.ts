@@ -25,7 +25,11 @@ export function builtRelease(name: string): string {
   // A release with the zstd package also runs on the zstd in Node, which saves compiling one.
   const scripts = existsSync(join(directory, 'packages', 'zstd')) ? ['--ignore-scripts'] : [];
   command('pnpm', ['install', '--frozen-lockfile', ...scripts], there);
-  command('pnpm', ['--filter=@pact-journal/console', 'run', 'build'], there);
+  command(
+    'pnpm',
+    ['--filter=@pact-journal/console', '--filter=@pact-journal/pact-node', 'run', 'build'],
+    there,
+  );
   // Declaration files would take most of the time, and no test reads them.
   command(
     'pnpm',
