@@ -28,9 +28,13 @@ export function installPackages(packages: readonly string[]): void {
   command('apt-get', ['install', '--yes', '-qq', '--no-install-recommends', ...packages], { env });
 }
 
-/** Returns the folder with the guide's Debian, before it gets pact-node. It is built once, so do not change it. */
+/** Returns the folder with the guide's Debian and nftables, before it gets pact-node. */
 export function baseImage(): string {
-  const script = guideBlock(BASE_IMAGE);
+  return cachedImage(guideBlock(BASE_IMAGE).replace('--include=', '--include=nftables,'));
+}
+
+/** Returns the folder `image` that the script builds. It is built once, so do not change it. */
+export function cachedImage(script: string): string {
   const image = join(CACHE, createHash('sha256').update(script).digest('hex').slice(0, 16));
   if (existsSync(image)) return image;
   console.log(`building the image in ${image} (once, takes about a minute) ...`);
