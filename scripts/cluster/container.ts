@@ -1,22 +1,15 @@
-/** A node without a disk, as a container of systemd-nspawn. Its changes to the image are only in memory. */
+/** A node as a container of systemd-nspawn. Without a disk, its changes to the image are only in memory. */
 import type { ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { inNewCgroup } from './cgroups.ts';
-import type { MachineKind } from './machine.ts';
-import { BRIDGE, ip, NODES } from './network.ts';
+import type { Machine } from './machine.ts';
+import { BRIDGE, ip } from './network.ts';
 import { isRunning, PATIENCE_MS, startLogged } from './processes.ts';
 
 const OPTIONS = [
-  ...[
-    '--quiet',
-    '--register=no',
-    '--keep-unit',
-    '--settings=no',
-    '--console=read-only',
-    '--volatile=overlay',
-  ],
+  ...['--quiet', '--register=no', '--keep-unit', '--settings=no', '--console=read-only'],
   // Nothing comes from this machine, and only the journal tells a node its name.
   ...['--hostname=localhost', '--resolv-conf=off', '--timezone=off', '--link-journal=no'],
   // A container can configure its own network, but not the clock, which it shares with this machine.
@@ -25,43 +18,52 @@ const OPTIONS = [
 /** Only the sysctls of the container's own network are writable. */
 const ENVIRONMENT = { ...process.env, SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'network' };
 
-export const container: MachineKind = (name, directory) => {
-  const consoleLog = join(directory, `${name}.log`);
-  let nspawn: ChildProcess | undefined;
-  let boots = 0;
-  return {
-    consoleLog,
-    bootPatienceMs: PATIENCE_MS,
+export class Container implements Machine {
+  readonly consoleLog: string;
+  readonly bootPatienceMs = PATIENCE_MS;
+  readonly #name: string;
+  readonly #mac: string;
+  readonly #directory: string;
+  #nspawn: ChildProcess | undefined;
+  #boots = 0;
 
-    async powerOn() {
-      boots += 1;
-      ip(`netns add ${name}`);
-      ip(
-        `link add ${name} up master ${BRIDGE} type veth peer name eth0 address ${NODES[name].mac} netns ${name}`,
-      );
-      const own = [
-        `--machine=${name}`,
-        `--directory=${directory}/image`,
-        `--network-namespace-path=/run/netns/${name}`,
-      ];
-      const args = [
-        ...inNewCgroup(directory, `${name}-${boots}`),
-        'systemd-nspawn',
-        ...OPTIONS,
-        ...own,
-        '--boot',
-      ];
-      nspawn = startLogged(consoleLog, 'sh', args, { env: ENVIRONMENT });
-    },
+  /** At the first start, `directory` must have the folder `image`. */
+  constructor(name: string, mac: string, directory: string) {
+    this.#name = name;
+    this.#mac = mac;
+    this.#directory = directory;
+    this.consoleLog = join(directory, `${name}.log`);
+  }
 
-    async powerOff() {
-      if (!isRunning(nspawn)) return;
-      // Without its cable, the node cannot close its connections.
-      ip(`link delete ${name}`);
-      const children = readFileSync(`/proc/${nspawn.pid}/task/${nspawn.pid}/children`, 'utf8');
-      for (const init of children.match(/\d+/gu) ?? []) process.kill(Number(init), 'SIGKILL');
-      await once(nspawn, 'exit');
-      ip(`netns delete ${name}`);
-    },
-  };
-};
+  /** The children of systemd-nspawn. Once the container boots, its systemd is the only one. */
+  get processIds(): readonly number[] {
+    if (!isRunning(this.#nspawn)) return [];
+    const { pid } = this.#nspawn;
+    return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/gu)?.map(Number) ?? [];
+  }
+
+  /** With the folder `disk`, the container starts from it, and keeps its changes there. */
+  async powerOn(disk?: string): Promise<void> {
+    const name = this.#name;
+    this.#boots += 1;
+    ip(`netns add ${name}`);
+    ip(`link add ${name} up master ${BRIDGE} type veth peer name eth0 address ${this.#mac} netns ${name}`);
+    const args = [
+      ...inNewCgroup(this.#directory, `${name}-${this.#boots}`),
+      ...['systemd-nspawn', ...OPTIONS, `--machine=${name}`, `--network-namespace-path=/run/netns/${name}`],
+      `--directory=${join(this.#directory, disk ?? 'image')}`,
+      `--volatile=${disk === undefined ? 'overlay' : 'no'}`,
+      '--boot',
+    ];
+    this.#nspawn = startLogged(this.consoleLog, 'sh', args, { env: ENVIRONMENT });
+  }
+
+  async powerOff(): Promise<void> {
+    if (!isRunning(this.#nspawn)) return;
+    // Without its cable, the node cannot close its connections.
+    ip(`link delete ${this.#name}`);
+    for (const init of this.processIds) process.kill(init, 'SIGKILL');
+    await once(this.#nspawn, 'exit');
+    ip(`netns delete ${this.#name}`);
+  }
+}

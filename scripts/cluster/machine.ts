@@ -1,5 +1,4 @@
 /** What the test needs from each kind of node. It does everything else through SSH. */
-import type { NodeName } from './network.ts';
 
 export interface Machine {
   /** The file with the console output since the last start. */
@@ -11,6 +10,3 @@ export interface Machine {
   /** Cuts the power, without a shutdown. */
   powerOff(): Promise<void>;
 }
-
-/** Creates a machine that is off. At its first start, the guide has completed the folder `image` in `directory`. */
-export type MachineKind = (name: NodeName, directory: string) => Machine;

@@ -1,31 +1,22 @@
 /** Sets up the cluster in the namespaces that main.ts has created, and runs all checks. */
-import { existsSync, mkdirSync, readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { command, fail, scriptArgs } from '../lib/workspace.mjs';
 import { Admin } from './admin.ts';
 import type { Cluster } from './cluster.ts';
-import { container } from './container.ts';
+import { Container } from './container.ts';
 import { Members } from './members.ts';
-import { NODE_NAMES, startDhcp, startNetwork } from './network.ts';
+import { NODE_NAMES, NODES, startDhcp, startNetwork, type NodeName } from './network.ts';
 import { readOptions } from './options.ts';
 import { ROLLOUTS } from './rollouts.ts';
 import { RUNNING_NODES } from './running-nodes.ts';
+import { enterSandbox } from './sandbox.ts';
 import { CHANGES, FIRST_START, POWER_CUT } from './scenarios.ts';
 import { VM_LEASE, VM_NODE, vmChecks } from './vm-checks.ts';
 import { VirtualMachine } from './vm.ts';
 
-const [directory, ...args] = scriptArgs();
-if (directory === undefined || process.pid !== 1)
-  fail('this would change the network: run npm run test:cluster', 2);
+const { directory, args } = enterSandbox();
 const options = readOptions(args);
-// The first process of a namespace ignores signals that it does not handle.
-process.on('SIGINT', () => process.exit(130));
-process.on('SIGTERM', () => process.exit(143));
-// Names of containers and networks must not meet those of this machine.
-for (const folder of ['/run/netns', '/run/systemd/nspawn']) {
-  mkdirSync(folder, { recursive: true });
-  command('mount', ['-t', 'tmpfs', 'tmpfs', folder]);
-}
+const container = (name: NodeName): Container => new Container(name, NODES[name].mac, directory);
 
 const vm = options.vm ? new VirtualMachine(VM_NODE, directory) : undefined;
 const CHECKS = Object.entries({
@@ -45,10 +36,10 @@ const cluster: Cluster = {
   members,
   admin: new Admin(directory),
   machines: {
-    ctl1: container('ctl1', directory),
-    cpu001: container('cpu001', directory),
-    cpu002: vm ?? container('cpu002', directory),
-    cpu003: container('cpu003', directory),
+    ctl1: container('ctl1'),
+    cpu001: container('cpu001'),
+    cpu002: vm ?? container('cpu002'),
+    cpu003: container('cpu003'),
   },
 };
 

@@ -1,0 +1,21 @@
+/**
+ * `npm run test:undo`: makes random changes on nodes with real systemd, ends them, and compares each node with its first
+ * record. It shares no code with pact-node. This part builds the image, and then starts run.ts in separate namespaces.
+ */
+import { join } from 'node:path';
+import { createSandbox, runInSandbox } from '../cluster/sandbox.ts';
+import { command, pinnedNode, scriptArgs, sourceArgs } from '../lib/workspace.mjs';
+import { writeDeb } from '../packaging/deb.ts';
+import { stageNode } from '../packaging/node-package.ts';
+import { buildImage } from './image.ts';
+import { readOptions } from './options.ts';
+
+const options = readOptions(scriptArgs());
+const directory = createSandbox('pact-undo-');
+command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', join(directory, 'pact-journal.mjs')));
+buildImage(join(directory, 'image'), options.deb ?? (await buildPackage()));
+process.exitCode = await runInSandbox('scripts/undo/run.ts', directory);
+
+async function buildPackage(): Promise<string> {
+  return writeDeb(await stageNode(join(directory, 'package'), '0.0.0'), directory);
+}

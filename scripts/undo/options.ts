@@ -1,0 +1,65 @@
+/** The options of `npm run test:undo`. */
+import { parseArgs } from 'node:util';
+import { fail } from '../lib/workspace.mjs';
+import { TOPICS } from './generate.ts';
+
+export interface Options {
+  readonly seed: number;
+  /** The numbers of the changes, from 1. */
+  readonly numbers: readonly number[];
+  readonly nodes: number;
+  readonly topics: readonly string[] | undefined;
+  readonly kills: boolean;
+  readonly maxFailures: number;
+  readonly deb: string | undefined;
+}
+
+const USAGE = `usage: npm run test:undo -- [options]
+  --seed N          selects the changes (default: 1)
+  --changes N       how many (default: 40)
+  --only N,N        replay these changes of the seed
+  --topics A,B      draw only from these topics: ${Object.keys(TOPICS).join(', ')}
+  --no-kills        never kill pact-node
+  --nodes N         containers that work at once (default: 6)
+  --max-failures N  start no further change after this many failures (default: 10)
+  --deb FILE        judge this package instead of the checkout`;
+
+const OPTIONS = {
+  seed: { type: 'string', default: '1' },
+  changes: { type: 'string', default: '40' },
+  only: { type: 'string' },
+  topics: { type: 'string' },
+  'no-kills': { type: 'boolean', default: false },
+  nodes: { type: 'string', default: '6' },
+  'max-failures': { type: 'string', default: '10' },
+  deb: { type: 'string' },
+} as const;
+
+export function readOptions(args: string[]): Options {
+  try {
+    const { values } = parseArgs({ args, options: OPTIONS });
+    return {
+      seed: count(values.seed, Number.MAX_SAFE_INTEGER),
+      numbers:
+        values.only?.split(',').map((each) => count(each)) ??
+        Array.from({ length: count(values.changes) }, (_, at) => at + 1),
+      nodes: count(values.nodes, 64),
+      topics: values.topics?.split(',').map((each) => keyOf(TOPICS, each)),
+      kills: !values['no-kills'],
+      maxFailures: count(values['max-failures']),
+      deb: values.deb,
+    };
+  } catch (error) {
+    return fail(`${error instanceof Error ? error.message : String(error)}\n${USAGE}`, 2);
+  }
+}
+
+function count(text: string, max = 1_000_000): number {
+  if (/^[1-9]\d*$/u.test(text) && Number(text) <= max) return Number(text);
+  throw new Error(`expected a number from 1 to ${max}, but found "${text}"`);
+}
+
+function keyOf(table: object, name: string): string {
+  if (Object.hasOwn(table, name)) return name;
+  throw new Error(`unknown name "${name}"`);
+}
