@@ -10,11 +10,13 @@ say() { printf 'pact-node: %s\n' "$1" >&2; }
 
 in_system() { PATH=/usr/sbin:/usr/bin:/sbin:/bin chroot "$system" "$@"; }
 
+copy_resolver() { cat /etc/resolv.conf >/tmp/pact-resolv.conf 2>/dev/null; }
+
 # The file of the image is often a link into /run, whose target does not exist yet
 lend_resolver() {
   resolver=$system$(in_system realpath -m /etc/resolv.conf) was_missing=''
   [ -e "$resolver" ] || { mkdir -p "${resolver%/*}" && true >"$resolver" && was_missing=yes; }
-  cat /etc/resolv.conf >/tmp/pact-resolv.conf 2>/dev/null
+  copy_resolver
   mount --bind /tmp/pact-resolv.conf "$resolver"
 }
 
@@ -23,23 +25,45 @@ return_resolver() {
   [ -z "$was_missing" ] || rm -f "$resolver"
 }
 
+has() { command -v "$1" >/dev/null; }
+
+# Succeeds if one of the units runs
+runs() { has systemctl && systemctl --quiet is-active "$@" 2>/dev/null; }
+
 # NetworkManager asks only once in an initramfs, but after a power cut, the switch or the DHCP server can start later
+ask_for_address() {
+  if runs nm-initrd.service NetworkManager-initrd.service; then
+    has nmcli || { say 'cannot ask DHCP again: the initramfs has no nmcli' && return; }
+    for device in /sys/class/net/*; do
+      case $(nmcli -g GENERAL.STATE device show "${device##*/}" 2>/dev/null) in
+        30\ *) nmcli --wait 0 device connect "${device##*/}" >/dev/null ;;
+      esac
+    done
+  elif runs systemd-networkd.service wickedd.service cm-initrd.service; then
+    : # These services keep their own DHCP clients
+  elif has NetworkManager; then
+    # It is no service in dracut 049, even with systemd
+    interruptibly NetworkManager --configure-and-quit=initrd --no-daemon || say "NetworkManager has failed with status $?"
+  else
+    say 'cannot ask DHCP again: build the initramfs with the module network-manager or systemd-networkd'
+  fi
+}
+
+interruptibly() {
+  "$@" >/dev/null 2>&1 &
+  wait $!
+}
+
 keep_asking_for_address() {
+  # A NetworkManager that stayed behind would configure the interfaces of the booted system
+  trap 'kill $! 2>/dev/null; wait; exit' TERM
   while :; do
     if [ -z "$(ip -o address show scope global)" ]; then
       say 'waiting for the network: no interface has an address'
-      if [ -n "${DRACUT_SYSTEMD-}" ]; then
-        for device in /sys/class/net/*; do
-          case $(nmcli -g GENERAL.STATE device show "${device##*/}") in
-            30\ *) nmcli --wait 0 device connect "${device##*/}" ;;
-          esac
-        done
-      else
-        NetworkManager --configure-and-quit=initrd --no-daemon
-      fi >/dev/null 2>&1
+      ask_for_address
     fi
-    cat /etc/resolv.conf >/tmp/pact-resolv.conf 2>/dev/null
-    sleep "$DHCP_RETRY_SECONDS" >/dev/null 2>&1
+    copy_resolver
+    interruptibly sleep "$DHCP_RETRY_SECONDS"
   done
 }
 
@@ -61,7 +85,12 @@ hand_over_network() {
   case $netroot in '' | livenet:*) ;; *) return 0 ;; esac
   set -- "$system"/etc/pact/state/items/interface-*
   [ -e "$1" ] || return 0
-  [ -z "${DRACUT_SYSTEMD-}" ] || systemctl stop nm-initrd.service systemd-networkd.socket systemd-networkd.service 2>/dev/null
+  # Other services, such as wicked, cannot read the declared interfaces
+  ! runs wickedd.service cm-initrd.service || { say 'declared interfaces need NetworkManager or systemd-networkd' && return; }
+  # The sockets would start networkd again
+  for unit in 'systemd-networkd*.socket' systemd-networkd.service nm-initrd.service NetworkManager-initrd.service; do
+    ! runs "$unit" || systemctl stop "$unit"
+  done
   rm -rf /run/NetworkManager/devices /run/systemd/netif/leases/*
   for device in /sys/class/net/*/device; do
     [ -e "$device" ] || continue
