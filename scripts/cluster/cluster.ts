@@ -1,6 +1,7 @@
 /** The parts of the running cluster, and the steps that many checks share. */
 import assert from 'node:assert/strict';
 import type { ChildProcess } from 'node:child_process';
+import { quoted } from '../lib/workspace.mjs';
 import type { Admin } from './admin.ts';
 import type { Machine } from './machine.ts';
 import type { Members } from './members.ts';
@@ -18,9 +19,22 @@ export interface Cluster {
 export type Checks = Readonly<Record<string, (cluster: Cluster) => Promise<void>>>;
 
 export const COMPUTE_NODES = ['cpu001', 'cpu002', 'cpu003'] as const;
+/** A busy machine must not make a node look silent. */
+export const ROLLOUT = '--rollout 1 --healthy-for 2s --silent-after 10m';
 
 export async function powerOn({ machines }: Cluster, nodes: readonly NodeName[]): Promise<void> {
   for (const node of nodes) await machines[node].powerOn();
+}
+
+export async function reboot(cluster: Cluster, node: NodeName, disk?: string): Promise<void> {
+  await cluster.machines[node].powerOff();
+  await cluster.machines[node].powerOn(disk);
+  await awaitBoot(cluster, [node]);
+}
+
+/** Returns the command that commits values to a node. */
+export function commit(node: NodeName, values: object, flags = ''): string {
+  return `printf %s ${quoted(JSON.stringify(values))} | pact-journal commit -f - --format json --node ${node} ${flags}`;
 }
 
 /** Waits until `status` shows a leader, and all members answer. */
@@ -34,8 +48,7 @@ export async function awaitBoot({ admin, machines }: Cluster, nodes: readonly No
     const units = `pact-node munge ${node === 'ctl1' ? 'slurmctld' : 'slurmd'}`;
     await eventually(async () => {
       assert.equal(await admin.on(node, `systemctl is-active ${units}`), 'active\nactive\nactive');
-      // The watcher compares the node with its configuration before it waits for commits.
-      await admin.on(node, "pgrep --full 'boot/self/change[s]'");
+      await admin.on(node, 'ss -Htn state established dport = 9443 | grep .');
     }, machines[node].bootPatienceMs);
   }
 }

@@ -3,6 +3,7 @@
  * Debian's mirror. It then starts run.ts in separate namespaces. The last line is `N passed, N failed`.
  *
  * `--shell` opens the administrator's shell in the cluster, after the last check or the first failure.
+ * `--only REGEXP` starts the nodes, and then runs only the checks whose titles match.
  * `--vm` makes one node a virtual machine with dracut, NetworkManager, SELinux and a TPM.
  */
 import { join } from 'node:path';

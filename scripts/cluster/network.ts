@@ -7,7 +7,7 @@ import { startLogged } from './processes.ts';
 export const BRIDGE = 'cluster';
 export const PREFIX_LENGTH = 22;
 /** The administrator's machine, which is also the DHCP server. */
-const ADMIN_ADDRESS = '10.0.3.100';
+export const ADMIN_ADDRESS = '10.0.3.100';
 
 /** The machines of the guide. */
 export const NODES = {

@@ -5,13 +5,18 @@ import { fail } from '../lib/workspace.mjs';
 const OPTIONS = {
   shell: { type: 'boolean', default: false },
   vm: { type: 'boolean', default: false },
+  only: { type: 'string', default: '' },
 } as const;
 
-export function readOptions(args: string[]): Record<keyof typeof OPTIONS, boolean> {
+export function readOptions(args: string[]): {
+  readonly shell: boolean;
+  readonly vm: boolean;
+  readonly only: RegExp;
+} {
   try {
-    return parseArgs({ args, options: OPTIONS }).values;
+    const { values } = parseArgs({ args, options: OPTIONS });
+    return { ...values, only: new RegExp(values.only, 'u') };
   } catch {
-    const names = Object.keys(OPTIONS).map((name) => `[--${name}]`);
-    return fail(`usage: npm run test:cluster -- ${names.join(' ')}`, 2);
+    return fail('usage: npm run test:cluster -- [--shell] [--vm] [--only REGEXP]', 2);
   }
 }

@@ -11,8 +11,10 @@ import { ROLLOUTS } from './rollouts.ts';
 import { RUNNING_NODES } from './running-nodes.ts';
 import { enterSandbox } from './sandbox.ts';
 import { CHANGES, FIRST_START, POWER_CUT } from './scenarios.ts';
+import { VERDICTS } from './verdicts.ts';
 import { VM_LEASE, VM_NODE, vmChecks } from './vm-checks.ts';
 import { VirtualMachine } from './vm.ts';
+import { WAYS_BACK } from './ways-back.ts';
 
 const { directory, args } = enterSandbox();
 const options = readOptions(args);
@@ -23,10 +25,10 @@ const CHECKS = Object.entries({
   ...FIRST_START,
   ...CHANGES,
   // Without KVM, each commit takes the virtual machine a minute.
-  ...(vm ? {} : { ...ROLLOUTS, ...RUNNING_NODES }),
+  ...(vm ? {} : { ...WAYS_BACK, ...VERDICTS, ...ROLLOUTS, ...RUNNING_NODES }),
   ...POWER_CUT,
   ...(vm && vmChecks(vm)),
-});
+}).filter(([title]) => title in FIRST_START || options.only.test(title));
 
 startNetwork();
 const dhcp = startDhcp(directory, vm ? VM_LEASE : {});

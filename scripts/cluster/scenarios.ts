@@ -30,9 +30,7 @@ export const FIRST_START: Checks = {
     await awaitBoot(cluster, FIRST_NODES);
     assertRanOn(await admin.follow('Start the nodes #2'), ['cpu001', 'cpu002']);
   },
-};
 
-export const CHANGES: Checks = {
   async 'a third compute node joins, and hosts and slurm.conf follow'(cluster) {
     const { admin } = cluster;
     await assert.rejects(admin.follow('Add a node #1'), /^applied on 3 of 4\n +cpu003: not connected$/mu);
@@ -54,7 +52,9 @@ export const CHANGES: Checks = {
     assert.match(output, /^applied on 4 of 4$/mu);
     assertRanOn(output, COMPUTE_NODES);
   },
+};
 
+export const CHANGES: Checks = {
   async 'jobs run with a new munge key, and the old one is refused'(cluster) {
     const { admin } = cluster;
     const old = await admin.on('ctl1', 'munge --no-input --ttl 3600');

@@ -16,12 +16,14 @@ const NETWORK = `nmcli -g GENERAL.CONNECTION device show eth0; cat /sys/class/ne
 const declaredNetwork = (mtu: number): string =>
   `pact-eth0\n${mtu}\ninet ${NODES[VM_NODE].address}/${PREFIX_LENGTH}`;
 
-/** Prints the paths without a label, and the declared paths with a wrong one. */
-const WRONG_LABELS = `find /etc /root /var -xdev -context '*:unlabeled_t:*'
-  cut -d $'\\037' -f 5 /etc/pact/state/items/{file,link,directory}-*/line | xargs matchpathcon -V | grep -v 'verified.$' || :`;
-
+/** Every path must have a label, and the declared and generated ones the right one. */
 async function assertSelinux(cluster: Cluster): Promise<void> {
-  await assertOn(cluster, [VM_NODE], `getenforce; ${WRONG_LABELS}`, 'Enforcing');
+  const declared: readonly string[] =
+    (await cluster.admin.run(`pact-journal boot ${VM_NODE}`)).match(/(?<=^ +)\/[\w./-]+/gmu) ?? [];
+  assert.ok(declared.includes('/etc/munge/munge.key'));
+  const script = `getenforce; find /etc /root /var -xdev -context '*:unlabeled_t:*'
+    { ls -d /etc/hostname ${declared.join(' ')} 2>/dev/null; find /etc -name '*pact*'; } | xargs matchpathcon -V | grep -v 'verified.$' || :`;
+  await assertOn(cluster, [VM_NODE], script, 'Enforcing');
 }
 
 export const vmChecks = (vm: VirtualMachine): Checks => {

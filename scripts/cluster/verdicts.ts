@@ -1,0 +1,66 @@
+/** A node compares every declared field, and a rollout judges only its own change. */
+import assert from 'node:assert/strict';
+import { assertOn, commit, reboot, ROLLOUT, type Checks } from './cluster.ts';
+import { ADMIN_ADDRESS } from './network.ts';
+import { eventually } from './processes.ts';
+
+const NODE = 'cpu002';
+const tmpfs = (options: string): object => ({ source: 'tmpfs', type: 'tmpfs', options });
+
+export const VERDICTS: Checks = {
+  async 'fields: mount options, name servers and routes are in effect, or are differences'(cluster) {
+    const { admin } = cluster;
+    const assertTrueOrNamed = async (test: string, difference: RegExp): Promise<void> => {
+      const output = await admin.on(NODE, `if ${test}; then echo true; else pact-node diff || :; fi`);
+      if (output !== 'true') assert.match(output, difference);
+    };
+    const mounts = { '/tmp': tmpfs('noexec,size=32m'), '/data': tmpfs('nosuid,size=4m') };
+    await admin.run(commit(NODE, { mounts }));
+    await admin.run(
+      `pact-journal set network eth0 'gateway=${ADMIN_ADDRESS} dns=${ADMIN_ADDRESS}' --node ${NODE}`,
+    );
+    await reboot(cluster, NODE);
+    // The container has mounted /tmp before systemd starts, and the image has no resolver.
+    await assertTrueOrNamed('findmnt /tmp | grep -q noexec.*size=32768k', /mounts \/tmp/u);
+    await assertTrueOrNamed(
+      `grep -qs ${ADMIN_ADDRESS} /etc/resolv.conf`,
+      /network eth0.*(?:name server|dns)/iu,
+    );
+
+    await admin.on(NODE, `echo nameserver ${ADMIN_ADDRESS} >/etc/resolv.conf`);
+    assert.doesNotMatch(await admin.on(NODE, 'pact-node diff || :'), /mounts \/data|network eth0/u);
+    await admin.on(NODE, 'mount -o remount,suid,size=9m /data && ip route delete default');
+    for (const step of [':', 'pact-node apply || :']) {
+      await admin.on(NODE, step);
+      await assertTrueOrNamed('findmnt /data | grep -q nosuid.*size=4096k', /mounts \/data/u);
+      await assertTrueOrNamed('ip route | grep -q ^default', /network eth0/u);
+    }
+    await admin.run(`pact-journal set network eth0 'gateway= dns=' --node ${NODE}`);
+    await admin.run(`pact-journal unset mounts /tmp /data --node ${NODE}`);
+    await reboot(cluster, NODE);
+  },
+
+  async 'verdict: a restart of a unit that does not exist fails a rollout'({ admin }) {
+    const files = { '/etc/default/slurmd': { content: 'SLURMD_OPTIONS=-v\n', restart: 'slurmdd' } };
+    await assert.rejects(
+      admin.run(commit(NODE, { files }, `${ROLLOUT} --wait`)),
+      /cpu002: failed: .*slurmdd/u,
+    );
+  },
+
+  async 'verdict: an old problem fails no rollout, even if the node reboots in its wave'(cluster) {
+    const { admin } = cluster;
+    const awaitDifference = (pattern: RegExp): Promise<void> =>
+      eventually(async () => assert.match(await admin.run(`pact-journal node show ${NODE}`), pattern));
+    await admin.run(commit(NODE, { kernel: { 'net.core.unknown': '1' } }));
+    await awaitDifference(/kernel net\.core\.unknown/u);
+    await admin.run(`pact-journal set network eth0 mtu=1450 --node ${NODE} ${ROLLOUT}`);
+    await awaitDifference(/network eth0/u);
+    await reboot(cluster, NODE);
+    assert.match(await admin.run('pact-journal rollout status --wait'), /complete/u);
+    await assertOn(cluster, [NODE], 'cat /sys/class/net/eth0/mtu', '1450');
+    await admin.run(`pact-journal set network eth0 mtu= --node ${NODE}`);
+    await admin.run(`pact-journal unset kernel net.core.unknown --node ${NODE}`);
+    await reboot(cluster, NODE);
+  },
+};

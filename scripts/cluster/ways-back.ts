@@ -1,0 +1,176 @@
+/** Bad changes whose undo takes more than the old files. Each check leaves the cluster as it was. */
+import assert from 'node:assert/strict';
+import {
+  assertOn,
+  awaitBoot,
+  awaitMembers,
+  commit,
+  reboot,
+  ROLLOUT,
+  type Checks,
+  type Cluster,
+} from './cluster.ts';
+import { MEMBERS } from './members.ts';
+import type { NodeName } from './network.ts';
+import { eventually } from './processes.ts';
+
+const oneShot = (lines: string): { readonly content: string } => ({
+  content: `[Service]\nType=oneshot\nRemainAfterExit=yes\n${lines}\n[Install]\nWantedBy=multi-user.target\n`,
+});
+
+/** It lets SSH in, but not the answers of the members. */
+const LOCKOUT = {
+  files: {
+    '/etc/nftables.conf': {
+      content:
+        'table ip strict { chain input { type filter hook input priority 0; tcp dport != 22 drop; }; }\n',
+      restart: 'nftables',
+    },
+  },
+  services: { nftables: 'enabled' },
+};
+const QUICK = "printf 'CONFIRM_SECONDS=3\\nFALLBACK_SECONDS=3\\n'";
+
+export const WAYS_BACK: Checks = {
+  async 'undo: munge runs again, although its old file restarts nothing'(cluster) {
+    await checkMunge(cluster, {});
+  },
+
+  async 'undo: slurmd runs again after systemd has stopped it with munge'(cluster) {
+    const content = '[Unit]\nRequires=munge.service\nAfter=munge.service\n';
+    const files = { '/etc/systemd/system/slurmd.service.d/munge.conf': { content } };
+    await cluster.admin.run(commit('cpu002', { files }, '--wait'));
+    await checkMunge(cluster, { restart: 'munge' });
+    await unset(cluster, 'cpu002', { files });
+  },
+
+  async 'undo: a new unit stops while its files exist, and so removes its firewall rule'(cluster) {
+    const files = {
+      '/etc/close.nft': {
+        content:
+          'table ip closed { chain input { type filter hook input priority 0; tcp dport 6818 drop; }; }\n',
+      },
+      '/etc/open.nft': { content: 'delete table ip closed\n' },
+      '/etc/systemd/system/close.service': oneShot(
+        'ExecStart=nft -f /etc/close.nft\nExecStop=nft -f /etc/open.nft',
+      ),
+      '/etc/pact/hooks/health': { content: '#!/bin/sh\n! nft list table ip closed\n', mode: '0755' },
+    };
+    assert.match(
+      await failRollout(cluster, 'cpu001', { files, services: { close: 'enabled' } }),
+      /dport 6818/u,
+    );
+    await assertOn(cluster, ['cpu001'], 'nft list ruleset && pact-node diff', '');
+  },
+
+  async 'lockout: a node goes back by itself, and fails its rollout'(cluster) {
+    await confirmQuickly(cluster, 'cpu001');
+    await failRollout(cluster, 'cpu001', LOCKOUT);
+    await assertOn(cluster, ['cpu001'], 'nft list ruleset && pact-node diff', '');
+  },
+
+  async 'lockout: a node also goes back after a plain commit, and reports that'(cluster) {
+    await confirmQuickly(cluster, 'cpu001');
+    await cluster.admin.run(commit('cpu001', LOCKOUT));
+    await checkWentBack(cluster, 'cpu001');
+  },
+
+  async 'lockout: a node with a disk goes back after a reboot'(cluster) {
+    const { admin, machines } = cluster;
+    await admin.run('cp -a image disk && echo CONFIRM_SECONDS=600 >>disk/etc/pact/node.conf');
+    await reboot(cluster, 'cpu003', 'disk');
+    await admin.run(commit('cpu003', LOCKOUT));
+    await eventually(() => admin.on('cpu003', 'nft list table ip strict'));
+    await machines.cpu003.powerOff();
+    await admin.run(`grep strict disk/etc/nftables.conf && ${QUICK} >>disk/etc/pact/node.conf`);
+    await reboot(cluster, 'cpu003', 'disk');
+    await checkWentBack(cluster, 'cpu003');
+    await reboot(cluster, 'cpu003');
+  },
+
+  async 'outage: if all members fail right after a commit, the node goes back, then forward, and stays there'(
+    cluster,
+  ) {
+    const { admin, members } = cluster;
+    const version = (content: string): object => ({
+      files: {
+        '/etc/noted': { content, restart: 'note' },
+        '/etc/systemd/system/note.service': oneShot(
+          "ExecStart=sh -c 'cat /etc/noted >>/run/noted; while [ -e /run/hold ]; do sleep 0.1; done'",
+        ),
+      },
+      services: { note: 'enabled' },
+    });
+    const assertNoted = (text: string): Promise<void> =>
+      assertOn(cluster, ['cpu001'], 'xargs </run/noted', text);
+    await confirmQuickly(cluster, 'cpu001');
+    await admin.run(commit('cpu001', version('old\n'), '--wait'));
+    // The restart lasts until the members are off.
+    await admin.on('cpu001', 'touch /run/hold');
+    await admin.run(commit('cpu001', version('new\n')));
+    await eventually(() => assertNoted('old new'));
+    await Promise.all(MEMBERS.map((address) => members.powerOff(address)));
+    await admin.on('cpu001', 'rm /run/hold');
+    await eventually(() => assertNoted('old new old new'));
+    for (const address of MEMBERS) members.start(address);
+    await awaitMembers(cluster);
+    await admin.run('pact-journal set files /etc/outage --content over --global --wait-timeout 3m');
+    await assertNoted('old new old new');
+    await unset(cluster, 'cpu001', version(''));
+    await reboot(cluster, 'cpu001');
+  },
+};
+
+/** Returns the status of the rollout as soon as the node has confirmed the undo. */
+async function failRollout({ admin }: Cluster, node: NodeName, values: object): Promise<string> {
+  await assert.rejects(
+    admin.run(commit(node, values, `${ROLLOUT} --wait`)),
+    new RegExp(`${node}: failed`, 'u'),
+  );
+  return eventually(async () => {
+    const status = await admin.run('pact-journal rollout status');
+    assert.match(status, /undone on 1 of 1/u);
+    return status;
+  });
+}
+
+async function checkMunge(cluster: Cluster, jobs: { readonly restart?: string }): Promise<void> {
+  const path = '/etc/default/munge';
+  await cluster.admin.run(
+    commit('cpu002', { files: { [path]: { content: 'OPTIONS=\n', ...jobs } } }, '--wait'),
+  );
+  await failRollout(cluster, 'cpu002', {
+    files: { [path]: { content: 'OPTIONS=--unknown\n', restart: 'munge' } },
+  });
+  await assertOn(
+    cluster,
+    ['cpu002'],
+    `systemctl is-active munge slurmd; cat ${path}`,
+    'active\nactive\nOPTIONS=',
+  );
+  await unset(cluster, 'cpu002', { files: { [path]: {} } });
+}
+
+/** This lasts until the next boot. */
+async function confirmQuickly(cluster: Cluster, node: NodeName): Promise<void> {
+  await cluster.admin.on(node, `${QUICK} >>/etc/pact/node.conf && systemctl restart pact-node`);
+  await awaitBoot(cluster, [node]);
+}
+
+async function checkWentBack(cluster: Cluster, node: NodeName): Promise<void> {
+  await eventually(async () =>
+    assert.match(await cluster.admin.run(`pact-journal node status ${node} || :`), /no member/u),
+  );
+  await assertOn(cluster, [node], 'nft list ruleset; grep -c strict /etc/nftables.conf || :', '0');
+  await unset(cluster, node, LOCKOUT);
+}
+
+/** Ends all of the values in one commit. */
+async function unset(cluster: Cluster, node: NodeName, values: object): Promise<void> {
+  const delta = Object.entries(values).map(
+    ([kind, items]: [string, object]) =>
+      [kind, Object.keys(items).map((key) => ({ action: 'Unset', key }))] as const,
+  );
+  await cluster.admin.run(commit(node, Object.fromEntries(delta), '--wait'));
+  await assertOn(cluster, [node], 'pact-node diff', '');
+}
