@@ -13,7 +13,7 @@ export const UNHEALTHY = '/run/unhealthy';
 
 /** A daemon copies its settings to /run/site when it reads them. It refuses "fatal" ones, and ends with "crash". */
 const DAEMON = `#!/bin/sh -e
-settings=none
+settings=default
 [ ! -e "/etc/site/$2.conf" ] || read -r settings <"/etc/site/$2.conf"
 case $1:$settings in
   load:fatal* | run:crash*) exit 1 ;;
@@ -104,7 +104,7 @@ export function buildImage(image: string, deb: string): void {
     'sh',
     '-ec',
     `chown 1:4 /srv/private /srv/folder; chmod 2750 /srv/private /srv/folder
-    rm -f /etc/resolv.conf /etc/systemd/system/timers.target.wants/*
+    rm -rf /etc/resolv.conf /etc/systemd/system/timers.target.wants
     systemctl enable worker@image ${Object.keys(ENABLED).join(' ')}
     systemctl mask hidden console-getty systemd-tmpfiles-clean.timer`,
   ]);

@@ -13,9 +13,10 @@ import { readOptions } from './options.ts';
 const options = readOptions(scriptArgs());
 const directory = createSandbox('pact-undo-');
 command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', join(directory, 'pact-journal.mjs')));
-buildImage(join(directory, 'image'), options.deb ?? (await buildPackage()));
+buildImage(join(directory, 'image'), options.deb ?? buildPackage());
 process.exitCode = await runInSandbox('scripts/undo/run.ts', directory);
 
-async function buildPackage(): Promise<string> {
-  return writeDeb(await stageNode(join(directory, 'package'), '0.0.0'), directory);
+function buildPackage(): string {
+  const contents = stageNode(join(directory, 'package'), '0.0.0');
+  return writeDeb(contents, directory);
 }

@@ -95,7 +95,7 @@ export const UNIT_TOPICS: Readonly<Record<string, Topic>> = {
     return {
       quality: isBad ? 'bad' : 'good',
       files: { [`${UNITS}/tuned.service.d/site.conf`]: { content, restart: 'tuned' } },
-      effects: { 'loaded tuned': `none+${serial}` },
+      effects: { 'loaded tuned': `default+${serial}` },
     };
   },
 
