@@ -24,7 +24,7 @@ Exit status: 0 if nothing differs, 1 if something differs, 2 for wrong arguments
 END
 }
 
-# The applier of pact-node. A member that serves this script puts the files here
+# The applier. A member that serves this script puts the files here
 for part in bundle boot-state archives clock common converge jobs labels members paths report; do
   # shellcheck source=/dev/null
   . "$(dirname "$0")/pact-node/lib/$part.sh"
@@ -35,7 +35,6 @@ for part in "$(dirname "$0")"/pact-node/lib/kinds/*.sh; do
 done
 # End of the applier
 
-program=pact-report changed_word=corrected restored_word=corrected cautious=yes
 task=look quiet='' node_path=self urls=''
 CA=/etc/pact/server-ca.pem cert=/etc/pact/node.pem key=/etc/pact/node.key
 while [ $# -gt 0 ]; do

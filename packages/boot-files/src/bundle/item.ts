@@ -1,6 +1,6 @@
 import type { SystemFile } from '../system-file.ts';
 
-/** One line of a manifest. The files in `deploy/pact-node/lib/kinds` of the server describe the arguments of each type. */
+/** One line of a manifest. The files in `apps/pact-node/src/kinds` describe the arguments of each type. */
 export interface ManifestItem {
   readonly type:
     | 'file'

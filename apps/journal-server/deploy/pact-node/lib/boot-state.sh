@@ -6,7 +6,7 @@ find_boot_state() {
   [ ! -e "$run/in-effect" ] || return 0
   first_run=yes
   [ "$task" != look ] || return 0
-  if [ -n "$offline" ]; then :; else cat "$state"/items/mount-*/line "$state"/items/interface-*/line 2>/dev/null; fi >"$run/in-effect"
+  cat "$state"/items/mount-*/line "$state"/items/interface-*/line 2>/dev/null >"$run/in-effect"
 }
 
 # The first run on a system accepts what it finds

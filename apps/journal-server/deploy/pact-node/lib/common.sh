@@ -5,7 +5,7 @@ umask 077
 
 NEWLINE='
 '
-program=pact-node root='' offline='' booting='' reason='' sleeper='' idler=''
+program=pact-report root='' reason=''
 
 say() { printf '%s: %s\n' "$program" "$1" >&2; }
 
@@ -31,7 +31,7 @@ has() { command -v "$1" >/dev/null; }
 is_root() { [ "$(id -u)" = 0 ]; }
 
 # Returns 0 if this is the system that runs, not an image
-is_live() { [ -z "$root$offline" ]; }
+is_live() { [ -z "$root" ]; }
 
 has_systemd() { is_live && [ -d /run/systemd/system ]; }
 
@@ -40,25 +40,9 @@ exists() { [ -e "$1" ] || [ -L "$1" ]; }
 # Arguments: a line and a file
 has_line() { grep -Fxqs -e "$1" "$2"; }
 
-absolute() { realpath -ms -- "$1"; }
-
 use_root() {
-  [ -d "$1/" ] || fail 2 "$1 is not a directory"
-  root=$(realpath -- "$1")
+  { [ -d "$1" ] && root=$(realpath -- "$1"); } || fail 2 "$1 is not a directory"
   root=${root%/}
-}
-
-# Prints a random number below the argument, which is at most 65536
-random_below() { echo $(($(od -An -N2 -tu2 /dev/urandom) % $1)); }
-
-# Runs a command that takes long. A signal ends it at once
-interruptible() {
-  "$@" &
-  sleeper=$!
-  wait "$sleeper"
-  set -- $?
-  sleeper=''
-  return "$1"
 }
 
 # $state is on the root file system, because the initramfs has mounted no other. $run lasts until the next boot
@@ -73,7 +57,7 @@ prepare() {
     [ -d "/proc/${owner%.*}" ] || rm -rf "$work" 2>/dev/null
   done
   work=$(mktemp -d "$memory/pact-node.$$.XXXXXX") || fail 3 "cannot create a directory in $memory"
-  trap '[ -z "$sleeper" ] || kill "$sleeper" 2>/dev/null; [ -z "$idler" ] || [ -e "$work/idle-status" ] || kill "$idler"; rm -rf "$work"' EXIT
+  trap 'rm -rf "$work"' EXIT
   trap 'exit 143' HUP INT TERM
 }
 
@@ -84,5 +68,3 @@ lock() {
   exec 9>"$run/lock"
   ! has flock || flock 9
 }
-
-unlock() { exec 9>&-; }

@@ -1,6 +1,6 @@
-# The applier. Each line of the manifest is an item: ID, type, name, jobs, and the arguments of its type.
+# The applier of pact-report. Each line of the manifest is an item: ID, type, name, jobs, and the arguments of its type.
 #
-# A file in kinds/ has four functions per type, which get these arguments, and fail with $reason:
+# A file in kinds/ has up to four functions per type, which get these arguments, and fail with $reason:
 #   TYPE_same     succeeds if the node is as declared
 #   TYPE_save     stores the present state in the folder $record
 #   TYPE_put      makes the node as declared
@@ -14,15 +14,9 @@ SEPARATOR=$(printf '\037')
 # Ended items are restored in this order, and each type from the longest path to the shortest
 TYPES='unit sysctl interface hostname cmdline absent link file directory mount omitted'
 
-changed_word=applied restored_word=restored
-
-# For pact-report, which never changes the network, and never stops a unit that an administrator has started
-cautious=''
-
-# Arguments: look (change nothing), follow (apply changed declarations), or correct (also undo manual changes)
+# Argument: look (change nothing) or correct
 converge() {
-  task=$1 pending=''
-  : >"$work/problems"
+  task=$1
   : >"$work/differences"
   : >"$work/hidden"
   : >"$work/restored"
@@ -64,29 +58,28 @@ for_each_item() {
 }
 
 converge_item() {
-  case $cautious:$type in yes:hostname | yes:cmdline) return ;; esac
-  case " $TYPES " in *" $type "*) ;; *) not_applied "needs a newer $program" && return ;; esac
+  case $type in hostname | cmdline) return ;; esac
+  case " $TYPES " in *" $type "*) ;; *) differs "needs a newer $program" && return ;; esac
   if is_hidden "$1"; then
     [ -n "$attempt" ] || { printf '%s\n' "$line" >>"$work/hidden" && return; }
-    pending=yes
-    not_applied 'its file system is not mounted'
+    differs 'its file system is not mounted'
     return
   fi
   applied=''
   [ ! -e "$record/applied" ] || IFS= read -r applied <"$record/applied"
   if "${type}_same" "$@"; then
     [ "$applied" = "$line" ] || only_looks || { keep_record "$@" && queue_if_restored "$1" && mark_applied; }
-  elif only_looks || { [ "$task" = follow ] && [ "$applied" = "$line" ]; }; then
+  elif only_looks; then
     differs "${reason:-changed on the node}"
   elif keep_record "$@" && begin_change && queue_jobs "$jobs" && "${type}_put" "$@"; then
     mark_applied
-    [ -z "$name" ] || printf '%s: %s\n' "$changed_word" "$name"
+    [ -z "$name" ] || printf 'corrected: %s\n' "$name"
   else
-    not_applied "${reason:-failed}"
+    differs "${reason:-failed}"
   fi
 }
 
-only_looks() { [ "$task" = look ] || { [ -n "$cautious" ] && [ "${name%% *}" = network ]; }; }
+only_looks() { [ "$task" = look ] || [ "${name%% *}" = network ]; }
 
 keep_record() {
   if [ ! -d "$record" ]; then
@@ -138,33 +131,15 @@ end_item() {
     rm -f "$record/applied"
   fi
   if is_hidden "$1" && is_mount_declared "$1"; then
-    not_applied 'its file system is not mounted'
+    differs 'its file system is not mounted'
   elif is_hidden "$1" || { queue_jobs "$jobs" && "${type}_restore" "$@"; }; then
     rm -rf "$state/old-record" && mv -T "$record" "$state/old-record" && rm -rf "$state/old-record"
     printf '%s\n' "$1" >>"$work/restored"
-    [ -z "$name" ] || printf '%s: %s\n' "$restored_word" "$name"
+    [ -z "$name" ] || printf 'corrected: %s\n' "$name"
   else
-    not_applied "${reason:-failed}"
+    differs "${reason:-failed}"
   fi
 }
 
 # The node is not as declared. An item without a name is only bookkeeping
 differs() { [ -z "$name" ] || printf '%s%s%s\n' "$name" "$SEPARATOR" "$1" >>"$work/differences"; }
-
-# Like differs, and a commit has not taken effect. Arguments: the reason, and the entry if it is not that of the record
-not_applied() {
-  # The running system finishes these items
-  [ -z "$offline" ] || [ "$1" != later ] || return 0
-  differs "$1"
-  case $1 in failed*) pending=yes ;; esac
-  since=${2-}
-  # A record that cannot be written is outdated
-  [ -n "$since" ] || [ ! -w "$record" ] || ! has_line "$line" "$record/line" || since=$(cat "$record/since")
-  [ -z "$name" ] || printf '%s %s: %s\n' "${since:-$sequence}" "$name" "$1" >>"$work/problems"
-}
-
-# Prints the differences, and fails if there are any
-print_differences() {
-  sort -u "$work/differences" | sed "s/^/differs: /; s/$SEPARATOR\(.*\)/ (\1)/"
-  [ ! -s "$work/differences" ]
-}

@@ -54,7 +54,7 @@ run_unit_jobs() {
     done
     rmdir "$state/jobs/$verb" 2>/dev/null
   done
-  [ -s "$work/ran" ] && [ -z "$booting" ] || return 0
+  [ -s "$work/ran" ] || return 0
   # Many programs end just after their start if their configuration is wrong
   sleep 0.5
   mkdir -p "$run/started"
@@ -104,11 +104,11 @@ run_verb() {
   esac
 }
 
-# In one transaction, systemd keeps the order of the units. During a boot, they wait for this program
+# In one transaction, systemd keeps the order of the units
 transact() {
   action=$1
   shift
-  timeout 60 systemctl ${booting:+--no-block} "$action" -- "$@" </dev/null 9>&-
+  timeout 60 systemctl "$action" -- "$@" </dev/null 9>&-
 }
 
 restart_units() {
@@ -158,7 +158,7 @@ find_failed_jobs() {
   for verb in restart reload; do
     for job in "$state/jobs/$verb"/*; do
       name="services ${job##*/}"
-      [ ! -s "$job" ] || not_applied "failed: the unit did not $verb" "$(cat "$job")"
+      [ ! -s "$job" ] || differs "failed: the unit did not $verb"
     done
   done
   for job in "$run"/started/*; do
@@ -169,10 +169,10 @@ find_failed_jobs() {
     fi
     name="services ${job##*/}"
     case $(state_since_last_look "${job##*/}") in
-      restarted) not_applied 'failed: the unit has ended, and systemd has restarted it' "$(cat "$job")" ;;
-      failed | auto-restart*) not_applied 'failed: the unit does not run' "$(cat "$job")" ;;
-      # It can still fail, so the node looks again soon
-      *) if [ $(($(date +%s) - $(stat -c %Y "$job"))) -lt 30 ]; then pending=yes; else [ "$task" = look ] || rm -f "$job"; fi ;;
+      restarted) differs 'failed: the unit has ended, and systemd has restarted it' ;;
+      failed | auto-restart*) differs 'failed: the unit does not run' ;;
+      # It can still fail, so the next run looks again
+      *) [ $(($(date +%s) - $(stat -c %Y "$job"))) -lt 30 ] || [ "$task" = look ] || rm -f "$job" ;;
     esac
   done
 }

@@ -1,19 +1,13 @@
 # SELinux labels. matchpathcon and chcon also work before the policy is loaded, and unlike setfiles, they do not recurse.
 
-has_selinux() {
-  if is_live; then
-    [ -e /sys/fs/selinux/enforce ]
-  else
-    [ -z "$root" ] && grep -Eqs '^SELINUX=(enforcing|permissive)' /etc/selinux/config
-  fi && has matchpathcon
-}
+has_selinux() { is_live && [ -e /sys/fs/selinux/enforce ] && has matchpathcon; }
 
 # Notes paths that have changed. A slash at the end includes the contents of a directory
 touched() { printf '%s\n' "$@" >>"$state/unlabeled"; }
 
 # Gives a temporary file the label of the path that it is about to get. Arguments: the file and the path
 label_as() {
-  is_live && has_selinux || return 0
+  has_selinux || return 0
   label=$(matchpathcon -n -m "$([ -L "$1" ] && echo lnk_file || echo file)" "$2" 2>/dev/null) || return 0
   chcon -h "$label" "$1" 2>/dev/null || :
 }
@@ -21,7 +15,7 @@ label_as() {
 # Checks all declared paths at once, because matchpathcon takes long to start
 verify_labels() {
   verified=''
-  is_live && has_selinux || return 0
+  has_selinux || return 0
   verified=$NEWLINE$(cut -d "$SEPARATOR" -f 5 "$work/items" | grep '^/' | xargs -r -d '\n' matchpathcon -V 2>/dev/null)$NEWLINE
 }
 
@@ -37,14 +31,12 @@ has_right_label() {
 # Labels all that has changed. A file that is created before the policy is loaded has no label at all
 label_touched() {
   if has_selinux; then
-    [ -z "$offline" ] || touched "${state%/*}"
     sort -u "$state/unlabeled" 2>/dev/null | while IFS= read -r each; do
       case $each in */) find "${each%/}" ;; *) ! exists "$each" || printf '%s\n' "$each" ;; esac
     done | xargs -r -d '\n' matchpathcon | while IFS= read -r each; do
       label=${each##*"$TAB"}
-      [ "$label" = '<<none>>' ] || try chcon -h "$label" "${each%"$TAB"*}" || is_live || say "chcon $reason"
+      [ "$label" = '<<none>>' ] || try chcon -h "$label" "${each%"$TAB"*}"
     done
-    is_live || try chcon -hR "$(matchpathcon -n "$state")" "$state" || say "chcon $reason"
   fi
   rm -f "$state/unlabeled"
 }

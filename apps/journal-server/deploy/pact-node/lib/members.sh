@@ -1,4 +1,4 @@
-# Sends requests to the members. Each node has its own random order of them, so the nodes spread evenly.
+# Sends requests to the members.
 
 # Sends a request to one member after the other, until one accepts it. Arguments: the file for the response, the path,
 # and options of curl. Sets $status, and $reason after a failure. A refusal says more than a member that is off
@@ -23,7 +23,7 @@ END
   because "${refusal:-$reason}"
 }
 
-# The time to connect includes the wait in a busy member's queue, so it grows with the pause of patiently
+# The time to connect includes the wait in a busy member's queue, so it grows with the pause between attempts
 send_to_url() {
   : >"$response"
   # shellcheck disable=SC2086
@@ -31,33 +31,4 @@ send_to_url() {
     --speed-time 60 --speed-limit 1 --cacert "$CA" $trust --output "$response" --write-out '%{http_code}' "$@" "$url$route" 2>"$work/errors")
 }
 
-# Like request, with the certificate of this node
-request_as_node() {
-  ensure_identity || return
-  request "$@" --cert "$cert" --key "$key" && return
-  [ "$status" = 401 ] && replace_identity && request "$@" --cert "$cert" --key "$key"
-}
-
 prefer() { urls=$(printf '%s\n' "$1" && printf '%s\n' "$urls" | grep -Fxv -e "$1") || :; }
-
-# Makes the preferred member the last one
-avoid_first() { urls=$(printf '%s\n' "$urls" | sed 1d && printf '%s\n' "$urls" | head -n 1); }
-
-# Repeats a command until it succeeds, and says why it waits. The pauses are random, and grow to 15 s on average.
-# Arguments: the seconds after which it gives up or "forever", and the command
-patiently() {
-  patience=$1 pause=1 told='' began=$(seconds_since_boot)
-  shift
-  until "$@"; do
-    [ "$patience" = forever ] || [ $(($(seconds_since_boot) - began)) -lt "$patience" ] || return 1
-    # curl names the time that it has tried
-    gist=$(printf %s "$reason" | tr -d 0-9)
-    if [ "$gist" != "$told" ] || [ "$pause" = 15 ]; then say "waiting for the journal: $reason"; fi
-    told=$gist
-    interruptible sleep $((1 + $(random_below $((2 * pause)))))
-    pause=$((pause < 8 ? 2 * pause : 15))
-  done
-}
-
-# The clock can jump during a boot
-seconds_since_boot() { sed 's/\..*//' /proc/uptime; }

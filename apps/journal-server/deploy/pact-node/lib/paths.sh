@@ -58,14 +58,6 @@ remove_parents() {
 
 is_directory() { [ -d "$root$1" ] && [ ! -L "$root$1" ]; }
 
-# Returns 0 if every user can read a file, and enter all folders above it
-is_readable_by_all() {
-  step=$(realpath -- "$root$1") && [ $((0$(stat -c %a "$step") & 4)) != 0 ] || return
-  while step=${step%/*} && [ ${#step} -gt ${#root} ]; do
-    [ $((0$(stat -c %a "$step") & 1)) != 0 ] || return
-  done
-}
-
 # Sets $temporary to a free name beside a path. Programs that read whole folders skip names with a dot
 begin_replacement() {
   ! is_directory "$1" || because 'failed: the path is a directory' || return
@@ -85,7 +77,6 @@ finish_replacement() {
 # Returns 0 if the item is a path on a file system that is not mounted. The mount would hide the file
 is_hidden() {
   case $type in file | link | directory | absent) ;; *) return 1 ;; esac
-  [ -z "$offline" ] || case $1 in /run/* | /dev/* | /proc/* | /sys/*) return 0 ;; esac
   is_below "$1" "$work/unmounted"
 }
 

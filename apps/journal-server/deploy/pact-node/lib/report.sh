@@ -4,9 +4,6 @@ print_version() { sed -n 's/^[0-9][0-9]*$/version &/p' "$root/etc/pact/version" 
 
 post_report() { request_as_node "$work/answer" "/boot/${node_path:-self}/report" --data-binary "@$1"; }
 
-# Keeps the report of a boot from the disk until the journal answers
-note_fallback() { { print_version; echo 'services pact-node-boot.service: booted without the journal'; } >"$run/fallback"; }
-
 send_report() {
   [ ! -e "$run/fallback" ] || { post_report "$run/fallback" && rm -f "$run/fallback"; } || return
   {

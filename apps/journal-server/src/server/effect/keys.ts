@@ -64,7 +64,7 @@ export function sameValue([from, to]: Places, { kind, key }: NamedKey): KeyDiffe
   };
 }
 
-/** Follows `deploy/pact-node/lib/kinds`. */
+/** Follows `apps/pact-node/src/kinds`. */
 function actionsOf(
   places: Places,
   named: NamedKey,

@@ -13,7 +13,6 @@ read_sysctls() (
 
 # Arguments: pattern and value. The kernel prints many values in another form, so the record has what it printed
 sysctl_same() {
-  [ -z "$offline" ] || because later || return
   present=$(read_sysctls "$@")
   [ -n "$present" ] || because 'the kernel has no such setting' || return
   [ "$2$NEWLINE$present" != "$(cat "$record/printed" 2>/dev/null)" ] || return 0
@@ -26,7 +25,6 @@ END
 }
 
 sysctl_put() {
-  [ -z "$offline" ] || because later || return
   [ -s "$record/former" ] || sysctl_save "$@"
   [ -s "$record/former" ] || because 'failed: the kernel has no such setting' || return
   read_sysctls "$@" | cut -d "$SEPARATOR" -f 1 >"$work/sysctls"
@@ -40,12 +38,10 @@ write_sysctl() {
 
 sysctl_save() {
   read_sysctls "$@" >"$record/former"
-  [ -z "$offline" ] || true >"$record/early"
   ! has_line "/proc/sys/$1" "$state/committed" || ! sysctl_same "$@" || true >"$run/unknown-$id"
 }
 
 sysctl_restore() {
-  [ -z "$offline" ] || return 0
   # It was set by hand before its commit, so only a boot or another manual change brings the former value back
   if [ -e "$run/unknown-$id" ]; then
     ! sysctl_same "$@" || because 'needs reboot' || return
@@ -62,25 +58,11 @@ sysctl_restore() {
   cut -d "$SEPARATOR" -f 1 "$record/former" >>"$state/sysctls-of-image"
 }
 
-# Argument: the name
-hostname_same() { ! is_live || [ "$(uname -n)" = "$1" ]; }
-
-hostname_put() {
-  [ -n "$booting" ] || because 'needs reboot' || return
-  if has hostname; then try hostname -- "$1"; else write_sysctl kernel/hostname "$1"; fi
-}
-
-hostname_save() { :; }
-
 hostname_restore() { name=''; }
 
 # Argument: the parameters
 cmdline_same() {
   ! is_live || case " $(cat /proc/cmdline) " in *" $1 "*) ;; *) because 'needs reboot' ;; esac
 }
-
-cmdline_put() { because 'needs reboot'; }
-
-cmdline_save() { :; }
 
 cmdline_restore() { ! is_live || ! cmdline_same "$1" || because 'needs reboot'; }

@@ -30,7 +30,6 @@ is_mounted() {
 }
 
 mount_same() {
-  [ -z "$offline" ] || { note_in_effect && because later; } || return
   [ -e "$root/proc/self/mounts" ] || return 0
   if ! is_mounted "$@"; then
     # Only an administrator mounts what has the option noauto
@@ -54,7 +53,6 @@ END
 
 # A file server that is off must not delay other commits, so this waits only for a moment
 mount_put() {
-  [ -z "$offline" ] || because later || return
   has_systemd || because 'not mounted' || return
   ! is_mounted "$@" || because 'needs reboot' || return
   was=$(unit_property "$3" ActiveState)
@@ -63,12 +61,11 @@ mount_put() {
     is_mounted "$@" || sleep 0.2
   done
   is_mounted "$@" && return
-  pending=yes
   if systemctl --quiet is-failed -- "$3" || [ "$was" = failed ]; then because 'failed: cannot mount it'; else because 'not mounted yet'; fi
 }
 
 mount_save() {
-  [ ! -e "$root/proc/self/mounts" ] || [ -n "$offline" ] || ! is_mounted "$@" || true >"$record/was-mounted"
+  [ ! -e "$root/proc/self/mounts" ] || ! is_mounted "$@" || true >"$record/was-mounted"
 }
 
 # A mount that is in use stays. So does one that the image has too

@@ -43,7 +43,7 @@ unit_same() {
   has_systemd || return 0
   systemctl show --property="$UNIT_FACTS" -- "$1" >"$work/unit" 2>/dev/null
   # systemd is about to start or stop it
-  ! grep -q '^Job=[1-9]' "$work/unit" || { pending=yes && return; }
+  ! grep -q '^Job=[1-9]' "$work/unit" || return 0
   if [ "$2" = enabled ]; then
     grep -Eq '^ActiveState=(active|reloading)$' "$work/unit" || may_be_inactive "$1" || because 'does not run'
   else
@@ -63,7 +63,8 @@ is_needed() { [ -n "$(unit_property "$1" RequiredBy,BoundBy,UpheldBy,WantedBy,Tr
 
 unit_put() {
   [ "$2" = masked ] || set -- "$(real_unit "$1")" "$2"
-  [ -z "$cautious" ] || [ "$2:$(unit_state "$1")" != disabled:disabled ] || because runs || return
+  # An administrator has started it
+  [ "$2:$(unit_state "$1")" != disabled:disabled ] || because runs || return
   if [ "$2" = enabled ]; then queue_jobs "start/$1"; else queue_jobs "stop/$1"; fi && set_unit_state "$@" && return
   rm -f "$state/jobs/start/$1"
   return 1
@@ -91,7 +92,7 @@ unit_save() {
   [ "$2" = masked ] || set -- "$(real_unit "$1")"
   former=$(unit_state "$1") ran=stop
   ! is_generated "/etc/systemd/system/$1" || former=disabled
-  if has_systemd && [ -z "$booting" ]; then
+  if has_systemd; then
     ! systemctl --quiet is-active -- "$1" || ran=start
   elif [ "$former" = enabled ]; then
     ran=start
