@@ -135,6 +135,18 @@ export default {
       },
     },
     {
+      name: 'pact-node-imports-no-other-app',
+      severity: 'error',
+      from: { path: '^apps/pact-node/src/' },
+      to: { path: '^apps/(?!pact-node/)' },
+    },
+    {
+      name: 'pact-node-exports-nothing',
+      severity: 'error',
+      from: { path: '^apps/(?!pact-node/)[^/]+/src/' },
+      to: { path: '^apps/pact-node/' },
+    },
+    {
       name: 'nobody-imports-apps',
       severity: 'error',
       from: { path: '^packages/' },

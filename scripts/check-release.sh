@@ -60,9 +60,15 @@ cp release/pact-*.deb release/pact-journal-*.tar.gz "$machine/root/"
 echo '--- without systemd: install, start, commit, remove, purge'
 in_container <<'END'
 dpkg -i pact-journal_*.deb
-# Without a network, this machine cannot get curl.
+# Without a network, this machine cannot get iproute2.
 dpkg -i --force-depends pact-node_*.deb 2>/dev/null
 pact-node --help >/dev/null
+/usr/lib/pact-node/pact-node --help >/dev/null
+/usr/lib/pact-journal/deploy/pact-node/pact-node --help >/dev/null
+# With SELinux, a service leaves the domain of systemd only if its program is in such a folder.
+sed -n 's/^Exec[A-Za-z]*=[-+]*\([^ ]*\).*/\1/p' /usr/lib/systemd/system/pact-*.service | while read -r program; do
+  [[ $(realpath -m "$program") =~ /s?bin/[^/]+$ ]]
+done
 [ -e /etc/systemd/system/multi-user.target.wants/pact-node-boot.service ]
 dpkg --purge pact-node
 [ -z "$(find /etc /usr -name '*pact-node*' -not -path '/usr/lib/pact-journal/*')" ]

@@ -2,8 +2,10 @@
  * `bundle.ts [FOLDER]`: builds the program from the sources of the workspace, by default into dist/. It is CommonJS, which
  * starts faster. A module behind `import()` runs only when it is needed, and the large login is a separate file.
  */
+import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { build, type BuildOptions } from 'esbuild';
+import { licensesOf } from '../../scripts/lib/bundled-licenses.ts';
 
 const LOGIN = '@pact-journal/journal-cli/internal/login';
 
@@ -20,10 +22,11 @@ const options = {
   minifyWhitespace: true,
   minifySyntax: true,
   lineLimit: 200,
+  metafile: true,
   logLevel: 'warning',
 } satisfies BuildOptions;
 
-await Promise.all([
+const results = await Promise.all([
   build({ ...options, entryPoints: { login: LOGIN } }),
   build({
     ...options,
@@ -32,3 +35,7 @@ await Promise.all([
     external: ['./login.cjs'],
   }),
 ]);
+const modules = results
+  .flatMap(({ metafile }) => Object.values(metafile.outputs))
+  .flatMap(({ inputs }) => Object.keys(inputs).map((path) => resolve(import.meta.dirname, path)));
+writeFileSync(join(options.outdir, 'licenses.txt'), licensesOf(modules));

@@ -1,7 +1,8 @@
 /** Builds the bundle that `src/quick.ts` starts. */
-import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { build, type Plugin } from 'esbuild';
+import { licensesOf } from '../../scripts/lib/bundled-licenses.ts';
 import { QUICK_COMMANDS } from './src/quick.ts';
 
 /**
@@ -56,16 +57,6 @@ export async function buildBundle(folder: string, packageFolder = '.'): Promise<
     ],
   });
   const modules = Object.values(metafile.outputs).flatMap(({ inputs }) => Object.keys(inputs));
-  const packages = new Set(modules.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []));
-  const licenses = [...packages].sort().map((path) => {
-    const files = readdirSync(path).filter((name) => /^(?:licen[sc]e|notice)/i.test(name));
-    const { name, version, license } = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8')) as Record<
-      string,
-      string
-    >;
-    const texts = files.map((file) => readFileSync(join(path, file), 'utf8'));
-    return [`${name} ${version} (${license})`, ...texts].join('\n\n');
-  });
-  writeFileSync(join(folder, 'quick.licenses.txt'), licenses.join('\n\n-----\n\n'));
+  writeFileSync(join(folder, 'quick.licenses.txt'), licensesOf(modules));
   return modules;
 }

@@ -27,6 +27,7 @@ const QUICK_IN_SERVER = [
 /** The other tests are quick unless they are listed here. */
 const SYSTEM_ELSEWHERE = [
   // These need other programs: tar, sh, git or a compiler.
+  'apps/pact-node/test/{clock,connections}',
   'packages/boot-files/test/{archive,cloud-init,owners}',
   'packages/boot-files/test/{fstab-generator,network-programs}',
   'packages/host-capture/test/{booted,host,services,tree}',

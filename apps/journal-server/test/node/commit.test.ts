@@ -1,14 +1,10 @@
 /** `pact-node commit`: a manual change is on the node again after a boot from the clean image. */
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { chmodSync, readlinkSync, rmSync, statSync, symlinkSync } from 'node:fs';
-import { createInterface } from 'node:readline';
 import { afterAll, beforeAll, beforeEach, expect, it, vi } from 'vitest';
 import { runHere } from '../cli/run-cli.ts';
-import { browse } from '../support/browser.ts';
 import { needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
-import { admin, Image, PACT_NODE, run } from './image.ts';
+import { admin, Image, run } from './image.ts';
 
 let cluster: SecuredCluster;
 
@@ -19,7 +15,7 @@ beforeEach((context) => {
 beforeAll(async () => {
   cluster = await SecuredCluster.start({
     nodes: 3,
-    computeNodes: ['a1', 'b1', 'c1', 'd1', 'e1', 'f1', 'g1'],
+    computeNodes: ['a1', 'b1', 'c1', 'e1', 'f1', 'g1'],
   });
 }, 90_000);
 
@@ -171,20 +167,6 @@ it('a policy with two people holds the commit until it is approved', async () =>
   expect(await runHere([...second, 'policy', 'approve', id])).toMatchObject({ code: 0 });
   const leader = JSON.parse(await pact('status', '--json')) as { leader_id: number };
   expect((await boot('c1', leader.leader_id)).read('/etc/issue')).toBe('by hand');
-}, 60_000);
-
-it('without a token, the administrator logs in with a code', async () => {
-  await pact('node', 'assign', 'd1', 'd', '--create');
-  const image = await boot('d1', 1);
-  image.put('/etc/issue', 'by hand');
-  const command = spawn('sh', [PACT_NODE, 'commit', '--root', image.root, '/etc/issue', '-m', 'why']);
-  const closed = once(command, 'close');
-  const lines: string[] = [];
-  for await (const line of createInterface(command.stderr)) {
-    lines.push(line);
-    if (line.startsWith('http')) await browse(line, 'pact-ops-d');
-  }
-  expect(await closed, lines.join('\n')).toEqual([0, null]);
 }, 60_000);
 
 it('secured members share the key of secrets, and an encrypted one survives a reboot', async () => {

@@ -26,7 +26,8 @@ async function logIn(members: Members): Promise<string> {
   const facts = JSON.parse(body.toString()) as ProviderFacts;
   if ((facts.issuer ?? '') === '')
     throw new ExitError(2, 'the journal has no login provider: pass --token-file FILE');
-  const { loginWithCode, providerError } = await import('@pact-journal/journal-cli/internal/login');
+  const { isRefusal, loginWithCode, providerError } =
+    await import('@pact-journal/journal-cli/internal/login');
   let failure = 'the provider refuses the login';
   try {
     const tokens = await loginWithCode(facts, (url, code) => {
@@ -35,6 +36,13 @@ async function logIn(members: Members): Promise<string> {
     });
     return tokens.access_token;
   } catch (error) {
-    throw new ExitError(3, `${failure}: ${providerError(error)}`);
+    if (isRefusal(error)) throw new ExitError(3, `${failure}: ${providerError(error)}`);
+    // The advice for the command line does not apply here.
+    say(providerError(error).replace(': log in without --device', ''));
+    const hasAnswered = error instanceof Error && error.name === 'CliError';
+    const what = hasAnswered
+      ? 'cannot log in with a code at this provider'
+      : 'this node cannot reach the login provider';
+    throw new ExitError(3, `${what}: pass --token-file FILE`);
   }
 }

@@ -1,0 +1,132 @@
+/** The requests of a node, against servers that fail in the ways of a network. */
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { createSecureServer } from 'node:http2';
+import { createServer as createHttpsServer } from 'node:https';
+import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
+import { initCerts } from '@pact-journal/journal-auth';
+import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { Journal } from '../src/journal/journal.ts';
+import type { Settings } from '../src/settings.ts';
+import { hostAt } from '../src/system/host.ts';
+import { folderWith } from './scratch.ts';
+
+const PROGRESS = { stamp: 's', applied: 1, problems: '', rollout: '' };
+
+let root: string;
+/** Accepted by any server. */
+let sockets: Socket[];
+/** The next answers. Without one, a request stays open. */
+let statuses: number[];
+
+const certFile = (name: string): Buffer => readFileSync(`${root}/certs/${name}`);
+
+function useIdentity(node: string): void {
+  for (const ending of ['pem', 'key'])
+    writeFileSync(`${root}/etc/pact/node.${ending}`, certFile(`node-${node}/client.${ending}`));
+}
+
+beforeEach(async () => {
+  [root, sockets, statuses] = [folderWith({ 'etc/pact/node.conf': '' }), [], []];
+  await initCerts({
+    folder: `${root}/certs`,
+    clusterId: 'c',
+    members: [1],
+    hosts: [],
+    nodes: ['a', 'b'],
+    days: 3,
+  });
+  useIdentity('a');
+});
+
+async function listen(server: Server): Promise<number> {
+  server.on('connection', (socket) => sockets.push(socket.on('error', () => undefined)));
+  await once(server.listen(0, '127.0.0.1'), 'listening');
+  onTestFinished(() => {
+    for (const socket of sockets) socket.destroy();
+    server.close();
+  });
+  return (server.address() as AddressInfo).port;
+}
+
+function member(protocol = 'h2'): Server {
+  const pair = { cert: certFile('member-1/server.pem'), key: certFile('member-1/server.key') };
+  const answer = (_: unknown, response: { writeHead(status: number): { end(): unknown } }): void => {
+    for (const status of statuses.splice(0, 1)) response.writeHead(status).end();
+  };
+  return protocol === 'h2' ? createSecureServer(pair, answer) : createHttpsServer(pair, answer);
+}
+
+function settingsOf(ports: readonly number[], ca = 'server-ca'): Settings {
+  const members = ports.map((port) => `https://127.0.0.1:${String(port)}`);
+  return {
+    file: '',
+    members,
+    caches: [],
+    caFile: `${root}/certs/${ca}.pem`,
+    fallbackSeconds: 0,
+    confirmSeconds: 0,
+  };
+}
+
+const journalAt = (...ports: readonly number[]): Journal => new Journal(hostAt(root), settingsOf(ports));
+
+it('reports and waits share the connection of a probe, until the identity changes', async () => {
+  const journal = journalAt(await listen(member()));
+  statuses = [503, 200, 204, 412, 401];
+  expect(await journal.probe()).toBe('reached');
+  await journal.report('');
+  expect([await journal.waitForChange(PROGRESS, Infinity), sockets.length]).toEqual(['changed', 1]);
+  useIdentity('b');
+  expect([await journal.waitForChange(PROGRESS, Infinity), sockets.length]).toEqual(['refused', 2]);
+});
+
+it.each(['h2', 'http/1.1'])(
+  'with %s, a wait ends at its limit or an abort, and outlasts a refusal',
+  async (protocol) => {
+    const server = member(protocol);
+    const journal = journalAt(await listen(server));
+    const end = new AbortController();
+    server.once('request', () => end.abort());
+    expect(await journal.waitForChange(PROGRESS, Infinity, end.signal)).toBe('unchanged');
+    statuses = [503, 204, 412];
+    expect(await journal.waitForChange(PROGRESS, Infinity)).toBe('changed');
+    expect(await journal.waitForChange(PROGRESS, 0.1)).toBe('unchanged');
+  },
+);
+
+it('replaces a connection that has died silently', async () => {
+  const port = await listen(member());
+  const relay = createServer((socket) =>
+    socket.pipe(connect(port, '127.0.0.1').on('error', () => undefined)).pipe(socket),
+  );
+  const journal = journalAt(await listen(relay));
+  statuses = [200, 200];
+  await journal.report('');
+  sockets[0]?.unpipe();
+  await journal.report('');
+  expect(statuses).toEqual([]);
+});
+
+it('a probe notices that only the established connection still works', async () => {
+  const port = await listen(member());
+  const relay = createServer((socket) =>
+    socket.pipe(connect(port, '127.0.0.1').on('error', () => undefined)).pipe(socket),
+  );
+  const journal = journalAt(await listen(relay));
+  statuses = [200, 200];
+  await journal.report('');
+  relay.close();
+  expect(await journal.probe()).toBe('unreached');
+});
+
+it('a probe tells a busy member from one that answers, and from one of another authority', async () => {
+  const [silent, other] = [await listen(createServer()), await listen(member())];
+  const journal = journalAt(silent);
+  statuses = [429, 200];
+  expect(await journal.probe()).toBe('busy');
+  journal.reconfigure(settingsOf([silent, other]));
+  expect(await journal.probe()).toBe('reached');
+  journal.reconfigure(settingsOf([other], 'client-ca'));
+  expect(await journal.probe()).toBe('unreached');
+});
