@@ -22,7 +22,7 @@ everything=(.ci/ .npmrc package.json pnpm- tsconfig tsup.base.ts turbo.json scri
 whole_server=("$server/" 'packages/*/src/' 'packages/*/package.json' proto/ vitest.config.ts scripts/test.mjs scripts/lib/)
 shared_inputs "${everything[*]}" "${whole_server[*]}"
 
-packaging="scripts/release.mjs scripts/lib/release-tree.mjs */package.json */tsup.config.ts $server/bin/"
+packaging="scripts/release.mjs scripts/lib/release-tree.mjs */package.json */tsup.config.ts */bundle.ts $server/bin/"
 raft='packages/raft-core/src/ packages/raft-grpc/src/ packages/wal-storage/src/'
 
 suite verify run='npm run --silent verify' uses=workspace host=shellcheck inputs='*'
@@ -37,15 +37,15 @@ suite quick run="tests_there 'npm test'" uses=user tests='apps/ packages/ script
   inputs='*.md proto/ surface/ pact-journal vitest.config.ts'
 
 suite system-auth run=system_tests uses=user machine='curl faketime openssl swtpm tpm2-tools wget' \
-  tests="$tests/auth/ $tests/server/secrets/ packages/journal-auth/" \
-  inputs="$parts/enrollment/ $parts/secrets/ $parts/effect/ $parts/rollouts/ packages/outgoing-http/"
+  tests="apps/pact-node/test/clock.test.ts $tests/auth/ $tests/server/secrets/ packages/journal-auth/" \
+  inputs="apps/pact-node/ $parts/enrollment/ $parts/secrets/ $parts/effect/ $parts/rollouts/ packages/outgoing-http/"
 suite system-backup run=system_tests uses='user minio' \
   tests="$tests/backup/ $tests/rust-journal/ $tests/server/data-protection/ $tests/server/history/" \
   inputs="packages/journal-backup/ packages/outgoing-http/ $parts/data-protection/ $parts/history/ $parts/index/"
 suite system-boots run=system_tests uses=user \
   machine='cloud-init cpio curl network-manager nginx-light openssl python3 systemd util-linux zstd' \
-  tests="$tests/node/ $tests/server/rollouts/ $tests/server/boots/ packages/boot-files/ packages/host-capture/" \
-  inputs="packages/boot-stream/ packages/overlay-builder/ $parts/boots/ $parts/fleet/ $parts/rollouts/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/guides/"
+  tests="apps/pact-node/test/connections.test.ts $tests/node/ $tests/server/rollouts/ $tests/server/boots/ packages/boot-files/ packages/host-capture/" \
+  inputs="apps/pact-node/ packages/boot-stream/ packages/overlay-builder/ $parts/boots/ $parts/fleet/ $parts/rollouts/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/guides/"
 suite system-cli run=system_tests uses=user machine='ansible-core clustershell curl git openssl' \
   tests="$tests/cli/ $tests/dev/ packages/journal-cli/ packages/site-config/" \
   inputs="$src/dev/ $parts/effect/ $parts/rollouts/ apps/examples/slurm-site/ docs/getting-started/ docs/guides/ docs/reference/"
@@ -63,8 +63,8 @@ suite system-libraries run=system_tests uses='user user-zstd' machine='g++ git m
   tests='apps/examples/ packages/raft/ packages/raft-core/ packages/rpc-server/test/ packages/wal-storage/ packages/zstd/ scripts/test/' \
   inputs="$raft CONTRIBUTING.md apps/bench/ scripts/build-native.mjs scripts/fuzz.mjs scripts/prose.mjs"
 
-suite upgrade run=upgrade_tests uses=user machine='faketime git' tests="$tests/upgrade/ packages/raft/test/upgrade/" \
-  inputs="proto/ packages/journal-state/src/ packages/journal-client/src/ packages/raft/src/ $raft $parts/levels/ scripts/lib/release-setup.ts scripts/lib/built-release.ts"
+suite upgrade run=upgrade_tests uses=user machine='curl faketime git openssl systemd' tests="$tests/upgrade/ packages/raft/test/upgrade/" \
+  inputs="apps/pact-node/ $server/deploy/pact- proto/ packages/journal-state/src/ packages/journal-client/src/ packages/raft/src/ $raft $parts/levels/ scripts/lib/release-setup.ts scripts/lib/built-release.ts"
 
 suite conformance run='npm run --silent conformance' uses=workspace folder=../shared/raft-conformance \
   inputs='packages/raft-core/ scripts/conformance.mjs'
