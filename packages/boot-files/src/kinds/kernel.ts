@@ -1,6 +1,7 @@
 import { share, type JoinedFile } from '../joined.ts';
 import { GENERATED_MARK, isOneLine, linkTo, textFile } from '../system-file.ts';
 import type { Item, ItemsByKey, OmittedItem, Translation } from '../system-file.ts';
+import { hasPattern, patternFiles } from './sysctl-patterns.ts';
 
 const PATH = '/etc/sysctl.d/90-pact.conf';
 /** The file with the last name wins, and many images link /etc/sysctl.conf as 99-sysctl.conf. */
@@ -9,7 +10,10 @@ const READ_LAST = linkTo('90-pact.conf', '/etc/sysctl.d/zz-pact.conf');
 /** Translates sysctls. */
 export function kernelFiles(items: ItemsByKey): Translation {
   const { lines, leftOut } = linesOf(items);
-  return { files: lines.length === 0 ? [] : [textFile(PATH, lines), READ_LAST], leftOut };
+  return {
+    files: lines.length === 0 ? [] : [textFile(PATH, lines), READ_LAST, ...patternFiles(hasPattern(lines))],
+    leftOut,
+  };
 }
 
 function linesOf(items: Iterable<readonly [string, Item]>): {
@@ -40,6 +44,7 @@ export interface SysctlTemplate {
   readonly pieces: readonly Uint8Array[];
   readonly gaps: readonly string[];
   readonly leftOut: readonly OmittedItem[];
+  readonly hasPatterns: boolean;
   readonly sizeBytes: number;
 }
 
@@ -55,21 +60,28 @@ export function sysctlTemplate(items: ItemsByKey, own: ItemsByKey): SysctlTempla
   const translated = stretches.map(linesOf);
   const pieces = translated.map(({ lines }) => share(bytesOf(lines)));
   const sizeBytes = pieces.reduce((size, { length }) => size + length, 0);
-  return { pieces, gaps, leftOut: translated.flatMap(({ leftOut }) => leftOut), sizeBytes };
+  const hasPatterns = translated.some(({ lines }) => hasPattern(lines));
+  return { pieces, gaps, hasPatterns, leftOut: translated.flatMap(({ leftOut }) => leftOut), sizeBytes };
 }
 
 export function fillSysctls(template: SysctlTemplate, own: ItemsByKey | undefined): FilledSysctls {
   const leftOut = [...template.leftOut];
+  let { hasPatterns } = template;
   // The copy of a template in another process has lost its marks.
   const pieces = template.pieces.map(share).flatMap((piece, at) => {
     const key = template.gaps[at];
     if (key === undefined) return [piece];
     const gap = linesOf([[key, own?.get(key) ?? { value: null }]]);
     leftOut.push(...gap.leftOut);
+    hasPatterns ||= hasPattern(gap.lines);
     return [piece, bytesOf(gap.lines)];
   });
   if (pieces.every(({ length }) => length === 0)) return { joined: [], files: [], leftOut };
-  return { joined: [{ path: PATH, mode: 0o644, pieces: [MARK, ...pieces] }], files: [READ_LAST], leftOut };
+  return {
+    joined: [{ path: PATH, mode: 0o644, pieces: [MARK, ...pieces] }],
+    files: [READ_LAST, ...patternFiles(hasPatterns)],
+    leftOut,
+  };
 }
 
 const bytesOf = (lines: readonly string[]): Uint8Array =>
