@@ -111,7 +111,7 @@ export const PLAYS: Readonly<Record<Change['ending'], (trial: Trial) => Promise<
     }
     await until('the failure of the rollout', () => member.isUndone(entry));
     await node.run(`rm -f ${UNHEALTHY}`);
-    await trial.command(['rollout', 'status']);
+    await trial.awaitConfirmation(below.length === 0);
     if (below.length > 0) await trial.checkApplied(below);
     await unset(trial, below);
   },

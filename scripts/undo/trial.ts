@@ -36,6 +36,7 @@ export class Trial {
   readonly node: TestNode;
   readonly #mayKill: boolean;
   #disarm: (() => KillResult) | undefined;
+  #confirmed: NodeRecord | undefined;
   #busy: { readonly path: string; readonly file: number } | undefined;
 
   constructor(change: Change, member: Member, node: TestNode, mayKill: boolean) {
@@ -119,8 +120,19 @@ export class Trial {
     if (path !== undefined) this.#busy ??= { path, file: openSync(this.node.outside(path), 'r') };
   }
 
+  /** Waits for the node's answer to the undo of a rollout. If `isLast`, the node must be back as soon as the journal says so. */
+  async awaitConfirmation(isLast: boolean): Promise<void> {
+    let status = '';
+    await until('the confirmation of the undo', async () => {
+      status = await this.member.command(['rollout', 'status']);
+      return !/: (?:still applying|not connected)$/mu.test(status);
+    }).finally(() => this.note(status));
+    if (isLast && status.includes('undone on 1 of 1')) this.#confirmed = await recordOf(this.node);
+  }
+
   /** Judges the node after the end of the change. Only a mount in use may stay, and the journal must name it. */
   async checkUndone(first: NodeRecord): Promise<'equal' | 'named'> {
+    assertNone('the rollout says "undone on 1 of 1", but:', differences(first, this.#confirmed ?? first));
     const { state, problem } = await this.settled(this.#busy === undefined);
     const lines = differences(first, await recordOf(this.node));
     const title = `after the end, the journal says "${problem || state}", and the node differs from its first record:`;
