@@ -26,9 +26,9 @@ export async function powerOn({ machines }: Cluster, nodes: readonly NodeName[])
   for (const node of nodes) await machines[node].powerOn();
 }
 
-export async function reboot(cluster: Cluster, node: NodeName, disk?: string): Promise<void> {
+export async function reboot(cluster: Cluster, node: NodeName, boot = { keepDisk: false }): Promise<void> {
   await cluster.machines[node].powerOff();
-  await cluster.machines[node].powerOn(disk);
+  await cluster.machines[node].powerOn(boot);
   await awaitBoot(cluster, [node]);
 }
 

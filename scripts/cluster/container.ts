@@ -42,8 +42,8 @@ export class Container implements Machine {
     return readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/gu)?.map(Number) ?? [];
   }
 
-  /** With the folder `disk`, the container starts from it, and keeps its changes there. */
-  async powerOn(disk?: string): Promise<void> {
+  /** With `keepDisk`, the container starts from the folder `disk`, and keeps its changes there. */
+  async powerOn({ keepDisk = false } = {}): Promise<void> {
     const name = this.#name;
     this.#boots += 1;
     ip(`netns add ${name}`);
@@ -51,8 +51,8 @@ export class Container implements Machine {
     const args = [
       ...inNewCgroup(this.#directory, `${name}-${this.#boots}`),
       ...['systemd-nspawn', ...OPTIONS, `--machine=${name}`, `--network-namespace-path=/run/netns/${name}`],
-      `--directory=${join(this.#directory, disk ?? 'image')}`,
-      `--volatile=${disk === undefined ? 'overlay' : 'no'}`,
+      `--directory=${join(this.#directory, keepDisk ? 'disk' : 'image')}`,
+      `--volatile=${keepDisk ? 'no' : 'overlay'}`,
       '--boot',
     ];
     this.#nspawn = startLogged(this.consoleLog, 'sh', args, { env: ENVIRONMENT });

@@ -5,8 +5,8 @@ export interface Machine {
   readonly consoleLog: string;
   /** How long the test waits for a boot. */
   readonly bootPatienceMs: number;
-  /** Starts from the clean image, or a container from the folder `disk`, with eth0 on the bridge. Does not wait for the boot. */
-  powerOn(disk?: string): Promise<void>;
+  /** Starts from the clean image, or from its own disk, with eth0 on the bridge. Does not wait for the boot. */
+  powerOn(boot?: { readonly keepDisk?: boolean }): Promise<void>;
   /** Cuts the power, without a shutdown. */
   powerOff(): Promise<void>;
 }

@@ -78,12 +78,12 @@ export const WAYS_BACK: Checks = {
   async 'lockout: a node with a disk goes back after a reboot'(cluster) {
     const { admin, machines } = cluster;
     await admin.run('cp -a image disk && echo CONFIRM_SECONDS=600 >>disk/etc/pact/node.conf');
-    await reboot(cluster, 'cpu003', 'disk');
+    await reboot(cluster, 'cpu003', { keepDisk: true });
     await admin.run(commit('cpu003', LOCKOUT));
     await eventually(() => admin.on('cpu003', 'nft list table ip strict'));
     await machines.cpu003.powerOff();
     await admin.run(`grep strict disk/etc/nftables.conf && ${QUICK} >>disk/etc/pact/node.conf`);
-    await reboot(cluster, 'cpu003', 'disk');
+    await reboot(cluster, 'cpu003', { keepDisk: true });
     await checkWentBack(cluster, 'cpu003');
     await reboot(cluster, 'cpu003');
   },
@@ -159,7 +159,7 @@ async function confirmQuickly(cluster: Cluster, node: NodeName): Promise<void> {
 
 async function checkWentBack(cluster: Cluster, node: NodeName): Promise<void> {
   await eventually(async () =>
-    assert.match(await cluster.admin.run(`pact-journal node status ${node} || :`), /no member/u),
+    assert.match(await cluster.admin.run(`pact-journal node status ${node} || :`), /has gone back/u),
   );
   await assertOn(cluster, [node], 'nft list ruleset; grep -c strict /etc/nftables.conf || :', '0');
   await unset(cluster, node, LOCKOUT);

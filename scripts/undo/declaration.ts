@@ -42,7 +42,7 @@ export type Topic = (random: Random, serial: number) => Edit;
 
 export const KINDS = ['files', 'services', 'kernel', 'mounts'] as const;
 /** Every Debian has these numbers. */
-export const OWNERS = { 'root:root': '0:0', 'daemon:adm': '1:4', 'nobody:nogroup': '65534:65534' } as const;
+export const OWNERS = { 'root:root': '0:0', 'daemon:adm': '1:4', 'mail:users': '8:100' } as const;
 
 /** Later declarations replace the items of earlier ones. */
 export function merged(declarations: readonly Declaration[]): Declaration {

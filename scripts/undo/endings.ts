@@ -109,7 +109,12 @@ export const PLAYS: Readonly<Record<Change['ending'], (trial: Trial) => Promise<
       trial.note('the health hook fails');
       await node.run(`touch ${UNHEALTHY}`);
     }
-    await until('the failure of the rollout', () => member.isUndone(entry));
+    await until('the failure of the rollout', async () => {
+      // A wave that needs a reboot waits for the administrator. It can also fail just before the abort.
+      if (!areGood(top) && (await member.progress()).problem.endsWith('needs reboot'))
+        await trial.command(['rollout', 'abort']).catch((error: unknown) => trial.note(String(error)));
+      return member.isUndone(entry);
+    });
     await node.run(`rm -f ${UNHEALTHY}`);
     await trial.awaitConfirmation(below.length === 0);
     if (below.length > 0) await trial.checkApplied(below);

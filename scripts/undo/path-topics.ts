@@ -23,7 +23,7 @@ const PATHS = [
 ];
 
 const owner = (random: Random): NonNullable<DeclaredFile['owner']> =>
-  pick(random, ['root:root', 'daemon:adm', 'nobody:nogroup'] as const);
+  pick(random, ['root:root', 'daemon:adm', 'mail:users'] as const);
 
 const folder = (random: Random): DeclaredFile => ({
   directory: true,
