@@ -4,13 +4,17 @@ import {
   closeSync,
   existsSync,
   fsyncSync,
+  lstatSync,
   mkdirSync,
   openSync,
+  readFileSync,
+  readlinkSync,
   realpathSync,
   renameSync,
   rmSync,
   statSync,
   writeFileSync,
+  type Stats,
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
@@ -59,4 +63,21 @@ export function isReadableByAll({ root }: Host, path: string): boolean {
   for (let step = dirname(real); step.length > Math.max(root.length, 1); step = dirname(step))
     if ((statSync(step).mode & 0o001) === 0) return false;
   return true;
+}
+
+/** Does not follow a link. Returns undefined if there is no such path. */
+export const statOf = (path: string): Stats | undefined =>
+  ifReadable(() => lstatSync(path, { throwIfNoEntry: false }));
+
+/** Returns undefined unless the path is a link. */
+export const targetOf = (path: string): string | undefined =>
+  statOf(path)?.isSymbolicLink() === true ? readlinkSync(path) : undefined;
+
+/** Returns undefined for a missing or damaged file. */
+export function readJson(path: string): unknown {
+  try {
+    return JSON.parse(readFileSync(path, 'utf8'));
+  } catch {
+    return undefined;
+  }
 }

@@ -107,3 +107,11 @@ export async function mustRun(
   if (status !== 0) throw new Error(/.+/u.exec(output)?.[0] ?? program);
   return stdout;
 }
+
+const BATCH_SIZE = 200;
+
+/** Divides arguments, so that each command line stays below the kernel's limit. */
+export const inBatches = <Value>(values: readonly Value[]): readonly (readonly Value[])[] =>
+  Array.from({ length: Math.ceil(values.length / BATCH_SIZE) }, (_, at) =>
+    values.slice(at * BATCH_SIZE, (at + 1) * BATCH_SIZE),
+  );

@@ -1,7 +1,7 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
 export { ArchiveCheck } from '../left-out.ts';
 export { problemOfItem } from '../malformed.ts';
-export { CHECK_OPTION } from '../mounts/mount.ts';
+export { CHECK_OPTION, FstabLine } from '../mounts/mount.ts';
 export { ATTRIBUTES, PARAMETERS, problemOfInterface, ROUTE_FIELDS } from '../network/attributes.ts';
 export type { AttributeName, AttributeType } from '../network/attributes.ts';
 export { parseInterface } from '../network/interface.ts';

@@ -1,0 +1,304 @@
+/** One run: observe, plan, execute, and observe again, until no step is left. The caller holds the lock. */
+import { parseItem, type Bundle, type BundleItem } from '../bundle/bundle.ts';
+import type { Scene } from '../kinds/kind.ts';
+import { withResolver } from '../kinds/network/resolver.ts';
+import { leftByArchives } from '../kinds/paths/archives.ts';
+import { labelTouched } from '../kinds/paths/labels.ts';
+import { isSecret } from '../kinds/paths/originals.ts';
+import { removeEmptyFolders } from '../kinds/paths/places.ts';
+import { isPath, STAGES, typeNamed } from '../kinds/table.ts';
+import { ExitError, messageOf, print } from '../messages.ts';
+import { readFirstFormat } from '../state/first-format.ts';
+import { InEffect } from '../state/in-effect.ts';
+import { loadRecords, type Origin } from '../state/records.ts';
+import type { Host } from '../system/host.ts';
+import { isOwnUnit, UnitMemory } from '../units/memory.ts';
+import { runUnitJobs } from '../units/starting.ts';
+import { prepareUnits } from '../units/stopping.ts';
+import { Executor } from './executor.ts';
+import { observe, type Finding } from './observe.ts';
+import type { RunOutcome } from './outcome.ts';
+import { keyOf, plan, type Step } from './plan.ts';
+import { runSystemJobs } from './system-jobs.ts';
+import { outcomeOf } from './verdict.ts';
+
+export interface RunOptions {
+  /** `look` changes nothing, `follow` applies changed declarations, and `correct` also undoes manual changes. */
+  readonly task: 'look' | 'follow' | 'correct';
+  readonly undoes?: number | undefined;
+  readonly isRescue?: boolean;
+}
+
+class Run {
+  readonly #options: RunOptions;
+  readonly #scene: Scene;
+  readonly #memory: UnitMemory;
+  readonly #executor: Executor;
+  readonly #declaredIds: ReadonlySet<string>;
+  readonly #findings = new Map<string, Finding>();
+  /** The IDs of the items that were as declared when the run began. */
+  readonly #wereRight = new Set<string>();
+  /** The first step of each item that changes the node. */
+  readonly #changes = new Map<string, Step>();
+  readonly #preparedJobs = new Set<string>();
+  #ended: readonly BundleItem[];
+  /** Sums up the changes. */
+  #origin: Origin;
+
+  constructor(scene: Scene, options: RunOptions) {
+    const { host, bundle, state } = scene;
+    this.#options = options;
+    this.#scene = scene;
+    this.#memory = new UnitMemory(host);
+    this.#executor = new Executor(scene);
+    this.#origin = { since: -1, undoes: options.undoes };
+    this.#declaredIds = new Set(bundle.items.map(({ id }) => id));
+    const omitted = new Set(bundle.items.flatMap(({ type, name }) => (type === 'omitted' ? name : [])));
+    const ended = [...state.records].flatMap(([id, { line }]) =>
+      this.#declaredIds.has(id) ? [] : parseItem(line),
+    );
+    // A partial bundle lacks the secrets, which must stay. The last output of a broken template is better than none.
+    this.#ended = bundle.header.isPartial
+      ? []
+      : [...ended, ...leftByArchives(scene)].filter(
+          (item) => item.type !== 'file' || isSecret(item) || !omitted.has(item.name),
+        );
+  }
+
+  async #observe(isWanted: (item: BundleItem) => boolean): Promise<void> {
+    const { before, owed } = this.#memory;
+    const isBusy = before.size > 0 && this.#options.task !== 'look';
+    const scene = {
+      ...this.#scene,
+      pausedUnits: new Set(isBusy ? [...owed.keys()].filter((unit) => before.has(unit)) : []),
+    };
+    for (const [id, finding] of await observe(
+      scene,
+      [...scene.bundle.items, ...this.#ended].filter(isWanted),
+    ))
+      this.#findings.set(id, finding);
+  }
+
+  #findingsOf(items: readonly BundleItem[]): readonly Finding[] {
+    return items.map(({ id }) => this.#findings.get(id)).filter((finding) => finding !== undefined);
+  }
+
+  /** Leaves out the paths that have ended, except below a mount that is still there. */
+  #endings(): readonly Finding[] {
+    const { records } = this.#scene.state;
+    return this.#findingsOf(this.#ended).filter(({ item }) => {
+      const { isEnded, progress, coveredBy = '' } = records.get(item.id) ?? {};
+      return isEnded !== true || progress !== 'done' || !records.has(coveredBy);
+    });
+  }
+
+  #plan(): readonly Step[] {
+    const { bundle, state } = this.#scene;
+    return plan({
+      ...state,
+      header: bundle.header,
+      undoes: this.#options.undoes,
+      repairsFrom: this.#origin.undoes,
+      corrects: this.#options.task === 'correct',
+      declared: this.#findingsOf(bundle.items),
+      ended: this.#endings(),
+      wereRight: this.#wereRight,
+      tried: this.#executor.tried,
+    });
+  }
+
+  #noteOrigin({ since, rollout, undoes }: Origin): void {
+    const sum = this.#origin;
+    if (since > sum.since) this.#origin = { since, rollout, undoes: undoes ?? this.#options.undoes };
+    else if (since === sum.since && (rollout ?? undoes) !== undefined)
+      this.#origin = {
+        since,
+        rollout: rollout ?? sum.rollout,
+        undoes: undoes === undefined ? sum.undoes : Math.min(undoes, sum.undoes ?? undoes),
+      };
+  }
+
+  async #prepareUnits(steps: readonly Step[]): Promise<void> {
+    const { host, state } = this.#scene;
+    const fresh = steps.filter(
+      ({ action, finding: { item } }) =>
+        (action === 'put' || action === 'restore') &&
+        !this.#changes.has(item.id) &&
+        !this.#executor.tried.has(item.id),
+    );
+    for (const step of fresh) this.#changes.set(step.finding.item.id, step);
+    const jobs = [...state.jobs].filter(([key]) => !this.#preparedJobs.has(key));
+    for (const [key] of jobs) this.#preparedJobs.add(key);
+    const named = fresh.filter(({ finding }) => finding.item.name !== '');
+    for (const { origin } of [...named.map(({ inverse }) => inverse.record), ...jobs.map(([, job]) => job)])
+      this.#noteOrigin(origin);
+    if (!host.hasSystemd || named.length + jobs.length === 0) return;
+    const retried = new Set([
+      ...named.flatMap(({ finding, inverse }) =>
+        inverse.record.progress === 'failed' ? finding.item.id : [],
+      ),
+      ...jobs.flatMap(([, { failure, itemId }]) => (failure === undefined ? [] : itemId)),
+    ]);
+    const goes = ({ action, finding: { item }, released }: Step): boolean =>
+      action === 'put'
+        ? item.type === 'absent'
+        : released.some((subject) => state.originals.get(subject) === null);
+    const paths = new Map(
+      named
+        .filter(({ finding: { item } }) => item.name.startsWith('files ') && !retried.has(item.id))
+        .map((step) => [keyOf(step.finding.item), goes(step)]),
+    );
+    await prepareUnits(this.#scene, this.#memory, {
+      origin: this.#origin,
+      jobs: jobs.map(([, job]) => job),
+      paths,
+      retried,
+    });
+  }
+
+  async #runStage(stage: number, steps: readonly Step[]): Promise<void> {
+    const { tried, failures } = this.#executor;
+    const { records } = this.#scene.state;
+    for (const step of steps) await this.#executor.run(step);
+    if (stage === STAGES.endings) {
+      removeEmptyFolders(this.#scene);
+      this.#ended = this.#ended.filter(({ id }) => records.has(id));
+      for (const { id } of this.#ended) if (!failures.has(id)) tried.delete(id);
+    }
+    const changed = steps.flatMap(({ action, finding }) =>
+      action === 'accept' || finding.item.name === '' ? [] : finding.item,
+    );
+    if (stage === STAGES.last || (changed.length === 0 && stage !== STAGES.endings)) return;
+    if (stage === STAGES.users) await runSystemJobs(this.#scene, ({ target }) => target === 'users');
+    const moved = changed
+      .filter(({ type }) => stage === STAGES.endings || type === 'link' || type === 'mount')
+      .map(keyOf);
+    const isMoved = (path: string): boolean =>
+      moved.length > 100 || moved.some((other) => path.startsWith(other) || other.startsWith(path));
+    await this.#observe(
+      (item) =>
+        !tried.has(item.id) &&
+        (isPath(item) ? stage === STAGES.users || isMoved(keyOf(item)) : typeNamed(item.type).stage >= stage),
+    );
+  }
+
+  /** Returns true if the records have changed. */
+  async #execute(): Promise<boolean> {
+    const { tried } = this.#executor;
+    for (;;) {
+      const steps = this.#plan();
+      await this.#executor.recordIntent(steps);
+      await this.#prepareUnits(steps);
+      const ready = steps.filter(({ action, finding }) => action !== 'wait' && !tried.has(finding.item.id));
+      const stage = ready[0]?.stage;
+      if (stage === undefined) return tried.size > 0;
+      // A mount needs its unit.
+      if (stage === STAGES.system)
+        await runSystemJobs(
+          this.#scene,
+          ({ verb, itemId }) => verb === 'system' && !ready.some(({ finding }) => finding.item.id === itemId),
+        );
+      await this.#runStage(
+        stage,
+        ready.filter((step) => step.stage === stage),
+      );
+    }
+  }
+
+  /** Returns true if units can have changed the node. */
+  async #runJobs(): Promise<boolean> {
+    const {
+      host,
+      state: { jobs },
+    } = this.#scene;
+    await runSystemJobs(this.#scene, () => true);
+    if (!host.hasSystemd) jobs.clear();
+    if (!host.hasSystemd || jobs.size + this.#memory.before.size === 0) return false;
+    const hasWork = jobs.size + this.#memory.owed.size > 0;
+    const failures = await runUnitJobs(this.#scene, this.#memory, [...jobs.values()], this.#origin);
+    for (const [key, job] of jobs) {
+      const failure = failures.get(job);
+      if (failure !== undefined) jobs.set(key, { ...job, failure });
+      else if (!isOwnUnit(job.target)) jobs.delete(key);
+    }
+    return hasWork;
+  }
+
+  /** An item that differs now is a problem of this change, unless it differed before. Returns true if a record has changed. */
+  #noteHarm(): boolean {
+    const { records } = this.#scene.state;
+    let hasChanged = false;
+    for (const { item, difference } of this.#findingsOf(this.#scene.bundle.items)) {
+      const record = records.get(item.id);
+      if (record?.progress !== 'done') continue;
+      const cause = this.#changes.has(item.id)
+        ? record.origin
+        : this.#wereRight.has(item.id)
+          ? this.#origin
+          : record.harmedBy;
+      const harmedBy = difference === undefined ? undefined : cause;
+      if (harmedBy === record.harmedBy) continue;
+      records.set(item.id, { ...record, harmedBy });
+      hasChanged = true;
+    }
+    return hasChanged;
+  }
+
+  #printChanges(): void {
+    const lines = [...this.#changes].flatMap(
+      ([
+        id,
+        {
+          action,
+          finding: { item },
+        },
+      ]) => {
+        if (item.name === '' || this.#executor.failures.has(id)) return [];
+        if (action === 'restore')
+          return typeNamed(item.type).kind.restore === undefined ? [] : `restored: ${item.name}`;
+        return this.#findings.get(id)?.difference === undefined ? `applied: ${item.name}` : [];
+      },
+    );
+    if (lines.length > 0) print(lines.join('\n'));
+  }
+
+  async finish(): Promise<RunOutcome> {
+    const { host, bundle, state } = this.#scene;
+    const isLook = this.#options.task === 'look';
+    let isStored = true;
+    await this.#observe(() => true);
+    if (!isLook) {
+      for (const [id, { difference }] of this.#findings)
+        if (difference === undefined) this.#wereRight.add(id);
+      const hasChanged = (await this.#execute()) || state.jobs.size > 0;
+      if (host.isLive) await labelTouched(host).catch(() => (isStored = false));
+      const hasRunUnits = await this.#runJobs();
+      if (hasChanged || hasRunUnits)
+        await this.#observe((item) => hasRunUnits || !isPath(item) || this.#changes.has(item.id));
+      if (this.#noteHarm() || hasChanged) isStored = this.#executor.recordResult();
+      if (!host.isLive) await labelTouched(host);
+      this.#printChanges();
+    }
+    const findings = { declared: this.#findingsOf(bundle.items), ended: this.#endings() };
+    const outcome = await outcomeOf(this.#scene, this.#memory, findings, this.#executor.failures);
+    if (!isLook) this.#memory.save();
+    return { ...outcome, isPending: outcome.isPending || !isStored };
+  }
+}
+
+export function converge(host: Host, declared: Bundle, options: RunOptions): Promise<RunOutcome> {
+  const canWrite = options.task !== 'look';
+  const state = loadRecords(host, canWrite);
+  const takeOver = readFirstFormat(host, state);
+  try {
+    if (canWrite) takeOver();
+  } catch (error) {
+    throw new ExitError(3, `cannot write to ${host.state}: ${messageOf(error)}`);
+  }
+  const bundle = withResolver(host, declared, state);
+  const inEffect = new InEffect(host, state, bundle.items, canWrite);
+  return new Run(
+    { host, bundle, state, inEffect, pausedUnits: new Set(), isRescue: options.isRescue ?? false },
+    options,
+  ).finish();
+}

@@ -1,0 +1,173 @@
+/**
+ * Runs steps. Their intent is durable before the first one runs, and each step can be repeated. So the next run finishes the work
+ * of a killed one, or takes it back.
+ */
+import { NotApplied, type Scene } from '../kinds/kind.ts';
+import { NO_SUCH_UNIT } from '../kinds/unit.ts';
+import { copyOriginals } from '../kinds/paths/originals.ts';
+import { isPath, typeNamed } from '../kinds/table.ts';
+import { messageOf } from '../messages.ts';
+import { addJob, removeUnusedCopies, saveRecords, type ItemRecord, type Job } from '../state/records.ts';
+import { statOf } from '../system/files.ts';
+import type { Step } from './plan.ts';
+
+export class Executor {
+  readonly #scene: Scene;
+  /** The keys of the jobs that this run has added, by the IDs of their items. */
+  readonly #added = new Map<string, string[]>();
+  #isUnsaved = false;
+  /** By the IDs of the items. */
+  readonly failures = new Map<string, string>();
+  readonly tried = new Set<string>();
+
+  constructor(scene: Scene) {
+    this.#scene = scene;
+  }
+
+  /** Stores the inverse and the jobs of each step. A step fails if that is impossible. */
+  async recordIntent(steps: readonly Step[]): Promise<void> {
+    const { host, state } = this.#scene;
+    try {
+      await this.#keepOriginals(steps);
+      this.#forgetMissingUnits(steps);
+      for (const step of steps) this.#note(step);
+      if (this.#isUnsaved) saveRecords(host, state);
+      this.#isUnsaved = false;
+    } catch {
+      // An ending needs nothing new, and it can free a full disk.
+      for (const step of steps)
+        if (step.action !== 'restore') this.#fail(step, `failed: cannot write to ${host.state}`);
+    }
+  }
+
+  async #keepOriginals(steps: readonly Step[]): Promise<void> {
+    const { host, state } = this.#scene;
+    const copied = new Map<string, readonly [Step, unknown]>();
+    for (const step of steps) {
+      const { item, sight, difference } = step.finding;
+      const { kind } = typeNamed(item.type);
+      for (const [subject, present] of step.inverse.originals) {
+        const original =
+          kind.keep === undefined || present === null
+            ? present
+            : await kind.keep(sight, present, difference === undefined);
+        if (subject.startsWith('/') && original !== null) copied.set(subject, [step, original]);
+        else state.originals.set(subject, original);
+        this.#isUnsaved = true;
+      }
+    }
+    const failures = await copyOriginals(host, [...copied.keys()]);
+    for (const [path, [step, original]] of copied) {
+      const failure = failures.get(path);
+      if (failure === undefined) state.originals.set(path, original);
+      else this.#fail(step, failure);
+    }
+  }
+
+  /** A missing unit is a problem only as long as a declaration names it. */
+  #forgetMissingUnits(steps: readonly Step[]): void {
+    const { jobs, records } = this.#scene.state;
+    const replaced = new Set(
+      steps.flatMap(({ finding: { item }, inverse: { record } }) =>
+        record.isEnded === true || records.get(item.id)?.line !== item.line ? item.id : [],
+      ),
+    );
+    for (const [key, job] of jobs) {
+      if (!replaced.has(job.itemId)) continue;
+      if (job.failure?.endsWith(NO_SUCH_UNIT) === true) jobs.delete(key);
+      else jobs.set(key, { ...job, isDeclared: false });
+    }
+  }
+
+  #note({ action, finding: { item, newFolders = [] }, inverse: { record }, jobs }: Step): void {
+    const { state } = this.#scene;
+    const sizes = (): number => state.folders.size + state.jobs.size;
+    const before = sizes();
+    this.#isUnsaved ||= state.records.get(item.id) !== record;
+    state.records.set(item.id, record);
+    if (this.tried.has(item.id)) return;
+    if (action === 'put') for (const folder of newFolders) state.folders.add(folder);
+    for (const name of jobs) {
+      const isDeclared = record.origin.undoes === undefined && item.jobs.includes(name);
+      const key = addJob(state, name, { itemId: item.id, origin: record.origin, isDeclared });
+      if (key !== undefined) this.#added.set(item.id, [...(this.#added.get(item.id) ?? []), key]);
+      this.#isUnsaved ||= key !== undefined;
+    }
+    this.#isUnsaved ||= sizes() !== before;
+  }
+
+  #fail({ finding: { item }, inverse: { record } }: Step, reason: string, hasChanged = false): void {
+    const { records, jobs } = this.#scene.state;
+    this.tried.add(item.id);
+    this.failures.set(item.id, reason);
+    records.set(item.id, { ...record, progress: 'failed' });
+    // A unit can be stopped or changed in part.
+    const stays = (job?: Job): boolean => hasChanged || (!isPath(item) && job?.verb !== 'start');
+    for (const key of this.#added.get(item.id) ?? []) if (!stays(jobs.get(key))) jobs.delete(key);
+  }
+
+  /** Call `recordIntent` first. */
+  async run(step: Step): Promise<void> {
+    const { records, originals } = this.#scene.state;
+    const {
+      action,
+      finding: { item, sight },
+      inverse: { record },
+    } = step;
+    const { kind } = typeNamed(item.type);
+    if (this.tried.has(item.id)) return;
+    this.tried.add(item.id);
+    try {
+      if (action === 'restore')
+        await kind.restore?.(
+          sight,
+          step.released.filter((subject) => originals.has(subject)).map((subject) => originals.get(subject)),
+        );
+      else if (action === 'put') await kind.put(sight);
+      else if (record.isEnded !== true) kind.accept?.(sight);
+    } catch (error) {
+      if (error instanceof NotApplied) return this.#fail(step, error.message, error.hasChanged);
+      return this.#fail(
+        step,
+        `failed: ${messageOf(error).replace(/^E[A-Z]+: (.*?), \w+(?: '[^]*)?$/u, '$1')}`,
+      );
+    }
+    const { line, origin, began, subjects, earlier, coveredBy, isEnded } = record;
+    const printed = action === 'put' ? kind.printed?.(sight) : record.printed;
+    const done: ItemRecord = {
+      line,
+      origin,
+      began,
+      subjects,
+      progress: 'done',
+      earlier,
+      coveredBy,
+      isEnded,
+      printed,
+    };
+    // The version below a mount ends when it is visible again.
+    if (isEnded === true && !records.has(coveredBy ?? '')) records.delete(item.id);
+    else records.set(item.id, done);
+  }
+
+  /** Stores what is done, and drops what no record needs any more. Returns false if it cannot write. */
+  recordResult(): boolean {
+    const { host, state } = this.#scene;
+    const needed = new Set([...state.records.values()].flatMap(({ subjects }) => subjects));
+    for (const subject of state.originals.keys()) if (!needed.has(subject)) state.originals.delete(subject);
+    const isCovered = (folder: string): boolean =>
+      [...state.records.values()].some(
+        ({ coveredBy, line }) => coveredBy !== undefined && line.includes(folder),
+      );
+    for (const folder of state.folders)
+      if (statOf(host.root + folder)?.isDirectory() !== true && !isCovered(folder))
+        state.folders.delete(folder);
+    try {
+      saveRecords(host, state);
+      removeUnusedCopies(host, state);
+      return true;
+    } catch {
+      return false;
+    }
+  }
+}

@@ -1,0 +1,60 @@
+/** Compares items with the node. It changes nothing. */
+import type { BundleItem } from '../bundle/bundle.ts';
+import { differenceOf, type Circumstances, type Scene, type Sight } from '../kinds/kind.ts';
+import { typeNamed, type AnyKind } from '../kinds/table.ts';
+import { messageOf } from '../messages.ts';
+
+export interface Finding extends Circumstances {
+  readonly item: BundleItem;
+  /** Undefined if the node is as declared. */
+  readonly difference: string | undefined;
+  /** What the kind has seen, for its own methods. */
+  readonly sight: Sight<object, unknown>;
+}
+
+/** Returns the findings by the IDs of the items. An item that cannot be read has an obstacle, and does not affect the others. */
+export async function observe(
+  scene: Scene,
+  items: readonly BundleItem[],
+): Promise<ReadonlyMap<string, Finding>> {
+  const byKind = new Map<AnyKind, BundleItem[]>();
+  for (const item of items) {
+    const { kind } = typeNamed(item.type);
+    if (byKind.get(kind)?.push(item) === undefined) byKind.set(kind, [item]);
+  }
+  const findings = new Map<string, Finding>();
+  const fail = (item: BundleItem, error: unknown): void => {
+    const obstacle = `failed: ${messageOf(error)}`;
+    findings.set(item.id, {
+      item,
+      obstacle,
+      difference: obstacle,
+      sight: { item, scene, declared: {}, observed: null },
+    });
+  };
+  for (const [kind, ofKind] of byKind) {
+    try {
+      const all = ofKind.map((item) => ({ item, declared: kind.declare(item, scene) }));
+      const read = await kind.observer(
+        scene,
+        all.map(({ declared }) => declared),
+      );
+      const isComparable = kind.isComparable?.(scene) ?? true;
+      for (const { item, declared } of all) {
+        try {
+          const sight = { item, declared, observed: read(declared, item), scene };
+          const circumstances = kind.circumstances?.(sight);
+          const difference =
+            circumstances?.obstacle ??
+            (isComparable ? differenceOf(kind.fields, declared, sight.observed) : undefined);
+          findings.set(item.id, { item, sight, difference, ...circumstances });
+        } catch (error) {
+          fail(item, error);
+        }
+      }
+    } catch (error) {
+      for (const item of ofKind) fail(item, error);
+    }
+  }
+  return findings;
+}

@@ -1,0 +1,163 @@
+/** Turns the observed and the declared state into ordered steps, each with its inverse. Pure. */
+import type { BundleItem } from '../bundle/bundle.ts';
+import { LATER } from '../kinds/kind.ts';
+import { isPath, STAGES, typeNamed } from '../kinds/table.ts';
+import type { ItemRecord } from '../state/records.ts';
+import type { Finding } from './observe.ts';
+import { originOf, recordOfDeclaration, recordOfEnd, type Arrival } from './versions.ts';
+
+export const VERSION_PATH = '/etc/pact/version';
+
+export interface Situation extends Arrival {
+  /** Manual changes are undone too. */
+  readonly corrects: boolean;
+  /** The run takes back the entries from this one on, so it repairs the items that they have harmed. */
+  readonly repairsFrom: number | undefined;
+  readonly declared: readonly Finding[];
+  /** In the order of their arrival. */
+  readonly ended: readonly Finding[];
+  readonly records: ReadonlyMap<string, ItemRecord>;
+  readonly originals: ReadonlyMap<string, unknown>;
+  /** The IDs of the items that were right when the run began. If one differs now, another step has caused that. */
+  readonly wereRight: ReadonlySet<string>;
+  /** The IDs of the items whose step this run has tried. */
+  readonly tried: ReadonlySet<string>;
+}
+
+export interface Step {
+  /** `accept` only records an item that is right. `wait` only records since when it waits. */
+  readonly action: 'put' | 'accept' | 'wait' | 'restore';
+  readonly stage: number;
+  readonly finding: Finding;
+  readonly jobs: readonly string[];
+  /** For `restore`: the subjects that get their originals back. */
+  readonly released: readonly string[];
+  /**
+   * What takes the step back. It is stored before the step runs. The record has the replaced versions with their jobs. A `put` of
+   * its line reverses a `restore`.
+   */
+  readonly inverse: {
+    readonly record: ItemRecord;
+    readonly originals: readonly (readonly [subject: string, unknown])[];
+  };
+}
+
+export const keyOf = ({ args: [key = ''] }: BundleItem): string => key;
+
+function stageOf(item: BundleItem): number {
+  if (keyOf(item) === VERSION_PATH) return STAGES.last;
+  return item.jobs.includes('system/users') ? STAGES.users : typeNamed(item.type).stage;
+}
+
+function inverseOf({ present = [] }: Finding, record: ItemRecord, { originals }: Situation): Step['inverse'] {
+  const added = present.map(([subject]) => subject).filter((subject) => !record.subjects.includes(subject));
+  return {
+    record: added.length === 0 ? record : { ...record, subjects: [...record.subjects, ...added] },
+    originals: present.filter(([subject]) => !originals.has(subject)),
+  };
+}
+
+/** An undo reverses the order of the change: units first, then paths from the longest to the shortest, and mounts last. */
+function endOrder({ item: a }: Finding, { item: b }: Finding): number {
+  const isNested = (isPath(a) && isPath(b)) || (a.type === 'mount' && b.type === 'mount');
+  return isNested
+    ? Number(keyOf(a) < keyOf(b)) - Number(keyOf(a) > keyOf(b))
+    : typeNamed(a.type).rank - typeNamed(b.type).rank;
+}
+
+function planEndings(situation: Situation): readonly Step[] {
+  const { declared, records, originals, tried } = situation;
+  const ended = situation.ended.filter(({ item }) => !tried.has(item.id));
+  if (ended.length === 0) return [];
+  const needed = new Set(declared.flatMap(({ present = [] }) => present.map(([subject]) => subject)));
+  return ended
+    .toReversed()
+    .sort(endOrder)
+    .map((finding): Step => {
+      const { item, obstacle, sight } = finding;
+      const known = records.get(item.id);
+      const record = recordOfEnd(item, known, situation);
+      const inverse = known === undefined ? inverseOf(finding, record, situation) : { record, originals: [] };
+      const step = { stage: STAGES.endings, finding, inverse };
+      const { subjects } = inverse.record;
+      if (obstacle !== undefined && obstacle !== LATER)
+        return { ...step, action: subjects.length > 0 ? 'wait' : 'accept', jobs: [], released: [] };
+      const released = subjects.filter((subject) => !needed.has(subject));
+      const own =
+        typeNamed(item.type).kind.restoreJobs?.(
+          sight,
+          released.map((subject) => originals.get(subject)),
+        ) ?? [];
+      return { ...step, action: 'restore', released, jobs: [...(record.inheritedJobs ?? []), ...own] };
+    });
+}
+
+/** `handedOver`: the subjects of the items that end. */
+function planDeclaration(
+  finding: Finding,
+  situation: Situation,
+  handedOver: ReadonlySet<string>,
+): Step | undefined {
+  const { item, difference, obstacle, coveredBy, present = [] } = finding;
+  const known = situation.records.get(item.id);
+  const isSettled = known?.progress === 'done' && known.line === item.line && known.isEnded !== true;
+  const isHeir = handedOver.size > 0 && present.some(([subject]) => handedOver.has(subject));
+  if (isSettled && difference === undefined && !isHeir) return undefined;
+
+  const isCovered =
+    coveredBy !== undefined &&
+    coveredBy !== '' &&
+    !situation.records.has(coveredBy) &&
+    (known?.subjects.length ?? 0) > 0;
+  const isHarmed =
+    known?.harmedBy !== undefined && known.harmedBy.since >= (situation.repairsFrom ?? Infinity);
+  const isAffected = isHeir || isCovered || isHarmed || situation.wereRight.has(item.id);
+  if (isSettled && !isAffected && !situation.corrects && obstacle === undefined) return undefined;
+
+  let record = recordOfDeclaration(item, known, situation);
+  if (isCovered) record = { ...record, coveredBy };
+  if (isSettled && isAffected)
+    record = { ...record, origin: { ...originOf(item, situation), rollout: situation.header.rollout?.id } };
+  const action = obstacle !== undefined ? 'wait' : difference === undefined ? 'accept' : 'put';
+  const jobs =
+    action === 'put' ? [...item.jobs, ...(record.inheritedJobs ?? []), ...(finding.jobs ?? [])] : [];
+  // A mount that is away for a while changes nothing about a manual change below it.
+  if (action === 'wait' && isSettled && !isAffected && !situation.corrects) record = known;
+  return {
+    action,
+    stage: stageOf(item),
+    finding,
+    jobs,
+    released: [],
+    inverse: inverseOf(finding, record, situation),
+  };
+}
+
+export function plan(situation: Situation): readonly Step[] {
+  const endings = planEndings(situation);
+  const handedOver = new Set(endings.flatMap(({ inverse }) => inverse.record.subjects));
+  const steps = situation.declared.flatMap((finding) =>
+    situation.tried.has(finding.item.id) ? [] : (planDeclaration(finding, situation, handedOver) ?? []),
+  );
+  // A path below these leads to another place afterward, so it must be observed again first.
+  const moving = [...endings, ...steps].filter(movesPaths).map(({ finding }) => `${keyOf(finding.item)}/`);
+  const rankOf = ({ stage, finding }: Step): number => 2 * stage + Number(finding.item.type !== 'directory');
+  return [
+    ...endings,
+    ...steps
+      .filter(
+        ({ finding: { item } }) =>
+          !isPath(item) ||
+          !moving.some(
+            (start) =>
+              `${keyOf(item)}/`.startsWith(start) &&
+              (item.type === 'directory' || start !== `${keyOf(item)}/`),
+          ),
+      )
+      .sort((a, b) => rankOf(a) - rankOf(b)),
+  ];
+}
+
+const movesPaths = ({ action, finding: { item } }: Step): boolean =>
+  (item.type === 'link' && action === 'put') ||
+  ((item.type === 'link' || item.type === 'mount') && action === 'restore');

@@ -1,0 +1,53 @@
+/** The jobs that concern no single unit. */
+import { existsSync } from 'node:fs';
+import type { Scene } from '../kinds/kind.ts';
+import { reloadNetwork } from '../kinds/network/interface.ts';
+import { touch } from '../kinds/paths/labels.ts';
+import { messageOf, say } from '../messages.ts';
+import { loadRecords, saveRecords, type Job } from '../state/records.ts';
+import type { Host } from '../system/host.ts';
+import { withLock } from '../system/lock.ts';
+import { hasProgram, mustRun, runProgram } from '../system/programs.ts';
+import { isOwnUnit } from '../units/memory.ts';
+import { systemctl } from '../units/systemd.ts';
+
+async function createUsers(host: Host): Promise<void> {
+  if (!host.isRoot || !hasProgram('systemd-sysusers')) return;
+  await mustRun('systemd-sysusers', host.root === '' ? [] : [`--root=${host.root}`]).catch((error: unknown) =>
+    say(`systemd-sysusers failed: ${messageOf(error)}`),
+  );
+  for (const name of ['passwd', 'group', 'shadow', 'gshadow'])
+    for (const suffix of ['', '-']) touch(host, `/etc/${name}${suffix}`);
+}
+
+/** Runs the chosen ones, each once, and removes them from the state. */
+export async function runSystemJobs({ host, state }: Scene, isDue: (job: Job) => boolean): Promise<void> {
+  const due = [...state.jobs].filter(
+    ([, job]) => (job.verb === 'system' || job.verb === 'sysctl') && isDue(job),
+  );
+  const has = (name: string): boolean =>
+    due.some(([, { verb, target }]) => verb === 'system' && target === name);
+  if (has('users')) await createUsers(host);
+  if (host.hasSystemd) {
+    if (has('units')) await runProgram('systemctl', ['daemon-reload']);
+    if (has('network')) await reloadNetwork();
+    // Ended sysctls get the values from the files of the image.
+    const prefixes = due.flatMap(([, { verb, target }]) => (verb === 'sysctl' ? `--prefix=/${target}` : []));
+    const program = '/lib/systemd/systemd-sysctl';
+    if (prefixes.length > 0)
+      await runProgram(existsSync(`/usr${program}`) ? `/usr${program}` : program, prefixes);
+  }
+  for (const [key] of due) state.jobs.delete(key);
+}
+
+/** Restarts or stops the units of this program, which can end this process. */
+export function runOwnJobs(host: Host): Promise<void> {
+  return withLock(host, 'lock', async () => {
+    const state = loadRecords(host, true);
+    const own = [...state.jobs].filter(([, { target }]) => isOwnUnit(target));
+    for (const [key] of own) state.jobs.delete(key);
+    saveRecords(host, state);
+    for (const [unit, verb] of new Map(own.map(([, job]) => [job.target, job.verb])))
+      await systemctl(verb.startsWith('re') ? 'try-restart' : verb, [unit], '--no-block');
+  });
+}

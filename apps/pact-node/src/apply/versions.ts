@@ -1,0 +1,79 @@
+/** Derives the record of an item's next declaration, and recognizes a way back. Pure. */
+import { parseItem, SEPARATOR, type BundleHeader, type BundleItem } from '../bundle/bundle.ts';
+import { digestOf, type ItemRecord, type Origin } from '../state/records.ts';
+
+const EARLIER_VERSIONS_MAX = 16;
+
+export interface Arrival {
+  readonly header: BundleHeader;
+  /** The whole bundle takes back the entries from this one on. */
+  readonly undoes?: number | undefined;
+}
+
+export function originOf({ name }: BundleItem, { header: { sequence, rollout }, undoes }: Arrival): Origin {
+  return { since: sequence, undoes, rollout: rollout?.names?.has(name) === false ? undefined : rollout?.id };
+}
+
+const versionOf = ({ args }: BundleItem): string => digestOf(args.join(SEPARATOR)).slice(0, 12);
+const unitOf = (job: string): string => job.slice(job.indexOf('/'));
+const appliedLine = ({ progress, line, replaces }: ItemRecord): string | undefined =>
+  progress === 'done' ? line : replaces;
+
+/** Returns the same record if the declaration is not new. */
+export function recordOfDeclaration(
+  item: BundleItem,
+  record: ItemRecord | undefined,
+  arrival: Arrival,
+): ItemRecord {
+  const { line } = item;
+  if (record?.line === line && record.isEnded !== true)
+    return record.progress === 'done' ? { ...record, progress: 'intended', replaces: line } : record;
+  const origin = originOf(item, arrival);
+  if (record === undefined) return { line, origin, began: origin.since, progress: 'intended', subjects: [] };
+
+  const { began, subjects, coveredBy, earlier = [], inheritedJobs = [] } = record;
+  const next = {
+    line,
+    began,
+    subjects,
+    coveredBy,
+    progress: 'intended',
+    replaces: appliedLine(record),
+  } as const;
+  const last = parseItem(record.line);
+  const lastJobs = [...last.jobs, ...inheritedJobs];
+  if (versionOf(last) === versionOf(item)) return { ...next, origin, earlier, inheritedJobs: lastJobs };
+  const back = earlier.findIndex(({ digest }) => digest === versionOf(item));
+  if (back >= 0) {
+    const undone = earlier.slice(back);
+    return {
+      ...next,
+      origin: { ...origin, undoes: undone[0]?.replacedAt },
+      earlier: earlier.slice(0, back),
+      inheritedJobs: [...new Set([...lastJobs, ...undone.flatMap(({ jobs }) => jobs)])],
+    };
+  }
+  // After a boot from a clean image, a way back looks like a new version. So the units of the last version get this one too.
+  const inherited = lastJobs.filter((job) => !item.jobs.some((own) => unitOf(own) === unitOf(job)));
+  const replaced = { digest: versionOf(last), replacedAt: origin.since, jobs: [...item.jobs, ...inherited] };
+  return {
+    ...next,
+    origin,
+    inheritedJobs: inherited,
+    earlier: [...earlier, replaced].slice(-EARLIER_VERSIONS_MAX),
+  };
+}
+
+export function recordOfEnd(item: BundleItem, known: ItemRecord | undefined, arrival: Arrival): ItemRecord {
+  const record = known ?? recordOfDeclaration(item, undefined, arrival);
+  if (record.isEnded === true) return record;
+  const { began, earlier = [], inheritedJobs = [] } = record;
+  return {
+    ...record,
+    isEnded: true,
+    progress: 'intended',
+    origin: { ...originOf(item, arrival), undoes: began },
+    replaces: appliedLine(record),
+    inheritedJobs: [...new Set([...item.jobs, ...inheritedJobs, ...earlier.flatMap(({ jobs }) => jobs)])],
+  };
+}

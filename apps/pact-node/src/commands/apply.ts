@@ -1,0 +1,119 @@
+/** The commands apply, fetch and boot. */
+import { readFileSync, rmSync } from 'node:fs';
+import { differenceLines, type RunOutcome } from '../apply/outcome.ts';
+import { runOwnJobs } from '../apply/system-jobs.ts';
+import { FormatError, readBundle, type Download } from '../bundle/read.ts';
+import { loadStored } from '../bundle/store.ts';
+import { applyDownload } from '../follow/configuration.ts';
+import { JournalContact, noteFallback } from '../follow/contact.ts';
+import { goBackForBoot, settleTrial } from '../follow/rescue.ts';
+import { loadTrials } from '../follow/trial.ts';
+import type { Invocation } from '../invocation.ts';
+import { patiently } from '../journal/patience.ts';
+import { ExitError, messageOf, print, say } from '../messages.ts';
+import { readSettings } from '../settings.ts';
+import { writeDurably } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
+import { makeOwnFolders } from '../system/lock.ts';
+
+const APPLY_PATIENCE_SECONDS = 20;
+
+function readDownload(path: string): Download {
+  try {
+    const bytes = readFileSync(path);
+    return { bytes, bundle: readBundle(bytes) };
+  } catch (error) {
+    throw new ExitError(
+      3,
+      error instanceof FormatError
+        ? `${path} is not a configuration that this version of pact-node can read`
+        : `cannot unpack ${path}: ${messageOf(error)}`,
+    );
+  }
+}
+
+/** An unconfirmed change can have broken the settings, and the node must still boot. */
+const confirmSecondsOf = async (invocation: Invocation): Promise<number> =>
+  loadTrials(invocation.host).open?.seconds ?? (await readSettings(invocation)).confirmSeconds;
+
+/** Returns the exit status. */
+async function finish(host: Host, { differences, hasOwnJobs }: RunOutcome): Promise<number> {
+  if (differences.length > 0) print(differenceLines(differences).join('\n'));
+  if (hasOwnJobs) await runOwnJobs(host);
+  return differences.length === 0 ? 0 : 1;
+}
+
+export async function commandApply(invocation: Invocation): Promise<number> {
+  const { host, bundle } = invocation;
+  if (bundle !== undefined) {
+    const seconds = await confirmSecondsOf(invocation);
+    // Only the initramfs is followed by a contact with the journal.
+    return finish(
+      host,
+      await applyDownload(host, readDownload(bundle), {
+        task: 'correct',
+        confirmSeconds: host.isOffline ? seconds : 0,
+      }),
+    );
+  }
+  const contact = new JournalContact(invocation);
+  if (!host.isOffline) await settleTrial(contact, undefined);
+  const { journal, settings } = await contact.open();
+  const stored = loadStored(host);
+  const download = await patiently(APPLY_PATIENCE_SECONDS, () => journal.fetchBundle(stored));
+  let outcome = await applyDownload(host, download, {
+    task: 'correct',
+    confirmSeconds: settings.confirmSeconds,
+    stored,
+  });
+  if (download.bundle.header.mode !== 'emergency' && !host.isOffline)
+    outcome = (await settleTrial(contact, outcome)) ?? outcome;
+  await contact.report(outcome.differences);
+  return finish(host, outcome);
+}
+
+/** Waits for the journal without end, unless a disk has a configuration. */
+async function fetchForBoot(invocation: Invocation): Promise<Download> {
+  const { host } = invocation;
+  const stored = loadStored(host);
+  try {
+    const { journal, settings } = await new JournalContact(invocation).open();
+    return await patiently(stored === undefined ? Infinity : settings.fallbackSeconds, () =>
+      journal.fetchBundle(stored),
+    );
+  } catch (error) {
+    if (stored === undefined || (error instanceof ExitError && loadTrials(host).open === undefined))
+      throw error;
+    say(`using the last good configuration, because the journal does not answer: ${messageOf(error)}`);
+    makeOwnFolders(host);
+    noteFallback(host);
+    await goBackForBoot(host);
+    return stored;
+  }
+}
+
+export async function commandFetch(invocation: Invocation): Promise<number> {
+  const { bytes } = await fetchForBoot(invocation);
+  writeDurably(`${invocation.host.run}/download`, bytes);
+  return 0;
+}
+
+/** A later boot must not find the download of the initramfs, even if this one fails. */
+function takeDownload({ run }: Host): Download | undefined {
+  try {
+    return readDownload(`${run}/download`);
+  } catch {
+    return undefined;
+  } finally {
+    rmSync(`${run}/download`, { force: true });
+  }
+}
+
+/** Differences must not keep the services from starting. */
+export async function commandBoot(invocation: Invocation): Promise<number> {
+  const { host } = invocation;
+  const confirmSeconds = await confirmSecondsOf(invocation);
+  const download = takeDownload(host) ?? (await fetchForBoot(invocation));
+  await finish(host, await applyDownload(host, download, { task: 'correct', confirmSeconds }));
+  return 0;
+}

@@ -1,0 +1,95 @@
+/** The command diff. */
+import { isUtf8 } from 'node:buffer';
+import { existsSync, readFileSync } from 'node:fs';
+import { differenceLines, type Difference } from '../apply/outcome.ts';
+import type { Bundle, BundleItem } from '../bundle/bundle.ts';
+import { loadStored, storedBundlePath } from '../bundle/store.ts';
+import { runBundle } from '../follow/configuration.ts';
+import type { Invocation } from '../invocation.ts';
+import { isSecret } from '../kinds/paths/originals.ts';
+import { ExitError, print } from '../messages.ts';
+import { readSettings } from '../settings.ts';
+import { isReadableByAll, statOf } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
+import { withLock } from '../system/lock.ts';
+
+const SHOWN_BYTES_MAX = 32 * 1024 * 1024;
+const DIFF_TIMEOUT_MS = 5_000;
+
+function placeOf(name: string, key = ''): string {
+  const declared = name.slice(name.indexOf(' ') + 1);
+  if (/^(?:files|mounts) \//u.test(name)) return declared;
+  if (!name.startsWith('kernel ')) return key;
+  return `/proc/sys/${/^[^./]*\//u.test(declared) ? declared : declared.replaceAll(/[./]/gu, (each) => (each === '.' ? '/' : '.'))}`;
+}
+
+/** Keeps the differences at and below the paths. An item that has ended is only among the differences. */
+function choose(
+  differences: readonly Difference[],
+  { items }: Bundle,
+  paths: readonly string[],
+): readonly Difference[] {
+  if (paths.length === 0) return differences;
+  const known = [...items, ...differences.map(({ name }) => ({ name, args: [] }))].filter(
+    ({ name }) => name !== '',
+  );
+  const names = new Set(
+    paths.flatMap((path) => {
+      const below = known.filter(({ name, args }) => {
+        const place = placeOf(name, args[0]);
+        return place === path || place.startsWith(path === '/' ? path : `${path}/`);
+      });
+      if (below.length === 0) throw new ExitError(2, `nothing is declared at or below ${path}`);
+      return below.map(({ name }) => name);
+    }),
+  );
+  return differences.filter(({ name }) => names.has(name));
+}
+
+/** A file that not everyone can read stays off the screen. */
+async function printChangedLines(host: Host, item: BundleItem, { contents }: Bundle): Promise<void> {
+  const [path = '', sha256 = '', mode = ''] = item.args;
+  const [declared, stat] = [contents.get(sha256), statOf(host.root + path)];
+  const isOpen = (Number.parseInt(mode, 8) & 0o004) !== 0 && !isSecret(item) && isReadableByAll(host, path);
+  if (declared === undefined || stat?.isFile() !== true || !isOpen || stat.size > SHOWN_BYTES_MAX) return;
+  const present = readFileSync(host.root + path);
+  if (present.equals(declared)) return;
+  if (present.includes(0) || declared.includes(0))
+    return print(`Binary files ${path} (declared) and ${path} differ`);
+  const { structuredPatch } = await import('diff');
+  const encoding = isUtf8(present) && isUtf8(declared) ? 'utf8' : 'latin1';
+  const patch = structuredPatch('', '', declared.toString(encoding), present.toString(encoding), '', '', {
+    context: 3,
+    timeout: DIFF_TIMEOUT_MS,
+  });
+  if (patch === undefined) return print(`Files ${path} (declared) and ${path} differ`);
+  const range = (start: number, lines: number): string =>
+    (lines === 1 ? [start] : [lines === 0 ? start - 1 : start, lines]).join();
+  print(`--- ${path} (declared)\n+++ ${path}`);
+  for (const { oldStart, oldLines, newStart, newLines, lines } of patch.hunks)
+    process.stdout.write(
+      `@@ -${range(oldStart, oldLines)} +${range(newStart, newLines)} @@\n${lines.join('\n')}\n`,
+      encoding,
+    );
+}
+
+export async function commandDiff(invocation: Invocation): Promise<number> {
+  const { host, paths } = invocation;
+  await readSettings(invocation);
+  if (!existsSync(storedBundlePath(host)))
+    throw new ExitError(3, 'this node has no configuration yet: run pact-node apply');
+  const [bundle, outcome] = await withLock(host, 'lock', async () => {
+    const stored = loadStored(host)?.bundle;
+    if (stored === undefined)
+      throw new ExitError(3, 'the stored configuration is damaged: run pact-node apply');
+    return [stored, await runBundle(host, stored, { task: 'look' })] as const;
+  });
+  const differences = choose(outcome.differences, bundle, paths);
+  if (differences.length === 0) return 0;
+  print(differenceLines(differences).join('\n'));
+  const names = new Set(differences.map(({ name }) => name));
+  for (const item of bundle.items)
+    if (item.type === 'file' && names.has(`files ${String(item.args[0])}`))
+      await printChangedLines(host, item, bundle);
+  return 1;
+}

@@ -1,0 +1,195 @@
+/** The command watch. */
+import { rmSync } from 'node:fs';
+import { differenceLines, type RunOutcome } from '../apply/outcome.ts';
+import { runOwnJobs } from '../apply/system-jobs.ts';
+import type { BundleHeader } from '../bundle/bundle.ts';
+import { loadStored } from '../bundle/store.ts';
+import { appliedRollout, applyDownload, firstEntry } from '../follow/configuration.ts';
+import { JournalContact } from '../follow/contact.ts';
+import { hasHook, IdleHook, resumeNode } from '../follow/hooks.ts';
+import { settleTrial } from '../follow/rescue.ts';
+import { loadTrials } from '../follow/trial.ts';
+import { checkHeader, checkWave, type WaveCheck } from '../follow/wave.ts';
+import type { Invocation } from '../invocation.ts';
+import type { Progress } from '../journal/journal.ts';
+import { JournalError } from '../journal/members.ts';
+import { patiently } from '../journal/patience.ts';
+import { print } from '../messages.ts';
+import { digestOf } from '../state/records.ts';
+import type { Host } from '../system/host.ts';
+
+/** Without a commit, the node is compared with its configuration about this often. */
+const CHECK_SECONDS = 3_600;
+const FIRST_RETRY_SECONDS = 4;
+/** A unit can still cut the node off this long after its start. */
+const LOCKOUT_SECONDS = 10;
+const PROBLEMS_MAX = 6;
+
+interface Pause {
+  readonly progress: Progress;
+  readonly seconds: number;
+  readonly signal?: AbortSignal | undefined;
+}
+
+/** Returns the header `pact-problems`: the newest ones, in one line of ASCII. */
+function problemsOf({ differences }: RunOutcome): string {
+  const problems = differences
+    .flatMap(({ name, reason, origin }) =>
+      origin === undefined ? [] : { since: origin.since, name, reason },
+    )
+    .sort((a, b) => b.since - a.since);
+  const names = new Set<string>();
+  return problems
+    .filter(({ name }) => !names.has(name) && names.add(name).size <= PROBLEMS_MAX)
+    .map(({ since, name, reason }) =>
+      `${String(since)} ${name}: ${reason}`
+        .replaceAll(/[^ -{]/gu, '?')
+        .slice(0, 200)
+        .trimEnd(),
+    )
+    .join('|');
+}
+
+class Watcher {
+  readonly #contact: JournalContact;
+  readonly #host: Host;
+  #retrySeconds = FIRST_RETRY_SECONDS;
+  #printed = '';
+  #idle: IdleHook | undefined;
+  #outcome: RunOutcome | undefined;
+  #isEmergency = false;
+  /** The uptime of the process until which a contact does not end the trial of a change. */
+  #trialEnds = 0;
+
+  constructor(invocation: Invocation) {
+    this.#contact = new JournalContact(invocation);
+    this.#host = invocation.host;
+  }
+
+  async run(): Promise<never> {
+    for (;;) {
+      if (!this.#isEmergency)
+        await settleTrial(this.#contact, this.#outcome, process.uptime() < this.#trialEnds);
+      const pause = await this.#follow();
+      if (pause === undefined) continue;
+      const { journal } = await this.#contact.open();
+      // The bundle must not stay in memory beside the jobs.
+      const collection = setTimeout(() => globalThis.gc?.({ type: 'major', flavor: 'last-resort' }), 1_000);
+      const result = await journal.waitForChange(pause.progress, pause.seconds, pause.signal);
+      clearTimeout(collection);
+      this.#retrySeconds = result === 'changed' ? FIRST_RETRY_SECONDS : 2 * this.#retrySeconds;
+    }
+  }
+
+  /** Returns undefined if the journal has stopped answering during the trial of a change. */
+  async #follow(): Promise<Pause | undefined> {
+    const host = this.#host;
+    const { journal, settings } = await this.#contact.open();
+    const stored = loadStored(host);
+    const patience = loadTrials(host).open?.phase === 'reached' ? 1 : Infinity;
+    const download = await patiently(patience, () => journal.fetchBundle(stored)).catch((error: unknown) => {
+      if (!(error instanceof JournalError)) throw error;
+    });
+    if (download === undefined) return undefined;
+    const { header } = download.bundle;
+    const busy = await this.#whileBusy(header, stored?.bundle.header.sequence);
+    if (busy !== undefined) return busy;
+
+    this.#isEmergency = header.mode === 'emergency';
+    let outcome = await applyDownload(host, download, {
+      task: 'follow',
+      confirmSeconds: settings.confirmSeconds,
+      stored,
+    });
+    if (!this.#isEmergency && loadTrials(host).open?.phase === 'applied') {
+      this.#trialEnds = outcome.isSettling ? process.uptime() + LOCKOUT_SECONDS : 0;
+      outcome = (await settleTrial(this.#contact, outcome, outcome.isSettling)) ?? outcome;
+    }
+    this.#outcome = outcome;
+    this.#printDifferences(header, outcome);
+    const isReported = await this.#contact.report(outcome.differences);
+    if (outcome.hasOwnJobs && !this.#isEmergency) await runOwnJobs(host);
+    return this.#pauseAfter(header, outcome, isReported);
+  }
+
+  /** Returns undefined when the node can apply the bundle. */
+  async #whileBusy(
+    { rollout, mode, stamp, sequence }: BundleHeader,
+    applied: number | undefined,
+  ): Promise<Pause | undefined> {
+    if (this.#idle?.rollout !== rollout?.id) {
+      await this.#idle?.end();
+      this.#idle = undefined;
+    }
+    if (
+      rollout === undefined ||
+      mode === 'emergency' ||
+      !hasHook(this.#host, 'idle') ||
+      appliedRollout(this.#host) === rollout.id
+    )
+      return undefined;
+    const { ended, failure } = (this.#idle ??= new IdleHook(this.#host, rollout.id));
+    if (ended.aborted && failure === undefined) return undefined;
+    const check: WaveCheck =
+      failure === undefined
+        ? { state: 'checking', text: 'waits until it is idle' }
+        : { state: 'failed', text: failure };
+    const problems = `${String(sequence)} the node waits until it is idle`;
+    return {
+      progress: { stamp, applied, problems, rollout: checkHeader(rollout.id, check) },
+      seconds: process.uptime() < this.#trialEnds ? LOCKOUT_SECONDS : CHECK_SECONDS,
+      signal: ended.aborted ? undefined : ended,
+    };
+  }
+
+  #printDifferences({ mode }: BundleHeader, { differences }: RunOutcome): void {
+    // systemd reads <4> as a warning.
+    const text = differenceLines(differences)
+      .map((line) => (mode === 'warn' ? `<4>${line}` : line))
+      .join('\n');
+    if (text !== '' && this.#printed !== digestOf(mode + text)) print(text);
+    this.#printed = digestOf(mode + text);
+  }
+
+  async #pauseAfter(
+    { stamp, sequence, rollout }: BundleHeader,
+    outcome: RunOutcome,
+    isReported: boolean,
+  ): Promise<Pause> {
+    const host = this.#host;
+    const problems = this.#isEmergency
+      ? `${String(sequence)} the node has an emergency`
+      : problemsOf(outcome);
+    const progress = { stamp, applied: sequence, problems, rollout: '', booted: firstEntry(host) };
+    if (rollout !== undefined && !this.#isEmergency) {
+      const check = await checkWave(host, rollout, outcome);
+      if (check.state === 'passed') await resumeNode(host);
+      return {
+        progress: { ...progress, rollout: checkHeader(rollout.id, check) },
+        seconds: check.state === 'checking' ? 3 : 15,
+      };
+    }
+    let isPending = !isReported;
+    if (!this.#isEmergency) {
+      rmSync(`${host.run}/wave.json`, { force: true });
+      // A node gets no jobs while its undo has failed.
+      const isBroken = outcome.differences.some(
+        ({ origin, reason }) =>
+          origin?.undoes !== undefined && origin.since === sequence && reason.startsWith('failed'),
+      );
+      isPending =
+        isBroken ||
+        !(await resumeNode(host)) ||
+        isPending ||
+        outcome.isPending ||
+        loadTrials(host).open !== undefined;
+    }
+    if (!isPending) this.#retrySeconds = FIRST_RETRY_SECONDS / 2;
+    return {
+      progress,
+      seconds: Math.min(isPending ? this.#retrySeconds : Infinity, CHECK_SECONDS - 600 * Math.random()),
+    };
+  }
+}
+
+export const commandWatch = (invocation: Invocation): Promise<number> => new Watcher(invocation).run();

@@ -1,0 +1,80 @@
+/** Takes a download as the configuration of this node. */
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { converge, type RunOptions } from '../apply/converge.ts';
+import type { RunOutcome } from '../apply/outcome.ts';
+import { VERSION_PATH } from '../apply/plan.ts';
+import type { Bundle } from '../bundle/bundle.ts';
+import type { Download } from '../bundle/read.ts';
+import { loadStored, storeBundle } from '../bundle/store.ts';
+import { say } from '../messages.ts';
+import { readLines } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
+import { withLock } from '../system/lock.ts';
+import { beginTrial, inForce, loadTrials, saveTrials, withheldDifferences } from './trial.ts';
+
+export interface ApplyOptions {
+  readonly task: 'follow' | 'correct';
+  /** 0 if the node should not go back by itself. */
+  readonly confirmSeconds: number;
+  /** The stored bundle, if the caller has read it already. */
+  readonly stored?: Download | undefined;
+}
+
+const numberIn = (path: string): number | undefined => readLines(path).map(Number)[0];
+
+/** Returns the entry with which the node has got its first configuration, if it has booted from a clean image. */
+export const firstEntry = ({ run }: Host): number | undefined => numberIn(`${run}/fresh`);
+
+/** Returns the rollout whose change the node has. */
+export const appliedRollout = ({ state }: Host): number | undefined => numberIn(`${state}/rollout`);
+
+/** Leaves out the changes that have cut the node off. The caller holds the lock. */
+export async function runBundle(host: Host, bundle: Bundle, options: RunOptions): Promise<RunOutcome> {
+  const trials = loadTrials(host);
+  const outcome = await converge(host, inForce(bundle, trials), options);
+  return { ...outcome, differences: [...withheldDifferences(trials), ...outcome.differences] };
+}
+
+function noteRollout(host: Host, id: number | undefined): void {
+  if (id === appliedRollout(host)) return;
+  try {
+    if (id === undefined) rmSync(`${host.state}/rollout`);
+    else writeFileSync(`${host.state}/rollout`, `${String(id)}\n`);
+  } catch {
+    // The run reports that it cannot write.
+  }
+}
+
+/** In an emergency, administrators repair the node by hand, so only a node that has no configuration at all is changed. */
+export function applyDownload(
+  host: Host,
+  { bytes, bundle }: Download,
+  options: ApplyOptions,
+): Promise<RunOutcome> {
+  const { mode, sequence, rollout } = bundle.header;
+  const { task, confirmSeconds: seconds } = options;
+  const isBoot = host.isBooting || host.isOffline;
+  return withLock(host, 'lock', async () => {
+    const before = seconds === 0 ? bundle : (options.stored ?? loadStored(host))?.bundle;
+    const trials = loadTrials(host);
+    const begun = beginTrial(trials, before ?? bundle, bundle, {
+      seconds,
+      isBoot,
+      releases: task === 'correct' && !isBoot,
+    });
+    if (begun !== trials) saveTrials(host, begun);
+    storeBundle(host, bytes);
+    const isClean = !existsSync(host.root + VERSION_PATH);
+    if (mode === 'emergency' && !(isBoot && (isClean || existsSync(`${host.run}/fresh`)))) {
+      say('this node has an emergency, so nothing is changed');
+      return runBundle(host, bundle, { task: 'look' });
+    }
+    if (isClean) writeFileSync(`${host.run}/fresh`, `${String(sequence)}\n`);
+    // The end of a rollout changes the node only if it is an undo.
+    const undoes = rollout === undefined ? appliedRollout(host) : undefined;
+    if (rollout !== undefined) noteRollout(host, rollout.id);
+    const outcome = await runBundle(host, bundle, { task: mode === 'enforce' ? 'correct' : task, undoes });
+    noteRollout(host, rollout?.id);
+    return outcome;
+  });
+}

@@ -1,0 +1,93 @@
+/** The way to the journal, by the present settings. A change can replace them. */
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { sortedOnce, type Difference } from '../apply/outcome.ts';
+import { VERSION_PATH } from '../apply/plan.ts';
+import type { Invocation } from '../invocation.ts';
+import { Journal } from '../journal/journal.ts';
+import type { Reach } from '../journal/probe.ts';
+import { ExitError, messageOf, say } from '../messages.ts';
+import { readSettings, type Settings } from '../settings.ts';
+import { readLines } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
+
+/** The limits of the journal for one report. */
+const REPORTED_NAMES_MAX = 100;
+const REPORTED_BYTES_MAX = 16_384;
+
+interface OpenContact {
+  readonly journal: Journal;
+  readonly settings: Settings;
+}
+
+/** A report has names, never contents. */
+function reportOf({ root }: Host, names: readonly string[]): string {
+  const version = readLines(root + VERSION_PATH).flatMap((line) =>
+    /^\d+$/u.test(line) ? `version ${line}` : [],
+  );
+  let bytes = 0;
+  const fitting = sortedOnce(names)
+    .slice(0, REPORTED_NAMES_MAX)
+    .filter((name) => (bytes += Buffer.byteLength(name)) <= REPORTED_BYTES_MAX);
+  return [...version, ...fitting].map((line) => `${line}\n`).join('');
+}
+
+/** Keeps the report of a boot from the disk until the journal answers. */
+export function noteFallback(host: Host): void {
+  writeFileSync(
+    `${host.run}/fallback`,
+    reportOf(host, ['services pact-node-boot.service: booted without the journal']),
+  );
+}
+
+export class JournalContact {
+  readonly #invocation: Invocation;
+  readonly host: Host;
+  #open: OpenContact | undefined;
+
+  constructor(invocation: Invocation) {
+    this.#invocation = invocation;
+    this.host = invocation.host;
+  }
+
+  /** Throws ExitError if the settings have never been right. */
+  async open(): Promise<OpenContact> {
+    return this.#open ?? this.#readSettings();
+  }
+
+  async #readSettings(): Promise<OpenContact> {
+    const settings = await readSettings(this.#invocation);
+    this.#open?.journal.reconfigure(settings);
+    this.#open = { settings, journal: this.#open?.journal ?? new Journal(this.host, settings) };
+    return this.#open;
+  }
+
+  /** Tries what a new process would try. */
+  async probe(): Promise<Reach> {
+    try {
+      return await (await this.#readSettings()).journal.probe();
+    } catch (error) {
+      if (error instanceof ExitError) return 'unreached';
+      throw error;
+    }
+  }
+
+  /** Returns false if the journal does not have the report. */
+  async report(differences: readonly Difference[]): Promise<boolean> {
+    const fallback = `${this.host.run}/fallback`;
+    try {
+      const { journal } = await this.open();
+      if (existsSync(fallback)) await journal.report(readFileSync(fallback, 'utf8'));
+      rmSync(fallback, { force: true });
+      await journal.report(
+        reportOf(
+          this.host,
+          differences.map(({ name }) => name),
+        ),
+      );
+      return true;
+    } catch (error) {
+      say(`cannot report: ${messageOf(error)}`);
+      return false;
+    }
+  }
+}

@@ -1,0 +1,71 @@
+/** The programs that a site can provide in /etc/pact/hooks for rollouts: idle, health and resume. */
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { messageOf, say } from '../messages.ts';
+import { statOf } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
+import { runProgram, type ProgramOptions } from '../system/programs.ts';
+
+type HookName = 'idle' | 'health' | 'resume';
+
+export const OUTPUT_LENGTH_MAX = 800;
+
+const pathOf = ({ root }: Host, name: HookName): string => `${root}/etc/pact/hooks/${name}`;
+
+export const hasHook = (host: Host, name: HookName): boolean => statOf(pathOf(host, name)) !== undefined;
+
+/** If the hook fails, returns its status and the end of its output. */
+export async function runHook(
+  host: Host,
+  name: HookName,
+  options: ProgramOptions = {},
+): Promise<string | undefined> {
+  if (!hasHook(host, name)) return undefined;
+  const { status, output } = await runProgram(pathOf(host, name), [], { ...options, onlyTail: true });
+  return status === 0
+    ? undefined
+    : `the hook ${name} has ended with status ${String(status)}\n${output.slice(-OUTPUT_LENGTH_MAX)}`.trimEnd();
+}
+
+/** Runs `resume` if `idle` has run. Returns false if it must be tried again. */
+export async function resumeNode(host: Host): Promise<boolean> {
+  if (!existsSync(`${host.state}/drained`)) return true;
+  const failure = await runHook(host, 'resume');
+  if (failure === undefined) rmSync(`${host.state}/drained`);
+  else process.stderr.write(`${failure}\n`);
+  return failure === undefined;
+}
+
+/** One run of `idle`. It has no time limit. */
+export class IdleHook {
+  readonly rollout: number;
+  readonly #abort = new AbortController();
+  readonly #ended = new AbortController();
+  readonly #run: Promise<void>;
+  failure: string | undefined;
+
+  constructor(host: Host, rollout: number) {
+    this.rollout = rollout;
+    say(`rollout-${String(rollout)}: waiting until this node is idle`);
+    this.#run = this.#start(host);
+  }
+
+  /** Aborts when the hook has ended. */
+  get ended(): AbortSignal {
+    return this.#ended.signal;
+  }
+
+  async #start(host: Host): Promise<void> {
+    try {
+      writeFileSync(`${host.state}/drained`, '');
+      this.failure = await runHook(host, 'idle', { timeoutMs: Infinity, signal: this.#abort.signal });
+    } catch (error) {
+      this.failure = messageOf(error);
+    }
+    this.#ended.abort();
+  }
+
+  end(): Promise<void> {
+    this.#abort.abort();
+    return this.#run;
+  }
+}

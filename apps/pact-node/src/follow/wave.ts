@@ -1,0 +1,102 @@
+/** Judges the node after it has applied its wave of a rollout. Only problems of the change count. */
+import { uptime } from 'node:os';
+import type { RunOutcome } from '../apply/outcome.ts';
+import type { BundleHeader } from '../bundle/bundle.ts';
+import { readJson, writeDurably } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
+import { runProgram } from '../system/programs.ts';
+import { hasFailed, isRunning, isStarting, isTask, mayBeInactive, showUnits } from '../units/systemd.ts';
+import { OUTPUT_LENGTH_MAX, runHook } from './hooks.ts';
+
+export interface WaveCheck {
+  readonly state: 'checking' | 'passed' | 'failed';
+  readonly text: string;
+}
+
+/** It outlasts a restart of this program. */
+interface WaveMemory {
+  readonly id: number;
+  /** How often systemd had restarted each affected unit at the first look. */
+  readonly restarts: Record<string, string>;
+  /** It stays, so that the leader cannot miss it. */
+  failure?: WaveCheck;
+  healthySince?: number | undefined;
+}
+
+const UNFINISHED = /(?:needs reboot|is not mounted|not mounted yet)$/u;
+
+/** Returns the header `pact-rollout`. */
+export const checkHeader = (id: number, { state, text }: WaveCheck): string =>
+  `${String(id)} ${state} ${Buffer.from(text).subarray(0, 900).toString('base64')}`.trimEnd();
+
+/** The affected units are those that the change has started, and the enabled ones that its items name. */
+async function checkUnits(
+  { started, named }: RunOutcome['rolloutUnits'],
+  { restarts }: WaveMemory,
+): Promise<WaveCheck | undefined> {
+  const lookup = await showUnits([...started, ...named]);
+  let starting: WaveCheck | undefined;
+  // The cause comes before the units that have stopped with it.
+  const affected = [
+    ...new Set([...started, ...named.filter((name) => lookup(name).UnitFileState === 'enabled')]),
+  ];
+  for (const name of affected.sort((a, b) => Number(hasFailed(lookup(b))) - Number(hasFailed(lookup(a))))) {
+    const unit = lookup(name);
+    restarts[name] ??= unit.NRestarts;
+    if (Number(unit.NRestarts) <= Number(restarts[name]) && !hasFailed(unit)) {
+      if (isStarting(unit)) starting = { state: 'checking', text: `${name} starts` };
+      if (isRunning(unit) || isStarting(unit) || isTask(unit) || mayBeInactive(unit)) continue;
+    }
+    const { output } = await runProgram('journalctl', [
+      '--quiet',
+      '--output=cat',
+      '--lines=8',
+      `--unit=${name}`,
+    ]);
+    return { state: 'failed', text: `${name} does not run\n${output.slice(-OUTPUT_LENGTH_MAX)}` };
+  }
+  return starting;
+}
+
+/** Returns undefined if the change is in effect and the node is healthy. */
+async function findObstacle(
+  host: Host,
+  { differences, rolloutUnits }: RunOutcome,
+  wave: WaveMemory,
+): Promise<WaveCheck | undefined> {
+  const problems = differences
+    .filter(({ origin }) => origin?.rollout === wave.id)
+    .map(({ name, reason }): WaveCheck => ({
+      state: UNFINISHED.test(reason) ? 'checking' : 'failed',
+      text: `${name}: ${reason}`,
+    }));
+  const found = [host.hasSystemd ? await checkUnits(rolloutUnits, wave) : undefined, ...problems].filter(
+    (each) => each !== undefined,
+  );
+  if (found.length > 0) return found.find(({ state }) => state === 'failed') ?? found[0];
+  const text = await runHook(host, 'health');
+  return text === undefined ? undefined : { state: 'failed', text };
+}
+
+export async function checkWave(
+  host: Host,
+  { id, healthySeconds }: NonNullable<BundleHeader['rollout']>,
+  outcome: RunOutcome,
+): Promise<WaveCheck> {
+  const path = `${host.run}/wave.json`;
+  const stored = readJson(path) as WaveMemory | undefined;
+  const wave: WaveMemory = stored?.id === id ? stored : { id, restarts: {} };
+  const obstacle = wave.failure ?? (await findObstacle(host, outcome, wave));
+  if (obstacle?.state === 'failed') wave.failure = obstacle;
+  const healthySince = wave.healthySince ?? uptime();
+  writeDurably(
+    path,
+    JSON.stringify({ ...wave, healthySince: obstacle === undefined ? healthySince : undefined }),
+  );
+  return (
+    obstacle ??
+    (uptime() - healthySince >= healthySeconds
+      ? { state: 'passed', text: '' }
+      : { state: 'checking', text: 'is healthy so far' })
+  );
+}

@@ -1,0 +1,56 @@
+/** What the kernel has mounted. */
+import { realpathSync } from 'node:fs';
+import {
+  fstabFields,
+  ifReadable,
+  readText,
+  unescapeOctal,
+} from '@pact-journal/host-capture/internal/readers';
+import { readLines } from '../../system/files.ts';
+import { cached, type Scene } from '../kind.ts';
+
+export interface Mounted {
+  readonly source: string;
+  readonly type: string;
+  readonly options: readonly string[];
+}
+
+/** Has the uppermost mount of each mount point. Undefined for an image. */
+export const mountTable = cached(({ host }: Scene): ReadonlyMap<string, Mounted> | undefined => {
+  const lines = readText(`${host.root}/proc/self/mounts`)?.split('\n');
+  return (
+    lines &&
+    new Map(
+      lines.map((line) => {
+        const [source = '', point = '', type = '', options = ''] = line.split(' ').map(unescapeOctal);
+        return [point, { source, type, options: options.split(',') }];
+      }),
+    )
+  );
+});
+
+export const resolved = ({ host }: Scene, path: string): string =>
+  (host.root === '' ? ifReadable(() => realpathSync(path)) : undefined) ?? path;
+
+/** On some systems, /home is a link. */
+export const mountAt = (scene: Scene, point: string): Mounted | undefined =>
+  mountTable(scene)?.get(point) ?? mountTable(scene)?.get(resolved(scene, point));
+
+export const fstabPoints = cached(({ host }: Scene) =>
+  readLines(`${host.root}/etc/fstab`)
+    .map((line) => fstabFields(line)[1]?.replace(/\/+$/u, '') ?? '')
+    .filter((point) => point.startsWith('/')),
+);
+
+/** The mount points that the journal or the fstab declares, and that are not mounted. Those of the fstab have no item. */
+export const unmountedPoints = cached(
+  (scene: Scene): readonly { readonly point: string; readonly id: string }[] => {
+    if (mountTable(scene) === undefined) return [];
+    return [
+      ...scene.bundle.items
+        .filter(({ type, args }) => type === 'mount' && args[2]?.endsWith('.swap') !== true)
+        .map(({ id, args: [point = ''] }) => ({ point, id })),
+      ...fstabPoints(scene).map((point) => ({ point, id: '' })),
+    ].filter(({ point }) => mountAt(scene, point) === undefined);
+  },
+);

@@ -1,0 +1,243 @@
+/**
+ * Mounts and swap. Their unit files are items of their own. Programs can use a mount, so a changed one needs a reboot.
+ *
+ * Arguments: the mount point or the swap device, the same as the kernel prints it, the unit that starts it or `-`, a pattern for
+ * the type, the source or `-`, `ro` or `rw`, and a digest of the unit files.
+ */
+import { statSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { FstabLine } from '@pact-journal/boot-files/internal/translation';
+import { fstabFields, ifReadable } from '@pact-journal/host-capture/internal/readers';
+import type { MountSpec } from '@pact-journal/journal-state';
+import { readLines } from '../../system/files.ts';
+import { mustRun, runProgram } from '../../system/programs.ts';
+import { showUnits, systemctl } from '../../units/systemd.ts';
+import { declarationsIn } from '../declarations.ts';
+import {
+  differenceOf,
+  LATER,
+  NEEDS_REBOOT,
+  NotApplied,
+  unless,
+  type Comparisons,
+  type ItemKind,
+  type Scene,
+  type Sight,
+} from '../kind.ts';
+import { folderAt, removeEmptyFolders } from '../paths/places.ts';
+import { fstabPoints, mountAt, mountTable, resolved, type Mounted } from './mount-table.ts';
+import { missingOptions, optionsBack } from './options.ts';
+
+interface DeclaredMount {
+  readonly where: string;
+  /** Undefined with `noauto`: only an administrator mounts it. */
+  readonly unit: string | undefined;
+  readonly spec: MountSpec;
+}
+
+interface MountFacts {
+  readonly isUp: boolean;
+  readonly isInEffect: boolean;
+  /** Undefined while an automount is idle. */
+  readonly mounted: (Mounted & { readonly hasSource: boolean }) | undefined;
+}
+
+export interface MountOriginal {
+  readonly wasMounted: boolean;
+  readonly options?: readonly string[] | undefined;
+}
+
+type MountSight = Sight<DeclaredMount, MountFacts>;
+
+const TIMEOUT = { timeoutMs: 10_000 };
+
+/** The system mounts /proc and /dev/shm first, and a service changes their options. */
+const isRemount = (unit?: string): boolean => unit?.endsWith('.service') === true;
+
+const SPEC_FIELDS: Comparisons<MountSpec, NonNullable<MountFacts['mounted']>> = {
+  fs_type: (pattern, { type }) =>
+    unless(
+      pattern.endsWith('*') ? type.startsWith(pattern.slice(0, -1)) : type === pattern,
+      `has the type ${type}`,
+    ),
+  source: (_, { source, hasSource }) => unless(hasSource, `has the source ${source}`),
+  read_only: (isReadOnly, { options }) =>
+    unless(isReadOnly === options.includes('ro'), `is mounted ${isReadOnly ? 'rw' : 'ro'}`),
+  options(options, mounted) {
+    const missing = missingOptions(options.split(','), mounted);
+    return unless(missing.length === 0, `lacks the options ${missing.join()}`);
+  },
+};
+
+function hasSource(
+  scene: Scene,
+  { where, spec: { source, options } }: DeclaredMount,
+  mounted: Mounted,
+): boolean {
+  const identity = (path: string): string | undefined => {
+    const stat = ifReadable(() => statSync(path));
+    return stat && [stat.dev, stat.ino].join();
+  };
+  if (/(?:^|,)r?bind(?:,|$)/u.test(options))
+    return !scene.host.isLive || identity(source) === identity(where);
+  // Btrfs shows any one of its devices.
+  if (source.startsWith('/dev/'))
+    return (
+      !scene.host.isLive ||
+      mounted.type === 'btrfs' ||
+      resolved(scene, source) === resolved(scene, mounted.source)
+    );
+  // Mount helpers rewrite the names of servers.
+  if (mounted.type === 'lustre')
+    return source === '' || source.split(':/')[1] === mounted.source.split(':/')[1];
+  const isPrinted = /^(?:nfs4?|tmpfs|cifs)$/u.test(mounted.type) && /^[\w.:/-]+$/u.test(source);
+  return !isPrinted || source.replace(/\/$/u, '') === mounted.source.replace(/\/$/u, '');
+}
+
+function swapAt(scene: Scene, device: string): Mounted | undefined {
+  const [source, , , , priority = ''] =
+    readLines(`${scene.host.root}/proc/swaps`)
+      .map(fstabFields)
+      .find(([used]) => used === resolved(scene, device)) ?? [];
+  return source === undefined ? undefined : { source, type: 'swap', options: [`pri=${priority}`] };
+}
+
+function factsOf({ item, declared, scene }: Omit<MountSight, 'observed'>): MountFacts {
+  const { where, unit } = declared;
+  const isSwap = unit?.endsWith('.swap') === true;
+  const found = isSwap ? swapAt(scene, where) : mountAt(scene, where);
+  const isInEffect = scene.inEffect.accepts(item);
+  const isUp = isRemount(unit) ? isInEffect || scene.inEffect.hasAny(item) : found !== undefined;
+  return {
+    isUp: isUp || ((isSwap || isRemount(unit)) && !scene.host.hasSystemd),
+    isInEffect,
+    mounted:
+      found === undefined || found.type === 'autofs'
+        ? undefined
+        : { ...found, hasSource: hasSource(scene, declared, found) },
+  };
+}
+
+/** A copy of the scene has read nothing yet. */
+const lookAgain = (sight: MountSight): MountFacts => factsOf({ ...sight, scene: { ...sight.scene } });
+
+async function remount(where: string, options: readonly string[], isBind: boolean): Promise<void> {
+  // Without bind, the options would change the file system behind a bind mount too.
+  await runProgram(
+    'mount',
+    ['--options-source=mtab', '-o', ['remount', ...(isBind ? ['bind'] : []), ...options].join(), '--', where],
+    TIMEOUT,
+  );
+}
+
+/** Sets the options of a mount that the image has made first, or that an administrator has changed. */
+async function correct(sight: MountSight): Promise<void> {
+  const {
+    item,
+    declared: { where, spec },
+    observed: { mounted, isInEffect },
+    scene,
+  } = sight;
+  const isNew = scene.host.isBooting && !scene.inEffect.hasAny(item);
+  if (mounted === undefined || !(isInEffect || isNew)) throw new NotApplied(NEEDS_REBOOT);
+  const other = SPEC_FIELDS.fs_type(spec.fs_type, mounted) ?? SPEC_FIELDS.source(spec.source, mounted);
+  if (other !== undefined) throw new NotApplied(scene.host.isBooting ? other : NEEDS_REBOOT);
+  // The kernel makes a damaged file system read-only.
+  if (!spec.read_only && mounted.options.includes('ro') && mounted.source.startsWith('/dev/'))
+    throw new NotApplied(NEEDS_REBOOT);
+  const options = spec.options.split(',');
+  scene.inEffect.add(item);
+  await remount(
+    where,
+    missingOptions([...options, spec.read_only ? 'ro' : 'rw'], mounted),
+    options.some((each) => /^r?bind$/u.test(each)),
+  );
+  const difference = differenceOf(mountKind.fields, sight.declared, lookAgain(sight));
+  if (difference !== undefined) throw new NotApplied(difference);
+}
+
+/** A file server that is off must not delay other commits, so this waits only for a moment. */
+async function start(sight: MountSight, unit: string): Promise<void> {
+  const stateOf = async (): Promise<string> => (await showUnits([unit]))(unit).ActiveState;
+  const was = await stateOf();
+  sight.scene.inEffect.add(sight.item);
+  await mustRun('systemctl', ['--no-block', isRemount(unit) ? 'restart' : 'start', '--', unit]);
+  let state = await stateOf();
+  for (
+    let pauses = was === 'activating' ? 0 : 20;
+    pauses > 0 && state !== 'active' && state !== 'failed';
+    pauses--
+  ) {
+    await sleep(100);
+    state = await stateOf();
+  }
+  if (state !== 'active')
+    throw new NotApplied([state, was].includes('failed') ? 'failed: cannot mount it' : 'not mounted yet');
+}
+
+/** Returns false if only a reboot ends the mount, for example because it is in use. */
+async function end(sight: MountSight, { wasMounted, options }: MountOriginal): Promise<boolean> {
+  const {
+    item,
+    declared: { where, unit },
+    scene,
+  } = sight;
+  const { isUp, mounted } = lookAgain(sight);
+  if (unit === undefined) return true;
+  if (
+    isUp &&
+    (wasMounted || isRemount(unit) || unit.endsWith('.swap') || fstabPoints(scene).includes(where))
+  ) {
+    if (!scene.inEffect.hasAny(item)) return true;
+    if (options === undefined || mounted === undefined) return wasMounted;
+    if (optionsBack(options, mounted).length > 0) await remount(where, optionsBack(options, mounted), false);
+    if (optionsBack(options, lookAgain(sight).mounted ?? mounted).length > 0) return false;
+    if (!isRemount(unit)) return true;
+  } else if (isUp && mounted !== undefined) {
+    removeEmptyFolders(scene, `${where}/`);
+    if ((await runProgram('umount', ['--', where], TIMEOUT)).status !== 0) return false;
+  }
+  // systemd can still be trying to mount it. A stop must not take local-fs.target along.
+  await systemctl('stop', [unit], '--job-mode=ignore-dependencies');
+  await systemctl('reset-failed', [unit]);
+  return isRemount(unit) || !lookAgain(sight).isUp;
+}
+
+export const mountKind: ItemKind<DeclaredMount, MountFacts, MountOriginal> = {
+  declare({ name, args: [where = '', , unit, type = '*', source = '-', access] }, { bundle }) {
+    const whole = declarationsIn(bundle).mounts.get(name.slice('mounts '.length));
+    const line = new FstabLine(where, whole ?? { value: source === '-' ? '' : source });
+    const identity = isRemount(unit) ? { fs_type: '*', source: '' } : { fs_type: type, source: line.what };
+    const options = line.options.filter((option) => option !== 'ro' && option !== 'rw').join();
+    return {
+      where,
+      unit: unit === '-' ? undefined : unit,
+      spec: { ...identity, options, read_only: access === 'ro' },
+    };
+  },
+  observer: (scene) => (declared, item) => factsOf({ item, declared, scene }),
+  isComparable: (scene) => mountTable(scene) !== undefined,
+  fields: {
+    unit: (unit, { isUp }) => unless(isUp || unit === undefined, 'not mounted'),
+    where: (_, { isUp, isInEffect }) => unless(!isUp || isInEffect, NEEDS_REBOOT),
+    spec: (spec, { mounted }) => mounted && differenceOf(SPEC_FIELDS, spec, mounted),
+  },
+  circumstances: ({ declared: { where, unit }, observed: { isUp, mounted }, scene }) =>
+    scene.host.isOffline
+      ? { obstacle: LATER, present: [[`mount ${where}`, { wasMounted: false }]] }
+      : {
+          present: [[`mount ${where}`, { wasMounted: isUp, options: mounted?.options }]],
+          newFolders: isUp || unit?.endsWith('mount') !== true ? [] : folderAt(scene, where).missing,
+        },
+  async put(sight) {
+    const { unit } = sight.declared;
+    if (!sight.scene.host.hasSystemd) throw new NotApplied('not mounted');
+    await (sight.observed.isUp || unit === undefined ? correct(sight) : start(sight, unit));
+  },
+  accept: ({ item, scene }) => scene.inEffect.add(item),
+  async restore(sight, [original = { wasMounted: true }]) {
+    if (sight.scene.host.hasSystemd && !(await end(sight, original))) throw new NotApplied(NEEDS_REBOOT);
+    sight.scene.inEffect.delete(sight.item);
+  },
+  restoreJobs: ({ declared: { unit } }) => (unit?.endsWith('.mount') === true ? [`unmount/${unit}`] : []),
+};

@@ -1,0 +1,52 @@
+/** Directories. Arguments: path, mode and owner. */
+import { closeSync, constants, mkdirSync, openSync } from 'node:fs';
+import { statOf } from '../../system/files.ts';
+import { NotApplied, unless, type ItemKind } from '../kind.ts';
+import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
+import { touch } from './labels.ts';
+import { setAttributes, unknownOwner, type OwnerIds } from './owners.ts';
+import { circumstancesOf, prepareFolder } from './places.ts';
+
+/** Null if there was no directory. The new one then goes with the other new folders, unless programs have filled it. */
+export type DirectoryOriginal = (OwnerIds & { readonly mode: number }) | null;
+
+function change(folder: string, mode: number, ids: OwnerIds | undefined): void {
+  const descriptor = openSync(folder, constants.O_DIRECTORY | constants.O_NOFOLLOW);
+  try {
+    setAttributes(descriptor, mode, ids);
+  } finally {
+    closeSync(descriptor);
+  }
+}
+
+export const directoryKind: ItemKind<OwnedPath, PathFacts, DirectoryOriginal> = {
+  declare: ({ args: [path = '', mode = '', owner = ''] }) => ({
+    path,
+    mode: Number.parseInt(mode, 8),
+    owner,
+  }),
+  observer: pathObserver,
+  fields: { path: (_, { stat }) => unless(stat?.isDirectory() === true, CHANGED), ...ATTRIBUTE_FIELDS },
+  circumstances({ declared: { path }, observed: { stat }, scene }) {
+    const present =
+      stat?.isDirectory() === true ? { mode: stat.mode & 0o7777, uid: stat.uid, gid: stat.gid } : null;
+    const found = circumstancesOf(scene, path, `directory ${path}`, present);
+    return present === null && found.newFolders !== undefined
+      ? { ...found, newFolders: [path, ...found.newFolders] }
+      : found;
+  },
+  put({ declared: { path, mode, owner }, observed: { ids }, scene }) {
+    const folder = scene.host.root + path;
+    if (statOf(folder)?.isDirectory() === false) throw new Error('the path is not a directory');
+    prepareFolder(scene, path);
+    touch(scene.host, path);
+    mkdirSync(folder, { recursive: true });
+    change(folder, mode, ids);
+    if (ids === undefined) throw new NotApplied(unknownOwner(owner));
+  },
+  restore({ declared: { path }, scene }, [original]) {
+    if (!original || statOf(scene.host.root + path)?.isDirectory() !== true) return;
+    prepareFolder(scene, path);
+    change(scene.host.root + path, original.mode, original);
+  },
+};

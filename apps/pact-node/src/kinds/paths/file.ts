@@ -1,0 +1,124 @@
+/** Files, links, and paths that must not exist. */
+import { closeSync, fsyncSync, openSync, symlinkSync, unlinkSync, writeFileSync, type Stats } from 'node:fs';
+import { statOf, targetOf } from '../../system/files.ts';
+import { NotApplied, unless, type Circumstances, type ItemKind, type Sight } from '../kind.ts';
+import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
+import { keepManualVersion, keepPath, restorePath, type PathOriginal } from './originals.ts';
+import { setAttributes, unknownOwner } from './owners.ts';
+import { circumstancesOf, hasContent, prepareFolder, removeTemporary, replacePath } from './places.ts';
+
+const IS_DIRECTORY = 'the path is a directory';
+
+interface Place {
+  readonly path: string;
+}
+
+interface Found {
+  readonly stat: Stats | undefined;
+}
+
+const SHARED = {
+  circumstances: ({
+    declared: { path },
+    observed: { stat },
+    scene,
+  }: Sight<Place, Found>): Circumstances<PathOriginal> =>
+    circumstancesOf(scene, path, path, stat?.isDirectory() === false ? { isUnknown: false } : null),
+  keep: keepPath,
+  accept: ({ declared, scene }: Sight<Place, Found>): void => removeTemporary(scene, declared.path),
+  restore: restorePath,
+};
+
+/** Arguments: path, SHA-256, mode, owner, and `public` or `secret`. */
+export const fileKind: ItemKind<
+  OwnedPath & { readonly content: Buffer | undefined },
+  PathFacts & { readonly isEqual: boolean },
+  PathOriginal
+> = {
+  ...SHARED,
+  declare: ({ args: [path = '', sha256 = '', mode = '644', owner = '0:0'] }, { bundle }) => ({
+    path,
+    content: bundle.contents.get(sha256),
+    mode: Number.parseInt(mode, 8),
+    owner,
+  }),
+  async observer(scene, all) {
+    const observe = await pathObserver(scene, all);
+    return (file) => {
+      const [{ path, content }, { stat, ids, isMislabeled }] = [file, observe(file)];
+      const isEqual =
+        stat?.isFile() === true &&
+        stat.size === content?.length &&
+        hasContent(scene.host.root + path, content);
+      return { stat, ids, isMislabeled, isEqual };
+    };
+  },
+  fields: {
+    path: (_, { stat }) => unless(stat?.isDirectory() !== true, IS_DIRECTORY),
+    content: (_, { isEqual }) => unless(isEqual, CHANGED),
+    ...ATTRIBUTE_FIELDS,
+  },
+  async put(sight) {
+    const {
+      declared: { path, content, mode, owner },
+      observed: { stat, ids, isEqual },
+      scene,
+    } = sight;
+    if (content === undefined) throw new Error('the bundle lacks its content');
+    // An unknown owner must not cause a restart at each attempt.
+    if (ids === undefined && isEqual) throw new NotApplied(unknownOwner(owner));
+    if (stat !== undefined) keepManualVersion(sight);
+    await replacePath(scene, path, (temporary) => {
+      const descriptor = openSync(temporary, 'wx', 0o600);
+      try {
+        writeFileSync(descriptor, content);
+        setAttributes(descriptor, mode, ids);
+        // A boot can need a file that the image has. It repairs a new one by itself.
+        if (stat !== undefined) fsyncSync(descriptor);
+      } finally {
+        closeSync(descriptor);
+      }
+    });
+    if (ids === undefined) throw new NotApplied(unknownOwner(owner), true);
+  },
+};
+
+/** Arguments: path and target. */
+export const linkKind: ItemKind<
+  Place & { readonly target: string },
+  Found & { readonly target: string | undefined },
+  PathOriginal
+> = {
+  ...SHARED,
+  declare: ({ args: [path = '', target = ''] }) => ({ path, target }),
+  observer:
+    ({ host: { root } }) =>
+    ({ path }) => ({ stat: statOf(root + path), target: targetOf(root + path) }),
+  fields: {
+    path: (_, { stat }) => unless(stat?.isDirectory() !== true, IS_DIRECTORY),
+    target: (target, present) => unless(target === present.target, CHANGED),
+  },
+  put: ({ declared: { path, target }, scene }) =>
+    replacePath(scene, path, (temporary) => symlinkSync(target, temporary)),
+};
+
+/** Argument: path. */
+export const absentKind: ItemKind<Place, Found, PathOriginal> = {
+  ...SHARED,
+  declare: ({ args: [path = ''] }) => ({ path }),
+  observer:
+    ({ host: { root } }) =>
+    ({ path }) => ({ stat: statOf(root + path) }),
+  fields: { path: (_, { stat }) => unless(stat === undefined, CHANGED) },
+  circumstances: (sight) => ({ ...SHARED.circumstances(sight), newFolders: [] }),
+  put({ declared: { path }, observed: { stat }, scene }) {
+    if (stat?.isDirectory() === true) throw new Error(IS_DIRECTORY);
+    prepareFolder(scene, path);
+    unlinkSync(scene.host.root + path);
+  },
+  async restore(sight, originals) {
+    const wasApplied = sight.scene.state.records.get(sight.item.id)?.replaces !== undefined;
+    // A file that has appeared since is not ours.
+    if (sight.observed.stat === undefined || !wasApplied) await restorePath(sight, originals);
+  },
+};

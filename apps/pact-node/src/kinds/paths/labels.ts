@@ -1,0 +1,92 @@
+/** SELinux labels. matchpathcon and chcon also work before the policy is loaded, and unlike setfiles, they do not recurse. */
+import { appendFileSync, existsSync, readdirSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { readText } from '@pact-journal/host-capture/internal/readers';
+import { say } from '../../messages.ts';
+import { readLines, statOf } from '../../system/files.ts';
+import type { Host } from '../../system/host.ts';
+import { hasProgram, inBatches, runProgram } from '../../system/programs.ts';
+import { cached, type Scene } from '../kind.ts';
+import { mountTable } from '../mounts/mount-table.ts';
+
+const hasSelinux = cached(
+  ({ isLive, root }: Host) =>
+    (isLive
+      ? existsSync('/sys/fs/selinux/enforce')
+      : root === '' && /^SELINUX=(?:enforcing|permissive)/mu.test(readText('/etc/selinux/config') ?? '')) &&
+    hasProgram('matchpathcon'),
+);
+
+/** Checks many paths at once, because matchpathcon takes long to start. */
+async function matchLines(options: readonly string[], paths: readonly string[]): Promise<readonly string[]> {
+  let text = '';
+  for (const batch of inBatches(paths))
+    text += (await runProgram('matchpathcon', [...options, ...batch])).stdout;
+  return text.split('\n');
+}
+
+/** Returns the paths for which the policy has a label, by that label. */
+async function labelsOf(paths: readonly string[]): Promise<ReadonlyMap<string, readonly string[]>> {
+  const labels = new Map<string, string[]>();
+  for (const line of await matchLines([], paths)) {
+    const [, path = '', label = '<<none>>'] = /^(.*)\t(\S+)$/u.exec(line) ?? [];
+    if (label !== '<<none>>' && labels.get(label)?.push(path) === undefined) labels.set(label, [path]);
+  }
+  return labels;
+}
+
+/** Notes a path that changes. A slash at the end includes the contents of a directory. */
+export function touch(host: Host, path: string): void {
+  if (hasSelinux(host)) appendFileSync(`${host.state}/unlabeled`, `${path}\n`);
+}
+
+/** Gives a temporary file the label of the path that it is about to get. */
+export async function labelAs(host: Host, temporary: string, path: string): Promise<void> {
+  if (!host.isLive || !hasSelinux(host)) return;
+  const [label = ''] = await matchLines(
+    ['-n', '-m', statOf(temporary)?.isSymbolicLink() === true ? 'lnk_file' : 'file'],
+    [path],
+  );
+  await runProgram('chcon', ['-h', label, temporary]);
+}
+
+export async function findMislabeled(
+  scene: Scene,
+  all: readonly { readonly path: string }[],
+): Promise<ReadonlySet<string>> {
+  if (!scene.host.isLive || !hasSelinux(scene.host)) return new Set();
+  // A file system such as NFS has one label for all files.
+  const canBeLabeled = (path: string): boolean =>
+    mountTable(scene)?.get(path)?.options.includes('seclabel') ??
+    (path !== '/' && canBeLabeled(dirname(path)));
+  const paths = all.map(({ path }) => path).filter((path) => existsSync(path) && canBeLabeled(path));
+  const verdicts = new Set(await matchLines(['-V'], paths));
+  const labels = await labelsOf(paths.filter((path) => !verdicts.has(`${path} verified.`)));
+  return new Set([...labels.values()].flat());
+}
+
+/** Labels all that has changed. A file that is created before the policy is loaded has no label at all. */
+export async function labelTouched(host: Host): Promise<void> {
+  const list = `${host.state}/unlabeled`;
+  const chcon = async (...args: readonly string[]): Promise<void> => {
+    const { status, output } = await runProgram('chcon', args);
+    if (status !== 0 && !host.isLive) say(`chcon failed: ${output.split('\n', 1).join()}`);
+  };
+  if (hasSelinux(host)) {
+    const paths = [...new Set([...readLines(list), ...(host.isOffline ? [dirname(host.state)] : [])])]
+      .filter((path) => statOf(path) !== undefined)
+      .flatMap((path) =>
+        path.endsWith('/')
+          ? [
+              path.slice(0, -1),
+              ...readdirSync(path, { recursive: true, encoding: 'utf8' }).map((name) => path + name),
+            ]
+          : path,
+      );
+    for (const [label, labeled] of await labelsOf(paths))
+      for (const batch of inBatches(labeled)) await chcon('-h', label, ...batch);
+    if (!host.isLive)
+      for (const label of (await labelsOf([host.state])).keys()) await chcon('-hR', label, host.state);
+  }
+  if (existsSync(list)) rmSync(list);
+}

@@ -1,0 +1,151 @@
+/** Keeps and restores what a file, a link or an absent file has replaced. */
+import {
+  chmodSync,
+  copyFileSync,
+  lchownSync,
+  lstatSync,
+  lutimesSync,
+  mkdirSync,
+  readlinkSync,
+  renameSync,
+  rmSync,
+  symlinkSync,
+  unlinkSync,
+} from 'node:fs';
+import { basename, dirname } from 'node:path';
+import { parseItem, SEPARATOR, type BundleItem } from '../../bundle/bundle.ts';
+import { messageOf, say } from '../../messages.ts';
+import { copyPath, digestOf } from '../../state/records.ts';
+import { statOf, syncPath, targetOf } from '../../system/files.ts';
+import type { Host } from '../../system/host.ts';
+import { hasProgram, inBatches, mustRun, runProgram } from '../../system/programs.ts';
+import { NotApplied, type Scene, type Sight } from '../kind.ts';
+import { committedPaths, isDelivered, isGenerated, isSecretOfArchive } from './archives.ts';
+import { fingerprintOf, prepareFolder, removeEmptyFolders, removeTemporary, replacePath } from './places.ts';
+
+/** Null if there was nothing. Otherwise there is a copy. If `isUnknown`, that copy came from the journal too. */
+export type PathOriginal = { readonly isUnknown: boolean } | null;
+
+type PathSight = Sight<{ readonly path: string }, unknown>;
+
+export const isSecret = ({ args }: BundleItem): boolean => args[4] === 'secret';
+
+/** Node cannot read extended attributes, so only cp keeps ACLs and capabilities. */
+async function copy(from: string, to: string): Promise<void> {
+  if (hasProgram('cp')) return void (await mustRun('cp', ['-a', '--', from, to]));
+  const stat = lstatSync(from);
+  if (stat.isSymbolicLink()) symlinkSync(readlinkSync(from), to);
+  else copyFileSync(from, to);
+  lchownSync(to, stat.uid, stat.gid);
+  if (stat.isFile()) chmodSync(to, stat.mode);
+}
+
+function syncFile(file: string): void {
+  if (lstatSync(file).isFile()) syncPath(file);
+}
+
+/** The copies are durable when this returns. Returns the reason for each path that it could not copy. */
+export async function copyOriginals(
+  host: Host,
+  paths: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  const failures = new Map<string, string>();
+  const folder = `${host.state}/originals/new`;
+  for (const batch of inBatches(paths)) {
+    rmSync(folder, { recursive: true, force: true });
+    mkdirSync(folder, { recursive: true });
+    // One process copies all that have different names.
+    const together = new Map(batch.map((path) => [basename(path), host.root + path]));
+    if ((await runProgram('cp', ['-a', '--', ...together.values(), folder])).status !== 0) together.clear();
+    for (const path of batch) {
+      const kept = copyPath(host, path);
+      try {
+        if (statOf(kept) !== undefined) unlinkSync(kept);
+        if (together.get(basename(path)) === host.root + path)
+          renameSync(`${folder}/${basename(path)}`, kept);
+        else await copy(host.root + path, kept);
+        syncFile(kept);
+      } catch (error) {
+        failures.set(path, `failed: ${messageOf(error)}`);
+      }
+    }
+    syncPath(dirname(folder));
+  }
+  return failures;
+}
+
+/** A file in a folder such as sudoers.d is an addition, unless a package has it. Any other file can have replaced one. */
+async function isAddition({ root }: Host, path: string): Promise<boolean> {
+  return (
+    dirname(path).endsWith('.d') &&
+    (await runProgram('dpkg-query', [`--admindir=${root}/var/lib/dpkg`, '--search', path])).status !== 0 &&
+    (await runProgram('rpm', [`--root=${root}/`, '--query', '--file', path])).status !== 0
+  );
+}
+
+function isOwnMask({ host, state }: Scene, path: string): boolean {
+  if (dirname(path) !== '/etc/systemd/system' || targetOf(host.root + path) !== '/dev/null') return false;
+  const record = state.records.get(`unit-${digestOf(basename(path))}`);
+  return [record?.line, record?.replaces].some((line) => line?.endsWith(`${SEPARATOR}masked`));
+}
+
+/** What an archive has brought, or an administrator has committed on the node, is no original. */
+export async function keepPath(
+  { item, declared: { path }, scene }: PathSight,
+  present: PathOriginal,
+  isAsDeclared: boolean,
+): Promise<PathOriginal> {
+  if (
+    present === null ||
+    isGenerated(scene, path) ||
+    isOwnMask(scene, path) ||
+    isSecretOfArchive(scene, path)
+  )
+    return null;
+  if (!isDelivered(scene, path) && !(isAsDeclared && committedPaths(scene).has(path))) return present;
+  return isSecret(item) || (await isAddition(scene.host, path)) ? null : { isUnknown: true };
+}
+
+/** Keeps the last manual version of a declared file, unless it is a secret. */
+export function keepManualVersion({ item, declared: { path }, scene: { host, state } }: PathSight): void {
+  const applied = parseItem(state.records.get(item.id)?.replaces ?? '');
+  const file = host.root + path;
+  if (applied.type !== 'file' || applied.args[4] !== 'public' || statOf(file)?.isFile() !== true) return;
+  if ([applied.args[1], item.args[1], fingerprintOf(copyPath(host, path))].includes(fingerprintOf(file)))
+    return;
+  const kept = `${host.state}/manual/${item.id}`;
+  mkdirSync(dirname(kept), { recursive: true });
+  copyFileSync(file, kept);
+  chmodSync(kept, 0o600);
+  say(`${path} was changed by hand: that version is now ${kept}`);
+}
+
+export async function restorePath(sight: PathSight, [original]: readonly PathOriginal[]): Promise<void> {
+  const {
+    item,
+    declared: { path },
+    scene,
+  } = sight;
+  const [file, kept] = [scene.host.root + path, copyPath(scene.host, path)];
+  removeTemporary(scene, path);
+  // The file can have become a secret after its original was kept.
+  if (original?.isUnknown === true && !isSecret(item)) {
+    const present = fingerprintOf(file);
+    if (present === undefined || ![fingerprintOf(kept), item.args[1]].includes(present)) return;
+    throw new NotApplied('no longer declared, and its former version is unknown: replace or delete it');
+  }
+  keepManualVersion(sight);
+  if (original?.isUnknown === false) {
+    if (statOf(file)?.isDirectory() === true) removeEmptyFolders(scene, path);
+    await replacePath(scene, path, async (temporary) => {
+      await copy(kept, temporary);
+      lutimesSync(temporary, new Date(), new Date());
+      syncFile(temporary);
+    });
+  } else if (original !== undefined && statOf(file)?.isDirectory() === false) {
+    prepareFolder(scene, path);
+    unlinkSync(file);
+  } else return;
+  // The copy goes next, so a power cut must not take this back.
+  syncPath(dirname(file));
+}

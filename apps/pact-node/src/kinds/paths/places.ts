@@ -1,0 +1,163 @@
+/** Changes paths of the node safely. Paths are absolute, without the root of an image. */
+import { createHash } from 'node:crypto';
+import {
+  closeSync,
+  constants,
+  openSync,
+  readSync,
+  realpathSync,
+  renameSync,
+  rmdirSync,
+  unlinkSync,
+} from 'node:fs';
+import { dirname, resolve } from 'node:path';
+import { ifReadable } from '@pact-journal/host-capture/internal/readers';
+import type { Bundle } from '../../bundle/bundle.ts';
+import { makeOpenFolder, statOf, targetOf } from '../../system/files.ts';
+import { cached, type Circumstances, type Scene } from '../kind.ts';
+import { unmountedPoints } from '../mounts/mount-table.ts';
+import { labelAs, touch } from './labels.ts';
+
+export const NOT_MOUNTED = 'its file system is not mounted';
+
+const chunk = Buffer.allocUnsafeSlow(65_536);
+
+/** Calls `take` for each piece of a file until it returns false. Returns undefined if the file cannot be read. */
+function readPieces(file: string, take: (piece: Buffer) => boolean): true | undefined {
+  return ifReadable(() => {
+    const descriptor = openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    try {
+      for (;;) {
+        const length = readSync(descriptor, chunk, 0, chunk.length, null);
+        if (length === 0 || !take(chunk.subarray(0, length))) return true;
+      }
+    } finally {
+      closeSync(descriptor);
+    }
+  });
+}
+
+/** The file must have the size of the content. */
+export function hasContent(file: string, content: Buffer): boolean {
+  let equal = 0;
+  readPieces(
+    file,
+    (piece) =>
+      piece.equals(content.subarray(equal, equal + piece.length)) && (equal += piece.length) < content.length,
+  );
+  return equal === content.length;
+}
+
+/** Returns the SHA-256 of a file or the target of a link, and undefined for anything else. */
+export function fingerprintOf(file: string): string | undefined {
+  if (statOf(file)?.isFile() !== true) return targetOf(file);
+  const sum = createHash('sha256');
+  return readPieces(file, (piece) => sum.update(piece) === sum) && sum.digest('hex');
+}
+
+interface Folder {
+  /** Itself and its parents, if they are no folders yet. */
+  readonly missing: readonly string[];
+  /** A link in an image leads to this machine. */
+  readonly isOutside: boolean;
+}
+
+const knownFolders = cached<Scene, Map<string, Folder>>(() => new Map());
+const readyFolders = cached<Scene, Set<string>>(() => new Set());
+
+function readFolder(root: string, path: string): Folder {
+  if (path === '/') return { missing: [], isOutside: false };
+  const leaves = (real: string): boolean => !`${real}/`.startsWith(`${root}/`);
+  const real = ifReadable(() => realpathSync.native(`${root}${path}/.`));
+  if (real !== undefined) return { missing: [], isOutside: leaves(real) };
+  const above = readFolder(root, dirname(path));
+  const target = targetOf(root + path);
+  return {
+    missing: [path, ...above.missing],
+    isOutside: above.isOutside || (target !== undefined && leaves(resolve(dirname(root + path), target))),
+  };
+}
+
+export function folderAt(scene: Scene, path: string): Folder {
+  const folder = knownFolders(scene).get(path) ?? readFolder(scene.host.root, path);
+  knownFolders(scene).set(path, folder);
+  return folder;
+}
+
+/** A path on a file system that is not mounted must wait, because the mount would hide it. */
+export function circumstancesOf<Original>(
+  scene: Scene,
+  path: string,
+  subject: string,
+  present: Original,
+): Circumstances<Original> {
+  if (scene.host.isOffline && /^\/(?:run|dev|proc|sys)\//u.test(path)) return { obstacle: NOT_MOUNTED };
+  const cover = unmountedPoints(scene).find(({ point }) => `${path}/`.startsWith(`${point}/`));
+  if (cover !== undefined) return { obstacle: NOT_MOUNTED, coveredBy: cover.id };
+  const { missing, isOutside } = folderAt(scene, dirname(path));
+  return isOutside ? {} : { present: [[subject, present]], newFolders: missing };
+}
+
+/** Programs that read whole folders skip names with a dot. Several nodes can share a folder. */
+const temporaryName = cached(
+  ({ header }: Bundle) => `.pact-new-${header.node.replaceAll(/[^A-Za-z\d]/gu, '-').slice(0, 200)}`,
+);
+
+const temporaryFor = (scene: Scene, path: string): string =>
+  `${scene.host.root}${dirname(path)}/${temporaryName(scene.bundle)}`;
+
+/** Deletes what a killed run has left beside a path. */
+export function removeTemporary(scene: Scene, path: string): void {
+  const temporary = temporaryFor(scene, path);
+  if (statOf(temporary) !== undefined && !folderAt(scene, dirname(path)).isOutside) unlinkSync(temporary);
+}
+
+/** Creates the missing folders above a path. */
+export function prepareFolder(scene: Scene, path: string): void {
+  const [{ host }, folder] = [scene, dirname(path)];
+  if (readyFolders(scene).has(folder)) return;
+  const { missing, isOutside } = readFolder(host.root, folder);
+  if (isOutside) throw new Error('a link leads out of the root');
+  for (const each of missing) touch(host, each);
+  makeOpenFolder(host.root + folder);
+  removeTemporary(scene, path);
+  readyFolders(scene).add(folder);
+}
+
+/** No program ever reads half of a file: `create` makes the new version under another name. */
+export async function replacePath(
+  scene: Scene,
+  path: string,
+  create: (temporary: string) => Promise<void> | void,
+): Promise<void> {
+  const { host } = scene;
+  prepareFolder(scene, path);
+  const temporary = temporaryFor(scene, path);
+  try {
+    await create(temporary);
+    touch(host, path);
+    await labelAs(host, temporary, path);
+    renameSync(temporary, host.root + path);
+  } catch (error) {
+    removeTemporary(scene, path);
+    throw (error as NodeJS.ErrnoException).code === 'EISDIR' ? new Error('the path is a directory') : error;
+  }
+}
+
+export function removeIfEmpty(folder: string): void {
+  try {
+    rmdirSync(folder);
+  } catch {
+    // It has contents, or is a mount point.
+  }
+}
+
+/** A folder that this program has created goes with the last item in it. */
+export function removeEmptyFolders(scene: Scene, below = ''): void {
+  const { host, bundle, state } = scene;
+  const declared = new Set(bundle.items.flatMap(({ type, args }) => (type === 'directory' ? args[0] : [])));
+  for (const folder of [...state.folders].sort().reverse())
+    if (folder.startsWith(below) && !declared.has(folder) && !readFolder(host.root, folder).isOutside)
+      removeIfEmpty(host.root + folder);
+  readyFolders(scene).clear();
+}

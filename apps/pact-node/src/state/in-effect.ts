@@ -1,0 +1,55 @@
+/** The mounts and interfaces as they were declared when they came up. `pact-report` shares the file. */
+import { existsSync } from 'node:fs';
+import { parseItem, type BundleItem } from '../bundle/bundle.ts';
+import { readLines, writeDurably } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
+import type { NodeRecords } from './records.ts';
+
+const comesUp = (line: string): boolean => line.startsWith('mount-') || line.startsWith('interface-');
+
+export class InEffect {
+  readonly #path: string;
+  readonly #lines: Map<string, string>;
+  readonly #unrecorded: ReadonlySet<string>;
+
+  constructor(host: Host, { records }: NodeRecords, items: readonly BundleItem[], canWrite: boolean) {
+    this.#path = `${host.run}/in-effect`;
+    const isFirstRun = host.isOffline || !existsSync(this.#path);
+    // Without an initramfs, the system has started with the files of the last run.
+    const started = host.isOffline ? items : [...records.values()].filter(({ isEnded }) => isEnded !== true);
+    const lines = isFirstRun ? started.map(({ line }) => line).filter(comesUp) : readLines(this.#path);
+    this.#lines = new Map(lines.map((line) => [parseItem(line).id, line]));
+    this.#unrecorded = new Set(
+      items.flatMap(({ id }) => (isFirstRun && comesUp(id) && !records.has(id) ? id : [])),
+    );
+    if (isFirstRun && canWrite) this.#save();
+  }
+
+  has({ id, line }: BundleItem): boolean {
+    return this.#lines.get(id) === line;
+  }
+
+  /** Returns true if this or another declaration of the item has come up. */
+  hasAny({ id }: BundleItem): boolean {
+    return this.#lines.has(id);
+  }
+
+  /** The first run on a system accepts what it finds, if the fields are right. */
+  accepts(item: BundleItem): boolean {
+    return this.has(item) || this.#unrecorded.has(item.id);
+  }
+
+  add(item: BundleItem): void {
+    if (this.has(item)) return;
+    this.#lines.set(item.id, item.line);
+    this.#save();
+  }
+
+  delete({ id }: BundleItem): void {
+    if (this.#lines.delete(id)) this.#save();
+  }
+
+  #save(): void {
+    writeDurably(this.#path, Array.from(this.#lines.values(), (line) => `${line}\n`).join(''));
+  }
+}

@@ -1,0 +1,150 @@
+/** What the node has applied, and how to take it back. docs/internals/node-protocol.md describes the folder. */
+import { hash } from 'node:crypto';
+import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { listFolder } from '@pact-journal/host-capture/internal/readers';
+import { ExitError, say } from '../messages.ts';
+import { writeDurably } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
+
+const FORMAT = 2;
+
+/** The change that has caused something. */
+export interface Origin {
+  /** The entry with which it has arrived. */
+  readonly since: number;
+  readonly rollout?: number | undefined;
+  /** For a way back: the first entry that it takes back. */
+  readonly undoes?: number | undefined;
+}
+
+/** A declaration that a later one has replaced. A return to it runs the jobs again. */
+export interface EarlierVersion {
+  readonly digest: string;
+  readonly replacedAt: number;
+  readonly jobs: readonly string[];
+}
+
+export interface ItemRecord {
+  readonly line: string;
+  readonly origin: Origin;
+  /** The entry with which the first declaration has arrived. */
+  readonly began: number;
+  readonly progress: 'intended' | 'failed' | 'done';
+  readonly isEnded?: boolean | undefined;
+  /** The keys of its originals. */
+  readonly subjects: readonly string[];
+  readonly earlier?: readonly EarlierVersion[] | undefined;
+  /** Until it is done: the line that was applied before, and the jobs of the versions that it replaces. */
+  readonly replaces?: string | undefined;
+  readonly inheritedJobs?: readonly string[] | undefined;
+  /** The change after which it differed. */
+  readonly harmedBy?: Origin | undefined;
+  /** The ID of a later mount. The path was written below it too. */
+  readonly coveredBy?: string | undefined;
+  /** What the system has shown right after the change. */
+  readonly printed?: string | undefined;
+}
+
+/** What must follow a change, such as the restart of a unit. It is stored before the change. */
+export interface Job {
+  readonly verb: string;
+  readonly target: string;
+  readonly itemId: string;
+  readonly origin: Origin;
+  /** The present declaration asks for it, so the unit must exist. */
+  readonly isDeclared: boolean;
+  readonly failure?: string;
+}
+
+export interface NodeRecords {
+  /** By the IDs of the items, in the order of their arrival. */
+  readonly records: Map<string, ItemRecord>;
+  /** The state of each path, sysctl or unit before its first declaration. Several items can share one. */
+  readonly originals: Map<string, unknown>;
+  readonly jobs: Map<string, Job>;
+  /** The folders that this program has created. */
+  readonly folders: Set<string>;
+}
+
+interface StoredRecords {
+  readonly format: number;
+  readonly records: readonly [string, ItemRecord][];
+  readonly originals: readonly [string, unknown][];
+  readonly jobs: readonly [string, Job][];
+  readonly folders: readonly string[];
+}
+
+const recordsOf = (stored: Partial<StoredRecords>): NodeRecords => ({
+  records: new Map(stored.records),
+  originals: new Map(stored.originals),
+  jobs: new Map(stored.jobs),
+  folders: new Set(stored.folders),
+});
+
+export const digestOf = (text: string): string => hash('sha256', text).slice(0, 24);
+
+/** Returns where the original of a path is kept. Its subject is the path itself. */
+export const copyPath = ({ state }: Host, path: string): string => `${state}/originals/${digestOf(path)}`;
+
+/** `name`: a verb and a target, such as `restart/munge.service`. Returns the key of the job if it is new. */
+export function addJob(
+  { jobs }: NodeRecords,
+  name: string,
+  cause: Omit<Job, 'verb' | 'target'>,
+): string | undefined {
+  const slash = name.indexOf('/');
+  const [verb, target, key] = [name.slice(0, slash), name.slice(slash + 1), `${cause.itemId} ${name}`];
+  const opposite = verb === 'start' ? 'stop' : verb === 'stop' ? 'start' : undefined;
+  if (opposite !== undefined)
+    for (const [other, job] of jobs) if (job.verb === opposite && job.target === target) jobs.delete(other);
+  const isNew = !jobs.has(key);
+  jobs.set(key, { ...cause, verb, target });
+  return isNew ? key : undefined;
+}
+
+/** Damaged records must not keep a node from booting, so a run that can write puts them aside. */
+export function loadRecords({ state }: Host, canWrite: boolean): NodeRecords {
+  const path = `${state}/records.json`;
+  if (!existsSync(path)) return recordsOf({});
+  const text = readFileSync(path, 'utf8');
+  try {
+    const stored = JSON.parse(text) as StoredRecords;
+    if (stored.format > FORMAT)
+      throw new ExitError(3, `a newer pact-node has written ${path}: install that version`);
+    if (stored.format === FORMAT) return recordsOf(stored);
+  } catch (error) {
+    if (error instanceof ExitError) throw error;
+  }
+  if (!canWrite) throw new ExitError(3, `${path} is damaged: run pact-node apply`);
+  const aside = `${state}/damaged-${String(Date.now())}`;
+  mkdirSync(aside);
+  for (const name of ['originals', 'records.json'])
+    if (existsSync(`${state}/${name}`)) renameSync(`${state}/${name}`, `${aside}/${name}`);
+  say(`${path} is damaged, so earlier changes cannot be undone. The former files are now in ${aside}`);
+  return recordsOf({});
+}
+
+/** The records are durable when this returns. */
+export function saveRecords({ state }: Host, { records, originals, jobs, folders }: NodeRecords): void {
+  const stored: StoredRecords = {
+    format: FORMAT,
+    records: [...records],
+    originals: [...originals],
+    jobs: [...jobs],
+    folders: [...folders],
+  };
+  writeDurably(`${state}/records.json`, JSON.stringify(stored));
+  // The dracut module of every version looks for such a name.
+  const marker = `${state}/items/interface-declared`;
+  if (stored.records.some(([id]) => id.startsWith('interface-'))) {
+    mkdirSync(`${state}/items`, { recursive: true });
+    writeFileSync(marker, '');
+  } else rmSync(marker, { force: true });
+}
+
+/** Call this after the records are saved. */
+export function removeUnusedCopies(host: Host, { originals }: NodeRecords): void {
+  const unused = new Set(listFolder(`${host.state}/originals`));
+  for (const [subject, original] of originals) if (original !== null) unused.delete(digestOf(subject));
+  for (const name of unused) rmSync(`${host.state}/originals/${name}`, { recursive: true });
+}

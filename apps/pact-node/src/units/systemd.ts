@@ -1,0 +1,167 @@
+/** Asks the running systemd about its units. */
+import { inBatches, runProgram, type ProgramResult } from '../system/programs.ts';
+
+/** The units that systemd stops with this one. */
+export const DEPENDENTS = ['RequiredBy', 'RequisiteOf', 'BoundBy', 'ConsistsOf', 'PropagatesStopTo'] as const;
+export const REQUIREMENTS = ['Requires', 'Requisite', 'BindsTo', 'PartOf', 'StopPropagatedFrom'] as const;
+export const RIVALS = ['Conflicts', 'ConflictedBy'] as const;
+/** The units that start this one. */
+export const STARTERS = ['RequiredBy', 'BoundBy', 'UpheldBy', 'WantedBy', 'TriggeredBy'] as const;
+
+const PROPERTIES = [
+  ...DEPENDENTS,
+  ...REQUIREMENTS,
+  ...RIVALS,
+  ...STARTERS,
+  ...([
+    'Id',
+    'LoadState',
+    'ActiveState',
+    'SubState',
+    'UnitFileState',
+    'Job',
+    'NRestarts',
+    'InvocationID',
+  ] as const),
+  ...([
+    'Type',
+    'RemainAfterExit',
+    'BusName',
+    'Transient',
+    'Triggers',
+    'FragmentPath',
+    'RefuseManualStart',
+  ] as const),
+  ...([
+    'ExecStop',
+    'ExecStopPost',
+    'FileDescriptorStoreMax',
+    'ConditionResult',
+    'ConditionTimestampMonotonic',
+  ] as const),
+  ...([
+    'InactiveExitTimestampMonotonic',
+    'ActiveExitTimestampMonotonic',
+    'ExecMainExitTimestampMonotonic',
+  ] as const),
+] as const;
+
+type Property = (typeof PROPERTIES)[number];
+
+/** A property that this systemd lacks is empty. */
+export type UnitFacts = Readonly<Record<Property, string>>;
+export type UnitLookup = (unit: string) => UnitFacts;
+
+const NOTHING = Object.fromEntries(PROPERTIES.map((name) => [name, ''])) as UnitFacts;
+/** Longer than systemd's own default limit for a start or a stop. */
+const JOB_TIMEOUT_MS = 100_000;
+
+export const isTemplate = (unit: string): boolean => unit.includes('@.');
+export const templateOf = (unit: string): string => unit.replace(/@.*\./u, '@.');
+
+function parseFacts(block: string): UnitFacts {
+  const facts: Record<string, string> = { ...NOTHING };
+  for (const [, name = '', value = ''] of block.matchAll(/^(\w+)=(.*)/gmu))
+    facts[name] = (facts[name] ?? '') + value;
+  return facts as UnitFacts;
+}
+
+async function showInto(known: Map<string, UnitFacts>, units: readonly string[]): Promise<void> {
+  const { stdout } = await runProgram('systemctl', [
+    'show',
+    `--property=${PROPERTIES.join()}`,
+    '--',
+    ...units,
+  ]);
+  const blocks = stdout.split('\n\n').filter((block) => /^Id=/mu.test(block));
+  // One invalid name ends the output.
+  if (blocks.length !== units.length && units.length > 1)
+    for (const unit of units) await showInto(known, [unit]);
+  else for (const [at, unit] of units.entries()) known.set(unit, parseFacts(blocks[at] ?? ''));
+}
+
+/** systemd quotes a name that has a backslash. */
+export const unitsIn = (facts: UnitFacts, properties: readonly Property[]): readonly string[] =>
+  properties
+    .flatMap((property) => facts[property].match(/\S+/gu) ?? [])
+    .map((unit) => (unit.startsWith('"') ? unit.slice(1, -1).replaceAll('\\\\', '\\') : unit));
+
+/** Also reads the units that `follow` returns for a unit, and so on. */
+export async function showUnits(
+  units: Iterable<string>,
+  follow?: (facts: UnitFacts) => readonly string[],
+): Promise<UnitLookup> {
+  const known = new Map<string, UnitFacts>();
+  const lookup: UnitLookup = (unit) => known.get(unit) ?? NOTHING;
+  for (let next = [...units]; next.length > 0; next = next.flatMap((unit) => follow?.(lookup(unit)) ?? [])) {
+    next = [...new Set(next)].filter((unit) => !known.has(unit) && !isTemplate(unit));
+    for (const batch of inBatches(next)) await showInto(known, batch);
+    for (const facts of next.map(lookup)) if (!known.has(facts.Id)) known.set(facts.Id, facts);
+  }
+  return lookup;
+}
+
+/** Returns a unit and all that `follow` leads to. */
+export function reachedFrom(
+  unit: string,
+  lookup: UnitLookup,
+  follow: (facts: UnitFacts) => readonly string[],
+): readonly string[] {
+  const reached = new Set([unit]);
+  for (const each of reached) for (const next of follow(lookup(each))) reached.add(next);
+  return [...reached];
+}
+
+export async function listUnits(): Promise<Readonly<Record<'running' | 'failed', readonly string[]>>> {
+  const options = ['--type=service,socket,timer,path,target', '--plain', '--no-legend', '--full'];
+  const { stdout } = await runProgram('systemctl', ['list-units', ...options]);
+  const rows = [...stdout.matchAll(/^[* ]*(\S+) +\S+ +(\S+ +\S+)/gmu)];
+  const having = (states: RegExp): readonly string[] =>
+    rows.flatMap(([, unit = '', state = '']) => (states.test(state) ? unit : []));
+  return { running: having(/^(?:active|reloading) /u), failed: having(/^failed | auto-restart/u) };
+}
+
+/** Does nothing without units. */
+export const systemctl = async (
+  verb: string,
+  units: readonly string[],
+  ...options: readonly string[]
+): Promise<ProgramResult> =>
+  units.length === 0
+    ? { status: 0, stdout: '', output: '' }
+    : runProgram('systemctl', [...options, verb, '--', ...units], { timeoutMs: JOB_TIMEOUT_MS });
+
+export const isRunning = ({ ActiveState }: UnitFacts): boolean =>
+  ActiveState === 'active' || ActiveState === 'reloading';
+
+export const isStopped = ({ ActiveState }: UnitFacts): boolean =>
+  ['inactive', 'failed', ''].includes(ActiveState);
+
+export const hasJob = ({ Job }: UnitFacts): boolean => /^[1-9]/u.test(Job);
+
+export const hasFailed = ({ ActiveState, SubState }: UnitFacts): boolean =>
+  ActiveState === 'failed' || SubState.startsWith('auto-restart');
+
+export const isStarting = (unit: UnitFacts): boolean =>
+  hasJob(unit) || (unit.ActiveState === 'activating' && !hasFailed(unit));
+
+export const hasEverStarted = (unit: UnitFacts): boolean => Number(unit.InactiveExitTimestampMonotonic) > 0;
+
+/** Its program has exited successfully without a request to stop. */
+export const hasQuit = ({
+  ActiveState,
+  ExecMainExitTimestampMonotonic: exit,
+  ActiveExitTimestampMonotonic: end,
+  RemainAfterExit,
+}: UnitFacts): boolean =>
+  ActiveState === 'inactive' && RemainAfterExit === 'no' && Number(exit) > 0 && Number(exit) <= Number(end);
+
+export const isTask = ({ Type, RemainAfterExit }: UnitFacts): boolean =>
+  Type === 'oneshot' && RemainAfterExit !== 'yes';
+
+/** It has done its work, does not apply to this node, or starts on demand. */
+export const mayBeInactive = (unit: UnitFacts): boolean =>
+  unit.ActiveState === 'inactive' &&
+  ((isTask(unit) && hasEverStarted(unit)) ||
+    (unit.ConditionResult === 'no' && Number(unit.ConditionTimestampMonotonic) > 0) ||
+    unit.TriggeredBy !== '');
