@@ -75,7 +75,7 @@ suite simulator run='npm run --silent sim -- --seeds 200' uses=workspace inputs=
 suite chaos run='npm run --silent chaos -- --faults 9 --tick-ms 160' uses=workspace host=golang-go \
   inputs="scripts/chaos/ packages/raft/src/ $raft $parts/raft/"
 suite cluster run='npm run --silent test:cluster' uses='debian workspace' host='dnsmasq-base iproute2' \
-  inputs="scripts/cluster/ scripts/packaging/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"
+  inputs="apps/pact-node/ scripts/cluster/ scripts/packaging/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"
 suite undo run='npm run --silent test:undo -- --changes 40' uses='debian workspace' host=iproute2 \
   inputs="scripts/undo/ scripts/cluster/ scripts/packaging/ apps/pact-node/ $server/deploy/pact-node/ packages/boot-files/src/ $parts/rollouts/"
 

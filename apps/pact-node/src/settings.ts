@@ -78,7 +78,8 @@ function readConfig(file: string): string {
     // An editor on Windows ends lines with CR, and can add a byte order mark. A shell skips NUL.
     return readFileSync(file, 'utf8')
       .replace(/^\uFEFF/u, '')
-      .replace(/\r(?=\n|$)|\0/gu, '');
+      .replace(/\r\n?/gu, '\n')
+      .replaceAll('\0', '');
   } catch {
     throw new ExitError(2, `cannot read ${file}`);
   }

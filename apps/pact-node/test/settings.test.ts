@@ -12,6 +12,7 @@ function read(text: string, cmdline = ''): Promise<Settings> {
 
 it.each([
   'MEMBERS="a b"',
+  '# members\rMEMBERS=a,b\r',
   "\uFEFF# members\r\n  MEMBERS='a,\tb' # both\r\n",
   'MEMBERS="a\n  b"',
   'first=a; export MEMBERS="$first $(echo b)"; echo noise',
