@@ -9,6 +9,7 @@ import { writeDeb } from '../packaging/deb.ts';
 import { stageNode } from '../packaging/node-package.ts';
 import { buildImage } from './image.ts';
 import { readOptions } from './options.ts';
+import { buildPlanted } from './plants.ts';
 
 const options = readOptions(scriptArgs());
 const directory = createSandbox('pact-undo-');
@@ -18,5 +19,7 @@ process.exitCode = await runInSandbox('scripts/undo/run.ts', directory);
 
 function buildPackage(): string {
   const contents = stageNode(join(directory, 'package'), '0.0.0');
+  if (options.plant !== undefined)
+    buildPlanted(options.plant, join(directory, 'planted'), join(contents.files, 'usr/lib/pact-node'));
   return writeDeb(contents, directory);
 }

@@ -2,6 +2,7 @@
 import { parseArgs } from 'node:util';
 import { fail } from '../lib/workspace.mjs';
 import { TOPICS } from './generate.ts';
+import { PLANTS, type PlantedBug } from './plants.ts';
 
 export interface Options {
   readonly seed: number;
@@ -11,6 +12,7 @@ export interface Options {
   readonly topics: readonly string[] | undefined;
   readonly kills: boolean;
   readonly maxFailures: number;
+  readonly plant: PlantedBug | undefined;
   readonly deb: string | undefined;
 }
 
@@ -22,6 +24,7 @@ const USAGE = `usage: npm run test:undo -- [options]
   --no-kills        never kill pact-node
   --nodes N         containers that work at once (default: 6)
   --max-failures N  start no further change after this many failures (default: 10)
+  --plant NAME      build the package with a bug: ${Object.keys(PLANTS).join(', ')}
   --deb FILE        judge this package instead of the checkout`;
 
 const OPTIONS = {
@@ -32,12 +35,20 @@ const OPTIONS = {
   'no-kills': { type: 'boolean', default: false },
   nodes: { type: 'string', default: '6' },
   'max-failures': { type: 'string', default: '10' },
+  plant: { type: 'string' },
+  help: { type: 'boolean', default: false },
   deb: { type: 'string' },
 } as const;
 
 export function readOptions(args: string[]): Options {
   try {
     const { values } = parseArgs({ args, options: OPTIONS });
+    if (values.help) {
+      console.log(USAGE);
+      process.exit(0);
+    }
+    if (values.plant !== undefined && values.deb !== undefined)
+      throw new Error('pass --plant or --deb, but not both');
     return {
       seed: count(values.seed, Number.MAX_SAFE_INTEGER),
       numbers:
@@ -47,6 +58,7 @@ export function readOptions(args: string[]): Options {
       topics: values.topics?.split(',').map((each) => keyOf(TOPICS, each)),
       kills: !values['no-kills'],
       maxFailures: count(values['max-failures']),
+      plant: values.plant === undefined ? undefined : PLANTS[keyOf(PLANTS, values.plant)],
       deb: values.deb,
     };
   } catch (error) {
