@@ -8,7 +8,7 @@ import type { KeyPair } from '../journal/sockets.ts';
 import { messageOf, say } from '../messages.ts';
 import { syncPath, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
-import { withLock } from '../system/lock.ts';
+import { makeOwnFolders, withLock } from '../system/lock.ts';
 import { macAddresses } from './hardware.ts';
 
 /** Certificates of the journal last three days. */
@@ -45,6 +45,7 @@ export class Identity {
 
   /** Returns a pair that members should accept. The clock can be wrong, so only a member decides that one has expired. */
   async ensure(): Promise<KeyPair> {
+    makeOwnFolders(this.#host);
     const present = this.#read();
     if (present !== undefined && !this.#isDue(present) && !existsSync(this.#next.cert)) return present.pair;
     return this.#change(async (found) => {
