@@ -19,6 +19,7 @@ import { proposalOf } from './approval.ts';
 import { NO_VCLUSTERS } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
 import { checkPending } from './quota.ts';
+import { RULES_FOR_LASTING_DRIFT } from './rules.ts';
 
 /** The state of a node after an entry in its scope. Other entry types do not change it. */
 const STATE_AFTER: Partial<Readonly<Record<EntryType, ConfigState>>> = {
@@ -28,6 +29,10 @@ const STATE_AFTER: Partial<Readonly<Record<EntryType, ConfigState>>> = {
   DriftDetected: 'Drifted',
   Rollback: 'Committed',
 };
+
+/** A change does not show whether a node still differs. If the node has reported its drift, its next report does. */
+const keepsDrift = ({ nodes, rules }: Tables, nodeId: string): boolean =>
+  rules >= RULES_FOR_LASTING_DRIFT && nodes.get(nodeId)?.drifted !== undefined;
 
 export interface Appended {
   readonly sequence: EntrySeq;
@@ -95,7 +100,8 @@ function appendChange(tables: Tables, given: NewConfigEntry, extras: EntryExtras
   );
   tables.follow(entry, layers);
   for (const { scope } of change.values)
-    for (const id of nodesIn(scope)) tables.nodes.setState(tables.nodes.ensure(id), 'Committed');
+    for (const id of nodesIn(scope))
+      if (!keepsDrift(tables, id)) tables.nodes.setState(tables.nodes.ensure(id), 'Committed');
   const vclusters = layers.flatMap(({ scope }) =>
     scope !== 'Global' && 'VCluster' in scope ? [scope.VCluster] : [],
   );
@@ -143,7 +149,8 @@ function changesOfScope(tables: Tables, entry: ConfigEntry, layer: Layer): State
   if (layer.nodeNumber < 0) layer.nodeNumber = tables.nodes.ensure(scope.Node);
   const saysState = entry.expires === undefined && entry.assignment === undefined;
   const state = saysState ? STATE_AFTER[entry_type] : undefined;
-  const changed = state !== undefined && tables.nodes.setState(layer.nodeNumber, state);
+  const isKept = (entry_type === 'Commit' || entry_type === 'Rollback') && keepsDrift(tables, scope.Node);
+  const changed = state !== undefined && !isKept && tables.nodes.setState(layer.nodeNumber, state);
   const isNews = changed || tables.nodes.size > nodesBefore;
   const changes: StateChanges = isNews
     ? { entry, staleOverlays: NO_VCLUSTERS, nodeState: scope.Node }

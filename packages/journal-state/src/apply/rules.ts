@@ -24,8 +24,9 @@
  *   The certificates of a user can be revoked. A request with a certificate, or by root on a member, needs two approvals.
  * - 8: a change needs approval if a global template shows it to a virtual cluster that requires one. For approvals and
  *   required rollouts, only global templates that can list nodes count.
+ * - 9: a commit or a rollback does not end the drift that a node has reported.
  */
-export const RULES_NEWEST = 8;
+export const RULES_NEWEST = 9;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -47,6 +48,9 @@ export const RULES_FOR_LONG_HISTORIES = 7;
 
 /** Version 8. */
 export const RULES_FOR_TEMPLATE_APPROVALS = 8;
+
+/** Version 9. */
+export const RULES_FOR_LASTING_DRIFT = 9;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {
