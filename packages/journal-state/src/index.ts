@@ -124,6 +124,7 @@ export type { ChangeQueries } from './query/changes.ts';
 export { delayAfter } from './backoff.ts';
 /** @internal */
 export {
+  CANNOT_TAKE_PART,
   decideRollout,
   decisionSteps,
   type NodeCheck,

@@ -58,6 +58,12 @@ export interface RolloutStatus {
   readonly reason: string;
   /** The Commit or the Rollback at its end. */
   readonly ended_by?: number;
+  /** After an undo: how many nodes of the waves have confirmed it, and why the others have not. */
+  readonly undo?: {
+    readonly confirmed: number;
+    readonly total: number;
+    readonly others: readonly { readonly reason: string; readonly count: number; readonly names: string }[];
+  };
   /** The affected nodes, by state and output. After the end: those that have failed, or all of a complete rollout. */
   readonly nodes: readonly {
     readonly state: RolloutNodeState;

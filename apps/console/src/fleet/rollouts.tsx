@@ -43,10 +43,16 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
     wave_count: waves,
     reason,
     ended_by: end,
+    undo,
   } = rollout;
   const nodes = ORDER.flatMap((each) => rollout.nodes.filter((group) => group.state === each));
   const sum = (groups: typeof nodes): number => groups.reduce((total, group) => total + group.count, 0);
   const passed = sum(nodes.filter((group) => group.state === 'passed'));
+  const unconfirmed = (undo?.others ?? []).map((each) => ({
+    ...each,
+    state: 'unconfirmed',
+    output: each.reason,
+  }));
   return (
     <div class="fleet rollout">
       <p>
@@ -83,10 +89,13 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
         {state !== 'undone' &&
           nodes.length > 0 &&
           `${count(passed)} of ${count(sum(nodes))} nodes have passed.`}
+        {undo !== undefined && (
+          <strong>{` Undone on ${count(undo.confirmed)} of ${count(undo.total)}.`}</strong>
+        )}
         {end === undefined && reason !== '' && ` It waits for ${reason}.`}
       </p>
       <dl class="facts">
-        {nodes.map(({ state: of, count: size, names, output }) => (
+        {[...nodes, ...unconfirmed].map(({ state: of, count: size, names, output }) => (
           <>
             <dt>
               {count(size)} {of}

@@ -397,6 +397,15 @@ groups:
           summary: '{{ $value }} emergencies have outlived their window'
           description: 'They never end by themselves.'
           runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactemergencystale'
+      - alert: PactUndoUnconfirmed
+        expr: 'max by (job) (pact_alarms_raised{code="undoUnconfirmed"}) > 0'
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $value }} rollouts are not undone on all of their nodes'
+          description: 'These nodes can still have the change, or its damage.'
+          runbook_url: 'https://github.com/pact-journal/pact-journal/blob/main/docs/operations/runbooks.md#pactundounconfirmed'
       - alert: PactCallsFail
         expr: 'sum by (job, instance, method) (increase(pact_grpc_requests_total{code="INTERNAL", method!~".*/StreamBootConfig"}[10m])) > 0'
         for: 1m

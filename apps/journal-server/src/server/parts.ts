@@ -22,6 +22,7 @@ export interface Parts
     Pick<
       BootParts,
       | 'nodeView'
+      | 'undos'
       | 'overlays'
       | 'bootServer'
       | 'addresses'
@@ -50,7 +51,7 @@ export function createParts(options: PartsOptions): Parts {
   const secrets = new Secrets({ ...options, leaderClient, writer, backup: dataProtection.backup });
   const boots = createBoots(options, metrics, writes, dataProtection, secrets.outputs);
   const loki = createLoki(options, { source: boots.source, writer, observer: metrics.loki });
-  const alarms = watchAlarms(options, writes.usage, boots.overlays.manager, loki);
+  const alarms = watchAlarms(options, writes.usage, boots.overlays.manager, loki, boots.undos);
   const clients = createClients(options, { metrics, writes, dataProtection, secrets, boots, loki, alarms });
   const jobs = createJobs(options, boots.overlays, writer, loki, {
     refusal: () => dataProtection.refusal,

@@ -217,6 +217,7 @@ export class RunningServer {
     parts.metrics.snapshotOf(await group.snapshotTimeMs());
     await parts.secrets.start();
     await this.#listen(parts, security);
+    void parts.undos.run(this.#signal);
     if (membership.state !== 'removed') parts.clientPort.health.setServing(true);
     await group.joinIfNew();
   }

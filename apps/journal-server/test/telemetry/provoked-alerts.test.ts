@@ -14,6 +14,7 @@ import { initCerts } from '@pact-journal/journal-auth';
 import { localSocketPath } from '@pact-journal/rpc-server/internal/host';
 import { DEFECT_MESSAGE } from '../../src/server/rpc/rpc.ts';
 import { runHere, type CliResult } from '../cli/run-cli.ts';
+import { ScriptedNode } from '../server/rollouts/scripted-node.ts';
 import { alertRules } from '../support/alert-rules.ts';
 import { AlertWatch } from '../support/alert-watch.ts';
 import { append, call, commitOf, endOf, stubs } from '../support/calls.ts';
@@ -453,6 +454,23 @@ test.concurrent(
         method === 'POST' ? { kind: 'refuse', status: 403, code: 'AccessDenied' } : undefined;
       return restartAt('+4d');
     });
+  },
+  TIMEOUT_MS,
+);
+
+test(
+  'a node that goes silent with a change',
+  async () => {
+    const { node, alerts } = await breakable('undo', []);
+    const cli = (line: string): Promise<CliResult> =>
+      runHere(['--endpoint', node.place.grpc, ...line.split(' ')]);
+    await cli('node assign n1 ml --create');
+    const silent = new ScriptedNode('n1', node.place.grpc);
+    await silent.fetch();
+    silent.poll();
+    await alerts.provokes(['PactUndoUnconfirmed'], () =>
+      cli('set kernel vm.swappiness 1 --node n1 --rollout 1 --silent-after 5s'),
+    );
   },
   TIMEOUT_MS,
 );

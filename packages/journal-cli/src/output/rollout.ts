@@ -24,9 +24,12 @@ export function rolloutHeadline({
 
 export function printRollout({ globals, out }: CliContext, status: RolloutStatus): void {
   if (globals.json) return out.json(status);
-  const { author, message, nodes, scopes } = status;
+  const { author, message, nodes, scopes, undo } = status;
   out.line(rolloutHeadline(status));
   out.line(`  ${scopes}, by ${out.names.of(author)}${message === '' ? '' : `: ${message}`}`);
+  if (undo !== undefined)
+    out.line(`  undone on ${formatCount(undo.confirmed)} of ${formatCount(undo.total)}`);
+  for (const { names, reason } of undo?.others ?? []) out.line(`    ${names}: ${reason}`);
   for (const { names, output, state } of nodes) {
     const [first = '', ...more] = output.split('\n');
     out.line(`  ${names}: ${state}${first === '' ? '' : `: ${first}`}`);

@@ -1,7 +1,12 @@
 /** `--rollout`: gives a change to one wave of nodes at a time. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { parseRolloutPlan, type RolloutPlan, type RolloutStatus } from '@pact-journal/journal-state';
+import {
+  CANNOT_TAKE_PART,
+  parseRolloutPlan,
+  type RolloutPlan,
+  type RolloutStatus,
+} from '@pact-journal/journal-state';
 import { Option, type Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';
@@ -19,6 +24,11 @@ export interface RolloutFlags {
 const PAUSE_MS = 500;
 /** How long a waiting command tries to reach a leader. */
 const OUTAGE_MS_MAX = 120_000;
+/** How long a command waits for the nodes to confirm an undo, and for the leader's first look at a rollout. */
+const UNDO_MS_MAX = 60_000;
+const FIRST_LOOK_MS_MAX = 3_000;
+/** Reasons that often end without a person. */
+const TRANSIENT = /^(?:still applying|not connected)$|not mounted yet$|so it has gone back$/u;
 
 const OPTION_OF_FIELD: Readonly<Record<string, string>> = {
   healthy_seconds: '--healthy-for',
@@ -70,6 +80,29 @@ export function rolloutPlanOf({
   }
 }
 
+/** Warns about the nodes that cannot take part in a rollout that has just started. */
+export async function warnAboutSubscribers(
+  { out }: CliContext,
+  journal: JournalClient,
+  sequence: number,
+): Promise<void> {
+  for (
+    const endMs = performance.now() + FIRST_LOOK_MS_MAX;
+    performance.now() < endMs;
+    await sleep(PAUSE_MS / 5)
+  ) {
+    // The rollout has started, so the command must not fail here.
+    const [status] = await journal.changes.rollouts.list({ sequence }).catch(() => []);
+    if (status === undefined) return;
+    if (status.state === 'undone' && status.wave === 0) out.warn(rolloutHeadline(status));
+    if (status.ended_by === undefined && status.nodes.every(({ output }) => output === CANNOT_TAKE_PART))
+      continue;
+    for (const { names, output } of status.nodes)
+      if (output === CANNOT_TAKE_PART) out.warn(`${names}: ${output}`);
+    return;
+  }
+}
+
 /** Prints the progress of a rollout until it has ended. Throws if it was undone, or still runs after `timeoutS`. */
 export async function followRollout(
   context: CliContext,
@@ -78,11 +111,19 @@ export async function followRollout(
   timeoutS = Infinity,
 ): Promise<void> {
   const startedMs = performance.now();
+  let undoneMs: number | undefined;
   for (let shown = ''; ; await sleep(PAUSE_MS)) {
     const status = await patientStatus(journal, sequence);
     const { name, state } = status;
     const hasEnded = state === 'complete' || state === 'undone';
-    if (hasEnded || performance.now() - startedMs >= timeoutS * 1_000) {
+    const isLate = performance.now() - startedMs >= timeoutS * 1_000;
+    if (!isLate && status.undo?.others.some(({ reason }) => TRANSIENT.test(reason)) === true) {
+      if (undoneMs === undefined && !context.globals.json)
+        context.out.line(`${name}: waits for the nodes to confirm the undo`);
+      undoneMs ??= performance.now();
+      if (performance.now() - undoneMs < UNDO_MS_MAX) continue;
+    }
+    if (hasEnded || isLate) {
       await context.out.names.load(journal);
       printRollout(context, status);
       if (state === 'complete') return;

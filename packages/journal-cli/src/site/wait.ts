@@ -9,7 +9,7 @@ import { CliError, describeFailure, exitCodeError } from '../errors.ts';
 import { parseDuration } from '../input/parse.ts';
 import { startProgress, type ProgressBar } from '../output/progress.ts';
 import { formatCount } from '../output/tables.ts';
-import { followRollout } from './rollout.ts';
+import { followRollout, warnAboutSubscribers } from './rollout.ts';
 
 export interface WaitFlags {
   readonly wait?: boolean;
@@ -50,17 +50,18 @@ export function addWaitOptions(command: Command): Command {
     );
 }
 
-/** Does nothing without `--wait`. Without entries, it waits until all nodes have the present configuration. */
+/** Waits only with `--wait`. Without entries, it waits until all nodes have the present configuration. */
 export async function waitForNodes(
   context: CliContext,
   journal: JournalClient,
   committed: readonly WaitedEntry[],
   { wait, waitTimeout }: WaitFlags,
 ): Promise<void> {
+  const started = committed.find(({ rollout }) => rollout !== undefined)?.sequence;
+  if (started !== undefined) await warnAboutSubscribers(context, journal, started);
   if (wait !== true && waitTimeout === undefined) return;
   if (committed.some(({ pending_approval }) => pending_approval === true))
     throw new CliError('failed', '--wait: no node gets the change before a second person has approved it');
-  const started = committed.find(({ rollout }) => rollout !== undefined)?.sequence;
   if (started !== undefined) return followRollout(context, journal, started, waitTimeout);
   const sequences = committed.flatMap(({ sequence }) => sequence ?? []);
   const { applied, total, others } = await settled(context, journal, sequences, waitTimeout).catch(

@@ -38,6 +38,8 @@ export interface RolloutFacts {
   /** Missing if all of them get the same values. */
   readonly trials?: RolloutTrials;
   readonly sightings: ReadonlyMap<ComputeNodeId, Sighting>;
+  /** The nodes that are connected without `pact-node`. They apply values only at a boot, so they test nothing. */
+  readonly subscribers?: ReadonlySet<ComputeNodeId>;
   readonly isInEmergency: (nodeId: ComputeNodeId) => boolean;
 }
 
@@ -61,7 +63,13 @@ const BUSY_MS_MAX = 15_000;
 /** In a large site, some node is always between two requests. The last wave does not wait for this share of its nodes. */
 const UNSURE_SHARE = 0.01;
 
+/** The output of a subscriber. */
+export const CANNOT_TAKE_PART = 'cannot take part without pact-node: needs reboot';
+const ONLY_SUBSCRIBERS =
+  'no node can try the change without pact-node: commit it without --rollout, and remove required_rollout if the policy has it';
+
 const PENDING: NodeVerdict = { state: 'pending', output: '' };
+const SUBSCRIBER: NodeVerdict = { state: 'off', output: CANNOT_TAKE_PART };
 const OFF: NodeVerdict = { state: 'off', output: '' };
 
 /** A large site must not block the leader, so the work comes in steps of this many nodes. */
@@ -82,7 +90,9 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Sli
   const failures = failuresIn(nodes, ['failed', 'silent']);
   const isChecking = [...nodes.values()].some(({ state }) => state === 'checking');
   const remaining = facts.affected.filter((nodeId) => !reached.has(nodeId));
-  for (const nodeId of remaining) if (nodes.set(nodeId, PENDING).size % NODES_PER_STEP === 0) yield;
+  const subscribes = (nodeId: ComputeNodeId): boolean => facts.subscribers?.has(nodeId) === true;
+  for (const nodeId of remaining)
+    if (nodes.set(nodeId, subscribes(nodeId) ? SUBSCRIBER : PENDING).size % NODES_PER_STEP === 0) yield;
 
   const wait = (waitsFor: string): RolloutVerdict => ({ nodes, waitsFor });
   const take = (step: Omit<RolloutStep, 'id'>, wave?: readonly ComputeNodeId[]): RolloutVerdict => {
@@ -97,6 +107,8 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Sli
   const wave = `wave ${String(rollout.waves.length)}`;
   if (failures.length > 0) return take({ failures, reason: `${wave} failed`, step: 'undo' });
   if (isPaused) return wait('');
+  if (reached.size === 0 && remaining.length > 0 && remaining.every(subscribes))
+    return take({ reason: ONLY_SUBSCRIBERS, step: 'undo' });
   const next = isChecking || remaining.length === 0 ? undefined : yield* nextWave(rollout, facts, remaining);
   const waitsFor = typeof next === 'string' ? next : isChecking ? `the nodes of ${wave}` : 'its last step';
   const limitS = plan.healthy_seconds + plan.timeout_seconds;
@@ -137,6 +149,7 @@ function judge(
   if (check?.state === 'failed') return { state: 'failed', output: check.output };
   if (facts.isInEmergency(nodeId))
     return { state: wasOff ? 'off' : 'checking', output: 'the node has an emergency' };
+  if (wasOff && facts.subscribers?.has(nodeId) === true) return SUBSCRIBER;
   const [unseen, silentMs] = [unseenMs(facts, nodeId), plan.silent_seconds * 1000];
   if (wasOff && check === undefined && (sighting === undefined || unseen >= silentMs)) return OFF;
   if (unseen >= silentMs) return { state: 'silent', output: `silent for ${String(plan.silent_seconds)} s` };
@@ -155,7 +168,7 @@ function* nextWave(
   const [connected, unsure, off]: [ComputeNodeId[], ComputeNodeId[], ComputeNodeId[]] = [[], [], []];
   for (const [at, nodeId] of remaining.entries()) {
     if (at % NODES_PER_STEP === 0) yield;
-    if (facts.isInEmergency(nodeId)) off.push(nodeId);
+    if (facts.isInEmergency(nodeId) || facts.subscribers?.has(nodeId) === true) off.push(nodeId);
     else if (facts.nowMs - (facts.sightings.get(nodeId)?.seenMs ?? -Infinity) <= CONNECTED_MS)
       connected.push(nodeId);
     else (unseenMs(facts, nodeId) < plan.silent_seconds * 1000 ? unsure : off).push(nodeId);

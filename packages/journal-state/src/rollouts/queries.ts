@@ -55,7 +55,7 @@ export class RolloutQueries {
     return differenceOf(this.#tables, nodeId, {}, { staged: rollout }, vclusterId);
   }
 
-  reachesTemplates({ change }: ActiveRollout): boolean {
+  reachesTemplates({ change }: Pick<ActiveRollout, 'change'>): boolean {
     return reachesTemplates(this.#tables, change);
   }
 
@@ -123,9 +123,14 @@ export class RolloutQueries {
 
   /** Returns the nodes of the waves that have begun. */
   reached(id: number): Iterable<ComputeNodeId> {
+    return this.places(id).keys();
+  }
+
+  /** Returns how each of these nodes has joined the rollout. */
+  places(id: number): ActiveRollout['reached'] {
     const { entries, rollouts } = this.#tables;
     const record = rollouts.all.get(id);
-    return record === undefined ? [] : rollouts.reachOf(record, entries).reached.keys();
+    return record === undefined ? new Map() : rollouts.reachOf(record, entries).reached;
   }
 
   status(id: number): RolloutStatus | undefined {

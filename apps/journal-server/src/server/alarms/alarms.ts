@@ -35,6 +35,7 @@ export const ALARM_CODES = [
   'replicaDiffers',
   'secretKeyMissing',
   'historyDamaged',
+  'undoUnconfirmed',
 ] as const;
 
 export type AlarmCode = (typeof ALARM_CODES)[number];

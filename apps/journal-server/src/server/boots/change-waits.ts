@@ -4,7 +4,7 @@ import { status } from '@grpc/grpc-js';
 import { isBootFilesError } from '@pact-journal/boot-files';
 import { statusOf } from '@pact-journal/boot-stream';
 import { respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
-import { appliedBy, type NodeView } from './node-view.ts';
+import { appliedBy, sequenceIn, type NodeView } from './node-view.ts';
 
 export interface ChangeWaitsOptions {
   readonly view: NodeView;
@@ -23,6 +23,8 @@ export interface Follower {
   readonly current: number;
   /** The newest things that the node could not apply, and the entries that they came with. */
   readonly problems: readonly { readonly since: number; readonly text: string }[];
+  /** The entry of its first configuration. Problems with this entry have an unknown age. */
+  readonly booted?: number | undefined;
   /** The entry at which the output of one of its templates has last changed, or -1. Undefined without templates. */
   readonly rendered: number | undefined;
   /** Its header `pact-rollout`. */
@@ -110,6 +112,7 @@ export class ChangeWaits {
       applied,
       current: applied <= view.sequence ? applied : -1,
       problems: problemsIn(exchange.header('pact-problems') ?? ''),
+      booted: sequenceIn(exchange, 'pact-booted'),
       rendered: outputsIn(stamp) === '' ? undefined : (earlier?.rendered ?? -1),
       compared: -1,
       exchange,
@@ -161,10 +164,11 @@ export class ChangeWaits {
   follower(nodeId: string): Follower | undefined {
     const waiting = this.#nodes.get(nodeId);
     if (waiting === undefined || waiting.connectedUntilMs < performance.now()) return undefined;
-    const { applied, check, compared, current, problems, rendered } = waiting;
+    const { applied, booted, check, compared, current, problems, rendered } = waiting;
     return {
       applied,
       check,
+      booted,
       problems,
       rendered,
       current: compared === this.#changes ? this.#options.view.sequence : current,

@@ -15,8 +15,12 @@ export interface NodeViewOptions {
 
 /** Returns the entry that a node has applied, or -1. */
 export function appliedBy(exchange: HttpExchange): number {
-  const text = exchange.header('pact-applied') ?? '';
-  return /^\d{1,15}$/u.test(text) ? Number(text) : -1;
+  return sequenceIn(exchange, 'pact-applied') ?? -1;
+}
+
+export function sequenceIn(exchange: HttpExchange, header: string): number | undefined {
+  const text = exchange.header(header) ?? '';
+  return /^\d{1,15}$/u.test(text) ? Number(text) : undefined;
 }
 
 function ignoreUnassigned(error: unknown): void {

@@ -59,6 +59,12 @@ export function conditionOf(
     return lacksEntry || contact.lacksRendering
       ? { condition: 'outdated', reason: 'still applying' }
       : appliedCondition(facts);
+  if (
+    contact.subscribes === true &&
+    (contact.entryCount ?? summary.booted_version) === undefined &&
+    lacksEntry
+  )
+    return { condition: 'outdated', reason: 'no boot since the members started' };
   // A node without an agent also fetches its configuration to compare it, so its report counts more.
   const isOutdated = summary.booted_version === undefined ? lacksEntry : summary.outdated === true;
   return isOutdated
@@ -80,7 +86,11 @@ export function newerContact(
   other: journal.NodeContact | undefined,
 ): journal.NodeContact {
   if (other === undefined) return one;
+  if (one.agoMs === other.agoMs && one.follows !== other.follows) return one.follows ? one : other;
   const isNewer =
     one.agoMs === other.agoMs ? (one.entryCount ?? 0) > (other.entryCount ?? 0) : one.agoMs < other.agoMs;
-  return isNewer ? one : other;
+  const [newer, older] = isNewer ? [one, other] : [other, one];
+  // An agent can boot from one member and subscribe at another.
+  const hasLaterBoot = !newer.follows && (older.entryCount ?? 0) > (newer.entryCount ?? 0);
+  return hasLaterBoot ? { ...newer, entryCount: older.entryCount } : newer;
 }

@@ -1,7 +1,7 @@
 /** Remembers when this member has last heard from each compute node. A restart forgets it. */
 import type { journal } from '@pact-journal/journal-proto';
 import type { JournalState } from '@pact-journal/journal-state';
-import type { ChangeWaits } from '../boots/change-waits.ts';
+import type { ChangeWaits, Follower } from '../boots/change-waits.ts';
 
 /** More nodes in one step would delay commits. */
 const NODES_PER_PAGE = 2_000;
@@ -15,6 +15,8 @@ interface Contact {
   /** The number of entries at its last boot. */
   entryCount: number | undefined;
   subscriptions: number;
+  /** The state at the end of its last long poll. */
+  lastPoll?: Follower | undefined;
   /** True if its last contact was a subscription or a long poll. Such a node is off if it does not come back. */
   isLasting: boolean;
 }
@@ -33,6 +35,7 @@ export class Contacts {
 
   /** Call this when a node has got its configuration. */
   booted(nodeId: string): void {
+    this.forgetPoll(nodeId);
     this.#heard(nodeId, { isLasting: this.#follows(nodeId), entryCount: this.#journal().entryCount });
   }
 
@@ -42,7 +45,20 @@ export class Contacts {
 
   /** Call this when a long poll of `pact-node` begins, and when it ends. */
   polled(nodeId: string): void {
-    this.#heard(nodeId, { isLasting: true });
+    this.#heard(nodeId, { isLasting: true, lastPoll: this.#waits.follower(nodeId) });
+  }
+
+  /** Call this when the last long poll can be outdated, because the node has booted or follows another member. */
+  forgetPoll(nodeId: string): void {
+    const contact = this.#byName.get(nodeId);
+    if (contact !== undefined && !this.#follows(nodeId)) contact.lastPoll = undefined;
+  }
+
+  /** Returns the nodes that have a subscription and no `pact-node`. They apply values only at a boot. */
+  subscribers(): string[] {
+    return this.#nodes
+      .filter(({ nodeId, subscriptions }) => subscriptions > 0 && !this.#follows(nodeId))
+      .map(({ nodeId }) => nodeId);
   }
 
   /** Counts a subscription until the returned function is called. */
@@ -52,7 +68,7 @@ export class Contacts {
     contact.subscriptions += 1;
     return () => {
       contact.subscriptions -= 1;
-      this.#heard(nodeId, { isLasting: true, entryCount: this.#journal().entryCount });
+      this.#heard(nodeId, { isLasting: true });
     };
   }
 
@@ -72,10 +88,10 @@ export class Contacts {
   }
 
   #describe(contact: Contact, nowMs: number): journal.NodeContact {
-    const { nodeId, heardMs, subscriptions, isLasting } = contact;
+    const { nodeId, entryCount, heardMs, subscriptions, isLasting } = contact;
     const follower = this.#waits.follower(nodeId);
     const isConnected = follower !== undefined || subscriptions > 0;
-    const entryCount = subscriptions > 0 ? this.#journal().entryCount : contact.entryCount;
+    const poll = follower ?? contact.lastPoll;
     return {
       nodeId,
       agoMs: isConnected ? 0 : Math.max(1, Math.round(nowMs - heardMs)),
@@ -84,6 +100,8 @@ export class Contacts {
       entryCount: follower === undefined ? entryCount : follower.current + 1,
       problems: follower?.problems.map(({ text }) => text) ?? [],
       lacksRendering: follower !== undefined && (follower.rendered ?? -1) > follower.current,
+      subscribes: follower === undefined && subscriptions > 0,
+      lastPoll: poll && { entryCount: poll.current + 1, problems: [...poll.problems], booted: poll.booted },
       rolloutCheck: follower?.check?.split(' ', 2).join(' '),
     };
   }

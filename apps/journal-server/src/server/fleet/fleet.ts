@@ -29,6 +29,7 @@ export const NODES_PER_STEP = 256;
 export class Fleet {
   readonly #options: FleetOptions;
   #shared: Promise<FleetFacts> | undefined;
+  readonly #indexes = new WeakMap<FleetFacts, Promise<ReadonlyMap<string, NodeFacts>>>();
   /** The last sorted names. They rarely change. */
   #sorted: { readonly names: readonly string[]; readonly order: readonly number[] } = {
     names: [],
@@ -52,6 +53,14 @@ export class Fleet {
       setTimeout(forget, sharedMs).unref();
     }, forget);
     return this.#shared;
+  }
+
+  /** Returns the nodes of `all` by their names. */
+  async byName(): Promise<ReadonlyMap<string, NodeFacts>> {
+    const all = await this.all();
+    const index = this.#indexes.get(all) ?? runWithPauses(indexOf(all.nodes));
+    this.#indexes.set(all, index);
+    return index;
   }
 
   /** Returns the facts of one node. The cost does not depend on the number of nodes. */
@@ -125,6 +134,12 @@ export function nodesAfter(nodes: readonly NodeFacts[], name: string | undefined
     else high = middle;
   }
   return nodes.slice(low);
+}
+
+function* indexOf(nodes: readonly NodeFacts[]): Generator<void, ReadonlyMap<string, NodeFacts>, undefined> {
+  const index = new Map<string, NodeFacts>();
+  for (const facts of nodes) if (index.set(facts.summary.node_id, facts).size % NODES_PER_STEP === 0) yield;
+  return index;
 }
 
 function factsOf(

@@ -85,10 +85,10 @@ export class RolloutDriver {
     for (const rollout of active)
       if (!watched.has(rollout))
         watched.set(rollout, { ...(await files.affectedBy(rollout)), watchedSinceMs: clock.now() });
-    await updateSightings(sightings, this.#options, () => clock.now());
+    const subscribers = await updateSightings(sightings, this.#options, () => clock.now());
     const state = journal();
     const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';
-    const facts = { nowMs: clock.now(), sightings, isInEmergency };
+    const facts = { nowMs: clock.now(), sightings, subscribers, isInEmergency };
     for (const rollout of state.changes.rollouts.active) {
       const known = watched.get(rollout);
       if (known === undefined || memory !== this.#memory) continue;

@@ -3,13 +3,18 @@ import { journal } from '@pact-journal/journal-proto';
 import { OUTPUT_LENGTH_MAX, type NodeCheck, type Sighting } from '@pact-journal/journal-state';
 import type { ChangeWaits } from '../boots/change-waits.ts';
 import { otherMembers, type OtherMembersOptions } from '../enrollment/other-members.ts';
+import type { Contacts } from '../fleet/contacts.ts';
 
 export interface SightingsOptions extends OtherMembersOptions {
   readonly waits: Pick<ChangeWaits, 'contacts'>;
+  readonly contacts: Pick<Contacts, 'subscribers'>;
 }
 
 /** Returns the answer of this member to `ListFollowers`. */
-export function ownFollowers(waits: SightingsOptions['waits']): journal.ListFollowersResponse {
+export function ownFollowers({
+  waits,
+  contacts,
+}: Pick<SightingsOptions, 'waits' | 'contacts'>): journal.ListFollowersResponse {
   const groups = new Map<string, journal.Followers>();
   for (const { nodeId, unseenMs, ageMs, check } of waits.contacts()) {
     const [unseenSeconds, ageSeconds] = [Math.floor(unseenMs / 1000), Math.floor(ageMs / 1000)];
@@ -18,7 +23,8 @@ export function ownFollowers(waits: SightingsOptions['waits']): journal.ListFoll
     group.nodeIds.push(nodeId);
     groups.set(key, group);
   }
-  return { groups: [...groups.values()] };
+  const subscribers = { nodeIds: contacts.subscribers(), unseenSeconds: 0, ageSeconds: 0, check: '' };
+  return { groups: [...groups.values()], subscribers };
 }
 
 /** Parses the header `pact-rollout`: the ID of the rollout, a state, and an output in base64. */
@@ -38,15 +44,16 @@ export function parseCheck(header: string): NodeCheck | undefined {
   };
 }
 
-/** Adds the present contacts of all members to `known`. A member that does not answer adds none. */
+/** Adds the present contacts of all members to `known`, and returns the nodes that only subscribe. A member that does not answer adds none. */
 export async function updateSightings(
   known: Map<string, Sighting>,
   options: SightingsOptions,
   nowMs: () => number,
-): Promise<void> {
+): Promise<ReadonlySet<string>> {
   const { listFollowers } = journal.RolloutServiceDefinition;
   const answers = await Promise.all(otherMembers(options).map((ask) => ask(listFollowers, {})));
-  const groups = [...answers, ownFollowers(options.waits)].flatMap((answer) => answer?.groups ?? []);
+  answers.push(ownFollowers(options));
+  const groups = answers.flatMap((answer) => answer?.groups ?? []);
   const atMs = nowMs();
   // A node that has moved to another member is still known to the first one, so the newest request comes last.
   for (const { nodeIds, unseenSeconds, check: header } of groups.sort(
@@ -60,4 +67,7 @@ export async function updateSightings(
       known.set(nodeId, { seenMs, check: hasFailed ? earlier.check : check });
     }
   }
+  return new Set(
+    answers.flatMap((answer) => answer?.subscribers?.nodeIds ?? []).filter((id) => !known.has(id)),
+  );
 }

@@ -69,6 +69,7 @@ export interface ClientPortOptions {
   readonly lag: LagGuard;
   readonly waits: ChangeWaits;
   readonly driver: RolloutServiceOptions['driver'];
+  readonly undos: RolloutServiceOptions['undos'];
   readonly contacts: Contacts;
   readonly fleet: Fleet;
   readonly publicPages: PublicPages;
@@ -102,7 +103,7 @@ const EVERYTHING = [{ kind: 'everything' }] as const;
 export function createClientPort(options: ClientPortOptions): ClientPort {
   const { context, control, bootServer, httpBoots, limits, security, dataProtection, onBootEnd } = options;
   const { access, rpc } = context;
-  const { bootHold, lag, driver, waits, workers, contacts } = options;
+  const { bootHold, lag, waits, workers, contacts } = options;
   const places = options.maxConnections;
   const { sessions, catchUp, issued } = options.enrollment;
   const registry = { registry: () => issued, find: issued.find, catchUp: () => lag.catchUp() };
@@ -149,10 +150,10 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
   const services: Record<string, RpcMethod<Caller>> = {
     ...byPath(journal.ConfigServiceDefinition, configService(context, forms)),
     ...byPath(journal.JournalAppendServiceDefinition, appends),
-    ...byPath(journal.NodeServiceDefinition, nodeService(context, { waits, control, catchUp })),
+    ...byPath(journal.NodeServiceDefinition, nodeService(context, { ...options, catchUp })),
     ...byPath(journal.AuditServiceDefinition, auditService(context)),
     ...byPath(journal.ChangeServiceDefinition, changeService(context)),
-    ...byPath(journal.RolloutServiceDefinition, rolloutService(context, { driver, waits, control })),
+    ...byPath(journal.RolloutServiceDefinition, rolloutService(context, options)),
     ...byPath(journal.IdentityServiceDefinition, identityService(context)),
     ...byPath(journal.FileServiceDefinition, fileService(context)),
     ...byPath(

@@ -10,12 +10,15 @@ const FIXED = [
   String.raw`silent for \d+ s`,
   'the node has an emergency|(?:the node )?waits until it is idle|is healthy so far',
   'not connected|applies the change|did not pass in time|other output',
+  'still applying|took no part in the rollout|(?:cannot take part without pact-node: )?needs reboot',
 ].join('|');
 /** A kind and a key, and the beginning of a reason. */
 const PROBLEM = [
   String.raw`(?:mounts|files|network|services|kernel|packages|gpu) .+?(?=: )(?:: (?:`,
   'failed(?:: (?:cannot mount it|the node has no such unit|the node does not know the owner|the kernel refuses the value',
+  '|the unit (?:does not run|did not (?:stop|restart|reload))|the change has cut the node off, so it has gone back',
   '|the kernel has no such setting|the path is (?:not )?a directory))?',
+  '|differs, and the node is not connected',
   '|left out|needs reboot|does not run|runs|not mounted(?: yet)?|the node has no such interface))?',
 ].join('');
 const SUMMARY = new RegExp(String.raw`^(?:(?:${FIXED})(?=\n|$)|${PROBLEM})`, 'u');

@@ -1,15 +1,11 @@
 /** `GetProgress`: which nodes have applied a change. Each member knows the nodes that wait for it, so this asks all. */
 import { journal } from '@pact-journal/journal-proto';
-import {
-  DELTA_KINDS,
-  entrySeq,
-  scopesIn,
-  VARIABLES_FOLDER,
-  type JournalState,
-  type Scope,
-} from '@pact-journal/journal-state';
+import { DELTA_KINDS, entrySeq, scopesIn, type JournalState, type Scope } from '@pact-journal/journal-state';
 import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { ChangeWaits, Follower } from '../boots/change-waits.ts';
+import type { Contacts } from '../fleet/contacts.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import { isTemplate, isTemplateInput, itemOf, itemsIn } from '../rollouts/own-items.ts';
 import { outputFilter } from '../secrets/node-output.ts';
 import type { ClusterControl } from './cluster-service.ts';
 import { invalid, notFound, type ServiceContext } from './context.ts';
@@ -19,6 +15,8 @@ const { NodeProgress } = journal;
 
 export interface ProgressOptions {
   readonly waits: Pick<ChangeWaits, 'followers'>;
+  readonly contacts: Pick<Contacts, 'subscribers'>;
+  readonly fleet: Pick<Fleet, 'byName'>;
   readonly control: Pick<ClusterControl, 'facts' | 'leaderClient'>;
   /** Resolves when this member has applied everything that was committed before the call. */
   readonly catchUp: () => Promise<unknown>;
@@ -32,6 +30,8 @@ interface AwaitedEntries {
   readonly last: number;
   /** Their kinds and keys, as a node names them. */
   readonly names: ReadonlySet<string>;
+  /** Returns true if they change this item of a node, or name it as a unit. */
+  readonly concerns: (nodeId: string, name: string) => boolean;
   /** True if they change what templates know about other nodes. */
   readonly reachesTemplates: boolean;
 }
@@ -44,12 +44,14 @@ const NOT_CONNECTED: Progress = {
   entryCount: 0,
   throughTemplate: false,
 };
+/** A subscriber applies values only at a boot. */
+const NEEDS_REBOOT: Progress = { ...NOT_CONNECTED, progress: NodeProgress.PROBLEM, problem: 'needs reboot' };
 
 export async function progressOf(
   { sequences, onlyThisMember }: journal.GetProgressRequest,
   caller: Caller,
   context: Pick<ServiceContext, 'access' | 'journal'>,
-  { waits, control, catchUp }: ProgressOptions,
+  { waits, contacts, fleet, control, catchUp }: ProgressOptions,
 ): Promise<journal.GetProgressResponse> {
   if (sequences.length > SEQUENCES_MAX)
     throw invalid(`sequences: at most ${String(SEQUENCES_MAX)} are allowed`);
@@ -59,7 +61,9 @@ export async function progressOf(
   const last = sequences.length === 0 ? context.journal().entryCount - 1 : Math.max(...sequences);
   const change = { first, last, ...effectOf(context.journal(), sequences) };
   const found = new Map<string, Progress>();
-  for (const [nodeId, follower] of waits.followers()) found.set(nodeId, progressOfFollower(follower, change));
+  for (const [nodeId, follower] of waits.followers())
+    found.set(nodeId, progressOfFollower(nodeId, follower, change));
+  for (const nodeId of contacts.subscribers()) found.set(nodeId, NEEDS_REBOOT);
 
   if (!onlyThisMember) {
     const reached = reachedNodes(context.journal(), sequences);
@@ -68,6 +72,7 @@ export async function progressOf(
     for (const [nodeId, { throughTemplate }] of found)
       if (!reached.has(nodeId) && !throughTemplate) found.delete(nodeId);
     for (const nodeId of reached) if (!found.has(nodeId)) found.set(nodeId, NOT_CONNECTED);
+    await creditBoots(found, last, context.journal(), fleet);
   }
   const isReadable = caller.kind === 'member' ? undefined : readableBy(caller, context);
   const groups = new Map<string, journal.NodesInProgress>();
@@ -83,6 +88,22 @@ export async function progressOf(
   return { groups: [...groups.values()] };
 }
 
+/** A subscriber has the change if it has booted with it, from any member. */
+async function creditBoots(
+  found: Map<string, Progress>,
+  last: number,
+  state: JournalState,
+  fleet: ProgressOptions['fleet'],
+): Promise<void> {
+  let nodes: Awaited<ReturnType<Fleet['byName']>> | undefined;
+  for (const [nodeId, { problem }] of found) {
+    if (problem !== NEEDS_REBOOT.problem) continue;
+    const entryCount = (nodes ??= await fleet.byName()).get(nodeId)?.contact?.entryCount ?? 0;
+    if (entryCount > Math.min(last, state.reports.configVersion(nodeId) ?? -1))
+      found.set(nodeId, { ...NOT_CONNECTED, progress: NodeProgress.APPLIED, entryCount });
+  }
+}
+
 function effectOf(state: JournalState, sequences: readonly number[]): Omit<AwaitedEntries, 'first' | 'last'> {
   const entries = sequences.flatMap((sequence) => state.entry(entrySeq(sequence)) ?? []);
   const deltas = entries.flatMap((entry) =>
@@ -91,25 +112,39 @@ function effectOf(state: JournalState, sequences: readonly number[]): Omit<Await
   const names = deltas.flatMap((delta) =>
     DELTA_KINDS.flatMap((kind) => delta[kind].map(({ key }) => `${kind} ${key}`)),
   );
-  const isInput = (name: string): boolean =>
-    name.startsWith('network ') || name.startsWith(`files ${VARIABLES_FOLDER}`);
   const movesNodes = entries.some(({ change, state_delta }) =>
     change === undefined ? state_delta === null : change.groups.length + change.moves.length > 0,
   );
-  return { names: new Set(names), reachesTemplates: movesNodes || names.some(isInput) };
+  const reachesTemplates = movesNodes || names.some(isTemplateInput);
+  // A move or a rollback does not list its items. Nodes with the same scopes share the search for them.
+  const byScopes = new Map<string, ReadonlySet<string>>();
+  const concerns = (Node: string, name: string): boolean => {
+    const key = JSON.stringify([state.assignments(Node).slice(-2), state.changes.groupsOf(Node)]);
+    const items =
+      byScopes.get(key) ??
+      itemsIn([...deltas, ...entries.map(({ sequence }) => state.changes.effect(sequence, { Node }))]);
+    byScopes.set(key, items);
+    return items.has(name) || (reachesTemplates && isTemplate(state, Node, name));
+  };
+  return { names: new Set(names), concerns, reachesTemplates };
 }
 
-/** An older problem counts against the change only if the change has the same key. */
+/** An older problem counts against the change only if the change has the same key. One from the node's boot can have any age. */
 function progressOfFollower(
-  { applied, current, problems, rendered }: Follower,
-  { first, last, names, reachesTemplates }: AwaitedEntries,
+  nodeId: string,
+  { applied, booted, current, problems, rendered }: Follower,
+  { first, last, names, concerns, reachesTemplates }: AwaitedEntries,
 ): Progress {
   // A node that already lagged before the change must not hold up a change that its templates cannot see.
   const mayFollow = current < last && (reachesTemplates || current >= first - 1);
   const throughTemplate = rendered !== undefined && (mayFollow || rendered >= first);
   const facts = { entryCount: applied + 1, problem: '', throughTemplate };
   if (current < last) return { ...facts, progress: NodeProgress.APPLYING };
-  const problem = problems.find(({ since, text }) => since >= first || names.has(text.split(': ', 1).join()));
+  const problem = problems.find(({ since, text }) => {
+    const name = itemOf(text);
+    const hasUnknownAge = since === booted && first >= 0 && name !== text;
+    return names.has(name) || (since >= first && (!hasUnknownAge || concerns(nodeId, name)));
+  });
   return problem === undefined
     ? { ...facts, progress: NodeProgress.APPLIED }
     : { ...facts, progress: NodeProgress.PROBLEM, problem: problem.text };

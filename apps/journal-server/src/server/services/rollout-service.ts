@@ -3,18 +3,24 @@ import { changeIn } from '@pact-journal/journal-auth/internal/auth';
 import { fromJson, identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
 import {
   appendChecked,
+  CANNOT_TAKE_PART,
   entrySeq,
   RULES_FOR_LONG_HISTORIES,
   parseNewEntry,
   parseRolloutPlan,
   rolloutName,
+  type ActiveRollout,
   type Identity,
   type JournalCommand,
   type RolloutStatus,
 } from '@pact-journal/journal-state';
 import type { ChangeWaits } from '../boots/change-waits.ts';
+import type { NodeFacts } from '../fleet/condition.ts';
+import type { Contacts } from '../fleet/contacts.ts';
+import type { Fleet } from '../fleet/fleet.ts';
 import type { RolloutDriver } from '../rollouts/rollout-driver.ts';
 import { ownFollowers } from '../rollouts/sightings.ts';
+import type { UndoWatch } from '../rollouts/undo-watch.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { outputFilter } from '../secrets/node-output.ts';
 import type { ClusterControl } from './cluster-service.ts';
@@ -33,12 +39,15 @@ const STEPS: ReadonlyMap<string, 'pause' | 'resume' | 'undo'> = new Map([
 export interface RolloutServiceOptions {
   readonly driver: Pick<RolloutDriver, 'verdictOf'>;
   readonly waits: Pick<ChangeWaits, 'contacts'>;
+  readonly contacts: Pick<Contacts, 'subscribers'>;
+  readonly fleet: Pick<Fleet, 'byName'>;
+  readonly undos: Pick<UndoWatch, 'statusOf'>;
   readonly control: Pick<ClusterControl, 'featureLevel' | 'whoLeads'>;
 }
 
 export function rolloutService(
   context: ServiceContext,
-  { driver, waits, control }: RolloutServiceOptions,
+  { driver, waits, contacts, fleet, undos, control }: RolloutServiceOptions,
 ): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state } = context;
   const submit = async (
@@ -89,17 +98,34 @@ export function rolloutService(
         const filter = outputFilter(caller, context);
         // Without a pause, an active rollout cannot end before its status is read.
         const outputOf = active ? filter : await context.secrets.outputs.readerOf(id, filter);
-        const status = await runWithPauses(
+        let status = await runWithPauses(
           rollouts.statusSteps(id, active && driver.verdictOf(active), isShown, outputOf),
         );
-        if (status !== undefined) found.push(status);
+        if (status?.state === 'complete' && status.nodes.some((each) => each.state === 'off')) {
+          const explain = explainOff(await fleet.byName(), rollouts.places(id));
+          status = await runWithPauses(rollouts.statusSteps(id, undefined, isShown, explain));
+        }
+        const undo = status?.state === 'undone' ? await undos.statusOf(id, isShown, filter) : undefined;
+        if (status !== undefined) found.push({ ...status, ...(undo && { undo }) });
         if (active === undefined) endedLeft -= 1;
       }
       if (sequence !== undefined && found.length === 0)
         throw notFound(`there is no ${rolloutName(sequence)}`);
       return { rollouts: found.map(toJson) };
     }),
-    listFollowers: rpc.unary(methods.listFollowers, () => ownFollowers(waits)),
+    listFollowers: rpc.unary(methods.listFollowers, () => ownFollowers({ waits, contacts })),
+  };
+}
+
+/** The journal lists a subscriber as off. The returned function marks those that have not booted since their wave. */
+function explainOff(
+  nodes: ReadonlyMap<string, NodeFacts>,
+  places: ActiveRollout['reached'],
+): (nodeId: string) => string {
+  return (nodeId) => {
+    const [place, contact] = [places.get(nodeId), nodes.get(nodeId)?.contact];
+    const lacksChange = place?.wasOff === true && (contact?.entryCount ?? 0) <= place.wave;
+    return lacksChange && contact?.subscribes === true ? CANNOT_TAKE_PART : '';
   };
 }
 

@@ -14,6 +14,7 @@ import type { DiskUsage } from '../alarms/disk-usage.ts';
 import { LeaderWatch } from '../raft/leader-watch.ts';
 import { QuotaWatch } from '../alarms/quota-watch.ts';
 import { SilentMembers } from '../raft/silent-members.ts';
+import type { UndoWatch } from '../rollouts/undo-watch.ts';
 import type { PartsOptions } from './options.ts';
 
 /** Returns a function that lists all alarms that are raised on this member. */
@@ -22,6 +23,7 @@ export function watchAlarms(
   usage: DiskUsage,
   overlays: OverlayManager,
   loki: LokiShipper | undefined,
+  undos: Pick<UndoWatch, 'alarms'>,
 ): () => readonly Alarm[] {
   const disk = new DiskWatch();
   const leader = new LeaderWatch(group.node, () => group.voters());
@@ -32,6 +34,7 @@ export function watchAlarms(
     ...leader.alarms(Date.now()),
     ...silent.alarms(group.silentMembers(), Date.now()),
     ...staleEmergencies(machine.state.emergencies(clock.timestamp()), machine.state.changes.names.shown),
+    ...undos.alarms,
     ...disk.alarms(usage.last, Date.now()),
     ...quotas.alarms(
       [...machine.state.crowdedQuotas(clock.timestamp()), ...machine.unrecorded.crowded(clock.timestamp())],

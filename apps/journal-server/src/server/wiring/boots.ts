@@ -22,6 +22,8 @@ import type { FailureOutputs } from '../rollouts/failure-outputs.ts';
 import { RolloutDriver } from '../rollouts/rollout-driver.ts';
 import { WaveFiles } from '../rollouts/wave-files.ts';
 import { Contacts } from '../fleet/contacts.ts';
+import { Fleet } from '../fleet/fleet.ts';
+import { UndoWatch } from '../rollouts/undo-watch.ts';
 import type { PartsOptions } from './options.ts';
 import type { Writes } from './writes.ts';
 
@@ -39,6 +41,8 @@ export interface BootParts {
   readonly earlyRendering: EarlyRendering;
   readonly driver: RolloutDriver;
   readonly contacts: Contacts;
+  readonly fleet: Fleet;
+  readonly undos: UndoWatch;
   readonly load: BootLoad;
   /** Returns why this member must not boot compute nodes, or undefined. */
   readonly refusal: () => string | undefined;
@@ -109,6 +113,8 @@ export function createBoots(
     onBooted: (nodeId) => contacts.booted(nodeId),
     onEnd: onBootEnd,
   });
+  const asking = { journal, contacts, leaderClient, facts: () => group.facts() };
+  const fleet = new Fleet(asking);
   const lag = new LagGuard(node);
   return {
     lag,
@@ -122,16 +128,9 @@ export function createBoots(
     httpBoots,
     waits,
     earlyRendering: renderEarly({ machine, log }, files),
-    driver: new RolloutDriver({
-      journal,
-      files,
-      waits,
-      outputs,
-      clock,
-      log,
-      leaderClient,
-      facts: () => group.facts(),
-    }),
+    driver: new RolloutDriver({ ...asking, files, waits, outputs, clock, log }),
+    fleet,
+    undos: new UndoWatch({ journal, fleet, contacts, clock, log }),
     contacts,
     load,
     refusal,

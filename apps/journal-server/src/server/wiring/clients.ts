@@ -3,7 +3,6 @@ import type { JournalCommand, Timestamp } from '@pact-journal/journal-state';
 import { Access } from '@pact-journal/journal-auth/internal/auth';
 import type { LokiShipper } from '../../loki/index.ts';
 import type { Alarm } from '../alarms/alarms.ts';
-import { Fleet } from '../fleet/fleet.ts';
 import { Console } from '../console/console.ts';
 import { createEnrollment, type EnrollmentParts } from '../enrollment/enrollment.ts';
 import { AUTH_DISCOVERY_PATH, authDiscovery } from '../health/endpoints.ts';
@@ -111,8 +110,7 @@ export function createClients(
     secrets,
     now,
   };
-  const { contacts } = served.boots;
-  const fleet = new Fleet({ journal, contacts, leaderClient, facts: () => group.facts() });
+  const { contacts, fleet, undos } = served.boots;
   const clientPort = createClientPort({
     context,
     control: createControl(options, served),
@@ -134,6 +132,7 @@ export function createClients(
     waits: served.boots.waits,
     driver: served.boots.driver,
     contacts,
+    undos,
     fleet,
     plainMounts,
     publicPages: new Map([[AUTH_DISCOVERY_PATH, () => authDiscovery(config)]]),

@@ -136,7 +136,33 @@ export interface NodeContact {
   /** The output of one of its templates has changed after `entry_count`. */
   lacksRendering: boolean;
   /** What it reports about a rollout: the ID, and `checking`, `passed` or `failed`. */
-  rolloutCheck?: string | undefined;
+  rolloutCheck?:
+    | string
+    | undefined;
+  /** It has a subscription and no `pact-node`, so it applies values only at a boot. */
+  subscribes?:
+    | boolean
+    | undefined;
+  /** Its last long poll, also after it has left. Missing if it has booted since then. */
+  lastPoll?: NodePoll | undefined;
+}
+
+/** What `pact-node` has sent with a long poll. */
+export interface NodePoll {
+  /** It has the configuration of this many entries. */
+  entryCount: number;
+  /** What it could not apply, the newest first. */
+  problems: NodeProblem[];
+  /** The entry of its first configuration. Problems with this entry have an unknown age. */
+  booted?: number | undefined;
+}
+
+/** Something that a node could not apply. */
+export interface NodeProblem {
+  /** The entry that it came with, or -1. */
+  since: number;
+  /** The kind, the key and the reason. */
+  text: string;
 }
 
 function createBaseListConditionsRequest(): ListConditionsRequest {
@@ -924,6 +950,8 @@ function createBaseNodeContact(): NodeContact {
     problems: [],
     lacksRendering: false,
     rolloutCheck: undefined,
+    subscribes: undefined,
+    lastPoll: undefined,
   };
 }
 
@@ -952,6 +980,12 @@ export const NodeContact: MessageFns<NodeContact> = {
     }
     if (message.rolloutCheck !== undefined) {
       writer.uint32(66).string(message.rolloutCheck);
+    }
+    if (message.subscribes !== undefined) {
+      writer.uint32(72).bool(message.subscribes);
+    }
+    if (message.lastPoll !== undefined) {
+      NodePoll.encode(message.lastPoll, writer.uint32(82).fork()).join();
     }
     return writer;
   },
@@ -1033,6 +1067,22 @@ export const NodeContact: MessageFns<NodeContact> = {
             message.rolloutCheck = reader.string();
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.subscribes = reader.bool();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.lastPoll = NodePoll.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1058,6 +1108,156 @@ export const NodeContact: MessageFns<NodeContact> = {
     message.problems = object.problems?.map((e) => e) || [];
     message.lacksRendering = object.lacksRendering ?? false;
     message.rolloutCheck = object.rolloutCheck ?? undefined;
+    message.subscribes = object.subscribes ?? undefined;
+    message.lastPoll = (object.lastPoll !== undefined && object.lastPoll !== null)
+      ? NodePoll.fromPartial(object.lastPoll)
+      : undefined;
+    return message;
+  },
+};
+
+function createBaseNodePoll(): NodePoll {
+  return { entryCount: 0, problems: [], booted: undefined };
+}
+
+export const NodePoll: MessageFns<NodePoll> = {
+  encode(message: NodePoll, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.entryCount !== 0) {
+      writeUint64(writer.uint32(8), message.entryCount);
+    }
+    for (const v of message.problems ?? []) {
+      NodeProblem.encode(v!, writer.uint32(18).fork()).join();
+    }
+    if (message.booted !== undefined) {
+      writeUint64(writer.uint32(24), message.booted);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodePoll {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodePoll();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.entryCount = readUint64(reader);
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.problems.push(NodeProblem.decode(reader, reader.uint32()));
+            continue;
+          }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.booted = readUint64(reader);
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodePoll>): NodePoll {
+    return NodePoll.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodePoll>): NodePoll {
+    const message = createBaseNodePoll();
+    message.entryCount = object.entryCount ?? 0;
+    message.problems = object.problems?.map((e) => NodeProblem.fromPartial(e)) || [];
+    message.booted = object.booted ?? undefined;
+    return message;
+  },
+};
+
+function createBaseNodeProblem(): NodeProblem {
+  return { since: 0, text: "" };
+}
+
+export const NodeProblem: MessageFns<NodeProblem> = {
+  encode(message: NodeProblem, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.since !== 0) {
+      writer.uint32(8).int64(message.since);
+    }
+    if (message.text !== "") {
+      writer.uint32(18).string(message.text);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodeProblem {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodeProblem();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.since = longToNumber(reader.int64());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.text = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodeProblem>): NodeProblem {
+    return NodeProblem.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodeProblem>): NodeProblem {
+    const message = createBaseNodeProblem();
+    message.since = object.since ?? 0;
+    message.text = object.text ?? "";
     return message;
   },
 };
@@ -1177,6 +1377,17 @@ type DeepPartial<T> = T extends Builtin ? T
   : T extends { $case: string; value: unknown } ? { $case: T["$case"]; value?: DeepPartial<T["value"]> }
   : T extends {} ? { [K in keyof T]?: DeepPartial<T[K]> }
   : Partial<T>;
+
+function longToNumber(int64: { toString(): string }): number {
+  const num = globalThis.Number(int64.toString());
+  if (num > globalThis.Number.MAX_SAFE_INTEGER) {
+    throw new globalThis.Error("Value is larger than Number.MAX_SAFE_INTEGER");
+  }
+  if (num < globalThis.Number.MIN_SAFE_INTEGER) {
+    throw new globalThis.Error("Value is smaller than Number.MIN_SAFE_INTEGER");
+  }
+  return num;
+}
 
 interface MessageFns<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;

@@ -115,6 +115,8 @@ export interface ListFollowersRequest {
 export interface ListFollowersResponse {
   /** Each node is in one group. */
   groups: Followers[];
+  /** The nodes that have a subscription instead. Only their names are set. */
+  subscribers?: Followers | undefined;
 }
 
 /** Compute nodes with the same report. */
@@ -799,13 +801,16 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
 };
 
 function createBaseListFollowersResponse(): ListFollowersResponse {
-  return { groups: [] };
+  return { groups: [], subscribers: undefined };
 }
 
 export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
   encode(message: ListFollowersResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.groups ?? []) {
       Followers.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.subscribers !== undefined) {
+      Followers.encode(message.subscribers, writer.uint32(18).fork()).join();
     }
     return writer;
   },
@@ -831,6 +836,14 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
             message.groups.push(Followers.decode(reader, reader.uint32()));
             continue;
           }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.subscribers = Followers.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -849,6 +862,9 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
   fromPartial(object: DeepPartial<ListFollowersResponse>): ListFollowersResponse {
     const message = createBaseListFollowersResponse();
     message.groups = object.groups?.map((e) => Followers.fromPartial(e)) || [];
+    message.subscribers = (object.subscribers !== undefined && object.subscribers !== null)
+      ? Followers.fromPartial(object.subscribers)
+      : undefined;
     return message;
   },
 };

@@ -1,0 +1,147 @@
+/** Follows the undone rollouts on each member, for their status and for the alarm `undoUnconfirmed`. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { foldNames, rolloutName, type JournalState, type RolloutStatus } from '@pact-journal/journal-state';
+import type { Alarm } from '../alarms/alarms.ts';
+import type { NodeFacts } from '../fleet/condition.ts';
+import type { Contacts } from '../fleet/contacts.ts';
+import { NODES_PER_STEP, type Fleet } from '../fleet/fleet.ts';
+import type { Logger } from '../lifecycle/log.ts';
+import type { OutputFilter } from '../secrets/node-output.ts';
+import { runWithPauses } from '../services/pages.ts';
+import { Undo, type Doubt } from './undo.ts';
+
+export interface UndoWatchOptions {
+  readonly journal: () => JournalState;
+  readonly fleet: Pick<Fleet, 'byName'>;
+  readonly contacts: Pick<Contacts, 'forgetPoll'>;
+  /** The time of the journal. */
+  readonly clock: { now(): number };
+  readonly log: Logger;
+}
+
+/** The alarm covers this many of the newest undos. */
+const WATCHED_MAX = 100;
+const REASONS_MAX = 50;
+/** A round asks all members about all nodes, so a large site gets fewer rounds. */
+const REST_FACTOR = 50;
+const REST_MS_MIN = 2_000;
+const REST_MS_MAX = 60_000;
+
+export class UndoWatch {
+  readonly #options: UndoWatchOptions;
+  /** The ended rollouts of the last round. A snapshot replaces the journal. */
+  readonly #ended = new WeakMap<JournalState, ReadonlyMap<number, Undo | undefined>>();
+  #alarms: readonly Alarm[] = [];
+
+  constructor(options: UndoWatchOptions) {
+    this.#options = options;
+  }
+
+  /** One for each undo that has failed on a node, or is overdue there. */
+  get alarms(): readonly Alarm[] {
+    return this.#alarms;
+  }
+
+  /** Updates the alarms until the signal aborts. Never rejects. */
+  async run(signal: AbortSignal): Promise<void> {
+    while (!signal.aborted) {
+      const startedMs = performance.now();
+      await this.#round().catch((err: unknown) => {
+        if (!signal.aborted)
+          this.#options.log.warn({ err }, 'cannot check the undone rollouts; trying again');
+      });
+      const restMs = Math.max(REST_MS_MIN, REST_FACTOR * (performance.now() - startedMs));
+      await sleep(Math.min(restMs, REST_MS_MAX), undefined, { ref: false });
+    }
+  }
+
+  /** Returns undefined unless the rollout was undone after its first wave had begun. */
+  async statusOf(
+    id: number,
+    isShown: (nodeId: string) => boolean,
+    filter: OutputFilter,
+  ): Promise<RolloutStatus['undo']> {
+    const undo = this.#undoOf(this.#options.journal(), id);
+    if (undo === undefined) return undefined;
+    const byReason = new Map<string, string[]>();
+    let [confirmed, total] = [0, 0];
+    const add = ({ summary: { node_id } }: NodeFacts, doubt: Doubt | undefined): void => {
+      if (!isShown(node_id)) return;
+      total += 1;
+      confirmed += Number(doubt === undefined);
+      if (doubt === undefined) return;
+      const own = filter(node_id, doubt.reason);
+      const reason = byReason.size < REASONS_MAX || byReason.has(own) ? own : 'other output';
+      const alike = byReason.get(reason) ?? [];
+      alike.push(node_id);
+      byReason.set(reason, alike);
+    };
+    await runWithPauses(judge(undo, await this.#options.fleet.byName(), add));
+    const others = Array.from(byReason, ([reason, alike]) => ({
+      reason,
+      count: alike.length,
+      names: foldNames(alike.sort()),
+    }));
+    return { confirmed, total, others };
+  }
+
+  #undoOf(state: JournalState, id: number): Undo | undefined {
+    const known = this.#ended.get(state);
+    return known?.has(id) === true ? known.get(id) : Undo.of(state, id);
+  }
+
+  *#watched(state: JournalState): Generator<void, readonly Undo[], undefined> {
+    const ended = new Map<number, Undo | undefined>();
+    const undos: Undo[] = [];
+    for (const id of [...state.changes.rollouts.ids].reverse()) {
+      if (state.changes.rollouts.endOf(id) === undefined) continue;
+      const undo = this.#undoOf(state, id);
+      ended.set(id, undo);
+      if (undo !== undefined && undos.push(undo) === WATCHED_MAX) break;
+      yield;
+    }
+    this.#ended.set(state, ended);
+    return undos;
+  }
+
+  async #round(): Promise<void> {
+    const { clock, contacts, fleet, journal } = this.#options;
+    const alarms: Alarm[] = [];
+    let nodes: ReadonlyMap<string, NodeFacts> | undefined;
+    for (const undo of await runWithPauses(this.#watched(journal()))) {
+      const isDue = clock.now() >= undo.dueMs;
+      let count = 0;
+      await runWithPauses(
+        judge(undo, (nodes ??= await fleet.byName()), ({ contact }, doubt) => {
+          if (contact?.follows === true) contacts.forgetPoll(contact.nodeId);
+          if (doubt?.weight === 'failed' || (doubt?.weight === 'open' && isDue)) count += 1;
+        }),
+      );
+      if (count > 0) alarms.push(alarmOf(undo, count));
+    }
+    this.#alarms = alarms;
+  }
+}
+
+/** Visits the nodes of the waves, except for removed and decommissioned ones. */
+function* judge(
+  undo: Undo,
+  nodes: ReadonlyMap<string, NodeFacts>,
+  visit: (facts: NodeFacts, doubt: Doubt | undefined) => void,
+): Generator<void, void, undefined> {
+  let count = 0;
+  for (const nodeId of undo.reached.keys()) {
+    const facts = nodes.get(nodeId);
+    if (facts === undefined || facts.isDecommissioned) continue;
+    visit(facts, undo.doubtAbout(facts));
+    const readsHistory = facts.summary.drift !== undefined || facts.contact?.problems[0] !== undefined;
+    if (readsHistory || (count += 1) % NODES_PER_STEP === 0) yield;
+  }
+}
+
+/** Alarms have more readers than nodes, so the message has no names and no output. */
+function alarmOf({ id, atMs }: Undo, count: number): Alarm {
+  const [name, nodes] = [rolloutName(id), count === 1 ? '1 node' : `${String(count)} nodes`];
+  const message = `the undo of ${name} has failed or is not confirmed on ${nodes}: repair or reboot the nodes that "pact-journal rollout status ${name}" names`;
+  return { code: 'undoUnconfirmed', message, since: new Date(atMs) };
+}

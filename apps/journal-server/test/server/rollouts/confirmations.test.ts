@@ -1,0 +1,204 @@
+/** The journal says only what nodes have confirmed. */
+import type { RolloutStatus } from '@pact-journal/journal-state';
+import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
+import { summaryOf } from '../../../src/server/secrets/node-output.ts';
+import { runHere, startCli } from '../../cli/run-cli.ts';
+import { TestCluster } from '../../support/test-cluster.ts';
+import { ScriptedNode } from './scripted-node.ts';
+
+const PATIENCE = { timeout: 90_000, interval: 200 };
+const DEAD = 'services munge.service: failed: the unit does not run';
+const OLD = 'files /var/spool: failed: the path is a directory';
+
+vi.setConfig({ testTimeout: 300_000 });
+
+let cluster: TestCluster;
+
+beforeAll(async () => {
+  cluster = await TestCluster.start({ nodes: 3 });
+}, 90_000);
+
+afterAll(() => cluster.stop());
+
+const member = (id: number): string => cluster.node(id).place.grpc;
+const attempt = (line: string, id = 1) => runHere(['--endpoint', member(id), ...line.split(' ')]);
+
+async function pact(line: string, id = 1): Promise<string> {
+  const { code, stdout, stderr } = await attempt(line, id);
+  expect(code, stderr).toBe(0);
+  return stdout;
+}
+
+const commit = async (line: string) =>
+  (JSON.parse(await pact(`${line} --json`)) as { sequence: number }).sequence;
+const status = async () => JSON.parse(await pact('rollout status --json')) as RolloutStatus;
+const shows = (line: string, text: string) =>
+  expect.poll(async () => (await attempt(line)).stdout, PATIENCE).toContain(text);
+
+const expectOthers = (...lines: readonly string[]) =>
+  expect
+    .poll(
+      async () => (await status()).undo?.others.map(({ names, reason }) => `${names}: ${reason}`),
+      PATIENCE,
+    )
+    .toEqual(lines);
+
+async function expectAlarms(count: number): Promise<void> {
+  for (const node of cluster.running)
+    await expect
+      .poll(
+        async () =>
+          /^pact_alarms_raised\{code="undoUnconfirmed"\} (\d+)/mu.exec(
+            await (await node.http('/metrics')).text(),
+          )?.[1],
+        PATIENCE,
+      )
+      .toBe(String(count));
+}
+
+/** The first letter of the name is the virtual cluster. */
+async function following(name: string, id: number): Promise<ScriptedNode> {
+  await pact(`node assign ${name} ${name.charAt(0)} --create`);
+  const node = new ScriptedNode(name, member(id));
+  await node.fetch();
+  node.poll();
+  return node;
+}
+
+/** Gives a change to all nodes, and returns the entry that undoes it. */
+async function aborted(vcluster: string, silence = '10m'): Promise<number> {
+  await pact(
+    `set files /etc/conf --content bad --restart munge --vcluster ${vcluster} --rollout 100% --silent-after ${silence}`,
+  );
+  await expect.poll(async () => (await status()).wave, PATIENCE).toBe(1);
+  await attempt('rollout abort');
+  return (await status()).ended_by ?? -1;
+}
+
+async function applies(node: ScriptedNode, entry: number, problem?: string, fields = {}): Promise<void> {
+  await node.fetch(entry);
+  await node.report(entry, ...(problem?.split(': ', 1) ?? []));
+  node.poll({ ...fields, 'pact-problems': problem === undefined ? '' : `${String(entry)} ${problem}` });
+}
+
+it('names the nodes that have not confirmed an undo, also with another leader and after a restart', async () => {
+  const [good, broken] = [await following('a1', 1), await following('a2', 2), await following('a3', 3)];
+  const end = await aborted('a', '5s');
+  expect((await status()).undo).toMatchObject({ confirmed: 0, total: 3 });
+  await applies(good, end);
+  await applies(broken, end, DEAD);
+  await shows('rollout status', DEAD);
+  for (const node of [good, broken]) node.switchOff();
+  await pact('member transfer');
+  await shows('rollout status', `  undone on 1 of 3\n    a2: ${DEAD}\n    a3: not connected\n`);
+  await expectAlarms(1);
+
+  await cluster.stopAll('SIGKILL');
+  await cluster.startAll();
+  await expectOthers(
+    'a2: services munge.service: differs, and the node is not connected',
+    'a3: not connected',
+  );
+  await expectAlarms(1);
+  await applies(broken, end);
+  await expectOthers('a3: not connected');
+  await pact('node remove a3 --yes');
+  await shows('rollout status', 'undone on 2 of 2');
+  await expectAlarms(0);
+});
+
+it('--wait ends with the confirmation, and only problems of the undo take it back', async () => {
+  const node = await following('b1', 2);
+  await node.report(0, 'files /var/spool');
+  const end = await aborted('b');
+  const waiting = attempt('rollout status --wait');
+  await applies(node, end);
+  expect(await waiting).toMatchObject({
+    code: 1,
+    stdout: expect.stringContaining('undone on 1 of 1') as string,
+  });
+
+  const booted = { 'pact-booted': String(end) };
+  const dependent = 'services slurmd.service: failed: the unit does not run';
+  for (const [problem, fields, counts] of [
+    [dependent, {}, true],
+    [dependent, booted, false],
+    [DEAD, booted, true],
+    [OLD, {}, false],
+    ['network eth0: needs reboot', {}, true],
+    ['the node has an emergency', {}, false],
+    [DEAD, {}, true],
+  ] as const) {
+    await applies(node, end, problem, fields);
+    await expectOthers(...(counts ? [`b1: ${problem}`] : []));
+  }
+  await expectAlarms(1);
+  await applies(node, await commit('set files /etc/other --content 1 --restart munge --vcluster b'), DEAD);
+  await expectOthers();
+  await expectAlarms(0);
+});
+
+it.each([
+  ['c1', OLD, 'applied on 1 of 1'],
+  ['c2', 'services munge.service: left out: masked', 'c2: services munge.service: left out'],
+])(
+  '--wait counts a problem from the boot of %s only if the change names its item',
+  async (name, problem, text) => {
+    const node = await following(name, 3);
+    const { stamp } = node.header;
+    const waiting = attempt(
+      `set files /etc/conf --content 1 --restart munge --node ${name} --wait-timeout 1m`,
+    );
+    await vi.waitUntil(() => node.fetch().then(() => node.header['stamp'] !== stamp), PATIENCE);
+    const { sequence = '' } = node.header;
+    await applies(node, Number(sequence), problem, { 'pact-booted': sequence });
+    expect((await waiting).stdout).toContain(text);
+  },
+);
+
+it('a subscriber has a change only after a boot, and cannot take part in a rollout', async () => {
+  await pact('node assign d1 d --create');
+  await pact('set kernel vm.swappiness 1 --vcluster d');
+  const agent = startCli(['--endpoint', member(2), 'watch', '--node', 'd1']);
+  onTestFinished(() => void agent.kill());
+  await shows('node show d1', 'no boot since the members started');
+  await pact('boot d1', 3);
+  await shows('node show d1', 'current');
+  expect((await attempt('set kernel vm.swappiness 2 --vcluster d --wait')).stdout).toContain(
+    'd1: needs reboot',
+  );
+  await shows('node show d1', 'changed since its boot');
+
+  const rollout = 'set kernel vm.swappiness 3 --vcluster d --rollout 1 --silent-after 10m';
+  expect((await attempt(`${rollout} --wait`)).stderr).toContain('no node can try the change');
+  const node = await following('d2', 1);
+  expect((await attempt(rollout)).stderr).toContain('d1: cannot take part');
+  await vi.waitUntil(() => node.fetch().then(() => 'rollout' in node.header), PATIENCE);
+  node.poll({ 'pact-rollout': `${String((await status()).sequence)} passed` });
+  expect(await pact('rollout status --wait')).toContain(
+    'd1: off: cannot take part without pact-node: needs reboot',
+  );
+});
+
+it('commits, rollbacks and waves keep the first report of a drift', async () => {
+  const node = await following('e1', 1);
+  await node.report(0, 'files /etc/motd');
+  const first = await pact('log --node e1 --type DriftDetected --json');
+  expect(first).toContain('/etc/motd');
+  await node.report(await aborted('e'), 'files /etc/motd');
+  const change = await commit('set files /etc/x --content 1 --node e1');
+  await node.report(change, 'files /etc/motd');
+  await node.report(await commit(`rollback --change ${String(change)}`), 'files /etc/motd');
+  expect(await pact('log --node e1 --type DriftDetected --json')).toBe(first);
+  expect(await pact('node show e1')).toContain('drifted since');
+  await node.report(change);
+  expect(await pact('node show e1')).not.toContain('drifted since');
+});
+
+it.each([
+  DEAD,
+  'services munge.service: failed: the unit did not reload',
+  'services pact-node.service: failed: the change has cut the node off, so it has gone back',
+])('every reader gets "%s", but not the output after it', (text) => {
+  expect(summaryOf(`${text}: swordfish`)).toBe(text);
+});
