@@ -2,12 +2,13 @@
 import { command, ensureInstalled, runSource, scriptArgs } from './lib/workspace.mjs';
 
 /** These measure the program as it is shipped. */
-const OF_THE_BUILD = ['changes', 'power-cut', 'startup', 'years'];
+const OF_THE_BUILD = ['changes', 'node', 'power-cut', 'startup', 'years'];
 
 await ensureInstalled();
 if (OF_THE_BUILD.includes(scriptArgs()[0])) {
   process.stderr.write('building the server ...\n');
   command('turbo', ['run', 'build', '--filter=@pact-journal/journal-server']);
 }
+if (scriptArgs()[0] === 'node') command('turbo', ['run', 'build', '--filter=@pact-journal/pact-node']);
 const extra = process.env.PACT_BENCH_NODE_FLAGS?.split(' ') ?? [];
 runSource('apps/bench/src/main.ts', { nodeArgs: ['--expose-gc', ...extra] });
