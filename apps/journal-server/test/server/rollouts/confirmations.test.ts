@@ -102,7 +102,7 @@ it('names the nodes that have not confirmed an undo, also with another leader an
   await expectAlarms(1);
   await applies(broken, end);
   await expectOthers('a3: not connected');
-  await pact('node remove a3 --yes');
+  await pact('node remove a3');
   await shows('rollout status', 'undone on 2 of 2');
   await expectAlarms(0);
 });
