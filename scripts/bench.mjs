@@ -9,6 +9,5 @@ if (OF_THE_BUILD.includes(scriptArgs()[0])) {
   process.stderr.write('building the server ...\n');
   command('turbo', ['run', 'build', '--filter=@pact-journal/journal-server']);
 }
-if (scriptArgs()[0] === 'node') command('turbo', ['run', 'build', '--filter=@pact-journal/pact-node']);
 const extra = process.env.PACT_BENCH_NODE_FLAGS?.split(' ') ?? [];
 runSource('apps/bench/src/main.ts', { nodeArgs: ['--expose-gc', ...extra] });

@@ -5,6 +5,7 @@ import {
   aCommit,
   aDelta,
   anEntry,
+  anEnvelope,
   JournalFixture,
   node,
   restoreFrom,
@@ -54,6 +55,18 @@ describe('reports of nodes', () => {
     for (const name of ['n1', 'n2'])
       expect(nodeOf(fixture, name)).toMatchObject({ config_state: 'Drifted', booted_version: 0, drift });
     expect(nodeOf(fixture, 'n3')).toMatchObject({ config_state: 'ObserveOnly' });
+  });
+
+  it.each([
+    [8, 'Committed'],
+    [9, 'Drifted'],
+  ])('and a later commit under version %i of the rules leave the node %s', (rules, state) => {
+    const fixture = aCluster();
+    fixture.try(report(['n1'], MOTD));
+    const entry = aCommit(node('n1'), { kernel: { b: '1' } });
+    fixture.journal.apply({ ...anEnvelope({ type: 'AppendEntry', entry }, fixture.time), rules });
+    expect(fixture.journal.entryCount).toBe(3);
+    expect(fixture.journal.nodeState('n1')).toBe(state);
   });
 
   it('are full if the node can have more differences than a report', () => {

@@ -53,7 +53,7 @@ async function expectAlarms(count: number): Promise<void> {
           )?.[1],
         PATIENCE,
       )
-      .toBe(String(count));
+      .toBe(count === 0 ? undefined : String(count));
 }
 
 /** The first letter of the name is the virtual cluster. */
