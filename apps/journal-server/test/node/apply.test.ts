@@ -10,12 +10,13 @@ import {
   symlinkSync,
   truncateSync,
 } from 'node:fs';
+import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
 import { needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 import { admin, Image, PACT_NODE, run } from './image.ts';
 
-const NODES = Array.from({ length: 22 }, (_, at) => `n${String(at)}`);
+const NODES = Array.from({ length: 30 }, (_, at) => `n${String(at)}`);
 const unused = [...NODES];
 
 let cluster: SecuredCluster;
@@ -171,6 +172,78 @@ it('units are enabled, disabled and masked, and return to the state of the image
   expect(await states()).toBe('disabled\nenabled\nenabled\n');
 });
 
+it('a service that its socket enables follows its declaration, and the socket returns', async () => {
+  image.put(
+    '/usr/lib/systemd/system/tftp.service',
+    '[Service]\nExecStart=/bin/true\n[Install]\nAlso=tftp.socket\n',
+  );
+  image.put(
+    '/usr/lib/systemd/system/tftp.socket',
+    '[Socket]\nListenDatagram=69\n[Install]\nWantedBy=sockets.target\n',
+  );
+  const systemctl = async (verb: string) =>
+    (await run('systemctl', ['--root', image.root, verb, 'tftp.socket'])).output.trim();
+  for (const [former, declared] of [
+    ['enable', 'disabled'],
+    ['disable', 'enabled'],
+  ] as const) {
+    await systemctl(former);
+    await set('services', 'tftp', declared);
+    expect(await applies()).toContain('applied: services tftp.service');
+    expect(await systemctl('is-enabled')).toBe(declared);
+    await systemctl(former);
+    expect((await image.run('diff')).output).toBe(
+      `differs: services tftp.service (tftp.socket is ${former}d)\n`,
+    );
+    await applies();
+    await unset('services', 'tftp');
+    await applies();
+    expect(await systemctl('is-enabled')).toBe(`${former}d`);
+  }
+  await set('services', 'tftp.socket', 'enabled');
+  await set('services', 'tftp', 'disabled');
+  await applies();
+  expect([await applies(), await systemctl('is-enabled')]).toEqual(['', 'enabled']);
+});
+
+it('a sysctl that is declared by its name wins over a pattern, and both end in any order', async () => {
+  const paths = ['eth0', 'ib0'].map((link) => `/proc/sys/net/ipv4/conf/${link}/rp_filter`);
+  const [all, one] = ['net.ipv4.conf.*.rp_filter', 'net.ipv4.conf.ib0.rp_filter'];
+  const after = async (change: Promise<string>) => {
+    await change;
+    await applies();
+    return paths.map((path) => image.read(path)).join();
+  };
+  for (const path of paths) image.put(path, '0\n');
+  for (const [first, between, second] of [
+    [all, '0,2', one],
+    [one, '1,1', all],
+  ] as const) {
+    expect(await after(set('kernel', all, '1'))).toBe('1,1');
+    expect(await after(set('kernel', one, '2'))).toBe('1,2');
+    expect(await after(unset('kernel', first))).toBe(between);
+    expect(await after(unset('kernel', second))).toBe('0,0');
+  }
+});
+
+it('damaged records are put aside with the former files, and newer ones are left alone', async () => {
+  image.put('/etc/issue', 'former');
+  await set('files', '/etc/issue', '--content', 'new');
+  await applies();
+  image.put('/etc/pact/state/records.json', '{"format":99}');
+  expect(await image.run('apply')).toEqual({
+    code: 3,
+    output: expect.stringContaining('a newer pact-node') as string,
+  });
+  image.put('/etc/pact/state/records.json', '{"format":2,"rec');
+  expect(await image.run('diff')).toEqual({
+    code: 3,
+    output: expect.stringContaining('is damaged') as string,
+  });
+  const [, aside = ''] = /are now in (.*)/u.exec(await applies()) ?? [];
+  expect((await run('grep', ['-rh', 'former', `${aside}/originals`])).output).toBe('former\n');
+});
+
 it('a mask replaces a delivered unit file, and leaves nothing behind', async () => {
   const path = '/etc/systemd/system/ok.service';
   await set(
@@ -318,44 +391,43 @@ it('after a kill at any step, the next run finishes the job, and a rollback stil
     return ['--bundle', image.at(to)];
   };
   await set('files', '/etc/issue', '--content', 'new');
+  await set('files', '/etc/site/added', '--content', 'new');
   const declared = await download('/declared');
-  await unset('files', '/etc/issue');
+  await unset('files', '/etc/issue', '/etc/site/added');
   const ended = await download('/ended');
-  // These programs make every lasting change. The one with the given number kills the applier after its work.
-  for (const program of ['cp', 'mv', 'rm', 'mkdir'])
-    image.put(
-      `/killers/${program}`,
-      `#!/bin/sh\n/bin/${program} "$@" || exit\ncase "$*" in *"$ROOT"/etc/*) ;; *) exit 0 ;; esac\n` +
-        `echo >>"$ROOT/count"\n[ "$(wc -l <"$ROOT/count")" != "$STEP" ] || kill -KILL 0`,
-      0o755,
-    );
-  const survives = async (bundle: string[], step: number) => {
-    image.put('/count', '');
-    const env = {
-      PATH: `${image.at('/killers')}:${String(process.env['PATH'])}`,
+  const program = [
+    '--import',
+    join(import.meta.dirname, 'killer.ts'),
+    join(PACT_NODE, '../../pact-node.cjs'),
+  ];
+  const survives = async (killed: string[], next: string[], step: number) => {
+    const { code } = await run(process.execPath, [...program, 'apply', '--root', image.root, ...killed], {
       ROOT: image.root,
       STEP: step,
-    };
-    const { code } = await run(
-      'setsid',
-      ['--wait', 'sh', PACT_NODE, 'apply', '--root', image.root, ...bundle],
-      env,
-    );
+    });
     expect(['former', 'new']).toContain(image.read('/etc/issue'));
-    expect((await image.run('apply', bundle)).code).toBe(0);
+    expect((await image.run('apply', next)).code).toBe(0);
+    expect([image.read('/etc/issue'), readdirSync(image.at('/etc')).sort()], `step ${String(step)}`).toEqual(
+      next === ended
+        ? ['former', ['hostname', 'issue', 'pact']]
+        : ['new', ['hostname', 'issue', 'pact', 'site']],
+    );
     return code === 0;
   };
   let step = 0;
   for (let isDone = false; !isDone;) {
     step += 1;
-    isDone = await survives(declared, step);
-    expect(image.read('/etc/issue')).toBe('new');
-    isDone = (await survives(ended, step)) && isDone;
-    expect(image.read('/etc/issue')).toBe('former');
-    expect(readdirSync(image.at('/etc')).sort()).toEqual(['hostname', 'issue', 'pact']);
+    isDone = true;
+    for (const [killed, next] of [
+      [declared, ended],
+      [declared, declared],
+      [ended, declared],
+      [ended, ended],
+    ] as const)
+      isDone = (await survives(killed, next, step)) && isDone;
   }
   expect(step).toBeGreaterThan(8);
-}, 120_000);
+}, 240_000);
 
 it('a disk boots with its last good configuration if no member answers, and reports that later', async () => {
   await set('files', '/etc/motd', '--content', 'hello');

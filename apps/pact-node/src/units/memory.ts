@@ -25,6 +25,8 @@ export class UnitMemory {
   readonly lastRan: Map<string, number>;
   /** The first entry before which each failed unit had failed. */
   readonly failedBefore: Map<string, number>;
+  /** The units that ran with each unit at its last job. systemd forgets a disabled unit when it stops. */
+  readonly dependents: Map<string, readonly string[]>;
   /** The units that must run as soon as no declaration prevents it. */
   readonly owed: Map<string, Origin>;
   /** The units that a change has started, until they have proved healthy. */
@@ -40,6 +42,7 @@ export class UnitMemory {
     this.before = new Map(stored['before']);
     this.lastRan = new Map(stored['lastRan']);
     this.failedBefore = new Map(stored['failedBefore']);
+    this.dependents = new Map(stored['dependents']);
     this.owed = new Map(stored['owed']);
     this.started = new Map(stored['started']);
     this.pulled = new Map(stored['pulled']);

@@ -34,7 +34,10 @@ export interface ComingChange {
   readonly retried: ReadonlySet<string>;
 }
 
-const dependentsOf = (unit: UnitFacts): readonly string[] => unitsIn(unit, DEPENDENTS);
+const dependentsOf = (unit: UnitFacts, { dependents }: UnitMemory): readonly string[] => [
+  ...unitsIn(unit, DEPENDENTS),
+  ...(isRunning(unit) && unit.NRestarts === '0' ? [] : (dependents.get(unit.Id) ?? [])),
+];
 
 /** A session, a task and the service of one connection end by themselves. */
 export const canBeOwed = (unit: UnitFacts): boolean =>
@@ -83,8 +86,9 @@ function owedWith(
   target: string,
   { undoes }: Origin,
   lookup: UnitLookup,
-  { started, lastRan }: UnitMemory,
+  memory: UnitMemory,
 ): readonly string[] {
+  const { started, lastRan } = memory;
   const unit = lookup(target);
   const start = started.get(unit.Id);
   const isTroubled =
@@ -99,7 +103,7 @@ function owedWith(
     (lastRan.get(each.Id) ?? -Infinity) >= from ||
     started.get(each.Id)?.cameUp === false ||
     (each.UnitFileState === 'enabled' && !hasEverStarted(each));
-  return reachedFrom(target, lookup, dependentsOf)
+  return reachedFrom(target, lookup, (each) => dependentsOf(each, memory))
     .map(lookup)
     .filter(
       (each) => canBeOwed(each) && (isRunning(each) || isStarting(each) || (isTroubled && isCasualty(each))),
@@ -151,9 +155,12 @@ export async function prepareUnits(
     ...[...leaving, ...broken].map((unit) => [unit, origin] as const),
     ...jobs.map((job) => [job.target, job.origin] as const),
   ]);
-  const lookup = await showUnits(targets.keys(), dependentsOf);
-  for (const [target, cause] of targets)
-    for (const unit of owedWith(target, cause, lookup, memory)) memory.owed.set(unit, cause);
+  const lookup = await showUnits(targets.keys(), (unit) => dependentsOf(unit, memory));
+  for (const [target, cause] of targets) {
+    const units = owedWith(target, cause, lookup, memory);
+    for (const unit of units) memory.owed.set(unit, cause);
+    if (units.length > 0) memory.dependents.set(lookup(target).Id, units);
+  }
   const having = (verb: string): readonly Job[] => jobs.filter((job) => job.verb === verb);
   const ending = [...having('stop'), ...having('unmount')].map(({ target }) => lookup(target).Id);
   for (const unit of [...ending, ...leaving.filter((each) => memory.pulled.has(each))])
