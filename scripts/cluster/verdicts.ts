@@ -27,7 +27,6 @@ export const VERDICTS: Checks = {
       /network eth0.*(?:name server|dns)/iu,
     );
 
-    await admin.on(NODE, `echo nameserver ${ADMIN_ADDRESS} >/etc/resolv.conf`);
     assert.doesNotMatch(await admin.on(NODE, 'pact-node diff || :'), /mounts \/data|network eth0/u);
     await admin.on(NODE, 'mount -o remount,suid,size=9m /data && ip route delete default');
     for (const step of [':', 'pact-node apply || :']) {
