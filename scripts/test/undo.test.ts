@@ -1,14 +1,24 @@
-import { globSync, readFileSync } from 'node:fs';
-import { expect, it } from 'vitest';
+import { globSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { expect, it, onTestFinished } from 'vitest';
 import { root } from '../lib/workspace.mjs';
 import { ENDINGS, generate, TOPICS } from '../undo/generate.ts';
-import { plantedSource, PLANTS } from '../undo/plants.ts';
+import { buildPlanted, plantedSource, PLANTS } from '../undo/plants.ts';
 
 it.each(Object.entries(PLANTS))('the bug %s still fits the source of pact-node', (_, bug) => {
   expect(plantedSource(bug)).toContain(bug.replacement);
   expect(() => plantedSource({ ...bug, text: 'a text that is gone' })).toThrow(
     'update scripts/undo/plants.ts',
   );
+});
+
+it('a planted text reaches the built program', () => {
+  const folder = mkdtempSync(`${tmpdir()}/pact-planted-`);
+  onTestFinished(() => rmSync(folder, { recursive: true }));
+  const file = 'src/main.ts';
+  const text = readFileSync(`${root}/apps/pact-node/${file}`, 'utf8');
+  buildPlanted({ file, text, replacement: `${text}console.log(20_250_101);` }, `${folder}/copy`, folder);
+  expect(readFileSync(`${folder}/pact-node.cjs`, 'utf8')).toContain('20250101');
 });
 
 it('a change depends only on its seed and its number', () => {

@@ -105,6 +105,9 @@ export function buildImage(image: string, deb: string): void {
     '-ec',
     `chown 1:4 /srv/private /srv/folder; chmod 2750 /srv/private /srv/folder
     rm -rf /etc/resolv.conf /etc/systemd/system/timers.target.wants
+    # Most of the processor time goes into daemon-reload, which is quicker with fewer units.
+    cd /usr/lib/systemd; rm -rf system-generators system/multi-user.target.wants system/getty.target.wants
+    find system/sysinit.target.wants -type l ! -name '*journald*' ! -name '*sysctl*' ! -name '*tmpfiles*' -delete
     systemctl enable worker@image ${Object.keys(ENABLED).join(' ')}
     systemctl mask hidden console-getty systemd-tmpfiles-clean.timer`,
   ]);
