@@ -1,6 +1,6 @@
 /**
  * `bundle.ts [FOLDER]`: builds the program from the sources of the workspace, by default into dist/. It is CommonJS, which
- * starts faster. A module behind `import()` runs only when it is needed, and the large login is a separate file.
+ * starts faster. A module behind `import()` runs only when it is needed, and the large libraries are separate files.
  */
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
@@ -27,12 +27,12 @@ const options = {
 } satisfies BuildOptions;
 
 const results = await Promise.all([
-  build({ ...options, entryPoints: { login: LOGIN } }),
+  build({ ...options, entryPoints: { login: LOGIN, diff: 'diff' } }),
   build({
     ...options,
     entryPoints: { 'pact-node': 'src/main.ts' },
-    alias: { [LOGIN]: './login.cjs' },
-    external: ['./login.cjs'],
+    alias: { [LOGIN]: './login.cjs', diff: './diff.cjs' },
+    external: ['./login.cjs', './diff.cjs'],
   }),
 ]);
 const modules = results
