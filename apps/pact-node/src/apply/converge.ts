@@ -130,15 +130,20 @@ class Run {
     const jobs = [...state.jobs].filter(([key]) => !this.#preparedJobs.has(key));
     for (const [key] of jobs) this.#preparedJobs.add(key);
     const named = fresh.filter(({ finding }) => finding.item.name !== '');
-    for (const { origin } of [...named.map(({ inverse }) => inverse.record), ...jobs.map(([, job]) => job)])
-      this.#noteOrigin(origin);
-    if (!host.hasSystemd || named.length + jobs.length === 0) return;
     const retried = new Set([
       ...named.flatMap(({ finding, inverse }) =>
         inverse.record.progress === 'failed' ? finding.item.id : [],
       ),
       ...jobs.flatMap(([, { failure, itemId }]) => (failure === undefined ? [] : itemId)),
     ]);
+    const causes = [
+      ...named.map(({ finding, inverse }) => ({ itemId: finding.item.id, origin: inverse.record.origin })),
+      ...jobs.map(([, job]) => job),
+    ];
+    // Only the first attempt at a way back starts the units that have failed since.
+    for (const { itemId, origin } of causes)
+      this.#noteOrigin(retried.has(itemId) ? { ...origin, undoes: undefined } : origin);
+    if (!host.hasSystemd || causes.length === 0) return;
     const goes = ({ action, finding: { item }, released }: Step): boolean =>
       action === 'put'
         ? item.type === 'absent'

@@ -27,7 +27,9 @@ export function recordOfDeclaration(
 ): ItemRecord {
   const { line } = item;
   if (record?.line === line && record.isEnded !== true)
-    return record.progress === 'done' ? { ...record, progress: 'intended', replaces: line } : record;
+    return record.progress === 'done'
+      ? { ...record, progress: 'intended', replaces: line, origin: { ...record.origin, undoes: undefined } }
+      : record;
   const origin = originOf(item, arrival);
   if (record === undefined) return { line, origin, began: origin.since, progress: 'intended', subjects: [] };
 

@@ -55,11 +55,10 @@ async function noteRunning(memory: UnitMemory, { since }: Origin): Promise<reado
   for (const unit of failed)
     if (!memory.failedBefore.has(unit) && memory.lastRan.get(unit) !== since)
       memory.failedBefore.set(unit, since);
-  for (const [unit, origin] of memory.failedStops)
-    if (origin.since !== since) memory.failedStops.delete(unit);
+  for (const [unit, origin] of memory.failedStops) if (origin.since < since) memory.failedStops.delete(unit);
   for (const unit of running) {
     memory.before.set(unit, true);
-    memory.lastRan.set(unit, since);
+    memory.lastRan.set(unit, Math.max(since, memory.lastRan.get(unit) ?? since));
   }
   return failed;
 }
@@ -142,7 +141,11 @@ export async function prepareUnits(
   const { origin } = change;
   const failed = await noteRunning(memory, origin);
   const jobs = change.jobs.filter(
-    ({ verb, target }) => verb !== 'system' && verb !== 'sysctl' && !isOwnUnit(target),
+    ({ verb, target, itemId }) =>
+      verb !== 'system' &&
+      verb !== 'sysctl' &&
+      !isOwnUnit(target) &&
+      !(verb.startsWith('re') && change.retried.has(itemId)),
   );
   const leaving = leavingUnits(change, [...memory.before.keys(), ...failed]).filter(
     (unit) => !isOwnUnit(unit),
