@@ -24,7 +24,7 @@ Exit status: 0 if nothing differs, 1 if something differs, 2 for wrong arguments
 not answer or refuses.`;
 
 const COMMANDS = ['diff', 'commit', 'apply', 'boot', 'fetch', 'watch'] as const;
-export type Command = (typeof COMMANDS)[number];
+export type Subcommand = (typeof COMMANDS)[number];
 
 export interface Invocation {
   readonly host: Host;
@@ -43,7 +43,7 @@ const WITH_VALUE = ['--config', '--root', '--bundle', '--token-file', '-m', '--m
 const wrong = (what: string): ExitError => new ExitError(2, `${what}: see --help`);
 
 /** Returns undefined if the arguments ask for the usage. */
-export function parseArguments(args: readonly string[]): readonly [Command, Invocation] | undefined {
+export function parseArguments(args: readonly string[]): readonly [Subcommand, Invocation] | undefined {
   const [name = '', ...rest] = args;
   const values = new Map<string, string | undefined>();
   const paths: string[] = [];
@@ -69,7 +69,7 @@ export function parseArguments(args: readonly string[]): readonly [Command, Invo
   return [command, { host, config, bundle, paths, message, tokenFile, access }];
 }
 
-function commandOf(name: string, paths: readonly string[]): Command {
+function commandOf(name: string, paths: readonly string[]): Subcommand {
   const command = COMMANDS.find((each) => each === name);
   if (command === undefined) throw wrong(name === '' ? 'missing command' : `unknown command ${name}`);
   if (paths.length > 0 && command !== 'diff' && command !== 'commit')

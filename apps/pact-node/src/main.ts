@@ -1,9 +1,9 @@
 /** Keeps a compute node as pact-journal declares it. Each command loads only its own modules. */
-import { parseArguments, USAGE, type Command, type Invocation } from './invocation.ts';
+import { parseArguments, USAGE, type Subcommand, type Invocation } from './invocation.ts';
 import { ExitError, messageOf, print, say } from './messages.ts';
 import { endPrograms } from './system/programs.ts';
 
-const COMMANDS: Record<Command, () => Promise<(invocation: Invocation) => Promise<number>>> = {
+const COMMANDS: Record<Subcommand, () => Promise<(invocation: Invocation) => Promise<number>>> = {
   apply: async () => (await import('./commands/apply.ts')).commandApply,
   boot: async () => (await import('./commands/apply.ts')).commandBoot,
   fetch: async () => (await import('./commands/apply.ts')).commandFetch,

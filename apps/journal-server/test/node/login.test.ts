@@ -21,7 +21,7 @@ beforeEach(() => {
 });
 afterAll(() => cluster.stop());
 
-/** Returns the exit status and the messages of the node, and those of the command line. */
+/** Returns the exit status and the messages of each client, with the node first. */
 async function logInWithBoth(): Promise<readonly string[]> {
   const image = new Image(cluster, 'n1');
   expect(await image.run('apply')).toMatchObject({ code: 0 });

@@ -4,7 +4,7 @@ import { appendFileSync, lstatSync, readFileSync, readlinkSync, type Stats } fro
 import { loadStored } from '../bundle/store.ts';
 import { findToken } from '../identity/token.ts';
 import type { Invocation } from '../invocation.ts';
-import { Members } from '../journal/members.ts';
+import { MemberList } from '../journal/members.ts';
 import { ExitError, messageOf, say } from '../messages.ts';
 import { readSettings } from '../settings.ts';
 import { isReadableByAll } from '../system/files.ts';
@@ -24,7 +24,7 @@ export async function commandCommit(invocation: Invocation): Promise<number> {
       'missing path: run pact-node commit PATH -m WHY. pact-node diff lists the manual changes',
     );
   if (message === undefined) throw new ExitError(2, 'missing reason: pass -m WHY');
-  const members = new Members(settings);
+  const members = new MemberList(settings);
   const node = loadStored(host)?.bundle.header.node;
   if (node === undefined) throw new ExitError(3, 'this node has no configuration yet: run pact-node apply');
   let body = `commit ${access} ${base64(message)}\n`;

@@ -5,7 +5,7 @@ import type { Host } from '../system/host.ts';
 
 const ADDRESSES_MAX = 64;
 
-/** Returns those of real devices first. The ports of a bond have lent their own addresses. */
+/** Returns the addresses of real devices first. The ports of a bond have lent their own addresses. */
 export function macAddresses({ root }: Host): readonly string[] {
   const folder = `${root}/sys/class/net`;
   const links = [...listFolder(folder)].sort().map((name) => `${folder}/${name}`);

@@ -3,7 +3,7 @@ import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:cry
 import { appendFileSync, existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readText } from '@pact-journal/host-capture/internal/readers';
-import { JournalError, type MemberRequest, type Members } from '../journal/members.ts';
+import { JournalError, type MemberRequest, type MemberList } from '../journal/members.ts';
 import type { KeyPair } from '../journal/sockets.ts';
 import { messageOf, say } from '../messages.ts';
 import { syncPath, writeDurably } from '../system/files.ts';
@@ -20,9 +20,9 @@ interface Found {
   readonly expiresAtMs: number;
 }
 
-export class Identity {
+export class OwnCertificate {
   readonly #host: Host;
-  readonly #members: Members;
+  readonly #members: MemberList;
   readonly #files: KeyPair;
   /** The files of an unfinished replacement. */
   readonly #next: KeyPair;
@@ -31,7 +31,7 @@ export class Identity {
   #renewAtUptime = 0;
   #hasOwnKey = false;
 
-  constructor(host: Host, members: Members) {
+  constructor(host: Host, members: MemberList) {
     this.#host = host;
     this.#members = members;
     this.#files = { cert: `${host.root}/etc/pact/node.pem`, key: `${host.root}/etc/pact/node.key` };

@@ -1,10 +1,10 @@
 /** Finds the token of the administrator. It is never stored on the node. */
 import { readFileSync } from 'node:fs';
 import type { ProviderFacts } from '@pact-journal/journal-cli/internal/login';
-import type { Members } from '../journal/members.ts';
+import type { MemberList } from '../journal/members.ts';
 import { ExitError, say } from '../messages.ts';
 
-export async function findToken(file: string | undefined, members: Members): Promise<string> {
+export async function findToken(file: string | undefined, members: MemberList): Promise<string> {
   const token = (file === undefined ? (process.env['PACT_TOKEN'] ?? '') : readToken(file)).replace(
     /\s/gu,
     '',
@@ -21,7 +21,7 @@ function readToken(file: string): string {
   }
 }
 
-async function logIn(members: Members): Promise<string> {
+async function logIn(members: MemberList): Promise<string> {
   const { body } = await members.request({ path: '/auth/discovery' });
   const facts = JSON.parse(body.toString()) as ProviderFacts;
   if ((facts.issuer ?? '') === '')

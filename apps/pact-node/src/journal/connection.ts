@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { openSocket, type SocketOptions } from './sockets.ts';
 
-export interface Request {
+export interface WebRequest {
   readonly path: string;
   /** Empty values are left out. */
   readonly headers?: Readonly<Record<string, string | number | undefined>>;
@@ -19,7 +19,7 @@ export interface Request {
   readonly signal?: AbortSignal | undefined;
 }
 
-export interface Answer {
+export interface WebAnswer {
   readonly status: number;
   readonly headers: IncomingHttpHeaders;
   readonly body: Buffer;
@@ -40,7 +40,7 @@ const UPLOAD_BYTES_PER_MS = 50;
 
 const closedEarly = (): Error => new Error('the connection has ended before the answer');
 
-export class Connection {
+export class WebConnection {
   readonly #url: URL;
   readonly #socket: Socket;
   readonly #session: ClientHttp2Session | undefined;
@@ -48,9 +48,9 @@ export class Connection {
   #requests = 0;
   #isRetired = false;
 
-  static async open(address: string, options: SocketOptions): Promise<Connection> {
+  static async open(address: string, options: SocketOptions): Promise<WebConnection> {
     const url = new URL(address);
-    return new Connection(url, await openSocket(url, options));
+    return new WebConnection(url, await openSocket(url, options));
   }
 
   private constructor(url: URL, socket: Socket) {
@@ -92,13 +92,13 @@ export class Connection {
     this.#socket.destroy();
   }
 
-  async send(request: Request): Promise<Answer> {
+  async send(request: WebRequest): Promise<WebAnswer> {
     const { body = '', silentSeconds = 60, minBytes = 1, maxBytes = Infinity, signal } = request;
     const cleanups: (() => void)[] = [];
     this.#requests += 1;
     try {
       signal?.throwIfAborted();
-      return await new Promise<Answer>((resolve, reject) => {
+      return await new Promise<WebAnswer>((resolve, reject) => {
         const giveUp = (): void => reject(new SilenceError(`no answer for ${String(silentSeconds)} s`));
         const timer = setTimeout(giveUp, silentSeconds * 1_000 + body.length / UPLOAD_BYTES_PER_MS);
         signal?.addEventListener('abort', giveUp);
@@ -132,7 +132,7 @@ export class Connection {
   }
 
   /** Returns a function that cancels the request unless it has ended. */
-  #start(request: Request, { onAnswer, onError }: Listener): () => void {
+  #start(request: WebRequest, { onAnswer, onError }: Listener): () => void {
     const method = request.body === undefined ? 'GET' : 'POST';
     const path = this.#url.pathname.replace(/\/$/u, '') + request.path;
     const headers = headersOf(request, this.#url);
@@ -164,7 +164,7 @@ export class Connection {
   }
 }
 
-function headersOf({ headers, body }: Request, { username, password }: URL): Record<string, string> {
+function headersOf({ headers, body }: WebRequest, { username, password }: URL): Record<string, string> {
   const login = Buffer.from(decodeURIComponent(`${username}:${password}`)).toString('base64');
   const all = {
     'user-agent': 'pact-node',

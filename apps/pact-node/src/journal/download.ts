@@ -11,7 +11,7 @@ import {
 } from '../bundle/read.ts';
 import { tarEntry } from '../bundle/tar.ts';
 import { messageOf, say } from '../messages.ts';
-import { Connection, type Answer, type Request } from './connection.ts';
+import { WebConnection, type WebAnswer, type WebRequest } from './connection.ts';
 
 type Parts = Map<string, Buffer>;
 
@@ -20,7 +20,7 @@ const NAMED_PARTS_MAX = 64;
 
 /** Returns `stored` if it is still current. */
 export async function download(
-  ask: (request: Request) => Promise<Answer>,
+  ask: (request: WebRequest) => Promise<WebAnswer>,
   stored: Download | undefined,
   caches: readonly string[],
 ): Promise<Download> {
@@ -84,12 +84,12 @@ function complete(body: Buffer, envelope: Envelope, parts: Parts): Download {
 /** Adds the missing parts to `known`. A cache is not trusted: a part counts only with the right hash. */
 async function askCache(cache: string, { header, sizes }: Envelope, known: Parts): Promise<void> {
   const headers = { 'pact-node': header.node, 'pact-applied': header.sequence };
-  let connection: Connection | undefined;
+  let connection: WebConnection | undefined;
   let wrong: string | undefined;
   try {
     for (const [name, size] of sizes) {
       if (known.has(name)) continue;
-      if (connection?.isUsable !== true) connection = await Connection.open(cache, { connectSeconds: 3 });
+      if (connection?.isUsable !== true) connection = await WebConnection.open(cache, { connectSeconds: 3 });
       const limits = { silentSeconds: 30, minBytes: 30_000, maxBytes: 2 * size + 4_096 };
       const { status, body } = await connection.send({ path: `/parts/${name}`, headers, ...limits });
       if (status !== 200) throw new Error(`status ${String(status)}`);

@@ -1,11 +1,11 @@
 /** The requests of this node, with its certificate. TLS and HTTP are loaded with the first one. */
 import type { Download } from '../bundle/read.ts';
-import type { Identity } from '../identity/identity.ts';
+import type { OwnCertificate } from '../identity/identity.ts';
 import { messageOf } from '../messages.ts';
 import type { Settings } from '../settings.ts';
 import type { Host } from '../system/host.ts';
-import type { Answer, Request } from './connection.ts';
-import { JournalError, Members, refusalOf, shuffled } from './members.ts';
+import type { WebAnswer, WebRequest } from './connection.ts';
+import { JournalError, MemberList, refusalOf, shuffled } from './members.ts';
 import { Pauses, sleep } from './patience.ts';
 import type { Reach } from './probe.ts';
 
@@ -29,14 +29,14 @@ export class Journal {
   /** From the last answer to a request for the bundle. Older members do not send it. */
   memberUptimeSeconds: number | undefined;
   readonly #host: Host;
-  readonly #members: Members;
+  readonly #members: MemberList;
   #caches: readonly string[];
-  #identity: Identity | undefined;
+  #identity: OwnCertificate | undefined;
 
   /** Throws ExitError if the settings lack the members or their authority. */
   constructor(host: Host, settings: Settings) {
     this.#host = host;
-    this.#members = new Members(settings);
+    this.#members = new MemberList(settings);
     this.#caches = shuffled(settings.caches);
   }
 
@@ -49,7 +49,7 @@ export class Journal {
   /** Returns `stored` itself if it is still current. */
   async fetchBundle(stored: Download | undefined): Promise<Download> {
     const { download } = await import('./download.ts');
-    const ask = async (request: Request): Promise<Answer> => {
+    const ask = async (request: WebRequest): Promise<WebAnswer> => {
       const answer = await this.#request(request);
       const uptime = Number(answer.headers['pact-uptime']);
       this.memberUptimeSeconds = Number.isFinite(uptime) ? uptime : undefined;
@@ -119,7 +119,7 @@ export class Journal {
     }
   }
 
-  async #request(request: Request): Promise<Answer> {
+  async #request(request: WebRequest): Promise<WebAnswer> {
     const identity = await this.#loadIdentity();
     const pair = await identity.ensure();
     try {
@@ -130,9 +130,9 @@ export class Journal {
     }
   }
 
-  async #loadIdentity(): Promise<Identity> {
-    const { Identity } = await import('../identity/identity.ts');
-    return (this.#identity ??= new Identity(this.#host, this.#members));
+  async #loadIdentity(): Promise<OwnCertificate> {
+    const { OwnCertificate } = await import('../identity/identity.ts');
+    return (this.#identity ??= new OwnCertificate(this.#host, this.#members));
   }
 }
 

@@ -2,9 +2,9 @@
 import { readFileSync } from 'node:fs';
 import { ExitError, messageOf } from '../messages.ts';
 import type { Settings } from '../settings.ts';
-import type { Answer, Connection, Request } from './connection.ts';
+import type { WebAnswer, WebConnection, WebRequest } from './connection.ts';
 import type { Reach } from './probe.ts';
-import type { KeyPair, Source } from './sockets.ts';
+import type { KeyPair, LocalEnd } from './sockets.ts';
 
 /** A request has failed, and can succeed later. */
 export class JournalError extends Error {
@@ -17,10 +17,10 @@ export class JournalError extends Error {
   }
 }
 
-export interface MemberRequest extends Request {
+export interface MemberRequest extends WebRequest {
   readonly pair?: KeyPair | undefined;
   /** Such a request gets its own connection. */
-  readonly source?: Source;
+  readonly source?: LocalEnd;
   /** The connection has just delivered an answer, so it needs no check. */
   readonly followsAnswer?: boolean;
 }
@@ -28,7 +28,7 @@ export interface MemberRequest extends Request {
 interface Kept {
   readonly url: string;
   readonly pair: KeyPair | undefined;
-  readonly connection: Connection;
+  readonly connection: WebConnection;
 }
 
 export const PAUSE_SECONDS_MAX = 15;
@@ -42,12 +42,12 @@ export const shuffled = (urls: readonly string[]): readonly string[] =>
     .sort((a, b) => a.rank - b.rank)
     .map(({ url }) => url);
 
-export function refusalOf(url: string, { status, body }: Answer): JournalError {
+export function refusalOf(url: string, { status, body }: WebAnswer): JournalError {
   const line = /^.+/u.exec(body.toString('utf8', 0, 1_000))?.[0] ?? `status ${String(status)}`;
   return new JournalError(`${url}: ${line}`, status);
 }
 
-export class Members {
+export class MemberList {
   #urls: readonly string[] = [];
   #ca = '';
   #kept: Kept | undefined;
@@ -79,7 +79,7 @@ export class Members {
   }
 
   /** Asks one member after the other, until one accepts. A refusal explains more than a member that is off. */
-  async request(request: MemberRequest): Promise<Answer> {
+  async request(request: MemberRequest): Promise<WebAnswer> {
     let [refusal, silence]: (JournalError | undefined)[] = [];
     for (const url of this.#urls) {
       try {
@@ -100,8 +100,8 @@ export class Members {
   }
 
   /** Returns any answer of one member. If the kept connection turns out to be dead, uses a new one. */
-  async send(url: string, request: MemberRequest): Promise<Answer> {
-    const { Connection, SilenceError } = await import('./connection.ts');
+  async send(url: string, request: MemberRequest): Promise<WebAnswer> {
+    const { WebConnection, SilenceError } = await import('./connection.ts');
     const { pair, source, signal } = request;
     try {
       const kept = this.#reusable(url, request);
@@ -111,7 +111,13 @@ export class Members {
         if (error instanceof SilenceError) throw error;
       }
       const connectSeconds = 1 + 2 * this.#pauseSeconds;
-      const connection = await Connection.open(url, { ca: this.#ca, pair, source, signal, connectSeconds });
+      const connection = await WebConnection.open(url, {
+        ca: this.#ca,
+        pair,
+        source,
+        signal,
+        connectSeconds,
+      });
       const answer = exchange(connection, request);
       if (source === undefined) this.#keep({ url, pair, connection });
       else connection.retire();
@@ -149,7 +155,7 @@ export class Members {
     this.#kept = kept;
   }
 
-  #reusable(url: string, { pair, source, followsAnswer = false }: MemberRequest): Connection | undefined {
+  #reusable(url: string, { pair, source, followsAnswer = false }: MemberRequest): WebConnection | undefined {
     const kept = this.#kept;
     if (source !== undefined || kept?.url !== url || kept.pair?.cert !== pair?.cert) return undefined;
     const { connection } = kept;
@@ -158,7 +164,7 @@ export class Members {
 }
 
 /** After a refusal, a new connection lets a balancer choose another member. */
-async function exchange(connection: Connection, request: Request): Promise<Answer> {
+async function exchange(connection: WebConnection, request: WebRequest): Promise<WebAnswer> {
   try {
     const answer = await connection.send(request);
     if (answer.status >= 400 && answer.status !== 412) connection.retire();

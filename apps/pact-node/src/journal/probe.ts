@@ -1,12 +1,12 @@
 /** Tests whether a new connection reaches a member. A firewall usually lets the established ones pass. */
 import { setMaxListeners } from 'node:events';
-import { Connection } from './connection.ts';
+import { WebConnection } from './connection.ts';
 import { UntrustedError, type SocketOptions } from './sockets.ts';
 
 /** `busy`: a member has accepted the connection, but has not answered in time. */
 export type Reach = 'reached' | 'busy' | 'unreached';
 
-type Result = { readonly url: string; readonly connection: Connection } | Exclude<Reach, 'reached'>;
+type Result = { readonly url: string; readonly connection: WebConnection } | Exclude<Reach, 'reached'>;
 
 const PROBE_SECONDS = 5;
 /** All attempts start within this time. */
@@ -43,9 +43,9 @@ export async function probeMembers(
 
 async function ask(url: string, options: SocketOptions): Promise<Result> {
   let failure: Result = 'unreached';
-  let connection: Connection | undefined;
+  let connection: WebConnection | undefined;
   try {
-    connection = await Connection.open(url, { ...options, onAccepted: () => (failure = 'busy') });
+    connection = await WebConnection.open(url, { ...options, onAccepted: () => (failure = 'busy') });
     await connection.send({ path: CHEAP_PATH, signal: options.signal });
     return { url, connection };
   } catch (error) {

@@ -9,7 +9,7 @@ export interface KeyPair {
   readonly key: string;
 }
 
-export interface Source {
+export interface LocalEnd {
   readonly address?: string | undefined;
   readonly hasPrivilegedPort: boolean;
 }
@@ -18,7 +18,7 @@ export interface SocketOptions {
   /** In PEM. Default: the authorities of the system. */
   readonly ca?: string;
   readonly pair?: KeyPair | undefined;
-  readonly source?: Source | undefined;
+  readonly source?: LocalEnd | undefined;
   /** Includes the handshake. */
   readonly connectSeconds: number;
   readonly signal?: AbortSignal | undefined;
@@ -76,7 +76,7 @@ export async function openSocket(url: URL, options: SocketOptions): Promise<Sock
 
 /** With a local port or address, Node would try only the first address of a name. */
 async function dialFrom(
-  { address, hasPrivilegedPort }: Source,
+  { address, hasPrivilegedPort }: LocalEnd,
   host: string,
   dial: (options: Partial<TcpNetConnectOpts>) => Promise<Socket>,
 ): Promise<Socket> {
