@@ -123,7 +123,8 @@ async function inTurn<From, To>(
 }
 
 async function mediansOf(bench: Bench, size: number): Promise<Medians> {
-  const { folder, members, options } = bench;
+  const { container, folder, members, options } = bench;
+  await container.run(`hostname applies${size}`);
   writeIdentity(join(folder, 'applying'), join(folder, 'certs'), `applies${size}`, members.leaderPort);
   declare(folder, filesOf(size, 0));
   const samples = new Map<Contender, Costs[]>(
@@ -152,10 +153,10 @@ async function oneRound(
 ): Promise<Costs> {
   const cpuOf = async (line: string, check: string): Promise<number> => {
     const times = await container.run(
-      `TIMEFORMAT='%3U %3S'; { time (${line}) >/bench/output 2>&1; } || ! cat /bench/output`,
+      `TIMEFORMAT='%3U %3S'; { time { ${line}; } >/bench/output 2>&1; } || ! cat /bench/output`,
     );
     await container.run(`${check} || ! cat /bench/output`);
-    return times.split(' ').reduce((sum, each) => sum + Number(each), 0);
+    return times.split(' ').reduce((sum, each) => sum + parseFloat(each), 0);
   };
   const isEqual = `diff -rq /bench/source ${TARGET} && ! find ${TARGET} -type f ! -perm 644 | grep .`;
   const path = `${TARGET}/${CHANGED}`;
@@ -170,7 +171,7 @@ async function oneRound(
       'set',
       'files',
       path,
-      `--content=${next.get(CHANGED) ?? ''}`,
+      `--content=${next.get(CHANGED)?.trimEnd() ?? ''}`,
       `--vcluster=applies${size}`,
     );
   const one_change = await cpuOf(contender.apply, isEqual);
