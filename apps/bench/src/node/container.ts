@@ -6,7 +6,7 @@ import { homedir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { createInterface } from 'node:readline';
 
-export interface Container {
+export interface DebianShell {
   /** Runs a line of bash, and returns its output. Rejects if it fails. */
   run(line: string): Promise<string>;
   /** Ends all of its processes. */
@@ -43,7 +43,7 @@ function debianRoot(hasPeers: boolean): string {
 }
 
 /** `folder` becomes `/bench`. */
-export function startContainer(folder: string, hasPeers: boolean): Container {
+export function startContainer(folder: string, hasPeers: boolean): DebianShell {
   const binds = [
     `--bind=${folder}:/bench`,
     `--bind-ro=${CHECKOUT}:/checkout`,

@@ -12,7 +12,7 @@ import { readOptions } from '../options.ts';
 import { startMembers, type Members } from '../power-cut/members.ts';
 import { median, print, round, thousands, type BenchReport } from '../report.ts';
 import { makeCertificates } from '../secured/server.ts';
-import { startContainer, type Container } from './container.ts';
+import { startContainer, type DebianShell } from './container.ts';
 import {
   BASELINE,
   CHANGED,
@@ -40,7 +40,7 @@ type Medians = ReadonlyMap<Contender, Costs & { readonly rounds: number }>;
 interface Bench {
   readonly options: typeof DEFAULTS;
   readonly folder: string;
-  readonly container: Container;
+  readonly container: DebianShell;
   readonly members: Members;
 }
 
@@ -58,7 +58,7 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
   if (process.getuid?.() !== 0) throw new Error('this benchmark starts a container: run it as root');
   process.umask(0o022);
   const folder = mkdtempSync(join(tmpdir(), 'pact-bench-node-'));
-  let [container, members]: [Container?, Members?] = [];
+  let [container, members]: [DebianShell?, Members?] = [];
   try {
     container = startContainer(folder, !options['skip-peers']);
     const nodes = sizes.flatMap((size) => [`--node=applies${size}`, `--node=waits${size}`]);

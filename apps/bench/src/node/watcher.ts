@@ -1,6 +1,6 @@
 /** Measures a `pact-node watch` that waits. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { PACT_NODE, type Container } from './container.ts';
+import { PACT_NODE, type DebianShell } from './container.ts';
 
 export interface Usage {
   readonly atMs: number;
@@ -17,13 +17,13 @@ const SETTLE_MS = 15_000;
 const TICKS_PER_S = 100;
 
 /** Returns its process ID in the container. */
-export const startWatcher = (container: Container, node: string): Promise<string> =>
+export const startWatcher = (container: DebianShell, node: string): Promise<string> =>
   container.run(`${PACT_NODE} watch --root /bench/${node} >/bench/${node}.log 2>&1 & echo $!`);
 
 export const settle = (): Promise<void> => sleep(SETTLE_MS);
 
 /** Rejects if the process has ended. See proc(5). */
-export async function usageOf(container: Container, pid: string): Promise<Usage> {
+export async function usageOf(container: DebianShell, pid: string): Promise<Usage> {
   const read = (files: string): Promise<string> => container.run(`cat /proc/${pid}/${files}`);
   const status = await read('status');
   const mib = (name: string): number =>

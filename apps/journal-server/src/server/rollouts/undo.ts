@@ -151,7 +151,7 @@ export class Undo {
 const differencesIn = ({ state_delta }: ConfigEntry): readonly string[] =>
   Array.from(itemsIn(state_delta ? [state_delta] : []), itemOf);
 
-/** An older member passes on no dates, so its problems have an unknown age, like those of a boot. */
+/** An older member passes on no dates, so its problems have an unknown age, as after a boot. */
 function lastPollOf(contact: journal.NodeContact | undefined): journal.NodePoll | undefined {
   if (contact?.follows !== true || contact.lastPoll !== undefined) return contact?.lastPoll;
   const { entryCount = 0, problems } = contact;
