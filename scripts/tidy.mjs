@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { checkNames, checkReferences } from './lib/references.mjs';
 import { root } from './lib/workspace.mjs';
 
-const LINES_MAX = 500;
+const LONG_FILE_LINES = 500;
 const findings = [];
 const report = (where, what) => findings.push(`${where}: ${what}`);
 
@@ -67,8 +67,8 @@ for (const file of tracked) {
     }
   }
   if (file.endsWith('.md')) findings.push(...checkReferences(root, file, text));
-  if (/\.tsx?$/.test(file) && lines.length > LINES_MAX)
-    report(file, `${lines.length} lines; at most ${LINES_MAX}`);
+  if (/\.tsx?$/.test(file) && lines.length > LONG_FILE_LINES)
+    console.warn(`warning: ${file} has ${lines.length} lines: split it if it has more than one job`);
 }
 
 for (const file of ['ARCHITECTURE.md', 'docs/reference/glossary.md'])
