@@ -142,7 +142,7 @@ export class BootFiles {
     const outputs = slices
       .map((slice) => ('own' in slice ? outputsOf(slice.own) : slice.once('stamp', outputsOf)).text)
       .join('');
-    const scopes = [journal.assignment(nodeId), journal.changes?.groupsOf(nodeId)];
+    const scopes = [journal.assignment(nodeId), journal.inventory?.groupsOf(nodeId)];
     const digest = (text: string): string => hash('sha256', text, 'base64url').slice(0, STAMP_PART);
     const entries = digest(JSON.stringify([journal.reports.configVersion(nodeId), scopes]));
     return `${entries}.${outputs === '' ? '' : digest(outputs)}`;

@@ -22,7 +22,7 @@ import type { PartialConfig } from './translate.ts';
 
 export type JournalWithFiles = JournalView &
   Pick<JournalState, 'effectiveItem' | 'fileContent' | 'contentAccess' | 'contentRevision' | 'reports'> &
-  Partial<Pick<JournalState, 'changes'>>;
+  Partial<Pick<JournalState, 'inventory'>>;
 
 /** Configuration that many nodes have. */
 export interface SharedSlice {
@@ -82,7 +82,7 @@ export class Slicer {
       const message = `node ${JSON.stringify(nodeId)} is assigned to no virtual cluster: assign it first`;
       throw new BootFilesError('notAssigned', message);
     }
-    const inventory = journal.changes?.inventory;
+    const inventory = journal.inventory;
     const revision = inventory?.revision ?? [journal.entryCount, journal.contentRevision].join();
     const last = this.#last?.config.journal === journal ? this.#last : undefined;
     if (last?.revision === revision && last.config.nodeId === nodeId && last.config.vclusterId === vclusterId)
@@ -114,8 +114,8 @@ export class SlicedConfig {
     this.#slicer = slicer;
     const nodeDelta = journal.nodeDelta(nodeId);
     this.#delta = nodeDelta.delta;
-    const inventory = journal.changes?.inventory;
-    const traits: unknown[] = [vclusterId, journal.changes?.groupsOf(nodeId)];
+    const inventory = journal.inventory;
+    const traits: unknown[] = [vclusterId, journal.inventory?.groupsOf(nodeId)];
     for (const kind of [...KINDS, 'files'] as const) {
       if (this.#delta[kind].length === 0) continue;
       const keys = inventory?.ownKeys(nodeId, kind);
@@ -176,8 +176,8 @@ export class SlicedConfig {
   #newClass(key: string, nodeDelta: NodeDelta): NodeClass {
     const { journal, nodeId, vclusterId } = this;
     const split = splitConfig(this.vcluster, nodeDelta, {
-      shared: () => journal.changes?.inventory.removedFiles({ VCluster: vclusterId }) ?? [],
-      own: () => journal.changes?.inventory.removedFiles({ Node: nodeId }) ?? [],
+      shared: () => journal.inventory?.removedFiles({ VCluster: vclusterId }) ?? [],
+      own: () => journal.inventory?.removedFiles({ Node: nodeId }) ?? [],
     });
     const base = sharedSlice(
       this.#slicer.lasting,

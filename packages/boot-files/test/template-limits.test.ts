@@ -1,11 +1,11 @@
 /** No template may keep a member from its heartbeats, or exhaust its memory. */
+import { toEnd } from '@pact-journal/journal-state';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { BootFiles } from '../src/index.ts';
 import { problemOfContent, problemSteps, templatesOf } from '../src/internal/translation.ts';
 import { liquid, Rendering } from '../src/templates/engine.ts';
 import { parseSteps } from '../src/templates/parser.ts';
-import { atOnce } from '../src/templates/steps.ts';
 import { LIQUID, Site } from './site.ts';
 
 const LINE = '10.0.0.1 host.{{ variables.domain | default: "x" }}\n';
@@ -113,7 +113,7 @@ it('accepts and renders random templates like the parser of LiquidJS', () => {
   };
   const output = (parse: () => ReturnType<typeof liquid.parse>): string | undefined => {
     try {
-      return String(atOnce(new Rendering({ a: 1, b: 'b' }).run(parse())));
+      return String(toEnd(new Rendering({ a: 1, b: 'b' }).run(parse())));
     } catch {
       return undefined;
     }
@@ -123,7 +123,7 @@ it('accepts and renders random templates like the parser of LiquidJS', () => {
     const text = part(3) + part(2);
     const expected = output(() => liquid.parse(text));
     expect(
-      output(() => atOnce(parseSteps(text, true)).templates),
+      output(() => toEnd(parseSteps(text, true)).templates),
       text,
     ).toBe(expected);
     if (expected !== undefined) accepted += 1;

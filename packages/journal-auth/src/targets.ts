@@ -163,13 +163,17 @@ export const isForOneScope = ({ operation }: journal.RecordOperationRequest): bo
   nodesOf(operation?.scope).every((Node) => nodeSetOf({ Node }) === undefined);
 
 /** Rights follow the effect. Only administrators can access a group without nodes. */
-export function ofChange(change: Change, { changes }: Pick<JournalView, 'changes'>): readonly CallTarget[] {
+export function ofChange(
+  change: Change,
+  { nodeGroups, review }: Pick<JournalView, 'nodeGroups' | 'review'>,
+): readonly CallTarget[] {
   const groups = [
     ...change.groups.map(({ name }) => name),
     ...change.values.flatMap(({ scope: of }) => (of !== 'Global' && 'Group' in of ? [of.Group] : [])),
   ];
-  if (changes === undefined || groups.some((name) => changes.nodesOf(name).length === 0)) return EVERYTHING;
-  return changes.reach(change).flatMap(ofScope);
+  if (review === undefined || groups.some((name) => nodeGroups?.nodesOf(name).length === 0))
+    return EVERYTHING;
+  return review.reach(change).flatMap(ofScope);
 }
 
 /** Undoing restores values from a time when the nodes could belong to others. */
@@ -249,11 +253,11 @@ export const describing = (
 /** A rollback also restores the values of groups that the nodes have left. These belong to the present nodes of each group. */
 const formerGroups = (
   ids: readonly string[],
-  { changes }: JournalView,
+  { nodeGroups }: JournalView,
   parent: number,
 ): readonly CallTarget[] =>
-  changes?.leftSince(parent, ids).flatMap((name) => {
-    const nodes = changes.nodesOf(name);
+  nodeGroups?.leftSince(parent, ids).flatMap((name) => {
+    const nodes = nodeGroups.nodesOf(name);
     return nodes.length === 0 ? GLOBAL : several(nodes);
   }) ?? [];
 
@@ -269,7 +273,7 @@ export const proposal = (
 /** Returns the targets that the approver must be allowed to change. */
 export function approvalTargets(
   entry: Pick<ConfigEntry, 'assignment' | 'change' | 'scope' | 'sequence'>,
-  view: Pick<JournalView, 'changes' | 'policy'>,
+  view: Pick<JournalView, 'review' | 'policy'>,
 ): readonly CallTarget[] {
   return approvalScopes(entry, view, 'approved').flatMap(ofScope);
 }
@@ -277,19 +281,19 @@ export function approvalTargets(
 /** Returns the scopes in which a decision needs a role. Authors can withdraw a request that others see only through a template. */
 export function approvalScopes(
   entry: Parameters<typeof approvalTargets>[0],
-  view: Pick<JournalView, 'changes' | 'policy'>,
+  view: Pick<JournalView, 'review' | 'policy'>,
   decision: string,
 ): readonly Scope[] {
-  const readers = decision === 'rejected' ? [] : (view.changes?.readersOf(entry.sequence) ?? []);
+  const readers = decision === 'rejected' ? [] : (view.review?.readersOf(entry.sequence) ?? []);
   return [...changedScopes(entry, view), ...readers.map((VCluster) => ({ VCluster }))];
 }
 
 /** If the change moves compute nodes, these are the virtual clusters that require approval, even if the nodes have moved since. */
 function changedScopes(
   { assignment, change, scope }: Pick<ConfigEntry, 'assignment' | 'change' | 'scope'>,
-  view: Pick<JournalView, 'changes' | 'policy'>,
+  view: Pick<JournalView, 'review' | 'policy'>,
 ): readonly Scope[] {
-  if (change !== undefined && view.changes !== undefined) return view.changes.reach(change);
+  if (change !== undefined && view.review !== undefined) return view.review.reach(change);
   if (assignment === undefined) return scopesIn(scope);
   const asking = [assignment.from, assignment.to].filter(
     (id) => id !== null && view.policy(id).two_person_approval,

@@ -142,7 +142,7 @@ async function fill(
 
 function outcomeOf({ index, term, state }: Replay): Restored {
   const { entryCount: entries, clock, headHash } = state;
-  const archiveUrls = [...new Set(state.changes.archive.map(({ url }) => url))];
+  const archiveUrls = [...new Set(state.audit.archive.map(({ url }) => url))];
   const archived = archiveUrls.length === 0 ? {} : { archiveUrls };
   return { index, term, entries, clock, headHash, digest: state.digest(), ...archived };
 }

@@ -105,7 +105,7 @@ class Verifier {
     objects: readonly ArchiveObject[],
     state: JournalState,
   ): Promise<void> {
-    const { archive } = state.changes;
+    const { archive } = state.audit;
     for (const [at, part] of archive.entries()) {
       const before = archive[at - 1] ?? CHAIN_START;
       if (!belongsTo(identity.createdAt, objects, before, part)) continue;

@@ -119,7 +119,7 @@ export { VARIABLES_FOLDER } from './config/template.ts';
 /** @internal */
 export { hasSiteFields } from './parse/file-spec.ts';
 /** @internal */
-export type { ChangeQueries } from './query/changes.ts';
+export { toEnd, type Steps } from './steps.ts';
 /** @internal */
 export { delayAfter } from './backoff.ts';
 /** @internal */

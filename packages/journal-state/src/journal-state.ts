@@ -6,27 +6,34 @@ import { withStoredSpellings } from './apply/spelling.ts';
 import { wholeEntry } from './apply/modify.ts';
 import type { ApplyOutcome } from './apply/outcome.ts';
 import type { Sha256 } from './canonical.ts';
-import { EffectiveConfigs, toEnd } from './config/effective.ts';
+import { EffectiveConfigs } from './config/effective.ts';
 import { resolveKey } from './config/resolve.ts';
 import { NodeDeltas } from './config/node-delta.ts';
 import { driftedNodes, withAssignment, type DriftedNode } from './deprecated.ts';
 import type { EvictOptions } from './past/cold-store.ts';
+import { AuditQueries } from './query/audit-queries.ts';
+import { ConfigQueries } from './query/config-queries.ts';
 import { declarations, type Declaration } from './query/declarations.ts';
-import { findEntries, findOperations } from './query/entries.ts';
-import { blame, checkSequence, diffConfigs, entryEffect, keyChanges } from './query/history.ts';
+import { findEntries } from './query/entries.ts';
+import { GroupQueries } from './query/group-queries.ts';
+import { blame, checkSequence, diffConfigs, entryEffect } from './query/history.ts';
 import type { BlameLine, HistoryFilter, KeyChange } from './query/history.ts';
 import * as status from './query/operations.ts';
+import { InventoryQueries } from './query/inventory.ts';
 import type { ApprovalStatus, DeviatingNode, EmergencyStatus, StateSummary } from './query/operations.ts';
 import { crowdedQuotas, type QuotaUse } from './query/quotas.ts';
-import { ChangeQueries } from './query/changes.ts';
 import { LevelQueries } from './query/level-queries.ts';
 import { NodeReports } from './query/node-reports.ts';
 import { nodeSummaries } from './query/node-summaries.ts';
 import { nodesReached } from './query/reach.ts';
 import { NodeRegistry } from './query/registry.ts';
+import { ReviewQueries } from './query/review-queries.ts';
+import { SearchQueries } from './query/search-queries.ts';
 import { SecretQueries } from './query/secrets.ts';
 import { evaluate, type Evaluation, type EvaluationRequest } from './policy/evaluate.ts';
+import { RolloutQueries } from './rollouts/queries.ts';
 import { captureSnapshot, type JournalSnapshot } from './snapshot/capture.ts';
+import { withoutPauses, toEnd } from './steps.ts';
 import { isPresent, type Assignment } from './tables/nodes.ts';
 import { Tables } from './tables/tables.ts';
 import { msToTimestamp } from './timestamp.ts';
@@ -150,8 +157,38 @@ export class JournalState implements JournalView {
   }
 
   /** @internal */
-  get changes(): ChangeQueries {
-    return new ChangeQueries(this.#tables);
+  get config(): ConfigQueries {
+    return new ConfigQueries(this.#tables);
+  }
+
+  /** @internal */
+  get search(): SearchQueries {
+    return new SearchQueries(this.#tables);
+  }
+
+  /** @internal */
+  get audit(): AuditQueries {
+    return new AuditQueries(this.#tables);
+  }
+
+  /** @internal */
+  get review(): ReviewQueries {
+    return new ReviewQueries(this.#tables);
+  }
+
+  /** @internal */
+  get nodeGroups(): GroupQueries {
+    return new GroupQueries(this.#tables);
+  }
+
+  /** @internal */
+  get rollouts(): RolloutQueries {
+    return new RolloutQueries(this.#tables);
+  }
+
+  /** @internal */
+  get inventory(): InventoryQueries {
+    return new InventoryQueries(this.#tables);
   }
 
   /** The feature level, and what follows from it. @internal */
@@ -242,7 +279,7 @@ export class JournalState implements JournalView {
   }
 
   operations(filter: OperationFilter = {}): Iterable<AdminOperation> {
-    return findOperations(this.#tables, filter);
+    return withoutPauses(this.search.operationSteps(filter));
   }
 
   /** Returns how far an exporter has come, or undefined if it has not stored a position. */
@@ -295,7 +332,7 @@ export class JournalState implements JournalView {
 
   /** Returns the changes of a key that match the filter. Each one is read on demand. */
   keyChanges(kind: DeltaKind, key: string, filter: HistoryFilter = {}): Iterable<KeyChange> {
-    return keyChanges(this.#tables, kind, key, filter);
+    return withoutPauses(this.search.keyChangeSteps(kind, key, filter));
   }
 
   /** Returns, for each key of a scope, the scope that determines it, and the entry, author and time that set it. */

@@ -115,30 +115,34 @@ export interface NodeDrift {
   readonly first: readonly string[];
 }
 
-/** What rights and subscriptions need to know about changes of several scopes. See `ChangeQueries`. @internal */
-export interface ChangeView {
-  /** See `RolloutQueries`. */
-  readonly rollouts: {
-    withWave(own: NodeDelta, vclusterId: VClusterId): NodeDelta;
-    wasStaged(sequence: number, nodeId: ComputeNodeId): boolean;
-    effect(sequence: number, nodeId: ComputeNodeId, vclusterId: VClusterId): StateDelta | undefined;
-  };
-  readersOf(pending: EntrySeq): readonly VClusterId[];
-  reach(change: Change): readonly Scope[];
-  nodesOf(group: string): readonly ComputeNodeId[];
-  leftSince(sequence: number, nodeIds: readonly ComputeNodeId[]): readonly string[];
-  entries(from: number): Iterable<ConfigEntry>;
-  effect(sequence: EntrySeq, scope: Scope, vclusterId?: VClusterId | null): StateDelta;
-  inheritsAttributes(scope: Scope): boolean;
-}
-
 /**
  * Read access to the state of this member, after the last applied command. No method reads the whole journal. Returned
  * objects never change.
  */
 export interface JournalView {
   /** Without it, only administrators can access changes of several scopes. @internal */
-  readonly changes?: ChangeView;
+  readonly review?: {
+    readersOf(pending: EntrySeq): readonly VClusterId[];
+    reach(change: Change): readonly Scope[];
+  };
+  /** @internal */
+  readonly nodeGroups?: {
+    nodesOf(group: string): readonly ComputeNodeId[];
+    leftSince(sequence: number, nodeIds: readonly ComputeNodeId[]): readonly string[];
+  };
+  /** @internal */
+  readonly rollouts?: {
+    withWave(own: NodeDelta, vclusterId: VClusterId): NodeDelta;
+    wasStaged(sequence: number, nodeId: ComputeNodeId): boolean;
+    effect(sequence: number, nodeId: ComputeNodeId, vclusterId: VClusterId): StateDelta | undefined;
+  };
+  /** @internal */
+  readonly config?: {
+    effect(sequence: EntrySeq, scope: Scope, vclusterId?: VClusterId | null): StateDelta;
+    inheritsAttributes(scope: Scope): boolean;
+  };
+  /** @internal */
+  readonly search?: { changesFrom(from: number): Iterable<ConfigEntry> };
   /** The number of entries, which is also the next sequence. */
   readonly entryCount: number;
   /** The hash of the newest entry (`sha256:<hex>`), or the hash of nothing. */

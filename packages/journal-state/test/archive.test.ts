@@ -58,7 +58,7 @@ it('removes the records, continues their chain, and remembers each backup across
     [6, 7],
     [6, 7],
   ]);
-  expect(copy.changes.archive.map(({ end }) => end)).toEqual([4, 6]);
+  expect(copy.audit.archive.map(({ end }) => end)).toEqual([4, 6]);
   expect(copy.digest()).toBe(journal.digest());
   expect(copy.operationHeadHash).toBe(whole.operationHeadHash);
   apply(copy, record(0), LATER);

@@ -41,7 +41,7 @@ it('a name that another author has too is shown with the subject, also after a r
   );
   const restored = restoreFrom(first.snapshot(), { replay: true } as object);
   expect(restored.digest()).toBe(first.digest());
-  for (const { names } of [first.changes, restored.changes]) {
+  for (const { names } of [first.audit, restored.audit]) {
     const principals = ['1', '2', '3', 'bob', '4', '5'];
     const shown = principals.map(names.shown);
     expect(shown).toEqual(['ann <1>', 'ann <2>', 'bob <3>', 'bob', 'cy', 'di']);

@@ -11,6 +11,7 @@ import {
   parseStateDelta,
   RestoreBuilder,
   defaultPolicy,
+  toEnd,
 } from '../src/index.ts';
 import type {
   Change,
@@ -103,7 +104,7 @@ describe('groups', () => {
       version: 1,
       delta: { kernel: [{ key: 'a.a', value: 'rack' }] },
     });
-    expect(journal.changes.ownDelta('n1').delta).toEqual(emptyDelta());
+    expect(journal.config.ownDelta('n1').delta).toEqual(emptyDelta());
     expect([...journal.blame({ Node: 'n2' })][0]).toMatchObject({ group: 'gpu', set_by: 0 });
     expect(journal.nodesReached({ VCluster: 'open' }, deltaOf({ 'a.a': 'x' }))).toBe(0);
   });
@@ -234,7 +235,7 @@ test('a request for the nodes of a group is refused if they have changed since',
     });
   approve(2);
   expect(approve(3)).toMatchObject({ code: 'nodeChanged' });
-  expect(journal.changes.nodesOf('gpu')).toEqual(['n1', 'n3']);
+  expect(journal.nodeGroups.nodesOf('gpu')).toEqual(['n1', 'n3']);
 });
 
 test('a group without values needs a second person only if a template could read it', () => {
@@ -336,7 +337,7 @@ describe('any history of changes', () => {
           record();
           if (step.then === 'undo') {
             expect(
-              commit(journal, journal.changes.inverse((journal.entryCount - 1) as EntrySeq)),
+              commit(journal, toEnd(journal.config.inverseSteps((journal.entryCount - 1) as EntrySeq))),
             ).toMatchObject({ type: 'EntryAppended' });
             model = before;
             record();
@@ -372,7 +373,7 @@ describe('any history of changes', () => {
               expect(plain(each.effectiveConfigAt(scope, sequence as EntrySeq).kernel)).toEqual(
                 configs[index],
               );
-              for (const { key, value } of each.changes.effect(sequence as EntrySeq, scope).kernel)
+              for (const { key, value } of each.config.effect(sequence as EntrySeq, scope).kernel)
                 followed[key] = value ?? undefined;
               expect(followed).toEqual(configs[index]);
             }

@@ -36,7 +36,7 @@ it.each<[string, NewConfigEntry, string | undefined]>([
     'nothingToModify',
   ],
 ])('%s has the same result in steps', (_what, entry, code) => {
-  const steps = journal.changes.checkSteps({ type: 'AppendEntry', entry }, (part) => journal.check(part));
+  const steps = journal.review.checkSteps({ type: 'AppendEntry', entry }, (part) => journal.check(part));
   let [step, pauses] = [steps.next(), 0];
   for (; step.done !== true; step = steps.next()) pauses += 1;
   expect(step.value).toEqual(journal.check({ type: 'AppendEntry', entry }));

@@ -95,7 +95,7 @@ class Disk {
 /** Returns a command of a kind that `commandLogs` does not have. */
 function siteCommand(journal: JournalState, random: Random): JournalCommand {
   const author = anIdentity();
-  const [rollout] = journal.changes.rollouts.active;
+  const [rollout] = journal.rollouts.active;
   if (rollout !== undefined && random.chance(0.7)) {
     const next = NODES.filter((id) => !rollout.reached.has(id)).slice(0, 2);
     const onward = next.length > 0 ? 'wave' : 'complete';
@@ -144,7 +144,7 @@ function boots(journal: JournalState): unknown {
   return NODES.map((Node) => {
     const view = journalOfWave(journal, Node);
     const VCluster = view.assignment(Node) ?? 'ml';
-    const { inventory } = view.changes;
+    const { inventory } = view;
     return [
       [view.overlayInput(VCluster), view.overlay(VCluster), view.policy(VCluster)],
       [view.nodeDelta(Node), view.effectiveConfig({ Node }), inventory.items(Node, 'files')],
@@ -154,20 +154,19 @@ function boots(journal: JournalState): unknown {
 }
 
 function answers(journal: JournalState): unknown {
-  const { changes } = journal;
   const all = Array.from({ length: journal.entryCount }, (_, sequence) => entrySeq(sequence));
   return [
     [...journal.entries({ author: 'ada' }), ...journal.entries({ entry_types: ['Rollback'] })],
-    [...journal.entries({ scopes: [node('n1'), node('n2')] }), ...changes.entries(0)],
+    [...journal.entries({ scopes: [node('n1'), node('n2')] }), ...journal.search.changesFrom(0)],
     [...journal.operations({ scopes: [node('n1')] }), ...journal.nodes(), ...journal.declarations()],
     [journal.approvals(at(0)), journal.emergencies(at(0)), journal.dueExpirations(at(1e9)), journal.groups()],
     [journal.policyHistory('ml'), journal.history('kernel', 'a'), journal.history('network', 'eth0')],
     [...journal.vclusters(), ...NODES.map((id) => journal.assignments(id))],
-    changes.rollouts.ids.map((id) => changes.rollouts.status(id)),
-    all.map((sequence) => changes.decisionOn(sequence)?.sequence),
+    journal.rollouts.ids.map((id) => journal.rollouts.status(id)),
+    all.map((sequence) => journal.review.decisionOn(sequence)?.sequence),
     PROPERTY_SCOPES.map((scope) => [
       Array.from(journal.entries({ scope, with_moves: true }), ({ sequence }) => sequence),
-      [...changes.valueChanges({ kind: 'kernel', key: 'a', scope }), ...journal.blame(scope)],
+      [...journal.search.valueChanges({ kind: 'kernel', key: 'a', scope }), ...journal.blame(scope)],
       all
         .filter((sequence) => sequence % 9 === 0)
         .map((sequence) => journal.effectiveConfigAt(scope, sequence)),

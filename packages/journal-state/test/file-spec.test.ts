@@ -88,7 +88,7 @@ it('a rollback that only hides the file of a wider scope does not forbid the pat
   fixture.append(aCommit('Global', { files: { '/etc/hosts': 'sha256:1' } }));
   fixture.append(aRollback(node('n1'), 0));
   expect(fixture.journal.effectiveItem({ Node: 'n1' }, 'files', '/etc/hosts')).toBeUndefined();
-  expect(fixture.journal.changes.inventory.removedFiles({ Node: 'n1' })).toEqual(['/forbidden']);
+  expect(fixture.journal.inventory.removedFiles({ Node: 'n1' })).toEqual(['/forbidden']);
 });
 
 it('a Liquid template needs feature level 5, and a plain one does not', () => {

@@ -85,7 +85,7 @@ class World {
     this.second += 1;
     for (const node of this.nodes) this.#runNode(node);
     if (this.#random.chance(0.04)) this.#changeLeader();
-    const [rollout] = this.journal.changes.rollouts.active;
+    const [rollout] = this.journal.rollouts.active;
     if (rollout === undefined) return;
     const { from, sightings } = this.#leader;
     if (this.second >= from) {
@@ -145,10 +145,10 @@ test('1,000 rollouts end complete or undone, and no failing change gets beyond i
   const seen = { complete: 0, undone: 0, harmful: 0, withOffNodes: 0, leaderChanges: 0, reboots: 0 };
   for (let seed = 1; seed <= SEEDS; seed += 1) {
     const world = new World(seed);
-    while (world.journal.changes.rollouts.active.length > 0 && world.second < 2_000) world.tick();
+    while (world.journal.rollouts.active.length > 0 && world.second < 2_000) world.tick();
     const { journal, nodes } = world;
     const where = `seed ${String(seed)}`;
-    const { state } = journal.changes.rollouts.status(world.id) ?? {};
+    const { state } = journal.rollouts.status(world.id) ?? {};
     if (state !== 'complete' && state !== 'undone')
       throw new Error(`${where}: the rollout is ${String(state)}`);
     expect(new Set(nodes.map(({ name }) => world.valueOn(name))), where).toEqual(

@@ -15,6 +15,7 @@ import {
   type NewConfigEntry,
   type RolloutStep,
   type StateDelta,
+  toEnd,
 } from '../src/index.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';
 import {
@@ -101,15 +102,15 @@ function patched(values: Values, delta: StateDelta): Values {
 
 /** Returns the past values of a node from its configuration, from the history of each key, and from its log. */
 function valuesReadAt(journal: JournalState, Node: string, at: number): readonly Values[] {
-  const [{ changes }, scope, to_sequence] = [journal, { Node }, seq(at)];
-  const config = changes.rollouts.configWithWave(journal.effectiveConfigAt(scope, to_sequence), scope, at);
+  const [scope, to_sequence] = [{ Node }, seq(at)];
+  const config = journal.rollouts.configWithWave(journal.effectiveConfigAt(scope, to_sequence), scope, at);
   const followed = ['vm.x', 'vm.y', 'eth0'].flatMap((key) => {
     const kind = key === 'eth0' ? 'network' : 'kernel';
-    const last = [...changes.valueChanges({ kind, key, scope, to_sequence, limit: 1 })].at(-1)?.after;
+    const last = [...journal.search.valueChanges({ kind, key, scope, to_sequence, limit: 1 })].at(-1)?.after;
     return last ? [[key, last.value] as const] : [];
   });
   const logged = [
-    ...changes.searchEntries({ scope, inherited: 'also', to_sequence }, (_, isEffect) => isEffect),
+    ...journal.search.entries({ scope, inherited: 'also', to_sequence }, (_, isEffect) => isEffect),
   ].reduce<Values>((values, entry) => patched(values, entry?.state_delta ?? aDelta()), {});
   return [
     Object.fromEntries([...config.kernel, ...config.network].map(([key, { value }]) => [key, value])),
@@ -166,7 +167,7 @@ test('a node in a wave sees what a plain commit gives, in its files, its boot an
 
     const id = site.change(change, true);
     const wave = Number(site.step(id, 'wave', NODES.slice(0, 5)));
-    const { rollouts } = journal.changes;
+    const { rollouts } = journal;
     const staged = site.viewOf('a1');
     const where = `seed ${String(seed)}`;
     expect(
@@ -175,12 +176,10 @@ test('a node in a wave sees what a plain commit gives, in its files, its boot an
     ).toEqual(before);
     expect(site.viewOf('b2')).toBe(journal);
     for (const id of [undefined, 'a', 'b'])
-      expect(staged.changes.inventory.nodes(id).toSorted(), where).toEqual(
-        plain.changes.inventory.nodes(id).toSorted(),
-      );
+      expect(staged.inventory.nodes(id).toSorted(), where).toEqual(plain.inventory.nodes(id).toSorted());
     for (const name of NODES) {
       expect(valuesOf(staged, name), where).toEqual(valuesOf(plain, name));
-      expect(staged.changes.groupsOf(name), where).toEqual(plain.changes.groupsOf(name));
+      expect(staged.inventory.groupsOf(name), where).toEqual(plain.inventory.groupsOf(name));
       const own = journal.assignment(name) ?? '';
       const { kernel, network } = journal.effectiveConfig(vcluster(own));
       const overlay = Object.fromEntries([...kernel, ...network].map(([key, { value }]) => [key, value]));
@@ -200,7 +199,7 @@ test('a node in a wave sees what a plain commit gives, in its files, its boot an
         Array(2).fill(step === 'undo' ? before[at] : during),
       );
     }
-    expect(restoreFrom(journal.snapshot(), { sha256 }).changes.rollouts.status(Number(id))).toEqual(
+    expect(restoreFrom(journal.snapshot(), { sha256 }).rollouts.status(Number(id))).toEqual(
       rollouts.status(Number(id)),
     );
   }
@@ -238,7 +237,7 @@ describe('during a rollout', () => {
     site.advance(900);
     const [ended = 0] = site.expire();
     expect(['a1', 'a2'].map((name) => valuesOf(site.viewOf(name), name))).toEqual([{ 'vm.k': '1' }, {}]);
-    expect(site.journal.changes.rollouts.effect(ended, 'a1', 'a')).toEqual(aDelta());
+    expect(site.journal.rollouts.effect(ended, 'a1', 'a')).toEqual(aDelta());
   });
 });
 
@@ -276,7 +275,7 @@ test('a rollout that needs a second person begins with the approval, and ends wi
   const site = new Site();
   site.setPolicy(aPolicy('a', { two_person_approval: true }));
   const pending = site.start(setting(vcluster('a'))) as EntrySeq;
-  expect(site.journal.changes.rollouts.active).toEqual([]);
+  expect(site.journal.rollouts.active).toEqual([]);
   expect(site.journal.approvals(site.time)).toMatchObject([{ action: 'commit' }]);
   const approver = anIdentity({ principal: 'second@example.org' });
   const id = site.outcome({ type: 'DecideApproval', approver, decision: 'approved', pending });
@@ -292,7 +291,7 @@ test('a node in an emergency tries nothing, and a rollout without such a node is
   const site = new Site();
   site.start(setting(vcluster('a')));
   const decide = (seconds: number, inEmergency: readonly string[]) => {
-    const [rollout] = site.journal.changes.rollouts.active;
+    const [rollout] = site.journal.rollouts.active;
     const watchedSinceMs = timestampToMs(site.time) ?? 0;
     const nowMs = watchedSinceMs + seconds * 1000;
     const sightings = new Map(['a1', 'a2'].map((name) => [name, { seenMs: nowMs }]));
@@ -324,7 +323,7 @@ test.each([
   });
   const change = parseChange({ values: [part(scope, 'vm.risky'), part(node('a1'), 'vm.harmless')] });
   const id = Number(site.outcome({ type: 'CommitChange', author, change, rollout: { ...PLAN, waves: '1' } }));
-  const { rollouts } = site.journal.changes;
+  const { rollouts } = site.journal;
   const trials = new RolloutTrials(change);
   const nowMs = timestampToMs(site.time) ?? 0;
   const sighting = { seenMs: nowMs, check: { rollout: id, state: 'passed', output: '' } } as const;
@@ -354,8 +353,8 @@ test('rollouts need version 6 of the rules, and waves that grow', () => {
 test('a rollout without a message names its keys, and a rollback of its start names what to undo', () => {
   const site = new Site();
   const id = Number(site.start(setting(vcluster('a'))));
-  const inverse = (): Change => site.journal.changes.inverse(seq(id));
-  expect(site.journal.changes.rollouts.status(id)?.message).toBe('kernel vm.k');
+  const inverse = (): Change => toEnd(site.journal.config.inverseSteps(seq(id)));
+  expect(site.journal.rollouts.status(id)?.message).toBe('kernel vm.k');
   expect(inverse).toThrow(`rollout abort rollout-${String(id)}`);
   const end = site.step(id, 'complete');
   expect(inverse).toThrow(`was committed as entry ${String(end)}: undo that one`);
@@ -369,7 +368,7 @@ test('a node that is still being checked at the timeout fails with a reason', ()
   const check = { rollout: id, state: 'checking', output: '' } as const;
   const sightings = new Map([['a1', { seenMs: nowMs, check }]]);
   const facts = { affected: ['a1'], nowMs, watchedSinceMs: 0, sightings, isInEmergency: () => false };
-  expect(
-    site.journal.changes.rollouts.active.map((each) => decideRollout(each, facts).command),
-  ).toMatchObject([{ rollout: { failures: [{ nodes: ['a1'], output: 'did not pass in time' }] } }]);
+  expect(site.journal.rollouts.active.map((each) => decideRollout(each, facts).command)).toMatchObject([
+    { rollout: { failures: [{ nodes: ['a1'], output: 'did not pass in time' }] } },
+  ]);
 });

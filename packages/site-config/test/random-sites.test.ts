@@ -10,6 +10,7 @@ import {
   type Change,
   type EntrySeq,
   type JournalCommand,
+  toEnd,
 } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import fc from 'fast-check';
@@ -94,7 +95,7 @@ const commit = (journal: JournalState, change: Change, policy_ref = '') =>
   run(journal, { type: 'CommitChange', author, change, policy_ref });
 
 const presentOf = (journal: JournalState): Present => ({
-  declarations: [...journal.declarations(), ...journal.changes.groupDeclarations()],
+  declarations: [...journal.declarations(), ...journal.nodeGroups.declarations()],
   assignments: new Map(Array.from(journal.nodes(), ({ node_id, vcluster_id }) => [node_id, vcluster_id])),
   groups: journal.groups(),
 });
@@ -178,7 +179,7 @@ test('1,000 sites: the next plan is empty, prune forgets the site before, an exp
       }
       await apply(copy, exported(journal), false);
       expect(archivesOf(copy)).toEqual(after);
-      if (journal.entryCount === 2) commit(journal, journal.changes.inverse(1 as EntrySeq));
+      if (journal.entryCount === 2) commit(journal, toEnd(journal.config.inverseSteps(1 as EntrySeq)));
       expect(archivesOf(journal)).toEqual(before);
     }),
     { numRuns: 1_000 },

@@ -1,9 +1,9 @@
 /** LiquidJS without a clock, randomness and files, and with limits that count work instead of time. */
-import { foldSteps, TemplateError } from '@pact-journal/journal-state';
+import { foldSteps, TemplateError, type Steps } from '@pact-journal/journal-state';
 import { CaptureTag, Context, defaultOperators, filters, Liquid, toValue } from 'liquidjs';
 import type { Emitter, Template } from 'liquidjs';
 import { isList, jsonLength, limitOf, weightOf } from './filter-limits.ts';
-import { asLiquidCall, liquidSteps, type Steps } from './steps.ts';
+import { asLiquidCall, liquidSteps } from './steps.ts';
 
 export const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 

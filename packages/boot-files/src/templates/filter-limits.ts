@@ -1,6 +1,5 @@
 /** What filters cost. Most of them cannot pause, so the size of their input decides how long a member does nothing else. */
-import { TemplateError } from '@pact-journal/journal-state';
-import type { Steps } from './steps.ts';
+import { TemplateError, type Steps } from '@pact-journal/journal-state';
 
 const STEPS_PER_ELEMENT = 1 / 4;
 const STEPS_PER_CHARACTER = 1 / 64;

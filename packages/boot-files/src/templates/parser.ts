@@ -2,11 +2,10 @@
  * Parses Liquid in steps, with the parts of LiquidJS. Its own `parse` and `analyze` cannot pause, and their time grows with
  * the square of a template's length.
  */
-import { TemplateError } from '@pact-journal/journal-state';
+import { TemplateError, type Steps } from '@pact-journal/journal-state';
 import { analyzeSync, Parser, Token, Tokenizer, toValueSync, TypeGuards } from 'liquidjs';
 import type { Template, TopLevelToken, Variable } from 'liquidjs';
 import { liquid } from './engine.ts';
-import type { Steps } from './steps.ts';
 
 /** For new templates. Stored ones can be from a version without these limits. */
 export const LIMITS = { lines: 500_000, words: 250_000, tagLength: 32_768, depth: 100 } as const;

@@ -1,17 +1,9 @@
 /** Work that can pause. A member that renders a template for 100,000 nodes at once would miss its heartbeats. */
+import type { Steps } from '@pact-journal/journal-state';
 import { setImmediate } from 'node:timers/promises';
-
-export type Steps<Result> = Generator<void, Result, undefined>;
 
 /** A commit needs several turns of the event loop, and waits for one slice in each. */
 const SLICE_MS = 1;
-
-export function atOnce<Result>(steps: Steps<Result>): Result {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-}
 
 /** Runs steps for about `ms`. Returns true if they have ended. */
 export function endsWithin(steps: Steps<unknown>, ms = SLICE_MS): boolean {

@@ -1,12 +1,17 @@
 /** Parses Liquid templates, and words their problems. */
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
-import { TemplateError, templateProblem, type FileSpec } from '@pact-journal/journal-state';
+import {
+  TemplateError,
+  templateProblem,
+  type FileSpec,
+  toEnd,
+  type Steps,
+} from '@pact-journal/journal-state';
 import { closest } from 'fastest-levenshtein';
 import { LiquidError, UndefinedVariableError, type Template } from 'liquidjs';
 import { Cache, type Sized } from '../cache.ts';
 import { countIn, LIMITS, outsideNames, parseSteps, type NameUse } from './parser.ts';
-import { atOnce, type Steps } from './steps.ts';
 
 /** The names that a template sees, with their fields if these are fixed. */
 const NAMES: ReadonlyMap<string, readonly string[] | undefined> = new Map([
@@ -96,7 +101,7 @@ function unknownName(uses: readonly NameUse[], text: string): string | undefined
 
 /** Returns what is wrong with a new content for every node, or undefined. */
 export const problemOfContent = (content: Uint8Array, spec: FileSpec): string | undefined =>
-  atOnce(problemSteps(content, spec));
+  toEnd(problemSteps(content, spec));
 
 export function* problemSteps(
   content: Uint8Array,

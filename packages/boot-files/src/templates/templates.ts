@@ -1,11 +1,11 @@
 /** Renders the templates of nodes. Nodes share a result if the template has read the same values of each. */
-import { fileOfNode, VARIABLES_FOLDER } from '@pact-journal/journal-state';
+import { fileOfNode, VARIABLES_FOLDER, toEnd, type Steps } from '@pact-journal/journal-state';
 import type { ComputeNodeId, FileResult } from '@pact-journal/journal-state';
 import type { Template } from 'liquidjs';
 import { LARGE_BYTES_MIN, share } from '../joined.ts';
 import { fileSpecOf, type Item } from '../system-file.ts';
 import { Rendering, STEPS_PER_NODE } from './engine.ts';
-import { atOnce, endsWithin, type Steps } from './steps.ts';
+import { endsWithin } from './steps.ts';
 import { parserOf, problemOf } from './syntax.ts';
 import { Roster, Values, type TemplateInventory, type TemplateJournal } from './values.ts';
 
@@ -58,7 +58,7 @@ const newest = new WeakMap<TemplateJournal, { readonly revision: string; readonl
 
 /** Returns the templates for the present state of a journal. Do not keep them while the journal changes. */
 export function templatesOf(journal: TemplateJournal): Templates {
-  const inventory = journal.changes?.inventory;
+  const inventory = journal.inventory;
   const revision = inventory?.templateRevision ?? '';
   let known = newest.get(journal);
   if (known?.revision !== revision || known.templates.hasMissedContent) {
@@ -101,7 +101,7 @@ export class Templates {
   file(nodeId: ComputeNodeId, path: string, item: Item): FileResult {
     const job = this.#jobOf(nodeId, path, item);
     if (job === undefined) return this.#plainFile(nodeId, item);
-    return this.#known(job) ?? atOnce(this.#render(job));
+    return this.#known(job) ?? toEnd(this.#render(job));
   }
 
   /** Returns true if the file is equal for all nodes whose configuration differs only in their networks and these own files. */
@@ -332,7 +332,7 @@ class Run {
     const isAlone = !this.#rights.isGlobal && vcluster === undefined;
     this.#roster = isAlone
       ? this.#personal(new Roster([this.#values.node(this.#nodeId)]))
-      : atOnce(this.#values.roster(vcluster));
+      : toEnd(this.#values.roster(vcluster));
     this.rendering.stepsMax += STEPS_PER_NODE * this.#roster.nodes.length;
     return this.#roster;
   }

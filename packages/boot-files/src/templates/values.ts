@@ -1,5 +1,5 @@
 /** The nodes and variables that templates see, for one version of the journal. */
-import { addressIn, TemplateError, VARIABLES_FOLDER } from '@pact-journal/journal-state';
+import { addressIn, TemplateError, VARIABLES_FOLDER, toEnd, type Steps } from '@pact-journal/journal-state';
 import type {
   ComputeNodeId,
   EffectiveItem,
@@ -8,12 +8,11 @@ import type {
   VClusterId,
 } from '@pact-journal/journal-state';
 import { fileSpecOf, type Item } from '../system-file.ts';
-import { atOnce, type Steps } from './steps.ts';
 import { excessOfData, parseData, UnreadableContent } from './syntax.ts';
 
 export type TemplateInventory = Pick<
   InventoryQueries,
-  'isGlobalFile' | 'items' | 'nodes' | 'templateRevision'
+  'groupsOf' | 'isGlobalFile' | 'items' | 'nodes' | 'templateRevision'
 >;
 
 export interface TemplateJournal extends Pick<
@@ -22,7 +21,7 @@ export interface TemplateJournal extends Pick<
 > {
   /** True if the contents can be unchecked, as in a preview. Then the limits for new contents apply. */
   readonly isDraft?: boolean;
-  readonly changes?: Pick<JournalState['changes'], 'groupsOf'> & { readonly inventory: TemplateInventory };
+  readonly inventory?: TemplateInventory;
 }
 
 type Table = Readonly<Record<string, unknown>>;
@@ -57,7 +56,7 @@ export class Roster {
         members.set(name, list);
       }
     return (this.#groups = Object.fromEntries(
-      atOnce(naturally([...members.keys()])).map((name) => [name, members.get(name)]),
+      toEnd(naturally([...members.keys()])).map((name) => [name, members.get(name)]),
     ));
   }
 }
@@ -110,7 +109,7 @@ export class Values {
   }
 
   groups(name: ComputeNodeId): readonly string[] {
-    return this.#journal.changes?.groupsOf(name) ?? [];
+    return this.#inventory.groupsOf(name);
   }
 
   variableNames(name: ComputeNodeId): readonly string[] {

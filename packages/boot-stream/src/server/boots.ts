@@ -133,7 +133,7 @@ export class Boots {
       );
     }
     const committed = view.nodeDelta(request.nodeId);
-    const nodeDelta = view.changes?.rollouts.withWave(committed, vclusterId) ?? committed;
+    const nodeDelta = view.rollouts?.withWave(committed, vclusterId) ?? committed;
     const overlay = this.#source.currentOverlay(vclusterId);
     if (appliesDelta || isEmpty(nodeDelta.delta)) return { nodeDelta, overlay };
     return { nodeDelta, overlay, divided: this.#divided.get(view, vclusterId) };

@@ -46,16 +46,16 @@ export function changeFor(
 ): ConfigEntry | undefined {
   const { change: _all, rollout: _step, ...plain } = stepIn(entry, { Node: interest.nodeId });
   if (isWatcherOfAll(interest)) return entry.change && entry;
-  if (entry.proposal !== undefined || view.changes === undefined) return undefined;
+  if (entry.proposal !== undefined || view.config === undefined) return undefined;
   const { nodeId, vclusterId } = interest;
   const VCluster = vclusterId === '' ? (view.assignment(nodeId) ?? NO_VCLUSTER) : vclusterId;
-  const staged = view.changes.rollouts.effect(entry.sequence, nodeId, VCluster);
+  const staged = view.rollouts?.effect(entry.sequence, nodeId, VCluster);
   if (staged !== undefined)
     return entry.change !== undefined && deltaSize(staged) === 0
       ? undefined
       : { ...plain, scope: { Node: nodeId }, state_delta: staged };
-  const shared = view.changes.effect(entry.sequence, { VCluster });
-  const own = nodeId === '' ? shared : view.changes.effect(entry.sequence, { Node: nodeId }, VCluster);
+  const shared = view.config.effect(entry.sequence, { VCluster });
+  const own = nodeId === '' ? shared : view.config.effect(entry.sequence, { Node: nodeId }, VCluster);
   const isShared = JSON.stringify(own) === JSON.stringify(shared);
   if (isShared && deltaSize(own) === 0) return undefined;
   return { ...plain, scope: isShared ? { VCluster } : { Node: nodeId }, state_delta: own };
@@ -69,13 +69,13 @@ export function needsEffect(
 ): boolean {
   const { change, entry_type, scope, state_delta } = entry;
   if (change !== undefined) return true;
-  if (changesConfiguration(entry_type) && view.changes?.rollouts.wasStaged(entry.sequence, nodeId) === true)
+  if (changesConfiguration(entry_type) && view.rollouts?.wasStaged(entry.sequence, nodeId) === true)
     return true;
   const hasInterfaces =
     entry_type === 'Rollback' || (changesConfiguration(entry_type) && (state_delta?.network.length ?? 0) > 0);
   if (!hasInterfaces || nodesIn(scope).length > 0) return false;
   return (
-    view.changes?.inheritsAttributes(nodeId === '' ? { VCluster: vclusterId } : { Node: nodeId }) === true
+    view.config?.inheritsAttributes(nodeId === '' ? { VCluster: vclusterId } : { Node: nodeId }) === true
   );
 }
 
@@ -111,7 +111,7 @@ export function* entriesOf(
   );
   let last = -1;
   // A change of several scopes can be in several lists, or only in the list of a group.
-  const sources = [...lists, view.changes?.entries(from) ?? []].map((list) => {
+  const sources = [...lists, view.search?.changesFrom(from) ?? []].map((list) => {
     const entries = list[Symbol.iterator]();
     return { entries, head: entries.next() };
   });

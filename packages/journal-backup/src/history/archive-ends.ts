@@ -10,7 +10,7 @@ import { archivedOperations, belongsTo, requireEnd, type ArchiveObject } from '.
 /** Returns the parts of the archive in the newest state of a backup. Costs as much as a restore, and rejects like one. */
 export async function recordedArchive(repository: Repository): Promise<readonly ArchivedRange[]> {
   const source = backupSource(repository, await planRestore(repository, { kind: 'end' }));
-  return inspectSource(source, ({ state }) => state.changes.archive);
+  return inspectSource(source, ({ state }) => state.audit.archive);
 }
 
 /** Rejects with `damaged` if a part of this backup that ends after `from` does not end with its recorded hash. */

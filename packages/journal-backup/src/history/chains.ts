@@ -60,7 +60,7 @@ export class HistoryCheck {
     const entries = await this.#sealed('entries', CHAIN_START, held, onEntries);
     const newEntries = state.entries({ from_sequence: entries.end as EntrySeq });
     checkTail('entries', entries, newEntries, { end: state.entryCount, hash: state.headHash });
-    const operations = await this.#sealed('operations', state.changes.archive.at(-1) ?? CHAIN_START, held);
+    const operations = await this.#sealed('operations', state.audit.archive.at(-1) ?? CHAIN_START, held);
     const newOperations = state.operations({ from: operations.end });
     checkTail('operations', operations, newOperations, {
       end: state.operationCount,

@@ -5,16 +5,18 @@ import { JournalStateError } from '../errors.ts';
 import { GROUP_SCOPES_MAX, GROUPS_MAX, VCLUSTERS_MAX } from '../limits.ts';
 import { entrySeq, refuse } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
-import { inverseOf, wantsApproval } from '../query/changes.ts';
 import { checkOverlap, checkRequired } from '../rollouts/guards.ts';
+import { toEnd } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, EntrySeq, Identity, JournalCommand, NewConfigEntry, RolloutPlan } from '../types.ts';
 import { appendSpecial, ask } from './append.ts';
 import type { Appended } from './append.ts';
 import { checkApprovedMove, checkAssignment, checkLasting } from './assignment.ts';
+import { wantsApproval } from './change-reach.ts';
 import { checkSecretFiles } from './content.ts';
 import { countedIn, countedVClusters } from './counted.ts';
+import { inverseSteps } from './inverse.ts';
 import { checkErasedIn } from './secrets.ts';
 import { checkHistory, checkItems, checkNames, checkPending } from './quota.ts';
 import { itemsOf, sizeLimits } from './sizes.ts';
@@ -95,7 +97,7 @@ export function checkChange(
       );
   if (
     change.undoes !== undefined &&
-    canonicalJson(inverseOf(tables, change.undoes)) !== canonicalJson(change)
+    canonicalJson(toEnd(inverseSteps(tables, change.undoes))) !== canonicalJson(change)
   )
     throw new JournalStateError(
       'previousChanged',

@@ -1,6 +1,7 @@
 /** Checks an entry for very many nodes in parts, so that a dry run leaves room for other work. */
 import { NODES_MAX } from '../limits.ts';
 import { isNodeList } from '../parse/scope.ts';
+import type { Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { CommandResult, JournalCommand } from '../types.ts';
 import { countedIn } from './counted.ts';
@@ -14,7 +15,7 @@ export function* checkSteps(
   tables: Tables,
   command: JournalCommand,
   check: (command: JournalCommand) => CommandResult | undefined,
-): Generator<void, CommandResult | undefined, undefined> {
+): Steps<CommandResult | undefined> {
   if (command.type !== 'AppendEntry' || command.rollout !== undefined) return check(command);
   const { entry } = command;
   const [first = '', ...others] = isNodeList(entry.scope) ? entry.scope.Nodes : [];

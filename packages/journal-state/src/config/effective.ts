@@ -1,6 +1,7 @@
 /**
  * Calculates the configuration of a scope by merging its layers. Keeps the result as long as the layers do not change.
  */
+import { toEnd, type Steps } from '../steps.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { ComputeNodeId, DeltaKind, Scope, VClusterId } from '../types.ts';
 import type { EffectiveConfig, EffectiveItem } from '../view.ts';
@@ -74,7 +75,7 @@ export class EffectiveConfigs {
    * Calculates the configuration of the scope right after the entry `sequence`. It works in steps, because each key may
    * have to be read from an entry.
    */
-  *stepsAt(scope: Scope, sequence: number): Generator<void, EffectiveConfig, undefined> {
+  *stepsAt(scope: Scope, sequence: number): Steps<EffectiveConfig> {
     const layers = this.layersAt(scope, sequence);
     const reader = new VersionReader(this.#entries);
     const read: Reading = (cell) => reader.read(cell, cell.versionAt(sequence));
@@ -114,19 +115,7 @@ function mergeKind(layers: readonly Layer[], kind: DeltaKind, read: Reading): Ki
   return toEnd(mergeSteps(layers, kind, read));
 }
 
-/** Runs all steps at once. */
-export function toEnd<Result>(steps: Generator<void, Result, undefined>): Result {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-}
-
-function* mergeSteps(
-  layers: readonly Layer[],
-  kind: DeltaKind,
-  read: Reading,
-): Generator<void, KindConfig, undefined> {
+function* mergeSteps(layers: readonly Layer[], kind: DeltaKind, read: Reading): Steps<KindConfig> {
   const lists = layers.map((layer) => layer.cells(kind)).filter((cells) => cells.length > 0);
   if (lists.length === 0) return NOTHING;
   const merged = new Map<string, EffectiveItem>();

@@ -11,6 +11,7 @@ import { restoredKeys, type NamedKey } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { defaultPolicy } from '../parse/policy.ts';
 import { isNodeList, nodesIn, scopesIn } from '../parse/scope.ts';
+import type { Steps } from '../steps.ts';
 import { byOrder, type GroupVersion } from '../tables/groups.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
@@ -28,8 +29,6 @@ import type {
   VClusterPolicy,
 } from '../types.ts';
 import { LayeredConfig, VersionLayer, type DraftLayer, type LayerSource, type Statement } from './layers.ts';
-
-type Steps<Result = void> = Generator<void, Result, undefined>;
 
 /** An entry that is proposed, or that waits for approval. Its type is the one after the approval. */
 export type Proposed = Pick<NewConfigEntry, 'entry_type' | 'parent' | 'scope' | 'state_delta'> &

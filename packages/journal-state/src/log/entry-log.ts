@@ -5,6 +5,7 @@ import { ENTRY_SIZE_BYTES_MAX } from '../limits.ts';
 import { ENTRY_TYPES, fieldAfterHash, unhashedEntry } from '../parse/entry.ts';
 import type { UnhashedEntry } from '../parse/entry.ts';
 import { entrySeq } from '../parse/fields.ts';
+import type { Steps } from '../steps.ts';
 import type { ConfigEntry, EntrySeq, EntryType, NewConfigEntry, Timestamp } from '../types.ts';
 import type { Column } from '../past/column.ts';
 import type { Past } from '../past/past.ts';
@@ -178,7 +179,7 @@ export class EntryLog {
   }
 
   /** Does the slow part of `get` in steps, if the entry lists many nodes. @internal */
-  *prepare(sequence: number): Generator<undefined, void, undefined> {
+  *prepare(sequence: number): Steps {
     if (this.#cached(sequence) !== undefined) return;
     const bytes = this.#chain.log.record(sequence);
     if (hasFoldedLists(bytes)) yield* this.#parser.prepare(decodeUtf8(bytes));

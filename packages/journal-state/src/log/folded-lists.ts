@@ -7,6 +7,7 @@ import { JournalStateError } from '../errors.ts';
 import { SIZE_LIMITS } from '../limits.ts';
 import { foldNames } from '../parse/fold-names.ts';
 import { NodeSet } from '../parse/node-set.ts';
+import type { Steps } from '../steps.ts';
 
 const FOLDED_NODES_MIN = 32;
 /** A change of the largest size has 13 lists. */
@@ -51,7 +52,7 @@ function namesIn(list: string): readonly string[] {
   }
 }
 
-function* nameSteps(list: string): Generator<undefined, readonly string[], undefined> {
+function* nameSteps(list: string): Steps<readonly string[]> {
   const nodes = NodeSet.parse(list);
   if (nodes === undefined) throw new JournalStateError('malformed', 'host_list: must be a list of nodes');
   const names: string[] = [];
@@ -81,7 +82,7 @@ export class RecordParser {
   }
 
   /** Unfolds the lists of a record in steps, so that `parse` finds them. */
-  *prepare(stored: string): Generator<undefined, void, undefined> {
+  *prepare(stored: string): Steps {
     if (stored.length > REVIVED_LENGTH_MAX) return;
     for (const [, list = ''] of stored.matchAll(FOLDED))
       if (!this.#lists.has(list)) this.#keep(list, yield* nameSteps(list));

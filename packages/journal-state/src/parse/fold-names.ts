@@ -1,3 +1,4 @@
+import { toEnd, type Steps } from '../steps.ts';
 import type { ComputeNodeId } from '../types.ts';
 
 /** Names that differ only in their last number. A name without a number is `before` alone. */
@@ -12,17 +13,13 @@ interface Group {
  * the same format. Stored entries contain the result, so it must never change.
  */
 export function foldNames(names: readonly ComputeNodeId[]): string {
-  const steps = foldSteps(names);
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
+  return toEnd(foldSteps(names));
 }
 
 const NAMES_PER_STEP = 1_000;
 
 /** Like `foldNames`, in steps. */
-export function* foldSteps(names: Iterable<ComputeNodeId>): Generator<void, string, undefined> {
+export function* foldSteps(names: Iterable<ComputeNodeId>): Steps<string> {
   const groups = new Map<string, Group>();
   let group: Group | undefined;
   let count = 0;

@@ -1,4 +1,3 @@
-import { toEnd } from '../config/effective.ts';
 import { scopeKey } from '../config/layer.ts';
 import { lowerBound } from '../log/sorted.ts';
 import type { Indexed } from '../log/sorted.ts';
@@ -8,10 +7,11 @@ import { hashOfScope, NODE_SET_HASH } from '../log/operation-log.ts';
 import { entrySeq, refuse, timestamp } from '../parse/fields.ts';
 import { nodeSetOf } from '../parse/node-set.ts';
 import { nodesIn } from '../parse/scope.ts';
+import { toEnd, withoutPauses, type Matches, type Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { AdminOperation, ConfigEntry, EntrySeq, Scope } from '../types.ts';
 import type { EntryFilter, EntryFilterWithMoves, OperationFilter } from '../view.ts';
-import { atOnce, scan, SKIPS_PER_PAUSE, type Matches } from './scan.ts';
+import { scan, SKIPS_PER_PAUSE } from './scan.ts';
 
 /** The lists of several types are merged only if they contain less than this part of the log (1/8). */
 const WORTH_MERGING = 8;
@@ -27,7 +27,7 @@ type Sequences = Iterable<number | undefined>;
  */
 export function findEntries(tables: Tables, given: EntryFilterWithMoves): Iterable<ConfigEntry> {
   const steps = prepare(tables, { ...given, from_sequence: toEnd(firstSteps(tables, given)) });
-  return { [Symbol.iterator]: () => atOnce(steps()) };
+  return { [Symbol.iterator]: () => withoutPauses(steps()) };
 }
 
 /** Like `findEntries`, with pauses. */
@@ -47,10 +47,7 @@ function prepare(tables: Tables, filter: EntryFilterWithMoves): () => Matches<Co
 }
 
 /** Returns the lowest sequence that the filter allows. The times of entries never go back. */
-export function* firstSteps(
-  { entries }: Tables,
-  { from_sequence, since }: EntryFilter,
-): Generator<undefined, EntrySeq, undefined> {
+export function* firstSteps({ entries }: Tables, { from_sequence, since }: EntryFilter): Steps<EntrySeq> {
   if (since === undefined) return from_sequence ?? entrySeq(0);
   const wanted = timestamp(since, 'since');
   let [low, high] = [Number(from_sequence ?? 0), entries.length];
@@ -240,11 +237,6 @@ function mergeLists(lists: readonly Indexed[], entryCount: number): Indexed | un
 }
 
 /** Returns the operations that match a filter, in ascending order. Each one is parsed on demand. */
-export function findOperations(tables: Tables, filter: OperationFilter): Iterable<AdminOperation> {
-  return atOnce(operationSteps(tables, filter));
-}
-
-/** Like `findOperations`, with pauses. */
 export function* operationSteps(
   { operations }: Tables,
   { from, limit = Infinity, scopes }: OperationFilter,

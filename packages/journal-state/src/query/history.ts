@@ -1,6 +1,6 @@
 /** Queries about the past: who set a value and when, and what the configuration was. */
 import { changeItem } from '../config/node-delta.ts';
-import { mapKinds, toEnd } from '../config/effective.ts';
+import { mapKinds } from '../config/effective.ts';
 import type { EffectiveConfigs } from '../config/effective.ts';
 import { VersionReader, sameDeclared } from '../config/resolve.ts';
 import { changesConfiguration } from '../parse/entry.ts';
@@ -10,6 +10,7 @@ import { JournalStateError } from '../errors.ts';
 import { emptyDelta } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { isNodeList } from '../parse/scope.ts';
+import { toEnd, type Matches } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type {
@@ -26,7 +27,6 @@ import type {
 import type { EffectiveConfig } from '../view.ts';
 import { publicScope } from './declarations.ts';
 import { newestChanges, scopeOfCohorts, type KeyStep } from './key-steps.ts';
-import { atOnce, type Matches } from './scan.ts';
 
 /** A change of a key in a scope. */
 export interface KeyChange {
@@ -102,17 +102,8 @@ export function diffConfigs(from: EffectiveConfig, to: EffectiveConfig): StateDe
 /**
  * Returns the newest `limit` changes of a key, in any spelling, in one scope or in all, the oldest first. Each one is
  * read from the journal on demand.
+ * Later entries are not included.
  */
-export function keyChanges(
-  tables: Tables,
-  kind: DeltaKind,
-  key: string,
-  filter: HistoryFilter,
-): Iterable<KeyChange> {
-  return atOnce(keyChangeSteps(tables, kind, key, filter));
-}
-
-/** Like `keyChanges`, with pauses. Later entries are not included. */
 export function* keyChangeSteps(
   tables: Tables,
   kind: DeltaKind,

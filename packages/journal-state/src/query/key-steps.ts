@@ -3,9 +3,10 @@ import type { KeyCell, KeyVersion } from '../config/cell.ts';
 import { VersionReader } from '../config/resolve.ts';
 import { LargeMap } from '../log/large.ts';
 import { nodesIn, scopeOfNodes } from '../parse/scope.ts';
+import type { Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { EntryScope } from '../types.ts';
-import { SKIPS_PER_PAUSE, type Paused } from './scan.ts';
+import { SKIPS_PER_PAUSE } from './scan.ts';
 
 interface Member {
   readonly cell: KeyCell;
@@ -30,7 +31,7 @@ export function* newestChanges(
   { entries }: Tables,
   cells: readonly KeyCell[],
   limit: number,
-): Paused<readonly KeyStep[]> {
+): Steps<readonly KeyStep[]> {
   if (limit <= 0) return [];
   const end = entries.length;
   // If `limit` entries have caused the present versions, an older version cannot be in the result.
@@ -76,7 +77,7 @@ export function* newestChanges(
   return found.length > limit ? found.slice(-limit) : found;
 }
 
-function* cohortsOf(cells: readonly KeyCell[]): Paused<Iterable<Cohort>> {
+function* cohortsOf(cells: readonly KeyCell[]): Steps<Iterable<Cohort>> {
   const cohorts = new Map<string | number, Cohort>();
   for (const [order, cell] of cells.entries()) {
     const member = { cell, order };
@@ -91,7 +92,7 @@ function* cohortsOf(cells: readonly KeyCell[]): Paused<Iterable<Cohort>> {
 const scopes = new WeakMap<Cohort, EntryScope>();
 
 /** Returns undefined if the cohorts have only one cell. */
-export function* scopeOfCohorts(cohorts: readonly Cohort[]): Paused<EntryScope | undefined> {
+export function* scopeOfCohorts(cohorts: readonly Cohort[]): Steps<EntryScope | undefined> {
   const [only, other] = cohorts;
   if (only === undefined || (other === undefined && only.length === 1)) return undefined;
   const known = other === undefined ? scopes.get(only) : undefined;

@@ -1,9 +1,10 @@
 /** Decides whether an operation has reached some scopes. A search and an operation can each name 250,000 nodes. */
 import { hashOfScope, NODE_SET_HASH } from '../log/operation-log.ts';
 import { nodeSetOf, type NodeSet } from '../parse/node-set.ts';
+import type { Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { AdminOperation, ComputeNodeId, Scope, Timestamp } from '../types.ts';
-import { SKIPS_PER_PAUSE, type Paused } from './scan.ts';
+import { SKIPS_PER_PAUSE } from './scan.ts';
 
 /** Most records repeat a few lists of nodes. */
 const KNOWN_LISTS_MAX = 16;
@@ -11,11 +12,11 @@ const KNOWN_LISTS_MAX = 16;
 export interface SearchedPlace {
   /** The hashes of all scopes that can match. Undefined if there are too many. */
   readonly hashes: ReadonlySet<number> | undefined;
-  readonly hasReached: (operation: AdminOperation) => Paused<boolean>;
+  readonly hasReached: (operation: AdminOperation) => Steps<boolean>;
 }
 
 /** Like `Array.some`, with pauses. */
-function* some<Item>(items: Iterable<Item>, isMatch: (item: Item) => boolean): Paused<boolean> {
+function* some<Item>(items: Iterable<Item>, isMatch: (item: Item) => boolean): Steps<boolean> {
   let seen = 0;
   for (const item of items) {
     if (isMatch(item)) return true;
@@ -24,10 +25,10 @@ function* some<Item>(items: Iterable<Item>, isMatch: (item: Item) => boolean): P
   return false;
 }
 
-const each = <Item>(items: Iterable<Item>, visit: (item: Item) => void): Paused<boolean> =>
+const each = <Item>(items: Iterable<Item>, visit: (item: Item) => void): Steps<boolean> =>
   some(items, (item) => (visit(item), false));
 
-export function* placeOf(tables: Tables, scopes: readonly Scope[]): Paused<SearchedPlace> {
+export function* placeOf(tables: Tables, scopes: readonly Scope[]): Steps<SearchedPlace> {
   const nodes = new Set<ComputeNodeId>();
   const vclusters = new Set<string>();
   /** The virtual clusters in which one of the nodes has ever been. */
@@ -57,7 +58,7 @@ export function* placeOf(tables: Tables, scopes: readonly Scope[]): Paused<Searc
 
   const lists = new Map<string, readonly ComputeNodeId[]>();
   /** Returns the nodes of a list that have ever been in one of the virtual clusters. */
-  function* membersIn(list: string, set: NodeSet): Paused<readonly ComputeNodeId[]> {
+  function* membersIn(list: string, set: NodeSet): Steps<readonly ComputeNodeId[]> {
     const known = lists.get(list);
     if (known !== undefined) return known;
     const members: ComputeNodeId[] = [];
@@ -70,7 +71,7 @@ export function* placeOf(tables: Tables, scopes: readonly Scope[]): Paused<Searc
     return members;
   }
 
-  function* hasReached({ occurred_at, operation_type, scope }: AdminOperation): Paused<boolean> {
+  function* hasReached({ occurred_at, operation_type, scope }: AdminOperation): Steps<boolean> {
     // The registry uses the global scope for attempts of unknown machines.
     if (scope === 'Global') return operation_type !== 'Enrollment' || hasGlobal;
     if ('VCluster' in scope) {

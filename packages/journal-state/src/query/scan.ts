@@ -1,11 +1,6 @@
 /** Walks through a log in steps, so that a search of any length leaves room for other work. */
 import { LargeList } from '../log/large.ts';
-
-/** The matches in ascending order. At each undefined, the caller can let other work run. */
-export type Matches<Item> = Generator<Item | undefined, void, undefined>;
-
-/** A computation with pauses. */
-export type Paused<Result> = Generator<undefined, Result, undefined>;
+import type { Matches, Steps } from '../steps.ts';
 
 /** The positions from `start` to before `end`. @internal */
 export interface Stretch {
@@ -30,10 +25,10 @@ interface Scan<Item> extends Stretch {
   /** Like `isCandidate`, but it only saves calls of `read`. It is not asked about the positions of a shortlist. */
   readonly isLikely?: (position: number) => boolean;
   /** Does the slow part of `read` before it. */
-  readonly prepare?: (position: number) => Paused<void>;
+  readonly prepare?: (position: number) => Steps;
   readonly read: (position: number) => Item | undefined;
   /** A last condition that can take long. */
-  readonly confirm?: ((item: Item) => Paused<boolean>) | undefined;
+  readonly confirm?: ((item: Item) => Steps<boolean>) | undefined;
 }
 
 /** With a limit, it searches backward, and keeps only the positions. */
@@ -71,9 +66,4 @@ export function* scan<Item>({
     if (prepare !== undefined) yield* prepare(position);
     yield read(position);
   }
-}
-
-/** Leaves out the pauses. */
-export function* atOnce<Item>(steps: Iterable<Item | undefined>): Generator<Item, void, undefined> {
-  for (const item of steps) if (item !== undefined) yield item;
 }

@@ -6,6 +6,7 @@ import { deltaSize } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { entrySeq, timestamp } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
+import type { Matches } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type {
@@ -21,7 +22,7 @@ import type {
 import type { EntryFilter } from '../view.ts';
 import { conditionOf, firstSteps, rolloutStepsOf } from './entries.ts';
 import { placeOf } from './place.ts';
-import { scan, type Matches, type Shortlist } from './scan.ts';
+import { scan, type Shortlist } from './scan.ts';
 
 interface Conditions {
   /** Exclusive. */
@@ -51,7 +52,7 @@ export interface OperationSearch extends Conditions {
 }
 
 export interface EntrySearchHost {
-  /** See `ChangeQueries.effect`. */
+  /** See `ConfigQueries.effect`. */
   readonly effect: (sequence: EntrySeq, scope: Scope) => StateDelta;
   /** Gets the entry as the search would return it. */
   readonly isAllowed: (entry: ConfigEntry, isInherited: boolean) => boolean;

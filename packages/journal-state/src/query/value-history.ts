@@ -5,11 +5,11 @@ import { layersOf } from '../config/layers-of.ts';
 import { sameDeclared, VersionReader } from '../config/resolve.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { declarationsAt, inEffect, scopesAt, stagedAt } from '../rollouts/as-if.ts';
+import type { Matches } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { DeltaKind, EntrySeq, Scope } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 import { checkSequence } from './history.ts';
-import type { Matches } from './scan.ts';
 
 /** A value in effect, and the scope that declares it. */
 export interface ValueInEffect extends EffectiveItem {

@@ -1,6 +1,6 @@
 /** Decides how far the nodes of a rollout are, and what its next step is. The leader calls this about once a second. */
-import { toEnd } from '../config/effective.ts';
 import { foldNames } from '../parse/fold-names.ts';
+import { toEnd, type Steps } from '../steps.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type {
   ComputeNodeId,
@@ -75,14 +75,12 @@ const OFF: NodeVerdict = { state: 'off', output: '' };
 /** A large site must not block the leader, so the work comes in steps of this many nodes. */
 export const NODES_PER_STEP = 2_000;
 
-export type Sliced<Result> = Generator<void, Result, undefined>;
-
 /** Pure: the same rollout and facts give the same verdict. */
 export const decideRollout = (rollout: ActiveRollout, facts: RolloutFacts): RolloutVerdict =>
   toEnd(decisionSteps(rollout, facts));
 
 /** Like `decideRollout`. If the rollout gets another entry between the steps, the journal refuses the command. */
-export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Sliced<RolloutVerdict> {
+export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Steps<RolloutVerdict> {
   const { id, isPaused, last, plan, reached } = rollout;
   const nodes = new Map<ComputeNodeId, NodeVerdict>();
   for (const [nodeId, { wasOff }] of reached)
@@ -164,7 +162,7 @@ function* nextWave(
   { plan, reached }: ActiveRollout,
   facts: RolloutFacts,
   remaining: readonly ComputeNodeId[],
-): Sliced<string | { readonly connected: readonly ComputeNodeId[]; readonly off: readonly ComputeNodeId[] }> {
+): Steps<string | { readonly connected: readonly ComputeNodeId[]; readonly off: readonly ComputeNodeId[] }> {
   const [connected, unsure, off]: [ComputeNodeId[], ComputeNodeId[], ComputeNodeId[]] = [[], [], []];
   for (const [at, nodeId] of remaining.entries()) {
     if (at % NODES_PER_STEP === 0) yield;

@@ -1,15 +1,16 @@
 /** Queries about rollouts, and about the configuration of the nodes in their waves. */
 import { formatChange } from '../config/change-parts.ts';
-import { mapKinds, toEnd } from '../config/effective.ts';
+import { mapKinds } from '../config/effective.ts';
 import { compareKeys } from '../config/keys.ts';
 import { declaredBy } from '../config/resolve.ts';
 import { assert } from '../errors.ts';
 import { foldNames } from '../parse/fold-names.ts';
+import { toEnd, type Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, RolloutStatus, Scope, StateDelta, VClusterId } from '../types.ts';
 import type { EffectiveConfig, NodeDelta } from '../view.ts';
 import { differenceOf, stagedAt, type Staged } from './as-if.ts';
-import { NODES_PER_STEP, type NodeVerdict, type RolloutVerdict, type Sliced } from './decide.ts';
+import { NODES_PER_STEP, type NodeVerdict, type RolloutVerdict } from './decide.ts';
 import { reachesTemplates } from '../policy/reach.ts';
 import { stagedTables } from './staged-tables.ts';
 import { rolloutName, type ActiveRollout, type RolloutRecord } from './table.ts';
@@ -146,7 +147,7 @@ export class RolloutQueries {
     verdict?: RolloutVerdict,
     isShown: (nodeId: ComputeNodeId) => boolean = () => true,
     outputOf: (nodeId: ComputeNodeId, output: string) => string = (_, output) => output,
-  ): Sliced<RolloutStatus | undefined> {
+  ): Steps<RolloutStatus | undefined> {
     const { entries, rollouts } = this.#tables;
     const record = rollouts.all.get(id);
     if (record === undefined) return undefined;
@@ -189,7 +190,7 @@ function* grouped(
   nodes: RolloutVerdict['nodes'],
   isShown: (nodeId: ComputeNodeId) => boolean,
   outputOf: (nodeId: ComputeNodeId, output: string) => string,
-): Sliced<RolloutStatus['nodes']> {
+): Steps<RolloutStatus['nodes']> {
   let count = 0;
   const groups = new Map<string, NodeVerdict & { readonly alike: ComputeNodeId[] }>();
   for (const [nodeId, { state, output: whole }] of nodes) {

@@ -8,13 +8,13 @@ const views = new WeakMap<ActiveRollout, JournalState>();
 
 /** Returns the journal with the change of a rollout committed. The result stays the same object, and follows later entries. */
 export function stagedJournal(journal: JournalState, rollout: ActiveRollout): JournalState {
-  const view = views.get(rollout) ?? journalFrom(journal.changes.rollouts.tablesWith(rollout));
+  const view = views.get(rollout) ?? journalFrom(journal.rollouts.tablesWith(rollout));
   views.set(rollout, view);
   return view;
 }
 
 /** Returns the journal from which a node gets its configuration now. */
 export function journalOfWave(journal: JournalState, nodeId: ComputeNodeId): JournalState {
-  const rollout = journal.changes.rollouts.of(nodeId);
+  const rollout = journal.rollouts.of(nodeId);
   return rollout === undefined ? journal : stagedJournal(journal, rollout);
 }

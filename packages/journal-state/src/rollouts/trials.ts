@@ -1,5 +1,6 @@
 /** Keeps a value from many nodes until a few have tried it. The first node of a rollout may get only a harmless part of the change. */
 import { deltaIn } from '../config/change-parts.ts';
+import type { Steps } from '../steps.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ComputeNodeId, StateDelta, VClusterId } from '../types.ts';
 
@@ -40,7 +41,7 @@ export class RolloutTrials {
     wave: readonly ComputeNodeId[],
     passed: Iterable<ComputeNodeId>,
     most: number,
-  ): Generator<void, readonly ComputeNodeId[], undefined> {
+  ): Steps<readonly ComputeNodeId[]> {
     const [tried, untried] = [new Set<string>(), new Map<Trials, Trials>()];
     for (const nodeId of passed) {
       for (const list of this.#ofNodes.get(nodeId) ?? []) {

@@ -57,7 +57,7 @@ export class Draft extends JournalState {
   nodesIn(scope: PartScope): Iterable<ComputeNodeId> {
     if (scope === 'Global') return [...this.vclusters()].flatMap((id) => [...this.nodesOf(id)]);
     if ('VCluster' in scope) return this.nodesOf(scope.VCluster);
-    return 'Group' in scope ? this.changes.nodesOf(scope.Group) : [scope.Node];
+    return 'Group' in scope ? this.nodeGroups.nodesOf(scope.Group) : [scope.Node];
   }
 
   /** The items of the plan must be complete. Throws if the rules refuse it. */
@@ -79,7 +79,7 @@ export class Draft extends JournalState {
     // A group has no configuration of its own, so its declarations stand in for the global ones.
     const isGroup = scope !== 'Global' && 'Group' in scope;
     const own = isGroup
-      ? [...this.changes.groupDeclarations()].filter(({ group }) => group === scope.Group)
+      ? [...this.nodeGroups.declarations()].filter(({ group }) => group === scope.Group)
       : [];
     const journal = isGroup
       ? new Draft(

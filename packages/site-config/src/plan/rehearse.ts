@@ -136,7 +136,9 @@ function deliveredFiles(
       .map(({ key }) => key);
     const members =
       scope !== 'Global' && 'Group' in scope
-        ? known.filter((node) => draft.changes.groupsOf(node).includes(scope.Group)).map((Node) => ({ Node }))
+        ? known
+            .filter((node) => draft.inventory.groupsOf(node).includes(scope.Group))
+            .map((Node) => ({ Node }))
         : [scope];
     return paths.flatMap((path) =>
       members
@@ -152,7 +154,7 @@ type Value = Pick<EffectiveItem, 'value' | 'spec'> | undefined;
 function valuesOf(draft: Draft, { scope, delta }: ChangePart): readonly Value[] {
   if (scope === 'Global' || !('Group' in scope))
     return itemsIn(delta).map(({ kind, item }) => draft.effectiveItem(scope, kind, item.key));
-  const own = [...draft.changes.groupDeclarations()].filter(
+  const own = [...draft.nodeGroups.declarations()].filter(
     ({ group, item }) => group === scope.Group && item.action === 'Add',
   );
   return itemsIn(delta).map(

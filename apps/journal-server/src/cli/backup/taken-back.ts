@@ -4,7 +4,7 @@ import type { JournalState, Scope } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { RestoreOrigin } from './restore-origins.ts';
 
-type Decision = ReturnType<JournalState['changes']['decisionsSince']>[number];
+type Decision = ReturnType<JournalState['audit']['decisionsSince']>[number];
 
 /** Returns one warning per decision. Never rejects, because later damage is a usual reason for an earlier point. */
 export async function takenBack(
@@ -13,8 +13,8 @@ export async function takenBack(
 ): Promise<readonly string[]> {
   try {
     return await inspectSource(await newest(), ({ state, index }) => [
-      ...state.changes
-        .decisionsSince(restored.changes)
+      ...state.audit
+        .decisionsSince(restored.audit)
         .map((decision) => `this restore takes back ${describe(decision)}`),
       ...(index < lastIndex ? [incomplete(`the log after index ${String(index)} is damaged`)] : []),
     ]);

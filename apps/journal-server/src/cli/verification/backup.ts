@@ -55,7 +55,7 @@ export async function verifyRepository(
           `${formatCount(found.objects)} (${counted(found.snapshots, 'snapshots')}, ${counted(found.logObjects, 'log objects')}), ${formatBytes(found.sizeBytes)}`,
         ],
         ...archiveDetails(
-          found.state?.changes.archive ?? [],
+          found.state?.audit.archive ?? [],
           ({ end }) => found.checkedArchiveEnds?.includes(end) === true,
         ),
         ...(found.gaps === 0

@@ -26,7 +26,7 @@ export async function verifyDirectory(
       details: [
         ['member', nodeId === undefined ? '-' : String(nodeId)],
         ['committed up to', `log index ${String(index)}`],
-        ...archiveDetails(state?.changes.archive ?? []),
+        ...archiveDetails(state?.audit.archive ?? []),
         ...(uncommitted === 0
           ? []
           : ([['possibly committed', `${String(uncommitted)} more log entries`]] as const)),

@@ -50,12 +50,12 @@ export class AddressIndex {
   }
 
   #presentRevision(): string {
-    const { inventory, rollouts } = this.#journal().changes;
+    const { inventory, rollouts } = this.#journal();
     return [inventory.revision, ...rollouts.active.map(({ last }) => last)].join();
   }
 
   async #build(): Promise<void> {
-    const { inventory } = this.#journal().changes;
+    const { inventory } = this.#journal();
     const revision = this.#presentRevision();
     const nodes = new Map<string, string | null>();
     for (const [at, nodeId] of inventory.nodes().entries()) {

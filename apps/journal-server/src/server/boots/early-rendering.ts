@@ -26,7 +26,7 @@ export class EarlyRendering {
   /** Call this after the journal has changed, or a snapshot has replaced it. */
   changed(): void {
     const journal = this.#options.journal();
-    const revision = journal.changes.inventory.sharedRevision;
+    const revision = journal.inventory.sharedRevision;
     if (this.#isClosed || (this.#known?.revision === revision && this.#known.journal.deref() === journal))
       return;
     this.#known = { journal: new WeakRef(journal), revision };
@@ -43,7 +43,7 @@ export class EarlyRendering {
     const known = this.#known;
     const isWanted = (): boolean => !this.#isClosed && this.#known === known;
     try {
-      for (const nodeId of journal().changes.inventory.nodesOfLargest(VCLUSTERS_MAX))
+      for (const nodeId of journal().inventory.nodesOfLargest(VCLUSTERS_MAX))
         await files.prepareWhile(nodeId, isWanted);
     } catch (error) {
       // A node can lose its assignment meanwhile.

@@ -70,7 +70,7 @@ export class NodeView {
 
   stamp(nodeId: string): string {
     const { files, journal } = this.#options;
-    const rollout = journal().changes.rollouts.of(nodeId);
+    const rollout = journal().rollouts.of(nodeId);
     return [files.of(nodeId).stamp(nodeId), this.#mode(nodeId), ...(rollout ? [rollout.id] : [])].join('.');
   }
 
@@ -81,7 +81,7 @@ export class NodeView {
     const node = encodeURIComponent(nodeId);
     const fields = { format: 1, node, sequence: this.sequence, stamp, tag: stamp, mode: this.#mode(nodeId) };
     const partial = options.onlyPublic === true ? { partial: 'yes' } : {};
-    const rollout = this.#options.journal().changes.rollouts.of(nodeId);
+    const rollout = this.#options.journal().rollouts.of(nodeId);
     const wave = rollout && {
       rollout: [rollout.id, rollout.plan.healthy_seconds].join(' '),
       ...this.#changes(nodeId, options),

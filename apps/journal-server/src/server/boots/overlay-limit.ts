@@ -24,7 +24,7 @@ import {
   type OverlayCompressor,
 } from '@pact-journal/overlay-builder';
 import { RpcError } from '@pact-journal/rpc-server';
-import { changeBy, withDelta } from '../services/preview.ts';
+import { changeBy, withDelta } from '../effect/preview.ts';
 
 /** Builds the overlay above this share of a limit. */
 const CLOSE = 0.9;

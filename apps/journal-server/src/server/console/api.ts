@@ -112,7 +112,7 @@ async function pulseAnswer(
     leader_id: leaderId,
     lag_ms: members.find(({ id }) => id === nodeId)?.lagMs ?? 0,
     members: members.map(({ id, metrics }) => ({ id, metrics })),
-    is_demo: context.journal().changes.nodesOf(SIMULATED_GROUP).length > 0,
+    is_demo: context.journal().nodeGroups.nodesOf(SIMULATED_GROUP).length > 0,
   };
 }
 
@@ -288,7 +288,7 @@ async function configAnswer(
   const found = await calls.list(query.getEffectiveConfig, { scope: scopeToWire(scope), asOf });
   const search = (parameters.get('search') ?? '').toLowerCase();
   const state = context.journal();
-  const originOf = state.changes.inventory.origins(scope);
+  const originOf = state.inventory.origins(scope);
   const withOrigin = (item: BlamedItem): answers.ConfigItem =>
     asOf === undefined
       ? { ...item, origin: originOf(item.kind, item.key), expires_at: state.expiresAt(item.set_by) }

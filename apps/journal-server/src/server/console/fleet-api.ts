@@ -71,7 +71,7 @@ export async function nodeAnswer(
   const explained = await calls.unary(journal.FleetServiceDefinition.explainNode, request);
   const { node } = await calls.unary(journal.NodeServiceDefinition.getNode, request);
   const { reason, heardAgoMs, silentMembers, groups, emergencies } = explained;
-  const rollout = context.journal().changes.rollouts.of(request.nodeId);
+  const rollout = context.journal().rollouts.of(request.nodeId);
   return {
     ...nodeFromWire(node),
     rollout: rollout && rolloutName(rollout.id),
@@ -93,7 +93,7 @@ export async function rolloutsAnswer(
   const request = { ended: 1 };
   await calls.authorize(listRollouts, request);
   // Only the leader knows the progress, and during an upgrade it may not know rollouts at all.
-  if (context.journal().changes.rollouts.ids.length === 0) return { rollouts: [] };
+  if (context.journal().rollouts.ids.length === 0) return { rollouts: [] };
   const { rollouts } = await calls.unary(listRollouts, request);
   return { rollouts: rollouts.map((json) => fromJson<answers.RolloutStatus>(json, 'rollouts')) };
 }
@@ -150,7 +150,7 @@ function* nameFilter(
   if (!HOST_LIST.test(search)) return (nodeId) => nodeId.toLowerCase().includes(part);
   let left = GROUP_NODES_MAX;
   const nodesOf = (name: string): readonly string[] => {
-    const group = state.changes.nodesOf(name);
+    const group = state.nodeGroups.nodesOf(name);
     if (group.length === 0 && !(state.knowsVCluster(name) && canRead(name)))
       throw notFound(`@${name}: there is no such group or virtual cluster`);
     const nodes = group.length > 0 ? group : [...state.nodesOf(name)];

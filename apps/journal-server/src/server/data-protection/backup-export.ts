@@ -322,7 +322,7 @@ export class BackupExport {
         return { ...(await this.#open()), ...self, log: this.#committed };
       },
       upload: (signal) => this.#upload(signal),
-      archive: () => machine.state.changes.archive,
+      archive: () => machine.state.audit.archive,
       isLeader: () => this.#exporting,
       isExportFailing: () => this.#failing.size > 0,
       alarms,

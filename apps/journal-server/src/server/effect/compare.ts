@@ -4,7 +4,7 @@
  */
 import { HOSTNAME_PATH } from '@pact-journal/boot-files';
 import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';
-import { DELTA_KINDS, formatScope, VARIABLES_FOLDER } from '@pact-journal/journal-state';
+import { DELTA_KINDS, formatScope, VARIABLES_FOLDER, type Steps } from '@pact-journal/journal-state';
 import type {
   ComputeNodeId,
   DeltaKind,
@@ -16,7 +16,7 @@ import type {
 import { FileComparer } from './files.ts';
 import { Findings, type Cohort } from './findings.ts';
 import { compareKey, nameOf, sameValue, withRelated, type KeyDifference, type Places } from './keys.ts';
-import type { Side, Stepwise } from './side.ts';
+import type { Side } from './side.ts';
 
 type Keys = Map<string, NamedKey>;
 
@@ -113,7 +113,7 @@ export class SideComparison {
   }
 
   /** Compares all nodes and scopes that the change can affect. Nodes after `isLate` are only listed. `only`: compares just these nodes. */
-  *ofChange(isLate: () => boolean, only?: readonly ComputeNodeId[]): Stepwise {
+  *ofChange(isLate: () => boolean, only?: readonly ComputeNodeId[]): Steps {
     const { mayChangeInputs, nodes, scopes } = this.#touched;
     const [before, after] = [this.#before.version, this.#after.version];
     for (const scope of scopes) this.#hasNewInputs ||= (yield* this.#changedIn(scope)).some(isTemplateInput);
@@ -124,7 +124,7 @@ export class SideComparison {
         (mayChangeInputs && changesInputs(before.layer({ Node }), after.layer({ Node })));
       yield;
     }
-    const visit = (id: ComputeNodeId): Stepwise | readonly [] => {
+    const visit = (id: ComputeNodeId): Steps | readonly [] => {
       if (!this.#before.isReadable(id) || !this.#after.isReadable(id)) return [];
       if (!isLate()) return this.#ofNode(id);
       this.findings.skip(id);
@@ -153,7 +153,7 @@ export class SideComparison {
   }
 
   /** Compares the whole configurations of two scopes. */
-  *ofScopes(left: Scope, right: Scope): Stepwise {
+  *ofScopes(left: Scope, right: Scope): Steps {
     const places = this.#placesOf(left, right);
     const keys: Keys = new Map();
     for (const layer of places.flatMap(({ config }) => config.layers)) addAll(keys, layer.allKeys());
@@ -173,7 +173,7 @@ export class SideComparison {
     return [placeOf(this.#before, left), placeOf(this.#after, right)];
   }
 
-  *#ofNode(Node: ComputeNodeId): Stepwise {
+  *#ofNode(Node: ComputeNodeId): Steps {
     const [before, after] = [this.#before.version, this.#after.version];
     const [from, to] = [before.positionOf(Node), after.positionOf(Node)];
     const name = from === to ? from : `${from}\n${to}`;
@@ -199,7 +199,7 @@ export class SideComparison {
     Node: ComputeNodeId,
     shared: NodeClass,
     { old, now, keys }: OwnLayers,
-  ): Stepwise<Precedent | undefined> {
+  ): Steps<Precedent | undefined> {
     const places = this.#placesOf({ Node });
     const own: Keys = new Map();
     const changed = new Set(keys.filter(({ kind, key }) => now.differs(old, kind, key)));
@@ -245,7 +245,7 @@ export class SideComparison {
     return findings && { old, now, keys, shared, kinds, cohort, findings, followers };
   }
 
-  *#classOf([from, to]: Places, isRearranged: boolean): Stepwise<NodeClass> {
+  *#classOf([from, to]: Places, isRearranged: boolean): Steps<NodeClass> {
     const places: Places = [
       { side: from.side, config: from.config.inherited },
       { side: to.side, config: to.config.inherited },
@@ -287,7 +287,7 @@ export class SideComparison {
   }
 
   /** Returns the keys for which a scope declares something else. */
-  *#changedIn(scope: Scope | GroupScope): Stepwise<readonly NamedKey[]> {
+  *#changedIn(scope: Scope | GroupScope): Steps<readonly NamedKey[]> {
     const [old, now] = [this.#before.version.layer(scope), this.#after.version.layer(scope)];
     const known = this.#changed.get(now);
     if (known !== undefined) return known;

@@ -12,10 +12,11 @@ import {
   type JournalState,
   type Proposed,
   type Scope,
+  type Steps,
 } from '@pact-journal/journal-state';
 import { SideComparison, type Touched } from './compare.ts';
 import { hostsOf } from './findings.ts';
-import { Side, type ContentToStore, type Rights, type Stepwise } from './side.ts';
+import { Side, type ContentToStore, type Rights } from './side.ts';
 
 /** Of moves, and of groups. */
 const LISTED_MAX = 100;
@@ -24,7 +25,7 @@ export interface Reader {
   readonly state: JournalState;
   readonly rights: Rights;
   /** Returns false if the change restores values that the caller cannot read. */
-  readonly readsRestored: (change: Proposed) => Stepwise<boolean>;
+  readonly readsRestored: (change: Proposed) => Steps<boolean>;
   /** Returns true when the remaining nodes must only be listed. */
   readonly isLate: () => boolean;
 }
@@ -54,10 +55,10 @@ export function* proposedEffect(
   changes: readonly Proposed[],
   contents?: ReadonlyMap<string, ContentToStore>,
   asOf?: number,
-): Stepwise<Effect> {
+): Steps<Effect> {
   const { state, rights } = reader;
   // Both sides must begin with the same entry, although commits can arrive between the steps.
-  const [first, second] = [state.changes.versionAfter(asOf), state.changes.versionAfter(asOf)];
+  const [first, second] = [state.config.versionAfter(asOf), state.config.versionAfter(asOf)];
   for (const change of changes)
     if (!(yield* reader.readsRestored(change))) return { ...NO_EFFECT, restricted: true };
   const [before, after] = [yield* first, yield* second];
@@ -74,11 +75,11 @@ export function* proposedEffect(
  * Describes an entry at its time. A request that waits is compared with the present configuration, and one that was not approved
  * with the configuration at its time.
  */
-export function* storedEffect(reader: Reader, entry: ConfigEntry): Stepwise<Effect> {
+export function* storedEffect(reader: Reader, entry: ConfigEntry): Steps<Effect> {
   const { state, rights } = reader;
   const { decision, proposal, rollout, sequence, timestamp } = entry;
   if (proposal !== undefined) {
-    const closing = state.changes.decisionOn(sequence);
+    const closing = state.review.decisionOn(sequence);
     if (closing !== undefined) return yield* storedEffect(reader, closing);
     return yield* proposedEffect(reader, [{ ...entry, entry_type: proposal.entry_type }]);
   }
@@ -97,13 +98,13 @@ export function* storedEffect(reader: Reader, entry: ConfigEntry): Stepwise<Effe
     return yield* stepEffect(reader, entry, rollout.id);
   if (!changesConfiguration(entry.entry_type) && (entry.policy ?? entry.group) === undefined)
     return NO_EFFECT;
-  const before = new Side(state, yield* state.changes.versionBefore(entry), rights);
-  const after = new Side(state, yield* state.changes.versionAfter(sequence), rights);
+  const before = new Side(state, yield* state.config.versionBefore(entry), rights);
+  const after = new Side(state, yield* state.config.versionAfter(sequence), rights);
   return { ...(yield* effectOf(reader, before, after, [entry])), ...decided };
 }
 
-function* outcomeOf({ state, rights }: Reader, id: number): Stepwise<Pick<Effect, 'rollout'>> {
-  const { rollouts } = state.changes;
+function* outcomeOf({ state, rights }: Reader, id: number): Steps<Pick<Effect, 'rollout'>> {
+  const { rollouts } = state;
   const status = yield* rollouts.statusSteps(id, undefined, () => false);
   if (status === undefined) return {};
   const nodes: string[] = [];
@@ -116,11 +117,11 @@ function* outcomeOf({ state, rights }: Reader, id: number): Stepwise<Pick<Effect
 }
 
 /** A wave gives the change of a rollout to its nodes, and an undoing step takes it from them. */
-function* stepEffect({ state, rights, isLate }: Reader, entry: ConfigEntry, id: number): Stepwise<Effect> {
+function* stepEffect({ state, rights, isLate }: Reader, entry: ConfigEntry, id: number): Steps<Effect> {
   const [start, nodes] = [state.entry(id as EntrySeq), nodesIn(entry.scope)];
   if (start === undefined || nodes.length === 0) return NO_EFFECT;
-  const plain = new Side(state, yield* state.changes.versionAfter(entry.sequence), rights);
-  const staged = new Side(state, yield* state.changes.versionAfter(entry.sequence), rights);
+  const plain = new Side(state, yield* state.config.versionAfter(entry.sequence), rights);
+  const staged = new Side(state, yield* state.config.versionAfter(entry.sequence), rights);
   yield* staged.version.propose(start);
   const [before, after] = entry.entry_type === 'Rollback' ? [staged, plain] : [plain, staged];
   const comparison = new SideComparison(before, after, touchedBy([start]));
@@ -129,7 +130,7 @@ function* stepEffect({ state, rights, isLate }: Reader, entry: ConfigEntry, id: 
 }
 
 /** Describes the differences between two configurations. */
-export function* effectBetween({ state, rights }: Reader, left: Point, right: Point): Stepwise<Effect> {
+export function* effectBetween({ state, rights }: Reader, left: Point, right: Point): Steps<Effect> {
   const before = new Side(state, yield* versionAt(state, left), rights);
   const after = new Side(state, yield* versionAt(state, right), rights);
   const comparison = new SideComparison(before, after, {
@@ -148,9 +149,9 @@ export function* effectBetween({ state, rights }: Reader, left: Point, right: Po
 }
 
 /** A node has the change of its wave. */
-export function* versionAt(state: JournalState, { asOf, scope }: Point): Stepwise<ConfigVersion> {
-  const staged = state.changes.rollouts.stagedAt(scope, asOf);
-  const [version, start] = [yield* state.changes.versionAfter(asOf), staged && state.entry(staged.id)];
+export function* versionAt(state: JournalState, { asOf, scope }: Point): Steps<ConfigVersion> {
+  const staged = state.rollouts.stagedAt(scope, asOf);
+  const [version, start] = [yield* state.config.versionAfter(asOf), staged && state.entry(staged.id)];
   if (start !== undefined) yield* version.propose(start);
   return version;
 }
@@ -166,7 +167,7 @@ function* effectOf(
   before: Side,
   after: Side,
   changes: readonly Described[],
-): Stepwise<Effect> {
+): Steps<Effect> {
   const touched = touchedBy(changes);
   const scopes = touched.scopes.filter((scope) =>
     rights.readsScope(scope !== 'Global' && 'Group' in scope ? 'Global' : scope),
@@ -227,9 +228,9 @@ function touchedBy(changes: readonly Described[]): Touched {
   };
 }
 
-function* groupEffect(name: string, before: Side, after: Side): Stepwise<readonly GroupEffect[]> {
+function* groupEffect(name: string, before: Side, after: Side): Steps<readonly GroupEffect[]> {
   const [old, now] = [before.version.group(name), after.version.group(name)];
-  function* onlyIn(side: Side, other: ConfigVersion): Stepwise<GroupEffect['joining']> {
+  function* onlyIn(side: Side, other: ConfigVersion): Steps<GroupEffect['joining']> {
     const names: string[] = [];
     for (const id of side.version.group(name).nodes) {
       if (!other.groupsOf(id).includes(name) && side.isReadable(id)) names.push(id);

@@ -14,8 +14,9 @@ import {
   type ManifestItem,
 } from '@pact-journal/boot-files/internal/translation';
 import type { ComputeNodeId, ItemEffect, LayeredConfig, NodeAction } from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state';
 import { lineDiff } from './line-diff.ts';
-import type { Side, Stepwise } from './side.ts';
+import type { Side } from './side.ts';
 
 /** A configuration on one side. Without a node, templates are compared as they are written. */
 export interface SideConfig {
@@ -58,7 +59,7 @@ export class FileComparer {
   }
 
   /** Returns undefined if a node gets the same on both sides. */
-  *compare(from: SideConfig, to: SideConfig, path: string): Stepwise<FileChange | undefined> {
+  *compare(from: SideConfig, to: SideConfig, path: string): Steps<FileChange | undefined> {
     const [old, now] = [fileItem(from.config, path), fileItem(to.config, path)];
     const isSecretOn = ({ side }: SideConfig, item: Item | undefined): boolean =>
       side.journal.contentAccess(item?.value ?? '') === 'secret';
@@ -97,7 +98,7 @@ export class FileComparer {
     path: string,
     item: Item | undefined,
     isOpaque: boolean,
-  ): Stepwise<Delivery> {
+  ): Steps<Delivery> {
     if (item === undefined || (item === REMOVED && path === HOSTNAME_PATH)) {
       const files = path === HOSTNAME_PATH && node !== undefined ? hostnameFile(node, side.journal) : [];
       return { items: fileItems(new Map(), { files, actions: [] }), problem: undefined };

@@ -1,6 +1,6 @@
 /** Collects what changes on which nodes, and arranges it as the parts of an effect. Memory and output are limited. */
 import { hash } from 'node:crypto';
-import { foldSteps } from '@pact-journal/journal-state';
+import { foldSteps, type Steps } from '@pact-journal/journal-state';
 import type {
   ComputeNodeId,
   Effect,
@@ -11,7 +11,6 @@ import type {
 } from '@pact-journal/journal-state';
 import type { Reaction } from './files.ts';
 import { nameOf, type KeyDifference } from './keys.ts';
-import type { Stepwise } from './side.ts';
 
 /** Different changes of one key, such as an address per node. */
 const VARIANTS_KEPT_MAX = 200;
@@ -45,7 +44,7 @@ interface KeyFindings {
   readonly others: NodeSet;
 }
 
-export function* hostsOf(whom: Iterable<Whom>): Stepwise<Hosts> {
+export function* hostsOf(whom: Iterable<Whom>): Steps<Hosts> {
   const names = new Set<ComputeNodeId>();
   for (const each of whom)
     for (const id of typeof each === 'string' ? [each] : each.nodes)
@@ -114,7 +113,7 @@ export class Findings {
     this.#unchecked.add(id);
   }
 
-  *arrange(): Stepwise<Pick<Effect, 'actions' | 'node_count' | 'nodes' | 'omitted' | 'parts'>> {
+  *arrange(): Steps<Pick<Effect, 'actions' | 'node_count' | 'nodes' | 'omitted' | 'parts'>> {
     const hidden = new Map<string, NodeSet>();
     const hide = (name: string, whom: Iterable<Whom>): void => {
       const all = hidden.get(name) ?? new Set();
@@ -199,7 +198,7 @@ export class Findings {
   }
 
   /** Most parts and actions concern all reached nodes, so their names are folded once. */
-  *#hostsOf(whom: NodeSet): Stepwise<Hosts> {
+  *#hostsOf(whom: NodeSet): Steps<Hosts> {
     const reached = this.#reached;
     const isAll = whom.size === reached.size && [...whom].every((each) => reached.has(each));
     return isAll ? (this.#reachedHosts ??= yield* hostsOf(reached)) : yield* hostsOf(whom);
@@ -228,7 +227,7 @@ export class Findings {
     return true;
   }
 
-  *#fitting(items: readonly ItemEffect[]): Stepwise<ReadonlySet<ItemEffect>> {
+  *#fitting(items: readonly ItemEffect[]): Steps<ReadonlySet<ItemEffect>> {
     const fitting = new Set<ItemEffect>();
     for (const item of items) {
       const size = Buffer.byteLength(JSON.stringify(item));

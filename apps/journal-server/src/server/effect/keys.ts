@@ -9,10 +9,9 @@ import {
   type Item,
   type ManifestItem,
 } from '@pact-journal/boot-files/internal/translation';
-import { changeItem, sameDeclared } from '@pact-journal/journal-state';
+import { changeItem, sameDeclared, type Steps } from '@pact-journal/journal-state';
 import type { EffectiveItem, EntrySeq, ItemEffect, NamedKey } from '@pact-journal/journal-state';
 import { fileItem, type Reaction, type FileComparer, type SideConfig } from './files.ts';
-import type { Stepwise } from './side.ts';
 
 export interface KeyDifference {
   readonly item: ItemEffect;
@@ -36,7 +35,7 @@ export function* compareKey(
   files: FileComparer,
   places: Places,
   { kind, key }: NamedKey,
-): Stepwise<KeyDifference | undefined> {
+): Steps<KeyDifference | undefined> {
   const [old, now] = places.map(({ config }) => config.item(kind, key));
   const item = sameDeclared(old, now) ? undefined : changeItem(key, old, now);
   if (kind !== 'files')

@@ -12,9 +12,8 @@ import {
   type EffectiveConfig,
   type JournalState,
   type Scope,
+  type Steps,
 } from '@pact-journal/journal-state';
-
-export type Stepwise<Result = void> = Generator<void, Result, undefined>;
 
 /** A content that a proposed change would store. It is missing if it is secret, or too large to send. */
 export interface ContentToStore {
@@ -62,15 +61,13 @@ export class Side {
       effectiveConfig: (scope) => lazyConfig(version, scope),
       fileContent: (hash) => this.#content(hash),
       contentAccess: (hash) => this.#access(hash),
-      changes: {
+      inventory: {
         groupsOf: (id) => version.groupsOf(id),
-        inventory: {
-          templateRevision: '',
-          nodes: (vcluster) =>
-            (this.#nodes ?? []).filter((id) => vcluster === undefined || version.assignment(id) === vcluster),
-          items: (Node, kind, prefix) => version.config({ Node }).items(kind, prefix),
-          isGlobalFile: (Node, path) => version.config({ Node }).origin('files', path)?.scope === 'Global',
-        },
+        templateRevision: '',
+        nodes: (vcluster) =>
+          (this.#nodes ?? []).filter((id) => vcluster === undefined || version.assignment(id) === vcluster),
+        items: (Node, kind, prefix) => version.config({ Node }).items(kind, prefix),
+        isGlobalFile: (Node, path) => version.config({ Node }).origin('files', path)?.scope === 'Global',
       },
     };
   }
@@ -108,7 +105,7 @@ export class Side {
   }
 
   /** Finds the nodes that Liquid templates see. `named`: the nodes of the change, which can be new. */
-  *listNodes(named: Iterable<ComputeNodeId>): Stepwise {
+  *listNodes(named: Iterable<ComputeNodeId>): Steps {
     if (this.#nodes !== undefined) return;
     const nodes = new Set<ComputeNodeId>();
     for (const names of [this.version.knownNodes(), named])

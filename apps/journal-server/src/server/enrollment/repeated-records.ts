@@ -69,7 +69,7 @@ async function loggedSerials(journal: JournalState, nodes: readonly string[]): P
   const scopes = nodes.map((Node) => ({ Node }));
   const from = Math.max(0, journal.operationCount - SEARCHED_OPERATIONS_MAX);
   const slicer = new TimeSlicer();
-  for (const operation of journal.changes.operationSteps({ scopes, from })) {
+  for (const operation of journal.search.operationSteps({ scopes, from })) {
     if (slicer.isUsedUp) await slicer.pause();
     if (operation?.operation_type !== 'Enrollment') continue;
     const [, serial] = /^(?:enrolled|renewed), certificate (\w+)/u.exec(operation.detail) ?? [];

@@ -38,7 +38,7 @@ export function fleetService(
         ...conditionOf(facts, undefined, outputFilter(caller, context)),
         heardAgoMs: facts.contact?.agoMs,
         silentMembers: [...silentMembers],
-        groups: [...state().changes.inventory.groupsOf(nodeId)],
+        groups: [...state().inventory.groupsOf(nodeId)],
         emergencies: state()
           .emergencies(context.now())
           .filter(({ scope }) => includesNode(scope))
@@ -83,7 +83,7 @@ function* conditions(
 
 function* specialKeys(state: JournalState, nodeId: string): Generator<journal.SpecialKey> {
   const config = state.effectiveConfig({ Node: nodeId });
-  const originOf = state.changes.inventory.origins({ Node: nodeId });
+  const originOf = state.inventory.origins({ Node: nodeId });
   for (const kind of DELTA_KINDS) {
     for (const [key, { set_by: setBy }] of config[kind]) {
       const [origin = '', expiresAt] = [originOf(kind, key), state.expiresAt(setBy)];

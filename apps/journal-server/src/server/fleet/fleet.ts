@@ -153,6 +153,6 @@ function factsOf(
     version: state.reports.configVersion(id) ?? -1,
     isDecommissioned: state.registry.get(id)?.state === 'Revoked',
     contact: contacts.get(id),
-    rollout: state.changes.rollouts.of(id)?.id,
+    rollout: state.rollouts.of(id)?.id,
   };
 }

@@ -76,10 +76,10 @@ export class Archiver {
   /** Stores and verifies the next segments that are old enough. Returns undefined if there are none. */
   async #store(signal: AbortSignal): Promise<ArchivedRange | undefined> {
     const { machine, nowMs, openBackup } = this.#options;
-    const { changes, level } = machine.state;
+    const { audit, level } = machine.state;
     if (signal.aborted || level.applied < RULES_FOR_LONG_HISTORIES) return undefined;
-    const latestMs = nowMs() - changes.auditRetentionDays * DAY_MS;
-    let chain: ChainEnd = changes.archive.at(-1) ?? CHAIN_START;
+    const latestMs = nowMs() - audit.retentionDays * DAY_MS;
+    let chain: ChainEnd = audit.archive.at(-1) ?? CHAIN_START;
     const keys = [...(machine.held?.keys() ?? [])].filter(
       (key) => (segmentOf('operations', key)?.first ?? -1) >= chain.end,
     );

@@ -98,7 +98,7 @@ export class HistoryIndex {
   }
 
   #pending(log: LogName): number {
-    const { start, end } = this.#options.journal().changes.sealed(log);
+    const { start, end } = this.#options.journal().search.sealed(log);
     return Math.max(0, end - Math.max(start, this.#open.get(log)?.end ?? 0));
   }
 
@@ -148,8 +148,8 @@ export class HistoryIndex {
   }
 
   async #catchUp(log: LogName): Promise<void> {
-    const sealed = (): ReturnType<JournalState['changes']['sealed']> =>
-      this.#options.journal().changes.sealed(log);
+    const sealed = (): ReturnType<JournalState['search']['sealed']> =>
+      this.#options.journal().search.sealed(log);
     while (this.isAdvancing && this.#pending(log) > 0) {
       const thread = (this.#thread ??= new IndexThread());
       const index = this.#open.get(log) ?? (await this.#openIndex(log, thread));
@@ -173,7 +173,7 @@ export class HistoryIndex {
   async #openIndex(log: LogName, thread: IndexThread): Promise<OpenIndex> {
     const path = join(this.#options.dataDir, 'index', `${log}.sqlite`);
     await thread.ask({ log, type: 'open', path, discard: this.#damaged.delete(log) });
-    const { start, end } = this.#options.journal().changes.sealed(log);
+    const { start, end } = this.#options.journal().search.sealed(log);
     let coverage = await thread.ask({ log, type: 'keep', start, end });
     if (!this.#belongs(log, coverage, start))
       coverage = await thread.ask({ log, type: 'keep', start: Infinity, end: 0 });
@@ -185,7 +185,7 @@ export class HistoryIndex {
 
   #belongs(log: LogName, coverage: Coverage | undefined, start: number): boolean {
     if (coverage === undefined) return true;
-    const sealed = this.#options.journal().changes.sealed(log);
+    const sealed = this.#options.journal().search.sealed(log);
     const isInLog = coverage.start <= start && coverage.end > sealed.start;
     return isInLog && sealed.hashAt(coverage.end - 1) === coverage.hash;
   }

@@ -29,7 +29,7 @@ export function createLoki(
     batchWaitMs: limits.batchWait,
     lineSizeBytesMax: limits.maxLineSize,
     entryAgeMsMax: limits.maxEntryAge,
-    nameOf: (principal) => machine.state.changes.names.shown(principal),
+    nameOf: (principal) => machine.state.audit.names.shown(principal),
     journal: () => machine.state,
     appended: (sequence, signal) => source.waitForSequence(sequence, signal),
     confirmLeadership: async () => {

@@ -12,6 +12,7 @@ import {
   type DeltaItem,
   type JournalCommand,
   type JournalState,
+  type Steps,
 } from '@pact-journal/journal-state';
 import { validationError } from '../rpc/grpc-status.ts';
 import { runWithPauses } from '../services/pages.ts';
@@ -34,7 +35,7 @@ function* checkSteps(
   journal: () => JournalState,
   command: JournalCommand,
   items: readonly DeltaItem[],
-): Generator<void, void, undefined> {
+): Steps {
   const seen = new Set<string>();
   for (const item of items) {
     const spec = fileSpecOf(item);

@@ -37,7 +37,7 @@ const MARKERS = ['Nodes":[', 'AssignNodes"', 'CommitChange"', 'DecideApproval"',
 /** See `StateMachine.blockingMs`. */
 export function blockingMsOf(data: Uint8Array, state: JournalState): number {
   const isFolded = hasFoldedLists(data);
-  if (!isFolded && data.length <= SHORT_BYTES_MAX && !state.changes.hasNodeLists) return 0;
+  if (!isFolded && data.length <= SHORT_BYTES_MAX && !state.search.hasNodeLists) return 0;
   if (data.length > QUICK_BYTES_MAX && isContent(data)) return data.length / BYTES_PER_MS;
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.length);
   if (!isFolded && !MARKERS.some((marker) => bytes.includes(marker))) return 0;
@@ -65,7 +65,7 @@ function itemsOfCommand(command: JournalCommand, state: JournalState): number {
       return pending === undefined ? 0 : itemsOfEntry(pending, state);
     }
     case 'SetGroup':
-      return (command.node_ids?.length ?? 0) + state.changes.nodesOf(command.name).length;
+      return (command.node_ids?.length ?? 0) + state.nodeGroups.nodesOf(command.name).length;
     default:
       return 0;
   }
@@ -81,7 +81,7 @@ function itemsOfEntry(
 
 function itemsOfChange({ groups, moves, values }: Change, state: JournalState): number {
   return [
-    ...groups.map(({ name, nodes }) => (nodes?.length ?? 0) + state.changes.nodesOf(name).length),
+    ...groups.map(({ name, nodes }) => (nodes?.length ?? 0) + state.nodeGroups.nodesOf(name).length),
     ...moves.map(({ nodes }) => nodes.length),
     ...values.map(({ scope, state_delta }) => nodesIn(scope).length * deltaSize(state_delta)),
   ].reduce((sum, count) => sum + count, 0);

@@ -125,7 +125,7 @@ export class FailureOutputs {
 
   *#hashes(): Generator<void, readonly string[], undefined> {
     const hashes: string[] = [];
-    for (const id of this.#options.journal().changes.rollouts.ids) {
+    for (const id of this.#options.journal().rollouts.ids) {
       const hash = hashIn(this.#failuresOf(id));
       if (hash !== undefined) hashes.push(hash);
       yield;
@@ -135,7 +135,7 @@ export class FailureOutputs {
 
   #failuresOf(id: number): Failures {
     const state = this.#options.journal();
-    const end = state.changes.rollouts.endOf(id);
+    const end = state.rollouts.endOf(id);
     const last = end === undefined ? undefined : state.entry(entrySeq(end))?.rollout;
     return last?.step === 'undo' ? (last.failures ?? []) : [];
   }

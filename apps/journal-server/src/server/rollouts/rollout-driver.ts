@@ -80,7 +80,7 @@ export class RolloutDriver {
   async #round(memory: Memory): Promise<void> {
     const { clock, files, journal, log, outputs } = this.#options;
     const { sightings, watched } = memory;
-    const { active } = journal().changes.rollouts;
+    const { active } = journal().rollouts;
     if (active.length === 0 || !clock.isDecided) return sightings.clear();
     for (const rollout of active)
       if (!watched.has(rollout))
@@ -89,7 +89,7 @@ export class RolloutDriver {
     const state = journal();
     const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';
     const facts = { nowMs: clock.now(), sightings, subscribers, isInEmergency };
-    for (const rollout of state.changes.rollouts.active) {
+    for (const rollout of state.rollouts.active) {
       const known = watched.get(rollout);
       if (known === undefined || memory !== this.#memory) continue;
       known.verdict = await runWithPauses(decisionSteps(rollout, { ...facts, ...known }));

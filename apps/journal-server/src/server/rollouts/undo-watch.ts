@@ -93,8 +93,8 @@ export class UndoWatch {
   *#watched(state: JournalState): Generator<void, readonly Undo[], undefined> {
     const ended = new Map<number, Undo | undefined>();
     const undos: Undo[] = [];
-    for (const id of [...state.changes.rollouts.ids].reverse()) {
-      if (state.changes.rollouts.endOf(id) === undefined) continue;
+    for (const id of [...state.rollouts.ids].reverse()) {
+      if (state.rollouts.endOf(id) === undefined) continue;
       const undo = this.#undoOf(state, id);
       ended.set(id, undo);
       if (undo !== undefined && undos.push(undo) === WATCHED_MAX) break;

@@ -43,7 +43,7 @@ export class Undo {
 
   /** Returns undefined unless the rollout was undone after its first wave had begun. */
   static of(state: JournalState, id: number): Undo | undefined {
-    const end = state.changes.rollouts.endOf(id);
+    const end = state.rollouts.endOf(id);
     const last = end === undefined ? undefined : state.entry(entrySeq(end));
     return last?.entry_type === 'Rollback' ? new Undo(state, id, last) : undefined;
   }
@@ -51,13 +51,13 @@ export class Undo {
   private constructor(state: JournalState, id: number, { rollout, sequence, timestamp }: ConfigEntry) {
     const { change, rollout: start } = state.entry(entrySeq(id)) ?? {};
     this.id = id;
-    this.reached = state.changes.rollouts.places(id);
+    this.reached = state.rollouts.places(id);
     this.atMs = timestampToMs(timestamp) ?? 0;
     this.dueMs = this.atMs + (start?.step === 'start' ? start.plan.silent_seconds * 1000 : 0);
     this.#state = state;
     this.#end = sequence;
     this.#failed = new Set(rollout?.step === 'undo' ? rollout.failures?.flatMap(({ nodes }) => nodes) : []);
-    this.#reachesTemplates = change !== undefined && state.changes.rollouts.reachesTemplates({ change });
+    this.#reachesTemplates = change !== undefined && state.rollouts.reachesTemplates({ change });
   }
 
   /** Returns undefined if the node has confirmed the undo. */
@@ -134,7 +134,7 @@ export class Undo {
   }
 
   #isOwn(nodeId: string, name: string): boolean {
-    const effect = this.#state.changes.rollouts.effect(this.#end, nodeId, null);
+    const effect = this.#state.rollouts.effect(this.#end, nodeId, null);
     return (
       itemsIn(effect ? [effect] : []).has(name) ||
       (this.#reachesTemplates && isTemplate(this.#state, nodeId, name))

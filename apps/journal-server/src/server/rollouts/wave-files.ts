@@ -26,7 +26,7 @@ export class WaveFiles {
 
   /** The result is valid until the journal changes. */
   of(nodeId: string): BootFiles {
-    const rollout = this.#journal().changes.rollouts.of(nodeId);
+    const rollout = this.#journal().rollouts.of(nodeId);
     return rollout === undefined ? this.committed : this.#filesWith(rollout);
   }
 
@@ -48,7 +48,7 @@ export class WaveFiles {
   ): Promise<{ readonly affected: readonly string[]; readonly trials: RolloutTrials }> {
     const trials = new RolloutTrials(rollout.change);
     const journal = this.#journal();
-    const { inventory, rollouts } = journal.changes;
+    const { inventory, rollouts } = journal;
     const reachesTemplates = rollouts.reachesTemplates(rollout);
     const leaving = new Set(rollout.change.moves.flatMap(({ nodes, to }) => (to === null ? nodes : [])));
     const byVCluster = new Map<string | undefined, string[]>();

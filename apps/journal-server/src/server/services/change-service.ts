@@ -1,16 +1,11 @@
 /** ChangeService: changes of several scopes, and the values of groups. */
 import { setTimeout } from 'node:timers/promises';
 import { identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
-import {
-  type Declaration,
-  type EntrySeq,
-  type Identity,
-  type JournalCommand,
-} from '@pact-journal/journal-state';
+import type { Declaration, EntrySeq, Identity, JournalCommand } from '@pact-journal/journal-state';
 import { changeIn } from '@pact-journal/journal-auth/internal/auth';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import type { ServiceContext } from './context.ts';
-import { effectMethod } from './effect-method.ts';
+import { effectMethod } from '../effect/effect-method.ts';
 import { map, pages, runWithPauses, take } from './pages.ts';
 import { groupsReadableBy } from './readable.ts';
 
@@ -32,20 +27,20 @@ export function changeService(context: ServiceContext): ServiceMethods<typeof me
       await context.checkLevel(command);
       const result = state().check(command);
       if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
-      return { refusal: '', wantsApproval: state().changes.wantsApproval(command.change) };
+      return { refusal: '', wantsApproval: state().review.wantsApproval(command.change) };
     }),
     describeEffect: effectMethod(context),
     getInverse: rpc.unary(methods.getInverse, async ({ sequence }) => ({
-      change: toJson(await runWithPauses(state().changes.inverseSteps(sequence as EntrySeq))),
+      change: toJson(await runWithPauses(state().config.inverseSteps(sequence as EntrySeq))),
     })),
     listSiteGroups: rpc.stream(methods.listSiteGroups, ({ site }) => {
-      const ownerOf = state().changes.groupOwners();
+      const ownerOf = state().nodeGroups.owners();
       const found = take(state().groups(), Infinity, ({ name }) => ownerOf(name) === site);
       return map(found, ({ name }) => ({ names: [name] }));
     }),
     listGroupValues: rpc.stream(methods.listGroupValues, (_request, caller) => {
       const isReadable = groupsReadableBy(caller, context);
-      const found = take(state().changes.groupDeclarations(), Infinity, ({ group = '' }: Declaration) =>
+      const found = take(state().nodeGroups.declarations(), Infinity, ({ group = '' }: Declaration) =>
         isReadable(group),
       );
       return map(pages(map(found, toJson), ITEMS_PER_MESSAGE), (declarations) => ({ declarations }));

@@ -7,12 +7,13 @@ import {
   type JournalState,
   type EffectiveItem,
   type Scope,
+  type Steps,
 } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { versionAt } from '../effect/describe.ts';
-import { Side, type Rights, type Stepwise } from '../effect/side.ts';
+import { Side, type Rights } from '../effect/side.ts';
 import { checkHashCount, uploadMethods } from '../secrets/upload-methods.ts';
 import { notFound, notPossible, requiredId, type ServiceContext } from './context.ts';
 import { runWithPauses } from './pages.ts';
@@ -60,7 +61,7 @@ export function fileService(context: ServiceContext): ServiceMethods<typeof meth
     path: string,
     asOf: number,
     caller: Caller,
-  ): Stepwise<journal.GetFileResponse> {
+  ): Steps<journal.GetFileResponse> {
     // A removed node is unknown now, but not its past.
     if ([...state().entries({ scope, limit: 1 })].length === 0) checkKnown(state(), scope);
     const side = new Side(state(), yield* versionAt(state(), { scope, asOf }), ALL_NODES);

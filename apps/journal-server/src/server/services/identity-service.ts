@@ -14,8 +14,8 @@ export function identityService({ rpc, journal: state }: ServiceContext): Servic
   return {
     whoAmI: rpc.unary(methods.whoAmI, (_request, { caller }) => described(caller)),
     listAuthorNames: rpc.unary(methods.listAuthorNames, () => {
-      const { changes, entryCount } = state();
-      const { names } = changes;
+      const { audit, entryCount } = state();
+      const { names } = audit;
       const authors = names
         .capturePresent()
         .map(([principal]) => ({ principal, name: names.shown(principal) }));
@@ -44,7 +44,7 @@ function described(caller: Caller): journal.WhoAmIResponse {
 
 /** Returns the principal for the author in a filter, which can be a name. Throws if several authors have this name. */
 export function principalFor(state: JournalState, author: string): string {
-  const [principal = author, ...others] = state.changes.names.principalsOf(author);
+  const [principal = author, ...others] = state.audit.names.principalsOf(author);
   if (others.length === 0) return principal;
   const subjects = [principal, ...others].join(', ');
   throw invalid(`author: several authors have the name ${JSON.stringify(author)}: pass one of ${subjects}`);

@@ -28,8 +28,8 @@ export function isRecordedLongAgo(
 function lookUp(operation: NewAdminOperation, { index, journal }: Context): boolean | undefined {
   const { operation_id, occurred_at } = operation;
   const state = journal();
-  const end = state.changes.recentOperationsStart;
-  const { start } = state.changes.sealed('operations');
+  const end = state.audit.recentOperationsStart;
+  const { start } = state.search.sealed('operations');
   if (end <= start) return false;
   const positions = index.withId(operation_id, occurred_at, end);
   if (positions === undefined)

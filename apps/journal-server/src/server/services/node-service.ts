@@ -76,7 +76,7 @@ export function nodeService(
       const nodeId = requiredId(request.nodeId, 'node_id');
       const config_state = state().nodeState(nodeId);
       if (config_state === undefined) throw unknownNode(nodeId);
-      const delta = state().changes.ownDelta(nodeId);
+      const delta = state().config.ownDelta(nodeId);
       const vcluster_id = state().assignment(nodeId) ?? null;
       const node = { node_id: nodeId, vcluster_id, config_state, deviations: deltaSize(delta.delta) };
       return nodeDetailToWire({ ...withEnrollment(node), ...state().reports.of(nodeId) }, delta);

@@ -25,7 +25,7 @@ export function* withArchiveNotice(
 ): Generator<OperationPage | Pause> {
   let told = 0;
   function* notice(): Generator<OperationPage> {
-    const parts = state.changes.archive.filter(
+    const parts = state.audit.archive.filter(
       ({ end, timestamp }) => end > (from ?? 0) && Date.parse(timestamp) >= (Date.parse(since) || 0),
     );
     if ((parts.at(-1)?.end ?? 0) <= told) return;

@@ -74,7 +74,7 @@ export function policyService(
     listPendingApprovals: rpc.unary(methods.listPendingApprovals, ({ scopeFilter = '' }, { caller }) => {
       const view = state();
       const readersOf = ({ sequence }: ApprovalStatus): readonly Pick<ApprovalStatus, 'scope'>[] =>
-        view.changes.readersOf(sequence).map((VCluster) => ({ scope: { VCluster } }));
+        view.review.readersOf(sequence).map((VCluster) => ({ scope: { VCluster } }));
       const listed = view
         .approvals(now())
         .filter(
@@ -171,7 +171,7 @@ function namesOf(
   state: JournalState,
 ): readonly string[] {
   if (change !== undefined)
-    return state.changes.reach(change).flatMap((each) => namesOf({ scope: each }, state));
+    return state.review.reach(change).flatMap((each) => namesOf({ scope: each }, state));
   if (scope === 'Global') return [formatScope(scope)];
   if ('VCluster' in scope) return [formatScope(scope), scope.VCluster];
   const nodes = nodesIn(scope);

@@ -119,10 +119,10 @@ function effectOf(state: JournalState, sequences: readonly number[]): Omit<Await
   // A move or a rollback does not list its items. Nodes with the same scopes share the search for them.
   const byScopes = new Map<string, ReadonlySet<string>>();
   const concerns = (Node: string, name: string): boolean => {
-    const key = JSON.stringify([state.assignments(Node).slice(-2), state.changes.groupsOf(Node)]);
+    const key = JSON.stringify([state.assignments(Node).slice(-2), state.inventory.groupsOf(Node)]);
     const items =
       byScopes.get(key) ??
-      itemsIn([...deltas, ...entries.map(({ sequence }) => state.changes.effect(sequence, { Node }))]);
+      itemsIn([...deltas, ...entries.map(({ sequence }) => state.config.effect(sequence, { Node }))]);
     byScopes.set(key, items);
     return items.has(name) || (reachesTemplates && isTemplate(state, Node, name));
   };
@@ -183,9 +183,9 @@ function reachedNodes(state: JournalState, sequences: readonly number[]): Readon
     if (entry.change === undefined) return scopesIn(entry.scope);
     // The reach of a move includes both virtual clusters, because it needs rights there.
     const moved = entry.change.moves.flatMap(({ nodes }) => nodes.map((Node) => ({ Node })));
-    return [...moved, ...state.changes.reach({ ...entry.change, moves: [] })];
+    return [...moved, ...state.review.reach({ ...entry.change, moves: [] })];
   };
-  const { inventory } = state.changes;
+  const { inventory } = state;
   const scopes = sequences.length === 0 ? ['Global' as const] : sequences.flatMap(scopesOf);
   const nodes = scopes.includes('Global')
     ? inventory.nodes()

@@ -30,7 +30,7 @@ import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import { noEntry } from './config-service.ts';
 import { notFound, requiredId, unknownNode, unknownVCluster, type ServiceContext } from './context.ts';
 import { map, PAUSE, pages, pausing, runWithPauses, take, withPauses, type Pause } from './pages.ts';
-import { entryInSteps, previewSteps } from './preview.ts';
+import { entryInSteps, previewSteps } from '../effect/preview.ts';
 import { groupsReadableBy, newest, readableBy, readableEntries, readableScopes } from './readable.ts';
 import { filterOf, searchMethods } from './search-methods.ts';
 import { listMethod } from './query-lists.ts';
@@ -117,7 +117,7 @@ export function queryService(context: ServiceContext, forms: ClientForms): Servi
         const wanted = optionalScopeFromWire(scope);
         const isReadable = wanted === undefined ? readableBy(caller, context) : undefined;
         const filter = { scope: wanted, limit: isReadable === undefined ? limit : undefined };
-        const all = withPauses(state().changes.keyChangeSteps(deltaKind, requiredId(key, 'key'), filter));
+        const all = withPauses(state().search.keyChangeSteps(deltaKind, requiredId(key, 'key'), filter));
         const isGroupReadable = groupsReadableBy(caller, context);
         const changes =
           isReadable === undefined
@@ -225,7 +225,7 @@ function* configSteps(
     asOf === undefined
       ? state.effectiveConfig(scope)
       : yield* state.effectiveConfigSteps(scope, asOf as EntrySeq);
-  return state.changes.rollouts.configWithWave(committed, scope, asOf);
+  return state.rollouts.configWithWave(committed, scope, asOf);
 }
 
 function* effectiveItems(state: JournalState, config: EffectiveConfig): Generator<BlamedItem> {

@@ -65,7 +65,7 @@ export function groupsReadableBy(
   if (access.canRead(caller, [{ kind: 'everything' }])) return () => true;
   const known = new Map<string, boolean>();
   return (group) => {
-    const nodes = journal().changes.nodesOf(group);
+    const nodes = journal().nodeGroups.nodesOf(group);
     const isReadable =
       known.get(group) ??
       (nodes.length > 0 &&
@@ -105,14 +105,14 @@ export function* readableEntries(
   // The caller can read the scope of the filter, or the call would have been refused.
   const { scope } = filter;
   if (isReadable === undefined || scope !== undefined) {
-    const found = withPauses(state.changes.entrySteps(filter));
+    const found = withPauses(state.search.entrySteps(filter));
     yield* map(found, (entry) => (scope === undefined ? entry : entryIn(entry, scope)));
     return;
   }
   const scopes = readableScopes(caller, state);
   const narrow = scopes === undefined ? filter : { ...filter, scopes };
   if (filter.limit === undefined)
-    yield* take(withPauses(state.changes.entrySteps(narrow)), Infinity, isReadable);
+    yield* take(withPauses(state.search.entrySteps(narrow)), Infinity, isReadable);
   else yield* newestEntries(state, narrow, filter.limit, isReadable);
 }
 
@@ -125,7 +125,7 @@ export function readableOperations(
   const state = context.journal();
   const isReadable = readableBy(caller, context, 'audit');
   const steps = (wanted: OperationFilter): Iterable<AdminOperation | Pause> =>
-    withPauses(state.changes.operationSteps(wanted));
+    withPauses(state.search.operationSteps(wanted));
   if (isReadable === undefined) return steps(filter);
   const scopes = readableScopes(caller, state);
   if (scopes !== undefined) return steps({ ...filter, scopes });
@@ -146,7 +146,7 @@ function* newestEntries(
     const to = before === undefined ? {} : { to_sequence: (before - 1) as EntrySeq };
     const readable: EntrySeq[] = [];
     before = undefined;
-    for (const entry of withPauses(state.changes.entrySteps({ ...filter, ...to, limit: ENTRIES_PER_STEP }))) {
+    for (const entry of withPauses(state.search.entrySteps({ ...filter, ...to, limit: ENTRIES_PER_STEP }))) {
       if (entry === PAUSE) {
         yield PAUSE;
         continue;

@@ -70,7 +70,7 @@ export function rolloutService(
       const wantsApproval =
         command.type === 'AppendEntry'
           ? state().wantsApproval(command.entry)
-          : state().changes.wantsApproval(command.change);
+          : state().review.wantsApproval(command.change);
       return { refusal: '', wantsApproval };
     }),
     steerRollout: rpc.write(methods.steerRollout, (request, { requestId, author: proven, caller }) => {
@@ -86,7 +86,7 @@ export function rolloutService(
     listRollouts: rpc.leader(methods.listRollouts, async ({ sequence, ended }, { caller }) => {
       const elsewhere = control.whoLeads();
       if (elsewhere !== undefined) throw elsewhere;
-      const { rollouts } = state().changes;
+      const { rollouts } = state();
       const isReadable = readableBy(caller, context);
       const found: RolloutStatus[] = [];
       let endedLeft = sequence === undefined ? Math.min(ended, ENDED_MAX) : 1;

@@ -52,7 +52,7 @@ export function searchMethods(context: ServiceContext): Pick<ServiceMethods<type
         inherited: request.onlyInherited ? 'only' : request.inherited ? 'also' : undefined,
         kinds: kinds.length === 0 ? undefined : kinds.map((kind) => deltaKindFromWire(kind)),
       };
-      const found = state().changes.searchEntries(
+      const found = state().search.entries(
         search,
         (entry, isInherited) => {
           if (scope === undefined) return isReadable(entry);
@@ -86,7 +86,7 @@ export function searchMethods(context: ServiceContext): Pick<ServiceMethods<type
         operation_types: types.length === 0 ? undefined : types,
         scopes: scopes.length === 0 ? undefined : scopes,
       };
-      const found = state().changes.searchOperations(
+      const found = state().search.operations(
         search,
         readableBy(caller, context, 'audit') ?? (() => true),
         index.operations(search),
@@ -101,7 +101,7 @@ export function searchMethods(context: ServiceContext): Pick<ServiceMethods<type
       };
       if (!hasExisted(state(), search.scope)) return [];
       const mayReadAt = pastReadableBy(caller, search.scope, context);
-      const found = map(withPauses(state().changes.valueChanges(search)), (change) => {
+      const found = map(withPauses(state().search.valueChanges(search)), (change) => {
         const [before, after] = [change.sequence - 1, change.sequence].map(mayReadAt);
         if (after !== true) return [];
         return [

@@ -33,7 +33,7 @@ export function watchAlarms(
     ...alarms.list(),
     ...leader.alarms(Date.now()),
     ...silent.alarms(group.silentMembers(), Date.now()),
-    ...staleEmergencies(machine.state.emergencies(clock.timestamp()), machine.state.changes.names.shown),
+    ...staleEmergencies(machine.state.emergencies(clock.timestamp()), machine.state.audit.names.shown),
     ...undos.alarms,
     ...disk.alarms(usage.last, Date.now()),
     ...quotas.alarms(

@@ -144,7 +144,7 @@ export function createBoots(
 function tellChanges(machine: PartsOptions['machine'], waits: ChangeWaits): void {
   let known = '';
   machine.onChanges((changes) => {
-    const { revision } = machine.state.changes.inventory;
+    const { revision } = machine.state.inventory;
     const isOther = changes.some(({ entry }) => entry !== undefined && entry.entry_type !== 'DriftDetected');
     if (revision !== known || isOther) waits.changed();
     known = revision;

@@ -62,7 +62,7 @@ export function createWrites(options: PartsOptions, metrics: ServerMetrics): Wri
   const newName = (command: JournalCommand): { readonly author_name?: string } => {
     const principal = authorOf(command)?.principal ?? '';
     const name = callerNames.get(principal);
-    return name === undefined || name === machine.state.changes.names.get(principal)
+    return name === undefined || name === machine.state.audit.names.get(principal)
       ? {}
       : { author_name: name };
   };

@@ -5,12 +5,13 @@ import {
   type Effect,
   type EntrySeq,
   type NewConfigEntry,
+  toEnd,
 } from '@pact-journal/journal-state';
 import { aCommit, nodes, vcluster } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { proposedEffect } from '../../../src/server/effect/describe.ts';
-import { changeBy, previewSteps } from '../../../src/server/services/preview.ts';
-import { Site, toEnd } from './site.ts';
+import { changeBy, previewSteps } from '../../../src/server/effect/preview.ts';
+import { Site } from './site.ts';
 
 const NAMES = Array.from({ length: 24 }, (_, at) => `n${String(10 + at)}`);
 const ALL = nodes(...NAMES);

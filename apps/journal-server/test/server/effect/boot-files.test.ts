@@ -3,136 +3,13 @@ import { gunzipSync } from 'node:zlib';
 import { BootFiles, VERSION_PATH } from '@pact-journal/boot-files';
 import { buildBundle } from '@pact-journal/boot-files/internal/plans';
 import { unitOf } from '@pact-journal/boot-files/internal/translation';
-import { parseChange } from '@pact-journal/journal-state';
-import type {
-  DeltaItem,
-  DeltaKind,
-  Effect,
-  EntrySeq,
-  Hosts,
-  JournalCommand,
-  Proposed,
-} from '@pact-journal/journal-state';
-import {
-  aCommit,
-  aDelta,
-  anIdentity,
-  aRollback,
-  nodes,
-  type DeclaredKeys,
-} from '@pact-journal/journal-state/testing';
+import type { Effect, Hosts } from '@pact-journal/journal-state';
 import { parseHostList } from '@pact-journal/site-config/internal/host-list';
 import { applyPatch } from 'diff';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { LIQUID, Site } from './site.ts';
-
-const NODES = ['n1', 'n2', 'n3', 'n4'];
-const SECRET = 'hunter';
-
-type Pick = <Value>(...values: readonly Value[]) => Value;
-
-function randomDelta(site: Site, pick: Pick): { [Kind in DeltaKind]?: DeclaredKeys } {
-  const lines = (): string =>
-    Array.from({ length: pick(0, 2, 12) }, (_, at) => `line ${String(pick(at, at, at, 99))}\n`).join('');
-  const file = (content: string, spec: object = {}, isSecret = false): Partial<DeltaItem> => ({
-    action: 'Add',
-    value: site.store(content, isSecret),
-    spec: { ...spec, ...pick({}, { restart: ['slurmd'] }, { reload: ['sshd'] }, { mode: 0o640 }) },
-  });
-  const anyFile = (): Partial<DeltaItem> =>
-    pick<() => Partial<DeltaItem>>(
-      () => file(lines() + pick('', 'end')),
-      () => file(`name {{node.name}}\nin {{vcluster.name}}\n${lines()}`, { template: true }),
-      () => file(`rack {{variables.rack}}\n${lines()}`, { template: true }),
-      () =>
-        file(
-          '{% for n in nodes %}{{ n.name }} {{ n.address | default: "-" }} {{ n.groups | join: "+" }}\n{% endfor %}',
-          LIQUID,
-        ),
-      () => file('{{ node.address | default: node.name }} {{ node.vcluster }}\n', LIQUID),
-      () => file(`${SECRET}${pick('1', '2')}`, {}, true),
-      () => file(`${SECRET} {{variables.rack}}`, { template: true }, true),
-      () => ({
-        action: 'Add',
-        value: null,
-        spec: pick({ type: 'directory' }, { type: 'absent' }, { type: 'link', target: '/x' }),
-      }),
-    )();
-  const mount = { fs_type: 'nfs', source: 'fs:/a', options: pick('rw', 'ro'), read_only: false };
-  const [kind, key, item] = pick<() => readonly [DeltaKind, string, Partial<DeltaItem>]>(
-    () => ['files', pick('/etc/a', '/etc/b'), anyFile()],
-    () => ['files', pick('/etc/a', '/etc/a/below', '/etc/systemd/system/x.service'), anyFile()],
-    () => ['files', '/etc/pact/variables/rack', pick(file('r1'), file('r2'), file(`${SECRET}3`, {}, true))],
-    () => ['files', pick('/etc/hostname', '/etc/pact/cmdline'), file(pick('one\n', 'two\n'))],
-    () => ['kernel', pick('vm.a', 'vm.b'), { value: pick('1', '2', '3') }],
-    () => ['services', 'x.service', { value: pick('enabled', 'disabled', 'masked') }],
-    () => ['mounts', '/a', { value: mount.source, spec: mount }],
-    () => [
-      'network',
-      'eth0',
-      { value: pick('ip=10.0.0.1/24', 'ip=10.0.0.2/24 mtu=9000', 'inherit=yes ip=10.0.0.3/24') },
-    ],
-  )();
-  const declared = pick<Partial<DeltaItem>>(
-    item,
-    item,
-    item,
-    item,
-    { action: 'Remove', value: null },
-    { action: 'Unset', value: null },
-  );
-  return { [kind]: { [key]: { action: 'Add', ...declared } } };
-}
-
-function randomCommand(site: Site, pick: Pick): JournalCommand {
-  const { journal } = site;
-  const [author, Node] = [anIdentity(), pick(...NODES)];
-  const scope = pick(
-    'Global' as const,
-    { VCluster: 'a' },
-    { VCluster: 'b' },
-    { Node },
-    nodes('n1', 'n2', 'n3'),
-  );
-  const earlier = pick(...Array.from({ length: journal.entryCount }, (_, at) => at as EntrySeq));
-  const change = (parts: object): JournalCommand => ({
-    type: 'CommitChange',
-    author,
-    change: parseChange({ groups: [], moves: [], values: [], ...parts }),
-  });
-  const commit = (): JournalCommand => ({
-    type: 'AppendEntry',
-    entry: aCommit(scope, { ...randomDelta(site, pick), ...randomDelta(site, pick) }),
-  });
-  const from = journal.assignment(Node);
-  return pick<() => JournalCommand>(
-    commit,
-    commit,
-    commit,
-    () => ({ type: 'AppendEntry', entry: aRollback(scope, earlier) }),
-    () =>
-      change({
-        values: [{ Group: pick('g', 'h') }, scope].map((each) => ({
-          scope: each,
-          state_delta: aDelta(randomDelta(site, pick)),
-        })),
-      }),
-    () =>
-      change({
-        groups: [
-          { name: pick('g', 'h'), nodes: pick(['n1'], ['n1', 'n4'], ['n2', 'n3'], null), order: pick(0, 1) },
-        ],
-      }),
-    () => change({ moves: [{ from, nodes: [Node], to: from === 'a' ? 'b' : 'a' }] }),
-    () => {
-      const isUndoable = journal.entry(earlier)?.entry_type === 'Commit' && earlier >= NODES.length;
-      return isUndoable
-        ? { type: 'CommitChange', author, change: journal.changes.inverse(earlier) }
-        : commit();
-    },
-  )();
-}
+import { NODES, proposedBy, randomCommand, SECRET, type Pick } from './random-changes.ts';
+import { Site } from './site.ts';
 
 /** The files in a tar, by path. */
 function untar(tar: Buffer): ReadonlyMap<string, Buffer> {
@@ -256,11 +133,7 @@ test('the effect of a random change equals the difference between the boot files
       for (let step = 0; step < 25; step += 1) {
         const command = randomCommand(site, pick);
         if (site.journal.check(command) !== undefined) continue;
-        const proposed: Proposed =
-          command.type === 'AppendEntry'
-            ? command.entry
-            : { ...aCommit('Global'), ...(command.type === 'CommitChange' && { change: command.change }) };
-        const effect = site.proposed(proposed);
+        const effect = site.proposed(proposedBy(command));
         effects.set(site.journal.entryCount, effect);
         expect(site.try(command).result.type).toBe('EntryAppended');
         const after = await Promise.all(NODES.map((id) => boot(site, id)));

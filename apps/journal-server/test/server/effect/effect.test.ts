@@ -6,13 +6,14 @@ import {
   SYSTEM_IDENTITY,
   type Effect,
   type JournalCommand,
+  toEnd,
 } from '@pact-journal/journal-state';
 import { aCommit, aDelta, anEnvelope, anIdentity, vcluster } from '@pact-journal/journal-state/testing';
 import { applyPatch } from 'diff';
 import { expect, test } from 'vitest';
 import { proposedEffect } from '../../../src/server/effect/describe.ts';
 import { lineDiff } from '../../../src/server/effect/line-diff.ts';
-import { hashOf, LIQUID, Site, toEnd } from './site.ts';
+import { hashOf, LIQUID, Site } from './site.ts';
 
 const textOf = (effect: Effect): string =>
   effectWords(effect)

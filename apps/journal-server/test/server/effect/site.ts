@@ -1,9 +1,10 @@
 /** A journal in memory, and the effects of its changes. */
+import { type Steps, toEnd } from '@pact-journal/journal-state';
 import { createHash } from 'node:crypto';
 import type { Effect, EntrySeq, Proposed } from '@pact-journal/journal-state';
 import { anIdentity, JournalFixture } from '@pact-journal/journal-state/testing';
 import { proposedEffect, storedEffect, type Reader } from '../../../src/server/effect/describe.ts';
-import type { ContentToStore, Rights, Stepwise } from '../../../src/server/effect/side.ts';
+import type { ContentToStore, Rights } from '../../../src/server/effect/side.ts';
 
 export const LIQUID = { syntax: 'liquid', template: true } as const;
 
@@ -12,14 +13,7 @@ const EVERYTHING: Rights = { readsEverything: true, readsScope: () => true, read
 export const hashOf = (content: string | Uint8Array): string =>
   `sha256:${createHash('sha256').update(content).digest('hex')}`;
 
-export function toEnd<Result>(steps: Stepwise<Result>): Result {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-}
-
-function* allowed(): Stepwise<boolean> {
+function* allowed(): Steps<boolean> {
   yield;
   return true;
 }

@@ -101,8 +101,8 @@ const OPERATION_SEARCHES: readonly OperationSearch[] = fc.sample(
 
 function expectSameOperations(): void {
   for (const search of OPERATION_SEARCHES)
-    expect(found(state.changes.searchOperations(search, () => true, index.operations(search)))).toEqual(
-      found(state.changes.searchOperations(search, () => true)),
+    expect(found(state.search.operations(search, () => true, index.operations(search)))).toEqual(
+      found(state.search.operations(search, () => true)),
     );
 }
 
@@ -144,9 +144,7 @@ test('an operation on a list of nodes is found by each node, and by its virtual 
       JSON.stringify(scope).includes('list:') ? operation_id : [],
     );
   const reaching = (scope: Scope): string[] =>
-    lists(
-      state.changes.searchOperations({ scopes: [scope] }, () => true, index.operations({ scopes: [scope] })),
-    );
+    lists(state.search.operations({ scopes: [scope] }, () => true, index.operations({ scopes: [scope] })));
   const all = ['op-5', 'op-18', 'op-31', 'op-44', 'op-57'];
   expect(reaching({ Node: 'n2' })).toEqual(all);
   expect(lists(state.operations({ scopes: [{ Node: 'n1' }] }))).toEqual(all);
@@ -168,8 +166,8 @@ test('entries are the same with the index', async () => {
     limit: optional(3),
   });
   for (const search of fc.sample(searches, { numRuns: 200, seed: 1 }) as EntrySearch[])
-    expect(found(state.changes.searchEntries(search, () => true, index.entries(search)))).toEqual(
-      found(state.changes.searchEntries(search, () => true)),
+    expect(found(state.search.entries(search, () => true, index.entries(search)))).toEqual(
+      found(state.search.entries(search, () => true)),
     );
 });
 

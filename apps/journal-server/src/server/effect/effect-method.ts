@@ -2,7 +2,7 @@
 import { status } from '@grpc/grpc-js';
 import { changeIn, restoringTargets, type Caller } from '@pact-journal/journal-auth/internal/auth';
 import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
-import { DELTA_KINDS, isNodeList, parsePolicy, scopeOfNodes } from '@pact-journal/journal-state';
+import { DELTA_KINDS, isNodeList, parsePolicy, scopeOfNodes, type Steps } from '@pact-journal/journal-state';
 import type {
   Effect,
   EntryScope,
@@ -14,12 +14,12 @@ import type {
 } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
-import { effectBetween, proposedEffect, storedEffect, type Reader } from '../effect/describe.ts';
-import type { ContentToStore, Rights, Stepwise } from '../effect/side.ts';
+import { effectBetween, proposedEffect, storedEffect, type Reader } from './describe.ts';
+import type { ContentToStore, Rights } from './side.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
-import { noEntry } from './config-service.ts';
-import { invalid, notFound, type ServiceContext } from './context.ts';
-import { runWithPauses } from './pages.ts';
+import { noEntry } from '../services/config-service.ts';
+import { invalid, notFound, type ServiceContext } from '../services/context.ts';
+import { runWithPauses } from '../services/pages.ts';
 import { entryInSteps } from './preview.ts';
 
 const methods = journal.ChangeServiceDefinition;
@@ -75,7 +75,7 @@ function* inSlices(scope: EntryScope): Generator<EntryScope, void, undefined> {
       yield scopeOfNodes(scope.Nodes.slice(at, at + NODES_PER_STEP));
 }
 
-function* stepsOf(reader: Reader, request: journal.DescribeEffectRequest): Stepwise<Effect> {
+function* stepsOf(reader: Reader, request: journal.DescribeEffectRequest): Steps<Effect> {
   const { state } = reader;
   const { sequence, between } = request;
   const changes = yield* proposedIn(state, request);
@@ -97,7 +97,7 @@ function* stepsOf(reader: Reader, request: journal.DescribeEffectRequest): Stepw
 function* proposedIn(
   state: JournalState,
   request: journal.DescribeEffectRequest,
-): Stepwise<readonly Proposed[]> {
+): Steps<readonly Proposed[]> {
   const { changes, entries, policy, replace, vclusterId } = request;
   const plain = { entry_type: 'Commit', parent: null, scope: 'Global', state_delta: null } as const;
   const proposed: Proposed[] = changes.map((change) => ({ ...plain, change: changeIn({ change }) }));

@@ -25,6 +25,7 @@ import {
   type RolloutPlan,
   type Scope,
   type StateDelta,
+  type Steps,
 } from '@pact-journal/journal-state';
 
 /** Maximum number of different changes in a preview. */
@@ -52,7 +53,7 @@ export interface Preview {
 }
 
 /** Decodes and checks the entry of a request. Each of the two takes long if it lists many nodes. */
-export function* entryInSteps(bytes: Uint8Array, field: string): Generator<void, NewConfigEntry, undefined> {
+export function* entryInSteps(bytes: Uint8Array, field: string): Steps<NewConfigEntry> {
   const json = fromJson(bytes, field);
   yield;
   const entry = parseNewEntry(json, 'entry');
@@ -65,9 +66,9 @@ export function* previewSteps(
   state: JournalState,
   entry: NewConfigEntry,
   staged: { readonly rollout?: RolloutPlan } = {},
-): Generator<void, Preview, undefined> {
+): Steps<Preview> {
   const command = { ...appendChecked(entry), ...staged };
-  const result = yield* state.changes.checkSteps(command, (part) => state.check(part));
+  const result = yield* state.review.checkSteps(command, (part) => state.check(part));
   const refusal = result?.type === 'ValidationError' ? result.reason : '';
   const wantsApproval = refusal === '' && state.wantsApproval(entry);
   const changes = refusal === '' && changesConfiguration(entry.entry_type);
@@ -99,7 +100,7 @@ function* changesOfNodes(
   state: JournalState,
   entry: NewConfigEntry,
   { Nodes }: NodeList,
-): Generator<void, readonly NodesChange[], undefined> {
+): Steps<readonly NodesChange[]> {
   const changes = new Map<string, NodesChange>();
   const changeOf = changesBy(state, entry);
   let last: { readonly delta: StateDelta; readonly what: string } | undefined;
@@ -125,7 +126,7 @@ export function changeBy(state: JournalState, entry: NewConfigEntry, scope: Scop
 function changesBy(state: JournalState, entry: NewConfigEntry): (scope: Scope) => StateDelta {
   if (entry.entry_type !== 'Rollback') return changesByDelta(state, entry);
   if (entry.parent === null) return emptyDelta;
-  const [wayBack, only] = [state.changes.wayBack(entry.parent), restoredKeys(entry.state_delta)];
+  const [wayBack, only] = [state.config.wayBack(entry.parent), restoredKeys(entry.state_delta)];
   return only === undefined ? wayBack : (scope) => selectKeys(wayBack(scope), only);
 }
 
@@ -155,7 +156,7 @@ function inputsOf(state: JournalState, scope: Scope, delta: StateDelta): Inputs 
   for (const kind of DELTA_KINDS)
     for (const { action, key } of delta[kind]) {
       inputs.push(state.effectiveItem(scope, kind, key));
-      if (action === 'Unset' || kind === 'network') inputs.push(state.changes.inherited(scope, kind, key));
+      if (action === 'Unset' || kind === 'network') inputs.push(state.config.inherited(scope, kind, key));
     }
   return inputs;
 }
@@ -193,7 +194,7 @@ export function withDelta(
     for (const { action, key, value, spec } of delta[kind]) {
       const isPartial = kind === 'network' && inherits(value);
       const inherited =
-        action === 'Unset' || isPartial ? state.changes.inherited(scope, kind, key) : undefined;
+        action === 'Unset' || isPartial ? state.config.inherited(scope, kind, key) : undefined;
       if (isPartial) items.set(key, { value: inheritedValue(value ?? '', inherited?.value), set_by });
       else if (inherited !== undefined) items.set(key, inherited);
       else if (action === 'Remove' || action === 'Unset') items.delete(key);

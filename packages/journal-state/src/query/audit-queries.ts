@@ -1,0 +1,39 @@
+/** Queries about the archive of audit records, about authors, and about their decisions. */
+import { retentionDays } from '../apply/archive.ts';
+import type { ArchivedRange } from '../archive-types.ts';
+import { OPERATION_IDS_MAX } from '../past/layout.ts';
+import type { Tables } from '../tables/tables.ts';
+import { laterDecisions, type LaterDecision } from './later-decisions.ts';
+
+export class AuditQueries {
+  readonly #tables: Tables;
+
+  constructor(tables: Tables) {
+    this.#tables = tables;
+  }
+
+  /** The audit records that have left the journal, the oldest first. */
+  get archive(): readonly ArchivedRange[] {
+    return this.#tables.archive;
+  }
+
+  /** For how many days audit records stay before they can be archived. */
+  get retentionDays(): number {
+    return retentionDays(this.#tables);
+  }
+
+  /** From feature level 7 on, `apply` does not compare the ID of an operation with the records before this position. */
+  get recentOperationsStart(): number {
+    return Math.max(0, this.#tables.operations.length - OPERATION_IDS_MAX);
+  }
+
+  /** The readable names of authors. */
+  get names(): Pick<Tables['names'], 'capturePresent' | 'get' | 'principalsOf' | 'shown'> {
+    return this.#tables.names;
+  }
+
+  /** Returns the protective decisions that an earlier state of this journal lacks. It reads all files and nodes. */
+  decisionsSince(earlier: AuditQueries): readonly LaterDecision[] {
+    return laterDecisions(earlier.#tables, this.#tables);
+  }
+}

@@ -1,0 +1,56 @@
+/** What a change needs before its commit: checks, rights and approval. */
+import { reachOf, wantsApproval } from '../apply/change-reach.ts';
+import { entryChangesInputs, protectedReaders } from '../policy/reach.ts';
+import { checkSteps } from '../apply/check-steps.ts';
+import type { Steps } from '../steps.ts';
+import type { Tables } from '../tables/tables.ts';
+import type {
+  Change,
+  CommandResult,
+  ConfigEntry,
+  EntrySeq,
+  JournalCommand,
+  Scope,
+  VClusterId,
+} from '../types.ts';
+
+export class ReviewQueries {
+  readonly #tables: Tables;
+
+  constructor(tables: Tables) {
+    this.#tables = tables;
+  }
+
+  /** Calls `check` with parts of the command, with pauses. The command must be well-formed. */
+  checkSteps(
+    command: JournalCommand,
+    check: (command: JournalCommand) => CommandResult | undefined,
+  ): Steps<CommandResult | undefined> {
+    return checkSteps(this.#tables, command, check);
+  }
+
+  /** See `reachOf`. */
+  reach(change: Change): readonly Scope[] {
+    return reachOf(this.#tables, change);
+  }
+
+  wantsApproval(change: Change): boolean {
+    return wantsApproval(this.#tables, change);
+  }
+
+  /** Returns the virtual clusters that require a second person, and see a pending request through a global template. */
+  readersOf(pending: EntrySeq): readonly VClusterId[] {
+    const tables = this.#tables;
+    const entry_type = tables.approvals.get(pending)?.entry_type;
+    if (entry_type === undefined) return [];
+    return protectedReaders(tables, () =>
+      entryChangesInputs(tables, { ...tables.entries.get(pending), entry_type }),
+    );
+  }
+
+  /** Returns the entry that has decided on a request. */
+  decisionOn(request: EntrySeq): ConfigEntry | undefined {
+    const sequence = this.#tables.approvals.decidedBy(request);
+    return sequence === undefined ? undefined : this.#tables.entries.get(sequence);
+  }
+}
