@@ -5,7 +5,7 @@ import { defineConfig } from 'tsup';
 export default defineConfig({
   entry: {
     cli: 'src/cli/main.ts',
-    'boot-worker': 'src/server/rpc/boot-worker.ts',
+    'boot-worker': 'src/server/boots/boot-worker.ts',
     'index-worker': 'src/server/index/index-worker.ts',
   },
   format: ['esm'],

@@ -55,3 +55,18 @@ export interface ClusterFacts {
   /** Sorted by id. */
   readonly members: readonly MemberFacts[];
 }
+
+export interface NewMember {
+  readonly id: number;
+  readonly raft: string;
+  readonly grpc: string;
+  readonly metrics: string;
+}
+
+export interface SnapshotFacts {
+  readonly index: number;
+  readonly term: number;
+  readonly sizeBytes: number;
+  /** Bytes that were not in an earlier snapshot. */
+  readonly writtenBytes: number;
+}

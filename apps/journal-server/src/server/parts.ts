@@ -1,10 +1,10 @@
 /** Creates and connects the parts of a server. */
 import { monitor } from './wiring/monitoring.ts';
 import type { Alarm } from './alarms/alarms.ts';
-import type { LeaderJobs } from './lifecycle/leader-jobs.ts';
+import type { LeaderJobs } from './wiring/leader-jobs.ts';
 import type { LeaderClient } from './rpc/leader-client.ts';
 import type { HttpRoute } from './health/http.ts';
-import { createLoki } from './metrics/loki-job.ts';
+import { createLoki } from './loki-export/loki-job.ts';
 import { ServerMetrics } from './metrics/metrics.ts';
 import type { RaftGroup } from './raft/raft-group.ts';
 import { DataProtection } from './data-protection/data-protection.ts';

@@ -3,7 +3,7 @@ import { constants } from 'node:os';
 import { isatty } from 'node:tty';
 import { lowerPriority } from '@pact-journal/rpc-server/internal/host';
 import type { ServerConfig } from '../config/index.ts';
-import { limitHeapGrowth } from './lifecycle/heap-growth.ts';
+import { limitHeapGrowth } from './alarms/heap-growth.ts';
 import { changeLevelOnSignal, type Logger } from './lifecycle/log.ts';
 import type { ReadyLine } from './lifecycle/ready-line.ts';
 import { HistoryRepairs } from './history/history-guard.ts';

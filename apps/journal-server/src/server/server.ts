@@ -26,7 +26,7 @@ import type { ReadyLine } from './lifecycle/ready-line.ts';
 import { OwnMembership } from './raft/own-membership.ts';
 import { createParts, type Parts } from './parts.ts';
 import { RaftGroup } from './raft/raft-group.ts';
-import { watchRaft } from './raft/raft-watch.ts';
+import { watchRaft } from './metrics/raft-watch.ts';
 import { startError } from './lifecycle/start-errors.ts';
 import { Tracing } from './traces/tracing.ts';
 import { watchParticipation } from './raft/member-participation.ts';

@@ -10,7 +10,7 @@ import { stream as wire } from '@pact-journal/journal-proto';
 import { loadZstd } from '@pact-journal/zstd';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { loadConfig } from '../../src/config/index.ts';
-import { workerCount } from '../../src/server/rpc/workers.ts';
+import { workerCount } from '../../src/server/boots/workers.ts';
 import { runHere } from '../cli/run-cli.ts';
 import { needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';

@@ -10,7 +10,7 @@ import { OK, respondStatus, RpcError, type HttpExchange } from '@pact-journal/rp
 import type { TaskPlan, TaskListener } from '@pact-journal/rpc-server/internal/network';
 import { status } from '@grpc/grpc-js';
 import { BOOT_PATHS, revokedNode } from '@pact-journal/journal-auth/internal/auth';
-import type { WaveFiles } from '../rollouts/wave-files.ts';
+import type { WaveFiles } from './wave-files.ts';
 import { BootMemory } from './boot-memory.ts';
 import type { ChangeWaits } from './change-waits.ts';
 import { appliedBy, type NodeView } from './node-view.ts';

@@ -4,7 +4,7 @@ import { statusOf } from '@pact-journal/boot-stream';
 import { respondStatus, RpcError, type GetRequest } from '@pact-journal/rpc-server';
 import type { Access, Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { Sessions } from '../enrollment/sessions.ts';
-import type { Contacts } from '../fleet/contacts.ts';
+import type { Contacts } from './contacts.ts';
 import type { ChangeWaits } from './change-waits.ts';
 import { nodeIn } from './http-boots.ts';
 

@@ -3,7 +3,7 @@ import { status } from '@grpc/grpc-js';
 import { isBootFilesError, type ArchiveOptions } from '@pact-journal/boot-files';
 import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
-import type { WaveFiles } from '../rollouts/wave-files.ts';
+import type { WaveFiles } from './wave-files.ts';
 import type { BundleRequest } from './responses.ts';
 
 export interface NodeViewOptions {

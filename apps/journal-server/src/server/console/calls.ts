@@ -8,10 +8,10 @@ import {
   type Admission,
   type Admit,
   type CallOrigin,
+  type RpcServerOptions,
 } from '@pact-journal/rpc-server';
 import type { Access, Caller } from '@pact-journal/journal-auth/internal/auth';
 import type { RpcHost } from '../rpc/rpc.ts';
-import type { ClientPort } from '../rpc/client-port.ts';
 
 const TIMEOUT = '5S';
 const WITHOUT_AUTHENTICATION: Admission<Caller | undefined> = {
@@ -23,7 +23,7 @@ const WITHOUT_AUTHENTICATION: Admission<Caller | undefined> = {
 export interface ServiceCallsOptions {
   readonly rpc: RpcHost;
   readonly access: Access;
-  readonly methods: ClientPort['served']['methods'];
+  readonly methods: RpcServerOptions<Caller>['methods'];
   /** Undefined without authentication. */
   readonly admit: Admit<Caller> | undefined;
 }

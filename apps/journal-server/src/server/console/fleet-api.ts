@@ -6,7 +6,7 @@ import { conditionOf, CONDITIONS, WITHIN_MS, type NodeFacts } from '../fleet/con
 import { NODES_PER_STEP, nodesAfter } from '../fleet/fleet.ts';
 import { outputFilter, type OutputFilter } from '../secrets/node-output.ts';
 import { invalid, notFound } from '../services/context.ts';
-import { runWithPauses } from '../services/pages.ts';
+import { runWithPauses } from '../rpc/pages.ts';
 import { readableBy } from '../services/readable.ts';
 import type * as answers from './answers.ts';
 import type { ApiSources } from './api-sources.ts';

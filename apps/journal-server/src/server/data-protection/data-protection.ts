@@ -10,7 +10,8 @@ import type { OwnMembership } from '../raft/own-membership.ts';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import type { JournalWriter } from '../raft/writer.ts';
 import { BackupExport } from './backup-export.ts';
-import { fetchLeaderState, installSnapshot, type FetchedState } from './rebuild.ts';
+import { fetchLeaderState, type FetchedState } from './rebuild.ts';
+import { installSnapshot } from '../raft/install-snapshot.ts';
 import { ReplicaCheck } from './replica-check.ts';
 
 export interface DataProtectionOptions {

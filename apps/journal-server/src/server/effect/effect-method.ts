@@ -17,9 +17,8 @@ import { RpcError } from '@pact-journal/rpc-server';
 import { effectBetween, proposedEffect, storedEffect, type Reader } from './describe.ts';
 import type { ContentToStore, Rights } from './side.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
-import { noEntry } from '../services/config-service.ts';
-import { invalid, notFound, type ServiceContext } from '../services/context.ts';
-import { runWithPauses } from '../services/pages.ts';
+import { noEntry, invalid, notFound, type ServiceContext } from '../services/context.ts';
+import { runWithPauses } from '../rpc/pages.ts';
 import { entryInSteps } from './preview.ts';
 
 const methods = journal.ChangeServiceDefinition;

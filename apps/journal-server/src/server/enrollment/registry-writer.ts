@@ -6,7 +6,7 @@ import { isRpcError } from '@pact-journal/rpc-server';
 import { validationError } from '../rpc/grpc-status.ts';
 import type { LeaderClient } from '../rpc/leader-client.ts';
 import type { LeaderHold } from '../rpc/leader-hold.ts';
-import type { ClientWriter } from '../rpc/node-names.ts';
+import type { ClientWriter } from '../services/node-names.ts';
 import { invalid } from '../services/context.ts';
 
 const TYPES = [

@@ -4,7 +4,7 @@
  */
 import type { IssuedCertificate, JournalState, NodeRegistry } from '@pact-journal/journal-state';
 import { TimeSlicer } from '@pact-journal/zstd';
-import type { ClientWriter } from '../rpc/node-names.ts';
+import type { ClientWriter } from '../services/node-names.ts';
 
 export interface RepeatedRecordsOptions {
   readonly writer: Pick<ClientWriter, 'submit'>;

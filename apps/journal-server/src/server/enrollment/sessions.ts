@@ -1,7 +1,7 @@
 /** The connections of compute nodes. */
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { journal } from '@pact-journal/journal-proto';
-import { otherMembers, type OtherMembersOptions } from './other-members.ts';
+import { otherMembers, type OtherMembersOptions } from '../rpc/other-members.ts';
 
 /** The number of open subscriptions per node. A node that was connected a short time ago can have 0. */
 export type SessionCounts = ReadonlyMap<string, number>;

@@ -1,7 +1,11 @@
 /** Decides how a compute node is doing. It is `current` only if a member has recently heard from it. */
 import type { journal } from '@pact-journal/journal-proto';
-import { rolloutName, type NodeSummary } from '@pact-journal/journal-state';
-import { parseCheck } from '../rollouts/sightings.ts';
+import {
+  rolloutName,
+  type NodeSummary,
+  OUTPUT_LENGTH_MAX,
+  type NodeCheck,
+} from '@pact-journal/journal-state';
 import { summaryOf, type OutputFilter } from '../secrets/node-output.ts';
 
 export const CONDITIONS = ['current', 'outdated', 'drifted', 'failed', 'silent'] as const;
@@ -93,4 +97,21 @@ export function newerContact(
   // An agent can boot from one member and subscribe at another.
   const hasLaterBoot = !newer.follows && (older.entryCount ?? 0) > (newer.entryCount ?? 0);
   return hasLaterBoot ? { ...newer, entryCount: older.entryCount } : newer;
+}
+
+/** Parses the header `pact-rollout`: the ID of the rollout, a state, and an output in base64. */
+export function parseCheck(header: string): NodeCheck | undefined {
+  const [, id, state, encoded = ''] =
+    /^(\d{1,15}) (checking|passed|failed)(?: ([\w+/=]*))?$/u.exec(header) ?? [];
+  if (state === undefined) return undefined;
+  // The output gets onto terminals.
+  const text = Buffer.from(encoded, 'base64')
+    .toString()
+    .replaceAll('\t', ' ')
+    .replaceAll(/[^ -~\n]/gu, '?');
+  return {
+    rollout: Number(id),
+    state: state as NodeCheck['state'],
+    output: text.trim().slice(0, OUTPUT_LENGTH_MAX),
+  };
 }

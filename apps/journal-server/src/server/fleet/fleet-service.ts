@@ -4,10 +4,10 @@ import { DELTA_KINDS, type JournalState, type Scope } from '@pact-journal/journa
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { outputFilter, type OutputFilter } from '../secrets/node-output.ts';
 import { requiredId, unknownNode, type ServiceContext } from '../services/context.ts';
-import { runWithPauses } from '../services/pages.ts';
+import { runWithPauses } from '../rpc/pages.ts';
 import { readableBy, type Readable } from '../services/readable.ts';
 import { conditionOf } from './condition.ts';
-import type { Contacts } from './contacts.ts';
+import type { Contacts } from '../boots/contacts.ts';
 import { NODES_PER_STEP, nodesAfter, type Fleet, type FleetFacts } from './fleet.ts';
 
 const methods = journal.FleetServiceDefinition;

@@ -1,10 +1,10 @@
 /** Combines the journal's nodes with what all members have heard from them. */
 import { journal } from '@pact-journal/journal-proto';
 import type { JournalState, NodeSummary } from '@pact-journal/journal-state';
-import type { OtherMembersOptions } from '../enrollment/other-members.ts';
-import { READ_TURNS, runWithPauses } from '../services/pages.ts';
+import type { OtherMembersOptions } from '../rpc/other-members.ts';
+import { READ_TURNS, runWithPauses } from '../rpc/pages.ts';
 import { newerContact, type NodeFacts } from './condition.ts';
-import type { Contacts } from './contacts.ts';
+import type { Contacts } from '../boots/contacts.ts';
 import { naturalKey, naturalOrder } from './natural-order.ts';
 
 export interface FleetOptions extends OtherMembersOptions {

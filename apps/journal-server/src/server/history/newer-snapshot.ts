@@ -6,7 +6,7 @@ import { PeerLogs } from '@pact-journal/raft-grpc';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { ColdChunk } from '@pact-journal/wal-storage';
 import type { ServerConfig } from '../../config/index.ts';
-import { installSnapshot } from '../data-protection/rebuild.ts';
+import { installSnapshot } from '../raft/install-snapshot.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import type { ChunkCopies } from './chunk-repair.ts';
 

@@ -1,10 +1,13 @@
 /** Connects the feature level to the Raft node, its transport and its state. */
-import type { CommandEnvelope, CommandResult } from '@pact-journal/journal-state';
-import { RULES_NEWEST } from '@pact-journal/journal-state';
+import {
+  type CommandEnvelope,
+  type CommandResult,
+  RULES_NEWEST,
+  type JournalState,
+} from '@pact-journal/journal-state';
 import { toNodeId, type NotLeaderError, type RaftNode } from '@pact-journal/raft-core';
 import type { FeatureOptions, GrpcTransport } from '@pact-journal/raft-grpc';
 import type { ServerConfig } from '../../config/index.ts';
-import type { JournalMachine } from '../raft/journal-machine.ts';
 import { checkForFirstLeader, commandAtLevel } from './command-at-level.ts';
 import { FeatureLevels, FIRST_LEVEL, levelOf, type MemberLevel } from './feature-levels.ts';
 
@@ -15,7 +18,7 @@ export class GroupLevel {
   readonly levels: FeatureLevels;
   /** What the transport announces to the other members, and which members it refuses. */
   readonly announcement: FeatureOptions;
-  readonly #machine: JournalMachine;
+  readonly #machine: { readonly state: JournalState };
   #node: RaftNode<CommandResult> | undefined;
   #transport: GrpcTransport | undefined;
 
@@ -23,7 +26,7 @@ export class GroupLevel {
   constructor(
     config: ServerConfig,
     version: string,
-    machine: JournalMachine,
+    machine: { readonly state: JournalState },
     groupId: () => string | undefined,
   ) {
     const holds = config.cluster.holdFeatureLevel;

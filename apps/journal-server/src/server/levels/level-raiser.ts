@@ -1,7 +1,6 @@
 /** On the leader, commits a higher feature level as soon as all members can read it. */
-import { RULES_NEWEST } from '@pact-journal/journal-state';
+import { RULES_NEWEST, type JournalCommand } from '@pact-journal/journal-state';
 import type { Logger } from '../lifecycle/log.ts';
-import type { JournalWriter } from '../raft/writer.ts';
 import { SECOND_LEVEL, type FeatureLevels, type MemberLevel } from './feature-levels.ts';
 
 const INTERVAL_MS = 100;
@@ -11,7 +10,7 @@ export interface LevelRaiserOptions {
   readonly members: () => readonly MemberLevel[];
   /** Returns the level of the applied commands. */
   readonly applied: () => number;
-  readonly writer: Pick<JournalWriter, 'propose'>;
+  readonly writer: { propose(command: JournalCommand, requestId: undefined): Promise<unknown> };
   readonly log: Logger;
 }
 

@@ -15,7 +15,7 @@ import {
   type Steps,
 } from '@pact-journal/journal-state';
 import { validationError } from '../rpc/grpc-status.ts';
-import { runWithPauses } from '../services/pages.ts';
+import { runWithPauses } from '../rpc/pages.ts';
 
 /** Most checks end within this time, and then delay no other command. */
 const AT_ONCE_MS = 5;

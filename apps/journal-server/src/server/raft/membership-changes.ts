@@ -10,9 +10,8 @@ import {
   type RaftErrorCode,
   type RaftNode,
 } from '@pact-journal/raft-core';
-import type { MemberFacts } from '../facts.ts';
+import type { MemberFacts, NewMember } from '../facts.ts';
 import { raftMember } from './members.ts';
-import type { NewMember } from '../services/cluster-service.ts';
 
 /**
  * How long a change waits for conditions that end soon, in milliseconds: another change, or a new leader that has not

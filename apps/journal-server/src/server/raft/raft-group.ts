@@ -27,7 +27,7 @@ import { makeDirectory } from '@pact-journal/rpc-server/internal/host';
 import { formatAddress, type ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import { CommitTimes } from '../clock/commit-times.ts';
-import type { ClusterFacts } from '../facts.ts';
+import type { ClusterFacts, SnapshotFacts } from '../facts.ts';
 import { ServerError } from '../lifecycle/errors.ts';
 import { refuseForeignDirectory } from '../lifecycle/foreign-directory.ts';
 import { refuseOtherMember } from '../lifecycle/other-member.ts';
@@ -45,7 +45,6 @@ import { factsOf } from './raft-facts.ts';
 import { readdressed, type Readdress } from './readdressed-transport.ts';
 import { GroupLevel } from '../levels/group-level.ts';
 import type { SilentMember } from './silent-members.ts';
-import type { SnapshotFacts } from '../services/cluster-service.ts';
 
 export interface RaftGroupOptions {
   readonly config: ServerConfig;

@@ -9,10 +9,10 @@ import {
   type Sighting,
 } from '@pact-journal/journal-state';
 import type { Logger } from '../lifecycle/log.ts';
-import { runWithPauses } from '../services/pages.ts';
-import type { FailureOutputs } from './failure-outputs.ts';
+import { runWithPauses } from '../rpc/pages.ts';
+import type { FailureOutputs } from '../secrets/failure-outputs.ts';
 import { updateSightings, type SightingsOptions } from './sightings.ts';
-import type { WaveFiles } from './wave-files.ts';
+import type { WaveFiles } from '../boots/wave-files.ts';
 
 export interface RolloutDriverOptions extends SightingsOptions {
   readonly journal: () => JournalState;

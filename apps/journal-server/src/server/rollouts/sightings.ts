@@ -1,9 +1,10 @@
 /** Collects from all members when they have seen each node, and what it says about its rollout. */
 import { journal } from '@pact-journal/journal-proto';
-import { OUTPUT_LENGTH_MAX, type NodeCheck, type Sighting } from '@pact-journal/journal-state';
+import type { Sighting } from '@pact-journal/journal-state';
 import type { ChangeWaits } from '../boots/change-waits.ts';
-import { otherMembers, type OtherMembersOptions } from '../enrollment/other-members.ts';
-import type { Contacts } from '../fleet/contacts.ts';
+import { otherMembers, type OtherMembersOptions } from '../rpc/other-members.ts';
+import type { Contacts } from '../boots/contacts.ts';
+import { parseCheck } from '../fleet/condition.ts';
 
 export interface SightingsOptions extends OtherMembersOptions {
   readonly waits: Pick<ChangeWaits, 'contacts'>;
@@ -25,23 +26,6 @@ export function ownFollowers({
   }
   const subscribers = { nodeIds: contacts.subscribers(), unseenSeconds: 0, ageSeconds: 0, check: '' };
   return { groups: [...groups.values()], subscribers };
-}
-
-/** Parses the header `pact-rollout`: the ID of the rollout, a state, and an output in base64. */
-export function parseCheck(header: string): NodeCheck | undefined {
-  const [, id, state, encoded = ''] =
-    /^(\d{1,15}) (checking|passed|failed)(?: ([\w+/=]*))?$/u.exec(header) ?? [];
-  if (state === undefined) return undefined;
-  // The output gets onto terminals.
-  const text = Buffer.from(encoded, 'base64')
-    .toString()
-    .replaceAll('\t', ' ')
-    .replaceAll(/[^ -~\n]/gu, '?');
-  return {
-    rollout: Number(id),
-    state: state as NodeCheck['state'],
-    output: text.trim().slice(0, OUTPUT_LENGTH_MAX),
-  };
 }
 
 /** Adds the present contacts of all members to `known`, and returns the nodes that only subscribe. A member that does not answer adds none. */

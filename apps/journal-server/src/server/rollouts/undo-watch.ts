@@ -3,11 +3,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { foldNames, rolloutName, type JournalState, type RolloutStatus } from '@pact-journal/journal-state';
 import type { Alarm } from '../alarms/alarms.ts';
 import type { NodeFacts } from '../fleet/condition.ts';
-import type { Contacts } from '../fleet/contacts.ts';
+import type { Contacts } from '../boots/contacts.ts';
 import { NODES_PER_STEP, type Fleet } from '../fleet/fleet.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import type { OutputFilter } from '../secrets/node-output.ts';
-import { runWithPauses } from '../services/pages.ts';
+import { runWithPauses } from '../rpc/pages.ts';
 import { Undo, type Doubt } from './undo.ts';
 
 export interface UndoWatchOptions {

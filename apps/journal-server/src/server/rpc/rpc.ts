@@ -27,8 +27,7 @@ import type { LagGuard } from './lag-guard.ts';
 import { answersFromJournal, dependsOnState, saysNo } from './refusals.ts';
 import type { ReadGate } from './read-gate.ts';
 import { decodeLimited, requestBytesMax } from './request-limits.ts';
-import { map, PAUSE, READ_TURNS, TURN_MS, type Pause } from '../services/pages.ts';
-import type { Tracing } from '../traces/tracing.ts';
+import { map, PAUSE, READ_TURNS, TURN_MS, type Pause } from './pages.ts';
 
 /** The data of a call that handlers use. */
 export interface CallContext {
@@ -45,6 +44,10 @@ export interface CallContext {
 /** Called when a call has ended. */
 export type CallObserver = (method: string, code: status, durationMs: number) => void;
 
+interface CallTracer {
+  called(call: IncomingCall, requestId: string | undefined, code: status, durationMs: number): void;
+}
+
 export interface RpcHostOptions {
   readonly log: Logger;
   readonly leaderClient: LeaderClient;
@@ -56,7 +59,7 @@ export interface RpcHostOptions {
   readonly observer: CallObserver;
   readonly access: Access;
   /** Records every call that ends. */
-  readonly tracing?: Tracing | undefined;
+  readonly tracing?: CallTracer | undefined;
   /** Larger requests are refused. In bytes. */
   readonly requestSizeBytesMax: number;
 }

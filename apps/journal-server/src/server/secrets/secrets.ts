@@ -8,18 +8,31 @@ import { journal } from '@pact-journal/journal-proto';
 import { decodeBase64With, type SecretCommand } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/rpc-server/internal/host';
 import type { BackupExport } from '../data-protection/backup-export.ts';
-import { otherMembers } from '../enrollment/other-members.ts';
+import { otherMembers } from '../rpc/other-members.ts';
 import { FIRST_LEVEL } from '../levels/feature-levels.ts';
-import { FailureOutputs } from '../rollouts/failure-outputs.ts';
-import type { PartsOptions } from '../wiring/options.ts';
-import type { Writes } from '../wiring/writes.ts';
+import { FailureOutputs } from './failure-outputs.ts';
+import type { ServerConfig } from '../../config/index.ts';
+import type { Alarms } from '../alarms/alarms.ts';
+import type { Logger } from '../lifecycle/log.ts';
+import type { JournalMachine } from '../raft/journal-machine.ts';
+import type { RaftGroup } from '../raft/raft-group.ts';
+import type { JournalWriter } from '../raft/writer.ts';
+import type { LeaderClient } from '../rpc/leader-client.ts';
 import { DiskPurge } from './disk-purge.ts';
 import { keyIdOf, KeyRing } from './key-ring.ts';
 import { nativeBase64 } from './native-base64.ts';
 import { SecrecyGuard } from './secrecy-guard.ts';
 
-export type SecretsOptions = Pick<PartsOptions, 'alarms' | 'config' | 'group' | 'log' | 'machine'> &
-  Pick<Writes, 'leaderClient' | 'writer'> & { readonly backup: Pick<BackupExport, 'hurry' | 'status'> };
+export interface SecretsOptions {
+  readonly alarms: Alarms;
+  readonly backup: Pick<BackupExport, 'hurry' | 'status'>;
+  readonly config: ServerConfig;
+  readonly group: RaftGroup;
+  readonly leaderClient: LeaderClient;
+  readonly log: Logger;
+  readonly machine: JournalMachine;
+  readonly writer: JournalWriter;
+}
 
 const ROUND_MS = 500;
 const RETRY_MS = 5_000;

@@ -4,11 +4,12 @@ import type { Caller } from '@pact-journal/journal-auth/internal/auth';
 import { identityFromWire, journal } from '@pact-journal/journal-proto';
 import { canonicalKey, SIZE_LIMITS, type GroupScope, type Scope } from '@pact-journal/journal-state';
 import type { ServiceMethods } from '../rpc/rpc.ts';
-import { invalid, type ServiceContext } from '../services/context.ts';
-import { runWithPauses } from '../services/pages.ts';
+import { invalid } from '../services/context.ts';
+import { runWithPauses } from '../rpc/pages.ts';
 import { readableBy } from '../services/readable.ts';
 import { alreadyPublic, unclearSecrecy } from './secrecy-guard.ts';
 import { hashOf, storeCommand } from './store-command.ts';
+import type { SecretsContext } from './context.ts';
 
 const methods = journal.FileServiceDefinition;
 const HASHES_MAX = 500;
@@ -18,7 +19,7 @@ export function checkHashCount(hashes: readonly string[]): void {
 }
 
 export function uploadMethods(
-  context: ServiceContext,
+  context: SecretsContext,
 ): Pick<ServiceMethods<typeof methods>, 'findMissingContents' | 'storeContent'> {
   const { rpc, writer, secrets, journal: state } = context;
   const { guard } = secrets;

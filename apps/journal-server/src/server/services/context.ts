@@ -6,11 +6,8 @@ import type { Author, Identity, JournalCommand, JournalState, Timestamp } from '
 import type { OverlayManager } from '@pact-journal/overlay-builder';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { HistoryIndex } from '../index/history-index.ts';
-import type { FailureOutputs } from '../rollouts/failure-outputs.ts';
-import type { KeyRing } from '../secrets/key-ring.ts';
-import type { SecrecyGuard } from '../secrets/secrecy-guard.ts';
 import type { RpcHost } from '../rpc/rpc.ts';
-import type { ClientWriter } from '../rpc/node-names.ts';
+import type { ClientWriter } from './node-names.ts';
 
 /** The parts of the server that the services use. */
 export interface ServiceContext {
@@ -22,17 +19,6 @@ export interface ServiceContext {
   readonly journal: () => JournalState;
   readonly index: Pick<HistoryIndex, 'entries' | 'operations' | 'withId' | 'isAdvancing'>;
   readonly overlays: OverlayManager;
-  readonly secrets: {
-    readonly keys: KeyRing;
-    readonly guard: SecrecyGuard;
-    readonly outputs: FailureOutputs;
-    readonly purge: { finished(): Promise<number> };
-    findKeys(): Promise<void>;
-    hasContents(): boolean;
-    hasLeader(): boolean;
-    requireLeader(): Promise<void>;
-    missingKeys(): readonly string[];
-  };
   /** Rejects with `RpcError` if the command needs a higher feature level for a site. Waits if the level is rising. */
   readonly checkLevel: (command: JournalCommand) => Promise<void>;
   /** Returns the position in the Raft log up to which this member has applied the commands. */
@@ -84,4 +70,10 @@ export function invalid(what: string): RpcError {
 export function requiredId(value: string, field: string): string {
   if (value === '') throw invalid(`${field}: is missing`);
   return value;
+}
+
+export function noEntry(sequence: number, count: number): string {
+  return count === 0
+    ? `there is no entry ${String(sequence)}: the journal is empty`
+    : `there is no entry ${String(sequence)}: the latest is ${String(count - 1)}`;
 }

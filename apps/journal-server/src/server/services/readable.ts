@@ -20,7 +20,7 @@ import {
   type Caller,
 } from '@pact-journal/journal-auth/internal/auth';
 import type { ServiceContext } from './context.ts';
-import { map, PAUSE, take, TURN_MS, withPauses, type Pause } from './pages.ts';
+import { map, PAUSE, take, TURN_MS, withPauses, type Pause } from '../rpc/pages.ts';
 
 /** The number of entries that are read in one step backward. */
 const ENTRIES_PER_STEP = 500;

@@ -2,10 +2,10 @@
 import { timestampToMs } from '@pact-journal/journal-state';
 import type { LokiShipper } from '../../loki/index.ts';
 import type { BackupExport } from '../data-protection/backup-export.ts';
-import { Archiver } from '../history/archiver.ts';
-import { LeaderJobs, type LeaderJobsOptions } from '../lifecycle/leader-jobs.ts';
+import { Archiver } from '../audit/archiver.ts';
+import { LeaderJobs, type LeaderJobsOptions } from './leader-jobs.ts';
 import { LevelRaiser } from '../levels/level-raiser.ts';
-import { Expirer } from '../clock/expirer.ts';
+import { Expirer } from '../entries/expirer.ts';
 import type { Overlays } from '../boots/overlays.ts';
 import type { JournalWriter } from '../raft/writer.ts';
 import type { PartsOptions } from './options.ts';

@@ -9,7 +9,7 @@ import {
 import { toLogIndex, toTerm, type Entry } from '@pact-journal/raft-core';
 import { pino } from 'pino';
 import { expect, test } from 'vitest';
-import { Expirer } from '../../../src/server/clock/expirer.ts';
+import { Expirer } from '../../../src/server/entries/expirer.ts';
 import { JournalMachine } from '../../../src/server/raft/journal-machine.ts';
 import { JournalWriter } from '../../../src/server/raft/writer.ts';
 import { commitOf } from '../../support/calls.ts';

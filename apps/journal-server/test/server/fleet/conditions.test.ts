@@ -5,9 +5,9 @@ import { afterEach, expect, it, vi } from 'vitest';
 import type { Follower } from '../../../src/server/boots/change-waits.ts';
 import { fleetMap } from '../../../src/server/console/fleet-map.ts';
 import { conditionOf, type NodeFacts } from '../../../src/server/fleet/condition.ts';
-import { Contacts } from '../../../src/server/fleet/contacts.ts';
+import { Contacts } from '../../../src/server/boots/contacts.ts';
 import { naturalOrder } from '../../../src/server/fleet/natural-order.ts';
-import { runWithPauses } from '../../../src/server/services/pages.ts';
+import { runWithPauses } from '../../../src/server/rpc/pages.ts';
 
 const CONTACT = {
   nodeId: 'n1',

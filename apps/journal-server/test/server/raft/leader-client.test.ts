@@ -7,7 +7,7 @@ import type { CallStatus } from '@pact-journal/rpc-server';
 import { afterEach, describe, expect, test } from 'vitest';
 import { LeaderClient } from '../../../src/server/rpc/leader-client.ts';
 import { statusOf } from '../../../src/server/rpc/grpc-status.ts';
-import { ForwardedAppends } from '../../../src/server/services/append-forward.ts';
+import { ForwardedAppends } from '../../../src/server/entries/append-forward.ts';
 
 const METHOD = journal.ClusterServiceDefinition.createSnapshot;
 const closing: (() => void)[] = [];

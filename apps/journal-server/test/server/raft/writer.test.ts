@@ -2,7 +2,7 @@
 import { encodeCommand, type CommandEnvelope, type JournalCommand } from '@pact-journal/journal-state';
 import { anIdentity } from '@pact-journal/journal-state/testing';
 import { expect, test, vi } from 'vitest';
-import { checkNodes } from '../../../src/server/rpc/node-names.ts';
+import { checkNodes } from '../../../src/server/services/node-names.ts';
 import { JournalWriter } from '../../../src/server/raft/writer.ts';
 
 interface Harness {

@@ -5,7 +5,7 @@ import { CALLER_MEMORY_BYTES, MESSAGE_TIMEOUT_MS } from '@pact-journal/rpc-serve
 import { expect, test } from 'vitest';
 import { loadConfig } from '../../../src/config/index.ts';
 import { plainPlaces, portLimits, limitsOf } from '../../../src/server/rpc/port-limits.ts';
-import { addressLimits } from '../../../src/server/rpc/client-port.ts';
+import { addressLimits } from '../../../src/server/wiring/client-port.ts';
 import {
   CONNECTION_REQUESTS_MAX,
   REQUEST_HEADERS_BYTES_MAX,

@@ -1,7 +1,7 @@
 import { journal, toJson } from '@pact-journal/journal-proto';
 import { JournalState } from '@pact-journal/journal-state';
 import { expect, test } from 'vitest';
-import { PAUSE, pages } from '../../../src/server/services/pages.ts';
+import { PAUSE, pages } from '../../../src/server/rpc/pages.ts';
 import { commitOf } from '../../support/calls.ts';
 
 const pagesOf = <Item extends object>(items: readonly Item[], itemsMax: number): readonly Item[][] =>

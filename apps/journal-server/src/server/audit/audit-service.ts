@@ -1,0 +1,34 @@
+/** AuditService: the audit log of remote commands and shell sessions. */
+import { journal, newOperationFromWire, operationToWire } from '@pact-journal/journal-proto';
+import { reportedAuthor } from '@pact-journal/journal-auth/internal/auth';
+import { authored, claimedBy, type ServiceContext } from '../services/context.ts';
+import { isRecordedLongAgo } from './late-operations.ts';
+import { withArchiveNotice } from './operation-pages.ts';
+import { map, pages } from '../rpc/pages.ts';
+import { readableOperations } from '../services/readable.ts';
+import type { ServiceMethods } from '../rpc/rpc.ts';
+
+const methods = journal.AuditServiceDefinition;
+const OPERATIONS_PER_MESSAGE = 500;
+
+export function auditService(context: ServiceContext): ServiceMethods<typeof methods> {
+  const { rpc, writer } = context;
+  return {
+    recordOperation: rpc.write(methods.recordOperation, async (request, { requestId, author, caller }) => {
+      const claimed = claimedBy(request.operation?.author, 'operation.author');
+      const by = reportedAuthor(caller, author, claimed);
+      const operation = newOperationFromWire(request.operation, authored(by));
+      const isRepeat = isRecordedLongAgo(operation, context);
+      if (isRepeat !== false && (await isRepeat)) return { receipt: context.applied() };
+      return { receipt: await writer.submit({ type: 'RecordOperation', operation }, requestId) };
+    }),
+    listOperations: rpc.stream(methods.listOperations, ({ from, limit }, caller) => {
+      const filter = {
+        ...(from === undefined ? {} : { from }),
+        ...(limit === undefined ? {} : { limit }),
+      };
+      const found = map(readableOperations(filter, caller, context), operationToWire);
+      return withArchiveNotice(context.journal(), filter, pages(found, OPERATIONS_PER_MESSAGE));
+    }),
+  };
+}

@@ -1,0 +1,96 @@
+/** `POST /boot/NODE/commit`: an administrator commits manual changes from the node itself. */
+import { status, type MethodDefinition } from '@grpc/grpc-js';
+import { identityToWire, journal, newEntryToWire, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
+import { entrySeq, type Identity } from '@pact-journal/journal-state';
+import { IncomingCall, RpcError, type GetRequest, type RpcMethod } from '@pact-journal/rpc-server';
+import type { Caller } from '@pact-journal/journal-auth/internal/auth';
+import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
+import { unknownNode, type ServiceContext } from '../services/context.ts';
+import { nodeIn } from '../boots/http-boots.ts';
+import { manualChangesIn } from './manual-changes.ts';
+
+export interface HttpCommitsOptions extends HttpResponseContext, Pick<ServiceContext, 'access' | 'journal'> {
+  /** The services of this member. They check the rights, and forward to the leader. */
+  readonly methods: Readonly<Record<string, RpcMethod<Caller>>>;
+  /** Resolves when this member has applied everything that was committed before the call. */
+  readonly catchUp: () => Promise<unknown>;
+}
+
+const { appendEntry } = journal.ConfigServiceDefinition;
+const BODY_BYTES_MAX = 24 * 1024 * 1024;
+/** With authentication, the token replaces this author. */
+const UNNAMED: Identity = { principal: 'unknown', principal_type: 'Human', role: 'pact-platform-admin' };
+
+/** Returns false if the request is not for this path. */
+export function serveCommit(request: GetRequest<Caller>, options: HttpCommitsOptions): boolean {
+  const nodeId = nodeIn(request.path, '/commit', undefined);
+  if (nodeId !== undefined) answerAs(appendEntry.path, request, commit(request, nodeId, options), options);
+  return nodeId !== undefined;
+}
+
+async function commit(
+  request: GetRequest<Caller>,
+  Node: string,
+  options: HttpCommitsOptions,
+): Promise<HttpResponse> {
+  const { access, catchUp, journal: state, methods } = options;
+  const caller = access.callerOf(request.identity);
+  if (caller.kind === 'node')
+    throw new RpcError(status.PERMISSION_DENIED, 'a node cannot commit: use the token of an administrator');
+  const blank = {
+    author: UNNAMED,
+    emergency_reason: null,
+    parent: null,
+    policy_ref: null,
+    ttl_seconds: null,
+  };
+  const scoped = { ...blank, entry_type: 'Commit', scope: { Node }, state_delta: null } as const;
+  // A caller without the right must neither store contents nor learn anything about the node.
+  access.authorize(caller, appendEntry.path, { entry: newEntryToWire(scoped) }, request);
+  const body = String(await request.body(BODY_BYTES_MAX));
+  await catchUp();
+  if (state().nodeState(Node) === undefined) throw unknownNode(Node);
+  const { contents, delta, message, notes } = await manualChangesIn(body, Node, state());
+
+  const call = async <Request, Response>(
+    method: MethodDefinition<Request, Response>,
+    sent: Request,
+  ): Promise<Response> => {
+    const found = methods[method.path];
+    if (found?.type !== 'unary') throw new Error(`assertion failed: ${method.path} has one response`);
+    const response = await found.handle(
+      Buffer.from(method.requestSerialize(sent)),
+      callFor(request, method.path),
+    );
+    return method.responseDeserialize(Buffer.from(response));
+  };
+  for (const each of contents)
+    await call(journal.FileServiceDefinition.storeContent, {
+      ...each,
+      targetsChecked: true,
+      author: identityToWire(UNNAMED),
+    });
+  const { sequence } = await call(appendEntry, {
+    entry: newEntryToWire({ ...scoped, state_delta: delta, message }),
+  });
+  if (sequence >= state().entryCount) await catchUp();
+  const number = String(sequence);
+  const result =
+    state().entry(entrySeq(sequence))?.entry_type === 'PendingApproval'
+      ? `not in effect yet: a second person must approve it with "pact-journal policy approve ${number}"`
+      : `committed ${number} to node ${Node}`;
+  return [
+    200,
+    { 'content-type': 'text/plain; charset=utf-8' },
+    [Buffer.from(`${[...notes, result].join('\n')}\n`)],
+  ];
+}
+
+function callFor(request: GetRequest<Caller>, path: string): IncomingCall<Caller> {
+  const { address, identity, share } = request;
+  const passed = ['authorization', REQUEST_ID_KEY].map((name) => [name, request.header(name)] as const);
+  const headers = { ':path': path, 'grpc-timeout': '30S', ...Object.fromEntries(passed) };
+  const onceClosed = request.onceClosed.bind(request);
+  const origin = { address, share, startedMs: performance.now(), statusCode: undefined, onceClosed };
+  return new IncomingCall(origin, headers, identity);
+}

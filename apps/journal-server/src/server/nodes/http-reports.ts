@@ -1,0 +1,76 @@
+/** Reports of nodes without an agent over HTTP: `POST /boot/NODE/report`. */
+import { status } from '@grpc/grpc-js';
+import { journal } from '@pact-journal/journal-proto';
+import {
+  DELTA_KINDS,
+  entrySeq,
+  toDifferences,
+  type DeltaKind,
+  type NodeReport,
+} from '@pact-journal/journal-state';
+import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
+import { BOOT_PATHS, type Access, type Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Contacts } from '../boots/contacts.ts';
+import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
+import { nodeIn } from '../boots/http-boots.ts';
+import type { ReportQueue } from './report-queue.ts';
+
+/** The same rights are necessary as for this method. */
+const { path } = journal.NodeServiceDefinition.reportNodes;
+
+export interface HttpReportsOptions extends HttpResponseContext {
+  readonly access: Access;
+  readonly queue: ReportQueue;
+  readonly contacts: Pick<Contacts, 'reported'>;
+}
+
+/** The largest report that the journal accepts fits. */
+const BODY_BYTES_MAX = 32 * 1024;
+
+export class HttpReports {
+  readonly #options: HttpReportsOptions;
+
+  constructor(options: HttpReportsOptions) {
+    this.#options = options;
+  }
+
+  /** Answers the request when the journal contains the report, or with 202 if it must wait for a majority. */
+  serve(request: GetRequest<Caller>): void {
+    answerAs(path, request, this.#store(request), this.#options);
+  }
+
+  async #store(request: GetRequest<Caller>): Promise<HttpResponse> {
+    const { access, queue } = this.#options;
+    const caller = access.callerOf(request.identity);
+    const nodeId = nodeIn(request.path, '/report', caller.kind === 'node' ? caller.nodeId : undefined);
+    if (nodeId === undefined)
+      throw new RpcError(status.NOT_FOUND, `there is no such path: use POST ${BOOT_PATHS}NODE/report`);
+    access.authorize(caller, path, { nodes: [{ nodeId }], differences: [] }, request);
+    if (caller.kind === 'user')
+      throw new RpcError(status.PERMISSION_DENIED, 'only the node can report: use its certificate');
+    this.#options.contacts.reported(nodeId);
+    const outcome = await queue.store(parseReport(nodeId, String(await request.body(BODY_BYTES_MAX))));
+    return [outcome === 'committed' ? 204 : 202, {}, []];
+  }
+}
+
+/** Parses lines such as `version 120` and `files /etc/motd`. */
+function parseReport(node_id: string, text: string): NodeReport {
+  let booted_version: NodeReport['booted_version'] = null;
+  const differences: [DeltaKind, string][] = [];
+  for (const [at, line] of text.split('\n').entries()) {
+    if (line === '') continue;
+    const [, name = '', rest = ''] = /^(\S+) (.+)$/u.exec(line) ?? [];
+    const kind = DELTA_KINDS.find((each) => each === name);
+    if (kind !== undefined) differences.push([kind, rest]);
+    else if (name === 'version' && /^\d{1,15}$/u.test(rest)) booted_version = entrySeq(Number(rest));
+    else {
+      const expected = `"version NUMBER", or a kind (${DELTA_KINDS.join(', ')}) and a key`;
+      throw new RpcError(
+        status.INVALID_ARGUMENT,
+        `line ${String(at + 1)} of the report: must be ${expected}`,
+      );
+    }
+  }
+  return { node_id, booted_version, differences: toDifferences(differences) };
+}

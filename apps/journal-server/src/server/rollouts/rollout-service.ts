@@ -1,0 +1,153 @@
+/** RolloutService: starts, steers and shows staged rollouts. */
+import { changeIn } from '@pact-journal/journal-auth/internal/auth';
+import { fromJson, identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
+import {
+  appendChecked,
+  CANNOT_TAKE_PART,
+  entrySeq,
+  RULES_FOR_LONG_HISTORIES,
+  parseNewEntry,
+  parseRolloutPlan,
+  rolloutName,
+  type ActiveRollout,
+  type Identity,
+  type JournalCommand,
+  type RolloutStatus,
+} from '@pact-journal/journal-state';
+import type { ChangeWaits } from '../boots/change-waits.ts';
+import type { NodeFacts } from '../fleet/condition.ts';
+import type { Contacts } from '../boots/contacts.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import type { RolloutDriver } from './rollout-driver.ts';
+import { ownFollowers } from './sightings.ts';
+import type { UndoWatch } from './undo-watch.ts';
+import type { ServiceMethods } from '../rpc/rpc.ts';
+import { outputFilter } from '../secrets/node-output.ts';
+import type { ClusterControl } from '../members/cluster-service.ts';
+import { invalid, notFound } from '../services/context.ts';
+import { runWithPauses } from '../rpc/pages.ts';
+import { readableBy } from '../services/readable.ts';
+import type { SecretsContext } from '../secrets/context.ts';
+
+const methods = journal.RolloutServiceDefinition;
+const ENDED_MAX = 100;
+const STEPS: ReadonlyMap<string, 'pause' | 'resume' | 'undo'> = new Map([
+  ['pause', 'pause'],
+  ['resume', 'resume'],
+  ['abort', 'undo'],
+] as const);
+
+export interface RolloutServiceOptions {
+  readonly driver: Pick<RolloutDriver, 'verdictOf'>;
+  readonly waits: Pick<ChangeWaits, 'contacts'>;
+  readonly contacts: Pick<Contacts, 'subscribers'>;
+  readonly fleet: Pick<Fleet, 'byName'>;
+  readonly undos: Pick<UndoWatch, 'statusOf'>;
+  readonly control: Pick<ClusterControl, 'featureLevel' | 'whoLeads'>;
+}
+
+export function rolloutService(
+  context: SecretsContext,
+  { driver, waits, contacts, fleet, undos, control }: RolloutServiceOptions,
+): ServiceMethods<typeof methods> {
+  const { rpc, writer, journal: state } = context;
+  const submit = async (
+    command: JournalCommand,
+    id: string | undefined,
+  ): Promise<journal.StartRolloutResponse> => {
+    const { sequence = 0, pendingApproval, index, term } = await writer.submit(command, id);
+    return { receipt: { index, term }, sequence, pendingApproval };
+  };
+  return {
+    startRollout: rpc.write(methods.startRollout, (request, { requestId, author }) =>
+      submit(startOf(request, author), requestId),
+    ),
+    previewRollout: rpc.unary(methods.previewRollout, async ({ start }) => {
+      if (start === undefined) throw invalid('start: is missing');
+      const command = startOf(start, undefined);
+      await context.checkLevel(command);
+      const result = state().check(command);
+      if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
+      const wantsApproval =
+        command.type === 'AppendEntry'
+          ? state().wantsApproval(command.entry)
+          : state().review.wantsApproval(command.change);
+      return { refusal: '', wantsApproval };
+    }),
+    steerRollout: rpc.write(methods.steerRollout, (request, { requestId, author: proven, caller }) => {
+      const { action, message, sequence: id } = request;
+      const step = STEPS.get(action);
+      if (step === undefined) throw invalid('action: must be pause, resume or abort');
+      const author = proven ?? identityFromWire(request.author);
+      const hasNames = caller.kind === 'user' && control.featureLevel() >= RULES_FOR_LONG_HISTORIES;
+      const reason = `aborted by ${(hasNames ? caller.name : undefined) ?? author.principal}${message ? `: ${message}` : ''}`;
+      const rollout = step === 'undo' ? { id, reason, step } : { id, step };
+      return submit({ author, rollout, type: 'StepRollout' }, requestId);
+    }),
+    listRollouts: rpc.leader(methods.listRollouts, async ({ sequence, ended }, { caller }) => {
+      const elsewhere = control.whoLeads();
+      if (elsewhere !== undefined) throw elsewhere;
+      const { rollouts } = state();
+      const isReadable = readableBy(caller, context);
+      const found: RolloutStatus[] = [];
+      let endedLeft = sequence === undefined ? Math.min(ended, ENDED_MAX) : 1;
+      for (const id of rollouts.ids.filter((each) => each === (sequence ?? each)).reverse()) {
+        const active = rollouts.active.find((rollout) => rollout.id === id);
+        const start = active === undefined && endedLeft === 0 ? undefined : state().entry(entrySeq(id));
+        if (start === undefined || isReadable?.(start) === false) continue;
+        const isShown = (Node: string): boolean => isReadable?.({ scope: { Node } }) !== false;
+        const filter = outputFilter(caller, context);
+        // Without a pause, an active rollout cannot end before its status is read.
+        const outputOf = active ? filter : await context.secrets.outputs.readerOf(id, filter);
+        let status = await runWithPauses(
+          rollouts.statusSteps(id, active && driver.verdictOf(active), isShown, outputOf),
+        );
+        if (status?.state === 'complete' && status.nodes.some((each) => each.state === 'off')) {
+          const explain = explainOff(await fleet.byName(), rollouts.places(id));
+          status = await runWithPauses(rollouts.statusSteps(id, undefined, isShown, explain));
+        }
+        const undo = status?.state === 'undone' ? await undos.statusOf(id, isShown, filter) : undefined;
+        if (status !== undefined) found.push({ ...status, ...(undo && { undo }) });
+        if (active === undefined) endedLeft -= 1;
+      }
+      if (sequence !== undefined && found.length === 0)
+        throw notFound(`there is no ${rolloutName(sequence)}`);
+      return { rollouts: found.map(toJson) };
+    }),
+    listFollowers: rpc.unary(methods.listFollowers, () => ownFollowers({ waits, contacts })),
+  };
+}
+
+/** The journal lists a subscriber as off. The returned function marks those that have not booted since their wave. */
+function explainOff(
+  nodes: ReadonlyMap<string, NodeFacts>,
+  places: ActiveRollout['reached'],
+): (nodeId: string) => string {
+  return (nodeId) => {
+    const [place, contact] = [places.get(nodeId), nodes.get(nodeId)?.contact];
+    const lacksChange = place?.wasOff === true && (contact?.entryCount ?? 0) <= place.wave;
+    return lacksChange && contact?.subscribes === true ? CANNOT_TAKE_PART : '';
+  };
+}
+
+function startOf(
+  request: journal.StartRolloutRequest,
+  proven: Identity | undefined,
+): Extract<JournalCommand, { readonly type: 'AppendEntry' | 'CommitChange' }> {
+  const { change, entry, message, plan, policyRef, replace } = request;
+  if (change.length > 0 === entry.length > 0) throw invalid('change, entry: set exactly one of them');
+  const author = proven ?? identityFromWire(request.author);
+  const rollout = parseRolloutPlan(fromJson(plan, 'plan'), 'plan');
+  if (entry.length > 0) {
+    const command = appendChecked(parseNewEntry({ ...fromJson<object>(entry, 'entry'), author }, 'entry'));
+    return { ...command, ...(replace && { replace }), rollout };
+  }
+  return {
+    author,
+    change: changeIn(request),
+    ...(message === undefined ? {} : { message }),
+    ...(policyRef === undefined ? {} : { policy_ref: policyRef }),
+    rollout,
+    type: 'CommitChange',
+  };
+}

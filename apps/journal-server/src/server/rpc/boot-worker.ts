@@ -1,3 +1,0 @@
-/** The tasks of the client port's workers. */
-export { streamResponse } from '@pact-journal/boot-stream/internal/plans';
-export { archiveResponse, bundleResponse } from '../boots/responses.ts';
