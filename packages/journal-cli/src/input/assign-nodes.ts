@@ -1,22 +1,16 @@
 /** Moves compute nodes to a virtual cluster: with one entry if all of them come from the same one. */
-import { type ComputeNodeId, type VClusterId } from '@pact-journal/journal-state';
+import type { ComputeNodeId, VClusterId } from '@pact-journal/journal-state';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
+import type { Plan } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../context.ts';
-import { authorOf, type AuthorFlags } from '../options.ts';
 import { printPending } from '../policy/approvals.ts';
-import {
-  DRY_RUN,
-  effectOfPlan,
-  NEEDS_APPROVAL,
-  previewOfPlan,
-  printPreview,
-  type PreviewFlags,
-} from '../output/preview.ts';
+import { DRY_RUN, effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
 import { formatCount } from '../output/tables.ts';
-import { checkSteps, stepsOf } from '../site/commit-plan.ts';
+import { checkSteps, stepsOf, type Step } from '../site/commit-plan.ts';
 import { levelOf } from '../site/present.ts';
 import { entrySizedLists } from './entry-sized.ts';
 import { knownNodes } from './known-nodes.ts';
+import { reasonIn, wordsOf, type CheckedChange, type WayFlags } from '../site/carry-out.ts';
 
 type Options = Parameters<JournalClient['assignNode']>[2];
 
@@ -25,15 +19,12 @@ interface Move {
   readonly receipt: AssignReceipt;
 }
 
-/** Moves the nodes, and prints what was done. */
-export async function assignNodes(
+function printMoves(
   context: CliContext,
-  journal: JournalClient,
-  nodes: readonly ComputeNodeId[],
+  moves: readonly Move[],
   vcluster: VClusterId | null,
-  options: Options,
-): Promise<void> {
-  const moves = await moveAll(journal, nodes, vcluster, options);
+  fitsEntry: boolean,
+): void {
   if (context.globals.json) {
     for (const { nodes: node_ids, receipt } of moves)
       context.out.json(moves.length === 1 ? receipt : { node_ids, ...receipt });
@@ -45,10 +36,7 @@ export async function assignNodes(
   const [first, ...others] = moved.flatMap((move) => move.nodes);
   if (first === undefined) return;
   const whom = others.length === 0 ? `${first} belongs` : `${formatCount(others.length + 1)} nodes belong`;
-  const why =
-    entrySizedLists(nodes, options).length === 1
-      ? 'one per former virtual cluster'
-      : 'because the names are too long for one entry';
+  const why = fitsEntry ? 'one per former virtual cluster' : 'because the names are too long for one entry';
   const steps = moves.length === 1 ? '' : ` (in ${String(moves.length)} steps, ${why})`;
   context.out.line(`${whom} to ${vcluster ?? 'no virtual cluster'}${steps}`);
 }
@@ -105,36 +93,43 @@ export function groupByVCluster(
   return groups.values();
 }
 
-/** Prints the nodes that `assignNodes` would move. Throws if the journal would refuse it. */
-export async function previewMoves(
+export function changeOfMove(
   context: CliContext,
   journal: JournalClient,
   nodes: readonly ComputeNodeId[],
   to: VClusterId | null,
-  flags: AuthorFlags & PreviewFlags,
-): Promise<void> {
-  const known = await knownNodes(journal, nodes);
-  const moves = [...groupByVCluster(nodes, known)]
-    .map((node_ids) => ({ node_ids, from: known.get(node_ids[0] ?? '') ?? null, to }))
-    .filter(({ from }) => from !== to);
-  const plan = {
-    groups: [],
-    parts: [],
-    moves: moves.map(({ node_ids, from }) => ({ from, nodes: node_ids.toSorted(), to })),
+  flags: WayFlags,
+): CheckedChange {
+  const planned = async (): Promise<readonly [Plan, readonly Step[]]> => {
+    const known = await knownNodes(journal, nodes);
+    const moves = [...groupByVCluster(nodes, known)]
+      .map((group) => ({ from: known.get(group[0] ?? '') ?? null, nodes: group.toSorted(), to }))
+      .filter(({ from }) => from !== to);
+    const plan = { groups: [], parts: [], moves };
+    return [plan, stepsOf(journal, plan, reasonIn(flags), await levelOf(journal))];
   };
-  const effect = await effectOfPlan(journal, plan);
-  // A server that does not describe the moves to this caller does not check them either.
-  const isWaiting =
-    effect !== undefined &&
-    (await checkSteps(stepsOf(journal, plan, { author: authorOf(flags) }, await levelOf(journal))));
-  const notes = [
-    ...(moves.length === 0 ? ['nothing would change'] : []),
-    DRY_RUN,
-    ...(isWaiting ? [NEEDS_APPROVAL] : []),
-  ];
-  const preview = previewOfPlan(context, plan, effect, notes);
-  printPreview(context, flags, {
-    ...preview,
-    json: () => context.out.json({ dry_run: true, moves, effect: preview.effect }),
-  });
+  return {
+    steps: async () => (await planned())[1],
+    plan: async () => {
+      const [plan, steps] = await planned();
+      const effect = await effectOfPlan(journal, plan);
+      // A server that does not describe the moves to this caller does not check them either.
+      const isWaiting = effect !== undefined && (await checkSteps(steps));
+      const moves = plan.moves.map(({ nodes: node_ids, from }) => ({ node_ids, from, to }));
+      const notes = [
+        ...(moves.length === 0 ? ['nothing would change'] : []),
+        DRY_RUN,
+        ...(isWaiting ? [NEEDS_APPROVAL] : []),
+      ];
+      printPreview(context, flags, {
+        ...previewOfPlan(context, plan, effect, notes),
+        json: () => context.out.json({ dry_run: true, moves, effect }),
+      });
+    },
+    commit: async () => {
+      const moves = await moveAll(journal, nodes, to, wordsOf(flags));
+      printMoves(context, moves, to, entrySizedLists(nodes, wordsOf(flags)).length === 1);
+      return moves.map(({ receipt }) => receipt);
+    },
+  };
 }

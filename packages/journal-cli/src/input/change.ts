@@ -13,42 +13,27 @@ import { hasRange } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';
-import {
-  addAuthorOptions,
-  addNodesOptions,
-  authorOf,
-  parseSequence,
-  requireScope,
-  type AuthorFlags,
-  type NodesFlags,
-} from '../options.ts';
+import { addNodesOptions, authorOf, parseSequence, requireScope, type NodesFlags } from '../options.ts';
 import { countDelta, formatCounts } from '../output/render.ts';
-import { addMarkdownOption, previewEntries, type PreviewFlags } from '../output/preview.ts';
 import { checkUnset } from './declared.ts';
-import { appendEach } from './each-node.ts';
 import { checkedEntry } from './new-entry.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from './new-names.ts';
-import { commitSteps, rolloutStep, stepsOf } from '../site/commit-plan.ts';
+import { stepsOf } from '../site/commit-plan.ts';
 import { commitToGroup } from '../site/group-values.ts';
 import { checkRehearsal, reportRehearsal } from '../site/omissions.ts';
 import { levelOf } from '../site/present.ts';
 import { rehearsedEntries } from '../site/rehearsed-entries.ts';
-import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from '../site/rollout.ts';
-import { addWaitOptions, waitForNodes, type WaitFlags } from '../site/wait.ts';
-import { storeContents } from './contents.ts';
 import { keepSecrets } from './kept-secrets.ts';
 import { selectScope } from './nodes.ts';
 import { parseDuration } from './parse.ts';
 import { readableSecrets } from './secret-modes.ts';
+import { addWayOptions, carryOut, changeOfEntries, reasonIn, type WayFlags } from '../site/carry-out.ts';
 
-export interface ChangeFlags
-  extends NodesFlags, AuthorFlags, CreateFlags, PreviewFlags, RolloutFlags, SecretFlags, WaitFlags {
-  readonly message?: string;
+export interface ChangeFlags extends NodesFlags, CreateFlags, SecretFlags, WayFlags {
   readonly group?: string;
   readonly ttl?: number;
   readonly parent?: EntrySeq;
   readonly bootConfig?: boolean;
-  readonly dryRun?: boolean;
   readonly force?: boolean;
   readonly replace?: boolean;
 }
@@ -56,11 +41,8 @@ export interface ChangeFlags
 /** Adds the options that all commands have that commit a change. */
 export function addChangeOptions(command: Command): Command {
   command
-    .option('-m, --message <text>', 'reason for the change')
     .option('--ttl <duration>', 'roll back automatically after this time, 15m to 10d', parseTtl)
-    .option('--parent <sequence>', 'earlier entry that this one continues', parseSequence('--parent'))
-    .option('--dry-run', 'show what would change on which nodes; commit nothing');
-  addMarkdownOption(command);
+    .option('--parent <sequence>', 'earlier entry that this one continues', parseSequence('--parent'));
   addNodesOptions(command, 'commit to').addOption(
     new Option('--group <name>', 'commit to a group: its present and future nodes get the values').conflicts([
       'vcluster',
@@ -72,8 +54,7 @@ export function addChangeOptions(command: Command): Command {
       'bootConfig',
     ]),
   );
-  addWaitOptions(addRolloutOptions(addCreateOption(command)));
-  return addAuthorOptions(command);
+  return addWayOptions(addCreateOption(command));
 }
 
 /** Commits the delta, and prints one line about it. Checks the scope before it reads the delta. */
@@ -84,7 +65,6 @@ export async function commitChange(
   files = new NewFiles(flags),
 ): Promise<void> {
   if (flags.group === undefined) requireScope(flags);
-  const rollout = rolloutPlanOf(flags);
   const given = await readDelta(files);
   if (flags.force !== true) checkWellFormed(given);
   const delta = flags.force === true ? withoutPrevious(given) : given;
@@ -122,40 +102,26 @@ export async function commitChange(
       context.out.warn(
         `${path}: the file keeps its mode, so every user of the node can read the secret: set the mode 0600`,
       );
-    if (flags.dryRun === true) {
-      await previewEntries(context, journal, entries, flags, contents, { ...options, rollout });
-      return reportRehearsal(context, rehearsal, flags);
-    }
-    await storeContents(journal, contents, authorOf(flags));
     const { plan } = rehearsal;
     const isPlain = (flags.ttl ?? flags.parent ?? flags.bootConfig ?? flags.replace) === undefined;
     // Each node has another address, so an ordinary entry cannot hold the change.
-    const needsChange = delta.network.some(hasRange) || (rollout !== undefined && entries.length > 1);
-    const reason = { author: entry.author, message: flags.message, rollout };
-    const steps =
-      plan !== undefined && isPlain && needsChange
-        ? stepsOf(journal, plan, reason, await levelOf(journal))
-        : rollout && entries.map((each) => rolloutStep(journal, { entry: each, ...options }, rollout));
-    if (steps !== undefined) {
-      if (rollout !== undefined && steps.length > 1)
-        throw new CliError(
-          'usage',
-          '--rollout: the nodes would get different interfaces: use "apply" with a site',
-        );
-      const receipts = await commitSteps(context, steps, true);
-      reportRehearsal(context, rehearsal, flags);
-      return waitForNodes(context, journal, receipts, flags);
-    }
-    const change = formatCounts(countDelta(delta)) || 'no changes';
-    const receipts = await appendEach(
-      context,
-      journal,
-      entries,
-      ({ sequences, scopes: names }) => `committed ${sequences} to ${names}: ${change}`,
-      options,
-    );
-    reportRehearsal(context, rehearsal, flags);
-    await waitForNodes(context, journal, receipts, flags);
+    const needsChange = delta.network.some(hasRange) || (flags.rollout !== undefined && entries.length > 1);
+    const counts = formatCounts(countDelta(delta)) || 'no changes';
+    await carryOut(context, journal, flags, {
+      ...changeOfEntries(context, journal, flags, {
+        entries,
+        contents,
+        options,
+        describe: ({ sequences, scopes }) => `committed ${sequences} to ${scopes}: ${counts}`,
+      }),
+      ...(plan !== undefined &&
+        isPlain &&
+        needsChange && {
+          commit: undefined,
+          steps: async () => stepsOf(journal, plan, reasonIn(flags), await levelOf(journal)),
+        }),
+      remark: () => reportRehearsal(context, rehearsal, flags),
+    });
   });
 }
 

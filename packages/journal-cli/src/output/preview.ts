@@ -19,10 +19,9 @@ export interface PreviewFlags {
 export const DRY_RUN = 'this was a dry run, so nothing was committed';
 export const NEEDS_APPROVAL = 'a second person would have to approve it';
 
-/** `flag`: the option of the command that commits nothing. */
-export function addMarkdownOption(command: Command, flag: 'dryRun' | 'plan' = 'dryRun'): Command {
+export function addMarkdownOption(command: Command): Command {
   const option = new Option('--markdown', 'like --plan, but print Markdown for a pull request');
-  return command.addOption(option.implies({ [flag]: true }));
+  return command.addOption(option.implies({ dryRun: true }));
 }
 
 export interface PrintedPreview {

@@ -1,61 +1,53 @@
-/** Previews or rolls out a change of the nodes of a group. */
+/** Changes the nodes of a group. */
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { NodeGroup } from '@pact-journal/journal-state';
-import type { Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
-import { authorOf, type AuthorFlags } from '../options.ts';
-import {
-  addMarkdownOption,
-  DRY_RUN,
-  effectOfPlan,
-  NEEDS_APPROVAL,
-  previewOfPlan,
-  printPreview,
-  type PreviewFlags,
-} from '../output/preview.ts';
-import { commitSteps, stepsOf } from './commit-plan.ts';
+import { entrySizedLists } from '../input/entry-sized.ts';
+import { DRY_RUN, effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
+import { counted } from '../output/tables.ts';
+import { printPending } from '../policy/approvals.ts';
+import { warnAboutGroup } from './addresses.ts';
+import { carryOut, reasonIn, wordsOf, type WayFlags } from './carry-out.ts';
+import { changeStep, stepsOf, type Step } from './commit-plan.ts';
 import { levelOf } from './present.ts';
-import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from './rollout.ts';
-import { addWaitOptions, waitForNodes, type WaitFlags } from './wait.ts';
 
-export interface GroupFlags extends AuthorFlags, PreviewFlags, RolloutFlags, WaitFlags {
-  readonly message?: string;
-  readonly dryRun?: boolean;
-}
-
-export function addGroupOptions(command: Command): Command {
-  command.option('-m, --message <text>', 'why').option('--dry-run', 'show the changes; commit nothing');
-  return addWaitOptions(addRolloutOptions(addMarkdownOption(command)));
-}
-
-/** Returns false if the flags ask for neither a plan nor a rollout. Then it has done nothing. */
-export async function planOrRollOut(
+export async function changeGroup(
   context: CliContext,
   journal: JournalClient,
   group: NodeGroup,
-  flags: GroupFlags,
-): Promise<boolean> {
-  const rollout = rolloutPlanOf(flags);
-  if (flags.dryRun !== true && rollout === undefined) return false;
+  flags: WayFlags,
+): Promise<void> {
+  const { name, nodes, order } = group;
+  await warnAboutGroup(context, journal, group);
   const plan = { groups: [group], moves: [], parts: [] };
-  const steps = stepsOf(
-    journal,
-    plan,
-    { author: authorOf(flags), message: flags.message, rollout },
-    await levelOf(journal),
-  );
-  if (flags.dryRun !== true) {
-    await waitForNodes(context, journal, await commitSteps(context, steps, true), flags);
-    return true;
-  }
-  const effect = await effectOfPlan(journal, plan);
-  const { refusal = '', wantsApproval = false } = (await steps[0]?.preview()) ?? {};
-  // The preview checks a commit. A group that only names nodes needs no approval and no rollout.
-  const isOnlyName = (rollout ?? group.order) === undefined && effect?.node_count === 0;
-  if (isOnlyName ? refusal.includes('overlaps') : refusal !== '')
-    throw new CliError('refused', `the journal would refuse this: ${refusal}`);
-  const notes = wantsApproval && !isOnlyName ? [DRY_RUN, NEEDS_APPROVAL] : [DRY_RUN];
-  printPreview(context, flags, previewOfPlan(context, plan, effect, notes));
-  return true;
+  const steps = async (): Promise<readonly Step[]> =>
+    stepsOf(journal, plan, reasonIn(flags), await levelOf(journal));
+  await carryOut(context, journal, flags, {
+    steps,
+    plan: async () => {
+      const effect = await effectOfPlan(journal, plan);
+      const { refusal = '', wantsApproval = false } = (await (await steps())[0]?.preview()) ?? {};
+      // The preview checks a commit. A group that only names nodes needs no approval and no rollout.
+      const isOnlyName = (flags.rollout ?? order) === undefined && effect?.node_count === 0;
+      if (isOnlyName ? refusal.includes('overlaps') : refusal !== '')
+        throw new CliError('refused', `the journal would refuse this: ${refusal}`);
+      const notes = wantsApproval && !isOnlyName ? [DRY_RUN, NEEDS_APPROVAL] : [DRY_RUN];
+      printPreview(context, flags, previewOfPlan(context, plan, effect, notes));
+    },
+    commit: async () => {
+      // A change can be larger than an ordinary entry.
+      const receipt = await (nodes === null ||
+      (order === undefined && entrySizedLists(nodes, wordsOf(flags)).length === 1)
+        ? journal.setGroup(name, nodes ?? [], wordsOf(flags))
+        : changeStep(journal, { groups: [group], moves: [], values: [] }, wordsOf(flags)).commit());
+      if (context.globals.json) context.out.json(receipt);
+      else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
+      else
+        context.out.line(
+          nodes === null ? `removed group ${name}` : `@${name} has ${counted(nodes.length, 'nodes')}`,
+        );
+      return [receipt];
+    },
+  });
 }

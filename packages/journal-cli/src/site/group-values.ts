@@ -5,29 +5,18 @@ import type { NewFiles } from '@pact-journal/site-config/internal/files';
 import { byScope, deltaFrom, itemsIn, nameOfKey } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
-import { storeContents } from '../input/contents.ts';
 import { keepSecrets } from '../input/kept-secrets.ts';
 import { withWholeInterfaces } from '../input/network-attributes.ts';
 import type { CreateFlags } from '../input/new-names.ts';
 import { similar } from '../input/suggestions.ts';
-import { authorOf, type AuthorFlags } from '../options.ts';
-import {
-  DRY_RUN,
-  effectOfPlan,
-  NEEDS_APPROVAL,
-  previewOfPlan,
-  printPreview,
-  type PreviewFlags,
-} from '../output/preview.ts';
+import { DRY_RUN, effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
 import { formatCount } from '../output/tables.ts';
-import { checkSteps, commitSteps, stepsOf } from './commit-plan.ts';
+import { checkSteps, stepsOf } from './commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal, type RehearsalFlags } from './omissions.ts';
 import { levelOf, readPresent } from './present.ts';
-import { rolloutPlanOf, type RolloutFlags } from './rollout.ts';
-import { waitForNodes, type WaitFlags } from './wait.ts';
+import { carryOut, reasonIn, type WayFlags } from './carry-out.ts';
 
-interface GroupFlags extends WaitFlags, AuthorFlags, CreateFlags, PreviewFlags, RehearsalFlags, RolloutFlags {
-  readonly message?: string;
+interface GroupFlags extends CreateFlags, RehearsalFlags, WayFlags {
   readonly replace?: boolean;
 }
 
@@ -77,19 +66,18 @@ export async function commitToGroup(
     files,
   );
   checkRehearsal(rehearsal, flags);
-  const author = authorOf(flags);
-  const reason = { author, message: flags.message, rollout: rolloutPlanOf(flags) };
-  const steps = stepsOf(journal, rehearsal.plan, reason, await levelOf(journal));
+  const steps = stepsOf(journal, rehearsal.plan, reasonIn(flags), await levelOf(journal));
   const isWaiting = await checkSteps(steps);
   reportRehearsal(context, rehearsal, flags);
-  if (flags.dryRun === true) {
-    const effect = await effectOfPlan(journal, rehearsal.plan, contents);
-    const plan = { ...rehearsal.plan, parts: rehearsal.shown };
-    printPreview(context, flags, previewOfPlan(context, plan, effect, []));
-    context.out.note(`nodes in the group: ${formatCount(nodes.length)}; ${DRY_RUN}`);
-    if (isWaiting) context.out.note(NEEDS_APPROVAL);
-    return;
-  }
-  await storeContents(journal, contents, author);
-  await waitForNodes(context, journal, await commitSteps(context, steps, true), flags);
+  await carryOut(context, journal, flags, {
+    contents,
+    steps: () => steps,
+    plan: async () => {
+      const effect = await effectOfPlan(journal, rehearsal.plan, contents);
+      const plan = { ...rehearsal.plan, parts: rehearsal.shown };
+      printPreview(context, flags, previewOfPlan(context, plan, effect, []));
+      context.out.note(`nodes in the group: ${formatCount(nodes.length)}; ${DRY_RUN}`);
+      if (isWaiting) context.out.note(NEEDS_APPROVAL);
+    },
+  });
 }

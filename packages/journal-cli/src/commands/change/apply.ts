@@ -7,33 +7,21 @@ import { planSite, type Plan } from '@pact-journal/site-config/internal/plan';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { storeContents } from '../../input/contents.ts';
 import { keepSecrets } from '../../input/kept-secrets.ts';
 import { checkPatterns } from '../../input/known-nodes.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
-import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
-import {
-  addMarkdownOption,
-  effectOfPlan,
-  NEEDS_APPROVAL,
-  previewOfPlan,
-  printPreview,
-  type PreviewFlags,
-} from '../../output/preview.ts';
+import { effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../../output/preview.ts';
 import { counted } from '../../output/tables.ts';
 import { checkSteps, commitSteps, stepsOf } from '../../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omissions.ts';
 import { ownGroups } from '../../site/own-groups.ts';
 import { hasSites, levelOf, readPresent } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
-import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from '../../site/rollout.ts';
 import { touchesEmergency, withTtls } from '../../site/temporary.ts';
-import { addWaitOptions, waitForNodes, type WaitFlags } from '../../site/wait.ts';
+import { addWayOptions, carryOut, reasonIn, type WayFlags } from '../../site/carry-out.ts';
 
-interface ApplyFlags extends AuthorFlags, CreateFlags, PreviewFlags, RolloutFlags, SiteFlags, WaitFlags {
+interface ApplyFlags extends CreateFlags, SiteFlags, WayFlags {
   readonly file?: string;
-  readonly message?: string;
-  readonly plan?: boolean;
   readonly prune?: boolean;
 }
 
@@ -46,16 +34,15 @@ export function register(program: Command, context: CliContext): void {
     )
     .argument('[site]', 'site file, or a folder with site.toml; - reads standard input')
     .option('-f, --file <file>', 'the same')
-    .option('-m, --message <text>', 'reason for the change')
-    .option('--plan', 'only show the changes; exit with 6 if there are any')
     .option(
       '--prune',
       'also remove what was deleted from the site, and other keys of the kinds that a scope has in it',
     );
-  addMarkdownOption(command, 'plan');
-  addWaitOptions(addRolloutOptions(addCreateOption(addSiteOptions(command))));
-  addAuthorOptions(command).action(async (named: string | undefined, flags: ApplyFlags) => {
-    rolloutPlanOf(flags);
+  addWayOptions(
+    addCreateOption(addSiteOptions(command)),
+    'only show the changes; exit with 6 if there are any',
+  );
+  command.action(async (named: string | undefined, flags: ApplyFlags) => {
     const files = new NewFiles(flags);
     const site = await siteAt(context, onlyFile(named, flags.file), files, flags);
     await withJournal(context, (journal) => apply(context, journal, site, files, flags));
@@ -88,11 +75,10 @@ async function apply(
   for (const note of await keepSecrets(journal, files, wanted, declared)) context.out.warn(note);
   const rehearsal = await rehearseOn(journal, present, wanted, files);
   checkRehearsal(rehearsal, flags);
-  const author = authorOf(flags);
   const steps = stepsOf(
     journal,
     rehearsal.plan,
-    { author, message: flags.message, policyRef: site.id, rollout: rolloutPlanOf(flags) },
+    { ...reasonIn(flags), policyRef: site.id },
     level,
     hasSites(level) && (await touchesEmergency(journal, wanted, present)),
   );
@@ -101,7 +87,7 @@ async function apply(
 
   // The journal can have the hash of a file, but not its content. It does not tell everyone which secrets it has.
   const missing = contents.filter(({ secret, isPublic }) => (secret === true) === isPublic);
-  const effect = flags.plan === true ? await effectOfPlan(journal, rehearsal.plan, contents) : undefined;
+  const effect = flags.dryRun === true ? await effectOfPlan(journal, rehearsal.plan, contents) : undefined;
   const shown = new Set(effect?.parts.flatMap(({ items }) => items.map(({ key }) => key)));
   const notes = [
     ...missing.flatMap(({ path, isPublic }) => {
@@ -109,19 +95,21 @@ async function apply(
       return shown.has(path) ? [] : [`new content of ${path}`];
     }),
     ...(steps.length + missing.length === 0 ? ['nothing to change'] : []),
-    ...(isWaiting && flags.plan === true ? [NEEDS_APPROVAL] : []),
+    ...(isWaiting && flags.dryRun === true ? [NEEDS_APPROVAL] : []),
   ];
   printPreview(context, flags, previewOfPlan(context, { ...wanted, parts: rehearsal.shown }, effect, notes));
   reportRehearsal(context, rehearsal, flags);
-  if (flags.plan === true) {
-    const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
-    if (scopes > 0) throw new CliError('changes', `${counted(scopes, 'scopes')} would change`);
-    if (missing.length > 0)
-      throw new CliError('changes', `${counted(missing.length, 'contents')} would be stored`);
-    return;
-  }
-  await storeContents(journal, contents, author);
-  await waitForNodes(context, journal, await commitSteps(context, steps, false), flags);
+  await carryOut(context, journal, flags, {
+    contents,
+    steps: () => steps,
+    commit: () => commitSteps(context, steps, false),
+    plan: () => {
+      const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
+      if (scopes > 0) throw new CliError('changes', `${counted(scopes, 'scopes')} would change`);
+      if (missing.length > 0)
+        throw new CliError('changes', `${counted(missing.length, 'contents')} would be stored`);
+    },
+  });
 }
 
 /** A site that assigns nodes introduces their names. Other new names are probably misspelled. */

@@ -1,6 +1,5 @@
 /** `pact-journal promote`: gives the changes of one node to its whole virtual cluster. */
 import {
-  DELTA_KINDS,
   deltaSize,
   emptyDelta,
   formatScope,
@@ -9,7 +8,7 @@ import {
   type ComputeNodeId,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import type { JournalClient } from '@pact-journal/journal-client';
+import type { EntryReceipt, JournalClient } from '@pact-journal/journal-client';
 import { Option, type Command } from 'commander';
 import { documentOf, toPactTables, writeDocument } from '@pact-journal/site-config/internal/files';
 import {
@@ -22,11 +21,10 @@ import {
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { declaredItems, noItems } from '../../input/declared.ts';
+import { declaredItems } from '../../input/declared.ts';
 import { commitEntry } from '../../input/new-entry.ts';
-import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { effectOf } from '../../output/effect.ts';
-import { addMarkdownOption, checkedPreview, printPreview, type PreviewFlags } from '../../output/preview.ts';
+import { checkedPreview, printPreview } from '../../output/preview.ts';
 import { countDelta, describeScope, formatCounts, printDelta } from '../../output/render.ts';
 import { printPending } from '../../policy/approvals.ts';
 import {
@@ -37,13 +35,13 @@ import {
   type Conflict,
   type ConflictChoice,
 } from '../../promote/conflicts.ts';
-import { groupKeysOf } from '../../site/present.ts';
+import { groupKeysOf, levelOf } from '../../site/present.ts';
+import { addWayOptions, carryOut, reasonIn, type WayFlags } from '../../site/carry-out.ts';
+import { stepsOf } from '../../site/commit-plan.ts';
 
-interface PromoteFlags extends AuthorFlags, PreviewFlags {
+interface PromoteFlags extends WayFlags {
   readonly commit?: boolean;
   readonly conflicts?: ConflictChoice;
-  readonly dryRun?: boolean;
-  readonly message?: string;
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -55,15 +53,14 @@ export function register(program: Command, context: CliContext): void {
     )
     .argument('<node>', 'the node on which the changes were tried')
     .option('--commit', 'commit the changes to the virtual cluster')
-    .option('--dry-run', 'show the changes and the nodes with other values; commit nothing')
     .addOption(
       new Option(
         '--conflicts <decision>',
         'what happens to other values that nodes have declared themselves (default: ask)',
       ).choices(CONFLICT_CHOICES),
-    )
-    .option('-m, --message <text>', 'reason for the change');
-  addAuthorOptions(addMarkdownOption(command)).action((node: string, flags: PromoteFlags) =>
+    );
+  addWayOptions(command, 'show the changes and the nodes with other values; commit nothing');
+  command.action((node: string, flags: PromoteFlags) =>
     withJournal(context, (journal) => promote(context, journal, node, flags)),
   );
 }
@@ -74,6 +71,9 @@ async function promote(
   node: ComputeNodeId,
   flags: PromoteFlags,
 ): Promise<void> {
+  const onlyPrints = flags.commit !== true && flags.dryRun !== true;
+  if (onlyPrints && (flags.rollout ?? flags.wait ?? flags.waitTimeout) !== undefined)
+    throw new CliError('usage', '--rollout and --wait need a commit: add --commit');
   const { vcluster_id: vcluster } = await journal.node(node);
   if (vcluster === null)
     throw new CliError(
@@ -92,44 +92,54 @@ async function promote(
     own,
   );
 
-  const message = flags.message ?? `promoted from ${node}`;
-  const entry = commitEntry({ scope: { VCluster: vcluster }, delta, author: authorOf(flags), message });
-  if (flags.dryRun === true) {
-    await checkedPreview(journal, entry);
-    const effect = await effectOf(journal, { entries: [entry] });
-    return printPreview(context, flags, {
-      effect,
-      json: () => context.out.json({ dry_run: true, vcluster_id: vcluster, delta, conflicts, effect }),
-      declared: () => printDelta(context.out, delta),
-      notes: [
-        `would commit to vcluster ${vcluster}: ${formatCounts(countDelta(delta))}`,
-        ...conflicts.map((conflict) => describeConflict(conflict, flags.markdown)),
-      ],
-    });
-  }
-  if (flags.commit !== true) {
+  if (onlyPrints) {
     const site = { vcluster: { [vcluster]: toPactTables(documentOf(delta)) } };
     context.out.raw(writeDocument(site, context.globals.json ? 'json' : 'toml'));
     for (const conflict of conflicts) context.out.note(`${describeConflict(conflict)}, and keeps it`);
     return;
   }
-  const lost = await overwritten(context, conflicts, flags.conflicts);
-  if (await isPending(context, journal, entry)) {
-    context.out.note(`after the approval, run this again: ${node} keeps its own values until then`);
-    return;
-  }
-  const ofGroups = await groupKeysOf(journal, node);
-  const moved = itemsIn(delta).filter(({ kind, item }) => !ofGroups.has(nameOfKey(kind, item.key)));
-  for (const { kind, item } of itemsIn(delta))
-    if (ofGroups.has(nameOfKey(kind, item.key)))
-      context.out.note(
-        `${kind} ${item.key}: ${node} keeps its own value, because one of its groups overrides the virtual cluster`,
-      );
-  for (const [names, kept] of keysToUnset(node, deltaFrom(moved), lost)) {
-    if (deltaSize(kept) === 0) continue;
-    const unset = { ...entry, scope: scopeOfNodes(names), state_delta: kept };
-    await commit(context, journal, unset);
-  }
+  const reason = { ...reasonIn(flags), message: flags.message ?? `promoted from ${node}` };
+  const scope = { VCluster: vcluster };
+  const entry = commitEntry({ scope, delta, ...reason });
+  const lost = flags.dryRun === true ? [] : await overwritten(context, conflicts, flags.conflicts);
+  await carryOut(context, journal, flags, {
+    plan: async () => {
+      await checkedPreview(journal, entry, { rollout: reason.rollout });
+      const effect = await effectOf(journal, { entries: [entry] });
+      printPreview(context, flags, {
+        effect,
+        json: () => context.out.json({ dry_run: true, vcluster_id: vcluster, delta, conflicts, effect }),
+        declared: () => printDelta(context.out, delta),
+        notes: [
+          `would commit to vcluster ${vcluster}: ${formatCounts(countDelta(delta))}`,
+          ...conflicts.map((conflict) => describeConflict(conflict, flags.markdown)),
+        ],
+      });
+    },
+    steps: async () => {
+      const byNode = new Map<ComputeNodeId, ReturnType<typeof itemsIn>>();
+      for (const [names, unsets] of await keysToUnset(context, journal, node, delta, lost))
+        for (const name of names) byNode.set(name, [...(byNode.get(name) ?? []), ...itemsIn(unsets)]);
+      const parts = [
+        { scope, delta },
+        ...Array.from(byNode, ([Node, items]) => ({ scope: { Node }, delta: deltaFrom(items) })),
+      ];
+      return stepsOf(journal, { groups: [], moves: [], parts }, reason, await levelOf(journal));
+    },
+    commit: async () => {
+      // After an approval, the virtual cluster has the values already.
+      const isNew = deltaSize((await checkedPreview(journal, entry)).delta) > 0;
+      const receipts = isNew ? [await commit(context, journal, entry)] : [];
+      if (receipts[0]?.pending_approval === true)
+        context.out.note(`after the approval, run this again: ${node} keeps its own values until then`);
+      else
+        for (const [names, state_delta] of await keysToUnset(context, journal, node, delta, lost))
+          receipts.push(
+            await commit(context, journal, { ...entry, scope: scopeOfNodes(names), state_delta }),
+          );
+      return receipts;
+    },
+  });
 }
 
 /** An interface that inherits has only some attributes, so the virtual cluster keeps its other ones. */
@@ -145,35 +155,36 @@ function withInterfacesOf(vcluster: StateDelta, own: StateDelta): StateDelta {
 
 type Entry = ReturnType<typeof commitEntry>;
 
-/** Commits what the virtual cluster does not declare yet. Returns true if a second person must approve it. */
-async function isPending(context: CliContext, journal: JournalClient, entry: Entry): Promise<boolean> {
-  const preview = await checkedPreview(journal, entry);
-  return deltaSize(preview.delta) > 0 && (await commit(context, journal, entry));
-}
-
-async function commit(context: CliContext, journal: JournalClient, entry: Entry): Promise<boolean> {
+async function commit(context: CliContext, journal: JournalClient, entry: Entry): Promise<EntryReceipt> {
   const receipt = await journal.append(entry);
   const { globals, out } = context;
   const change = formatCounts(countDelta(entry.state_delta ?? emptyDelta()));
   if (globals.json) out.json({ scope: entry.scope, ...receipt });
   else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
   else out.line(`committed ${String(receipt.sequence)} to ${describeScope(entry.scope)}: ${change}`);
-  return receipt.pending_approval === true;
+  return receipt;
 }
 
 /** The promoted node, and nodes whose values are overwritten, get the values of the virtual cluster. */
-function keysToUnset(
+async function keysToUnset(
+  { out }: CliContext,
+  journal: JournalClient,
   node: ComputeNodeId,
   promoted: StateDelta,
   lost: readonly Conflict[],
-): ReadonlyMap<readonly ComputeNodeId[], StateDelta> {
-  const own = noItems();
-  for (const kind of DELTA_KINDS) own[kind] = promoted[kind].map(({ key }) => unset(key));
-  const others = lost.map(({ key, kind, node_ids }): [readonly ComputeNodeId[], StateDelta] => [
-    node_ids,
-    { ...noItems(), [kind]: [unset(key)] },
-  ]);
-  return new Map([[[node], own], ...others]);
+): Promise<readonly (readonly [readonly ComputeNodeId[], StateDelta])[]> {
+  const ofGroups = await groupKeysOf(journal, node);
+  const own = itemsIn(promoted).flatMap(({ kind, item: { key } }) => {
+    if (!ofGroups.has(nameOfKey(kind, key))) return { kind, item: unset(key) };
+    out.note(
+      `${kind} ${key}: ${node} keeps its own value, because one of its groups overrides the virtual cluster`,
+    );
+    return [];
+  });
+  const others = lost.map(
+    ({ key, kind, node_ids }) => [node_ids, deltaFrom([{ kind, item: unset(key) }])] as const,
+  );
+  return own.length === 0 ? others : [[[node], deltaFrom(own)], ...others];
 }
 
 const unset = (key: string) => ({ action: 'Unset', key, value: null, previous: null }) as const;

@@ -16,26 +16,17 @@ import { Option, type Command } from 'commander';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { splitKey } from '../../forms.ts';
-import { appendEach } from '../../input/each-node.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { checkedEntry } from '../../input/new-entry.ts';
 import { keptKeys } from '../../input/declared.ts';
 import { checkNodes } from '../../input/known-nodes.ts';
 import { selectScope } from '../../input/nodes.ts';
-import {
-  addAuthorOptions,
-  addNodesOptions,
-  authorOf,
-  parseSequence,
-  type AuthorFlags,
-  type NodesFlags,
-} from '../../options.ts';
+import { addNodesOptions, authorOf, parseSequence, type NodesFlags } from '../../options.ts';
 import { parseChoice } from '../../input/parse.ts';
 import { checkVCluster } from '../../input/unknown-vcluster.ts';
-import { addMarkdownOption, previewEntries, type PreviewFlags } from '../../output/preview.ts';
-import { undo } from '../../site/undo.ts';
-import { addWaitOptions, waitForNodes, type WaitFlags } from '../../site/wait.ts';
+import { rollOutRollback, undo } from '../../site/undo.ts';
 import { formatCount } from '../../output/tables.ts';
+import { addWayOptions, carryOut, changeOfEntries, type WayFlags } from '../../site/carry-out.ts';
 
 const KEYS_SHOWN = 10;
 
@@ -44,12 +35,10 @@ interface OnlyKey extends NamedKey {
   readonly fallback?: string;
 }
 
-interface RollbackFlags extends NodesFlags, AuthorFlags, PreviewFlags, WaitFlags {
+interface RollbackFlags extends NodesFlags, WayFlags {
   readonly to?: EntrySeq;
   readonly change?: EntrySeq;
   readonly only?: readonly OnlyKey[];
-  readonly message?: string;
-  readonly dryRun?: boolean;
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -67,13 +56,9 @@ export function register(program: Command, context: CliContext): void {
         .argParser(parseSequence('--change'))
         .conflicts(['to', 'only', 'vcluster', 'node', 'global', 'all']),
     )
-    .option('--only <kind/key>', 'restore only this key; repeatable', collectKeys)
-    .option('-m, --message <text>', 'why')
-    .option('--dry-run', 'show what would change on which nodes; commit nothing');
-  addMarkdownOption(command);
+    .option('--only <kind/key>', 'restore only this key; repeatable', collectKeys);
   addNodesOptions(command, 'roll back (default: the scope of the entry)');
-  addAuthorOptions(addWaitOptions(command));
-  command.action(async (flags: RollbackFlags) => {
+  addWayOptions(command).action(async (flags: RollbackFlags) => {
     const { change, to } = flags;
     if (change !== undefined) return withJournal(context, (journal) => undo(context, journal, change, flags));
     if (to === undefined)
@@ -101,22 +86,30 @@ export function register(program: Command, context: CliContext): void {
       const scope = (await selectScope(context, journal, flags)) ?? (await scopeOfEntry(journal, to));
       await checkNodes(journal, nodesIn(scope));
       const entry = entryFor(scope, keys);
-      if (flags.dryRun === true) return previewEntries(context, journal, [entry], flags);
+      if (flags.rollout !== undefined) return rollOutRollback(context, journal, entry, flags);
       const only = keys?.map(({ kind, key }) => `${kind} ${key}`);
       const after = `after entry ${String(to)}`;
       const [verb, whose] = isNodeList(scope) ? ['are', 'their'] : ['is', 'its'];
-      const receipts = await appendEach(context, journal, [entry], ({ sequences, scopes: whom }) => {
-        return only === undefined
-          ? `${whom} ${verb} restored to ${whose} configuration ${after} (new entry ${sequences})`
-          : `${only.join(', ')} of ${whom} restored as ${after} (new entry ${sequences})`;
+      const ordinary = changeOfEntries(context, journal, flags, {
+        entries: [entry],
+        describe: ({ sequences, scopes: whom }) =>
+          only === undefined
+            ? `${whom} ${verb} restored to ${whose} configuration ${after} (new entry ${sequences})`
+            : `${only.join(', ')} of ${whom} restored as ${after} (new entry ${sequences})`,
       });
-      const isRestored =
-        !context.globals.json && receipts.every(({ pending_approval }) => pending_approval !== true);
-      const kept = (isRestored ? await keptKeys(journal, scope) : []).filter(
-        (key) => only?.includes(key) ?? true,
-      );
-      if (kept.length > 0) context.out.line(`kept until a wider scope changes them: ${firstOf(kept)}`);
-      await waitForNodes(context, journal, receipts, flags);
+      await carryOut(context, journal, flags, {
+        ...ordinary,
+        commit: async () => {
+          const receipts = await ordinary.commit();
+          const isRestored =
+            !context.globals.json && receipts.every(({ pending_approval }) => pending_approval !== true);
+          const kept = (isRestored ? await keptKeys(journal, scope) : []).filter(
+            (key) => only?.includes(key) ?? true,
+          );
+          if (kept.length > 0) context.out.line(`kept until a wider scope changes them: ${firstOf(kept)}`);
+          return receipts;
+        },
+      });
     });
   });
 }

@@ -7,19 +7,15 @@ import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
-import { entrySizedLists } from '../../input/entry-sized.ts';
 import { expandNodes, NODES_HELP, parseNodes } from '../../input/nodes.ts';
-import { addAuthorOptions, authorOf } from '../../options.ts';
 import { parseCount } from '../../input/parse.ts';
 import { printDelta } from '../../output/render.ts';
-import { counted, formatCount, printFields, printTable } from '../../output/tables.ts';
-import { printPending } from '../../policy/approvals.ts';
-import { warnAboutGroup } from '../../site/addresses.ts';
-import { addGroupOptions, planOrRollOut, type GroupFlags } from '../../site/group-nodes.ts';
+import { formatCount, printFields, printTable } from '../../output/tables.ts';
+import { changeGroup } from '../../site/group-nodes.ts';
 import { all } from '../../site/present.ts';
-import { waitForNodes } from '../../site/wait.ts';
+import { addWayOptions, type WayFlags } from '../../site/carry-out.ts';
 
-interface SetFlags extends GroupFlags, CreateFlags {
+interface SetFlags extends WayFlags, CreateFlags {
   readonly order?: number;
 }
 
@@ -40,26 +36,18 @@ export function register(program: Command, context: CliContext): void {
       'if groups declare the same key, the higher order wins (default: unchanged, at first 0)',
       parseCount('--order', 0, UINT32_MAX),
     );
-  addAuthorOptions(addCreateOption(addGroupOptions(set))).action(
-    (name: string, list: readonly string[], flags: SetFlags) =>
-      withJournal(context, async (journal) => {
-        const nodes = await expandNodes(context, journal, list);
-        await checkNewNames(journal, [scopeOfNodes(nodes)], flags);
-        const { order, message } = flags;
-        const wanted = { name, nodes: nodes.toSorted(), ...(order === undefined ? {} : { order }) };
-        await warnAboutGroup(context, journal, wanted);
-        if (await planOrRollOut(context, journal, wanted, flags)) return;
-        // A change can be larger than an ordinary entry.
-        const receipt = await (order === undefined && entrySizedLists(nodes, wordsOf(flags)).length === 1
-          ? journal.setGroup(name, nodes, wordsOf(flags))
-          : journal.changes.commit({ groups: [wanted], moves: [], values: [] }, authorOf(flags), {
-              message,
-            }));
-        if (context.globals.json) context.out.json(receipt);
-        else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
-        else context.out.line(`@${name} has ${counted(nodes.length, 'nodes')}`);
-        await waitForNodes(context, journal, [receipt], flags);
-      }),
+  addWayOptions(addCreateOption(set)).action((name: string, list: readonly string[], flags: SetFlags) =>
+    withJournal(context, async (journal) => {
+      const nodes = await expandNodes(context, journal, list);
+      await checkNewNames(journal, [scopeOfNodes(nodes)], flags);
+      const { order } = flags;
+      await changeGroup(
+        context,
+        journal,
+        { name, nodes: nodes.toSorted(), ...(order === undefined ? {} : { order }) },
+        flags,
+      );
+    }),
   );
 
   group
@@ -109,28 +97,15 @@ export function register(program: Command, context: CliContext): void {
     .command('remove')
     .description('Remove a group. Its nodes lose its values, and keep their own.')
     .argument('<name>', 'the group');
-  addAuthorOptions(addGroupOptions(remove)).action((name: string, flags: GroupFlags) =>
+  addWayOptions(remove).action((name: string, flags: WayFlags) =>
     withJournal(context, async (journal) => {
       const names: string[] = [];
       for await (const each of journal.groups()) names.push(each.name);
       if (!names.includes(name)) throw unknownGroup(name);
-      await warnAboutGroup(context, journal, { name, nodes: null });
-      if (await planOrRollOut(context, journal, { name, nodes: null }, flags)) return;
-      const receipt = await journal.setGroup(name, [], wordsOf(flags));
-      if (context.globals.json) context.out.json(receipt);
-      else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
-      else context.out.line(`removed group ${name}`);
-      await waitForNodes(context, journal, [receipt], flags);
+      await changeGroup(context, journal, { name, nodes: null }, flags);
     }),
   );
 }
 
 const unknownGroup = (name: string): CliError =>
   new CliError('refused', `there is no group "${name}": "group list" shows all groups`);
-
-const wordsOf = (
-  flags: GroupFlags,
-): Pick<GroupFlags, 'message'> & { readonly author: ReturnType<typeof authorOf> } => ({
-  author: authorOf(flags),
-  ...(flags.message === undefined ? {} : { message: flags.message }),
-});

@@ -13,23 +13,19 @@ import { Argument, Option, type Command } from 'commander';
 import { oneHost } from '@pact-journal/site-config/internal/host-list';
 import type { CliContext } from '../../context.ts';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { appendEach, changeEach } from '../../input/each-node.ts';
+import { changeEach } from '../../input/each-node.ts';
 import { CliError } from '../../errors.ts';
 import { declaredKeys } from '../../input/declared.ts';
 import { checkNodes, requireNodes } from '../../input/known-nodes.ts';
-import { assignNodes, previewMoves } from '../../input/assign-nodes.ts';
+import { changeOfMove } from '../../input/assign-nodes.ts';
 import { commitEntry } from '../../input/new-entry.ts';
 import { expandNodes, NODES_HELP, parseNodes, scopeOfNames } from '../../input/nodes.ts';
 import { warnAboutMove } from '../../site/addresses.ts';
 import { warnAboutNode } from '../../site/omissions.ts';
-import { commitSteps, rolloutStep } from '../../site/commit-plan.ts';
 import { groupsOfNode } from '../../site/present.ts';
-import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from '../../site/rollout.ts';
-import { addWaitOptions, waitForNodes, type WaitFlags } from '../../site/wait.ts';
 import { withJournal } from '../../connection/journal.ts';
-import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
+import { authorOf } from '../../options.ts';
 import { parseChoice, parseCount } from '../../input/parse.ts';
-import { addMarkdownOption, previewEntries, type PreviewFlags } from '../../output/preview.ts';
 import { printDelta } from '../../output/render.ts';
 import {
   explain,
@@ -47,6 +43,7 @@ import { registerImport } from './import.ts';
 import { registerRegistry } from './registry.ts';
 import { registerRemove } from './remove.ts';
 import { registerStatus } from './status.ts';
+import { addWayOptions, carryOut, changeOfEntries, type WayFlags } from '../../site/carry-out.ts';
 
 interface ListFlags extends WatchFlags {
   readonly vcluster?: string;
@@ -56,11 +53,9 @@ interface ListFlags extends WatchFlags {
   readonly limit?: number;
 }
 
-interface AssignFlags extends PreviewFlags, AuthorFlags {
+interface AssignFlags extends WayFlags {
   readonly create?: boolean;
   readonly none?: boolean;
-  readonly dryRun?: boolean;
-  readonly message?: string;
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -142,20 +137,20 @@ export function register(program: Command, context: CliContext): void {
     .description(
       'Remove all values of compute nodes, for example for new machines. They then get them from their virtual cluster.',
     )
-    .argument('<nodes>', NODES_HELP, parseNodes)
-    .option('--dry-run', 'show the changes; commit nothing')
-    .option('-m, --message <text>', 'why');
-  addAuthorOptions(addWaitOptions(addRolloutOptions(addMarkdownOption(reset)))).action(
-    (names: readonly string[], flags: AssignFlags & RolloutFlags & WaitFlags) =>
-      withJournal(context, async (journal) => {
-        const entry = await resetEntry(context, journal, names, flags);
-        const rollout = rolloutPlanOf(flags);
-        if (flags.dryRun === true) return previewEntries(context, journal, [entry], flags, [], { rollout });
-        const receipts = await (rollout === undefined
-          ? appendEach(context, journal, [entry], ({ scopes }) => `reset ${scopes}`)
-          : commitSteps(context, [rolloutStep(journal, { entry }, rollout)], true));
-        await waitForNodes(context, journal, receipts, flags);
-      }),
+    .argument('<nodes>', NODES_HELP, parseNodes);
+  addWayOptions(reset).action((names: readonly string[], flags: WayFlags) =>
+    withJournal(context, async (journal) => {
+      const entry = await resetEntry(context, journal, names, flags);
+      await carryOut(
+        context,
+        journal,
+        flags,
+        changeOfEntries(context, journal, flags, {
+          entries: [entry],
+          describe: ({ scopes }) => `reset ${scopes}`,
+        }),
+      );
+    }),
   );
 
   const assign = node
@@ -164,26 +159,25 @@ export function register(program: Command, context: CliContext): void {
     .argument('<nodes>', NODES_HELP, parseNodes)
     .argument('[vcluster]', 'the virtual cluster')
     .addOption(new Option('--none', 'remove them from their virtual cluster'))
-    .option('--create', 'create the virtual cluster if it does not exist, and accept new nodes')
-    .option('--dry-run', 'show the changes; commit nothing')
-    .option('-m, --message <text>', 'why');
-  addAuthorOptions(addMarkdownOption(assign)).action(
+    .option('--create', 'create the virtual cluster if it does not exist, and accept new nodes');
+  addWayOptions(assign).action(
     (names: readonly string[], vcluster: string | undefined, flags: AssignFlags) => {
       if ((vcluster === undefined) === (flags.none !== true)) {
         throw new CliError('usage', 'missing virtual cluster: pass its name, or --none');
       }
       return withJournal(context, async (journal) => {
-        const author = authorOf(flags);
         if (vcluster !== undefined && flags.create !== true) await checkVCluster(journal, vcluster);
         const nodes = await expandNodes(context, journal, names);
         await checkNewNames(journal, [scopeOfNodes(nodes)], flags);
         await warnAboutMove(context, journal, nodes, vcluster ?? null);
-        if (flags.dryRun === true) return previewMoves(context, journal, nodes, vcluster ?? null, flags);
-        if (vcluster !== undefined && flags.create === true) await createVCluster(journal, vcluster, author);
-        await assignNodes(context, journal, nodes, vcluster ?? null, {
-          author,
-          ...(flags.message === undefined ? {} : { message: flags.message }),
-        });
+        if (vcluster !== undefined && flags.create === true && flags.dryRun !== true)
+          await createVCluster(journal, vcluster, authorOf(flags));
+        await carryOut(
+          context,
+          journal,
+          flags,
+          changeOfMove(context, journal, nodes, vcluster ?? null, flags),
+        );
       });
     },
   );

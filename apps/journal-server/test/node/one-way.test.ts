@@ -1,0 +1,78 @@
+/** Each command that changes nodes has `--plan`, `--rollout` and `--wait`. */
+import { afterAll, beforeAll, expect, it } from 'vitest';
+import { runHere } from '../cli/run-cli.ts';
+import { SecuredCluster } from '../support/secured-cluster.ts';
+import { admin, Image } from './image.ts';
+
+let cluster: SecuredCluster;
+
+beforeAll(async () => {
+  cluster = await SecuredCluster.start({ computeNodes: ['a1', 'a2', 'b1', 'b2'] });
+}, 90_000);
+
+afterAll(() => cluster.stop());
+
+const pact = (line: string) => admin(cluster, ...line.split(' '));
+const set = async (words: string) =>
+  /committed (\d+)/u.exec(await pact(`set files ${words} --wait-timeout 1m`))?.[1] ?? '';
+
+it.each([
+  'set',
+  'unset',
+  'commit',
+  'edit',
+  'apply',
+  'rollback',
+  'promote',
+  'node assign',
+  'node reset',
+  'group set',
+  'group remove',
+])('%s has the three options', async (command) => {
+  const { stdout } = await runHere([...command.split(' '), '--help']);
+  expect(stdout.match(/(?<=^ {2})--(?:plan|rollout|wait)(?= )/gmu)?.sort()).toEqual([
+    '--plan',
+    '--rollout',
+    '--wait',
+  ]);
+});
+
+it.each([
+  ['a', '--wait', /applied on (\d) of \1/u],
+  ['b', '--rollout 100% --healthy-for 1s --wait', /rollout-\d+: complete/u],
+])(
+  'rollbacks, a promotion, a group and a move reach the nodes of %s with %s',
+  async (name, options, result) => {
+    await pact(`node assign ${name}[1-2] ${name} --create`);
+    const images = [1, 2].map((at) => new Image(cluster, `${name}${String(at)}`));
+    for (const image of images) image.watch();
+    const files = () =>
+      images
+        .map((image) => ['/etc/motd', '/etc/new'].map((path) => image.read(path) ?? '-').join())
+        .join(' ');
+    const reaches = async (command: string, expected: string) => {
+      const log = await pact('log --type Commit');
+      expect(await pact(`${command} ${options} --plan`)).toContain('/etc/motd');
+      expect((await pact('log --type Commit')).split('\n')).toHaveLength(log.split('\n').length);
+      expect(await pact(`${command} ${options}`)).toMatch(result);
+      expect(files()).toBe(expected);
+    };
+
+    const first = await set(`/etc/motd --content first --vcluster ${name}`);
+    await set(`/etc/motd --content second --mode 0600 --vcluster ${name}`);
+    await set(`/etc/new --content new --vcluster ${name}`);
+    await reaches(`rollback --vcluster ${name} --to ${first}`, 'first,- first,-');
+    await set(`/etc/motd --content own --node ${name}[1-2]`);
+    await reaches(`rollback --node ${name}[1-2] --to ${first}`, 'first,- first,-');
+    const third = await set(`/etc/motd --content third --vcluster ${name}`);
+    expect(files()).toBe('third,- third,-');
+    await reaches(`rollback --change ${third}`, 'first,- first,-');
+
+    await set(`/etc/motd --content tried --node ${name}1`);
+    await reaches(`promote ${name}1 --commit`, 'tried,- tried,-');
+    await pact(`set files /etc/motd --content grouped --group ${name} --create`);
+    await reaches(`group set ${name} ${name}1`, 'grouped,- tried,-');
+    await reaches(`node assign ${name}2 other-${name} --create`, 'grouped,- -,-');
+  },
+  180_000,
+);

@@ -1,0 +1,99 @@
+/** The one way of a change: a command reads and checks it, and this plans it, or commits it and waits. */
+import type { AppendOptions, JournalClient } from '@pact-journal/journal-client';
+import type { NewConfigEntry, RolloutPlan } from '@pact-journal/journal-state';
+import type { MissingFile } from '@pact-journal/site-config/internal/files';
+import type { Command } from 'commander';
+import type { CliContext } from '../context.ts';
+import { CliError } from '../errors.ts';
+import { storeContents } from '../input/contents.ts';
+import { appendEach, type AppendedEntries } from '../input/each-node.ts';
+import { addAuthorOptions, authorOf, type AuthorFlags } from '../options.ts';
+import { addMarkdownOption, previewEntries, type PreviewFlags } from '../output/preview.ts';
+import { commitSteps, rolloutStep, type Reason, type Step } from './commit-plan.ts';
+import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from './rollout.ts';
+import { addWaitOptions, waitForNodes, type WaitedEntry, type WaitFlags } from './wait.ts';
+
+export interface WayFlags extends AuthorFlags, PreviewFlags, RolloutFlags, WaitFlags {
+  readonly message?: string;
+  readonly dryRun?: boolean;
+}
+
+/** `planned`: what `--plan` shows. */
+export function addWayOptions(
+  command: Command,
+  planned = 'show what would change on which nodes; commit nothing',
+): Command {
+  command
+    .option('-m, --message <text>', 'reason for the change')
+    .option('--dry-run', planned)
+    .hook('preAction', () => void rolloutPlanOf(command.opts()));
+  return addAuthorOptions(addWaitOptions(addRolloutOptions(addMarkdownOption(command))));
+}
+
+export const reasonIn = (flags: WayFlags): Reason => ({
+  author: authorOf(flags),
+  message: flags.message,
+  rollout: rolloutPlanOf(flags),
+});
+
+export const wordsOf = (flags: WayFlags): Pick<WayFlags, 'message'> & Pick<Reason, 'author'> => ({
+  author: authorOf(flags),
+  ...(flags.message === undefined ? {} : { message: flags.message }),
+});
+
+export interface CheckedChange {
+  /** The journal needs these first. */
+  readonly contents?: readonly MissingFile[] | undefined;
+  /** Prints what the change would do. Throws if the journal would refuse it. */
+  readonly plan: () => Promise<void> | void;
+  readonly steps: (rollout: RolloutPlan | undefined) => Promise<readonly Step[]> | readonly Step[];
+  /** Without a rollout, commits in place of the steps, and prints the command's own words. */
+  readonly commit?: (() => Promise<readonly WaitedEntry[]>) | undefined;
+  /** Prints what follows the plan or the commit. */
+  readonly remark?: () => void;
+}
+
+export async function carryOut(
+  context: CliContext,
+  journal: JournalClient,
+  flags: WayFlags,
+  change: CheckedChange,
+): Promise<void> {
+  if (flags.dryRun === true) {
+    await change.plan();
+    return change.remark?.();
+  }
+  const rollout = rolloutPlanOf(flags);
+  const commit = rollout === undefined ? change.commit : undefined;
+  const steps = commit === undefined ? await change.steps(rollout) : [];
+  if (rollout !== undefined && steps.length > 1)
+    throw new CliError(
+      'usage',
+      '--rollout: the nodes would get different interfaces: use "apply" with a site',
+    );
+  await storeContents(journal, change.contents ?? [], authorOf(flags));
+  const receipts = await (commit?.() ?? commitSteps(context, steps, true));
+  change.remark?.();
+  await waitForNodes(context, journal, receipts, flags);
+}
+
+interface Entries extends Pick<CheckedChange, 'contents'> {
+  readonly entries: readonly NewConfigEntry[];
+  readonly describe: (appended: AppendedEntries) => string;
+  readonly options?: Pick<AppendOptions, 'replace'>;
+}
+
+/** Returns the change that consists of ordinary entries. */
+export const changeOfEntries = (
+  context: CliContext,
+  journal: JournalClient,
+  flags: WayFlags,
+  { entries, describe, contents, options = {} }: Entries,
+): CheckedChange & { readonly commit: () => Promise<readonly WaitedEntry[]> } => ({
+  contents,
+  plan: () =>
+    previewEntries(context, journal, entries, flags, contents, { ...options, rollout: rolloutPlanOf(flags) }),
+  steps: (rollout) =>
+    rollout ? entries.map((entry) => rolloutStep(journal, { entry, ...options }, rollout)) : [],
+  commit: () => appendEach(context, journal, entries, describe, options),
+});
