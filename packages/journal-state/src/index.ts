@@ -138,15 +138,19 @@ export { RolloutTrials } from './rollouts/trials.ts';
 /** @internal */
 export { OUTPUT_LENGTH_MAX, parseRolloutPlan, usesRollouts } from './rollouts/plan.ts';
 /** @internal */
-export { journalOfWave, stagedJournal } from './rollouts/staged-journal.ts';
+export { journalOfWave, stagedJournal } from './staged-journal.ts';
 /** @internal */
 export { rolloutName, type ActiveRollout } from './rollouts/table.ts';
 /** @internal */
 export type { Effect, EffectPart, GroupEffect, Hosts, ItemEffect, NodeAction } from './effect/types.ts';
 /** @internal */
-export type { ConfigVersion, Proposed } from './effect/version.ts';
+export type { ConfigVersion } from './effect/version.ts';
 /** @internal */
-export type { LayeredConfig, VersionLayer } from './effect/layers.ts';
+export type { Moment, Proposed } from './moment/moment.ts';
+/** @internal */
+export type { MomentLayer } from './moment/layer.ts';
+/** @internal */
+export type { LayeredConfig } from './moment/layered-config.ts';
 /** @internal */
 export {
   decisionWords,

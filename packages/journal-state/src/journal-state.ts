@@ -10,13 +10,14 @@ import { EffectiveConfigs } from './config/effective.ts';
 import { resolveKey } from './config/resolve.ts';
 import { NodeDeltas } from './config/node-delta.ts';
 import { driftedNodes, withAssignment, type DriftedNode } from './deprecated.ts';
+import { checkSequence, type Moment } from './moment/moment.ts';
 import type { EvictOptions } from './past/cold-store.ts';
 import { AuditQueries } from './query/audit-queries.ts';
 import { ConfigQueries } from './query/config-queries.ts';
 import { declarations, type Declaration } from './query/declarations.ts';
 import { findEntries } from './query/entries.ts';
 import { GroupQueries } from './query/group-queries.ts';
-import { blame, checkSequence, diffConfigs, entryEffect } from './query/history.ts';
+import { blame, diffConfigs, entryEffect } from './query/history.ts';
 import type { BlameLine, HistoryFilter, KeyChange } from './query/history.ts';
 import * as status from './query/operations.ts';
 import { InventoryQueries } from './query/inventory.ts';
@@ -76,12 +77,12 @@ export interface JournalStateOptions {
   readonly sha256?: Sha256;
 }
 
-let adopt: (journal: JournalState, tables: Tables) => void;
+let adopt: (journal: JournalState, tables: Tables, wave?: Moment) => void;
 
 /** Creates a journal with these tables. It is not public, because no command could create some tables. */
-export function journalFrom(tables: Tables): JournalState {
+export function journalFrom(tables: Tables, wave?: Moment): JournalState {
   const journal = new JournalState();
-  adopt(journal, tables);
+  adopt(journal, tables, wave);
   return journal;
 }
 
@@ -94,6 +95,8 @@ export class JournalState implements JournalView {
   #tables: Tables;
   #configs: EffectiveConfigs;
   #deltas: NodeDeltas;
+  /** Set in a `stagedJournal`. */
+  #wave: Moment | undefined;
   #digest: string | undefined;
 
   /** Creates an empty journal. Use `RestoreBuilder` to restore one from a snapshot. */
@@ -104,9 +107,13 @@ export class JournalState implements JournalView {
   }
 
   static {
-    adopt = (journal, tables) => {
+    adopt = (journal, tables, wave) => {
+      journal.#wave = wave;
       journal.#tables = tables;
-      journal.#configs = new EffectiveConfigs(tables);
+      journal.#configs = new EffectiveConfigs(
+        tables,
+        wave && ((scope) => wave.layers(scope).filter(({ stored }) => stored !== undefined)),
+      );
       journal.#deltas = new NodeDeltas(journal.#configs);
     };
   }
@@ -188,7 +195,7 @@ export class JournalState implements JournalView {
 
   /** @internal */
   get inventory(): InventoryQueries {
-    return new InventoryQueries(this.#tables);
+    return new InventoryQueries(this.#tables, this.#wave);
   }
 
   /** The feature level, and what follows from it. @internal */
@@ -345,7 +352,7 @@ export class JournalState implements JournalView {
    * `nodeId`, or else of the first one. @throws JournalStateError `unknownSequence`
    */
   effectOf(sequence: EntrySeq, nodeId?: ComputeNodeId): StateDelta {
-    return entryEffect(this.#tables, this.#configs, sequence, nodeId);
+    return entryEffect(this.#tables, sequence, nodeId);
   }
 
   /** Returns what a scope declares itself, without inherited values. Without a `scope`, returns this for all scopes. */
@@ -414,7 +421,7 @@ export class JournalState implements JournalView {
   }
 
   assignment(nodeId: ComputeNodeId): VClusterId | undefined {
-    return this.#tables.nodes.assignment(nodeId) ?? undefined;
+    return (this.#wave ?? this.#tables.nodes).assignment(nodeId) ?? undefined;
   }
 
   assignments(nodeId: ComputeNodeId): readonly Assignment[] {

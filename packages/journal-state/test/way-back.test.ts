@@ -26,7 +26,7 @@ it('the way back to each entry equals the difference of the whole configurations
   const scopes: readonly Scope[] = ['Global', vcluster('x'), node('n1'), node('n2'), node('n3')];
   for (let at = 0; at < journal.entryCount; at += 1) {
     const sequence = at as EntrySeq;
-    expect(scopes.map(journal.config.wayBack(sequence))).toEqual(
+    expect(scopes.map((scope) => journal.config.at().difference(journal.config.at(sequence), scope))).toEqual(
       scopes.map((scope) =>
         diffConfigs(journal.effectiveConfig(scope), journal.effectiveConfigAt(scope, sequence)),
       ),

@@ -1,6 +1,7 @@
 /** Changes the key of secrets, encrypts stored ones again, and erases contents. */
 import { decodeBase64 } from '../base64.ts';
 import { JournalStateError } from '../errors.ts';
+import { checkSequence, Moment } from '../moment/moment.ts';
 import { restoredKeys } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { refuse } from '../parse/fields.ts';
@@ -8,7 +9,6 @@ import { scopesIn } from '../parse/scope.ts';
 import { PLATFORM_ADMIN } from '../policy/actions.ts';
 import { fileUses } from '../query/content-use.ts';
 import { filesIn } from '../tables/content-usage.ts';
-import { wayBack } from '../query/way-back.ts';
 import type { SecretCommand } from '../secret-types.ts';
 import { ERASED } from '../tables/content-index.ts';
 import { plainSize } from '../tables/contents.ts';
@@ -81,9 +81,10 @@ export function checkErased(tables: Tables, entry: NewConfigEntry): void {
   const keys = restoredKeys(state_delta);
   const isRestored = (item: DeltaItem): boolean =>
     keys?.some(({ kind, key }) => kind === 'files' && key === item.key) ?? true;
-  const back = wayBack(tables, parent);
+  checkSequence(tables, parent);
+  const [now, then] = [new Moment(tables), new Moment(tables, parent)];
   for (const each of scopesIn(scope))
-    refuseErased(tables, [...filesIn({ state_delta: back(each) })].filter(isRestored));
+    refuseErased(tables, [...filesIn({ state_delta: now.difference(then, each) })].filter(isRestored));
 }
 
 /** Like `checkErased`, for a change of several scopes. */

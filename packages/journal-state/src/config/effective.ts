@@ -12,7 +12,7 @@ import { compareKeys } from './keys.ts';
 import { scopeKey } from './layer.ts';
 import { layersIn, layersOf, type LayerTables } from './layers-of.ts';
 import type { Declared, KeyCell } from './cell.ts';
-import type { Layer } from './layer.ts';
+import type { LayerView } from './layer.ts';
 
 const CACHED_SCOPES_MAX = 64;
 const KEYS_PER_STEP = 256;
@@ -37,25 +37,18 @@ export class EffectiveConfigs {
   readonly #tables: LayerTables;
   /** The least recently used one comes first. */
   readonly #cache = new Map<string, CachedConfig>();
+  /** Returns the present layers of a scope, the widest first. */
+  readonly layers: (scope: Scope) => readonly LayerView[];
 
-  constructor(of: { readonly entries: EntryLog } & LayerTables) {
+  constructor(of: { readonly entries: EntryLog } & LayerTables, layers?: EffectiveConfigs['layers']) {
+    this.layers = layers ?? ((scope) => layersOf(of, scope));
     this.#entries = of.entries;
     this.#tables = of;
   }
 
-  /** Returns the layers of a scope, the widest first. */
-  layers(scope: Scope): readonly Layer[] {
-    return layersOf(this.#tables, scope);
-  }
-
   /** Returns the layers of a node as if it belonged to this virtual cluster. */
-  layersOfNodeIn(nodeId: ComputeNodeId, vclusterId: VClusterId | null): readonly Layer[] {
+  layersOfNodeIn(nodeId: ComputeNodeId, vclusterId: VClusterId | null): readonly LayerView[] {
     return layersIn(this.#tables, { Node: nodeId }, vclusterId);
-  }
-
-  /** Returns the layers right after an entry. */
-  layersAt(scope: Scope, sequence: number): readonly Layer[] {
-    return layersOf(this.#tables, scope, sequence);
   }
 
   /** Returns the present configuration of the scope. */
@@ -76,7 +69,7 @@ export class EffectiveConfigs {
    * have to be read from an entry.
    */
   *stepsAt(scope: Scope, sequence: number): Steps<EffectiveConfig> {
-    const layers = this.layersAt(scope, sequence);
+    const layers = layersOf(this.#tables, scope, sequence);
     const reader = new VersionReader(this.#entries);
     const read: Reading = (cell) => reader.read(cell, cell.versionAt(sequence));
     const kinds = new Map<DeltaKind, KindConfig>();
@@ -93,7 +86,7 @@ export class EffectiveConfigs {
 }
 
 /** Returns a text that is equal only for the same layers in the same state. */
-export function stampOf(layers: readonly Layer[]): string {
+export function stampOf(layers: readonly LayerView[]): string {
   return layers.map((layer) => `${String(layer.number)}:${String(layer.revision)}`).join(' ');
 }
 
@@ -111,11 +104,11 @@ export function mapKinds<T>(of: (kind: DeltaKind) => T): { readonly [Kind in Del
 }
 
 /** Merges sorted layers. The narrowest layer that declares a key determines its value. */
-function mergeKind(layers: readonly Layer[], kind: DeltaKind, read: Reading): KindConfig {
+function mergeKind(layers: readonly LayerView[], kind: DeltaKind, read: Reading): KindConfig {
   return toEnd(mergeSteps(layers, kind, read));
 }
 
-function* mergeSteps(layers: readonly Layer[], kind: DeltaKind, read: Reading): Steps<KindConfig> {
+function* mergeSteps(layers: readonly LayerView[], kind: DeltaKind, read: Reading): Steps<KindConfig> {
   const lists = layers.map((layer) => layer.cells(kind)).filter((cells) => cells.length > 0);
   if (lists.length === 0) return NOTHING;
   const merged = new Map<string, EffectiveItem>();
@@ -137,7 +130,7 @@ function* mergeSteps(layers: readonly Layer[], kind: DeltaKind, read: Reading): 
   }
 }
 
-function resolveWith(layers: readonly Layer[], kind: DeltaKind, key: string, read: Reading): Declared {
+function resolveWith(layers: readonly LayerView[], kind: DeltaKind, key: string, read: Reading): Declared {
   const cells = layers.flatMap((layer) => layer.cells(kind).filter(({ of }) => of.key === key));
   return cells.map(read).reduce(overriding, undefined);
 }

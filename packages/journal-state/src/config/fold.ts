@@ -1,5 +1,5 @@
 /**
- * Applies entries to the configuration of their scopes.
+ * Applies entries to the configuration of their scopes: to the stored layers, or to the drafts of a `Moment`.
  *
  * Commit, AutoConverge and BootConfig set and remove keys in their scope. A Rollback to a parent restores the
  * *effective* configuration that the scope had right after the parent. If a wider scope has changed a key since then,
@@ -18,8 +18,9 @@ import type { ConfigKey } from './cell.ts';
 import { UNSET } from './cell.ts';
 import type { Declared, KeyCell, KeyVersion } from './cell.ts';
 import { partsOf } from './change-parts.ts';
-import type { Layer, LayerScope } from './layer.ts';
-import { layersOf, type LayerTables } from './layers-of.ts';
+import type { KeyTable } from './keys.ts';
+import type { Layer, LayerScope, LayerView } from './layer.ts';
+import { layersOf, type LayerTables, isNode } from './layers-of.ts';
 import {
   coveredBy,
   declaredBy,
@@ -38,6 +39,24 @@ export type FoldEntry = Pick<
   'sequence' | 'entry_type' | 'scope' | 'state_delta' | 'parent' | 'expires' | 'keeps_until_changed'
 >;
 
+/** A stored layer, or a draft that copies on write. */
+export type FoldLayer = LayerView & Pick<Layer, 'rememberKept' | 'set'>;
+
+/** Applies one entry to one layer. `delta`: the items of the entry for that scope. */
+export type LayerWriter = (layer: FoldLayer, delta: StateDelta | null, sequence: EntrySeq) => void;
+
+/** Replaces the stored keys and layers, for entries that are not in the log. */
+export interface FoldDraft {
+  readonly keys: Pick<KeyTable, 'find' | 'intern'>;
+  widerLayers(scope: LayerScope): readonly LayerView[];
+}
+
+/** Returns what follows a kept value when a wider scope sets the key in the entry `seq`. */
+export function afterKept(cell: KeyCell, seq: number): readonly [KeyVersion, Declared] {
+  const own = coveredBy(cell.setBy, cell);
+  return [{ seq, setBy: own?.set_by ?? UNSET }, own];
+}
+
 /** A value that a scope had from a wider one, and that the wider scopes no longer give it. */
 interface LostValue {
   readonly of: ConfigKey;
@@ -47,8 +66,8 @@ interface LostValue {
 
 /** Returns the keys whose value in the layers `then` was another one right after `target` than it is in `now`. */
 function lostBetween(
-  then: readonly Layer[],
-  now: readonly Layer[],
+  then: readonly LayerView[],
+  now: readonly LayerView[],
   target: number,
   reader: VersionReader,
 ): readonly LostValue[] {
@@ -70,8 +89,13 @@ export class ConfigFold {
   readonly #tables: LayerTables;
   /** Maps entries whose TTL has ended to the entry that ended it. */
   readonly #endedBy: Endings;
+  readonly #draft: FoldDraft | undefined;
+  readonly #keys: FoldDraft['keys'];
 
-  constructor(entries: EntryLog, tables: LayerTables, endedBy: Endings) {
+  /** With a `draft`, use only `writerOf`. */
+  constructor(entries: EntryLog, tables: LayerTables, endedBy: Endings, draft?: FoldDraft) {
+    this.#draft = draft;
+    this.#keys = (draft ?? tables.scopes).keys;
     this.#endedBy = endedBy;
     this.#entries = entries;
     this.#scopes = tables.scopes;
@@ -90,29 +114,45 @@ export class ConfigFold {
     if (entry.entry_type !== 'Rollback')
       for (const layer of layers) this.#declare(entry.state_delta, entry.sequence, layer);
     else if (entry.expires !== undefined) this.#expire(entry, entry.expires, layers);
-    else this.#rollBack(entry, layers);
+    else {
+      const write = this.#rollingBack(entry, entry.keeps_until_changed === true);
+      for (const layer of layers) write(layer, null, entry.sequence);
+    }
     for (const layer of layers) layer.version = entry.sequence;
   }
 
-  /** Applies the values of a change. One that undoes an entry restores the earlier versions, as a rollback does. */
+  /** Applies the values of a change. */
   applyChange(change: Change, sequence: EntrySeq): void {
-    const reader = new VersionReader(this.#entries);
+    const write = this.#changing(change.undoes);
     for (const { scope, delta } of partsOf(change)) {
       const layer = this.#scopes.layer(scope);
       layer.version = sequence;
-      if (change.undoes === undefined) {
-        this.#declare(delta, sequence, layer);
-        continue;
-      }
-      const keys = DELTA_KINDS.flatMap((kind) =>
-        delta[kind].flatMap(({ key }) => this.#scopes.keys.find(kind, key) ?? []),
-      );
-      for (const cell of keys.flatMap((of) => layer.cell(of) ?? []))
-        this.#restore(layer, cell, change.undoes - 1, sequence, reader);
+      write(layer, delta, sequence);
     }
   }
 
-  #declare(delta: StateDelta | null, sequence: EntrySeq, layer: Layer): void {
+  /** Returns the writer for an entry that is not in the log. */
+  writerOf(entry: Pick<ConfigEntry, 'change' | 'entry_type' | 'parent' | 'state_delta'>): LayerWriter {
+    const { change, entry_type } = entry;
+    return change === undefined && entry_type === 'Rollback'
+      ? this.#rollingBack(entry, true)
+      : this.#changing(change?.undoes);
+  }
+
+  /** A change that undoes an entry restores the earlier versions, as a rollback does. */
+  #changing(undoes: EntrySeq | undefined): LayerWriter {
+    if (undoes === undefined) return (layer, delta, sequence) => this.#declare(delta, sequence, layer);
+    const reader = new VersionReader(this.#entries);
+    return (layer, delta, sequence) => {
+      const keys = DELTA_KINDS.flatMap(
+        (kind) => delta?.[kind].flatMap(({ key }) => this.#keys.find(kind, key) ?? []) ?? [],
+      );
+      for (const cell of keys.flatMap((of) => layer.cell(of) ?? []))
+        this.#restore(layer, cell, undoes - 1, sequence, reader);
+    };
+  }
+
+  #declare(delta: StateDelta | null, sequence: EntrySeq, layer: FoldLayer): void {
     if (delta === null) return;
     // One line per kind is faster than a loop over the names, which matters for a million entries.
     this.#declareItems('mounts', delta.mounts, sequence, layer);
@@ -124,53 +164,58 @@ export class ConfigFold {
     this.#declareItems('gpu', delta.gpu, sequence, layer);
   }
 
-  #declareItems(kind: DeltaKind, items: readonly DeltaItem[], sequence: EntrySeq, layer: Layer): void {
+  #declareItems(kind: DeltaKind, items: readonly DeltaItem[], sequence: EntrySeq, layer: FoldLayer): void {
     // Most kinds have no items, and an iterator for each would cost time in a million entries.
     if (items.length === 0) return;
     const version = { seq: sequence, setBy: sequence };
     for (const item of items) {
-      if (item.action === 'Unset') this.#unset(this.#scopes.keys.find(kind, item.key), sequence, layer);
-      else this.#set(layer, this.#scopes.keys.intern(kind, item.key), version, declaredBy(item, sequence));
+      if (item.action === 'Unset') this.#unset(this.#keys.find(kind, item.key), sequence, layer);
+      else this.#set(layer, this.#keys.intern(kind, item.key), version, declaredBy(item, sequence));
     }
   }
 
-  #unset(of: ConfigKey | undefined, sequence: number, layer: Layer): void {
+  #unset(of: ConfigKey | undefined, sequence: number, layer: FoldLayer): void {
     if (of === undefined || (layer.cell(of)?.isUnset ?? true)) return;
     this.#set(layer, of, { seq: sequence, setBy: UNSET }, undefined);
   }
 
   /** Sets the declaration of a key in the layer. Narrower scopes stop keeping an old value of this key. */
-  #set(layer: Layer, of: ConfigKey, version: KeyVersion, declared: Declared): void {
-    layer.set(of, version, declared, declared === null && this.#entries.typeOf(version.setBy) === 'Rollback');
-    if (of.kept === 0 || (layer.scope !== 'Global' && 'Node' in layer.scope)) return;
-    for (const { isKept, scope } of of.cells) {
+  #set(layer: FoldLayer, of: ConfigKey, version: KeyVersion, declared: Declared): void {
+    const isInLog = this.#draft === undefined || version.setBy !== version.seq;
+    layer.set(
+      of,
+      version,
+      declared,
+      declared === null && isInLog && this.#entries.typeOf(version.setBy) === 'Rollback',
+    );
+    // A draft calls `afterKept` when it reads a cell, so it never visits all nodes.
+    if (of.kept === 0 || isNode(layer.scope) || this.#draft !== undefined) return;
+    for (const cell of of.cells) {
+      const { isKept, scope } = cell;
       const narrower: Layer | undefined =
         isKept && scope !== layer.scope ? this.#scopes.find(scope) : undefined;
       if (narrower === undefined || !this.#widerLayers(narrower.scope, version.seq).includes(layer)) continue;
-      const cell = narrower.cell(of);
-      const own = cell && coveredBy(cell.setBy, cell);
-      narrower.set(of, { seq: version.seq, setBy: own?.set_by ?? UNSET }, own);
+      narrower.set(of, ...afterKept(cell, version.seq));
       narrower.version = version.seq;
     }
   }
 
   // -- rollback -------------------------------------------------------------------------------------------------
 
-  #rollBack(entry: FoldEntry, layers: readonly Layer[]): void {
+  #rollingBack(entry: Pick<FoldEntry, 'parent' | 'state_delta'>, isKept: boolean): LayerWriter {
     const target = entry.parent;
     assert(target !== null, 'a rollback names what to go back to');
     const reader = new VersionReader(this.#entries);
     const isRestored = this.#restoredBy(entry.state_delta);
     const lost = this.#lostValues(target, reader, isRestored);
-    for (const layer of layers) {
+    return (layer, _, sequence) => {
       for (const cell of layer.allCells())
-        if (cell.seq > target && isRestored(cell.of))
-          this.#restore(layer, cell, target, entry.sequence, reader);
-      this.#keep(lost(layer.scope, entry.sequence), entry, layer, reader);
-    }
+        if (cell.seq > target && isRestored(cell.of)) this.#restore(layer, cell, target, sequence, reader);
+      this.#keep(lost(layer.scope, sequence), sequence, isKept, layer, reader);
+    };
   }
 
-  #restore(layer: Layer, cell: KeyCell, target: number, seq: number, reader: VersionReader): void {
+  #restore(layer: FoldLayer, cell: KeyCell, target: number, seq: number, reader: VersionReader): void {
     const version = cell.versionAt(target);
     const { setBy, isKept = false } = version ?? { setBy: UNSET };
     if (setBy !== cell.setBy || isKept !== cell.isKept)
@@ -181,34 +226,44 @@ export class ConfigFold {
   #restoredBy(delta: StateDelta | null): (of: ConfigKey) => boolean {
     const keys = restoredKeys(delta);
     if (keys === undefined) return () => true;
-    const named = new Set(keys.map(({ kind, key }) => this.#scopes.keys.find(kind, key)));
+    const named = new Set(keys.map(({ kind, key }) => this.#keys.find(kind, key)));
     return (of) => named.has(of);
   }
 
   /** If wider scopes have changed since the target, the rolled back scope keeps the old values. */
-  #keep(lost: readonly LostValue[], entry: FoldEntry, layer: Layer, reader: VersionReader): void {
-    const isKept = entry.keeps_until_changed === true;
+  #keep(
+    lost: readonly LostValue[],
+    seq: EntrySeq,
+    isKept: boolean,
+    layer: FoldLayer,
+    reader: VersionReader,
+  ): void {
     for (const { of, wanted } of lost) {
       const own = layer.cell(of);
       if (own?.isUnset === false) {
-        if (isKept) this.#keepAttributes(own, wanted, entry.sequence, layer, reader);
+        if (isKept) this.#keepAttributes(own, wanted, seq, layer, reader);
         continue;
       }
-      const setBy = wanted?.set_by ?? entry.sequence;
-      this.#set(layer, of, { seq: entry.sequence, setBy, isKept }, wanted ?? null);
-      const cell = layer.cell(of);
-      if (cell !== undefined && (of.kind === 'network' || this.#entries.isChange(setBy))) cell.rememberKept();
+      const setBy = wanted?.set_by ?? seq;
+      this.#set(layer, of, { seq, setBy, isKept }, wanted ?? null);
+      if (of.kind === 'network' || (setBy !== seq && this.#entries.isChange(setBy))) layer.rememberKept(of);
     }
   }
 
   /** An interface that inherits also keeps its old attributes, unless it ends with a TTL. */
-  #keepAttributes(cell: KeyCell, wider: Declared, seq: EntrySeq, layer: Layer, reader: VersionReader): void {
+  #keepAttributes(
+    cell: KeyCell,
+    wider: Declared,
+    seq: EntrySeq,
+    layer: FoldLayer,
+    reader: VersionReader,
+  ): void {
     const { of, declared: own } = cell;
     if (!own || !isPartial(of, own) || reader.hasTtl(own.set_by)) return;
     const wanted = overriding(wider, own);
-    if (sameDeclared(wanted, resolveKey(layersOf(this.#tables, layer.scope, seq), of))) return;
+    if (sameDeclared(wanted, resolveKey([...this.#presentWider(layer.scope, seq), layer], of))) return;
     this.#set(layer, of, { seq, setBy: seq, isKept: true }, wanted);
-    cell.rememberKept(own);
+    layer.rememberKept(of, own);
   }
 
   /**
@@ -223,7 +278,7 @@ export class ConfigFold {
     const known = new Map<string, readonly LostValue[]>();
     return (scope, sequence) => {
       const then = this.#widerLayers(scope, target);
-      const now = this.#widerLayers(scope, sequence);
+      const now = this.#presentWider(scope, sequence);
       const key = [then, now].map((layers) => layers.map(({ number }) => number).join()).join(' ');
       let lost = known.get(key);
       if (lost === undefined) {
@@ -248,9 +303,14 @@ export class ConfigFold {
   }
 
   /** Returns the layers that are wider than this scope, as of right after `sequence`. The widest comes first. */
-  #widerLayers(scope: LayerScope, sequence: number): readonly Layer[] {
+  #widerLayers(scope: LayerScope, sequence: number): readonly LayerView[] {
     const own = this.#scopes.find(scope);
     return layersOf(this.#tables, scope, sequence).filter((layer) => layer !== own);
+  }
+
+  /** Like `#widerLayers`, for the entry that is being applied. */
+  #presentWider(scope: LayerScope, sequence: number): readonly LayerView[] {
+    return this.#draft?.widerLayers(scope) ?? this.#widerLayers(scope, sequence);
   }
 
   // -- the end of a ttl -----------------------------------------------------------------------------------------
@@ -262,7 +322,7 @@ export class ConfigFold {
     const reader = new VersionReader(this.#entries);
     for (const kind of DELTA_KINDS) {
       for (const { key } of delta[kind]) {
-        const of = this.#scopes.keys.intern(kind, key);
+        const of = this.#keys.intern(kind, key);
         for (const layer of layers) {
           const cell = layer.cell(of);
           if (cell === undefined || cell.setBy !== expired) continue;
@@ -278,7 +338,7 @@ export class ConfigFold {
   }
 
   /** Returns true if the value was kept only until a wider scope changed the key, and one has changed it. */
-  #hasEnded(version: KeyVersion | undefined, { of }: KeyCell, layer: Layer, sequence: number): boolean {
+  #hasEnded(version: KeyVersion | undefined, { of }: KeyCell, layer: FoldLayer, sequence: number): boolean {
     if (version?.isKept !== true) return false;
     return this.#widerLayers(layer.scope, sequence).some(
       (wider) => (wider.cell(of)?.seq ?? UNSET) > version.seq,

@@ -59,13 +59,28 @@ export class KeyTable {
     const keys = this.#kinds[kind];
     let known = keys.get(key);
     if (known === undefined) {
-      const [number, digest] = [this.numbered.length, recordDigest(key, recordDigest(kind))];
-      known = { kind, key, number, digest, versions: this.#versions, cells: [], kept: 0 };
+      known = this.#create(kind, key);
       this.numbered.push(known);
       keys.set(known.key, known);
       this.#noteSpelling(known);
     }
     return known;
+  }
+
+  /** Returns a view that keeps new keys to itself. */
+  draft(): Pick<KeyTable, 'find' | 'intern'> {
+    const added: { [Kind in DeltaKind]?: Map<string, ConfigKey> } = {};
+    const find: KeyTable['find'] = (kind, key) => added[kind]?.get(key) ?? this.find(kind, key);
+    const add = (of: ConfigKey): ConfigKey => {
+      (added[of.kind] ??= new Map()).set(of.key, of);
+      return of;
+    };
+    return { find, intern: (kind, key) => find(kind, key) ?? add(this.#create(kind, key)) };
+  }
+
+  #create(kind: DeltaKind, key: string): ConfigKey {
+    const [number, digest] = [this.numbered.length, recordDigest(key, recordDigest(kind))];
+    return { kind, key, number, digest, versions: this.#versions, cells: [], kept: 0 };
   }
 
   #noteSpelling(of: ConfigKey): void {

@@ -4,6 +4,7 @@ import type { StoredList } from '../past/stored-list.ts';
 import { extendDigest, recordDigest } from '../tables/table-digest.ts';
 import type { RecordDigest, TableDigest } from '../tables/table-digest.ts';
 import type { DeltaKind, GroupScope, Scope } from '../types.ts';
+import type { EffectiveItem } from '../view.ts';
 import { KeyCell, UNSET } from './cell.ts';
 import type { CellState, ConfigKey, Declared, KeyVersion } from './cell.ts';
 import { compareKeys } from './keys.ts';
@@ -46,6 +47,11 @@ export interface LayerState {
   readonly version: number;
   readonly cellCount: number;
 }
+
+/** Read access to a stored layer, or to a layer of a `Moment`. */
+export type LayerView = Readonly<
+  Pick<Layer, 'allCells' | 'cell' | 'cells' | 'itemCount' | 'number' | 'revision' | 'scope' | 'version'>
+>;
 
 /** The declarations of one scope, by kind and key, with their history. */
 export class Layer implements Changing<LayerState> {
@@ -147,6 +153,11 @@ export class Layer implements Changing<LayerState> {
     if (of.kind === 'files' || !isNode) totals.sharedInputs += 1;
   }
 
+  /** See `KeyCell.rememberKept`. */
+  rememberKept(of: ConfigKey, covered?: EffectiveItem): void {
+    this.cell(of)?.rememberKept(covered);
+  }
+
   #count(cell: KeyCell): void {
     if (cell.hasItem) this.itemCount += 1;
     if (cell.isKept) cell.of.kept += 1;
@@ -166,24 +177,9 @@ export class Layer implements Changing<LayerState> {
     this.#count(cell);
   }
 
-  /** Returns a copy for reading, in which these cells replace the cells with the same keys. No table or key refers to the copy. */
-  with(cells: readonly KeyCell[]): Layer {
-    const copy = new Layer(this.scope, this.number, this.#context);
-    for (const cell of new Map([...this.#cells, ...cells].map((each) => [each.of, each])).values()) {
-      copy.#insert(cell);
-      if (cell.hasItem) copy.itemCount += 1;
-    }
-    return Object.assign(copy, { revision: this.revision, version: this.version });
-  }
-
   #add(cell: KeyCell): KeyCell {
-    this.#insert(cell);
-    cell.of.cells.push(cell);
-    return cell;
-  }
-
-  #insert(cell: KeyCell): void {
     const { of } = cell;
+    of.cells.push(cell);
     this.#cells.push(cell);
     this.#sorted = undefined;
     if (this.#byKey !== undefined) {
@@ -192,6 +188,7 @@ export class Layer implements Changing<LayerState> {
       this.#byKey = new Map(this.#cells.map((known) => [known.of, known]));
       this.#keys.length = 0;
     }
+    return cell;
   }
 
   #digestOf(cell: KeyCell): RecordDigest {

@@ -1,13 +1,14 @@
-import type { GroupTable } from '../tables/groups.ts';
-import type { NodeTable } from '../tables/nodes.ts';
-import type { Layer, LayerScope } from './layer.ts';
+import type { Layer, LayerScope, LayerView } from './layer.ts';
 import type { ScopeTable } from './scopes.ts';
 
 /** The tables that decide which layers a scope has. */
 export interface LayerTables {
   readonly scopes: ScopeTable;
-  readonly nodes: NodeTable;
-  readonly groups: GroupTable;
+  readonly nodes: {
+    assignment(nodeId: string): string | null;
+    assignmentAt(nodeId: string, sequence: number): string | null;
+  };
+  readonly groups: { of(nodeId: string, sequence?: number): readonly string[] };
 }
 
 /** Returns the layers of a scope right after an entry, or now. The widest comes first. A scope without entries has no layer. */
@@ -26,19 +27,33 @@ export function layersIn(
   assigned: string | null,
   sequence?: number,
 ): readonly Layer[] {
-  const layers = [scopes.global];
-  const add = (layer: Layer | undefined): void => {
+  const names = scopes.groups.size > 0 && isNode(scope) ? groups.of(scope.Node, sequence) : NO_GROUPS;
+  return stackOf(scopes, scope, assigned, names);
+}
+
+/** Returns the layers that give a scope its values, the widest first. Only a node has a virtual cluster and groups. */
+export function stackOf<Found>(
+  source: { find(scope: LayerScope): Found | undefined },
+  scope: LayerScope,
+  VCluster: string | null,
+  groups: readonly string[],
+): readonly Found[] {
+  const layers: Found[] = [];
+  const add = (each: LayerScope): void => {
+    const layer = source.find(each);
     if (layer !== undefined) layers.push(layer);
   };
-  if (scope === 'Global') return layers;
-  if ('Node' in scope) {
-    if (assigned !== null) add(scopes.findVCluster(assigned));
-    if (scopes.groups.size > 0)
-      for (const name of groups.of(scope.Node, sequence)) add(scopes.groups.get(name));
-  }
-  add(scopes.find(scope));
+  if (scope !== 'Global') add('Global');
+  if (VCluster !== null) add({ VCluster });
+  for (const Group of groups) add({ Group });
+  add(scope);
   return layers;
 }
 
+export const NO_GROUPS: readonly string[] = [];
+
+export const isNode = (scope: LayerScope): scope is { readonly Node: string } =>
+  scope !== 'Global' && 'Node' in scope;
+
 /** Returns true for the layers that are not a part of an overlay. These belong to groups and nodes. */
-export const isNarrow = ({ scope }: Layer): boolean => scope !== 'Global' && !('VCluster' in scope);
+export const isNarrow = ({ scope }: LayerView): boolean => scope !== 'Global' && !('VCluster' in scope);

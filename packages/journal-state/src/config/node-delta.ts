@@ -8,7 +8,7 @@ import { resolveKey, sameDeclared } from './resolve.ts';
 import type { ConfigKey, KeyCell } from './cell.ts';
 import { compareKeys } from './keys.ts';
 import { isNarrow } from './layers-of.ts';
-import type { Layer } from './layer.ts';
+import type { LayerView } from './layer.ts';
 
 /**
  * A full cache keeps its nodes until it has missed many times. If each booting node replaced another one, their deltas would live
@@ -86,24 +86,24 @@ export class NodeDeltas {
   }
 }
 
-function ownLayer(layers: readonly Layer[]): Layer | undefined {
+function ownLayer(layers: readonly LayerView[]): LayerView | undefined {
   const last = layers.at(-1);
   return last !== undefined && last.scope !== 'Global' && 'Node' in last.scope ? last : undefined;
 }
 
-function deviates(cell: KeyCell, own: Layer, wider: readonly Layer[]): boolean {
+function deviates(cell: KeyCell, own: LayerView, wider: readonly LayerView[]): boolean {
   return !cell.isUnset && !sameDeclared(resolveKey([...wider, own], cell.of), resolveKey(wider, cell.of));
 }
 
 /** Returns the keys that at least one of the layers declares, sorted. */
-function declaredKeys(layers: readonly Layer[], kind: DeltaKind): readonly ConfigKey[] {
+function declaredKeys(layers: readonly LayerView[], kind: DeltaKind): readonly ConfigKey[] {
   const keys: ConfigKey[] = [];
   for (const layer of layers) for (const { isUnset, of } of layer.cells(kind)) if (!isUnset) keys.push(of);
   return layers.length > 1 ? [...new Set(keys)].sort((a, b) => compareKeys(a.key, b.key)) : keys;
 }
 
 /** Returns what the last `count` layers add to the others. */
-export function deltaOfLast(layers: readonly Layer[], count: number): StateDelta {
+export function deltaOfLast(layers: readonly LayerView[], count: number): StateDelta {
   const [wider, last] = [layers.slice(0, layers.length - count), layers.slice(layers.length - count)];
   return mapKinds((kind) =>
     declaredKeys(last, kind).map(

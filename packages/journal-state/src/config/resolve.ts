@@ -10,7 +10,7 @@ import { UNSET } from './cell.ts';
 import type { ConfigKey, Declared, KeyCell, KeyVersion } from './cell.ts';
 import { deltaIn } from './change-parts.ts';
 import { inheritedValue, inherits } from './interface.ts';
-import type { Layer } from './layer.ts';
+import type { LayerView } from './layer.ts';
 
 /** Returns the declaration of an item in the entry `seq`. */
 export function declaredBy(item: DeltaItem, seq: EntrySeq): Declared {
@@ -69,7 +69,7 @@ export function coveredBy(sequence: number, cell: KeyCell): EffectiveItem | unde
 const indexes = new WeakMap<StateDelta, ReadonlyMap<string, DeltaItem>>();
 
 /** Returns the item of a delta for a key. */
-export const itemIn = (delta: StateDelta, { kind, key }: ConfigKey): DeltaItem | undefined =>
+const itemIn = (delta: StateDelta, { kind, key }: ConfigKey): DeltaItem | undefined =>
   indexItems(delta).get(`${kind}/${key}`);
 
 function indexItems(delta: StateDelta): ReadonlyMap<string, DeltaItem> {
@@ -97,7 +97,7 @@ function sameSpec(a: DeltaItem['spec'], b: DeltaItem['spec']): boolean {
  * Returns the present declaration of a key in the narrowest layer that has one. `null` and undefined both mean that the
  * key is absent.
  */
-export function resolveKey(layers: readonly Layer[], of: ConfigKey): Declared {
+export function resolveKey(layers: readonly LayerView[], of: ConfigKey): Declared {
   for (let at = layers.length - 1; at >= 0; at -= 1) {
     const declared = layers[at]?.cell(of)?.declared;
     if (declared === undefined) continue;
@@ -108,7 +108,7 @@ export function resolveKey(layers: readonly Layer[], of: ConfigKey): Declared {
 
 /** Returns the declaration right after `sequence`. */
 export function resolveKeyAt(
-  layers: readonly Layer[],
+  layers: readonly LayerView[],
   of: ConfigKey,
   sequence: number,
   reader: VersionReader,

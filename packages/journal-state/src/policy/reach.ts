@@ -3,10 +3,10 @@ import { RULES_FOR_TEMPLATE_APPROVALS } from '../apply/rules.ts';
 import { scopeKey, type LayerScope } from '../config/layer.ts';
 import { canListNodes, hasLiquid, isLiquid } from '../config/liquid.ts';
 import { VARIABLES_FOLDER } from '../config/template.ts';
+import { Moment } from '../moment/moment.ts';
 import { canonicalKey } from '../parse/canonical-key.ts';
 import { EMPTY_DELTA, restoredKeys } from '../parse/delta.ts';
 import { nodesIn, scopesIn } from '../parse/scope.ts';
-import { wayBack } from '../query/way-back.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ComputeNodeId, ConfigEntry, StateDelta, VClusterId } from '../types.ts';
@@ -102,8 +102,8 @@ export function entryChangesInputs(tables: Tables, entry: Requested): boolean {
       values: [{ scope, state_delta: state_delta ?? EMPTY_DELTA }],
     });
   if (parent === null || parent >= tables.entries.length) return true;
-  const undone = wayBack(tables, parent);
-  return scopesIn(scope).some((each) => hasInputs(undone(each)));
+  const [now, then] = [new Moment(tables), new Moment(tables, parent)];
+  return scopesIn(scope).some((each) => hasInputs(now.difference(then, each)));
 }
 
 /** Returns true if a change can alter the output of templates on nodes outside of its scopes. */

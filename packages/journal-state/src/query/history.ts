@@ -3,14 +3,14 @@ import { changeItem } from '../config/node-delta.ts';
 import { mapKinds } from '../config/effective.ts';
 import type { EffectiveConfigs } from '../config/effective.ts';
 import { VersionReader, sameDeclared } from '../config/resolve.ts';
+import { checkSequence, Moment } from '../moment/moment.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { compareKeys } from '../config/keys.ts';
 import type { KeyCell } from '../config/cell.ts';
-import { JournalStateError } from '../errors.ts';
 import { emptyDelta } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { isNodeList } from '../parse/scope.ts';
-import { toEnd, type Matches } from '../steps.ts';
+import type { Matches } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type {
@@ -74,14 +74,6 @@ export interface BlameLine {
   readonly restored_by?: EntrySeq;
   /** When the TTL of the value ends, if it has one. */
   readonly expires_at?: Timestamp;
-}
-
-/** @throws JournalStateError `unknownSequence` */
-export function checkSequence(tables: Tables, sequence: number): void {
-  const count = tables.entries.length;
-  if (Number.isSafeInteger(sequence) && sequence >= 0 && sequence < count) return;
-  const known = count === 0 ? 'the journal is empty' : `the newest entry is ${String(count - 1)}`;
-  throw new JournalStateError('unknownSequence', `entry ${String(sequence)} does not exist: ${known}`);
 }
 
 /** Returns the items that change one configuration into the other, sorted by key within each kind. */
@@ -186,17 +178,11 @@ export function* blame(
  * Returns what an entry changed in the configuration of its scope. If it has several nodes, returns the change of
  * `nodeId`, or else of the first one.
  */
-export function entryEffect(
-  tables: Tables,
-  configs: EffectiveConfigs,
-  sequence: EntrySeq,
-  nodeId?: ComputeNodeId,
-): StateDelta {
+export function entryEffect(tables: Tables, sequence: EntrySeq, nodeId?: ComputeNodeId): StateDelta {
   checkSequence(tables, sequence);
   const { change, entry_type, scope: all } = tables.entries.get(sequence);
   if (!changesConfiguration(entry_type)) return emptyDelta();
   const named = change !== undefined && nodeId !== undefined ? { Node: nodeId } : all;
   const scope = isNodeList(named) ? { Node: nodeId ?? named.Nodes[0] ?? '' } : named;
-  const [before, after] = [sequence - 1, sequence].map((at) => toEnd(configs.stepsAt(scope, at)));
-  return before === undefined || after === undefined ? emptyDelta() : diffConfigs(before, after);
+  return new Moment(tables, sequence - 1).difference(new Moment(tables, sequence), scope);
 }

@@ -1,9 +1,11 @@
 /** What templates and boot files need to know about all nodes, without merging the whole configuration of each one. */
 import type { ConfigKey } from '../config/cell.ts';
 import { compareKeys } from '../config/keys.ts';
-import type { Layer } from '../config/layer.ts';
+import type { LayerView } from '../config/layer.ts';
 import { isNarrow, layersOf } from '../config/layers-of.ts';
 import { resolveKey } from '../config/resolve.ts';
+import type { Moment } from '../moment/moment.ts';
+import { nodesIn } from '../parse/scope.ts';
 import { assignedTo } from '../tables/nodes.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, DeltaKind, Scope, VClusterId } from '../types.ts';
@@ -11,11 +13,13 @@ import type { EffectiveItem } from '../view.ts';
 
 export class InventoryQueries {
   readonly #tables: Tables;
+  readonly #wave: Moment | undefined;
   /** The keys of the wide layers, by kind and prefix. */
-  readonly #keys = new Map<Layer, Map<string, readonly ConfigKey[]>>();
+  readonly #keys = new Map<LayerView, Map<string, readonly ConfigKey[]>>();
 
-  /** Create a new one when `revision` has changed. */
-  constructor(tables: Tables) {
+  /** Create a new one when `revision` has changed. `wave`: replaces the committed configuration. */
+  constructor(tables: Tables, wave?: Moment) {
+    this.#wave = wave;
     this.#tables = tables;
   }
 
@@ -45,22 +49,26 @@ export class InventoryQueries {
 
   /** Returns the keys that a node sets or removes itself, without those of its groups. @internal */
   ownKeys(nodeId: ComputeNodeId, kind: DeltaKind): ReadonlySet<string> {
-    const cells = this.#tables.scopes.findNode(nodeId)?.cells(kind) ?? [];
+    const cells = this.#own(nodeId)?.cells(kind) ?? [];
     return new Set(cells.filter(({ isUnset }) => !isUnset).map(({ of }) => of.key));
   }
 
   /** Returns the nodes of a virtual cluster, or all nodes that are assigned, registered or have own values. */
   nodes(vclusterId?: VClusterId): readonly ComputeNodeId[] {
-    const { nodes, scopes } = this.#tables;
-    const records = vclusterId === undefined ? nodes.all() : nodes.membersOf(vclusterId);
-    return [...records]
-      .filter(
-        (node) =>
-          assignedTo(node) !== null ||
-          node.enrollment !== undefined ||
-          (scopes.findNode(node.node_id)?.itemCount ?? 0) > 0,
-      )
-      .map(({ node_id }) => node_id);
+    const [{ nodes }, wave] = [this.#tables, this.#wave];
+    const { moves = [], values = [] } = wave?.proposed?.change ?? {};
+    const named = new Set([
+      ...moves.flatMap((move) => move.nodes),
+      ...values.flatMap(({ scope }) => nodesIn(scope)),
+    ]);
+    const counts = (id: ComputeNodeId, assigned: VClusterId | null): boolean =>
+      vclusterId === undefined
+        ? assigned !== null || nodes.get(id)?.enrollment !== undefined || (this.#own(id)?.itemCount ?? 0) > 0
+        : assigned === vclusterId;
+    return [...(vclusterId === undefined ? nodes.all() : nodes.membersOf(vclusterId))]
+      .filter((node) => !named.has(node.node_id) && counts(node.node_id, assignedTo(node)))
+      .map(({ node_id }) => node_id)
+      .concat([...named].filter((id) => counts(id, wave?.assignment(id) ?? null)));
   }
 
   /** Returns one node from each of the largest virtual clusters. @internal */
@@ -74,7 +82,7 @@ export class InventoryQueries {
 
   /** Returns the items in effect on a node whose keys begin with `prefix`, sorted by key. */
   items(nodeId: ComputeNodeId, kind: DeltaKind, prefix = ''): ReadonlyMap<string, EffectiveItem> {
-    const layers = layersOf(this.#tables, { Node: nodeId });
+    const layers = this.#layers({ Node: nodeId });
     const keys = layers.flatMap((layer) => this.#keysOf(layer, kind, prefix));
     const items = new Map<string, EffectiveItem>();
     for (const of of keys.sort((a, b) => compareKeys(a.key, b.key))) {
@@ -84,7 +92,15 @@ export class InventoryQueries {
     return items;
   }
 
-  #keysOf(layer: Layer, kind: DeltaKind, prefix: string): readonly ConfigKey[] {
+  #layers(scope: Scope): readonly LayerView[] {
+    return this.#wave?.layers(scope) ?? layersOf(this.#tables, scope);
+  }
+
+  #own(Node: ComputeNodeId): LayerView | undefined {
+    return this.#wave?.layer({ Node }) ?? this.#tables.scopes.findNode(Node);
+  }
+
+  #keysOf(layer: LayerView, kind: DeltaKind, prefix: string): readonly ConfigKey[] {
     const find = (): readonly ConfigKey[] =>
       layer
         .allCells()
@@ -99,12 +115,12 @@ export class InventoryQueries {
 
   /** Returns the groups of a node. The one whose values win comes last. @internal */
   groupsOf(nodeId: ComputeNodeId): readonly string[] {
-    return this.#tables.groups.of(nodeId);
+    return this.#wave?.groupsOf(nodeId) ?? this.#tables.groups.of(nodeId);
   }
 
   /** Returns a function that names what determines a key now: `global`, `vcluster NAME`, `group NAME` or `node`. @internal */
   origins(scope: Scope): (kind: DeltaKind, key: string) => string | undefined {
-    const layers = layersOf(this.#tables, scope);
+    const layers = this.#layers(scope);
     return (kind, key) => {
       const of = this.#tables.scopes.keys.find(kind, key);
       const found = of && layers.findLast((layer) => layer.cell(of)?.isUnset === false)?.scope;
@@ -117,7 +133,7 @@ export class InventoryQueries {
   /** Returns true if the file of a node comes from the global scope. */
   isGlobalFile(nodeId: ComputeNodeId, path: string): boolean {
     const of = this.#tables.scopes.keys.find('files', path);
-    const layers = layersOf(this.#tables, { Node: nodeId });
+    const layers = this.#layers({ Node: nodeId });
     return (
       of !== undefined && layers.findLast((layer) => layer.cell(of)?.isUnset === false)?.scope === 'Global'
     );
@@ -128,13 +144,13 @@ export class InventoryQueries {
    * only hides the file of a wider scope, the image keeps its own file.
    */
   removedFiles(scope: Scope): readonly string[] {
-    const layers = layersOf(this.#tables, scope);
+    const layers = this.#layers(scope);
     const isNode = scope !== 'Global' && 'Node' in scope;
     const removed = (isNode ? layers.filter(isNarrow) : layers)
       .flatMap((layer) => layer.allCells())
       .filter((cell) => cell.of.kind === 'files' && cell.isForbidden)
       .filter(
-        (cell) => layers.findLast((layer) => layer.cell(cell.of)?.isUnset === false)?.cell(cell.of) === cell,
+        (cell) => layers.findLast((layer) => layer.cell(cell.of)?.isUnset === false)?.scope === cell.scope,
       );
     return removed.map(({ of }) => of.key).sort(compareKeys);
   }

@@ -2,14 +2,14 @@
 import type { ConfigKey } from '../config/cell.ts';
 import { scopeKey, type Layer, type LayerScope } from '../config/layer.ts';
 import { layersOf } from '../config/layers-of.ts';
-import { sameDeclared, VersionReader } from '../config/resolve.ts';
+import { sameDeclared } from '../config/resolve.ts';
+import { checkSequence } from '../moment/moment.ts';
+import { momentWith, stagedAt } from '../moment/staged.ts';
 import { entrySeq } from '../parse/fields.ts';
-import { declarationsAt, inEffect, scopesAt, stagedAt } from '../rollouts/as-if.ts';
 import type { Matches } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { DeltaKind, EntrySeq, Scope } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
-import { checkSequence } from './history.ts';
 
 /** A value in effect, and the scope that declares it. */
 export interface ValueInEffect extends EffectiveItem {
@@ -75,16 +75,10 @@ function candidatesOf(tables: Tables, scope: Scope, of: ConfigKey): ReadonlySet<
 }
 
 function changeAt(tables: Tables, scope: Scope, of: ConfigKey, sequence: number): ValueChange | undefined {
-  const reader = new VersionReader(tables.entries);
   const valueAt = (at: number): ValueInEffect | null => {
-    const moment = { at, staged: stagedAt(tables, scope, at) };
-    const scopes = scopesAt(tables, scope, moment);
-    const declarations = declarationsAt(tables, scopes, of, moment, reader);
-    const [item, origin] = [
-      inEffect(of, declarations),
-      scopes.findLast((_, place) => declarations[place] !== undefined),
-    ];
-    return item === undefined || item === null || origin === undefined ? null : { ...item, scope: origin };
+    const config = momentWith(tables, stagedAt(tables, scope, at), at).config(scope);
+    const [item, origin] = [config.item(of.kind, of.key), config.origin(of.kind, of.key)];
+    return item === undefined || origin === undefined ? null : { ...item, scope: origin.scope };
   };
   const [before, after] = [valueAt(sequence - 1), valueAt(sequence)];
   const isWritten = (layer: Layer): boolean => layer.cell(of)?.versionAt(sequence)?.seq === sequence;

@@ -4,20 +4,23 @@ import { mapKinds } from '../config/effective.ts';
 import { compareKeys } from '../config/keys.ts';
 import { declaredBy } from '../config/resolve.ts';
 import { assert } from '../errors.ts';
+import { Moment } from '../moment/moment.ts';
+import { momentWith, stagedAt, type Staged } from '../moment/staged.ts';
 import { foldNames } from '../parse/fold-names.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, RolloutStatus, Scope, StateDelta, VClusterId } from '../types.ts';
 import type { EffectiveConfig, NodeDelta } from '../view.ts';
-import { differenceOf, stagedAt, type Staged } from './as-if.ts';
 import { NODES_PER_STEP, type NodeVerdict, type RolloutVerdict } from './decide.ts';
 import { reachesTemplates } from '../policy/reach.ts';
-import { stagedTables } from './staged-tables.ts';
 import { rolloutName, type ActiveRollout, type RolloutRecord } from './table.ts';
 import { waveSizes } from './waves.ts';
 
 /** A status lists at most this many different outputs. */
 const OUTPUTS_MAX = 50;
+
+/** All nodes of a rollout share the drafts of the wider scopes. */
+const moments = new WeakMap<ActiveRollout, readonly [Moment, Moment]>();
 
 export class RolloutQueries {
   readonly #tables: Tables;
@@ -46,14 +49,18 @@ export class RolloutQueries {
     return this.#tables.rollouts.of(nodeId);
   }
 
-  /** See `stagedJournal`. */
-  tablesWith(rollout: ActiveRollout): Tables {
-    return stagedTables(this.#tables, rollout);
-  }
-
   /** Returns how the change of a rollout alters the values of a node. */
   changeFor(rollout: ActiveRollout, nodeId: ComputeNodeId, vclusterId: VClusterId | null = null): StateDelta {
-    return differenceOf(this.#tables, nodeId, {}, { staged: rollout }, vclusterId);
+    const [plain, staged] = this.momentsOf(rollout);
+    return plain.difference(staged, { Node: nodeId }, vclusterId);
+  }
+
+  /** Returns the present without and with the change of a rollout. */
+  momentsOf(rollout: ActiveRollout): readonly [Moment, Moment] {
+    let known = moments.get(rollout);
+    if (known === undefined)
+      moments.set(rollout, (known = [new Moment(this.#tables), momentWith(this.#tables, rollout)]));
+    return known;
   }
 
   reachesTemplates({ change }: Pick<ActiveRollout, 'change'>): boolean {
@@ -81,9 +88,8 @@ export class RolloutQueries {
   /** Adds the change of a node's wave to its committed configuration, of now or of the time right after an entry. */
   configWithWave(config: EffectiveConfig, scope: Scope, at?: number): EffectiveConfig {
     const staged = this.stagedAt(scope, at);
-    if (staged === undefined || scope === 'Global' || !('Node' in scope)) return config;
-    const moment = at === undefined ? {} : { at };
-    const delta = differenceOf(this.#tables, scope.Node, moment, { ...moment, staged }, null);
+    if (staged === undefined) return config;
+    const delta = new Moment(this.#tables, at).difference(momentWith(this.#tables, staged, at), scope);
     return mapKinds((kind) => {
       const items = new Map(config[kind]);
       for (const item of delta[kind]) {
@@ -105,12 +111,10 @@ export class RolloutQueries {
     const found = this.#around(sequence, nodeId);
     if (found === undefined) return undefined;
     const staged = this.#tables.rollouts.reachOf(found, this.#tables.entries);
-    const from = {
-      at: sequence - 1,
-      staged: staged.reached.get(nodeId)?.wave === sequence ? undefined : staged,
-    };
-    const to = { at: sequence, staged: found.end === sequence ? undefined : staged };
-    return differenceOf(this.#tables, nodeId, from, to, vclusterId);
+    const isJoining = staged.reached.get(nodeId)?.wave === sequence;
+    const from = momentWith(this.#tables, isJoining ? undefined : staged, sequence - 1);
+    const to = momentWith(this.#tables, found.end === sequence ? undefined : staged, sequence);
+    return from.difference(to, { Node: nodeId }, vclusterId);
   }
 
   #around(sequence: number, nodeId: ComputeNodeId): RolloutRecord | undefined {

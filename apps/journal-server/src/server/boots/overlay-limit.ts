@@ -6,7 +6,6 @@ import { status } from '@grpc/grpc-js';
 import {
   changesConfiguration,
   DELTA_KINDS,
-  type EffectiveConfig,
   type EntrySeq,
   type JournalCommand,
   type JournalState,
@@ -24,7 +23,7 @@ import {
   type OverlayCompressor,
 } from '@pact-journal/overlay-builder';
 import { RpcError } from '@pact-journal/rpc-server';
-import { changeBy, withDelta } from '../effect/preview.ts';
+import { changeBy } from '../effect/preview.ts';
 
 /** Builds the overlay above this share of a limit. */
 const CLOSE = 0.9;
@@ -65,7 +64,7 @@ export class OverlayLimit {
     const delta = entry.entry_type === 'Rollback' ? effectOf(journal, entry, scope) : entry.state_delta;
     const sizeBytes = roughSize(delta ?? null);
     const close = affected.filter((vclusterId) => this.#isClose(vclusterId, sizeBytes));
-    return close.length === 0 ? undefined : this.#build(close, entry, scope);
+    return close.length === 0 ? undefined : this.#build(close, entry);
   }
 
   #isClose(vclusterId: VClusterId, addedBytes: number): boolean {
@@ -83,18 +82,16 @@ export class OverlayLimit {
     );
   }
 
-  async #build(vclusterIds: readonly VClusterId[], entry: NewConfigEntry, changed: Scope): Promise<void> {
+  async #build(vclusterIds: readonly VClusterId[], entry: NewConfigEntry): Promise<void> {
     const journal = this.#journal();
-    const delta = effectOf(journal, entry, changed);
-    if (delta === undefined) return;
+    if (journal.check({ type: 'AppendEntry', entry }) !== undefined) return;
+    const after = journal.config.with(journal.wholeEntry(entry));
     for (const vclusterId of vclusterIds) {
-      const scope = { VCluster: vclusterId };
-      const config = journal.effectiveConfig(scope);
-      const reaching = changed === 'Global' ? inherited(journal, config, delta) : delta;
+      const config = after.config({ VCluster: vclusterId });
       const content = {
         vcluster_id: vclusterId,
         version: journal.entryCount as EntrySeq,
-        config: withDelta(config, reaching, journal, scope),
+        config: config.whole(),
         policy: journal.policy(vclusterId),
       };
       await buildOverlay(content, this.#compressor).catch((error: unknown) => {
@@ -157,16 +154,4 @@ function entryOf(journal: JournalState, command: JournalCommand): NewConfigEntry
   return entry !== undefined && entry.expires === undefined && changesConfiguration(entry.entry_type)
     ? entry
     : undefined;
-}
-
-/** Returns the global items that reach a virtual cluster, because it does not declare their keys itself. */
-function inherited(journal: JournalState, config: EffectiveConfig, delta: StateDelta): StateDelta {
-  const global = journal.effectiveConfig('Global');
-  const reaching = DELTA_KINDS.map((kind) => {
-    const items = delta[kind].filter(
-      ({ key }) => config[kind].get(key)?.set_by === global[kind].get(key)?.set_by,
-    );
-    return [kind, items] as const;
-  });
-  return Object.fromEntries(reaching) as unknown as StateDelta;
 }

@@ -11,7 +11,7 @@ import type {
   GroupScope,
   NamedKey,
   Scope,
-  VersionLayer,
+  MomentLayer,
 } from '@pact-journal/journal-state';
 import { FileComparer } from './files.ts';
 import { Findings, type Cohort } from './findings.ts';
@@ -47,8 +47,8 @@ interface NodeClass {
 
 /** What a node itself declares on both sides. */
 interface OwnLayers {
-  readonly old: VersionLayer;
-  readonly now: VersionLayer;
+  readonly old: MomentLayer;
+  readonly now: MomentLayer;
   readonly keys: readonly NamedKey[];
 }
 
@@ -77,7 +77,7 @@ const isAlike = (precedent: Precedent, { old, now, keys }: OwnLayers): boolean =
 const isTemplateInput = ({ kind, key }: NamedKey): boolean =>
   kind === 'network' || (kind === 'files' && key.startsWith(VARIABLES_FOLDER));
 
-const changesInputs = (old: VersionLayer, now: VersionLayer): boolean =>
+const changesInputs = (old: MomentLayer, now: MomentLayer): boolean =>
   now.allKeys(old).some((named) => isTemplateInput(named) && now.differs(old, named.kind, named.key));
 
 function addAll(keys: Keys, more: readonly NamedKey[]): void {
@@ -98,7 +98,7 @@ export class SideComparison {
   readonly #touched: Touched;
   readonly #files: FileComparer;
   readonly #classes = new Map<string, NodeClass>();
-  readonly #changed = new Map<VersionLayer, readonly NamedKey[]>();
+  readonly #changed = new Map<MomentLayer, readonly NamedKey[]>();
   #precedent: Precedent | undefined;
   #cohortCount = 0;
   /** True if templates can have another output, although they are unchanged. */

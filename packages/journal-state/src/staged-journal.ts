@@ -1,14 +1,15 @@
-/** The journal as the nodes in the waves of a rollout see it. Use it only to read the present configuration. */
-import { journalFrom, type JournalState } from '../journal-state.ts';
-import type { ComputeNodeId } from '../types.ts';
-import type { ActiveRollout } from './table.ts';
+/** The journal as the nodes in the waves of a rollout see it. Only the present configuration, `assignment` and `inventory` contain the change. */
+import { journalFrom, type JournalState } from './journal-state.ts';
+import type { ComputeNodeId } from './types.ts';
+import type { ActiveRollout } from './rollouts/table.ts';
 
 /** A restored journal has other objects for its rollouts, so no view outlives its journal. */
 const views = new WeakMap<ActiveRollout, JournalState>();
 
 /** Returns the journal with the change of a rollout committed. The result stays the same object, and follows later entries. */
 export function stagedJournal(journal: JournalState, rollout: ActiveRollout): JournalState {
-  const view = views.get(rollout) ?? journalFrom(journal.rollouts.tablesWith(rollout));
+  const [, wave] = journal.rollouts.momentsOf(rollout);
+  const view = views.get(rollout) ?? journalFrom(wave.tables, wave);
   views.set(rollout, view);
   return view;
 }

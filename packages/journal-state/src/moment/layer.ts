@@ -1,0 +1,202 @@
+/** One scope at a moment. It reads the stored layer, and holds only the cells that a proposed entry writes. */
+import { KeyCell, UNSET } from '../config/cell.ts';
+import type { ConfigKey, Declared, KeptValue, KeyVersion } from '../config/cell.ts';
+import { afterKept, type FoldDraft, type FoldLayer } from '../config/fold.ts';
+import { compareKeys } from '../config/keys.ts';
+import type { Layer, LayerScope } from '../config/layer.ts';
+import { sameDeclared, type VersionReader } from '../config/resolve.ts';
+import type { Tables } from '../tables/tables.ts';
+import { DELTA_KINDS, type DeltaKind } from '../types.ts';
+import type { EffectiveItem } from '../view.ts';
+
+/** `null`: the key is absent. `forbidden`: a `Remove` also deletes the file of the image. Undefined: nothing is declared. */
+type Statement = EffectiveItem | 'forbidden' | null | undefined;
+
+export interface LayerSource extends FoldDraft {
+  readonly tables: Tables;
+  /** The newest stored entry that counts. Infinity if the layers follow the journal. */
+  readonly at: number;
+  readonly reader: VersionReader;
+  widerLayers(scope: LayerScope): readonly MomentLayer[];
+}
+
+/** A cell that no table refers to. Its earlier versions are those of the stored cell. */
+class DetachedCell extends KeyCell {
+  stored: KeyCell | undefined;
+
+  override versionAt(sequence: number): KeyVersion | undefined {
+    return this.seq <= sequence ? this : this.stored?.versionAt(sequence);
+  }
+
+  override keptValue(sequence: number): KeptValue | undefined {
+    return super.keptValue(sequence) ?? this.stored?.keptValue(sequence);
+  }
+}
+
+export class MomentLayer implements FoldLayer {
+  readonly scope: LayerScope;
+  readonly number: number;
+  readonly revision: number;
+  readonly stored: Layer | undefined;
+  readonly #source: LayerSource;
+  #written: Map<ConfigKey, KeyCell> | undefined;
+  #sorted: Map<DeltaKind, readonly ConfigKey[]> | undefined;
+  #compared: { readonly other: MomentLayer; readonly keys: readonly ConfigKey[] } | undefined;
+
+  /** `spareNumber`: identifies the layer if the journal does not have the scope. */
+  constructor(source: LayerSource, scope: LayerScope, spareNumber: number) {
+    this.#source = source;
+    this.stored = source.tables.scopes.find(scope);
+    this.scope = this.stored?.scope ?? scope;
+    this.number = this.stored?.number ?? spareNumber;
+    this.revision = this.stored?.revision ?? UNSET;
+  }
+
+  get version(): number {
+    return this.stored?.version ?? UNSET;
+  }
+
+  get itemCount(): number {
+    return this.allCells().filter(({ hasItem }) => hasItem).length;
+  }
+
+  cell(of: ConfigKey): KeyCell | undefined {
+    const written = this.#written?.get(of);
+    const cell = written ?? this.#storedCell(of);
+    if (cell?.isKept !== true) return cell;
+    const seq = Math.max(
+      ...this.#source.widerLayers(this.scope).map((wider) => wider.#written?.get(of)?.seq ?? UNSET),
+    );
+    return seq > (written?.seq ?? UNSET) ? this.#detached(of, ...afterKept(cell, seq)) : cell;
+  }
+
+  cells(kind: DeltaKind): readonly KeyCell[] {
+    return this.#cellsOf(this.#sortedKeys(kind));
+  }
+
+  allCells(): readonly KeyCell[] {
+    return this.#cellsOf(this.#keys());
+  }
+
+  set(of: ConfigKey, version: KeyVersion, declared: Declared, isOfRollback?: boolean): void {
+    (this.#written ??= new Map()).set(of, this.#detached(of, version, declared, isOfRollback));
+  }
+
+  rememberKept(of: ConfigKey, covered?: EffectiveItem): void {
+    this.#written?.get(of)?.rememberKept(covered);
+  }
+
+  get(kind: DeltaKind, key: string): Statement {
+    const of = this.#source.keys.find(kind, key);
+    const cell = of && this.cell(of);
+    return kind === 'files' && cell?.isForbidden === true ? 'forbidden' : cell?.declared;
+  }
+
+  /** Returns the keys with this prefix that the scope has ever declared, sorted. */
+  keys(kind: DeltaKind, prefix = ''): readonly string[] {
+    const all = this.#sortedKeys(kind);
+    const found = prefix === '' ? all : all.slice(firstFrom(all, prefix), firstFrom(all, `${prefix}\uFFFF`));
+    return found.map(({ key }) => key);
+  }
+
+  /** Returns all keys that the scope has ever declared, in any order. `other`: the same scope at another moment, whose keys count too. */
+  allKeys(other?: MomentLayer): readonly ConfigKey[] {
+    if (other !== undefined && other.#written !== undefined) return other.allKeys();
+    if (this.#written === undefined) return this.#keys();
+    return this.#keys().sort(
+      (a, b) => DELTA_KINDS.indexOf(a.kind) - DELTA_KINDS.indexOf(b.kind) || compareKeys(a.key, b.key),
+    );
+  }
+
+  /** Returns the keys that an entry has written between this layer and the same scope at another moment. */
+  keysWrittenSince(other: MomentLayer): readonly ConfigKey[] {
+    if (this.#compared?.other === other) return this.#compared.keys;
+    const [first, last] = [
+      Math.min(this.#source.at, other.#source.at),
+      Math.max(this.#source.at, other.#source.at),
+    ];
+    const keys = [...(this.#written?.keys() ?? []), ...(other.#written?.keys() ?? [])];
+    const stored = this.stored ?? other.stored;
+    if (stored !== undefined && first < last && stored.version > first)
+      for (const cell of stored.allCells())
+        if (cell.seq > first && (cell.versionAt(last)?.seq ?? UNSET) > first) keys.push(cell.of);
+    this.#compared = { other, keys };
+    return keys;
+  }
+
+  /** Returns true if the same scope declares something else for the key at another moment. */
+  differs(other: MomentLayer, kind: DeltaKind, key: string): boolean {
+    const seq = this.#untouchedSince(kind, key);
+    return (seq === undefined || seq !== other.#untouchedSince(kind, key)) && !this.agrees(other, kind, key);
+  }
+
+  /** Returns true if another scope declares the same for the key. */
+  agrees(other: MomentLayer, kind: DeltaKind, key: string): boolean {
+    const [a, b] = [this.get(kind, key), other.get(kind, key)];
+    return typeof a === 'object' && typeof b === 'object' ? sameDeclared(a, b) : a === b;
+  }
+
+  /** Returns the entry of the stored version without reading it. Returns undefined if a proposed entry may have replaced it. */
+  #untouchedSince(kind: DeltaKind, key: string): number | undefined {
+    const of = this.#source.keys.find(kind, key);
+    if (of !== undefined && this.#written?.has(of) === true) return undefined;
+    const version = of && this.stored?.cell(of)?.versionAt(this.#source.at);
+    return version?.isKept === true ? undefined : (version?.seq ?? UNSET);
+  }
+
+  #storedCell(of: ConfigKey): KeyCell | undefined {
+    const { at, reader, tables } = this.#source;
+    const cell = this.stored?.cell(of);
+    if (cell === undefined || cell.seq <= at) return cell;
+    const version = cell.versionAt(at);
+    if (version === undefined) return undefined;
+    const declared = reader.read(cell, version);
+    return this.#detached(
+      of,
+      version,
+      declared,
+      declared === null && tables.entries.typeOf(version.setBy) === 'Rollback',
+    );
+  }
+
+  #detached(of: ConfigKey, version: KeyVersion, declared: Declared, isOfRollback?: boolean): KeyCell {
+    const cell = new DetachedCell(this.scope, of);
+    cell.stored = this.stored?.cell(of);
+    cell.set(version, declared, isOfRollback);
+    return cell;
+  }
+
+  #cellsOf(keys: readonly ConfigKey[]): readonly KeyCell[] {
+    return keys.map((of) => this.cell(of)).filter((cell) => cell !== undefined);
+  }
+
+  #keys(cells = this.stored?.allCells()): ConfigKey[] {
+    const keys = cells?.map(({ of }) => of) ?? [];
+    for (const of of this.#written?.keys() ?? []) {
+      // A commit can add the same key while a query pauses.
+      const known = this.#source.tables.scopes.keys.find(of.kind, of.key);
+      if ((known && this.stored?.cell(known)) === undefined) keys.push(of);
+    }
+    return keys;
+  }
+
+  #sortedKeys(kind: DeltaKind): readonly ConfigKey[] {
+    const keys =
+      this.#sorted?.get(kind) ??
+      this.#keys(this.stored?.cells(kind))
+        .filter((of) => of.kind === kind)
+        .sort((a, b) => compareKeys(a.key, b.key));
+    (this.#sorted ??= new Map()).set(kind, keys);
+    return keys;
+  }
+}
+
+function firstFrom(sorted: readonly ConfigKey[], key: string): number {
+  let [low, high] = [0, sorted.length];
+  while (low < high) {
+    const middle = (low + high) >>> 1;
+    if ((sorted[middle]?.key ?? '') < key) low = middle + 1;
+    else high = middle;
+  }
+  return low;
+}

@@ -1,0 +1,205 @@
+/**
+ * The configuration of all scopes at one moment: now or right after an entry, with or without a proposed entry on top. It has no
+ * rules of its own. When a layer is read, `ConfigFold` applies the proposed entry to a draft of that layer only.
+ */
+import { UNSET, type ConfigKey } from '../config/cell.ts';
+import { deltaIn } from '../config/change-parts.ts';
+import { mapKinds } from '../config/effective.ts';
+import { ConfigFold, type LayerWriter } from '../config/fold.ts';
+import { compareKeys } from '../config/keys.ts';
+import { scopeKey, type LayerScope } from '../config/layer.ts';
+import { isNode, NO_GROUPS, stackOf } from '../config/layers-of.ts';
+import { changeItem } from '../config/node-delta.ts';
+import { resolveKey, sameDeclared, VersionReader } from '../config/resolve.ts';
+import { JournalStateError } from '../errors.ts';
+import { isNodeList, namesNode } from '../parse/scope.ts';
+import { byOrder } from '../tables/groups.ts';
+import type { Tables } from '../tables/tables.ts';
+import type {
+  Change,
+  ComputeNodeId,
+  ConfigEntry,
+  DeltaItem,
+  EntrySeq,
+  NewConfigEntry,
+  NodeGroup,
+  StateDelta,
+  VClusterId,
+} from '../types.ts';
+import { MomentLayer, type LayerSource } from './layer.ts';
+import { LayeredConfig } from './layered-config.ts';
+
+/** An entry that is proposed, or that waits for approval. Its type is the one after the approval. */
+export type Proposed = Pick<NewConfigEntry, 'entry_type' | 'parent' | 'scope' | 'state_delta'> &
+  Pick<ConfigEntry, 'assignment' | 'change' | 'policy'>;
+
+/** @throws JournalStateError `unknownSequence` */
+export function checkSequence(tables: Tables, sequence: number): void {
+  const count = tables.entries.length;
+  if (Number.isSafeInteger(sequence) && sequence >= 0 && sequence < count) return;
+  const known = count === 0 ? 'the journal is empty' : `the newest entry is ${String(count - 1)}`;
+  throw new JournalStateError('unknownSequence', `entry ${String(sequence)} does not exist: ${known}`);
+}
+
+export class Moment implements LayerSource {
+  readonly tables: Tables;
+  readonly at: number;
+  readonly reader: VersionReader;
+  readonly keys: LayerSource['keys'];
+  readonly proposed: (Proposed & { readonly sequence: EntrySeq }) | undefined;
+  readonly #write: LayerWriter | undefined;
+  readonly #wide = new Map<string, MomentLayer>();
+  /** A reader asks for one node many times, and then for the next one. */
+  #lastNode: MomentLayer | undefined;
+  #spareNumber = 0;
+
+  /** Without `at`, the moment follows later entries. The Modify items of `proposed` must be complete. */
+  constructor(tables: Tables, at = Infinity, proposed?: Moment['proposed']) {
+    this.tables = tables;
+    this.at = at;
+    this.reader = new VersionReader(tables.entries);
+    this.keys = tables.scopes.keys.draft();
+    this.proposed = proposed;
+    this.#write = proposed && this.writerOf(proposed);
+  }
+
+  assignment(id: ComputeNodeId): VClusterId | undefined {
+    const to = placesIn(this.proposed?.change)?.moves.get(id);
+    return (to === undefined ? this.tables.nodes.assignmentAt(id, this.at) : to) ?? undefined;
+  }
+
+  /** Returns the groups of a node. The one whose values win comes last. */
+  groupsOf(id: ComputeNodeId): readonly string[] {
+    const {
+      at,
+      tables: { groups, scopes },
+    } = this;
+    // Earlier groups take long to find, and only their values matter.
+    const stored = at === Infinity ? groups.of(id) : scopes.groups.size > 0 ? groups.of(id, at) : NO_GROUPS;
+    const places = placesIn(this.proposed?.change);
+    if (places === undefined || places.groups.size === 0) return stored;
+    return [...stored.filter((name) => !places.groups.has(name)), ...(places.members.get(id) ?? [])]
+      .map((name) => ({ name, order: places.groups.get(name)?.order ?? groups.at(name, at).order }))
+      .sort(byOrder)
+      .map(({ name }) => name);
+  }
+
+  /** All nodes get the same object for a wider scope. */
+  layer(scope: LayerScope): MomentLayer {
+    const name = isNode(scope) ? undefined : scopeKey(scope);
+    const known = name === undefined ? this.#lastNode : this.#wide.get(name);
+    if (known !== undefined && isSameScope(known.scope, scope) && this.#isCurrent(known)) return known;
+    const layer = new MomentLayer(this, scope, (this.#spareNumber -= 1));
+    this.writeTo(layer);
+    if (name === undefined) this.#lastNode = layer;
+    else this.#wide.set(name, layer);
+    return layer;
+  }
+
+  /** Returns the layers of a scope, the widest first. `fallback`: for a node without an assignment. */
+  layers(scope: LayerScope, fallback: VClusterId | null = null): readonly MomentLayer[] {
+    return this.#stack(scope, fallback, (each) => this.layer(each));
+  }
+
+  widerLayers(scope: LayerScope): readonly MomentLayer[] {
+    return this.#stack(scope, null, (each) => (each === scope ? undefined : this.layer(each)));
+  }
+
+  config(scope: LayerScope): LayeredConfig {
+    return new LayeredConfig(this.keys, this.layers(scope));
+  }
+
+  /** Returns the items that turn the configuration of a scope into the one at another moment. It resolves only keys that can differ. */
+  difference(other: Moment, scope: LayerScope, fallback: VClusterId | null = null): StateDelta {
+    const [before, after] = [this.layers(scope, fallback), other.layers(scope, fallback)];
+    const keys = new Set<ConfigKey>();
+    for (let at = 0; at < Math.max(before.length, after.length); at += 1) {
+      const [old, now] = [before[at], after[at]];
+      const isInPlace = old !== undefined && now !== undefined && isSameScope(old.scope, now.scope);
+      const found = isInPlace
+        ? now.keysWrittenSince(old)
+        : [old, now].flatMap((each) => each?.allKeys() ?? []);
+      for (const of of found) keys.add(of);
+    }
+    const delta = mapKinds((): DeltaItem[] => []);
+    for (const of of [...keys].sort((a, b) => compareKeys(a.key, b.key))) {
+      const [from, to] = [resolveKey(before, of) ?? undefined, resolveKey(after, of) ?? undefined];
+      const item = sameDeclared(from, to) ? undefined : changeItem(of.key, from, to);
+      if (item !== undefined) delta[of.kind].push(item);
+    }
+    return delta;
+  }
+
+  protected writerOf(entry: Proposed): LayerWriter {
+    return new ConfigFold(this.tables.entries, this.tables, this.tables.endedTtls, this).writerOf(entry);
+  }
+
+  /** Applies the proposed entry to a new draft. */
+  protected writeTo(layer: MomentLayer): void {
+    if (this.proposed === undefined) return;
+    const delta = deltaFor(this.proposed, layer.scope);
+    if (delta !== undefined) this.#write?.(layer, delta, this.proposed.sequence);
+  }
+
+  protected forgetDrafts(): void {
+    this.#wide.clear();
+    this.#lastNode = undefined;
+  }
+
+  #isCurrent({ revision, scope, stored }: MomentLayer): boolean {
+    return (
+      this.at !== Infinity || revision === ((stored ?? this.tables.scopes.find(scope))?.revision ?? UNSET)
+    );
+  }
+
+  #stack(
+    scope: LayerScope,
+    fallback: VClusterId | null,
+    find: (scope: LayerScope) => MomentLayer | undefined,
+  ): readonly MomentLayer[] {
+    return isNode(scope)
+      ? stackOf({ find }, scope, this.assignment(scope.Node) ?? fallback, this.groupsOf(scope.Node))
+      : stackOf({ find }, scope, null, NO_GROUPS);
+  }
+}
+
+function isSameScope(a: LayerScope, b: LayerScope): boolean {
+  if (a === 'Global' || b === 'Global') return a === b;
+  if ('Node' in a) return 'Node' in b && a.Node === b.Node;
+  return 'Group' in a ? 'Group' in b && a.Group === b.Group : 'VCluster' in b && a.VCluster === b.VCluster;
+}
+
+/** Returns undefined if the entry does not name the scope. */
+function deltaFor(
+  { change, scope: named, state_delta }: Proposed,
+  scope: LayerScope,
+): StateDelta | null | undefined {
+  if (change !== undefined) return deltaIn(change, scope);
+  const isNamed = isNodeList(named)
+    ? isNode(scope) && namesNode(named, scope.Node)
+    : isSameScope(named, scope);
+  return isNamed ? state_delta : undefined;
+}
+
+/** The moves and groups of a change, by name. */
+interface Places {
+  readonly moves: Map<ComputeNodeId, VClusterId | null>;
+  readonly groups: Map<string, NodeGroup>;
+  readonly members: Map<ComputeNodeId, readonly string[]>;
+}
+
+const indexes = new WeakMap<Change, Places>();
+
+function placesIn(change: Change | undefined): Places | undefined {
+  if (change === undefined || indexes.has(change)) return change && indexes.get(change);
+  const places: Places = { moves: new Map(), groups: new Map(), members: new Map() };
+  for (const { nodes, to } of change.moves) for (const id of nodes) places.moves.set(id, to);
+  for (const group of change.groups) {
+    places.groups.set(group.name, group);
+    const alone = [group.name];
+    for (const id of group.nodes ?? [])
+      places.members.set(id, places.members.get(id)?.concat(alone) ?? alone);
+  }
+  indexes.set(change, places);
+  return places;
+}
