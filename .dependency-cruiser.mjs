@@ -76,6 +76,29 @@ const layers = Object.entries(LAYERS)
     },
   }));
 
+const SERVER = `${APP}server/`;
+/** The folders of the server, from top to bottom. All of them can import `facts.ts`. */
+const SERVER_FOLDERS = [
+  'wiring console loki-export metrics',
+  'nodes rollouts fleet boots queries entries effect audit access enrollment secrets members data-protection',
+  'services history index raft levels clock health traces rpc alarms lifecycle',
+].flatMap((row) => row.split(' '));
+
+const serverFolders = [
+  ...[...SERVER_FOLDERS, 'facts'].map((name, at, all) => ({
+    name: `server-${name}-imports-nothing-above-it`,
+    severity: 'error',
+    from: { path: `${SERVER}${name}[/.]` },
+    to: { path: SERVER, pathNot: `${SERVER}(${all.slice(at).join('|')})[/.]` },
+  })),
+  {
+    name: 'each-server-folder-has-a-place-in-the-order',
+    severity: 'error',
+    from: {},
+    to: { path: `${SERVER}[^/]+/`, pathNot: `${SERVER}(${SERVER_FOLDERS.join('|')})/` },
+  },
+];
+
 const onlyOnNode = '^packages/journal-state/src/node/';
 
 /** Folders without promises, timers, clock, randomness and Node: they may not even import from outside. */
@@ -114,6 +137,7 @@ export default {
   forbidden: [
     ...directions,
     ...layers,
+    ...serverFolders,
     ...pure,
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     { name: 'no-missing-modules', severity: 'error', from: {}, to: { couldNotResolve: true } },

@@ -32,8 +32,12 @@ import { RpcError } from '@pact-journal/rpc-server';
 import { approvalScopes, NODE_ROLE, readingTargets } from '@pact-journal/journal-auth/internal/auth';
 import { invalid, notFound, notPossible, requiredId, type ServiceContext } from '../services/context.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = policy.PolicyServiceDefinition;
+export const methods = withLimits(policy.PolicyServiceDefinition, {
+  evaluate: { size: 'large' },
+  updatePolicy: { size: 'large' },
+});
 const TWO_PERSON = 'two_person';
 
 export function policyService(

@@ -7,8 +7,9 @@ import { withArchiveNotice } from './operation-pages.ts';
 import { map, pages } from '../rpc/pages.ts';
 import { readableOperations } from '../services/readable.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = journal.AuditServiceDefinition;
+const methods = withLimits(journal.AuditServiceDefinition, { recordOperation: { size: 'large' } });
 const OPERATIONS_PER_MESSAGE = 500;
 
 export function auditService(context: ServiceContext): ServiceMethods<typeof methods> {

@@ -20,8 +20,9 @@ import type { ServiceMethods } from '../rpc/rpc.ts';
 import { noEntry, invalid, notFound, type ServiceContext } from '../services/context.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 import { entryInSteps } from './preview.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = journal.ChangeServiceDefinition;
+const methods = withLimits(journal.ChangeServiceDefinition, { describeEffect: { size: 'largest' } });
 /** Each one can keep rendered templates in memory. */
 const RUNNING_MAX = 16;
 /** A template can take quadratic time. The response must also leave before the deadline of the call. */

@@ -19,8 +19,11 @@ import {
   type ServiceContext,
 } from '../services/context.ts';
 import { readableBy } from '../services/readable.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = enrollment.EnrollmentServiceDefinition;
+const methods = withLimits(enrollment.EnrollmentServiceDefinition, {
+  batchRegisterNodes: { size: 'large', hasManyItems: true },
+});
 
 /** The author without authentication. */
 const UNNAMED: Identity = { principal: 'unknown', principal_type: 'Human', role: 'unknown' };

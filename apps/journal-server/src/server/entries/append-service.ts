@@ -29,8 +29,11 @@ import type { Tracing } from '../traces/tracing.ts';
 import { ForwardedAppends } from './append-forward.ts';
 import { failureOutcome } from './append-outcome.ts';
 import { authored, claimedBy, invalid, type ServiceContext } from '../services/context.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const { appendStream } = journal.JournalAppendServiceDefinition;
+const { appendStream } = withLimits(journal.JournalAppendServiceDefinition, {
+  appendStream: { hasManyItems: true },
+});
 const ITEMS_PER_MESSAGE_MAX = 1_024;
 /** Above this number of undecided items, the server stops reading the stream. It continues below half of it. */
 const IN_FLIGHT_MAX = 4_096;

@@ -8,8 +8,12 @@ import type { ServiceContext } from '../services/context.ts';
 import { effectMethod } from '../effect/effect-method.ts';
 import { map, pages, runWithPauses, take } from '../rpc/pages.ts';
 import { groupsReadableBy } from '../services/readable.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = journal.ChangeServiceDefinition;
+const methods = withLimits(journal.ChangeServiceDefinition, {
+  commitChange: { size: 'largest' },
+  previewChange: { size: 'largest' },
+});
 const ITEMS_PER_MESSAGE = 2_000;
 const LARGE_BYTES = 256 * 1024;
 const HEARTBEAT_PAUSE_MS = 20;

@@ -24,8 +24,11 @@ import { map } from '../rpc/pages.ts';
 import { readableEntries } from '../services/readable.ts';
 import type { ClientForms } from '../rpc/client-forms.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = journal.ConfigServiceDefinition;
+export const methods = withLimits(journal.ConfigServiceDefinition, {
+  appendEntry: { size: 'largest', hasManyItems: true },
+});
 
 /** The command line `pact` sends this name if its user names no node. */
 const ALL_NODES = 'local';

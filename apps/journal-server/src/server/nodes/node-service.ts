@@ -15,8 +15,13 @@ import { progressOf, type ProgressOptions } from './progress.ts';
 import { readableBy } from '../services/readable.ts';
 import type { WriteReceipt } from '../raft/writer.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = journal.NodeServiceDefinition;
+const methods = withLimits(journal.NodeServiceDefinition, {
+  assignNodes: { size: 'large', hasManyItems: true },
+  setGroup: { size: 'large', hasManyItems: true },
+  reportNodes: { size: 'large' },
+});
 const NODES_PER_MESSAGE = 1_000;
 /** The author for older clients that send none, without authentication. */
 const UNNAMED: Identity = { principal: 'unknown', principal_type: 'Human', role: 'unknown' };

@@ -48,8 +48,11 @@ import { filterOf, searchMethods } from './search-methods.ts';
 import { listMethod } from './query-lists.ts';
 import { withBothForms, type ClientForms } from '../rpc/client-forms.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = journal.JournalQueryServiceDefinition;
+const methods = withLimits(journal.JournalQueryServiceDefinition, {
+  previewEntry: { size: 'large', hasManyItems: true },
+});
 const ENTRIES_PER_MESSAGE = 256;
 const ITEMS_PER_MESSAGE = 2_000;
 

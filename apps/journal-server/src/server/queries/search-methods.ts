@@ -31,8 +31,11 @@ import { principalFor } from '../access/identity-service.ts';
 import { withArchiveNotice } from '../audit/operation-pages.ts';
 import { map, pages, withPauses } from '../rpc/pages.ts';
 import { readableBy } from '../services/readable.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = journal.JournalQueryServiceDefinition;
+const methods = withLimits(journal.JournalQueryServiceDefinition, {
+  searchOperations: { size: 'largest', hasManyItems: true },
+});
 const ITEMS_PER_MESSAGE = 256;
 
 type Searches = 'searchEntries' | 'searchOperations' | 'getValueHistory' | 'listVirtualClusters';

@@ -28,8 +28,12 @@ import { invalid, notFound } from '../services/context.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 import { readableBy } from '../services/readable.ts';
 import type { SecretsContext } from '../secrets/context.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = journal.RolloutServiceDefinition;
+const methods = withLimits(journal.RolloutServiceDefinition, {
+  previewRollout: { size: 'largest' },
+  startRollout: { size: 'largest' },
+});
 const ENDED_MAX = 100;
 const STEPS: ReadonlyMap<string, 'pause' | 'resume' | 'undo'> = new Map([
   ['pause', 'pause'],

@@ -141,7 +141,7 @@ export class RpcHost {
     const { access, readGate, requestSizeBytesMax } = this.#options;
     return {
       type: 'unary',
-      maxMessageBytes: requestBytesMax(method.path, requestSizeBytesMax),
+      maxMessageBytes: requestBytesMax(method, requestSizeBytesMax),
       handle: async (message, call) => {
         const startedMs = performance.now();
         /** The id that this member has chosen for a write without one. */
@@ -306,7 +306,7 @@ export class RpcHost {
     this.#streams.set(method.path, open);
     return {
       type: 'serverStream',
-      maxMessageBytes: requestBytesMax(method.path, requestSizeBytesMax),
+      maxMessageBytes: requestBytesMax(method, requestSizeBytesMax),
       open,
       onEnd: ({ statusCode, durationMs }) => {
         observer(method.path, statusCode, durationMs);

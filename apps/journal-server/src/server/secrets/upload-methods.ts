@@ -10,8 +10,12 @@ import { readableBy } from '../services/readable.ts';
 import { alreadyPublic, unclearSecrecy } from './secrecy-guard.ts';
 import { hashOf, storeCommand } from './store-command.ts';
 import type { SecretsContext } from './context.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = journal.FileServiceDefinition;
+const methods = withLimits(journal.FileServiceDefinition, {
+  findMissingContents: { size: 'largest', hasManyItems: true },
+  storeContent: { size: 'file' },
+});
 const HASHES_MAX = 500;
 
 export function checkHashCount(hashes: readonly string[]): void {

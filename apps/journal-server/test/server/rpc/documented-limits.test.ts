@@ -1,5 +1,5 @@
 import { readFile } from 'node:fs/promises';
-import { journal, policy, REQUEST_NUMBERS_MAX } from '@pact-journal/journal-proto';
+import { REQUEST_NUMBERS_MAX } from '@pact-journal/journal-proto';
 import { defaultTimings } from '@pact-journal/raft-grpc';
 import { CALLER_MEMORY_BYTES, MESSAGE_TIMEOUT_MS } from '@pact-journal/rpc-server';
 import { expect, test } from 'vitest';
@@ -12,6 +12,8 @@ import {
   REQUEST_TIMEOUT_MS,
 } from '../../../src/server/health/http.ts';
 import { requestBytesMax, SMALL_REQUEST_NUMBERS_MAX } from '../../../src/server/rpc/request-limits.ts';
+import { methods as policyMethods } from '../../../src/server/access/policy-service.ts';
+import { methods as configMethods } from '../../../src/server/entries/config-service.ts';
 
 const PAGE = new URL('../../../../../docs/reference/limits.md', import.meta.url);
 
@@ -41,7 +43,7 @@ test('the page of limits contains the current limits on connections and messages
   const ofAddress = addressLimits(limits, many.clients);
   const rates = limitsOf(many.raft).rates;
   expect(rates?.connectionsPerSecond).toBe(ofAddress.connectionsPerSecond);
-  const size = ({ path }: { readonly path: string }): number => requestBytesMax(path, limits.maxMessageSize);
+  const size = (method: { readonly path: string }): number => requestBytesMax(method, limits.maxMessageSize);
   const handshakes = [limits.handshakeTimeout, defaultTimings.handshakeTimeoutMs];
   expect(await documented()).toEqual({
     connections: [many.clients, many.raft, many.metrics, plainPlaces(config, 65_536)].map(count),
@@ -72,11 +74,11 @@ test('the page of limits contains the current limits on connections and messages
     'unfinished requests and unread answers per connection': [mib(limits.maxSessionMemory)],
     'unfinished requests and unread answers per caller': [mib(CALLER_MEMORY_BYTES)],
     headers: [kib(limits.maxHeaderSize)],
-    'message with an entry, a site or a file': [mib(size(journal.ConfigServiceDefinition.appendEntry))],
+    'message with an entry, a site or a file': [mib(size(configMethods.appendEntry))],
     'message with a policy, an operation, a host list, or a question about an entry': [
-      mib(size(policy.PolicyServiceDefinition.evaluate)),
+      mib(size(policyMethods.evaluate)),
     ],
-    'other messages': [kib(size(journal.ConfigServiceDefinition.getEntry))],
+    'other messages': [kib(size(configMethods.getEntry))],
     'tags, lengths and numbers in a message with an entry or a host list': [count(REQUEST_NUMBERS_MAX)],
     'tags, lengths and numbers in other messages': [count(SMALL_REQUEST_NUMBERS_MAX)],
     'time for a message to arrive': [seconds(MESSAGE_TIMEOUT_MS)],

@@ -8,8 +8,10 @@ import {
   SMALL_REQUEST_BYTES_MAX,
 } from '../../../src/server/rpc/request-limits.ts';
 import { decoded } from '../../../src/server/rpc/rpc.ts';
+import { methods as policyMethods } from '../../../src/server/access/policy-service.ts';
+import { methods as configMethods } from '../../../src/server/entries/config-service.ts';
 
-const { evaluate, updatePolicy } = policy.PolicyServiceDefinition;
+const { evaluate, updatePolicy } = policyMethods;
 const CONFIGURED = 16 * 1024 * 1024;
 
 /** Returns an encoded request with `count` empty mounts of 2 bytes each. */
@@ -37,7 +39,7 @@ describe('a request', () => {
       action,
       declaredValue: '1',
     }));
-    const { appendEntry } = journal.ConfigServiceDefinition;
+    const { appendEntry } = configMethods;
     const bytes = appendEntry.requestSerialize(
       journal.AppendEntryRequest.fromPartial({ entry: { stateDelta: { kernel } } }),
     );
@@ -49,10 +51,10 @@ describe('a request', () => {
     const execWhitelist = Array.from({ length: 60_000 }, () => text);
     const large = policy.UpdatePolicyRequest.fromPartial({ policy: { execWhitelist } });
     expect(() => decoded(updatePolicy, updatePolicy.requestSerialize(large))).toThrow('too many items');
-    const { appendEntry, getEntry } = journal.ConfigServiceDefinition;
-    expect(requestBytesMax(appendEntry.path, CONFIGURED)).toBe(CONFIGURED);
-    expect(requestBytesMax(evaluate.path, CONFIGURED)).toBe(LARGE_REQUEST_BYTES_MAX);
-    expect(requestBytesMax(getEntry.path, CONFIGURED)).toBe(SMALL_REQUEST_BYTES_MAX);
-    expect(requestBytesMax(getEntry.path, 1_000)).toBe(1_000);
+    const { appendEntry, getEntry } = configMethods;
+    expect(requestBytesMax(appendEntry, CONFIGURED)).toBe(CONFIGURED);
+    expect(requestBytesMax(evaluate, CONFIGURED)).toBe(LARGE_REQUEST_BYTES_MAX);
+    expect(requestBytesMax(getEntry, CONFIGURED)).toBe(SMALL_REQUEST_BYTES_MAX);
+    expect(requestBytesMax(getEntry, 1_000)).toBe(1_000);
   });
 });
