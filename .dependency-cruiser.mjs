@@ -3,7 +3,7 @@
  *
  *   journal-server -> { journal-cli, host-capture, journal-backup, journal-auth, site-config }
  *                  -> { boot-stream, boot-files, raft-grpc, wal-storage, journal-client }
- *                  -> { overlay-builder, raft-core, journal-proto, rpc-server } -> { journal-state, outgoing-http, zstd }
+ *                  -> { overlay-builder, raft-core, journal-proto, rpc-server } -> { journal-state, outgoing-http, zstd } -> utilities
  *
  * raft-core and journal-state know nothing of anybody: the server adapts one to the other.
  */
@@ -11,20 +11,29 @@
 /** Package -> the workspace packages it may import. */
 const MAY_IMPORT = {
   'raft-core': [],
+  utilities: [],
   'journal-state': [],
-  zstd: [],
-  'rpc-server': [],
+  zstd: ['utilities'],
+  'rpc-server': ['utilities'],
   'outgoing-http': [],
   'journal-proto': ['journal-state'],
-  'overlay-builder': ['journal-state', 'zstd'],
+  'overlay-builder': ['journal-state', 'zstd', 'utilities'],
   'raft-grpc': ['raft-core'],
-  'wal-storage': ['raft-core', 'zstd'],
+  'wal-storage': ['raft-core', 'zstd', 'utilities'],
   raft: ['raft-core', 'raft-grpc', 'wal-storage'],
-  'boot-files': ['journal-state', 'zstd'],
+  'boot-files': ['journal-state', 'zstd', 'utilities'],
   'boot-stream': ['overlay-builder', 'journal-proto', 'journal-state', 'rpc-server', 'zstd'],
-  'journal-client': ['journal-proto', 'journal-state'],
+  'journal-client': ['journal-proto', 'journal-state', 'utilities'],
   'host-capture': ['boot-files', 'journal-state'],
-  'journal-backup': ['journal-state', 'outgoing-http', 'overlay-builder', 'raft-core', 'wal-storage', 'zstd'],
+  'journal-backup': [
+    'journal-state',
+    'outgoing-http',
+    'overlay-builder',
+    'raft-core',
+    'wal-storage',
+    'zstd',
+    'utilities',
+  ],
   'journal-auth': [
     'boot-stream',
     'journal-proto',
@@ -32,6 +41,7 @@ const MAY_IMPORT = {
     'outgoing-http',
     'raft-grpc',
     'rpc-server',
+    'utilities',
   ],
   'site-config': ['boot-files', 'host-capture', 'journal-state'],
   'journal-cli': [
@@ -43,6 +53,7 @@ const MAY_IMPORT = {
     'outgoing-http',
     'rpc-server',
     'site-config',
+    'utilities',
   ],
 };
 

@@ -442,6 +442,9 @@ importers:
       '@pact-journal/site-config':
         specifier: workspace:*
         version: link:../../packages/site-config
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../../packages/utilities
       '@pact-journal/wal-storage':
         specifier: workspace:*
         version: link:../../packages/wal-storage
@@ -530,6 +533,9 @@ importers:
       '@pact-journal/journal-state':
         specifier: workspace:*
         version: link:../journal-state
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
       '@pact-journal/zstd':
         specifier: workspace:*
         version: link:../zstd
@@ -603,6 +609,9 @@ importers:
       '@pact-journal/rpc-server':
         specifier: workspace:*
         version: link:../rpc-server
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
       '@peculiar/x509':
         specifier: 'catalog:'
         version: 2.2.0
@@ -633,6 +642,9 @@ importers:
       '@pact-journal/raft-core':
         specifier: workspace:*
         version: link:../raft-core
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
       '@pact-journal/wal-storage':
         specifier: workspace:*
         version: link:../wal-storage
@@ -669,6 +681,9 @@ importers:
       '@pact-journal/site-config':
         specifier: workspace:*
         version: link:../site-config
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
       cli-progress:
         specifier: 'catalog:'
         version: 3.12.0
@@ -706,6 +721,9 @@ importers:
       '@pact-journal/journal-state':
         specifier: workspace:*
         version: link:../journal-state
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
     devDependencies:
       '@grpc/grpc-js':
         specifier: 'catalog:'
@@ -757,6 +775,9 @@ importers:
       '@pact-journal/journal-state':
         specifier: workspace:*
         version: link:../journal-state
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
       '@pact-journal/zstd':
         specifier: workspace:*
         version: link:../zstd
@@ -809,6 +830,10 @@ importers:
         version: 4.10.2
 
   packages/rpc-server:
+    dependencies:
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
     devDependencies:
       '@grpc/grpc-js':
         specifier: 'catalog:'
@@ -844,6 +869,8 @@ importers:
         specifier: 'catalog:'
         version: 2.9.1
 
+  packages/utilities: {}
+
   packages/wal-storage:
     dependencies:
       '@node-rs/crc32':
@@ -852,6 +879,9 @@ importers:
       '@pact-journal/raft-core':
         specifier: workspace:*
         version: link:../raft-core
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
       '@pact-journal/zstd':
         specifier: workspace:*
         version: link:../zstd
@@ -861,6 +891,10 @@ importers:
         version: 4.10.2
 
   packages/zstd:
+    dependencies:
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
     devDependencies:
       zstd-napi:
         specifier: 'catalog:'

@@ -5,7 +5,6 @@ export default defineConfig({
   ...libraryOptions({
     index: 'src/index.ts',
     testing: 'src/testing/index.ts',
-    'internal-host': 'src/internal/host.ts',
     'internal-network': 'src/internal/network.ts',
     'worker-main': 'src/workers/worker-main.ts',
   }),

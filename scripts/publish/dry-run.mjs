@@ -42,6 +42,7 @@ const SIZE_KIB_MAX = {
   'raft-grpc': 250,
   'rpc-server': 200,
   'site-config': 300,
+  utilities: 30,
   'wal-storage': 400,
   zstd: 50,
 };

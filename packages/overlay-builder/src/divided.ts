@@ -2,7 +2,8 @@
 import { createHash } from 'node:crypto';
 import stableStringify from 'fast-json-stable-stringify';
 import type { DeltaItem, DeltaKind, EffectiveItem, StateDelta } from '@pact-journal/journal-state';
-import { frameHeader, framePart, loadZstd, TimeSlicer } from '@pact-journal/zstd';
+import { frameHeader, framePart, loadZstd } from '@pact-journal/zstd';
+import { TimeSlicer } from '@pact-journal/utilities';
 import type { FramePart } from '@pact-journal/zstd';
 import { inKeyOrder, itemText, KINDS_BY_NAME } from './canonical.ts';
 import type { OverlayContent } from './canonical.ts';

@@ -1,6 +1,6 @@
 /** Collects the entries of one request to Loki. */
 import { entrySeq, type JournalView } from '@pact-journal/journal-state';
-import { TimeSlicer } from '@pact-journal/zstd';
+import { TimeSlicer } from '@pact-journal/utilities';
 import { labelsOf, lineOf, timeOf, type LineOptions, type LokiEntry, type Position } from './line.ts';
 
 export interface Batch {

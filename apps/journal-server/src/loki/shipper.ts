@@ -14,7 +14,7 @@ import {
   type JournalState,
 } from '@pact-journal/journal-state';
 import { backoffMs } from '@pact-journal/journal-proto';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import { ConfirmationClock, type OverdueExport } from '../confirmation-clock.ts';
 import { positionAt } from './batch.ts';
 import { START, type Position } from './line.ts';

@@ -3,7 +3,7 @@ import { RULES_FOR_LONG_HISTORIES, timestampToMs } from '@pact-journal/journal-s
 import { loadHttpClient } from '@pact-journal/outgoing-http';
 import type { RaftError } from '@pact-journal/raft-core';
 import { Security } from '@pact-journal/journal-auth/internal/auth';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import { formatAddress, type Address, type ServerConfig } from '../config/index.ts';
 import { logAlarms } from './alarms/alarm-log.ts';
 import { Alarms } from './alarms/alarms.ts';

@@ -7,7 +7,6 @@ export type { AttributeName, AttributeType } from '../network/attributes.ts';
 export { parseInterface } from '../network/interface.ts';
 export { isSystemFolder, problemOfDeclaredPath } from '../paths.ts';
 export { Preparer } from '../templates/preparer.ts';
-export { endsWithin } from '../templates/steps.ts';
 export { excessOfData, problemOfContent, problemSteps, syntaxOf } from '../templates/syntax.ts';
 export { templatesOf } from '../templates/templates.ts';
 export { fileSpecOf, type OmittedItem } from '../system-file.ts';

@@ -3,7 +3,7 @@ import type { Steps } from '@pact-journal/journal-state';
 import { setImmediate } from 'node:timers/promises';
 import type { ComputeNodeId } from '@pact-journal/journal-state';
 import type { Item } from '../system-file.ts';
-import { endsWithin, inSlices } from './steps.ts';
+import { endsWithin, inSlices } from '@pact-journal/utilities';
 import { templatesOf, type Templates } from './templates.ts';
 import type { TemplateJournal } from './values.ts';
 

@@ -5,7 +5,7 @@ import type { Template } from 'liquidjs';
 import { LARGE_BYTES_MIN, share } from '../joined.ts';
 import { fileSpecOf, type Item } from '../system-file.ts';
 import { Rendering, STEPS_PER_NODE } from './engine.ts';
-import { endsWithin } from './steps.ts';
+import { endsWithin } from '@pact-journal/utilities';
 import { parserOf, problemOf } from './syntax.ts';
 import { Roster, Values, type TemplateInventory, type TemplateJournal } from './values.ts';
 

@@ -9,7 +9,7 @@ import {
 } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import type { HeldSnapshot } from '@pact-journal/wal-storage';
-import { TimeSlicer } from '@pact-journal/zstd';
+import { TimeSlicer } from '@pact-journal/utilities';
 
 /** The end of a verified part of a chain: the number of records up to there, and the hash of the last one. */
 export interface ChainEnd {

@@ -4,6 +4,7 @@
  */
 import { constants } from 'node:fs';
 import { link, lstat, mkdir, open, opendir, rename, stat, unlink } from 'node:fs/promises';
+import { syncDirectory, systemCode } from '@pact-journal/utilities';
 
 export interface FileFacts {
   readonly sizeBytes: number;
@@ -114,18 +115,4 @@ export function fileCalls(progress: () => void): HelperCalls {
 export function ignoreMissing(error: unknown): undefined {
   if (systemCode(error) !== 'ENOENT') throw error;
   return undefined;
-}
-
-export function systemCode(error: unknown): string | undefined {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : undefined;
-}
-
-/** Makes created, renamed and deleted files in a directory durable. */
-export async function syncDirectory(path: string): Promise<void> {
-  const directory = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);
-  try {
-    await directory.sync();
-  } finally {
-    await directory.close();
-  }
 }

@@ -1,5 +1,6 @@
 /** Entry point of the helper process, see file-helper.ts. */
-import { fileCalls, systemCode, type FileRequest, type FileResponse } from './file-calls.ts';
+import { fileCalls, type FileRequest, type FileResponse } from './file-calls.ts';
+import { systemCode } from '@pact-journal/utilities';
 
 /** Minimum time between two progress reports of a call, in milliseconds. */
 const PROGRESS_MS = 100;

@@ -6,7 +6,7 @@ import type {
   MemberCallOptions,
   MemberSummary,
 } from '@pact-journal/journal-client';
-import { DEFAULT_DATA_DIR, localSocketPath } from '@pact-journal/rpc-server/internal/host';
+import { DEFAULT_DATA_DIR, localSocketPath } from '@pact-journal/utilities';
 import { withSuggestion } from '../input/suggestions.ts';
 import { channelOf } from './channel.ts';
 import type { CliContext, GlobalOptions } from '../context.ts';

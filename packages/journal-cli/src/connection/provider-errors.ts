@@ -1,5 +1,6 @@
 /** Explains why an OpenID provider refused a request, or why it cannot be reached. */
-import { innermostReason, UNKNOWN_AUTHORITY } from '@pact-journal/rpc-server/internal/network';
+import { innermostReason } from '@pact-journal/utilities';
+import { UNKNOWN_AUTHORITY } from '@pact-journal/rpc-server/internal/network';
 
 /** Returns true if the provider responded and refused the request. Its reason is in two fields (RFC 6749). */
 export function isRefusal(

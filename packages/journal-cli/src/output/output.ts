@@ -1,6 +1,7 @@
 /** Prints data to stdout and notes to stderr. Colors and progress appear only on terminals. */
 import { randomUUID } from 'node:crypto';
-import { cutLongWords, markSpaces, visibleJson, visibleText } from '@pact-journal/site-config/internal/text';
+import { cutLongWords } from '@pact-journal/utilities';
+import { markSpaces, visibleJson, visibleText } from '@pact-journal/site-config/internal/text';
 import { NameCache } from './author-names.ts';
 
 /** The methods of a stream that the command line uses. */

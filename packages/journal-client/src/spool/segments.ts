@@ -5,6 +5,7 @@
 import { open, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
+import { syncDirectory } from '@pact-journal/utilities';
 import { isCode, readFields } from './lock.ts';
 import { decodeLines } from './record.ts';
 import type { SpoolRecord } from './record.ts';
@@ -209,15 +210,5 @@ async function writeWhole(handle: FileHandle, bytes: Buffer, position: number): 
   } catch (error) {
     if (isCode(error, 'ENOSPC') || isCode(error, 'EDQUOT')) return false;
     throw error;
-  }
-}
-
-/** Makes the names of new and renamed files durable. */
-export async function syncDirectory(directory: string): Promise<void> {
-  const handle = await open(directory, 'r');
-  try {
-    await handle.sync();
-  } finally {
-    await handle.close();
   }
 }

@@ -15,7 +15,8 @@ import { forwardAll } from './forwarder.ts';
 import { lockSpool, readFields } from './lock.ts';
 import { encodeRecord } from './record.ts';
 import type { SpooledWrite, SpoolRecord } from './record.ts';
-import { SpoolSegments, syncDirectory } from './segments.ts';
+import { SpoolSegments } from './segments.ts';
+import { syncDirectory } from '@pact-journal/utilities';
 
 export interface SpoolOptions {
   /** Created if it does not exist. Only one process can use it at a time. */

@@ -1,6 +1,9 @@
 /** Explains why a member does not respond. */
-import { reasonOf, UNKNOWN_AUTHORITY } from './reason.ts';
+import { reasonOf } from '@pact-journal/utilities';
 import { parseAddress } from './address.ts';
+
+/** Messages of OpenSSL for a certificate whose authority is unknown. */
+export const UNKNOWN_AUTHORITY = /self[- ]signed|unable to (?:verify|get (?:local )?issuer)/iu;
 
 /** Messages of OpenSSL, Node, grpc-js and the clients in this project. */
 const EXPLANATIONS: readonly (readonly [RegExp, (address: string) => string])[] = [

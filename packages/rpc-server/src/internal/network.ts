@@ -1,8 +1,7 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
 export { isLoopback } from '../host/address.ts';
-export { innermostReason, UNKNOWN_AUTHORITY } from '../host/reason.ts';
 export { formatAddress, isWildcard, parseAddress, sameAddress, type Address } from '../host/address.ts';
-export { noAnswerReason } from '../host/no-answer.ts';
+export { noAnswerReason, UNKNOWN_AUTHORITY } from '../host/no-answer.ts';
 export { readPeer, type TlsPeer } from '../connections/tls-peer.ts';
 export type { TlsExtras, WorkerOptions } from '../options.ts';
 export type { CallConnection } from '../calls/call-stream.ts';

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import { AddressRateLimiter } from '../connections/address-rate-limiter.ts';
 import type { Arrival, Elsewhere } from '../connections/connection-acceptor.ts';
 import type { FrontListener, FrontSettings } from '../connections/front.ts';
-import { reasonOf } from '../host/reason.ts';
+import { reasonOf } from '@pact-journal/utilities';
 import type { TlsContext, TlsExtras, WorkerOptions } from '../options.ts';
 import { WaitingRoom } from './waiting-room.ts';
 import { Worker } from './worker.ts';

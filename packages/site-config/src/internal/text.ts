@@ -1,4 +1,3 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
 export { tomlReason } from '../input/toml-reason.ts';
-export { cutLongWords } from '../output/long-words.ts';
 export { markSpaces, visibleJson, visibleLogLine, visibleText } from '../output/visible.ts';

@@ -19,7 +19,7 @@ import type {
   NodeId,
   Term,
 } from '@pact-journal/raft-core';
-import { TimeSlicer } from '@pact-journal/zstd';
+import { TimeSlicer } from '@pact-journal/utilities';
 import { WalStorageError, ioError, isShortage, isWalStorageError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { DirectoryLock, FileSystem } from '../fs/file-system.ts';

@@ -1,6 +1,6 @@
 /** Checks a whole directory and reports all damage, not only the first problem. */
 import { join } from 'node:path';
-import { TimeSlicer } from '@pact-journal/zstd';
+import { TimeSlicer } from '@pact-journal/utilities';
 import { WalStorageError, ioError, isWalStorageError, systemErrorCode } from '../errors.ts';
 import { DiskFileSystem } from '../fs/disk.ts';
 import type { DirectoryLock, FileSystem, LockPurpose } from '../fs/file-system.ts';

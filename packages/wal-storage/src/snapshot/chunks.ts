@@ -1,7 +1,8 @@
 /** Reads and writes chunks: compressed parts of sealed sections. A chunk is named after its hash and never changes. */
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
-import { loadZstd, TimeSlicer } from '@pact-journal/zstd';
+import { loadZstd } from '@pact-journal/zstd';
+import { TimeSlicer } from '@pact-journal/utilities';
 import type { Decompressor } from '@pact-journal/zstd';
 import { WalStorageError, ioError } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';

@@ -12,7 +12,7 @@ import {
   readKeys,
 } from '@pact-journal/journal-auth/internal/auth';
 import { formatBytes, formatCount } from '@pact-journal/journal-cli/internal/commands';
-import { reasonOf, systemCode } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf, systemCode } from '@pact-journal/utilities';
 import type { ServerConfig } from '../../config/index.ts';
 import { DiskWatch, endingCertificates } from '../../server/alarms/conditions.ts';
 import { refuseForeignDirectory } from '../../server/lifecycle/foreign-directory.ts';

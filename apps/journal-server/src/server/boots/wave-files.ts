@@ -7,7 +7,7 @@ import {
   type ActiveRollout,
   type JournalState,
 } from '@pact-journal/journal-state';
-import { TimeSlicer } from '@pact-journal/zstd';
+import { TimeSlicer } from '@pact-journal/utilities';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 
 const TURN_MS = 5;

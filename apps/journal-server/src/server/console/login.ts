@@ -6,7 +6,7 @@ import { status } from '@grpc/grpc-js';
 import { RpcError } from '@pact-journal/rpc-server';
 import { readDocument } from '@pact-journal/journal-auth/internal/auth';
 import * as openid from 'openid-client';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import { tokenParameters } from '@pact-journal/rpc-server/internal/network';
 import type { ServerConfig } from '../../config/index.ts';
 import { invalid } from '../services/context.ts';

@@ -26,7 +26,7 @@ import {
   Repository,
   openStore,
 } from '@pact-journal/journal-backup/internal/backup';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import { checkpointOf, type Checkpoints } from '../raft/checkpoints.ts';

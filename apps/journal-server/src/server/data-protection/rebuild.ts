@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import type { StoredSnapshot } from '@pact-journal/raft-core';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import type { LeaderClient } from '../rpc/leader-client.ts';
 import { RpcError } from '@pact-journal/rpc-server';
 import { statusOf } from '../rpc/grpc-status.ts';

@@ -21,7 +21,7 @@ import {
   requestedKey,
   serialNumber,
 } from '@pact-journal/journal-auth/internal/certs';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import { statusOf } from '../rpc/grpc-status.ts';
 import type { LagGuard } from '../rpc/lag-guard.ts';
 import { invalid } from '../services/context.ts';

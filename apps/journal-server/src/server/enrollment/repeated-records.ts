@@ -3,7 +3,7 @@
  * recognizes a repeat only while the certificate is valid, so the leader looks for the others in the audit log.
  */
 import type { IssuedCertificate, JournalState, NodeRegistry } from '@pact-journal/journal-state';
-import { TimeSlicer } from '@pact-journal/zstd';
+import { TimeSlicer } from '@pact-journal/utilities';
 import type { ClientWriter } from '../services/node-names.ts';
 
 export interface RepeatedRecordsOptions {

@@ -2,7 +2,7 @@
 import { openStore, chunkKey } from '@pact-journal/journal-backup/internal/backup';
 import type { SnapshotSource } from '@pact-journal/raft-core';
 import { PeerLogs, type PeerLogsOptions } from '@pact-journal/raft-grpc';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import { DiskFileSystem, replaceColdChunk, type ColdChunk } from '@pact-journal/wal-storage';
 import { section } from '../alarms/runbook.ts';
 import { ServerError } from '../lifecycle/errors.ts';

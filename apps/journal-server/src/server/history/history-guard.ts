@@ -1,7 +1,7 @@
 /** Finds damage in the history on disk, and repairs it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HistoryReadError } from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import { DiskFileSystem, isColdChunkIntact, type ColdChunk } from '@pact-journal/wal-storage';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';

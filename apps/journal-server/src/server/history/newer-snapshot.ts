@@ -3,7 +3,7 @@
  * finds no copy of a damaged chunk. A snapshot from after the command makes the chunk unnecessary.
  */
 import { PeerLogs } from '@pact-journal/raft-grpc';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import type { ColdChunk } from '@pact-journal/wal-storage';
 import type { ServerConfig } from '../../config/index.ts';
 import { installSnapshot } from '../raft/install-snapshot.ts';

@@ -11,7 +11,7 @@ import type {
   Shortlist,
   Stretch,
 } from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import type { Logger } from '../lifecycle/log.ts';
 import { isDamage } from './database.ts';
 import { IndexReader } from './index-reader.ts';

@@ -1,10 +1,6 @@
 /** Refuses templates and variables that no node could use, before they get into the log. Only the leader has all contents. */
-import {
-  endsWithin,
-  excessOfData,
-  fileSpecOf,
-  problemSteps,
-} from '@pact-journal/boot-files/internal/translation';
+import { endsWithin } from '@pact-journal/utilities';
+import { excessOfData, fileSpecOf, problemSteps } from '@pact-journal/boot-files/internal/translation';
 import {
   changesConfiguration,
   isJournalStateError,

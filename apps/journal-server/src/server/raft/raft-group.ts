@@ -23,7 +23,7 @@ import {
 } from '@pact-journal/raft-grpc';
 import { openWalStorage, type DirectorySnapshotStore, type WalStorage } from '@pact-journal/wal-storage';
 import type { Security } from '@pact-journal/journal-auth/internal/auth';
-import { makeDirectory } from '@pact-journal/rpc-server/internal/host';
+import { makeDirectory } from '@pact-journal/utilities';
 import { formatAddress, type ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import { CommitTimes } from '../clock/commit-times.ts';

@@ -1,6 +1,6 @@
 /** Splits large responses into messages, and creates them while the client reads. */
 import { FairQueue } from '@pact-journal/rpc-server';
-import { TimeSlicer } from '@pact-journal/zstd';
+import { TimeSlicer, runSlice } from '@pact-journal/utilities';
 
 /** Separates two steps of a long response. Other work can run between them. */
 export const PAUSE = Symbol('pause');
@@ -107,21 +107,17 @@ export function* withPauses<Item>(items: Iterable<Item | undefined>): Generator<
 
 /** Runs the steps with pauses between them. */
 export function* pausing<Result>(steps: Generator<void, Result, undefined>): Generator<Pause, Result> {
-  const slicer = new TimeSlicer(TURN_MS);
   for (;;) {
-    const step = steps.next();
+    const step = runSlice(steps, TURN_MS);
     if (step.done === true) return step.value;
-    if (!slicer.isUsedUp) continue;
     yield PAUSE;
-    slicer.restart();
   }
 }
 
 /** Runs the steps with pauses, and returns their result. */
 export async function runWithPauses<Result>(steps: Generator<void, Result, undefined>): Promise<Result> {
-  const pauses = pausing(steps);
   for (;;) {
-    const step = pauses.next();
+    const step = runSlice(steps, TURN_MS);
     if (step.done === true) return step.value;
     await READ_TURNS.turn(undefined);
   }

@@ -16,9 +16,8 @@ import {
   type ServerStreamMethod,
   type UnaryMethod,
 } from '@pact-journal/rpc-server';
-import { TimeSlicer } from '@pact-journal/zstd';
+import { TimeSlicer, cutLongWords } from '@pact-journal/utilities';
 import { isAuthError, type Access, type Caller, type Grant } from '@pact-journal/journal-auth/internal/auth';
-import { cutLongWords } from '@pact-journal/site-config/internal/text';
 import type { LeaderClient } from './leader-client.ts';
 import type { Attempt, HeldWrite, LeaderHold } from './leader-hold.ts';
 import { refusalReason, statusOf } from './grpc-status.ts';

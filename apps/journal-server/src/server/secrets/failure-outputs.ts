@@ -9,7 +9,7 @@ import {
   type JournalCommand,
   type JournalState,
 } from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import type { Logger } from '../lifecycle/log.ts';
 import type { JournalWriter, WriteReceipt } from '../raft/writer.ts';
 import type { KeyRing } from './key-ring.ts';

@@ -2,7 +2,7 @@
 import { status, type MethodDefinition } from '@grpc/grpc-js';
 import { identityFromWire, journal } from '@pact-journal/journal-proto';
 import { RpcError } from '@pact-journal/rpc-server';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { KEY_BYTES, keyIdOf } from './key-ring.ts';
 import type { ClusterControl } from '../members/cluster-service.ts';

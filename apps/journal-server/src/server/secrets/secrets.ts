@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { journal } from '@pact-journal/journal-proto';
 import { decodeBase64With, type SecretCommand } from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import type { BackupExport } from '../data-protection/backup-export.ts';
 import { otherMembers } from '../rpc/other-members.ts';
 import { FIRST_LEVEL } from '../levels/feature-levels.ts';

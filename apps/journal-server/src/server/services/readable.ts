@@ -12,7 +12,7 @@ import {
   type OperationFilter,
   type Scope,
 } from '@pact-journal/journal-state';
-import { TimeSlicer } from '@pact-journal/zstd';
+import { TimeSlicer } from '@pact-journal/utilities';
 import {
   operationTargets,
   readingTargets,

@@ -1,7 +1,7 @@
 /** Sends spans to a collector as JSON. See https://opentelemetry.io/docs/specs/otlp/#otlphttp. */
 import { unescape } from 'node:querystring';
 import { excerptOf, isWebPage, retryAfterMs, send } from '@pact-journal/outgoing-http';
-import { reasonOf } from '@pact-journal/rpc-server/internal/host';
+import { reasonOf } from '@pact-journal/utilities';
 import type { ServerConfig } from '../../config/index.ts';
 
 export type SpanAttributes = Readonly<Record<string, string | number>>;

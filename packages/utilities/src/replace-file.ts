@@ -1,5 +1,5 @@
 /** Replaces files atomically: readers see either the old content or the new one. */
-import { renameSync, writeFileSync } from 'node:fs';
+import { constants, renameSync, writeFileSync } from 'node:fs';
 import { open, rename, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 
@@ -21,6 +21,11 @@ export function replaceFileSync(path: string, text: string, mode = 0o666): void 
 export async function replaceFileDurably(path: string, text: string): Promise<void> {
   await writeFile(`${path}.new`, text, { mode: 0o600, flush: true });
   await rename(`${path}.new`, path);
-  const directory = await open(dirname(path), 'r');
+  await syncDirectory(dirname(path));
+}
+
+/** Makes created, renamed and deleted files in a directory durable. */
+export async function syncDirectory(path: string): Promise<void> {
+  const directory = await open(path, constants.O_RDONLY | constants.O_DIRECTORY);
   await directory.sync().finally(() => directory.close());
 }

@@ -1,6 +1,3 @@
-/** Messages of OpenSSL for a certificate whose authority is unknown. */
-export const UNKNOWN_AUTHORITY = /self[- ]signed|unable to (?:verify|get (?:local )?issuer)/iu;
-
 /**
  * Returns the innermost message of nested errors. `fetch`, gRPC and others hide the real cause in errors such as
  * "failed".

@@ -1,0 +1,14 @@
+/** @internal */
+export { DEFAULT_DATA_DIR, localSocketPath, makeDirectory } from './directories.ts';
+/** @internal */
+export { cutLongWords } from './long-words.ts';
+/** @internal */
+export { lowerPriority } from './priority.ts';
+/** @internal */
+export { innermostReason, reasonOf, systemCode } from './reason.ts';
+/** @internal */
+export { replaceFile, replaceFileDurably, replaceFileSync, syncDirectory } from './replace-file.ts';
+/** @internal */
+export { endsWithin, inSlices, runSlice } from './run-steps.ts';
+/** @internal */
+export { TimeSlicer } from './time-slicer.ts';
