@@ -4,7 +4,11 @@ import { libraryOptions } from '../../tsup.base.ts';
 
 const library = libraryOptions({
   index: 'src/index.ts',
-  'internal-auth': 'src/internal/auth.ts',
+  'internal-access': 'src/internal/access.ts',
+  'internal-roles': 'src/internal/roles.ts',
+  'internal-tls': 'src/internal/tls.ts',
+  'internal-tokens': 'src/internal/tokens.ts',
+  'internal-wire': 'src/internal/wire.ts',
   'internal-certs': 'src/internal/certs.ts',
   'internal-der': 'src/internal/der.ts',
   'internal-helpers': 'src/internal/helpers.ts',

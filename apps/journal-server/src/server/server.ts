@@ -2,7 +2,7 @@
 import { RULES_FOR_LONG_HISTORIES, timestampToMs } from '@pact-journal/journal-state';
 import { loadHttpClient } from '@pact-journal/outgoing-http';
 import type { RaftError } from '@pact-journal/raft-core';
-import { Security } from '@pact-journal/journal-auth/internal/auth';
+import { Security } from '@pact-journal/journal-auth/internal/tls';
 import { reasonOf } from '@pact-journal/utilities';
 import { formatAddress, type Address, type ServerConfig } from '../config/index.ts';
 import { logAlarms } from './alarms/alarm-log.ts';

@@ -6,7 +6,7 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
-import { readDocument } from '@pact-journal/journal-auth/internal/auth';
+import { readDocument } from '@pact-journal/journal-auth/internal/tokens';
 import { initCerts } from '@pact-journal/journal-auth';
 import { failureLine, runHere, type CliResult } from '../cli/run-cli.ts';
 

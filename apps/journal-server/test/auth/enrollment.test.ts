@@ -8,7 +8,7 @@ import { newEntryToWire, journal, stream, type enrollment } from '@pact-journal/
 import type { Scope } from '@pact-journal/journal-state';
 import { aCommit } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { nodeUri } from '@pact-journal/journal-auth/internal/auth';
+import { nodeUri } from '@pact-journal/journal-auth/internal/tls';
 import { issueNodeCertificate, openIssuer, requestedKey } from '@pact-journal/journal-auth/internal/certs';
 import { all, endOf } from '../support/calls.ts';
 import { EnrollmentClient, hardware, newKeyRequest, type KeyRequest } from '../support/enrolling.ts';

@@ -3,7 +3,7 @@ import type { Client, Metadata } from '@grpc/grpc-js';
 import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { nodeUri } from '@pact-journal/journal-auth/internal/auth';
+import { nodeUri } from '@pact-journal/journal-auth/internal/tls';
 import type { Subject } from '@pact-journal/journal-auth/internal/certs';
 import { callPath, clientOf } from '../support/raw-call.ts';
 import { CLUSTER_ID, SecuredCluster } from '../support/secured-cluster.ts';

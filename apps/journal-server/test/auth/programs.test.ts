@@ -1,6 +1,6 @@
 /** Tests which tokens belong to programs. The claims have the forms that the providers document. */
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { TokenVerifier } from '@pact-journal/journal-auth/internal/auth';
+import { TokenVerifier } from '@pact-journal/journal-auth/internal/tokens';
 import { People } from '../support/people.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 

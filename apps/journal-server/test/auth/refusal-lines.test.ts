@@ -8,7 +8,7 @@ import { status, type Metadata } from '@grpc/grpc-js';
 import { journal, newEntryToWire, stream, toJson } from '@pact-journal/journal-proto';
 import { aCommit } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { memberUri, nodeUri } from '@pact-journal/journal-auth/internal/auth';
+import { memberUri, nodeUri } from '@pact-journal/journal-auth/internal/tls';
 import { Authority, type Issued, type Subject } from '@pact-journal/journal-auth/internal/certs';
 import { runHere } from '../cli/run-cli.ts';
 import { callPath, clientOf, type Ended } from '../support/raw-call.ts';

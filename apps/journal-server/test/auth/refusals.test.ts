@@ -5,13 +5,9 @@ import type { AddressInfo } from 'node:net';
 import { Metadata, status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import {
-  memberUri,
-  nodeUri,
-  type AuthReason,
-  TokenVerifier,
-  type TokenVerifierOptions,
-} from '@pact-journal/journal-auth/internal/auth';
+import { memberUri, nodeUri } from '@pact-journal/journal-auth/internal/tls';
+import type { AuthReason } from '@pact-journal/journal-auth/internal/access';
+import { TokenVerifier, type TokenVerifierOptions } from '@pact-journal/journal-auth/internal/tokens';
 import { Authority, type Issued, type Subject } from '@pact-journal/journal-auth/internal/certs';
 import { signingKey, type SigningKey } from '../support/openid-provider.ts';
 import { callPath, clientOf, type Ended } from '../support/raw-call.ts';
@@ -428,7 +424,7 @@ describe('a new token', () => {
 
 describe('keys', () => {
   it('are read again for an unknown key, but at most once per interval', async () => {
-    const { IssuerKeys } = await import('@pact-journal/journal-auth/internal/auth');
+    const { IssuerKeys } = await import('@pact-journal/journal-auth/internal/tokens');
     let forgotten = 0;
     const keys = new IssuerKeys({
       issuer: cluster.provider.issuer,
@@ -469,7 +465,7 @@ describe('keys', () => {
     ['the keys have an address without TLS', { jwks_uri: 'http://10.255.255.1/jwks' }, ''],
     ['the response is not JSON', 'hello', ''],
   ])('cannot be read if %s, and the call fails with UNAVAILABLE', async (_why, document, message) => {
-    const { IssuerKeys } = await import('@pact-journal/journal-auth/internal/auth');
+    const { IssuerKeys } = await import('@pact-journal/journal-auth/internal/tokens');
     const server = createServer((_request, response) => {
       if (document === undefined) return void response.destroy();
       response.end(

@@ -14,7 +14,7 @@ import {
 } from '@pact-journal/journal-proto';
 import type { EntryType } from '@pact-journal/journal-state';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
-import { authorize, rowOf, ROLES } from '@pact-journal/journal-auth/internal/auth';
+import { authorize, rowOf, ROLES } from '@pact-journal/journal-auth/internal/roles';
 import { callPath, clientOf } from '../support/raw-call.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 import {

@@ -335,7 +335,7 @@ describe('a scan from another machine', () => {
       '/config': 404,
     });
     const client = clientOf(on(ports.grpc), running.channel({}), 'localhost');
-    const { ROLES } = await import('@pact-journal/journal-auth/internal/auth');
+    const { ROLES } = await import('@pact-journal/journal-auth/internal/roles');
     // New compute nodes have no credentials yet.
     const open = '/pact.enrollment.EnrollmentService/Enroll';
     expect(await callPath(client, open, undefined, new Metadata())).toMatchObject({

@@ -22,7 +22,7 @@ import {
 import { toNodeId } from '@pact-journal/raft-core';
 import { GrpcTransport } from '@pact-journal/raft-grpc';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
-import { MEMBER_SERVER_NAME, peerTransportTls } from '@pact-journal/journal-auth/internal/auth';
+import { MEMBER_SERVER_NAME, peerTransportTls } from '@pact-journal/journal-auth/internal/tls';
 import { call } from '../support/calls.ts';
 import { callPath, clientOf, type Ended } from '../support/raw-call.ts';
 import { bearer, CLUSTER_ID, SecuredCluster, type SecuredNode } from '../support/secured-cluster.ts';

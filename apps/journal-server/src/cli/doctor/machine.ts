@@ -5,12 +5,8 @@ import { access, open, readFile, rm, statfs } from 'node:fs/promises';
 import { isIP } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import { isWalStorageError } from '@pact-journal/wal-storage';
-import {
-  certificateFacts,
-  Materials,
-  ProviderSettingError,
-  readKeys,
-} from '@pact-journal/journal-auth/internal/auth';
+import { certificateFacts, Materials } from '@pact-journal/journal-auth/internal/tls';
+import { ProviderSettingError, readKeys } from '@pact-journal/journal-auth/internal/tokens';
 import { formatBytes, formatCount } from '@pact-journal/journal-cli/internal/commands';
 import { reasonOf, systemCode } from '@pact-journal/utilities';
 import type { ServerConfig } from '../../config/index.ts';

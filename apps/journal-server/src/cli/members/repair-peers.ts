@@ -3,7 +3,7 @@ import { toNodeId, type Member } from '@pact-journal/raft-core';
 import { isRaftGrpcError, PeerLogs, type PeerLogsOptions } from '@pact-journal/raft-grpc';
 import { inspectWal, openDirectoryPeers, type RepairPeers } from '@pact-journal/wal-storage';
 import { pino } from 'pino';
-import { Security } from '@pact-journal/journal-auth/internal/auth';
+import { Security } from '@pact-journal/journal-auth/internal/tls';
 import { type CliContext, CliError } from '@pact-journal/journal-cli/internal/commands';
 import { formatAddress, loadConfig } from '../../config/index.ts';
 import { asUsageError } from '../server-errors.ts';

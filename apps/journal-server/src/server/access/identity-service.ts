@@ -1,5 +1,5 @@
 /** IdentityService: the identity of the caller, and the readable names of authors. */
-import { authorOf, type Caller } from '@pact-journal/journal-auth/internal/auth';
+import { authorOf, type Caller } from '@pact-journal/journal-auth/internal/access';
 import { isRole } from '@pact-journal/journal-auth/internal/helpers';
 import { journal, timestampToWire } from '@pact-journal/journal-proto';
 import type { JournalState } from '@pact-journal/journal-state';

@@ -29,7 +29,8 @@ import {
   type VClusterPolicy,
 } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
-import { approvalScopes, NODE_ROLE, readingTargets } from '@pact-journal/journal-auth/internal/auth';
+import { approvalScopes, readingTargets } from '@pact-journal/journal-auth/internal/roles';
+import { NODE_ROLE } from '@pact-journal/journal-auth/internal/access';
 import { invalid, notFound, notPossible, requiredId, type ServiceContext } from '../services/context.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';

@@ -1,6 +1,7 @@
 /** Alarms that follow from the present state. Nothing raises or clears them. */
 import { formatScope, type JournalState, type Scope } from '@pact-journal/journal-state';
-import type { CertificateFacts, ProviderOutage } from '@pact-journal/journal-auth/internal/auth';
+import type { CertificateFacts } from '@pact-journal/journal-auth/internal/tls';
+import type { ProviderOutage } from '@pact-journal/journal-auth/internal/tokens';
 import type { OverdueExport } from '../../confirmation-clock.ts';
 import type { Alarm } from './alarms.ts';
 import type { DiskFacts } from '../facts.ts';

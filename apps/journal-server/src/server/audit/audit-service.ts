@@ -1,6 +1,6 @@
 /** AuditService: the audit log of remote commands and shell sessions. */
 import { journal, newOperationFromWire, operationToWire } from '@pact-journal/journal-proto';
-import { reportedAuthor } from '@pact-journal/journal-auth/internal/auth';
+import { reportedAuthor } from '@pact-journal/journal-auth/internal/access';
 import { authored, claimedBy, type ServiceContext } from '../services/context.ts';
 import { isRecordedLongAgo } from './late-operations.ts';
 import { withArchiveNotice } from './operation-pages.ts';

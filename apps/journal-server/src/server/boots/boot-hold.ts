@@ -1,6 +1,7 @@
 /** Lets a member catch up before it refuses the request of a node. A boot that it can serve never waits. */
 import { RETRY_AFTER_KEY, statusOf, type BootCall } from '@pact-journal/boot-stream';
-import { BOOT_PATHS, type Access, type Caller } from '@pact-journal/journal-auth/internal/auth';
+import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
+import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
 import type { JournalState } from '@pact-journal/journal-state';
 import { respondStatus, type HttpExchange } from '@pact-journal/rpc-server';
 import type { LagGuard } from '../rpc/lag-guard.ts';

@@ -9,7 +9,8 @@ import {
 import { OK, respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import type { TaskPlan, TaskListener } from '@pact-journal/rpc-server/internal/network';
 import { status } from '@grpc/grpc-js';
-import { BOOT_PATHS, revokedNode } from '@pact-journal/journal-auth/internal/auth';
+import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
+import { revokedNode } from '@pact-journal/journal-auth/internal/access';
 import type { WaveFiles } from './wave-files.ts';
 import { BootMemory } from './boot-memory.ts';
 import type { ChangeWaits } from './change-waits.ts';

@@ -2,7 +2,7 @@
 import { status } from '@grpc/grpc-js';
 import { statusOf } from '@pact-journal/boot-stream';
 import { respondStatus, RpcError, type GetRequest } from '@pact-journal/rpc-server';
-import type { Access, Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
 import type { Sessions } from '../enrollment/sessions.ts';
 import type { Contacts } from './contacts.ts';
 import type { ChangeWaits } from './change-waits.ts';

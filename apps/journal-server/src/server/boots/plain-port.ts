@@ -13,7 +13,8 @@ import {
   sendPieces,
   type HttpExchange,
 } from '@pact-journal/rpc-server';
-import { BOOT_PATHS, type Security } from '@pact-journal/journal-auth/internal/auth';
+import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
+import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import type { Address } from '../../config/index.ts';
 import { inNetworks } from '../rpc/networks.ts';
 import {

@@ -2,7 +2,7 @@
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { HttpExchange } from '@pact-journal/rpc-server';
-import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/auth';
+import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
 import { findPackage } from '../../package-folder.ts';
 
 const NAME = 'pact-report.sh';

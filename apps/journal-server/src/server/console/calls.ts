@@ -10,7 +10,7 @@ import {
   type CallOrigin,
   type RpcServerOptions,
 } from '@pact-journal/rpc-server';
-import type { Access, Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
 import type { RpcHost } from '../rpc/rpc.ts';
 
 const TIMEOUT = '5S';

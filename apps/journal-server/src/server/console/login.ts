@@ -4,7 +4,7 @@
  */
 import { status } from '@grpc/grpc-js';
 import { RpcError } from '@pact-journal/rpc-server';
-import { readDocument } from '@pact-journal/journal-auth/internal/auth';
+import { readDocument } from '@pact-journal/journal-auth/internal/tokens';
 import * as openid from 'openid-client';
 import { reasonOf } from '@pact-journal/utilities';
 import { tokenParameters } from '@pact-journal/rpc-server/internal/network';

@@ -1,6 +1,7 @@
 /** `ChangeService.DescribeEffect`: reads the request and the rights of the caller. The folder `effect` does the work. */
 import { status } from '@grpc/grpc-js';
-import { changeIn, restoringTargets, type Caller } from '@pact-journal/journal-auth/internal/auth';
+import { changeIn, restoringTargets } from '@pact-journal/journal-auth/internal/roles';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
 import { DELTA_KINDS, isNodeList, parsePolicy, scopeOfNodes, type Steps } from '@pact-journal/journal-state';
 import type {

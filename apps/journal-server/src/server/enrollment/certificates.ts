@@ -14,7 +14,7 @@ import {
   type Timestamp,
 } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
-import { nodeUri } from '@pact-journal/journal-auth/internal/auth';
+import { nodeUri } from '@pact-journal/journal-auth/internal/tls';
 import {
   issueNodeCertificate,
   keyHashOf,

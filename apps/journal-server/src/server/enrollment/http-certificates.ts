@@ -2,7 +2,8 @@
 import { status } from '@grpc/grpc-js';
 import { enrollment } from '@pact-journal/journal-proto';
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
-import { ENROLL_PATH, RENEW_PATH, type Access, type Caller } from '@pact-journal/journal-auth/internal/auth';
+import { ENROLL_PATH, RENEW_PATH } from '@pact-journal/journal-auth/internal/wire';
+import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
 import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
 import { invalid } from '../services/context.ts';
 import type { NodeCertificates } from './certificates.ts';

@@ -3,7 +3,7 @@ import { status, type Client, type Metadata } from '@grpc/grpc-js';
 import { firstRelease, type journal } from '@pact-journal/journal-proto';
 import type { Identity } from '@pact-journal/journal-state';
 import type { CallStatus } from '@pact-journal/rpc-server';
-import type { Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { statusOf } from '../rpc/grpc-status.ts';
 
 /** Throws if the item is malformed, or if the leader cannot do what it requests. */

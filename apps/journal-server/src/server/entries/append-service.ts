@@ -12,14 +12,13 @@ import {
   type DuplexStream,
   type IncomingCall,
 } from '@pact-journal/rpc-server';
+import { ENTRY_ROW, OPERATION_ROW } from '@pact-journal/journal-auth/internal/roles';
 import {
-  ENTRY_ROW,
   entryAuthor,
   isAuthError,
-  OPERATION_ROW,
   reportedAuthor,
   type Caller,
-} from '@pact-journal/journal-auth/internal/auth';
+} from '@pact-journal/journal-auth/internal/access';
 import type { ClientForms } from '../rpc/client-forms.ts';
 import type { LagGuard } from '../rpc/lag-guard.ts';
 import type { LeaderClient, ReceivedCall } from '../rpc/leader-client.ts';

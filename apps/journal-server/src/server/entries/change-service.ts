@@ -2,7 +2,7 @@
 import { setTimeout } from 'node:timers/promises';
 import { identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
 import type { Declaration, EntrySeq, Identity, JournalCommand } from '@pact-journal/journal-state';
-import { changeIn } from '@pact-journal/journal-auth/internal/auth';
+import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import type { ServiceContext } from '../services/context.ts';
 import { effectMethod } from '../effect/effect-method.ts';

@@ -8,7 +8,7 @@ import {
   overlayToWire,
 } from '@pact-journal/journal-proto';
 import { isNodeList, type EntryFilter, type EntrySeq } from '@pact-journal/journal-state';
-import { entryAuthor, type Caller } from '@pact-journal/journal-auth/internal/auth';
+import { entryAuthor, type Caller } from '@pact-journal/journal-auth/internal/access';
 import {
   approvalRequired,
   authored,

@@ -8,7 +8,7 @@ import {
   type NewAdminOperation,
   type NewConfigEntry,
 } from '@pact-journal/journal-state';
-import { authorOf } from '@pact-journal/journal-auth/internal/auth';
+import { authorOf } from '@pact-journal/journal-auth/internal/access';
 import { isNotLeaderError } from '@pact-journal/raft-core';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { CallContext } from '../rpc/rpc.ts';

@@ -4,7 +4,7 @@ import { createServer as createTlsServer, type Server as TlsServer } from 'node:
 import type { Socket } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { ConnectionAcceptor, peerName } from '@pact-journal/rpc-server';
-import type { PortCertificate } from '@pact-journal/journal-auth/internal/auth';
+import type { PortCertificate } from '@pact-journal/journal-auth/internal/tls';
 import { isLoopback, type Address } from '../../config/index.ts';
 import { inNetworks } from '../rpc/networks.ts';
 import { limitsOf } from '../rpc/port-limits.ts';

@@ -1,5 +1,5 @@
 /** Keeps the history of this member on disk: see docs/operations/history.md. */
-import type { Security } from '@pact-journal/journal-auth/internal/auth';
+import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import type { ChunkSources } from '@pact-journal/journal-backup/internal/backup';
 import { toNodeId } from '@pact-journal/raft-core';
 import { reasonOf } from '@pact-journal/utilities';

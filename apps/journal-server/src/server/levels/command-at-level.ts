@@ -21,7 +21,7 @@ import {
   type NewConfigEntry,
 } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
-import { nodeIdentity } from '@pact-journal/journal-auth/internal/auth';
+import { nodeIdentity } from '@pact-journal/journal-auth/internal/access';
 import { validationError } from '../rpc/grpc-status.ts';
 import { FIRST_LEVEL, SECOND_LEVEL, stepsToLevel, type MemberLevel } from './feature-levels.ts';
 

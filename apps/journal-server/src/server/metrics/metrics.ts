@@ -4,7 +4,7 @@ import type { OverlayEvent } from '@pact-journal/overlay-builder';
 import { isNotLeaderError, isRaftError, type RaftEvents } from '@pact-journal/raft-core';
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 import type { EntryType, StateChanges } from '@pact-journal/journal-state';
-import { ROLES } from '@pact-journal/journal-auth/internal/auth';
+import { ROLES } from '@pact-journal/journal-auth/internal/roles';
 import type { LokiObserver } from '../../loki/index.ts';
 import { lokiMetrics } from './loki-metrics.ts';
 import { counted } from './metric-kinds.ts';

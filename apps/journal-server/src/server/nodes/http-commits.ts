@@ -3,7 +3,7 @@ import { status, type MethodDefinition } from '@grpc/grpc-js';
 import { identityToWire, journal, newEntryToWire, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
 import { entrySeq, type Identity } from '@pact-journal/journal-state';
 import { IncomingCall, RpcError, type GetRequest, type RpcMethod } from '@pact-journal/rpc-server';
-import type { Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
 import { unknownNode, type ServiceContext } from '../services/context.ts';
 import { nodeIn } from '../boots/http-boots.ts';

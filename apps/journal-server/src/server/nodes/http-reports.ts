@@ -9,7 +9,8 @@ import {
   type NodeReport,
 } from '@pact-journal/journal-state';
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
-import { BOOT_PATHS, type Access, type Caller } from '@pact-journal/journal-auth/internal/auth';
+import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
+import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
 import type { Contacts } from '../boots/contacts.ts';
 import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
 import { nodeIn } from '../boots/http-boots.ts';

@@ -8,7 +8,8 @@ import {
   reportFromWire,
 } from '@pact-journal/journal-proto';
 import { deltaSize, type Identity, type JournalState, type NodeSummary } from '@pact-journal/journal-state';
-import { vclustersOf, type Caller } from '@pact-journal/journal-auth/internal/auth';
+import { vclustersOf } from '@pact-journal/journal-auth/internal/roles';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { requiredId, unknownNode, type ServiceContext } from '../services/context.ts';
 import { map, pages, take } from '../rpc/pages.ts';
 import { progressOf, type ProgressOptions } from './progress.ts';

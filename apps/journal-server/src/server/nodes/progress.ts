@@ -1,7 +1,7 @@
 /** `GetProgress`: which nodes have applied a change. Each member knows the nodes that wait for it, so this asks all. */
 import { journal } from '@pact-journal/journal-proto';
 import { DELTA_KINDS, entrySeq, scopesIn, type JournalState, type Scope } from '@pact-journal/journal-state';
-import type { Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ChangeWaits, Follower } from '../boots/change-waits.ts';
 import type { Contacts } from '../boots/contacts.ts';
 import type { Fleet } from '../fleet/fleet.ts';

@@ -10,7 +10,7 @@ import {
   type Steps,
 } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
-import type { Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { versionAt } from '../effect/describe.ts';
 import { Side, type Rights } from '../effect/side.ts';

@@ -2,7 +2,7 @@
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { firstRelease, toJson } from '@pact-journal/journal-proto';
 import type { IncomingCall, ServerStreamMethod } from '@pact-journal/rpc-server';
-import type { Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ClientForms } from '../rpc/client-forms.ts';
 import type { RpcHost } from '../rpc/rpc.ts';
 import { map, type Pause } from '../rpc/pages.ts';

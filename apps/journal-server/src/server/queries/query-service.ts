@@ -26,7 +26,7 @@ import {
   type Scope,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import type { Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import {
   noEntry,
   notFound,

@@ -23,7 +23,7 @@ import {
   type ValueChange,
   type ValueSearch,
 } from '@pact-journal/journal-state';
-import type { Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { bounds } from '../entries/config-service.ts';
 import { requiredId, type ServiceContext } from '../services/context.ts';

@@ -3,11 +3,9 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Metadata, status, type ServiceError } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import type { Member } from '@pact-journal/raft-core';
-import {
-  AUTH_REASON_KEY,
-  type AuthReason,
-  type MemberChannel,
-} from '@pact-journal/journal-auth/internal/auth';
+import { AUTH_REASON_KEY } from '@pact-journal/journal-auth/internal/wire';
+import type { AuthReason } from '@pact-journal/journal-auth/internal/access';
+import type { MemberChannel } from '@pact-journal/journal-auth/internal/tls';
 import { RepeatLog } from '@pact-journal/journal-auth/internal/helpers';
 import { formatAddress, type Address } from '../../config/index.ts';
 import { isServerError, ServerError } from '../lifecycle/errors.ts';

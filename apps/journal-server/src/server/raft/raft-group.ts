@@ -22,7 +22,7 @@ import {
   type TransportEvent,
 } from '@pact-journal/raft-grpc';
 import { openWalStorage, type DirectorySnapshotStore, type WalStorage } from '@pact-journal/wal-storage';
-import type { Security } from '@pact-journal/journal-auth/internal/auth';
+import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import { makeDirectory } from '@pact-journal/utilities';
 import { formatAddress, type ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';

@@ -1,5 +1,5 @@
 /** RolloutService: starts, steers and shows staged rollouts. */
-import { changeIn } from '@pact-journal/journal-auth/internal/auth';
+import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import { fromJson, identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
 import {
   appendChecked,

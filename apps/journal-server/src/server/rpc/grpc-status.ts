@@ -10,7 +10,7 @@ import {
 import { isOverlayError, type OverlayErrorCode } from '@pact-journal/overlay-builder';
 import { isNotLeaderError, isRaftError, type RaftErrorCode } from '@pact-journal/raft-core';
 import { isRpcError, RpcError, type CallStatus } from '@pact-journal/rpc-server';
-import type { AuthReason } from '@pact-journal/journal-auth/internal/auth';
+import type { AuthReason } from '@pact-journal/journal-auth/internal/access';
 
 /** Codes that need another status than `FAILED_PRECONDITION`. */
 const STATUS_OF_CODE: Readonly<Partial<Record<ValidationCode, status>>> = {

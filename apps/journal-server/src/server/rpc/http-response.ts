@@ -1,7 +1,7 @@
 import { status } from '@grpc/grpc-js';
 import { RETRY_AFTER_KEY } from '@pact-journal/boot-stream';
 import { respondStatus, type HttpExchange } from '@pact-journal/rpc-server';
-import { isAuthError } from '@pact-journal/journal-auth/internal/auth';
+import { isAuthError } from '@pact-journal/journal-auth/internal/access';
 import type { CallObserver, RpcHost } from './rpc.ts';
 
 /** The arguments of `respond`. */

@@ -3,12 +3,9 @@ import { Client, Metadata, status, type MethodDefinition, type ServiceError } fr
 import { OUTCOME_KEY, reads, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
 import type { Member, NotLeaderError } from '@pact-journal/raft-core';
 import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';
-import {
-  encodeCaller,
-  ON_BEHALF_KEY,
-  type Caller,
-  type MemberChannel,
-} from '@pact-journal/journal-auth/internal/auth';
+import { encodeCaller, ON_BEHALF_KEY } from '@pact-journal/journal-auth/internal/wire';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import type { MemberChannel } from '@pact-journal/journal-auth/internal/tls';
 
 /** Contains the id of the member that forwarded a call. A call is forwarded only once, so that it cannot loop. */
 export const FORWARDED_KEY = 'x-pact-forwarded-by';

@@ -6,7 +6,7 @@ import { chmod, mkdir, rm } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { RpcServer, type RpcServerOptions } from '@pact-journal/rpc-server';
-import { localRoot, type Caller } from '@pact-journal/journal-auth/internal/auth';
+import { localRoot, type Caller } from '@pact-journal/journal-auth/internal/access';
 import { localSocketPath, reasonOf } from '@pact-journal/utilities';
 import type { Logger } from '../lifecycle/log.ts';
 

@@ -17,7 +17,12 @@ import {
   type UnaryMethod,
 } from '@pact-journal/rpc-server';
 import { TimeSlicer, cutLongWords } from '@pact-journal/utilities';
-import { isAuthError, type Access, type Caller, type Grant } from '@pact-journal/journal-auth/internal/auth';
+import {
+  isAuthError,
+  type Access,
+  type Caller,
+  type Grant,
+} from '@pact-journal/journal-auth/internal/access';
 import type { LeaderClient } from './leader-client.ts';
 import type { Attempt, HeldWrite, LeaderHold } from './leader-hold.ts';
 import { refusalReason, statusOf } from './grpc-status.ts';

@@ -1,5 +1,5 @@
 /** Separates the fixed words in the texts of compute nodes from the output of programs, which can quote a secret. */
-import type { Access, Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
 import type { JournalState } from '@pact-journal/journal-state';
 import { maskPasswords } from './mask.ts';
 

@@ -1,6 +1,6 @@
 /** The methods of FileService that come before a commit. The leader answers them, because a follower can lack the newest secret. */
 import { secretRefusal, secretSteps } from '@pact-journal/host-capture/internal/secrets';
-import type { Caller } from '@pact-journal/journal-auth/internal/auth';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { identityFromWire, journal } from '@pact-journal/journal-proto';
 import { canonicalKey, SIZE_LIMITS, type GroupScope, type Scope } from '@pact-journal/journal-state';
 import type { ServiceMethods } from '../rpc/rpc.ts';

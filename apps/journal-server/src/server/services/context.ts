@@ -1,5 +1,5 @@
 import { status } from '@grpc/grpc-js';
-import type { Access } from '@pact-journal/journal-auth/internal/auth';
+import type { Access } from '@pact-journal/journal-auth/internal/access';
 import type { Logger } from '../lifecycle/log.ts';
 import { identityFromWire, type config } from '@pact-journal/journal-proto';
 import type { Author, Identity, JournalCommand, JournalState, Timestamp } from '@pact-journal/journal-state';

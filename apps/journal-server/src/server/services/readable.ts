@@ -13,12 +13,8 @@ import {
   type Scope,
 } from '@pact-journal/journal-state';
 import { TimeSlicer } from '@pact-journal/utilities';
-import {
-  operationTargets,
-  readingTargets,
-  vclustersOf,
-  type Caller,
-} from '@pact-journal/journal-auth/internal/auth';
+import { operationTargets, readingTargets, vclustersOf } from '@pact-journal/journal-auth/internal/roles';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ServiceContext } from './context.ts';
 import { map, PAUSE, take, TURN_MS, withPauses, type Pause } from '../rpc/pages.ts';
 

@@ -12,7 +12,9 @@ import {
   type RpcMethod,
   type RpcServerOptions,
 } from '@pact-journal/rpc-server';
-import { BOOT_PATHS, type Caller, type Security } from '@pact-journal/journal-auth/internal/auth';
+import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import type { ServerConfig } from '../../config/index.ts';
 import { enrollment, firstRelease, journal, policy, reportToWire } from '@pact-journal/journal-proto';
 import type { LokiShipper } from '../../loki/index.ts';

@@ -1,6 +1,6 @@
 /** Creates what callers reach: enrollment, the client port and the console. */
 import type { JournalCommand, Timestamp } from '@pact-journal/journal-state';
-import { Access } from '@pact-journal/journal-auth/internal/auth';
+import { Access } from '@pact-journal/journal-auth/internal/access';
 import type { LokiShipper } from '../../loki/index.ts';
 import type { Alarm } from '../alarms/alarms.ts';
 import { Console } from '../console/console.ts';

@@ -1,5 +1,5 @@
 /** What exists before the parts of a server do. */
-import type { Security } from '@pact-journal/journal-auth/internal/auth';
+import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import type { Checkpoints } from '../raft/checkpoints.ts';

@@ -1,7 +1,7 @@
 /** Tests the log lines about alarms, connections and refusals. */
 import { pino } from 'pino';
 import { afterEach, expect, test, vi } from 'vitest';
-import { RefusalLog } from '@pact-journal/journal-auth/internal/auth';
+import { RefusalLog } from '@pact-journal/journal-auth/internal/access';
 import { logAlarms } from '../../../src/server/alarms/alarm-log.ts';
 import { Alarms } from '../../../src/server/alarms/alarms.ts';
 import { logDataLoss } from '../../../src/server/raft/member-participation.ts';

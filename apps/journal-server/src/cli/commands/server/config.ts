@@ -41,7 +41,7 @@ export function register(program: Command, context: CliContext): void {
       asUsageError(context),
     );
     if (options['settingsOnly'] !== true) {
-      const { Materials } = await import('@pact-journal/journal-auth/internal/auth');
+      const { Materials } = await import('@pact-journal/journal-auth/internal/tls');
       (await Materials.load({ config: loaded, onFailure: () => undefined }).catch(serverFailure)).close();
       const { checkCertificates } = await import('../../doctor/machine.ts');
       const { checkServices } = await import('../../doctor/services.ts');
