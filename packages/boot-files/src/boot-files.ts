@@ -82,20 +82,15 @@ export class BootFiles {
 
   /** Returns the same configuration for cloud-init, with the packages. */
   async cloudInit(nodeId: ComputeNodeId, options: ArchiveOptions = {}): Promise<CloudInit> {
-    const files = this.cloudInitFiles(nodeId, options);
-    return { ...files, userData: Buffer.concat(await files.userData()).toString() };
+    const files = this.cloudInitFiles(nodeId);
+    const archive = await this.archive(nodeId, options).read('tar.gz');
+    return { ...files, userData: Buffer.concat(files.userData(archive)).toString() };
   }
 
-  /** Like `cloudInit`, for a server. Call `userData` at once, or not at all. @internal */
-  cloudInitFiles(nodeId: ComputeNodeId, options: ArchiveOptions): CloudInitFiles {
+  /** Like `cloudInit`, without the archive. @internal */
+  cloudInitFiles(nodeId: ComputeNodeId): CloudInitFiles {
     const config = this.#configOf(nodeId);
-    const [packages, network] = [config.items('packages'), config.items('network')];
-    return cloudInit({
-      nodeId,
-      packages,
-      network,
-      archive: () => this.archive(nodeId, options).read('tar.gz'),
-    });
+    return cloudInit({ nodeId, packages: config.items('packages'), network: config.items('network') });
   }
 
   /**

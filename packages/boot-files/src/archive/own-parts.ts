@@ -2,17 +2,12 @@
 import { hash } from 'node:crypto';
 import { isShared, runsOf, share, type JoinedFile } from '../joined.ts';
 import { NO_FILES } from '../kinds/files.ts';
-import { fillSysctls, type SysctlTemplate } from '../kinds/kernel.ts';
-import type { ItemsByKey, SystemFile } from '../system-file.ts';
-import {
-  recordsOf,
-  translate,
-  translatedSysctls,
-  type PartialConfig,
-  type Translated,
-} from '../translate.ts';
+import { fillSysctls } from '../kinds/kernel.ts';
+import type { SystemFile } from '../system-file.ts';
+import { recordsOf, translate, translatedSysctls, type Translated } from '../translate.ts';
 import type { Container } from './container.ts';
 import { ArchivePart, joinParts, type ArchiveFormat, type PackedPart } from './part.ts';
+import { restsOf, type BootPlan } from '../plan.ts';
 
 /** Smaller pieces of a file are cheaper to compress with the node's own part. */
 const SHARED_PIECE_BYTES_MIN = 4 * 1024;
@@ -20,21 +15,7 @@ const SHARED_PIECE_BYTES_MIN = 4 * 1024;
 const TAG_PART = 22;
 
 /** A translation in it lists only the files that no shared part contains. */
-export interface ArchivePlan<Part extends ArchivePart | PackedPart = PackedPart> {
-  readonly shared: {
-    /** The first one is the part of the virtual cluster. */
-    readonly parts: readonly Part[];
-    readonly slices: readonly Translated[];
-    /** At most one. */
-    readonly sysctls: readonly SysctlTemplate[];
-  };
-  readonly own: {
-    readonly identity: readonly SystemFile[];
-    readonly sysctls: ItemsByKey | undefined;
-    /** A number refers to a shared slice. */
-    readonly slices: readonly (number | PartialConfig | Translated)[];
-  };
-}
+export type ArchivePlan<Part = PackedPart> = BootPlan<Part, Translated>;
 
 /** The configuration of one node as an archive of its root file system. */
 export interface BootArchive {
@@ -49,10 +30,7 @@ export function buildArchive({ shared, own }: ArchivePlan<ArchivePart | PackedPa
   for (const { delivered } of shared.slices) share(delivered);
   const sysctls = shared.sysctls.map((template) => fillSysctls(template, own.sysctls));
   const all = sysctls.map(translatedSysctls);
-  for (const each of own.slices) {
-    const slice = typeof each === 'number' ? shared.slices[each] : each;
-    if (slice !== undefined) all.push('delivered' in slice ? slice : translate(slice, NO_FILES));
-  }
+  all.push(...restsOf({ shared, own }, (config) => translate(config, NO_FILES)));
   const records = recordsOf(all, '-node');
   // A declared file wins over a generated one with the same path.
   const generated = [...own.identity, ...all.flatMap((each) => each.generated), ...records.files].filter(

@@ -10,9 +10,10 @@ import type { ItemsByKey, SystemFile } from '../system-file.ts';
 import type { PartialConfig } from '../translate.ts';
 import type { ManifestItem } from './item.ts';
 import { itemsOf, joinedItem, manifestOf, omittedItems, type ManifestRules } from './manifest.ts';
-import type { NodeBundlePlan } from './own-part.ts';
+import { type NodeBundlePlan, ownSlice, type BundleRest } from './own-part.ts';
 import { contentPart, largestOf, PackedManifest, type PartAccess, type BundlePart } from './parts.ts';
 import { sysctlItems } from './system-items.ts';
+import { planBoot } from '../plan.ts';
 
 export interface PartName {
   /** The SHA-256 of the tar. */
@@ -30,8 +31,7 @@ export interface BootBundle {
 /** A shared slice. Its public parts do not depend on the caller, so a cache needs only one version of them. */
 class PackedSlice implements Sized {
   readonly manifests: readonly PackedManifest[];
-  /** The lines for the record of delivered files. */
-  readonly delivered: readonly Uint8Array[];
+  readonly rest: BundleRest;
 
   constructor(config: PartialConfig, rules: ManifestRules, name: string) {
     const files = [...(config.files ?? [])];
@@ -40,8 +40,8 @@ class PackedSlice implements Sized {
       rules,
     );
     const closed = itemsOf({ files: new Map(files.filter(([, item]) => isPrivateFile(item, rules))) }, rules);
-    this.delivered = [share(open.delivered), share(closed.delivered)];
-    const record = name === 'base' ? deliveredRecord(this.delivered, '').map(joinedItem) : [];
+    this.rest = { items: [], delivered: [share(open.delivered), share(closed.delivered)] };
+    const record = name === 'base' ? deliveredRecord(this.rest.delivered, '').map(joinedItem) : [];
     const rest = [...closed.items, ...record, ...omittedItems([...open.leftOut, ...closed.leftOut], rules)];
     this.manifests = [
       new PackedManifest(manifestOf(open.items, name, [open.delivered]), 'public'),
@@ -78,47 +78,48 @@ export function bundleOf(
   onlyPublic: boolean,
   cache: Cache,
 ): BootBundle {
-  const { declaredPaths, sysctls } = config;
+  const { declaredPaths } = config;
   const rules = { ...config.rules(onlyPublic), isDeclared: (path: string) => declaredPaths.has(path) };
   const purpose = onlyPublic ? 'public bundle' : 'bundle';
-  const manifests = [
-    ...config.base.once(purpose, (items) => new PackedSlice(items, rules, 'base')).manifests,
-  ];
-  const kernel = sysctls?.once('bundle', (all) => new PackedSysctls(all.kernel ?? new Map(), sysctls.own));
-  if (kernel !== undefined) manifests.push(kernel.manifest);
-  const [delivered, large]: [(readonly Uint8Array[])[], BundlePart[]] = [[], []];
-  const slices = config.slices.map((slice) => {
-    if (!('own' in slice)) {
-      const packed = slice.once(
-        purpose,
-        (each) => new PackedSlice(each, rules, `group-${Object.keys(each).join()}`),
-      );
-      manifests.push(...packed.manifests);
-      return delivered.push(packed.delivered) - 1;
-    }
-    // Only files need the journal.
-    if (slice.own.files === undefined) return slice.own;
-    const own = itemsOf(slice.own, rules);
-    const { items, parts } = withoutLarge(own.items, cache);
-    large.push(...parts);
-    return { ...own, items };
-  });
-  return withParts(
-    [...new Set([...manifests.flatMap((manifest) => manifest.parts(cache)), ...large])],
-    {
-      slices: delivered,
-      sysctls: kernel === undefined ? [] : [kernel.template],
-      declaredPaths: [declaredPaths],
+  const partsOf = ({ manifests }: PackedSlice): BundlePart[] =>
+    manifests.flatMap((each) => each.parts(cache));
+  const { shared, own } = planBoot(config, identity, {
+    base: ({ once }) => partsOf(once(purpose, (items) => new PackedSlice(items, rules, 'base'))),
+    sysctls: (slice) => {
+      const packed = slice.once('bundle', (all) => new PackedSysctls(all.kernel ?? new Map(), slice.own));
+      return { parts: packed.manifest.parts(cache), rest: packed.template };
     },
-    { onlyPublic, identity, sysctls: sysctls?.own, slices },
-  );
+    shared: ({ once }) => {
+      const packed = once(purpose, (all) => new PackedSlice(all, rules, `group-${Object.keys(all).join()}`));
+      return { parts: partsOf(packed), rest: packed.rest };
+    },
+    own: (items) => withoutLarge(ownSlice(items, rules), cache),
+  });
+  const parts = [...new Set(shared.parts)];
+  return {
+    plan: async (isLeftOut) => {
+      const names = parts.map((part) => `part ${part.hash} ${String(part.body.tar.length)} ${part.access}\n`);
+      const included = parts
+        .filter((part) => isLeftOut?.(part) !== true)
+        .flatMap(({ head, body }) => [head, body]);
+      const packed = await Promise.all(included.map((part) => part.portable('tar.gz')));
+      return {
+        shared: { ...shared, parts: packed, declaredPaths: [declaredPaths] },
+        own: { ...own, onlyPublic, partNames: names.join('') },
+      };
+    },
+    publicPart: (wanted) => {
+      const part = parts.find((each) => each.hash === wanted && each.access === 'public');
+      return part && joinParts([part.body], 'tar.gz');
+    },
+  };
 }
 
 /** Moves the largest contents that other nodes have too into parts. */
 function withoutLarge(
-  all: readonly ManifestItem[],
+  { items: all, delivered }: BundleRest,
   cache: Cache,
-): { readonly items: readonly ManifestItem[]; readonly parts: readonly BundlePart[] } {
+): { readonly rest: BundleRest; readonly large: readonly BundlePart[] } {
   const contents = all.flatMap(({ file }) =>
     file !== undefined && isLargeAndShared(file) ? [file.content] : [],
   );
@@ -128,29 +129,11 @@ function withoutLarge(
     const { file, ...rest } = item;
     return file?.content instanceof Uint8Array && moved.has(cachedSha256(file.content)) ? rest : item;
   });
-  return { items, parts: large.map((content) => contentPart(content, accessOf(content, all), cache)) };
+  return {
+    rest: { items, delivered },
+    large: large.map((content) => contentPart(content, accessOf(content, all), cache)),
+  };
 }
 
 const accessOf = (content: Uint8Array, items: readonly ManifestItem[]): PartAccess =>
   items.some(({ file, isPrivate }) => file?.content === content && isPrivate === true) ? 'private' : 'public';
-
-function withParts(
-  parts: readonly BundlePart[],
-  shared: Omit<NodeBundlePlan['shared'], 'parts'>,
-  own: Omit<NodeBundlePlan['own'], 'partNames'>,
-): BootBundle {
-  return {
-    plan: async (isLeftOut) => {
-      const names = parts.map((part) => `part ${part.hash} ${String(part.body.tar.length)} ${part.access}\n`);
-      const included = parts
-        .filter((part) => isLeftOut?.(part) !== true)
-        .flatMap(({ head, body }) => [head, body]);
-      const packed = await Promise.all(included.map((part) => part.portable('tar.gz')));
-      return { shared: { ...shared, parts: packed }, own: { ...own, partNames: names.join('') } };
-    },
-    publicPart: (wanted) => {
-      const part = parts.find((each) => each.hash === wanted && each.access === 'public');
-      return part && joinParts([part.body], 'tar.gz');
-    },
-  };
-}

@@ -5,7 +5,7 @@ import { deliveredRecord } from '../delivered.ts';
 import { share } from '../joined.ts';
 import { NO_FILES } from '../kinds/files.ts';
 import { fillSysctls, type SysctlTemplate } from '../kinds/kernel.ts';
-import type { ItemsByKey, SystemFile } from '../system-file.ts';
+import type { ItemsByKey } from '../system-file.ts';
 import type { PartialConfig } from '../translate.ts';
 import { fileItems, generatedItem } from './file-items.ts';
 import type { ManifestItem } from './item.ts';
@@ -18,30 +18,26 @@ import {
   type ManifestRules,
 } from './manifest.ts';
 import { sysctlItems } from './system-items.ts';
+import { restsOf, type BootPlan } from '../plan.ts';
 
 /** Characters in a tag: 132 bits. */
 const TAG_LENGTH = 22;
 
-export interface NodeBundlePlan {
-  readonly shared: {
-    /** What precedes the node's own part in the tar.gz. */
-    readonly parts: readonly PackedPart[];
-    /** For each shared slice, its lines in the record of delivered files. */
-    readonly slices: readonly (readonly Uint8Array[])[];
-    /** At most one. */
-    readonly sysctls: readonly SysctlTemplate[];
-    readonly declaredPaths: readonly [ReadonlySet<string>];
-  };
-  readonly own: {
-    /** The lines of the header that name all parts, also those that are left out. */
-    readonly partNames: string;
-    readonly onlyPublic: boolean;
-    /** The version and the hostname of the node. */
-    readonly identity: readonly SystemFile[];
-    readonly sysctls: ItemsByKey | undefined;
-    /** A number refers to a shared slice. */
-    readonly slices: readonly (number | PartialConfig | ReturnType<typeof itemsOf>)[];
-  };
+export interface BundleRest {
+  readonly items: readonly ManifestItem[];
+  /** The lines for the record of delivered files. */
+  readonly delivered: readonly Uint8Array[];
+}
+
+export type NodeBundlePlan = BootPlan<PackedPart, BundleRest> & {
+  readonly shared: { readonly declaredPaths: readonly [ReadonlySet<string>] };
+  /** `partNames`: the lines of the header that name all parts, also those that are left out. */
+  readonly own: { readonly partNames: string; readonly onlyPublic: boolean };
+};
+
+export function ownSlice(config: PartialConfig, rules: ManifestRules): BundleRest {
+  const { items, leftOut, delivered } = itemsOf(config, rules);
+  return { items: [...items, ...omittedItems(leftOut, rules)], delivered: [delivered] };
 }
 
 export interface BuiltBundle {
@@ -82,13 +78,10 @@ function ownItems({ shared, own }: NodeBundlePlan): readonly ManifestItem[] {
     ...shared.sysctls.flatMap((template) => ownSysctls(template, own.sysctls ?? new Map(), rules)),
   ];
   const delivered: Uint8Array[] = [];
-  for (const slice of own.slices) {
-    if (typeof slice === 'number') delivered.push(...(shared.slices[slice] ?? []).map(share));
-    else {
-      const found = 'delivered' in slice ? slice : itemsOf(slice, rules);
-      items.push(...found.items, ...omittedItems(found.leftOut, rules));
-      delivered.push(found.delivered);
-    }
+  for (const slice of shared.slices) slice.delivered.forEach(share);
+  for (const rest of restsOf({ shared, own }, (config) => ownSlice(config, rules))) {
+    items.push(...rest.items);
+    delivered.push(...rest.delivered);
   }
   return [...items, ...deliveredRecord(delivered, '-node').map(joinedItem)];
 }

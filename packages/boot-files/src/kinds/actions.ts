@@ -1,6 +1,7 @@
 /** What an archive cannot express: absent files, which links, directories and secrets are declared, and the units that follow a file. */
 import { linkTo, textFile, type SystemFile } from '../system-file.ts';
 import { UNIT_FOLDER } from './services.ts';
+import { DELETE_ABSENT } from '../gen/cloud-init.ts';
 
 /** Each part of an archive has such a list. Its lines are `VERB UNIT PATH`, with `-` if the verb has no unit. */
 export const ACTIONS_PATH = '/etc/pact/actions';
@@ -10,9 +11,6 @@ export interface FileAction {
   readonly unit?: string;
   readonly path: string;
 }
-
-/** `read` removes spaces at the end of a line, so each path gets a dot until then. */
-export const DELETE_ABSENT = `sed -n "s/^absent - //p" ${ACTIONS_PATH}* 2>/dev/null | sed "s/$/./" | while read -r path; do rm -f "\${path%.}" || true; done`;
 
 const NAME = 'pact-absent.service';
 

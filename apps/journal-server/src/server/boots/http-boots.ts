@@ -1,13 +1,8 @@
 /** Boots over HTTP, for systems without an agent: the configuration of a node as an archive. */
 import { RETRY_AFTER_KEY, statusOf, type BootCallEnd, type BootServer } from '@pact-journal/boot-stream';
-import {
-  ARCHIVE_FORMATS,
-  isBootFilesError,
-  type ArchiveFormat,
-  type ArchiveOptions,
-} from '@pact-journal/boot-files';
+import { isBootFilesError, type ArchiveOptions } from '@pact-journal/boot-files';
 import { OK, respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
-import type { TaskPlan, TaskListener } from '@pact-journal/rpc-server/internal/network';
+import type { TaskListener } from '@pact-journal/rpc-server/internal/network';
 import { status } from '@grpc/grpc-js';
 import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
 import { revokedNode } from '@pact-journal/journal-auth/internal/access';
@@ -16,7 +11,8 @@ import { BootMemory } from './boot-memory.ts';
 import type { ChangeWaits } from './change-waits.ts';
 import { appliedBy, type NodeView } from './node-view.ts';
 import { REPORT_SCRIPT_PATH, sendReportScript } from './report-script.ts';
-import { archiveResponse, bundleResponse, withArchive, type ArchiveResponse } from './responses.ts';
+import { withBody, type ArchiveResponse } from './responses.ts';
+import { BOOT_FORMATS, type BootEncoder, type PlannedBoot } from './formats.ts';
 
 export interface HttpBootsOptions {
   readonly bootServer: BootServer;
@@ -48,21 +44,10 @@ export interface HttpBoot {
   readonly isPerson?: boolean;
 }
 
-/** The files of cloud-init's data source NoCloud. */
-const CLOUD_INIT_FILES = ['meta-data', 'user-data', 'vendor-data', 'network-config'] as const;
-
-/** The kernel command line, as text and as a script that sets `${cmdline}` in iPXE. */
-const COMMAND_LINE_FILES = ['cmdline', 'cmdline.ipxe'] as const;
-
 interface Target {
   readonly nodeId: string;
-  readonly file: ArchiveFormat | 'bundle' | (typeof CLOUD_INIT_FILES | typeof COMMAND_LINE_FILES)[number];
-}
-
-/** A response that is not built yet. `own`: the values that only this node has. */
-interface Planned {
-  readonly own: unknown;
-  send(): Promise<void>;
+  readonly isBundle: boolean;
+  readonly encode: BootEncoder;
 }
 
 /** The public parts of bundles are below this path, by their hashes. */
@@ -97,22 +82,31 @@ export class HttpBoots {
       check();
       const onBuilt: TaskListener['onBuilt'] = (code) => {
         end = { statusCode: OK.code, defect: undefined };
-        if (target.file === 'bundle' && code === 200) this.#options.waits.fetched(target.nodeId);
+        if (target.isBundle && code === 200) this.#options.waits.fetched(target.nodeId);
         if (isPerson !== true) this.#options.onBooted(target.nodeId);
       };
       const boot = waiting(exchange, share);
-      const plan = (): Promise<Planned> =>
-        this.#plan(exchange, target, { onlyPublic }, { onBuilt, onError: fail });
+      const answer = async ({ name, plan, build }: PlannedBoot): Promise<void> => {
+        // The process that has the connection builds the response.
+        if (name && plan && exchange.delegate?.({ name, plan }, { onBuilt, onError: fail })) return;
+        const response = await build();
+        send(exchange, response);
+        onBuilt(response.status);
+      };
+      const plan = (): Promise<PlannedBoot> => this.#plan(exchange, target, { onlyPublic });
       // The journal can have changed during the wait.
       const sendAfterWait = async (): Promise<void> => {
         check();
         const refusal = this.#options.refusal();
         if (refusal !== undefined) throw new RpcError(status.UNAVAILABLE, `${refusal}: try another member`);
-        return (await plan()).send();
+        return answer(await plan());
       };
       bootServer.admit(boot, () => {
         plan()
-          .then((planned) => this.#memory.reserve(boot, planned.own)?.then(sendAfterWait) ?? planned.send())
+          .then(
+            (planned) =>
+              this.#memory.reserve(boot, planned.plan?.own)?.then(sendAfterWait) ?? answer(planned),
+          )
           .catch(fail);
       });
     } catch (error) {
@@ -159,65 +153,14 @@ export class HttpBoots {
       );
     // Members can compress the same part differently, so the tag is weak.
     const headers = { etag: `W/"${hash}"`, 'cache-control': 'public, max-age=31536000, immutable' };
-    send(exchange, withArchive(headers, 'tar.gz', pieces));
+    send(exchange, withBody(headers, 'application/gzip', pieces));
   }
 
-  async #plan(
-    exchange: HttpExchange,
-    { nodeId, file }: Target,
-    options: ArchiveOptions,
-    listener: TaskListener,
-  ): Promise<Planned> {
-    const { files, view } = this.#options;
-    if (file === 'bundle') {
-      await view.prepareBundle(nodeId, appliedBy(exchange));
-      const plan = await view.bundle(nodeId, options, exchange);
-      return plannedTask(exchange, { name: 'bundleResponse', build: bundleResponse, plan }, listener);
-    }
-    await files.of(nodeId).prepare(nodeId);
-    if (isFormat(file)) {
-      const isInEmergency = this.#options.isInEmergency(nodeId);
-      const { shared, own } = await files.of(nodeId).archivePlan(nodeId, file, options);
-      const plan = {
-        shared,
-        own: { ...own, format: file, isInEmergency, ifNoneMatch: exchange.header('if-none-match') },
-      };
-      return plannedTask(exchange, { name: 'archiveResponse', build: archiveResponse, plan }, listener);
-    }
-    const archive =
-      file === 'user-data' ? await files.of(nodeId).archivePlan(nodeId, 'tar.gz', options) : undefined;
-    return {
-      own: archive?.own,
-      send: async () => {
-        await this.#sendTextFile(exchange, { nodeId, file }, options);
-        listener.onBuilt(200);
-      },
-    };
-  }
-
-  async #sendTextFile(
-    exchange: HttpExchange,
-    { nodeId, file }: Target,
-    options: ArchiveOptions,
-  ): Promise<void> {
-    if (file === 'cmdline' || file === 'cmdline.ipxe') {
-      const line = this.#options.files.of(nodeId).commandLine(nodeId, options);
-      const text = file === 'cmdline' ? `${line}\n` : `#!ipxe\nset cmdline ${line}\n`;
-      return sendText(exchange, 'text/plain', text);
-    }
-    // A commit during the planning of the archive outdates the rendered templates.
-    await this.#options.files.of(nodeId).prepare(nodeId);
-    const files = this.#options.files.of(nodeId).cloudInitFiles(nodeId, options);
-    if (file === 'user-data') return sendText(exchange, 'text/yaml', await files.userData());
-    const texts = new Map<Target['file'], string | undefined>([
-      ['meta-data', files.metaData],
-      ['vendor-data', '#cloud-config\n{}\n'],
-      ['network-config', files.networkConfig],
-    ]);
-    const text = texts.get(file);
-    if (text === undefined)
-      throw new RpcError(status.NOT_FOUND, `node ${JSON.stringify(nodeId)} has no interface with an ip`);
-    sendText(exchange, 'text/yaml', text);
+  async #plan(exchange: HttpExchange, target: Target, options: ArchiveOptions): Promise<PlannedBoot> {
+    const { files, view, isInEmergency } = this.#options;
+    const { nodeId, isBundle, encode } = target;
+    await (isBundle ? view.prepareBundle(nodeId, appliedBy(exchange)) : files.of(nodeId).prepare(nodeId));
+    return encode({ nodeId, exchange, options, files: files.of(nodeId), view, isInEmergency });
   }
 }
 
@@ -240,53 +183,14 @@ function send(exchange: HttpExchange, { status: code, headers, pieces }: Archive
   exchange.respond(code, headers, pieces);
 }
 
-/** The process that has the connection builds the response. `build` must be the export `name` of boot-worker.ts. */
-function plannedTask<Request extends TaskPlan>(
-  exchange: HttpExchange,
-  task: {
-    readonly name: string;
-    readonly plan: Request;
-    readonly build: (plan: Request) => Promise<ArchiveResponse>;
-  },
-  listener: TaskListener,
-): Planned {
-  return {
-    own: task.plan.own,
-    send: async () => {
-      if (exchange.delegate?.(task, listener) === true) return;
-      const response = await task.build(task.plan);
-      send(exchange, response);
-      listener.onBuilt(response.status);
-    },
-  };
-}
-
-function sendText(exchange: HttpExchange, type: string, text: string | readonly Uint8Array[]): void {
-  const pieces = typeof text === 'string' ? [Buffer.from(text)] : text;
-  const sizeBytes = pieces.reduce((size, piece) => size + piece.byteLength, 0);
-  const headers = { 'content-type': `${type}; charset=utf-8`, 'content-length': String(sizeBytes) };
-  exchange.respond(200, headers, pieces);
-}
-
-function isFormat(file: Target['file']): file is ArchiveFormat {
-  return ARCHIVE_FORMATS.some((format) => format === file);
-}
-
 /** Parses `/boot/NODE.tar`, `/boot/NODE/meta-data` and so on. Throws NOT_FOUND for other paths. */
 function parsePath(path: string, ownNode: string | undefined): Target {
-  const endings = [
-    ...ARCHIVE_FORMATS.map((file) => ({ file, ending: `.${file}` })),
-    ...[...CLOUD_INIT_FILES, ...COMMAND_LINE_FILES, 'bundle' as const].map((file) => ({
-      file,
-      ending: `/${file}`,
-    })),
-  ];
-  for (const { file, ending } of endings) {
+  for (const [ending, encode] of BOOT_FORMATS) {
     const nodeId = nodeIn(path, ending, ownNode);
-    if (nodeId !== undefined) return { nodeId, file };
+    if (nodeId !== undefined) return { nodeId, isBundle: ending === '/bundle', encode };
   }
-  const known = [...endings.map(({ ending }) => `${BOOT_PATHS}NODE${ending}`), REPORT_SCRIPT_PATH].join(', ');
-  throw new RpcError(status.NOT_FOUND, `there is no such path: use ${known}`);
+  const known = [...BOOT_FORMATS.keys()].map((ending) => `${BOOT_PATHS}NODE${ending}`).join(', ');
+  throw new RpcError(status.NOT_FOUND, `there is no such path: use ${known}, ${REPORT_SCRIPT_PATH}`);
 }
 
 /** A node with a certificate can use this instead of its name, which an initramfs often does not know. */

@@ -45,7 +45,7 @@ export async function archiveResponse(plan: ArchiveRequest): Promise<ArchiveResp
     ...(isInEmergency ? { 'pact-emergency': 'active' } : {}),
   };
   if (hasTag(ifNoneMatch, headers.etag)) return { status: 304, headers, pieces: [] };
-  return withArchive(headers, format, await archive.read(format));
+  return withBody(headers, CONTENT_TYPES[format], await archive.read(format));
 }
 
 export async function bundleResponse(plan: BundleRequest): Promise<ArchiveResponse> {
@@ -55,16 +55,16 @@ export async function bundleResponse(plan: BundleRequest): Promise<ArchiveRespon
   const headers = { etag: `"${tag}"`, 'cache-control': 'private, no-cache', 'pact-uptime': String(uptimeS) };
   if (hasTag(ifNoneMatch, headers.etag)) return { status: 304, headers, pieces: [] };
   const lines = Object.entries({ ...fields, tag }).map((field) => `${field.join(' ')}\n`);
-  return withArchive(headers, 'tar.gz', await bundle.read(lines.join('')));
+  return withBody(headers, 'application/gzip', await bundle.read(lines.join('')));
 }
 
-export function withArchive(
+export function withBody(
   headers: ArchiveResponse['headers'],
-  format: ArchiveFormat,
+  type: string,
   pieces: readonly Uint8Array[],
 ): ArchiveResponse {
   const sizeBytes = pieces.reduce((size, piece) => size + piece.byteLength, 0);
-  const own = { 'content-type': CONTENT_TYPES[format], 'content-length': String(sizeBytes) };
+  const own = { 'content-type': type, 'content-length': String(sizeBytes) };
   return { status: 200, headers: { ...headers, ...own }, pieces };
 }
 
