@@ -5,9 +5,9 @@ import type { ItemsByKey, SystemFile } from './system-file.ts';
 import type { PartialConfig } from './translate.ts';
 
 /** `Rest`: what a slice adds to the node's own part. */
-export interface BootPlan<Part, Rest> {
+export interface SlicedPlan<Part, Rest> {
   readonly shared: {
-    /** They begin with those of the virtual cluster. */
+    /** The parts of the virtual cluster come first. */
     readonly parts: readonly Part[];
     readonly slices: readonly Rest[];
     /** At most one. */
@@ -40,7 +40,7 @@ export function planBoot<Part, Rest>(
   config: SlicedConfig,
   identity: readonly SystemFile[],
   encoder: SliceEncoder<Part, Rest>,
-): BootPlan<Part, Rest> {
+): SlicedPlan<Part, Rest> {
   const [parts, large, shared]: [Part[], Part[], Rest[]] = [[...encoder.base(config.base)], [], []];
   const add = <Value>(encoded: Encoded<Part, Value>): Value => {
     parts.push(...(encoded.parts ?? []));
@@ -61,7 +61,7 @@ export function planBoot<Part, Rest>(
 
 /** Returns what each slice adds to the node's own part. `encode` gets the slices that the plan has left to it. */
 export function restsOf<Rest extends { readonly delivered: unknown }>(
-  { shared, own }: BootPlan<unknown, Rest>,
+  { shared, own }: SlicedPlan<unknown, Rest>,
   encode: (config: PartialConfig) => Rest,
 ): readonly Rest[] {
   return own.slices

@@ -7,7 +7,7 @@ import type { SystemFile } from '../system-file.ts';
 import { recordsOf, translate, translatedSysctls, type Translated } from '../translate.ts';
 import type { Container } from './container.ts';
 import { ArchivePart, joinParts, type ArchiveFormat, type PackedPart } from './part.ts';
-import { restsOf, type BootPlan } from '../plan.ts';
+import { restsOf, type SlicedPlan } from '../plan.ts';
 
 /** Smaller pieces of a file are cheaper to compress with the node's own part. */
 const SHARED_PIECE_BYTES_MIN = 4 * 1024;
@@ -15,7 +15,7 @@ const SHARED_PIECE_BYTES_MIN = 4 * 1024;
 const TAG_PART = 22;
 
 /** A translation in it lists only the files that no shared part contains. */
-export type ArchivePlan<Part = PackedPart> = BootPlan<Part, Translated>;
+export type ArchivePlan<Part = PackedPart> = SlicedPlan<Part, Translated>;
 
 /** The configuration of one node as an archive of its root file system. */
 export interface BootArchive {

@@ -18,7 +18,7 @@ import {
   type ManifestRules,
 } from './manifest.ts';
 import { sysctlItems } from './system-items.ts';
-import { restsOf, type BootPlan } from '../plan.ts';
+import { restsOf, type SlicedPlan } from '../plan.ts';
 
 /** Characters in a tag: 132 bits. */
 const TAG_LENGTH = 22;
@@ -29,7 +29,7 @@ export interface BundleRest {
   readonly delivered: readonly Uint8Array[];
 }
 
-export type NodeBundlePlan = BootPlan<PackedPart, BundleRest> & {
+export type NodeBundlePlan = SlicedPlan<PackedPart, BundleRest> & {
   readonly shared: { readonly declaredPaths: readonly [ReadonlySet<string>] };
   /** `partNames`: the lines of the header that name all parts, also those that are left out. */
   readonly own: { readonly partNames: string; readonly onlyPublic: boolean };
