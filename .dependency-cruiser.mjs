@@ -110,6 +110,24 @@ const serverFolders = [
   },
 ];
 
+const STATE = '^packages/journal-state/src/';
+const STATE_TOP = '(journal-state|staged-journal|file-of-node|deprecated)[.]ts$';
+/** The parts of journal-state, from bottom to top. The first one has the types and helpers that are in no folder. */
+const STATE_PARTS = [
+  `(?!${STATE_TOP}|index[.]ts$)[^/]+$`,
+  ...'parse/ past/ log/ config/ tables/ moment/ policy/ rollouts/ apply/ effect/ query/ snapshot/'.split(' '),
+  STATE_TOP,
+  'import/',
+  '(index[.]ts$|node/|properties/|testing/)',
+].map((part) => STATE + part);
+
+const stateOrder = STATE_PARTS.map((path, at) => ({
+  name: 'journal-state-folders-import-only-lower-ones',
+  severity: 'error',
+  from: { path },
+  to: { path: STATE, pathNot: STATE_PARTS.slice(0, at + 1) },
+}));
+
 const onlyOnNode = '^packages/journal-state/src/node/';
 
 /** Folders without promises, timers, clock, randomness and Node: they may not even import from outside. */
@@ -150,6 +168,7 @@ export default {
     ...layers,
     ...serverFolders,
     ...pure,
+    ...stateOrder,
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },
     { name: 'no-missing-modules', severity: 'error', from: {}, to: { couldNotResolve: true } },
     {

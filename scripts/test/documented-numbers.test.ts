@@ -10,7 +10,7 @@ const BACKUP = 'packages/journal-backup/src';
 
 /** Per source file: words of the manual with `#` for the number, the constant, and the size of the unit in the words. */
 const NUMBERS: Readonly<Record<string, readonly (readonly [string, string, number?])[]>> = {
-  [`${STATE}/apply/rules.ts`]: [['`feature level #`', 'RULES_NEWEST']],
+  [`${STATE}/parse/rules.ts`]: [['`feature level #`', 'RULES_NEWEST']],
   [`${STATE}/limits.ts`]: [
     ['not decided within # minutes', 'APPROVAL_WINDOW_SECONDS', 60],
     ['A TTL can be # minutes', 'TTL_SECONDS_MIN', 60],
@@ -108,7 +108,7 @@ test.each(
 });
 
 test('the table of feature levels ends with the newest one, and no page names a higher one', () => {
-  const newest = constantIn(`${STATE}/apply/rules.ts`, 'RULES_NEWEST');
+  const newest = constantIn(`${STATE}/parse/rules.ts`, 'RULES_NEWEST');
   expect(
     read('docs/operations/upgrading.md')
       .match(/(?<=^\| )\d+(?= +\| \d)/gmu)

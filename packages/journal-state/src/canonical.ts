@@ -85,3 +85,7 @@ export function formatHash(digest: Uint8Array | string): string {
 
 /** The hash of no bytes. It stands for the predecessor of the first record in a chain. */
 export const EMPTY_HASH = formatHash(pureSha256(new Uint8Array(0)));
+
+const HASH = /^sha256:[0-9a-f]{64}$/u;
+
+export const isContentHash = (text: string): boolean => HASH.test(text);

@@ -3,11 +3,11 @@ export type * from './view.ts';
 export { JournalState } from './journal-state.ts';
 export type { JournalStateOptions } from './journal-state.ts';
 export type { ApplyOutcome, StateChanges } from './apply/outcome.ts';
-export { addedInVersion3, isForSeveralNodes } from './apply/node-list.ts';
+export { addedInVersion3, isForSeveralNodes } from './parse/features.ts';
 export type { NodeReport } from './apply/report.ts';
-export { RULES_NEWEST } from './apply/rules.ts';
+export { RULES_NEWEST } from './parse/rules.ts';
 export { appendChecked } from './apply/previous.ts';
-export { SYSTEM_IDENTITY } from './apply/system.ts';
+export { SYSTEM_IDENTITY } from './policy/system.ts';
 export { changesConfiguration } from './parse/entry.ts';
 export { JournalStateError, isJournalStateError } from './errors.ts';
 export type { JournalStateErrorCode } from './errors.ts';
@@ -46,11 +46,11 @@ export {
 } from './parse/command.ts';
 export { RECORD_TYPES } from './apply/entry.ts';
 export { authorOf } from './apply/requests.ts';
-export { isSystem } from './apply/system.ts';
+export { isSystem } from './policy/system.ts';
 export { entrySeq, isEntrySeq } from './parse/fields.ts';
 export { ImportBuilder } from './import/import-builder.ts';
-export { RestoreBuilder } from './snapshot/restore.ts';
-export type { RestoreOptions } from './snapshot/restore.ts';
+export { RestoreBuilder } from './import/restore-builder.ts';
+export type { RestoreOptions } from './import/restore-builder.ts';
 export type { ArchivedRange } from './archive-types.ts';
 export { findBrokenLink } from './log/chain-stretch.ts';
 export type { ChainStretch } from './log/chain-stretch.ts';
@@ -58,7 +58,7 @@ export type { JournalSnapshot, JournalSnapshotSection } from './snapshot/capture
 export type { Declaration } from './query/declarations.ts';
 export type { BlameLine, HistoryFilter, KeyChange } from './query/history.ts';
 export type { FileResult } from './config/template.ts';
-export { fileOfNode } from './query/files.ts';
+export { fileOfNode } from './file-of-node.ts';
 export { mountFromText, mountText, withMountTexts } from './config/mount-text.ts';
 export { templateProblem } from './config/template.ts';
 export { diffConfigs } from './query/history.ts';
@@ -70,16 +70,15 @@ export type { QuotaUse } from './query/quotas.ts';
 export type { PendingApproval } from './tables/approvals.ts';
 export { PLATFORM_ADMIN, POLICY_ACTIONS } from './policy/actions.ts';
 export type { PolicyAction } from './policy/actions.ts';
-export type { Evaluation, EvaluationRequest } from './policy/evaluate.ts';
+export type { Evaluation, EvaluationRequest } from './query/evaluate.ts';
 export type { ActiveEmergency } from './tables/emergencies.ts';
-export type { Assignment } from './tables/nodes.ts';
 export type { DriftedNode } from './deprecated.ts';
 /** @internal */
-export { RULES_FOR_LARGE_SITES, RULES_FOR_LONG_HISTORIES, RULES_FOR_SITES } from './apply/rules.ts';
+export { RULES_FOR_LARGE_SITES, RULES_FOR_LONG_HISTORIES, RULES_FOR_SITES } from './parse/rules.ts';
 /** @internal */
-export { exceedsSmallLimits, sizeLimits } from './apply/sizes.ts';
+export { exceedsSmallLimits, sizeLimits } from './parse/sizes.ts';
 /** @internal */
-export { addedInVersion5 } from './apply/site-features.ts';
+export { addedInVersion5 } from './parse/features.ts';
 /** @internal */
 export {
   entryIn,
@@ -88,9 +87,9 @@ export {
   partsOf,
   partsWithFiles,
   type ChangePart,
-} from './config/change-parts.ts';
+} from './parse/change-parts.ts';
 /** @internal */
-export { INHERIT, inheritedValue, inherits, isAttributes, mergeAttributes } from './config/interface.ts';
+export { INHERIT, inheritedValue, inherits, isAttributes, mergeAttributes } from './parse/interface.ts';
 /** @internal */
 export {
   certifiedName,
@@ -132,15 +131,15 @@ export {
   type Sighting,
 } from './rollouts/decide.ts';
 /** @internal */
-export { stepIn } from './rollouts/step-in.ts';
+export { rolloutName, stepIn } from './parse/step-in.ts';
 /** @internal */
 export { RolloutTrials } from './rollouts/trials.ts';
 /** @internal */
-export { OUTPUT_LENGTH_MAX, parseRolloutPlan, usesRollouts } from './rollouts/plan.ts';
+export { OUTPUT_LENGTH_MAX, parseRolloutPlan, usesRollouts } from './parse/rollout.ts';
 /** @internal */
 export { journalOfWave, stagedJournal } from './staged-journal.ts';
 /** @internal */
-export { rolloutName, type ActiveRollout } from './rollouts/table.ts';
+export type { ActiveRollout } from './tables/rollouts.ts';
 /** @internal */
 export type { Effect, EffectPart, GroupEffect, Hosts, ItemEffect, NodeAction } from './effect/types.ts';
 /** @internal */
@@ -175,7 +174,7 @@ export { foldSteps } from './parse/fold-names.ts';
 /** @internal */
 export { hostListOf, NodeSet, nodeSetOf, type NameRange } from './parse/node-set.ts';
 /** @internal */
-export { hasFoldedLists, unfoldLists, withListLengths } from './log/folded-lists.ts';
+export { hasFoldedLists, unfoldLists, withListLengths } from './parse/folded-lists.ts';
 /** @internal */
 export { changeItem } from './config/node-delta.ts';
 /** @internal */
@@ -185,7 +184,7 @@ export { HistoryReadError, isColdSection } from './past/cold-store.ts';
 /** @internal */
 export type { EvictOptions, HistoryOptions, HistorySource } from './past/cold-store.ts';
 /** @internal */
-export { addedInVersion7 } from './apply/content-features.ts';
+export { addedInVersion7 } from './parse/features.ts';
 /** @internal */
 export type { Decrypt, SecretCommand } from './secret-types.ts';
 /** @internal */

@@ -31,11 +31,11 @@ import { NodeRegistry } from './query/registry.ts';
 import { ReviewQueries } from './query/review-queries.ts';
 import { SearchQueries } from './query/search-queries.ts';
 import { SecretQueries } from './query/secrets.ts';
-import { evaluate, type Evaluation, type EvaluationRequest } from './policy/evaluate.ts';
+import { evaluate, type Evaluation, type EvaluationRequest } from './query/evaluate.ts';
 import { RolloutQueries } from './rollouts/queries.ts';
 import { captureSnapshot, type JournalSnapshot } from './snapshot/capture.ts';
 import { withoutPauses, toEnd } from './steps.ts';
-import { isPresent, type Assignment } from './tables/nodes.ts';
+import { isPresent } from './tables/nodes.ts';
 import { Tables } from './tables/tables.ts';
 import { msToTimestamp } from './timestamp.ts';
 import type {
@@ -68,6 +68,7 @@ import type {
   OverlayInput,
   StoredOverlay,
 } from './view.ts';
+import type { Assignment } from './view.ts';
 
 export interface JournalStateOptions {
   /**

@@ -1,7 +1,7 @@
 /** The journal as the nodes in the waves of a rollout see it. Only the present configuration, `assignment` and `inventory` contain the change. */
 import { journalFrom, type JournalState } from './journal-state.ts';
 import type { ComputeNodeId } from './types.ts';
-import type { ActiveRollout } from './rollouts/table.ts';
+import type { ActiveRollout } from './tables/rollouts.ts';
 
 /** A restored journal has other objects for its rollouts, so no view outlives its journal. */
 const views = new WeakMap<ActiveRollout, JournalState>();

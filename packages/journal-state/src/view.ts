@@ -1,5 +1,4 @@
 /** Read access to the state of the journal, for overlays, boots and services. */
-import type { Assignment } from './tables/nodes.ts';
 import type {
   AdminOperation,
   Change,
@@ -185,4 +184,10 @@ export interface JournalView {
   overlay(vclusterId: VClusterId): StoredOverlay | undefined;
   /** Returns undefined if `vclusterVersion` does, because an overlay needs a version. */
   overlayInput(vclusterId: VClusterId): OverlayInput | undefined;
+}
+
+/** The virtual cluster of a node, from the time when the journal had `at` entries. */
+export interface Assignment {
+  readonly at: number;
+  readonly vcluster_id: VClusterId | null;
 }

@@ -13,7 +13,7 @@ import {
   parseStateDelta,
 } from '../src/index.ts';
 import type { CommandEnvelope, JournalCommand, JournalSnapshot, RestoreOptions } from '../src/index.ts';
-import { SegmentLog } from '../src/log/segment-log.ts';
+import { SegmentLog } from '../src/past/segment-log.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';
 import { OPERATION_IDS_MAX } from '../src/past/layout.ts';
 import { Past } from '../src/past/past.ts';

@@ -3,7 +3,7 @@ import fc from 'fast-check';
 import { expect, it, onTestFinished, vi } from 'vitest';
 import { KeyCell } from '../src/config/cell.ts';
 import { KeyTable } from '../src/config/keys.ts';
-import { LIST_PART_SIZE, LargeList, LargeMap } from '../src/log/large.ts';
+import { LIST_PART_SIZE, LargeList, LargeMap } from '../src/past/large.ts';
 import {
   JournalFixture,
   aCommit,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
-import { deltaIn, partsOf } from '../src/config/change-parts.ts';
-import { foldLists, RecordParser } from '../src/log/folded-lists.ts';
+import { deltaIn, partsOf } from '../src/parse/change-parts.ts';
+import { foldLists, RecordParser } from '../src/parse/folded-lists.ts';
 import { aDelta } from '../src/testing/index.ts';
 import type { Change } from '../src/types.ts';
 

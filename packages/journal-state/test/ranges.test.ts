@@ -16,7 +16,7 @@ import {
   operationScope,
 } from '../src/index.ts';
 import type { CommandEnvelope, JournalCommand, RestoreOptions } from '../src/index.ts';
-import { foldLists, unfoldLists } from '../src/log/folded-lists.ts';
+import { foldLists, unfoldLists } from '../src/parse/folded-lists.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';
 import { aCommit, anIdentity, anOperation, at, node, seq } from '../src/testing/index.ts';
 

@@ -19,7 +19,7 @@ import {
   vcluster,
 } from '@pact-journal/journal-state/testing';
 import { RequestTable } from '../src/tables/requests.ts';
-import { recordDigest } from '../src/tables/table-digest.ts';
+import { recordDigest } from '../src/table-digest.ts';
 import { append } from './support.ts';
 
 const bob = anIdentity({ principal: 'bob' });

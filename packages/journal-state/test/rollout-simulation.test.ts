@@ -11,7 +11,7 @@ import {
   type Sighting,
 } from '../src/index.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';
-import { waveSizes } from '../src/rollouts/waves.ts';
+import { waveSizes } from '../src/parse/waves.ts';
 import { aCommit, anIdentity, restoreFrom, vcluster } from '../src/testing/index.ts';
 import { seeded, type Random } from './seeded.ts';
 

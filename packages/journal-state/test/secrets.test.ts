@@ -5,7 +5,7 @@ import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { JournalFixture, aCommit, anIdentity, node, restoreFrom } from '@pact-journal/journal-state/testing';
 import { countedIn, countedVClusters } from '../src/apply/counted.ts';
 import { applyEnvelope } from '../src/apply/apply.ts';
-import { fileUses } from '../src/query/content-use.ts';
+import { fileUses } from '../src/apply/content-use.ts';
 import { Tables } from '../src/tables/tables.ts';
 
 const author = anIdentity();

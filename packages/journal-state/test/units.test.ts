@@ -2,12 +2,12 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { base64DecodedLength, decodeBase64, encodeBase64 } from '../src/base64.ts';
 import { SEGMENT_RECORDS_MAX, SEGMENT_SIZE_BYTES_MAX } from '../src/limits.ts';
-import { lowerBound } from '../src/log/sorted.ts';
-import { SegmentLog, segmentRecords } from '../src/log/segment-log.ts';
+import { lowerBound } from '../src/past/sorted.ts';
+import { SegmentLog, segmentRecords } from '../src/past/segment-log.ts';
 import { CowTable } from '../src/tables/cow-table.ts';
 import { ExpirationQueue } from '../src/tables/expirations.ts';
 import { RequestIndex } from '../src/tables/request-index.ts';
-import { TableDigest, recordDigest } from '../src/tables/table-digest.ts';
+import { TableDigest, recordDigest } from '../src/table-digest.ts';
 import { msToTimestamp, timestampToMs } from '../src/timestamp.ts';
 
 describe('timestamps', () => {

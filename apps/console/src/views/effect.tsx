@@ -15,7 +15,7 @@ import { ApiError, pathWith, useApi } from '../api.ts';
 import { useNames } from '../names.tsx';
 import { Loaded } from '../parts.tsx';
 
-export { formatChange } from '../../../../packages/journal-state/src/config/change-parts.ts';
+export { formatChange } from '../../../../packages/journal-state/src/parse/change-parts.ts';
 export {
   entryKeys,
   entryWords,

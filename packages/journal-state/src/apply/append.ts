@@ -19,7 +19,7 @@ import { proposalOf } from './approval.ts';
 import { NO_VCLUSTERS } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
 import { checkPending } from './quota.ts';
-import { RULES_FOR_LASTING_DRIFT } from './rules.ts';
+import { RULES_FOR_LASTING_DRIFT } from '../parse/rules.ts';
 
 /** The state of a node after an entry in its scope. Other entry types do not change it. */
 const STATE_AFTER: Partial<Readonly<Record<EntryType, ConfigState>>> = {

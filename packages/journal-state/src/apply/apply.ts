@@ -4,6 +4,7 @@ import { JournalStateError } from '../errors.ts';
 import { CURSORS_MAX, OVERLAY_SIZE_BYTES_MAX } from '../limits.ts';
 import { sameOperation } from '../log/operation-log.ts';
 import { parseAuthorName, parseCommand, parseRules, readCommand, rulesFor } from '../parse/command.ts';
+import { addedInVersion3, isForSeveralNodes, addedInVersion5, addedInVersion7 } from '../parse/features.ts';
 import { isRecord, refuse, timestamp } from '../parse/fields.ts';
 import { HistoryReadError } from '../past/cold-store.ts';
 import { payerOf } from '../tables/history-usage.ts';
@@ -59,8 +60,7 @@ import { authorOf, checkRepeat, findRequest, requestOf } from './requests.ts';
 import { replacingEntry } from './replace.ts';
 import { reportNodes } from './report.ts';
 import { checkStep, rolloutOfEntry, stepRollout } from './rollout.ts';
-import { usesRollouts } from '../rollouts/plan.ts';
-import { addedInVersion3, isForSeveralNodes } from './node-list.ts';
+import { usesRollouts } from '../parse/rollout.ts';
 import {
   RULES_FOR_LARGE_SITES,
   RULES_FOR_LONG_HISTORIES,
@@ -68,12 +68,10 @@ import {
   RULES_FOR_SITES,
   RULES_NEWEST,
   RULES_WITH_LEVELS,
-} from './rules.ts';
+} from '../parse/rules.ts';
 import { changeSecrets, checkSecretCommand } from './secrets.ts';
-import { addedInVersion7 } from './content-features.ts';
 import { refuseSiteFields } from '../parse/file-spec.ts';
-import { addedInVersion5 } from './site-features.ts';
-import { refuseLongLists } from './sizes.ts';
+import { refuseLongLists } from '../parse/sizes.ts';
 import { withStoredSpellings } from './spelling.ts';
 import { checkUserRevocation, revokeUser } from './users.ts';
 

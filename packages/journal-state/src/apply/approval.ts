@@ -21,8 +21,8 @@ import type {
   Proposal,
   VClusterId,
 } from '../types.ts';
-import { RULES_FOR_LONG_HISTORIES } from './rules.ts';
-import { isSystem, SYSTEM_IDENTITY } from './system.ts';
+import { RULES_FOR_LONG_HISTORIES } from '../parse/rules.ts';
+import { isSystem, SYSTEM_IDENTITY } from '../policy/system.ts';
 
 export type DecideApproval = Extract<JournalCommand, { readonly type: 'DecideApproval' }>;
 

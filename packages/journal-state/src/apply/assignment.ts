@@ -1,9 +1,7 @@
 /** Moves of nodes between virtual clusters (`AssignNode`). */
-import { mapKinds } from '../config/effective.ts';
-import { compareKeys } from '../config/keys.ts';
 import { isNarrow, layersOf } from '../config/layers-of.ts';
 import { JournalStateError } from '../errors.ts';
-import { parseStateDelta } from '../parse/delta.ts';
+import { parseStateDelta, mapKinds, compareKeys } from '../parse/delta.ts';
 import { refuse } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
 import { protectedReaders } from '../policy/reach.ts';

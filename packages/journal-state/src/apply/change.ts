@@ -1,6 +1,6 @@
 /** Changes of several scopes in one entry (`CommitChange`). Everything is checked before anything changes. */
 import { canonicalJson } from '../canonical.ts';
-import { keysOf, partsWithFiles } from '../config/change-parts.ts';
+import { keysOf, partsWithFiles } from '../parse/change-parts.ts';
 import { JournalStateError } from '../errors.ts';
 import { GROUP_SCOPES_MAX, GROUPS_MAX, VCLUSTERS_MAX } from '../limits.ts';
 import { entrySeq, refuse } from '../parse/fields.ts';
@@ -19,7 +19,7 @@ import { countedIn, countedVClusters } from './counted.ts';
 import { inverseSteps } from './inverse.ts';
 import { checkErasedIn } from './secrets.ts';
 import { checkHistory, checkItems, checkNames, checkPending } from './quota.ts';
-import { itemsOf, sizeLimits } from './sizes.ts';
+import { itemsOf, sizeLimits } from '../parse/sizes.ts';
 
 const KEY_WORDS_LENGTH_MAX = 200;
 

@@ -6,7 +6,7 @@ import type { Tables } from '../tables/tables.ts';
 import type { CommandResult, JournalCommand } from '../types.ts';
 import { countedIn } from './counted.ts';
 import { countItems } from './node-list.ts';
-import { sizeLimits } from './sizes.ts';
+import { sizeLimits } from '../parse/sizes.ts';
 
 const NODES_PER_STEP = 2_000;
 

@@ -5,14 +5,14 @@ import { JournalStateError } from '../errors.ts';
 import { FILE_CONTENTS_SIZE_BYTES_MAX, USED_CONTENTS_SIZE_BYTES_MAX } from '../limits.ts';
 import { refuse, refuseSize } from '../parse/fields.ts';
 import { plainSize, type ContentRecord } from '../tables/contents.ts';
-import { fileUses } from '../query/content-use.ts';
+import { fileUses } from './content-use.ts';
 import type { Tables } from '../tables/tables.ts';
 import { PLATFORM_ADMIN } from '../policy/actions.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import type { Identity, JournalCommand, NewConfigEntry } from '../types.ts';
 import { checkHistory } from './quota.ts';
 import { countsPresent } from './counted.ts';
-import { sizeLimits } from './sizes.ts';
+import { sizeLimits } from '../parse/sizes.ts';
 
 type StoreContent = Extract<JournalCommand, { readonly type: 'StoreContent' }>;
 

@@ -3,7 +3,7 @@ import type { KeyCell } from '../config/cell.ts';
 import type { Layer } from '../config/layer.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, VClusterId } from '../types.ts';
-import { RULES_FOR_LONG_HISTORIES } from './rules.ts';
+import { RULES_FOR_LONG_HISTORIES } from '../parse/rules.ts';
 
 export interface Counted {
   readonly nodes: (tables: Tables) => number;

@@ -33,7 +33,7 @@ import { checkNodeList } from './node-list.ts';
 import { NO_VCLUSTERS } from './outcome.ts';
 import { checkHistory, checkName, checkQuotas } from './quota.ts';
 import { checkErased } from './secrets.ts';
-import { isSystem, SYSTEM_IDENTITY } from './system.ts';
+import { isSystem, SYSTEM_IDENTITY } from '../policy/system.ts';
 
 /**
  * Appends an entry in its normal form. @throws JournalStateError with the code of the broken rule. Then nothing has

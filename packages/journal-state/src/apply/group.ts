@@ -1,5 +1,5 @@
 /** Changes of groups of nodes (`SetGroup`). */
-import { hasLiquid } from '../config/liquid.ts';
+import { hasLiquid } from '../policy/liquid.ts';
 import { JournalStateError } from '../errors.ts';
 import { GROUPS_MAX } from '../limits.ts';
 import { foldNames } from '../parse/fold-names.ts';

@@ -1,15 +1,14 @@
 /** Computes the change that undoes an entry. */
+import { mapKinds } from '../parse/delta.ts';
+import { rolloutName } from '../parse/step-in.ts';
 import type { Steps } from '../steps.ts';
-import { keysOf, packParts, type ChangePart } from '../config/change-parts.ts';
-import { mapKinds } from '../config/effective.ts';
-import { VersionReader } from '../config/resolve.ts';
+import { keysOf, packParts, type ChangePart } from '../parse/change-parts.ts';
+import { VersionReader, itemDeclaring } from '../config/resolve.ts';
 import { JournalStateError } from '../errors.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { nodesIn } from '../parse/scope.ts';
-import { rolloutName } from '../rollouts/table.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Change, ComputeNodeId, ConfigEntry, EntrySeq, NodesMove, VClusterId } from '../types.ts';
-import { itemDeclaring } from '../query/declarations.ts';
 
 /**
  * Returns the change that restores all keys, nodes and groups that an entry has changed. Later entries do not change the

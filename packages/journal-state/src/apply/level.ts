@@ -1,6 +1,6 @@
 /** The feature level of a journal: the newest version of the rules that it has applied. */
 import type { Tables } from '../tables/tables.ts';
-import { levelOfRules, RULES_WITH_LEVELS } from './rules.ts';
+import { levelOfRules, RULES_WITH_LEVELS } from '../parse/rules.ts';
 
 /**
  * Raises the level to that of the present command. Returns true if this has discarded the stored overlays, which

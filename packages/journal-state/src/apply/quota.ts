@@ -1,7 +1,7 @@
 /** Quotas: limits for what one caller, one scope and all together can add to the state. */
 import type { ConfigKey } from '../config/cell.ts';
 import { layersOf } from '../config/layers-of.ts';
-import type { Layer, LayerScope } from '../config/layer.ts';
+import type { Layer } from '../config/layer.ts';
 import { JournalStateError } from '../errors.ts';
 import {
   NODES_MAX,
@@ -12,7 +12,7 @@ import {
 } from '../limits.ts';
 import { deltaSize } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
-import { formatScope, isNodeList, scopesIn } from '../parse/scope.ts';
+import { formatScope, isNodeList, scopesIn, type LayerScope } from '../parse/scope.ts';
 import { historyQuotaOf, payerOf } from '../tables/history-usage.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS, NO_VCLUSTER } from '../types.ts';
@@ -26,7 +26,7 @@ import type {
   Timestamp,
 } from '../types.ts';
 import { countedIn, countsPresent, countedVClusters } from './counted.ts';
-import { isSystem } from './system.ts';
+import { isSystem } from '../policy/system.ts';
 
 /** @throws JournalStateError `quotaExceeded` or `historyQuotaExceeded`, with the limit */
 export function checkQuotas(tables: Tables, entry: NewConfigEntry): void {

@@ -18,7 +18,7 @@ import type { Appended } from './append.ts';
 import { NO_VCLUSTERS } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
 import { checkHistory } from './quota.ts';
-import { SYSTEM_IDENTITY } from './system.ts';
+import { SYSTEM_IDENTITY } from '../policy/system.ts';
 
 type ReportNodes = Extract<JournalCommand, { readonly type: 'ReportNodes' }>;
 

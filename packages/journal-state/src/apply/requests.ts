@@ -7,10 +7,10 @@ import type { JsonRecord } from '../parse/fields.ts';
 import { payerOf } from '../tables/history-usage.ts';
 import { keptResult } from '../tables/requests.ts';
 import type { Request, RequestRecord } from '../tables/requests.ts';
-import { recordDigest } from '../tables/table-digest.ts';
+import { recordDigest } from '../table-digest.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Author, ConfigEntry, JournalCommand } from '../types.ts';
-import { RULES_WITH_LEVELS } from './rules.ts';
+import { RULES_WITH_LEVELS } from '../parse/rules.ts';
 
 /**
  * Returns the request ID of an envelope with the data that identifies a repeat, or undefined if it has none. `command`

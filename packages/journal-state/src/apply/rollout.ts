@@ -1,12 +1,12 @@
 /** The steps of a rollout (`StepRollout`). Each one appends an entry. */
-import { mapKinds } from '../config/effective.ts';
 import { JournalStateError } from '../errors.ts';
-import { sizeLimits } from './sizes.ts';
+import { mapKinds } from '../parse/delta.ts';
+import { sizeLimits } from '../parse/sizes.ts';
 import { parseChange } from '../parse/change.ts';
 import { entrySeq, refuse } from '../parse/fields.ts';
 import { namesNode, scopeOfNodes } from '../parse/scope.ts';
-import { undoMessage } from '../rollouts/step-in.ts';
-import { rolloutName, type ActiveRollout } from '../rollouts/table.ts';
+import { undoMessage, rolloutName } from '../parse/step-in.ts';
+import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { JournalCommand, NewConfigEntry, RolloutPlan } from '../types.ts';
 import { appendSpecial, type Appended } from './append.ts';
@@ -15,7 +15,7 @@ import type { CommitChange } from './change.ts';
 import { checkParent } from './entry.ts';
 import { wholeEntry } from './modify.ts';
 import { checkHistory } from './quota.ts';
-import { isSystem } from './system.ts';
+import { isSystem } from '../policy/system.ts';
 
 export type StepRollout = Extract<JournalCommand, { readonly type: 'StepRollout' }>;
 

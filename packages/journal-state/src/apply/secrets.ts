@@ -7,7 +7,7 @@ import { changesConfiguration } from '../parse/entry.ts';
 import { refuse } from '../parse/fields.ts';
 import { scopesIn } from '../parse/scope.ts';
 import { PLATFORM_ADMIN } from '../policy/actions.ts';
-import { fileUses } from '../query/content-use.ts';
+import { fileUses } from './content-use.ts';
 import { filesIn } from '../tables/content-usage.ts';
 import type { SecretCommand } from '../secret-types.ts';
 import { ERASED } from '../tables/content-index.ts';

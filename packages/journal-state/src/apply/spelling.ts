@@ -14,7 +14,7 @@ import { DELTA_KINDS } from '../types.ts';
 import type { DeltaItem, DeltaKind, NewConfigEntry, StateDelta } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 import { wholeItem } from './modify.ts';
-import { RULES_WITH_LEVELS } from './rules.ts';
+import { RULES_WITH_LEVELS } from '../parse/rules.ts';
 
 /** The layers of a scope that an entry changes. */
 interface Place {

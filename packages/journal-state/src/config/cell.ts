@@ -1,6 +1,6 @@
 import { entrySeq } from '../parse/fields.ts';
 import type { Changing } from '../past/moments.ts';
-import type { RecordDigest } from '../tables/table-digest.ts';
+import type { RecordDigest } from '../table-digest.ts';
 import type { DeltaItem, DeltaKind, GroupScope, Scope } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 import type { KeyVersion, Trail, VersionLog } from './versions.ts';

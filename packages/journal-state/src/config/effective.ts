@@ -1,15 +1,15 @@
 /**
  * Calculates the configuration of a scope by merging its layers. Keeps the result as long as the layers do not change.
  */
+import { mapKinds, compareKeys } from '../parse/delta.ts';
+import { scopeKey } from '../parse/scope.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { ComputeNodeId, DeltaKind, Scope, VClusterId } from '../types.ts';
 import type { EffectiveConfig, EffectiveItem } from '../view.ts';
-import { inherits } from './interface.ts';
+import { inherits } from '../parse/interface.ts';
 import { overriding, VersionReader } from './resolve.ts';
 import type { EntryLog } from '../log/entry-log.ts';
-import { compareKeys } from './keys.ts';
-import { scopeKey } from './layer.ts';
 import { layersIn, layersOf, type LayerTables } from './layers-of.ts';
 import type { Declared, KeyCell } from './cell.ts';
 import type { LayerView } from './layer.ts';
@@ -88,19 +88,6 @@ export class EffectiveConfigs {
 /** Returns a text that is equal only for the same layers in the same state. */
 export function stampOf(layers: readonly LayerView[]): string {
   return layers.map((layer) => `${String(layer.number)}:${String(layer.revision)}`).join(' ');
-}
-
-/** Returns an object with a value for each of the seven kinds. */
-export function mapKinds<T>(of: (kind: DeltaKind) => T): { readonly [Kind in DeltaKind]: T } {
-  return {
-    mounts: of('mounts'),
-    files: of('files'),
-    network: of('network'),
-    services: of('services'),
-    kernel: of('kernel'),
-    packages: of('packages'),
-    gpu: of('gpu'),
-  };
 }
 
 /** Merges sorted layers. The narrowest layer that declares a key determines its value. */

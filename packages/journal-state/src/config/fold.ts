@@ -11,15 +11,16 @@ import type { EntryLog } from '../log/entry-log.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { restoredKeys } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
+import type { LayerScope } from '../parse/scope.ts';
 import type { Endings } from '../past/endings.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ConfigEntry, DeltaItem, DeltaKind, EntrySeq, Scope, StateDelta } from '../types.ts';
 import type { ConfigKey } from './cell.ts';
 import { UNSET } from './cell.ts';
 import type { Declared, KeyCell, KeyVersion } from './cell.ts';
-import { partsOf } from './change-parts.ts';
+import { partsOf } from '../parse/change-parts.ts';
 import type { KeyTable } from './keys.ts';
-import type { Layer, LayerScope, LayerView } from './layer.ts';
+import type { Layer, LayerView } from './layer.ts';
 import { layersOf, type LayerTables, isNode } from './layers-of.ts';
 import {
   coveredBy,

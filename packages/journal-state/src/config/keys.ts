@@ -1,15 +1,10 @@
-import { LargeList, LargeMap } from '../log/large.ts';
+import { LargeList, LargeMap } from '../past/large.ts';
 import { canonicalKey } from '../parse/canonical-key.ts';
 import { Past } from '../past/past.ts';
-import { recordDigest } from '../tables/table-digest.ts';
+import { recordDigest } from '../table-digest.ts';
 import type { DeltaKind } from '../types.ts';
 import type { ConfigKey } from './cell.ts';
 import { VersionLog } from './versions.ts';
-
-/** Compares keys by code units, which is the order in the effective configuration. */
-export function compareKeys(a: string, b: string): number {
-  return a < b ? -1 : a > b ? 1 : 0;
-}
 
 /** A path has endless spellings. Later ones stay separate keys, so that a change of one key stays small. */
 const SPELLINGS_MAX = 16;

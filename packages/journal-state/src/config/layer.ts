@@ -1,13 +1,14 @@
+import { compareKeys } from '../parse/delta.ts';
+import { type LayerScope, scopeKey } from '../parse/scope.ts';
 import type { Changing } from '../past/moments.ts';
 import type { Past } from '../past/past.ts';
 import type { StoredList } from '../past/stored-list.ts';
-import { extendDigest, recordDigest } from '../tables/table-digest.ts';
-import type { RecordDigest, TableDigest } from '../tables/table-digest.ts';
-import type { DeltaKind, GroupScope, Scope } from '../types.ts';
+import { extendDigest, recordDigest } from '../table-digest.ts';
+import type { RecordDigest, TableDigest } from '../table-digest.ts';
+import type { DeltaKind } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 import { KeyCell, UNSET } from './cell.ts';
 import type { CellState, ConfigKey, Declared, KeyVersion } from './cell.ts';
-import { compareKeys } from './keys.ts';
 import { VARIABLES_FOLDER } from './template.ts';
 
 /**
@@ -17,8 +18,6 @@ import { VARIABLES_FOLDER } from './template.ts';
 const SCANNED_CELLS_MAX = 16;
 
 const NO_CELLS: readonly KeyCell[] = Object.freeze([]);
-
-export type LayerScope = Scope | GroupScope;
 
 /** The highest number of items that any layer has ever had. */
 export interface LargestLayer {
@@ -195,11 +194,4 @@ export class Layer implements Changing<LayerState> {
     const { high, low } = cell.of.digest;
     return extendDigest(extendDigest(this.#digest, high, low), cell.seq, cell.source);
   }
-}
-
-/** Returns a text that identifies the scope. */
-export function scopeKey(scope: LayerScope): string {
-  if (scope === 'Global') return 'global';
-  if ('Group' in scope) return `group/${scope.Group}`;
-  return 'VCluster' in scope ? `vcluster/${scope.VCluster}` : `node/${scope.Node}`;
 }

@@ -1,4 +1,5 @@
-import type { Layer, LayerScope, LayerView } from './layer.ts';
+import type { LayerScope } from '../parse/scope.ts';
+import type { Layer, LayerView } from './layer.ts';
 import type { ScopeTable } from './scopes.ts';
 
 /** The tables that decide which layers a scope has. */

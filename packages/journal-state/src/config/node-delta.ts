@@ -1,12 +1,11 @@
-import { EMPTY_DELTA } from '../parse/delta.ts';
+import { EMPTY_DELTA, mapKinds, compareKeys } from '../parse/delta.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { ComputeNodeId, DeltaItem, DeltaKind, StateDelta, VClusterId } from '../types.ts';
 import type { EffectiveItem, NodeDelta } from '../view.ts';
 import type { EffectiveConfigs } from './effective.ts';
-import { mapKinds, stampOf } from './effective.ts';
+import { stampOf } from './effective.ts';
 import { resolveKey, sameDeclared } from './resolve.ts';
 import type { ConfigKey, KeyCell } from './cell.ts';
-import { compareKeys } from './keys.ts';
 import { isNarrow } from './layers-of.ts';
 import type { LayerView } from './layer.ts';
 

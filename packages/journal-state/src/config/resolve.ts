@@ -1,6 +1,6 @@
 /** Finds the declaration of a key in the layers of a scope, now or after an earlier entry. */
 import type { EntryLog } from '../log/entry-log.ts';
-import { LargeMap } from '../log/large.ts';
+import { LargeMap } from '../past/large.ts';
 import { EMPTY_DELTA } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { DELTA_KINDS } from '../types.ts';
@@ -8,8 +8,8 @@ import type { ConfigEntry, DeltaItem, EntrySeq, StateDelta } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 import { UNSET } from './cell.ts';
 import type { ConfigKey, Declared, KeyCell, KeyVersion } from './cell.ts';
-import { deltaIn } from './change-parts.ts';
-import { inheritedValue, inherits } from './interface.ts';
+import { deltaIn } from '../parse/change-parts.ts';
+import { inheritedValue, inherits } from '../parse/interface.ts';
 import type { LayerView } from './layer.ts';
 
 /** Returns the declaration of an item in the entry `seq`. */
@@ -19,6 +19,14 @@ export function declaredBy(item: DeltaItem, seq: EntrySeq): Declared {
   return item.spec === undefined
     ? { set_by: seq, value: item.value }
     : { set_by: seq, spec: item.spec, value: item.value };
+}
+
+/** Returns the item after which a scope has this declaration. */
+export function itemDeclaring(key: string, declared: Declared): DeltaItem {
+  if (declared === undefined || declared === null)
+    return { action: declared === null ? 'Remove' : 'Unset', key, previous: null, value: null };
+  const { spec, value } = declared;
+  return { action: 'Add', key, previous: null, ...(spec === undefined ? {} : { spec }), value };
 }
 
 /**

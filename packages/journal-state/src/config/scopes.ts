@@ -1,10 +1,10 @@
-import { isNodeList } from '../parse/scope.ts';
+import { isNodeList, type LayerScope } from '../parse/scope.ts';
 import type { Past } from '../past/past.ts';
-import { TableDigest } from '../tables/table-digest.ts';
+import { TableDigest } from '../table-digest.ts';
 import type { ComputeNodeId, EntryScope, VClusterId } from '../types.ts';
 import { KeyTable } from './keys.ts';
 import { Layer } from './layer.ts';
-import type { LayerContext, LayerScope, LargestLayer, LayerTotals } from './layer.ts';
+import type { LayerContext, LargestLayer, LayerTotals } from './layer.ts';
 
 /** All scopes that an entry has ever used, with their layers. */
 export class ScopeTable {

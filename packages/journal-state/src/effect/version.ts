@@ -3,16 +3,15 @@
  * do not change it, so a query can pause while it reads one.
  */
 import { isWhole, wholeItem } from '../apply/modify.ts';
-import { partsOf } from '../config/change-parts.ts';
-import { mapKinds } from '../config/effective.ts';
+import { partsOf } from '../parse/change-parts.ts';
 import type { LayerWriter } from '../config/fold.ts';
-import { scopeKey } from '../config/layer.ts';
 import { isNode, NO_GROUPS } from '../config/layers-of.ts';
 import type { MomentLayer } from '../moment/layer.ts';
 import { Moment, type Proposed } from '../moment/moment.ts';
+import { mapKinds } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { defaultPolicy } from '../parse/policy.ts';
-import { isNodeList, nodesIn } from '../parse/scope.ts';
+import { isNodeList, nodesIn, scopeKey } from '../parse/scope.ts';
 import type { Steps } from '../steps.ts';
 import { byOrder, type GroupVersion } from '../tables/groups.ts';
 import type { Tables } from '../tables/tables.ts';

@@ -2,7 +2,7 @@
 import { restoredKeys } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { formatScope } from '../parse/scope.ts';
-import { rolloutName } from '../rollouts/table.ts';
+import { rolloutName } from '../parse/step-in.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type {
   ConfigEntry,

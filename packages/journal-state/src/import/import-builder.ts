@@ -1,7 +1,7 @@
 import { append, changesOf } from '../apply/append.ts';
 import { checkParent } from '../apply/entry.ts';
 import { wholeEntry } from '../apply/modify.ts';
-import { RULES_FOR_SEVERAL_NODES } from '../apply/rules.ts';
+import { RULES_FOR_SEVERAL_NODES } from '../parse/rules.ts';
 import { isJournalStateError } from '../errors.ts';
 import { journalFrom } from '../journal-state.ts';
 import type { JournalState, JournalStateOptions } from '../journal-state.ts';

@@ -1,6 +1,6 @@
 import type { Past } from '../past/past.ts';
 import type { StoredList } from '../past/stored-list.ts';
-import { LargeList, LargeMap } from './large.ts';
+import { LargeList, LargeMap } from '../past/large.ts';
 
 export interface IndexedAuthor {
   readonly number: number;

@@ -1,7 +1,7 @@
 import { HASH_SCHEME, HASH_TEXT_LENGTH, decodeUtf8, encodeUtf8, formatHash } from '../canonical.ts';
 import type { Sha256 } from '../canonical.ts';
 import { JournalStateError } from '../errors.ts';
-import { hasFoldedLists, unfoldLists } from './folded-lists.ts';
+import { hasFoldedLists, unfoldLists } from '../parse/folded-lists.ts';
 
 /** The JSON before the hash of a record. A quote follows the hash. */
 export const HASH_FIELD_OPEN = ',"hash":"';

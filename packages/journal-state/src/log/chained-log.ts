@@ -9,10 +9,10 @@ import {
 } from '../canonical.ts';
 import type { Sha256 } from '../canonical.ts';
 import { findBrokenLink, HASH_FIELD_LENGTH, HASH_FIELD_OPEN } from './chain-stretch.ts';
-import { hasFoldedLists } from './folded-lists.ts';
+import { hasFoldedLists } from '../parse/folded-lists.ts';
 import type { ChainStretch } from './chain-stretch.ts';
-import { SegmentLog } from './segment-log.ts';
-import type { Allocate, Segment } from './segment-log.ts';
+import { SegmentLog } from '../past/segment-log.ts';
+import type { Allocate, Segment } from '../past/segment-log.ts';
 
 /** Called with records that were appended without a check, to verify their hashes. */
 export type VerifyLater = (stretch: ChainStretch) => void;

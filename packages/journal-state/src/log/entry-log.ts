@@ -13,12 +13,12 @@ import type { ListState, StoredList } from '../past/stored-list.ts';
 import { AuthorIndex } from './author-index.ts';
 import { HASH_FIELD_LENGTH } from './chain-stretch.ts';
 import { ChainedLog } from './chained-log.ts';
-import { foldLists, hasFoldedLists, RecordParser } from './folded-lists.ts';
+import { foldLists, hasFoldedLists, RecordParser } from '../parse/folded-lists.ts';
 import type { VerifyLater } from './chained-log.ts';
-import type { Indexed } from './sorted.ts';
+import type { Indexed } from '../past/sorted.ts';
 import { NodeLinks } from './node-links.ts';
 import type { ScopePosition } from './node-links.ts';
-import type { Allocate } from './segment-log.ts';
+import type { Allocate } from '../past/segment-log.ts';
 
 const CACHE_SLOTS = 256;
 const CACHED_SIZE_BYTES_MAX = 16 * 1024;

@@ -1,5 +1,5 @@
 import type { Column } from '../past/column.ts';
-import { lowerBound } from './sorted.ts';
+import { lowerBound } from '../past/sorted.ts';
 
 /** The scope of an entry, and the newest entry of this scope. */
 export interface ScopePosition {

@@ -3,14 +3,14 @@ import { canonicalJson, decodeUtf8 } from '../canonical.ts';
 import type { Sha256 } from '../canonical.ts';
 import { JournalStateError } from '../errors.ts';
 import { ENTRY_SIZE_BYTES_MAX } from '../limits.ts';
-import { scopeKey } from '../config/layer.ts';
 import { nodeSetOf } from '../parse/node-set.ts';
+import { scopeKey } from '../parse/scope.ts';
 import type { Column } from '../past/column.ts';
 import type { Past } from '../past/past.ts';
-import { recordDigest } from '../tables/table-digest.ts';
+import { recordDigest } from '../table-digest.ts';
 import type { AdminOperation, NewAdminOperation, Scope, Timestamp } from '../types.ts';
 import { ChainedLog } from './chained-log.ts';
-import { LargeMap } from './large.ts';
+import { LargeMap } from '../past/large.ts';
 import { RecentIds } from './recent-ids.ts';
 
 interface OperationsRow {

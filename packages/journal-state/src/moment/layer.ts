@@ -2,9 +2,10 @@
 import { KeyCell, UNSET } from '../config/cell.ts';
 import type { ConfigKey, Declared, KeptValue, KeyVersion } from '../config/cell.ts';
 import { afterKept, type FoldDraft, type FoldLayer } from '../config/fold.ts';
-import { compareKeys } from '../config/keys.ts';
-import type { Layer, LayerScope } from '../config/layer.ts';
+import type { Layer } from '../config/layer.ts';
 import { sameDeclared, type VersionReader } from '../config/resolve.ts';
+import { compareKeys } from '../parse/delta.ts';
+import type { LayerScope } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS, type DeltaKind } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';

@@ -1,6 +1,6 @@
-import { mapKinds } from '../config/effective.ts';
-import { compareKeys, type KeyTable } from '../config/keys.ts';
+import type { KeyTable } from '../config/keys.ts';
 import { resolveKey } from '../config/resolve.ts';
+import { mapKinds, compareKeys } from '../parse/delta.ts';
 import type { DeltaKind } from '../types.ts';
 import type { EffectiveConfig, EffectiveItem } from '../view.ts';
 import type { MomentLayer } from './layer.ts';

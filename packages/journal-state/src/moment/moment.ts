@@ -3,16 +3,14 @@
  * rules of its own. When a layer is read, `ConfigFold` applies the proposed entry to a draft of that layer only.
  */
 import { UNSET, type ConfigKey } from '../config/cell.ts';
-import { deltaIn } from '../config/change-parts.ts';
-import { mapKinds } from '../config/effective.ts';
+import { deltaIn } from '../parse/change-parts.ts';
 import { ConfigFold, type LayerWriter } from '../config/fold.ts';
-import { compareKeys } from '../config/keys.ts';
-import { scopeKey, type LayerScope } from '../config/layer.ts';
 import { isNode, NO_GROUPS, stackOf } from '../config/layers-of.ts';
 import { changeItem } from '../config/node-delta.ts';
 import { resolveKey, sameDeclared, VersionReader } from '../config/resolve.ts';
 import { JournalStateError } from '../errors.ts';
-import { isNodeList, namesNode } from '../parse/scope.ts';
+import { mapKinds, compareKeys } from '../parse/delta.ts';
+import { isNodeList, namesNode, type LayerScope, scopeKey } from '../parse/scope.ts';
 import { byOrder } from '../tables/groups.ts';
 import type { Tables } from '../tables/tables.ts';
 import type {

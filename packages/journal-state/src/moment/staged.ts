@@ -1,5 +1,5 @@
 /** The moments of the nodes in the waves of a rollout. */
-import type { LayerScope } from '../config/layer.ts';
+import type { LayerScope } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Change, EntrySeq } from '../types.ts';
 import { Moment } from './moment.ts';

@@ -1,7 +1,7 @@
 import { JournalStateError } from '../errors.ts';
 import type { JournalState } from '../journal-state.ts';
-import { RestoreBuilder } from '../snapshot/restore.ts';
-import type { RestoreOptions } from '../snapshot/restore.ts';
+import { RestoreBuilder } from '../import/restore-builder.ts';
+import type { RestoreOptions } from '../import/restore-builder.ts';
 import { RestoreThread } from './restore-thread.ts';
 import { nativeSha256 } from './native-sha256.ts';
 

@@ -1,13 +1,12 @@
 /** Parses a change of several scopes. */
-import { scopeKey } from '../config/layer.ts';
-import { keysOf } from '../config/change-parts.ts';
+import { keysOf } from './change-parts.ts';
 import { UINT32_MAX, VALUE_SIZE_BYTES_MAX } from '../limits.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ComputeNodeId, NodeGroup, NodesMove, ScopeChange } from '../types.ts';
 import { parseStateDelta } from './delta.ts';
 import { entrySeqOrNull, id, integer, isRecord, oneOf, refuse } from './fields.ts';
 import { objectOf, orNull, textOf, type Parser } from './object.ts';
-import { parseEntryScope, parseNodes } from './scope.ts';
+import { parseEntryScope, parseNodes, scopeKey } from './scope.ts';
 
 /** Host lists contain the names of groups. */
 export function parseGroupName(json: unknown, path: string): string {

@@ -1,6 +1,5 @@
 import type { ArchivedRange } from '../archive-types.ts';
 import { canonicalJson, decodeUtf8, encodeUtf8 } from '../canonical.ts';
-import { addedInVersion3, isForSeveralNodes } from '../apply/node-list.ts';
 import {
   RULES_BEFORE_NODE_LISTS,
   RULES_FOR_LARGE_SITES,
@@ -9,10 +8,8 @@ import {
   RULES_FOR_SITES,
   RULES_NEWEST,
   RULES_WITH_LEVELS,
-} from '../apply/rules.ts';
-import { addedInVersion7 } from '../apply/content-features.ts';
-import { exceedsSmallLimits } from '../apply/sizes.ts';
-import { addedInVersion5 } from '../apply/site-features.ts';
+} from './rules.ts';
+import { exceedsSmallLimits } from './sizes.ts';
 import { JournalStateError } from '../errors.ts';
 import {
   CURSOR_DETAIL_SIZE_BYTES_MAX,
@@ -26,13 +23,7 @@ import {
   VALUE_SIZE_BYTES_MAX,
 } from '../limits.ts';
 import { USER_NAME, USER_NAME_RULE } from '../principals.ts';
-import {
-  optional,
-  parseRolloutPlan,
-  parseRolloutStep,
-  parseSequence,
-  usesRollouts,
-} from '../rollouts/plan.ts';
+import { optional, parseRolloutPlan, parseRolloutStep, parseSequence, usesRollouts } from './rollout.ts';
 import type {
   AdminOperationType,
   BootOverlay,
@@ -52,6 +43,7 @@ import {
   parseSeenNodes,
 } from './enrollment.ts';
 import { parseAuthor, parseIdentity, parseNewEntry } from './entry.ts';
+import { addedInVersion3, isForSeveralNodes, addedInVersion5, addedInVersion7 } from './features.ts';
 import {
   entrySeqOrNull,
   id,
@@ -68,7 +60,7 @@ import { objectOf, orNull, textOf } from './object.ts';
 import { parsePolicy, withName } from './policy.ts';
 import { parseBootedNodes, parseDifferences } from './report.ts';
 import { parseNodes, parseOperationScope } from './scope.ts';
-import { foldLists, unfoldLists } from '../log/folded-lists.ts';
+import { foldLists, unfoldLists } from './folded-lists.ts';
 import { base64, parseContentHash, parseKeyId, parseResealed, parseSealed } from './secrets.ts';
 
 /** All states of a node. */

@@ -248,3 +248,21 @@ function fileItem(json: JsonRecord, item: PlainItem, where: string): DeltaItem {
     value: item.value,
   };
 }
+
+/** Returns an object with a value for each of the seven kinds. */
+export function mapKinds<T>(of: (kind: DeltaKind) => T): { readonly [Kind in DeltaKind]: T } {
+  return {
+    mounts: of('mounts'),
+    files: of('files'),
+    network: of('network'),
+    services: of('services'),
+    kernel: of('kernel'),
+    packages: of('packages'),
+    gpu: of('gpu'),
+  };
+}
+
+/** Compares keys by code units, which is the order in the effective configuration. */
+export function compareKeys(a: string, b: string): number {
+  return a < b ? -1 : a > b ? 1 : 0;
+}

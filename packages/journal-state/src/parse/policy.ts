@@ -1,5 +1,5 @@
 import { TEXT_SIZE_BYTES_MAX, UINT32_MAX } from '../limits.ts';
-import { parseWaves } from '../rollouts/waves.ts';
+import { parseWaves } from './waves.ts';
 import type { EnforcementMode, RoleBinding, VClusterId, VClusterPolicy } from '../types.ts';
 import { boolean, id, integer, isRecord, oneOf, refuse, textOrNull, timestamp } from './fields.ts';
 import { arrayOf, objectOf, orDefault, orNull, textOf } from './object.ts';

@@ -1,11 +1,9 @@
 /** Parses what nodes report after their boot. */
 import { encodeUtf8 } from '../canonical.ts';
-import { mapKinds } from '../config/effective.ts';
-import { compareKeys } from '../config/keys.ts';
 import { LISTED_NODES_MAX, REPORTED_ITEMS_MAX, REPORTED_KEYS_SIZE_BYTES_MAX } from '../limits.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { BootedNode, DeltaKind, StateDelta } from '../types.ts';
-import { deltaSize, parseStateDelta } from './delta.ts';
+import { deltaSize, parseStateDelta, mapKinds, compareKeys } from './delta.ts';
 import { entrySeqOrNull, id, refuse, refuseSize } from './fields.ts';
 import { arrayOf, objectOf } from './object.ts';
 

@@ -117,3 +117,12 @@ export function sameScope(a: EntryScope, b: EntryScope): boolean {
     'Nodes' in b && a.Nodes.length === b.Nodes.length && a.Nodes.every((name, at) => name === b.Nodes[at])
   );
 }
+
+export type LayerScope = Scope | GroupScope;
+
+/** Returns a text that identifies the scope. */
+export function scopeKey(scope: LayerScope): string {
+  if (scope === 'Global') return 'global';
+  if ('Group' in scope) return `group/${scope.Group}`;
+  return 'VCluster' in scope ? `vcluster/${scope.VCluster}` : `node/${scope.Node}`;
+}

@@ -1,4 +1,4 @@
-import { isContentHash } from '../tables/content-index.ts';
+import { isContentHash } from '../canonical.ts';
 import { refuse } from './fields.ts';
 import { arrayOf, objectOf } from './object.ts';
 

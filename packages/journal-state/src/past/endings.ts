@@ -1,5 +1,5 @@
 import { assert } from '../errors.ts';
-import { lowerBound } from '../log/sorted.ts';
+import { lowerBound } from './sorted.ts';
 import type { Past } from './past.ts';
 import type { ListState, StoredList } from './stored-list.ts';
 

@@ -1,5 +1,5 @@
 import { assert } from '../errors.ts';
-import { LargeMap } from '../log/large.ts';
+import { LargeMap } from './large.ts';
 
 /** An object that changes in place. */
 export interface Changing<State extends object> {

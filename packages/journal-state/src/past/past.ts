@@ -1,4 +1,4 @@
-import type { SegmentLog } from '../log/segment-log.ts';
+import type { SegmentLog } from './segment-log.ts';
 import { ColdStore } from './cold-store.ts';
 import type { Sealing } from './cold-store.ts';
 import { Column } from './column.ts';

@@ -1,4 +1,4 @@
-import type { Indexed } from '../log/sorted.ts';
+import type { Indexed } from './sorted.ts';
 import type { Column } from './column.ts';
 import { BLOCK_NUMBERS } from './layout.ts';
 import type { Changing, Moments } from './moments.ts';

@@ -1,12 +1,11 @@
 /** Finds the nodes that a change reaches: through its scopes, and through templates. Approvals and rollouts both depend on it. */
-import { RULES_FOR_TEMPLATE_APPROVALS } from '../apply/rules.ts';
-import { scopeKey, type LayerScope } from '../config/layer.ts';
-import { canListNodes, hasLiquid, isLiquid } from '../config/liquid.ts';
+import { RULES_FOR_TEMPLATE_APPROVALS } from '../parse/rules.ts';
+import { canListNodes, hasLiquid, isLiquid } from './liquid.ts';
 import { VARIABLES_FOLDER } from '../config/template.ts';
 import { Moment } from '../moment/moment.ts';
 import { canonicalKey } from '../parse/canonical-key.ts';
 import { EMPTY_DELTA, restoredKeys } from '../parse/delta.ts';
-import { nodesIn, scopesIn } from '../parse/scope.ts';
+import { nodesIn, scopesIn, type LayerScope, scopeKey } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ComputeNodeId, ConfigEntry, StateDelta, VClusterId } from '../types.ts';

@@ -1,6 +1,6 @@
 /** Queries about the configuration at a moment, and about the difference between two moments. */
 import { inverseSteps } from '../apply/inverse.ts';
-import { inherits } from '../config/interface.ts';
+import { inherits } from '../parse/interface.ts';
 import { layersOf } from '../config/layers-of.ts';
 import { deltaOfLast } from '../config/node-delta.ts';
 import { ConfigVersion } from '../effect/version.ts';

@@ -1,8 +1,9 @@
 /** What scopes declare themselves, without the values that they inherit. */
-import type { Declared, KeyCell } from '../config/cell.ts';
-import type { Layer, LayerScope } from '../config/layer.ts';
-import { VersionReader } from '../config/resolve.ts';
+import type { KeyCell } from '../config/cell.ts';
+import type { Layer } from '../config/layer.ts';
+import { VersionReader, itemDeclaring } from '../config/resolve.ts';
 import type { ScopeTable } from '../config/scopes.ts';
+import type { LayerScope } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { DeltaItem, DeltaKind, Scope } from '../types.ts';
@@ -82,14 +83,6 @@ function* declarationsOf(
       };
     }
   }
-}
-
-/** Returns the item after which a scope has this declaration. */
-export function itemDeclaring(key: string, declared: Declared): DeltaItem {
-  if (declared === undefined || declared === null)
-    return { action: declared === null ? 'Remove' : 'Unset', key, previous: null, value: null };
-  const { spec, value } = declared;
-  return { action: 'Add', key, previous: null, ...(spec === undefined ? {} : { spec }), value };
 }
 
 /** Programs that are older than the values of groups know only three types of scope. */

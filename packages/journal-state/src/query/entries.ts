@@ -1,12 +1,11 @@
-import { scopeKey } from '../config/layer.ts';
-import { lowerBound } from '../log/sorted.ts';
-import type { Indexed } from '../log/sorted.ts';
-import { LargeList, LargeMap } from '../log/large.ts';
+import { lowerBound } from '../past/sorted.ts';
+import type { Indexed } from '../past/sorted.ts';
+import { LargeList, LargeMap } from '../past/large.ts';
 import type { ScopePosition } from '../log/node-links.ts';
 import { hashOfScope, NODE_SET_HASH } from '../log/operation-log.ts';
 import { entrySeq, refuse, timestamp } from '../parse/fields.ts';
 import { nodeSetOf } from '../parse/node-set.ts';
-import { nodesIn } from '../parse/scope.ts';
+import { nodesIn, scopeKey } from '../parse/scope.ts';
 import { toEnd, withoutPauses, type Matches, type Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { AdminOperation, ConfigEntry, EntrySeq, Scope } from '../types.ts';

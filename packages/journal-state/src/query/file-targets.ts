@@ -1,7 +1,7 @@
 /** Lists where a change declares contents, so that `Secrecy` can find the secrets that they replace. */
-import type { ChangePart } from '../config/change-parts.ts';
+import type { ChangePart } from '../parse/change-parts.ts';
 import { canonicalKey } from '../parse/canonical-key.ts';
-import { scopeKey, type LayerScope } from '../config/layer.ts';
+import { type LayerScope, scopeKey } from '../parse/scope.ts';
 import type { Change } from '../types.ts';
 
 /** @internal */

@@ -1,13 +1,11 @@
 /** Queries about the past: who set a value and when, and what the configuration was. */
 import { changeItem } from '../config/node-delta.ts';
-import { mapKinds } from '../config/effective.ts';
 import type { EffectiveConfigs } from '../config/effective.ts';
 import { VersionReader, sameDeclared } from '../config/resolve.ts';
 import { checkSequence, Moment } from '../moment/moment.ts';
 import { changesConfiguration } from '../parse/entry.ts';
-import { compareKeys } from '../config/keys.ts';
 import type { KeyCell } from '../config/cell.ts';
-import { emptyDelta } from '../parse/delta.ts';
+import { emptyDelta, mapKinds, compareKeys } from '../parse/delta.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { isNodeList } from '../parse/scope.ts';
 import type { Matches } from '../steps.ts';

@@ -1,10 +1,10 @@
 /** What templates and boot files need to know about all nodes, without merging the whole configuration of each one. */
 import type { ConfigKey } from '../config/cell.ts';
-import { compareKeys } from '../config/keys.ts';
 import type { LayerView } from '../config/layer.ts';
 import { isNarrow, layersOf } from '../config/layers-of.ts';
 import { resolveKey } from '../config/resolve.ts';
 import type { Moment } from '../moment/moment.ts';
+import { compareKeys } from '../parse/delta.ts';
 import { nodesIn } from '../parse/scope.ts';
 import { assignedTo } from '../tables/nodes.ts';
 import type { Tables } from '../tables/tables.ts';

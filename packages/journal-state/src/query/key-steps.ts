@@ -1,7 +1,7 @@
 /** Lists the versions of a key in many scopes. Nodes with the same history are followed together. */
 import type { KeyCell, KeyVersion } from '../config/cell.ts';
 import { VersionReader } from '../config/resolve.ts';
-import { LargeMap } from '../log/large.ts';
+import { LargeMap } from '../past/large.ts';
 import { nodesIn, scopeOfNodes } from '../parse/scope.ts';
 import type { Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';

@@ -4,10 +4,10 @@
  */
 import { canonicalJson } from '../canonical.ts';
 import type { HardwareIdentity } from '../registry-types.ts';
-import { rolloutName } from '../rollouts/table.ts';
+import { rolloutName } from '../parse/step-in.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Scope } from '../types.ts';
-import { fileUses } from './content-use.ts';
+import { fileUses } from '../apply/content-use.ts';
 
 /** `file` is a use of the content in the earlier state. @internal */
 export type LaterDecision =

@@ -1,6 +1,6 @@
 /** Queries for operators: expirations, emergencies, and nodes that deviate. */
 import { emergencyWindowSeconds } from '../apply/emergency-ttl.ts';
-import { SYSTEM_IDENTITY } from '../apply/system.ts';
+import { SYSTEM_IDENTITY } from '../policy/system.ts';
 import type { NodeDeltas } from '../config/node-delta.ts';
 import { entrySeq } from '../parse/fields.ts';
 import { actionOf } from '../policy/actions.ts';

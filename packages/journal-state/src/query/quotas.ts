@@ -13,7 +13,7 @@ import {
 } from '../limits.ts';
 import { formatScope } from '../parse/scope.ts';
 import { historyQuotaOf } from '../tables/history-usage.ts';
-import { fileUses } from './content-use.ts';
+import { fileUses } from '../apply/content-use.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Timestamp } from '../types.ts';
 

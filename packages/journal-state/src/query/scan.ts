@@ -1,5 +1,5 @@
 /** Walks through a log in steps, so that a search of any length leaves room for other work. */
-import { LargeList } from '../log/large.ts';
+import { LargeList } from '../past/large.ts';
 import type { Matches, Steps } from '../steps.ts';
 
 /** The positions from `start` to before `end`. @internal */

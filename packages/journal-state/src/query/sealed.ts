@@ -1,5 +1,5 @@
 /** Shows the full segments of a log to an index outside of the journal. */
-import type { Segment, SegmentLog } from '../log/segment-log.ts';
+import type { Segment, SegmentLog } from '../past/segment-log.ts';
 
 /** The records from `start` to before `end`. They never change, and all members have the same ones. @internal */
 export interface SealedRecords {

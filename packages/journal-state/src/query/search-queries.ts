@@ -1,5 +1,5 @@
 /** Searches in the entries and the audit records. Long ones work in steps. */
-import { lowerBound } from '../log/sorted.ts';
+import { lowerBound } from '../past/sorted.ts';
 import { nodesIn } from '../parse/scope.ts';
 import { RolloutQueries } from '../rollouts/queries.ts';
 import type { Matches } from '../steps.ts';

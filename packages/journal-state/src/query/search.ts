@@ -1,7 +1,7 @@
 /** Searches the log and the audit log with conditions that no index answers. */
-import { entryIn } from '../config/change-parts.ts';
+import { entryIn } from '../parse/change-parts.ts';
 import { layersOf } from '../config/layers-of.ts';
-import { lowerBound } from '../log/sorted.ts';
+import { lowerBound } from '../past/sorted.ts';
 import { deltaSize } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { entrySeq, timestamp } from '../parse/fields.ts';

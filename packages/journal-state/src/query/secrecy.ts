@@ -1,10 +1,10 @@
 /** Finds out whether a new content replaces or overrides a secret, and which nodes have secrets. */
 import type { KeyCell } from '../config/cell.ts';
-import { partsWithFiles } from '../config/change-parts.ts';
-import { scopeKey, type Layer, type LayerScope } from '../config/layer.ts';
+import { partsWithFiles } from '../parse/change-parts.ts';
+import type { Layer } from '../config/layer.ts';
 import { layersOf } from '../config/layers-of.ts';
 import { VersionReader } from '../config/resolve.ts';
-import { scopesIn } from '../parse/scope.ts';
+import { scopesIn, type LayerScope, scopeKey } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { ConfigEntry } from '../types.ts';
 import { fileTargets, scopeOfKey, type FilePlan, type FileTarget } from './file-targets.ts';

@@ -2,7 +2,7 @@ import type { Decrypt } from '../secret-types.ts';
 import { ERASED, PLAIN_SECRET } from '../tables/content-index.ts';
 import type { ContentTable } from '../tables/contents.ts';
 import type { Tables } from '../tables/tables.ts';
-import { fileUses } from './content-use.ts';
+import { fileUses } from '../apply/content-use.ts';
 import { Secrecy } from './secrecy.ts';
 
 const PATHS_MAX = 100;

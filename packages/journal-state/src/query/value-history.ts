@@ -1,11 +1,12 @@
 /** Follows the value that is in effect for a key, through all scopes that have declared it. */
 import type { ConfigKey } from '../config/cell.ts';
-import { scopeKey, type Layer, type LayerScope } from '../config/layer.ts';
+import type { Layer } from '../config/layer.ts';
 import { layersOf } from '../config/layers-of.ts';
 import { sameDeclared } from '../config/resolve.ts';
 import { checkSequence } from '../moment/moment.ts';
 import { momentWith, stagedAt } from '../moment/staged.ts';
 import { entrySeq } from '../parse/fields.ts';
+import { type LayerScope, scopeKey } from '../parse/scope.ts';
 import type { Matches } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { DeltaKind, EntrySeq, Scope } from '../types.ts';

@@ -9,11 +9,11 @@ import type {
   RolloutNodeState,
   RolloutStep,
 } from '../types.ts';
-import { SYSTEM_IDENTITY } from '../apply/system.ts';
-import { FAILURES_MAX } from './plan.ts';
-import type { ActiveRollout } from './table.ts';
+import { SYSTEM_IDENTITY } from '../policy/system.ts';
+import { FAILURES_MAX } from '../parse/rollout.ts';
+import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { RolloutTrials } from './trials.ts';
-import { waveSizes } from './waves.ts';
+import { waveSizes } from '../parse/waves.ts';
 
 /** What a node says about the change of a rollout. */
 export interface NodeCheck {

@@ -6,8 +6,8 @@ import { nodesIn } from '../parse/scope.ts';
 import { footprintOf, keysOf, nodesSeeing, reachesTemplates, rearranges } from '../policy/reach.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { Change, ComputeNodeId, NewConfigEntry, RolloutPlan, VClusterId } from '../types.ts';
-import { rolloutName } from './table.ts';
-import { waveSizes } from './waves.ts';
+import { rolloutName } from '../parse/step-in.ts';
+import { waveSizes } from '../parse/waves.ts';
 
 const meet = (a: ReadonlySet<string>, b: ReadonlySet<string>): boolean =>
   a.size > b.size ? meet(b, a) : [...a].some((each) => b.has(each));

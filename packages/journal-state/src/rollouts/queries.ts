@@ -1,11 +1,10 @@
 /** Queries about rollouts, and about the configuration of the nodes in their waves. */
-import { formatChange } from '../config/change-parts.ts';
-import { mapKinds } from '../config/effective.ts';
-import { compareKeys } from '../config/keys.ts';
+import { formatChange } from '../parse/change-parts.ts';
 import { declaredBy } from '../config/resolve.ts';
 import { assert } from '../errors.ts';
 import { Moment } from '../moment/moment.ts';
 import { momentWith, stagedAt, type Staged } from '../moment/staged.ts';
+import { mapKinds, compareKeys } from '../parse/delta.ts';
 import { foldNames } from '../parse/fold-names.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -13,8 +12,9 @@ import type { ComputeNodeId, RolloutStatus, Scope, StateDelta, VClusterId } from
 import type { EffectiveConfig, NodeDelta } from '../view.ts';
 import { NODES_PER_STEP, type NodeVerdict, type RolloutVerdict } from './decide.ts';
 import { reachesTemplates } from '../policy/reach.ts';
-import { rolloutName, type ActiveRollout, type RolloutRecord } from './table.ts';
-import { waveSizes } from './waves.ts';
+import { rolloutName } from '../parse/step-in.ts';
+import type { ActiveRollout, RolloutRecord } from '../tables/rollouts.ts';
+import { waveSizes } from '../parse/waves.ts';
 
 /** A status lists at most this many different outputs. */
 const OUTPUTS_MAX = 50;

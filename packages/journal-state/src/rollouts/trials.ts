@@ -1,5 +1,5 @@
 /** Keeps a value from many nodes until a few have tried it. The first node of a rollout may get only a harmless part of the change. */
-import { deltaIn } from '../config/change-parts.ts';
+import { deltaIn } from '../parse/change-parts.ts';
 import type { Steps } from '../steps.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ComputeNodeId, StateDelta, VClusterId } from '../types.ts';

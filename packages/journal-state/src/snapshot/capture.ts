@@ -1,4 +1,4 @@
-import { RULES_WITH_LEVELS } from '../apply/rules.ts';
+import { RULES_WITH_LEVELS } from '../parse/rules.ts';
 import { encodeBase64 } from '../base64.ts';
 import { encodeUtf8 } from '../canonical.ts';
 import { position } from '../past/cold-store.ts';

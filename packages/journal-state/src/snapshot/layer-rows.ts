@@ -1,10 +1,11 @@
 /** Converts between layers and the rows of a section: one row per layer, followed by one for each of its cells. */
 import type { Held, KeptValue } from '../config/cell.ts';
-import type { Layer, LayerScope } from '../config/layer.ts';
+import type { Layer } from '../config/layer.ts';
 import type { ScopeTable } from '../config/scopes.ts';
 import type { Trail } from '../config/versions.ts';
 import { assert } from '../errors.ts';
-import { LargeMap } from '../log/large.ts';
+import { LargeMap } from '../past/large.ts';
+import type { LayerScope } from '../parse/scope.ts';
 import type { Frozen } from '../past/moments.ts';
 import type { ListState } from '../past/stored-list.ts';
 import type { DeltaItem } from '../types.ts';

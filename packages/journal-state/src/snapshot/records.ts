@@ -23,13 +23,14 @@ import {
 import type { JsonRecord } from '../parse/fields.ts';
 import { REMOVED } from '../tables/nodes.ts';
 import type { ContentRecord } from '../tables/contents.ts';
-import type { Assignment, NodeRecord } from '../tables/nodes.ts';
+import type { NodeRecord } from '../tables/nodes.ts';
 import { keepResult } from '../tables/requests.ts';
 import type { RequestRecord } from '../tables/requests.ts';
-import type { RecordDigest } from '../tables/table-digest.ts';
+import type { RecordDigest } from '../table-digest.ts';
 import { FIRST_TIME } from '../tables/tables.ts';
 import { VALIDATION_CODES } from '../types.ts';
 import type { CommandResult } from '../types.ts';
+import type { Assignment } from '../view.ts';
 import type { SnapshotSummary } from './capture.ts';
 
 const NODE_FIELDS = ['assignments', 'booted', 'drifted', 'earlier', 'enrollment', 'node_id', 'state'];

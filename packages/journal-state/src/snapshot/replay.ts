@@ -2,7 +2,7 @@
 import { decodeUtf8 } from '../canonical.ts';
 import type { VerifyLater } from '../log/chained-log.ts';
 import { SEVERAL_NODES } from '../log/entry-log.ts';
-import { hasFoldedLists } from '../log/folded-lists.ts';
+import { hasFoldedLists } from '../parse/folded-lists.ts';
 import type { JsonRecord } from '../parse/fields.ts';
 import { payerOf } from '../tables/history-usage.ts';
 import { Tables } from '../tables/tables.ts';

@@ -1,4 +1,5 @@
 /** Finds contents by their hashes. A content needs about 56 bytes, and none for the garbage collector. */
+import { isContentHash } from '../canonical.ts';
 import { assert } from '../errors.ts';
 
 export interface ContentRow {
@@ -19,9 +20,6 @@ const HASH_WORDS = 8;
 const [POSITION, SIZE, AUTHOR, FORM, ROW_WORDS] = [8, 9, 10, 11, 12];
 const ROW_BYTES = ROW_WORDS * 4;
 const PREFIX = 'sha256:';
-const HASH = /^sha256:[0-9a-f]{64}$/u;
-
-export const isContentHash = (text: string): boolean => HASH.test(text);
 
 const wordOf = (hash: string, at: number): number =>
   Number.parseInt(hash.slice(PREFIX.length + 8 * at, PREFIX.length + 8 * at + 8), 16);

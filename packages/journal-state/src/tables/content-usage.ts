@@ -1,4 +1,4 @@
-import { partsWithFiles } from '../config/change-parts.ts';
+import { partsWithFiles } from '../parse/change-parts.ts';
 import type { ConfigEntry, DeltaItem } from '../types.ts';
 import type { ContentTable } from './contents.ts';
 

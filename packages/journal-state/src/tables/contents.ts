@@ -2,13 +2,13 @@ import { base64DecodedLength, decodeBase64, encodeBase64 } from '../base64.ts';
 import { decodeUtf8, encodeUtf8 } from '../canonical.ts';
 import { assert } from '../errors.ts';
 import { SEAL_BYTES } from '../limits.ts';
-import { SegmentLog } from '../log/segment-log.ts';
+import { SegmentLog } from '../past/segment-log.ts';
 import { refuse, type JsonRecord } from '../parse/fields.ts';
 import type { Decrypt } from '../secret-types.ts';
 import type { Timestamp } from '../types.ts';
 import { ContentIndex, ERASED, FIRST_KEY, PLAIN_SECRET, PUBLIC } from './content-index.ts';
 import type { ContentRow } from './content-index.ts';
-import { TableDigest, recordDigest } from './table-digest.ts';
+import { TableDigest, recordDigest } from '../table-digest.ts';
 
 /** A stored content, or the note that a stored content is secret, or that another author has stored it too. */
 export interface ContentRecord {

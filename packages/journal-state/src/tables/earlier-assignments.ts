@@ -2,12 +2,7 @@ import { VersionLog } from '../config/versions.ts';
 import type { KeyVersion, Trail } from '../config/versions.ts';
 import type { Past } from '../past/past.ts';
 import type { VClusterId } from '../types.ts';
-
-/** The virtual cluster of a node, from the time when the journal had `at` entries. */
-export interface Assignment {
-  readonly at: number;
-  readonly vcluster_id: VClusterId | null;
-}
+import type { Assignment } from '../view.ts';
 
 /** The assignments that have left the records of their nodes. Nodes that have always moved together share them. */
 export class EarlierAssignments {

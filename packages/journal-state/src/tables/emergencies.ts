@@ -1,5 +1,4 @@
-import { scopeKey } from '../config/layer.ts';
-import { singleScope } from '../parse/scope.ts';
+import { singleScope, scopeKey } from '../parse/scope.ts';
 import type { ConfigEntry, EntrySeq, Identity, Scope, Timestamp } from '../types.ts';
 
 /** An emergency that has not ended. */

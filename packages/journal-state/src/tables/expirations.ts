@@ -1,4 +1,4 @@
-import { LargeMap } from '../log/large.ts';
+import { LargeMap } from '../past/large.ts';
 
 interface Due {
   readonly sequence: number;

@@ -1,6 +1,6 @@
 import { decodeUtf8, encodeUtf8 } from '../canonical.ts';
-import type { SegmentLog } from '../log/segment-log.ts';
-import { lowerBound } from '../log/sorted.ts';
+import type { SegmentLog } from '../past/segment-log.ts';
+import { lowerBound } from '../past/sorted.ts';
 import type { Past } from '../past/past.ts';
 import type { ListState, StoredList } from '../past/stored-list.ts';
 import type { ComputeNodeId } from '../types.ts';

@@ -1,4 +1,4 @@
-import { SegmentLog } from '../log/segment-log.ts';
+import { SegmentLog } from '../past/segment-log.ts';
 import { namesNode } from '../parse/scope.ts';
 import { Past } from '../past/past.ts';
 import type { ComputeNodeId, NodeGroup } from '../types.ts';

@@ -1,5 +1,5 @@
 import { HISTORY_SIZE_BYTES_MAX, NODE_HISTORY_SIZE_BYTES_MAX, QUOTA_ALARM_SHARE } from '../limits.ts';
-import { LargeMap } from '../log/large.ts';
+import { LargeMap } from '../past/large.ts';
 import type { Author, Timestamp } from '../types.ts';
 
 /** Returns whose quota an author uses. A node cannot use up the quota of the people whose actions it reports. */

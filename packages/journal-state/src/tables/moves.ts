@@ -1,4 +1,4 @@
-import type { Indexed } from '../log/sorted.ts';
+import type { Indexed } from '../past/sorted.ts';
 import type { Past } from '../past/past.ts';
 import type { ListState, StoredList } from '../past/stored-list.ts';
 import type { NodeMove, VClusterId } from '../types.ts';

@@ -3,14 +3,13 @@ import type { Trail } from '../config/versions.ts';
 import { ASSIGNMENTS_KEPT } from '../past/layout.ts';
 import type { Past } from '../past/past.ts';
 import type { ComputeNodeId, ConfigState, Enrollment, EntrySeq, VClusterId } from '../types.ts';
+import type { Assignment } from '../view.ts';
 import { CowTable } from './cow-table.ts';
 import type { CapturedTable } from './cow-table.ts';
-import { EarlierAssignments, type Assignment } from './earlier-assignments.ts';
+import { EarlierAssignments } from './earlier-assignments.ts';
 import { HardwareIndex } from './hardware-index.ts';
-import { TableDigest, extendDigest, recordDigest } from './table-digest.ts';
-import type { RecordDigest } from './table-digest.ts';
-
-export type { Assignment };
+import { TableDigest, extendDigest, recordDigest } from '../table-digest.ts';
+import type { RecordDigest } from '../table-digest.ts';
 
 /** The virtual clusters and the digest of the earlier assignments. */
 interface EarlierRow {

@@ -1,6 +1,6 @@
 import type { VClusterId } from '../types.ts';
 import type { StoredOverlay } from '../view.ts';
-import { TableDigest, recordDigest } from './table-digest.ts';
+import { TableDigest, recordDigest } from '../table-digest.ts';
 
 /** The newest overlay of each virtual cluster. */
 export class OverlayTable {

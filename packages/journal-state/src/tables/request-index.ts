@@ -1,4 +1,4 @@
-import type { RecordDigest } from './table-digest.ts';
+import type { RecordDigest } from '../table-digest.ts';
 
 const EMPTY = -1;
 /** Must be a power of two. */

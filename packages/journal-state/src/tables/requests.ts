@@ -6,8 +6,8 @@ import type { CapturedTable } from './cow-table.ts';
 import { RequestCallers } from './request-callers.ts';
 import type { RequestCaller } from './request-callers.ts';
 import { RequestIndex } from './request-index.ts';
-import { TableDigest, extendDigest, recordDigest } from './table-digest.ts';
-import type { RecordDigest } from './table-digest.ts';
+import { TableDigest, extendDigest, recordDigest } from '../table-digest.ts';
+import type { RecordDigest } from '../table-digest.ts';
 
 /** A request. */
 export interface Request {

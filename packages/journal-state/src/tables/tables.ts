@@ -1,10 +1,10 @@
 /** The whole state of the journal, and how an entry changes the tables that follow from it. */
 import type { ArchivedRange } from '../archive-types.ts';
-import { RULES_FOR_LONG_HISTORIES, RULES_NEWEST, RULES_WITH_LEVELS } from '../apply/rules.ts';
-import { sizeLimits } from '../apply/sizes.ts';
+import { RULES_FOR_LONG_HISTORIES, RULES_NEWEST, RULES_WITH_LEVELS } from '../parse/rules.ts';
+import { sizeLimits } from '../parse/sizes.ts';
 import { canonicalJson, encodeUtf8, formatHash, pureSha256 } from '../canonical.ts';
 import type { Sha256 } from '../canonical.ts';
-import { keysOf } from '../config/change-parts.ts';
+import { keysOf } from '../parse/change-parts.ts';
 import { ConfigFold } from '../config/fold.ts';
 import type { FoldEntry } from '../config/fold.ts';
 import type { Layer } from '../config/layer.ts';
@@ -12,7 +12,7 @@ import { ScopeTable } from '../config/scopes.ts';
 import { EntryLog } from '../log/entry-log.ts';
 import { QUOTA_ALARM_SHARE, SCOPE_ITEMS_MAX, SCOPE_KEYS_MAX } from '../limits.ts';
 import { OperationLog } from '../log/operation-log.ts';
-import type { Allocate } from '../log/segment-log.ts';
+import type { Allocate } from '../past/segment-log.ts';
 import { deltaSize } from '../parse/delta.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { isNodeList, nodesIn, singleScope } from '../parse/scope.ts';
@@ -20,7 +20,7 @@ import type { EvictOptions, HistoryReadError } from '../past/cold-store.ts';
 import { Endings } from '../past/endings.ts';
 import { Past } from '../past/past.ts';
 import { ContentUsage } from './content-usage.ts';
-import { RolloutTable } from '../rollouts/table.ts';
+import { RolloutTable } from './rollouts.ts';
 import { msToTimestamp, timestampToMs } from '../timestamp.ts';
 import { DELTA_KINDS, NO_VCLUSTER } from '../types.ts';
 import type {

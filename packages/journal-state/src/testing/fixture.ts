@@ -14,7 +14,7 @@ import type {
   Timestamp,
   VClusterPolicy,
 } from '../types.ts';
-import { RestoreBuilder } from '../snapshot/restore.ts';
+import { RestoreBuilder } from '../import/restore-builder.ts';
 import type { JournalSnapshot } from '../snapshot/capture.ts';
 import { TEST_EPOCH, anEnvelope, anIdentity } from './builders.ts';
 

@@ -2,12 +2,11 @@
  * A simple second implementation of the configuration, to compare with. It stores the whole configuration after every
  * entry, and searches all of it for each answer.
  */
-import { scopeKey } from '../config/layer.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { ConfigEntry, DeltaItem, Scope } from '../types.ts';
 import type { JournalState } from '../journal-state.ts';
 import { entrySeq } from '../parse/fields.ts';
-import { nodesIn, scopesIn } from '../parse/scope.ts';
+import { nodesIn, scopesIn, scopeKey } from '../parse/scope.ts';
 
 interface ModelVersion {
   readonly seq: number;

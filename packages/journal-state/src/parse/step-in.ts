@@ -1,8 +1,7 @@
 /** The messages of undoings, and the part of a step that the reader of one scope can see. */
-import { foldNames } from '../parse/fold-names.ts';
-import { namesNode } from '../parse/scope.ts';
+import { foldNames } from './fold-names.ts';
+import { namesNode } from './scope.ts';
 import type { ConfigEntry, RolloutStep, Scope } from '../types.ts';
-import { rolloutName } from './table.ts';
 
 /** Longer lists of nodes and outputs in messages are cut. */
 const SHOWN_LENGTH_MAX = 200;
@@ -41,3 +40,5 @@ export function stepIn(entry: ConfigEntry, scope: Scope): ConfigEntry {
   };
   return { ...entry, message: undoMessage(rollout), rollout, scope };
 }
+
+export const rolloutName = (id: number): string => `rollout-${String(id)}`;

@@ -57,8 +57,6 @@ type RolloutsRow =
   | RolloutRecord
   | (Omit<ActiveRollout, 'reached'> & { readonly reached: readonly (readonly [ComputeNodeId, Place])[] });
 
-export const rolloutName = (id: number): string => `rollout-${String(id)}`;
-
 /** All rollouts. The table follows from the entries. */
 export class RolloutTable {
   /** The oldest first. */

@@ -1,10 +1,9 @@
 /** Converts between the compact values of a change and one delta per scope. */
 import { LISTED_NODES_MAX } from '../limits.ts';
-import { formatScope, nodesIn, placeIn, scopeOfNodes } from '../parse/scope.ts';
-import { stepIn } from '../rollouts/step-in.ts';
+import { formatScope, nodesIn, placeIn, scopeOfNodes, type LayerScope, scopeKey } from './scope.ts';
+import { stepIn } from './step-in.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { Change, ConfigEntry, DeltaItem, DeltaKind, Scope, ScopeChange, StateDelta } from '../types.ts';
-import { scopeKey, type LayerScope } from './layer.ts';
 
 /** The new values of one scope. */
 export interface ChangePart {

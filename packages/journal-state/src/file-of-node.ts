@@ -1,9 +1,9 @@
-import { decodeUtf8 } from '../canonical.ts';
-import { addressIn, renderTemplate, TemplateError, VARIABLES_FOLDER } from '../config/template.ts';
-import type { FileResult } from '../config/template.ts';
-import type { JournalState } from '../journal-state.ts';
-import type { ComputeNodeId } from '../types.ts';
-import type { EffectiveItem } from '../view.ts';
+import { decodeUtf8 } from './canonical.ts';
+import { addressIn, renderTemplate, TemplateError, VARIABLES_FOLDER } from './config/template.ts';
+import type { FileResult } from './config/template.ts';
+import type { JournalState } from './journal-state.ts';
+import type { ComputeNodeId } from './types.ts';
+import type { EffectiveItem } from './view.ts';
 
 type Journal = Pick<
   JournalState,

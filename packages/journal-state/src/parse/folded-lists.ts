@@ -5,8 +5,8 @@
  */
 import { JournalStateError } from '../errors.ts';
 import { SIZE_LIMITS } from '../limits.ts';
-import { foldNames } from '../parse/fold-names.ts';
-import { NodeSet } from '../parse/node-set.ts';
+import { foldNames } from './fold-names.ts';
+import { NodeSet } from './node-set.ts';
 import type { Steps } from '../steps.ts';
 
 const FOLDED_NODES_MIN = 32;

@@ -1,7 +1,7 @@
 /** Parses the plan of a rollout and its steps, and computes the sizes of its waves. */
-import { parseMembers } from '../parse/change.ts';
-import { integer, oneOf, refuse } from '../parse/fields.ts';
-import { arrayOf, objectOf, textOf, type Parser } from '../parse/object.ts';
+import { parseMembers } from './change.ts';
+import { integer, oneOf, refuse } from './fields.ts';
+import { arrayOf, objectOf, textOf, type Parser } from './object.ts';
 import type { JournalCommand, RolloutFailure, RolloutPlan, RolloutStep } from '../types.ts';
 import { parseWaves } from './waves.ts';
 

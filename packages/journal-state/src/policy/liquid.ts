@@ -1,7 +1,7 @@
 import { decodeUtf8 } from '../canonical.ts';
 import type { ContentTable } from '../tables/contents.ts';
 import type { EffectiveItem } from '../view.ts';
-import type { ScopeTable } from './scopes.ts';
+import type { ScopeTable } from '../config/scopes.ts';
 
 export const isLiquid = ({
   declared,

@@ -1,7 +1,7 @@
 import { assert } from '../errors.ts';
 import { SEGMENT_RECORDS_MAX, SEGMENT_SIZE_BYTES_MAX } from '../limits.ts';
-import { ColdStore, position } from '../past/cold-store.ts';
-import type { ColdPart, Loaded, Sealing } from '../past/cold-store.ts';
+import { ColdStore, position } from './cold-store.ts';
+import type { ColdPart, Loaded, Sealing } from './cold-store.ts';
 import { lowerBound } from './sorted.ts';
 
 /** The records `first` to `first + ends.length - 1`, one after another in `bytes`. A segment never changes. */

@@ -16,10 +16,10 @@ import type {
   VClusterId,
   VClusterPolicy,
 } from '../types.ts';
-import { actionNamed, POLICY_ACTIONS, roleMay } from './actions.ts';
-import type { PolicyAction } from './actions.ts';
-import { convergingObjection, enforcedObjection } from './converging.ts';
-import { isWhitelisted } from './whitelist.ts';
+import { actionNamed, POLICY_ACTIONS, roleMay } from '../policy/actions.ts';
+import type { PolicyAction } from '../policy/actions.ts';
+import { convergingObjection, enforcedObjection } from '../policy/converging.ts';
+import { isWhitelisted } from '../policy/whitelist.ts';
 
 export interface EvaluationRequest {
   readonly author: Identity;

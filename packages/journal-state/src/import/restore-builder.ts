@@ -1,4 +1,4 @@
-import { RULES_FOR_SEVERAL_NODES, RULES_NEWEST } from '../apply/rules.ts';
+import { RULES_FOR_SEVERAL_NODES, RULES_NEWEST } from '../parse/rules.ts';
 import { decodeBase64 } from '../base64.ts';
 import { decodeUtf8, formatHash } from '../canonical.ts';
 import { JournalStateError, isJournalStateError } from '../errors.ts';
@@ -11,20 +11,20 @@ import type { JsonRecord } from '../parse/fields.ts';
 import type { VerifyLater } from '../log/chained-log.ts';
 import { HistoryReadError, isColdSection } from '../past/cold-store.ts';
 import type { HistoryOptions } from '../past/cold-store.ts';
-import type { Allocate } from '../log/segment-log.ts';
+import type { Allocate } from '../past/segment-log.ts';
 import type { RequestRecord } from '../tables/requests.ts';
 import { CHUNK_SIZE } from '../tables/cow-table.ts';
 import type { ContentRecord } from '../tables/contents.ts';
 import { Tables } from '../tables/tables.ts';
 import type { BootOverlay } from '../types.ts';
-import { FORMAT_WITH_PRESENT, SNAPSHOT_FORMAT } from './capture.ts';
-import type { SnapshotSummary } from './capture.ts';
-import { Contradiction } from './contradiction.ts';
-import { PastRestorer } from './past-sections.ts';
-import { PRESENT_SECTIONS, PresentRestorer } from './present.ts';
-import { parseContent, parseNodeRecord, parseRequestRecord, parseSummary } from './records.ts';
-import { compareWithReplay, replayEntry, replayOperation } from './replay.ts';
-import { requestsIn } from './request-rows.ts';
+import { FORMAT_WITH_PRESENT, SNAPSHOT_FORMAT } from '../snapshot/capture.ts';
+import type { SnapshotSummary } from '../snapshot/capture.ts';
+import { Contradiction } from '../snapshot/contradiction.ts';
+import { PastRestorer } from '../snapshot/past-sections.ts';
+import { PRESENT_SECTIONS, PresentRestorer } from '../snapshot/present.ts';
+import { parseContent, parseNodeRecord, parseRequestRecord, parseSummary } from '../snapshot/records.ts';
+import { compareWithReplay, replayEntry, replayOperation } from '../snapshot/replay.ts';
+import { requestsIn } from '../snapshot/request-rows.ts';
 
 /** The totals in the summary. The digest comes last, because it covers the others. */
 const PROMISES = ['entries', 'nodes', 'operations', 'overlays', 'digest'] as const;

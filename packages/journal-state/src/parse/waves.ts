@@ -1,5 +1,5 @@
 /** The sizes of waves, written as `1,10%,100%`. */
-import { refuse } from '../parse/fields.ts';
+import { refuse } from './fields.ts';
 
 const WAVES_MAX = 20;
 

@@ -9,9 +9,9 @@ import {
   SIZE_LIMITS,
   type SizeLimits,
 } from '../limits.ts';
-import { deltaSize } from '../parse/delta.ts';
-import { refuseSize } from '../parse/fields.ts';
-import { nodesIn, parseScope } from '../parse/scope.ts';
+import { deltaSize } from './delta.ts';
+import { refuseSize } from './fields.ts';
+import { nodesIn, parseScope } from './scope.ts';
 import type { Change, ComputeNodeId, JournalCommand } from '../types.ts';
 import { RULES_FOR_LARGE_SITES, RULES_FOR_LONG_HISTORIES } from './rules.ts';
 
