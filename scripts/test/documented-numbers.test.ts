@@ -44,7 +44,7 @@ const NUMBERS: Readonly<Record<string, readonly (readonly [string, string, numbe
     ['small request every # seconds', 'WAIT_MS', SECOND],
     ['204 after # seconds', 'WAIT_MS', SECOND],
   ],
-  [`${SERVER}/boots/http-commits.ts`]: [['The request can have # MiB', 'BODY_BYTES_MAX', MIB]],
+  [`${SERVER}/nodes/http-commits.ts`]: [['The request can have # MiB', 'BODY_BYTES_MAX', MIB]],
   [`${SERVER}/data-protection/backup-export.ts`]: [
     ['its export for # seconds', 'LAG_ALARM_SECONDS'],
     ['for this, and at least # seconds', 'FINISH_MS_MIN', SECOND],
