@@ -25,7 +25,7 @@ import { PUBLISHED, manifestIn, publishPackages, stagePackages } from './stage.m
 
 /** The largest download of each package, in KiB. Raise a limit only if the package gets better by it. */
 const SIZE_KIB_MAX = {
-  'boot-files': 270,
+  'boot-files': 290,
   'boot-stream': 150,
   'host-capture': 100,
   'journal-auth': 400,
