@@ -111,10 +111,7 @@ export class JournalState implements JournalView {
     adopt = (journal, tables, wave) => {
       journal.#wave = wave;
       journal.#tables = tables;
-      journal.#configs = new EffectiveConfigs(
-        tables,
-        wave && ((scope) => wave.layers(scope).filter(({ stored }) => stored !== undefined)),
-      );
+      journal.#configs = new EffectiveConfigs(tables, wave && ((scope) => wave.presentLayers(scope)));
       journal.#deltas = new NodeDeltas(journal.#configs);
     };
   }

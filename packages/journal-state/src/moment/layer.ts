@@ -2,7 +2,8 @@
 import { KeyCell, UNSET } from '../config/cell.ts';
 import type { ConfigKey, Declared, KeptValue, KeyVersion } from '../config/cell.ts';
 import { afterKept, type FoldDraft, type FoldLayer } from '../config/fold.ts';
-import type { Layer } from '../config/layer.ts';
+import type { Layer, LayerView } from '../config/layer.ts';
+import { isNode } from '../config/layers-of.ts';
 import { sameDeclared, type VersionReader } from '../config/resolve.ts';
 import { compareKeys } from '../parse/delta.ts';
 import type { LayerScope } from '../parse/scope.ts';
@@ -41,6 +42,8 @@ export class MomentLayer implements FoldLayer {
   readonly stored: Layer | undefined;
   readonly #source: LayerSource;
   #written: Map<ConfigKey, KeyCell> | undefined;
+  #cells: readonly KeyCell[] | undefined;
+  #isPlain: boolean | undefined;
   #sorted: Map<DeltaKind, readonly ConfigKey[]> | undefined;
   #compared: { readonly other: MomentLayer; readonly keys: readonly ConfigKey[] } | undefined;
 
@@ -55,6 +58,13 @@ export class MomentLayer implements FoldLayer {
 
   get version(): number {
     return this.stored?.version ?? UNSET;
+  }
+
+  /** The stored layer if the draft cannot differ from it, because that one is faster to read. */
+  get presentView(): LayerView | undefined {
+    this.#isPlain ??=
+      this.#written === undefined && this.stored?.allCells().some(({ isKept }) => isKept) !== true;
+    return this.#isPlain ? this.stored : this;
   }
 
   get itemCount(): number {
@@ -76,10 +86,13 @@ export class MomentLayer implements FoldLayer {
   }
 
   allCells(): readonly KeyCell[] {
-    return this.#cellsOf(this.#keys());
+    // Stored cells change in place. Only a moment that follows the journal replaces its layers then.
+    if (this.#source.at !== Infinity || isNode(this.scope)) return this.#cellsOf(this.#keys());
+    return (this.#cells ??= this.#cellsOf(this.#keys()));
   }
 
   set(of: ConfigKey, version: KeyVersion, declared: Declared, isOfRollback?: boolean): void {
+    this.#cells = undefined;
     (this.#written ??= new Map()).set(of, this.#detached(of, version, declared, isOfRollback));
   }
 
@@ -116,7 +129,8 @@ export class MomentLayer implements FoldLayer {
       Math.min(this.#source.at, other.#source.at),
       Math.max(this.#source.at, other.#source.at),
     ];
-    const keys = [...(this.#written?.keys() ?? []), ...(other.#written?.keys() ?? [])];
+    const keys: ConfigKey[] = [];
+    for (const written of [this.#written, other.#written]) written?.forEach(({ of }) => keys.push(of));
     const stored = this.stored ?? other.stored;
     if (stored !== undefined && first < last && stored.version > first)
       for (const cell of stored.allCells())

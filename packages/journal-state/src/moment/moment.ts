@@ -3,6 +3,7 @@
  * rules of its own. When a layer is read, `ConfigFold` applies the proposed entry to a draft of that layer only.
  */
 import { UNSET, type ConfigKey } from '../config/cell.ts';
+import type { LayerView } from '../config/layer.ts';
 import { deltaIn } from '../parse/change-parts.ts';
 import { ConfigFold, type LayerWriter } from '../config/fold.ts';
 import { isNode, NO_GROUPS, stackOf } from '../config/layers-of.ts';
@@ -10,7 +11,7 @@ import { changeItem } from '../config/node-delta.ts';
 import { resolveKey, sameDeclared, VersionReader } from '../config/resolve.ts';
 import { JournalStateError } from '../errors.ts';
 import { mapKinds, compareKeys } from '../parse/delta.ts';
-import { isNodeList, namesNode, type LayerScope, scopeKey } from '../parse/scope.ts';
+import { isNodeList, namesNode, type LayerScope } from '../parse/scope.ts';
 import { byOrder } from '../tables/groups.ts';
 import type { Tables } from '../tables/tables.ts';
 import type {
@@ -46,7 +47,9 @@ export class Moment implements LayerSource {
   readonly keys: LayerSource['keys'];
   readonly proposed: (Proposed & { readonly sequence: EntrySeq }) | undefined;
   readonly #write: LayerWriter | undefined;
+  /** By name. The global scope has an empty one. */
   readonly #wide = new Map<string, MomentLayer>();
+  readonly #grouped = new Map<string, MomentLayer>();
   /** A reader asks for one node many times, and then for the next one. */
   #lastNode: MomentLayer | undefined;
   #spareNumber = 0;
@@ -84,19 +87,26 @@ export class Moment implements LayerSource {
 
   /** All nodes get the same object for a wider scope. */
   layer(scope: LayerScope): MomentLayer {
-    const name = isNode(scope) ? undefined : scopeKey(scope);
-    const known = name === undefined ? this.#lastNode : this.#wide.get(name);
+    const name =
+      scope === 'Global' ? '' : 'Node' in scope ? undefined : 'Group' in scope ? scope.Group : scope.VCluster;
+    const shared = scope !== 'Global' && 'Group' in scope ? this.#grouped : this.#wide;
+    const known = name === undefined ? this.#lastNode : shared.get(name);
     if (known !== undefined && isSameScope(known.scope, scope) && this.#isCurrent(known)) return known;
     const layer = new MomentLayer(this, scope, (this.#spareNumber -= 1));
     this.writeTo(layer);
     if (name === undefined) this.#lastNode = layer;
-    else this.#wide.set(name, layer);
+    else shared.set(name, layer);
     return layer;
   }
 
   /** Returns the layers of a scope, the widest first. `fallback`: for a node without an assignment. */
   layers(scope: LayerScope, fallback: VClusterId | null = null): readonly MomentLayer[] {
     return this.#stack(scope, fallback, (each) => this.layer(each));
+  }
+
+  /** Like `layersOf` after the commit of the proposed entry, for a moment that follows the journal. */
+  presentLayers(scope: LayerScope): readonly LayerView[] {
+    return this.#stack(scope, null, (each) => this.layer(each).presentView);
   }
 
   widerLayers(scope: LayerScope): readonly MomentLayer[] {
@@ -120,7 +130,7 @@ export class Moment implements LayerSource {
       for (const of of found) keys.add(of);
     }
     const delta = mapKinds((): DeltaItem[] => []);
-    for (const of of [...keys].sort((a, b) => compareKeys(a.key, b.key))) {
+    for (const of of keys.size > 1 ? [...keys].sort((a, b) => compareKeys(a.key, b.key)) : keys) {
       const [from, to] = [resolveKey(before, of) ?? undefined, resolveKey(after, of) ?? undefined];
       const item = sameDeclared(from, to) ? undefined : changeItem(of.key, from, to);
       if (item !== undefined) delta[of.kind].push(item);
@@ -141,6 +151,7 @@ export class Moment implements LayerSource {
 
   protected forgetDrafts(): void {
     this.#wide.clear();
+    this.#grouped.clear();
     this.#lastNode = undefined;
   }
 
@@ -150,11 +161,11 @@ export class Moment implements LayerSource {
     );
   }
 
-  #stack(
+  #stack<Found>(
     scope: LayerScope,
     fallback: VClusterId | null,
-    find: (scope: LayerScope) => MomentLayer | undefined,
-  ): readonly MomentLayer[] {
+    find: (scope: LayerScope) => Found | undefined,
+  ): readonly Found[] {
     return isNode(scope)
       ? stackOf({ find }, scope, this.assignment(scope.Node) ?? fallback, this.groupsOf(scope.Node))
       : stackOf({ find }, scope, null, NO_GROUPS);

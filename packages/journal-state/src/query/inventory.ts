@@ -93,11 +93,11 @@ export class InventoryQueries {
   }
 
   #layers(scope: Scope): readonly LayerView[] {
-    return this.#wave?.layers(scope) ?? layersOf(this.#tables, scope);
+    return this.#wave?.presentLayers(scope) ?? layersOf(this.#tables, scope);
   }
 
   #own(Node: ComputeNodeId): LayerView | undefined {
-    return this.#wave?.layer({ Node }) ?? this.#tables.scopes.findNode(Node);
+    return this.#wave?.layer({ Node }).presentView ?? this.#tables.scopes.findNode(Node);
   }
 
   #keysOf(layer: LayerView, kind: DeltaKind, prefix: string): readonly ConfigKey[] {

@@ -16,6 +16,7 @@ import {
   type StateDelta,
   type Steps,
   type Moment,
+  DELTA_KINDS,
 } from '@pact-journal/journal-state';
 
 /** Maximum number of different changes in a preview. */
@@ -93,17 +94,29 @@ function* changesOfNodes(
 ): Steps<readonly NodesChange[]> {
   const changes = new Map<string, NodesChange>();
   const changeOf = changesBy(state, entry);
+  let last: { readonly delta: StateDelta; readonly what: string } | undefined;
   for (const id of Nodes) {
     const delta = changeOf({ Node: id });
     yield;
     if (deltaSize(delta) === 0) continue;
-    const what = JSON.stringify(delta);
+    if (last === undefined || !isSame(last.delta, delta)) last = { delta, what: JSON.stringify(delta) };
+    const { what } = last;
     const same = changes.get(what);
     if (same === undefined) changes.set(what, { nodeIds: [id], delta });
     else same.nodeIds.push(id);
   }
   return [...changes.values()].sort((a, b) => b.nodeIds.length - a.nodeIds.length);
 }
+
+const FIELDS = ['action', 'key', 'previous', 'previous_spec', 'spec', 'value'] as const;
+
+/** Successive nodes mostly have the same change, and its JSON takes longer than this comparison. */
+const isSame = (a: StateDelta, b: StateDelta): boolean =>
+  DELTA_KINDS.every(
+    (kind) =>
+      a[kind].length === b[kind].length &&
+      a[kind].every((item, at) => FIELDS.every((field) => item[field] === b[kind][at]?.[field])),
+  );
 
 /** Returns how an entry would change the configuration of its scope, or of one of its nodes. */
 export function changeBy(state: JournalState, entry: NewConfigEntry, scope: Scope): StateDelta {
