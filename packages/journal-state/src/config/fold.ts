@@ -46,7 +46,7 @@ export type FoldLayer = LayerView & Pick<Layer, 'rememberKept' | 'set'>;
 /** Applies one entry to one layer. `delta`: the items of the entry for that scope. */
 export type LayerWriter = (layer: FoldLayer, delta: StateDelta | null, sequence: EntrySeq) => void;
 
-/** Replaces the stored keys and layers, for entries that are not in the log. */
+/** Replaces the stored keys and layers, for entries that are not in the log. @internal */
 export interface FoldDraft {
   readonly keys: Pick<KeyTable, 'find' | 'intern'>;
   widerLayers(scope: LayerScope): readonly LayerView[];
@@ -132,7 +132,7 @@ export class ConfigFold {
     }
   }
 
-  /** Returns the writer for an entry that is not in the log. */
+  /** Returns the writer for an entry that is not in the log. @internal */
   writerOf(entry: Pick<ConfigEntry, 'change' | 'entry_type' | 'parent' | 'state_delta'>): LayerWriter {
     const { change, entry_type } = entry;
     return change === undefined && entry_type === 'Rollback'

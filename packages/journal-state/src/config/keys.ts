@@ -62,7 +62,7 @@ export class KeyTable {
     return known;
   }
 
-  /** Returns a view that keeps new keys to itself. */
+  /** Returns a view that keeps new keys to itself. @internal */
   draft(): Pick<KeyTable, 'find' | 'intern'> {
     const added: { [Kind in DeltaKind]?: Map<string, ConfigKey> } = {};
     const find: KeyTable['find'] = (kind, key) => added[kind]?.get(key) ?? this.find(kind, key);

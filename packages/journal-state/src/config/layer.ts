@@ -47,7 +47,7 @@ export interface LayerState {
   readonly cellCount: number;
 }
 
-/** Read access to a stored layer, or to a layer of a `Moment`. */
+/** Read access to a stored layer, or to a layer of a `Moment`. @internal */
 export type LayerView = Readonly<
   Pick<Layer, 'allCells' | 'cell' | 'cells' | 'itemCount' | 'number' | 'revision' | 'scope' | 'version'>
 >;
@@ -152,7 +152,7 @@ export class Layer implements Changing<LayerState> {
     if (of.kind === 'files' || !isNode) totals.sharedInputs += 1;
   }
 
-  /** See `KeyCell.rememberKept`. */
+  /** See `KeyCell.rememberKept`. @internal */
   rememberKept(of: ConfigKey, covered?: EffectiveItem): void {
     this.cell(of)?.rememberKept(covered);
   }
@@ -176,9 +176,24 @@ export class Layer implements Changing<LayerState> {
     this.#count(cell);
   }
 
+  /** Returns a copy for reading, in which these cells replace the cells with the same keys. No table or key refers to the copy. */
+  with(cells: readonly KeyCell[]): Layer {
+    const copy = new Layer(this.scope, this.number, this.#context);
+    for (const cell of new Map([...this.#cells, ...cells].map((each) => [each.of, each])).values()) {
+      copy.#insert(cell);
+      if (cell.hasItem) copy.itemCount += 1;
+    }
+    return Object.assign(copy, { revision: this.revision, version: this.version });
+  }
+
   #add(cell: KeyCell): KeyCell {
+    this.#insert(cell);
+    cell.of.cells.push(cell);
+    return cell;
+  }
+
+  #insert(cell: KeyCell): void {
     const { of } = cell;
-    of.cells.push(cell);
     this.#cells.push(cell);
     this.#sorted = undefined;
     if (this.#byKey !== undefined) {
@@ -187,7 +202,6 @@ export class Layer implements Changing<LayerState> {
       this.#byKey = new Map(this.#cells.map((known) => [known.of, known]));
       this.#keys.length = 0;
     }
-    return cell;
   }
 
   #digestOf(cell: KeyCell): RecordDigest {

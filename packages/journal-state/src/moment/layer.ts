@@ -22,7 +22,7 @@ export interface LayerSource extends FoldDraft {
   widerLayers(scope: LayerScope): readonly MomentLayer[];
 }
 
-/** A cell that no table refers to. Its earlier versions are those of the stored cell. */
+/** A cell that no table refers to. The stored cell has its earlier versions. */
 class DetachedCell extends KeyCell {
   stored: KeyCell | undefined;
 
@@ -42,8 +42,7 @@ export class MomentLayer implements FoldLayer {
   readonly stored: Layer | undefined;
   readonly #source: LayerSource;
   #written: Map<ConfigKey, KeyCell> | undefined;
-  #cells: readonly KeyCell[] | undefined;
-  #isPlain: boolean | undefined;
+  #view: LayerView | undefined;
   #sorted: Map<DeltaKind, readonly ConfigKey[]> | undefined;
   #compared: { readonly other: MomentLayer; readonly keys: readonly ConfigKey[] } | undefined;
 
@@ -60,11 +59,12 @@ export class MomentLayer implements FoldLayer {
     return this.stored?.version ?? UNSET;
   }
 
-  /** The stored layer if the draft cannot differ from it, because that one is faster to read. */
+  /** The fastest way to read the present: the stored layer if it cannot differ, or a copy if many nodes share it. */
   get presentView(): LayerView | undefined {
-    this.#isPlain ??=
-      this.#written === undefined && this.stored?.allCells().some(({ isKept }) => isKept) !== true;
-    return this.#isPlain ? this.stored : this;
+    const { scope, stored } = this;
+    if (this.#view !== undefined || stored === undefined) return this.#view;
+    const isPlain = this.#written === undefined && !stored.allCells().some(({ isKept }) => isKept);
+    return (this.#view = isPlain ? stored : isNode(scope) ? this : stored.with(this.allCells()));
   }
 
   get itemCount(): number {
@@ -86,13 +86,10 @@ export class MomentLayer implements FoldLayer {
   }
 
   allCells(): readonly KeyCell[] {
-    // Stored cells change in place. Only a moment that follows the journal replaces its layers then.
-    if (this.#source.at !== Infinity || isNode(this.scope)) return this.#cellsOf(this.#keys());
-    return (this.#cells ??= this.#cellsOf(this.#keys()));
+    return this.#cellsOf(this.#keys());
   }
 
   set(of: ConfigKey, version: KeyVersion, declared: Declared, isOfRollback?: boolean): void {
-    this.#cells = undefined;
     (this.#written ??= new Map()).set(of, this.#detached(of, version, declared, isOfRollback));
   }
 

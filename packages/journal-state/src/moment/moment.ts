@@ -1,6 +1,6 @@
 /**
- * The configuration of all scopes at one moment: now or right after an entry, with or without a proposed entry on top. It has no
- * rules of its own. When a layer is read, `ConfigFold` applies the proposed entry to a draft of that layer only.
+ * The configuration of all scopes at one moment: now or right after an entry, with or without a proposed entry on top.
+ * When a layer is read, `ConfigFold` applies the proposed entry to a draft of that layer only.
  */
 import { UNSET, type ConfigKey } from '../config/cell.ts';
 import type { LayerView } from '../config/layer.ts';

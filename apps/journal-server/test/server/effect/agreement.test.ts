@@ -8,7 +8,7 @@ import {
   SYSTEM_IDENTITY,
   toEnd,
 } from '@pact-journal/journal-state';
-import type { JournalCommand, Scope } from '@pact-journal/journal-state';
+import type { EffectiveConfig, JournalCommand, Scope } from '@pact-journal/journal-state';
 import { aCommit, aDelta, aRollback, nodes, seq } from '@pact-journal/journal-state/testing';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
@@ -93,6 +93,22 @@ function commitAndCompare(site: Site, command: JournalCommand): boolean {
   }
   return wave !== undefined;
 }
+
+test('a wave follows later commits, and a plan does not', () => {
+  const site = new Site();
+  for (const id of NODES) site.move(id, 'a');
+  const entry = aCommit('Global', { kernel: { 'vm.a': '1' } });
+  const copy = inWave(site, { type: 'AppendEntry', entry }) ?? expect.unreachable();
+  const plan = toEnd(copy.journal.config.versionAfter());
+  toEnd(plan.propose(aCommit('Global', { kernel: { 'vm.b': 'planned' } })));
+  for (const [at, scope] of (['Global', { VCluster: 'a' }, { Node: 'n1' }] as const).entries()) {
+    const seen = (): EffectiveConfig => journalOfWave(copy.journal, 'n1').effectiveConfig({ Node: 'n1' });
+    expect(seen().kernel.get('vm.a')?.value).toBe('1');
+    expect(plan.config({ Node: 'n1' }).item('kernel', 'vm.b')?.value).toBe('planned');
+    copy.append(aCommit(scope, { kernel: { 'vm.b': String(at) } }));
+    expect(seen().kernel.get('vm.b')?.value).toBe(String(at));
+  }
+});
 
 test('the plan, the preview, a wave and the history of a random change agree with its commit', () => {
   let waves = 0;
