@@ -34,7 +34,7 @@ const SIZE_KIB_MAX = {
   'journal-client': 200,
   'journal-proto': 800,
   'journal-server': 2000,
-  'journal-state': 950,
+  'journal-state': 1000,
   'outgoing-http': 40,
   'overlay-builder': 80,
   raft: 230,

@@ -19,9 +19,7 @@ export class TimeSlicer {
   /** Lets other work run if the slice is used up. */
   async pause(): Promise<void> {
     if (!this.isUsedUp) return;
-    await new Promise<void>((resolve) => {
-      setImmediate(resolve);
-    });
+    await new Promise((resolve) => setImmediate(resolve));
     this.restart();
   }
 

@@ -3,7 +3,7 @@ import { foldSteps, TemplateError, type Steps } from '@pact-journal/journal-stat
 import { CaptureTag, Context, defaultOperators, filters, Liquid, toValue } from 'liquidjs';
 import type { Emitter, Template } from 'liquidjs';
 import { isList, jsonLength, limitOf, weightOf } from './filter-limits.ts';
-import { asLiquidCall, liquidSteps } from './steps.ts';
+import { liquidSteps } from './steps.ts';
 
 export const OUTPUT_BYTES_MAX = 16 * 1024 * 1024;
 
@@ -181,7 +181,7 @@ function limited(name: string, filter: Filter): Filter {
   const [isCheap, isTesting] = [CHEAP_FILTER.test(name), TESTING_FILTER.test(name)];
   const isJson = JSON_FILTER.test(name);
   const checkLimit = limitOf(name, isCheap || isTesting);
-  return function* (...values): Generator<unknown, unknown, unknown> {
+  return function* (...values): Generator<unknown, unknown, undefined> {
     const context = this.context as Rendering;
     const [input] = values;
     if (name !== 'default' && isMissing(input))
@@ -189,7 +189,7 @@ function limited(name: string, filter: Filter): Filter {
     context.charge(isCheap ? 1 : 1 + weightOf(values));
     checkLimit(values, context.stepsMax);
     if (isJson) {
-      const length = yield* asLiquidCall(jsonLength(input, Boolean(values[1]), OUTPUT_BYTES_MAX));
+      const length = yield* jsonLength(input, Boolean(values[1]), OUTPUT_BYTES_MAX);
       if (length > OUTPUT_BYTES_MAX) throw tooLarge();
       context.charge(0, length / 2);
     }
@@ -210,8 +210,8 @@ function limited(name: string, filter: Filter): Filter {
 }
 
 /** Folds nodes or names, as Slurm reads them. */
-function hostlist(nodes: unknown): Generator<unknown, string, unknown> {
-  return asLiquidCall(foldSteps(distinctNames(isList(nodes) ? nodes : [nodes])));
+function hostlist(nodes: unknown): Generator<unknown, string, undefined> {
+  return foldSteps(distinctNames(isList(nodes) ? nodes : [nodes]));
 }
 
 function* distinctNames(nodes: readonly unknown[]): Generator<string, void, undefined> {

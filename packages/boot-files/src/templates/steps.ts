@@ -9,15 +9,6 @@ type Call = Generator<unknown, unknown, unknown>;
 const isCall = (value: unknown): value is Call =>
   typeof value === 'object' && value !== null && Reflect.get(value, Symbol.toStringTag) === 'Generator';
 
-/** Lets a filter of LiquidJS work in steps. */
-export function* asLiquidCall<Result>(steps: Steps<Result>): Generator<unknown, Result, unknown> {
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-    yield;
-  }
-}
-
 /**
  * Runs a generator of LiquidJS, which yields the generators that it calls and expects their results. `onResume` gets each of
  * these results, and can throw.

@@ -1,3 +1,4 @@
+import { toEnd } from '@pact-journal/journal-state';
 import { isKeyFile, isSecretName } from './secret-names.ts';
 import { SecretScanner } from './secrets.ts';
 
@@ -29,11 +30,7 @@ export function* secretSteps(
 
 /** Like `secretSteps`, but runs all steps at once. */
 export function signOfSecret(path: string, content: Uint8Array): string | undefined {
-  const steps = secretSteps(path, content);
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
+  return toEnd(secretSteps(path, content));
 }
 
 /** Returns the reason to refuse a content that looks like a secret. `sign` comes from `secretSteps`. */

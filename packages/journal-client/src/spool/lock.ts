@@ -1,6 +1,7 @@
 /** Every release must see the lock of every other one, so the spool keeps this file. wal-storage locks with a socket. */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { systemCode } from '@pact-journal/utilities';
 import { JournalClientError } from '../errors.ts';
 
 /** The process that uses a spool. The start time distinguishes processes with the same ID. */
@@ -23,7 +24,7 @@ export async function lockSpool(directory: string): Promise<() => Promise<void>>
         await rm(path, { force: true });
       };
     } catch (error) {
-      if (!isCode(error, 'EEXIST')) throw error;
+      if (systemCode(error) !== 'EEXIST') throw error;
     }
     const holder = await readHolder(path);
     if (holder !== undefined && (await isAlive(holder))) {
@@ -46,7 +47,7 @@ export async function readFields(path: string): Promise<Readonly<Record<string, 
   try {
     return { ...(JSON.parse(await readFile(path, 'utf8')) as object | null) };
   } catch (error) {
-    if (!isCode(error, 'ENOENT') && !(error instanceof SyntaxError)) throw error;
+    if (systemCode(error) !== 'ENOENT' && !(error instanceof SyntaxError)) throw error;
     return {};
   }
 }
@@ -55,7 +56,7 @@ async function isAlive({ pid, started }: Holder): Promise<boolean> {
   try {
     process.kill(pid, 0);
   } catch (error) {
-    return isCode(error, 'EPERM');
+    return systemCode(error) === 'EPERM';
   }
   return (await startTime(pid)) === started;
 }
@@ -71,8 +72,4 @@ async function startTime(pid: number): Promise<string> {
   } catch {
     return '';
   }
-}
-
-export function isCode(error: unknown, code: string): boolean {
-  return error instanceof Error && 'code' in error && error.code === code;
 }

@@ -5,8 +5,8 @@
 import { open, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncDirectory } from '@pact-journal/utilities';
-import { isCode, readFields } from './lock.ts';
+import { syncDirectory, systemCode } from '@pact-journal/utilities';
+import { readFields } from './lock.ts';
 import { decodeLines } from './record.ts';
 import type { SpoolRecord } from './record.ts';
 
@@ -208,7 +208,7 @@ async function writeWhole(handle: FileHandle, bytes: Buffer, position: number): 
     const { bytesWritten } = await handle.write(bytes, 0, bytes.length, position);
     return bytesWritten === bytes.length;
   } catch (error) {
-    if (isCode(error, 'ENOSPC') || isCode(error, 'EDQUOT')) return false;
+    if (systemCode(error) === 'ENOSPC' || systemCode(error) === 'EDQUOT') return false;
     throw error;
   }
 }

@@ -3,7 +3,7 @@
  * the journal, and loses nothing while it is not available.
  */
 import { randomUUID } from 'node:crypto';
-import { appendFile, mkdir, open, rename, stat } from 'node:fs/promises';
+import { appendFile, mkdir, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { newOperationToWire } from '@pact-journal/journal-proto';
 import { parseNewEntry } from '@pact-journal/journal-state';
@@ -16,7 +16,7 @@ import { lockSpool, readFields } from './lock.ts';
 import { encodeRecord } from './record.ts';
 import type { SpooledWrite, SpoolRecord } from './record.ts';
 import { SpoolSegments } from './segments.ts';
-import { syncDirectory } from '@pact-journal/utilities';
+import { syncDirectory, reasonOf } from '@pact-journal/utilities';
 
 export interface SpoolOptions {
   /** Created if it does not exist. Only one process can use it at a time. */
@@ -221,7 +221,7 @@ export class Spool {
 
   /** Rejects all further writes. After a failed write, the disk may have lost data that it reported as written. */
   #fail(cause: unknown): JournalClientError {
-    const reason = cause instanceof Error ? cause.message : String(cause);
+    const reason = reasonOf(cause);
     this.#failure ??= new JournalClientError(
       'spoolFailed',
       `the spool ${this.#options.directory} accepts no more writes: ${reason}; repair the disk and open the spool again`,
@@ -291,13 +291,7 @@ async function spoolId(directory: string): Promise<string> {
   const { id: known } = await readFields(path);
   if (typeof known === 'string') return known;
   const id = randomUUID();
-  const handle = await open(path, 'w');
-  try {
-    await handle.writeFile(`${JSON.stringify({ id })}\n`);
-    await handle.sync();
-  } finally {
-    await handle.close();
-  }
+  await writeFile(path, `${JSON.stringify({ id })}\n`, { flush: true });
   await syncDirectory(directory);
   return id;
 }

@@ -19,7 +19,7 @@ import type {
   NodeId,
   Term,
 } from '@pact-journal/raft-core';
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer, reasonOf } from '@pact-journal/utilities';
 import { WalStorageError, ioError, isShortage, isWalStorageError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { DirectoryLock, FileSystem } from '../fs/file-system.ts';
@@ -318,8 +318,7 @@ export class WalLogStore implements LogStore {
       for (const file of files)
         if (this.#state === 'open') await removeLogFiles(this.#fileSystem, this.#layout.wal, [file]);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
-      const message = `deleting compacted log files in ${this.#layout.wal}: ${reason}. The next start retries`;
+      const message = `deleting compacted log files in ${this.#layout.wal}: ${reasonOf(error)}. The next start retries`;
       this.#options.onWarning({ code: 'removalFailed', message, path: this.#layout.wal });
     }
   }

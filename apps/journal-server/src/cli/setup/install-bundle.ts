@@ -1,12 +1,12 @@
 /** `certs install`: checks a bundle on the machine of its member, and puts its files in place. */
 import { once } from 'node:events';
 import { existsSync } from 'node:fs';
-import { chmod, chown, link, mkdir, mkdtemp, open, readFile, rename, rm, writeFile } from 'node:fs/promises';
+import { chmod, chown, link, mkdir, mkdtemp, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CliError } from '@pact-journal/journal-cli/internal/commands';
-import { reasonOf, systemCode } from '@pact-journal/utilities';
+import { reasonOf, systemCode, syncDirectory } from '@pact-journal/utilities';
 import { isConfigError, loadConfig, type ServerConfig } from '../../config/index.ts';
 import { findPackage } from '../../package-folder.ts';
 import { checkCertificates, checkDataDirectory } from '../doctor/machine.ts';
@@ -71,10 +71,7 @@ export async function installBundle(bundle: MemberBundle, plan: InstallPlan): Pr
     if (changed.includes(path)) await replace(path, text, groupId, mode);
     else await share(path, groupId, mode);
   }
-  for (const folder of [...folders, dirname(configFile)]) {
-    const handle = await open(folder, 'r');
-    await handle.sync().finally(() => handle.close());
-  }
+  for (const folder of [...folders, dirname(configFile)]) await syncDirectory(folder);
   const saved = differing.map((path) => `${path}${ending}`);
   return { member: config.node.id, cluster_id: config.cluster.id, written: changed, saved, warnings };
 }

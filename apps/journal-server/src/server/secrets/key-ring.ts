@@ -1,10 +1,11 @@
 /** The keys of this member, one file each, and the encryption of contents: AES-256-GCM with a random nonce. */
 import { createDecipheriv, createHmac, randomBytes, randomUUID, subtle } from 'node:crypto';
-import { mkdir, open, readdir, readFile, rename } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { SEAL_BYTES, type Decrypt } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
+import { syncDirectory } from '@pact-journal/utilities';
 
 export const KEY_BYTES = 32;
 const CIPHER = 'aes-256-gcm';
@@ -56,10 +57,11 @@ export class KeyRing {
     const path = this.#pathOf(keyId);
     const temporary = `${path}.${randomUUID()}.tmp`;
     await mkdir(this.directory, { recursive: true, mode: 0o700 });
-    await synced(temporary, `${Buffer.from(key).toString('base64')}\n`);
+    const text = `${Buffer.from(key).toString('base64')}\n`;
+    await writeFile(temporary, text, { flag: 'wx', mode: 0o600, flush: true });
     await rename(temporary, path);
-    await synced(this.directory);
-    await synced(dirname(this.directory));
+    await syncDirectory(this.directory);
+    await syncDirectory(dirname(this.directory));
     this.#keys.set(keyId, Uint8Array.from(key));
     return keyId;
   }
@@ -99,16 +101,5 @@ export class KeyRing {
 
   #pathOf(keyId: string): string {
     return join(this.directory, `${keyId}.key`);
-  }
-}
-
-/** Syncs a directory, or creates a private file with this text and syncs it. */
-async function synced(path: string, text?: string): Promise<void> {
-  const file = await open(path, text === undefined ? 'r' : 'wx', 0o600);
-  try {
-    if (text !== undefined) await file.writeFile(text);
-    await file.sync();
-  } finally {
-    await file.close();
   }
 }
