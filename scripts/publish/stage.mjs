@@ -16,6 +16,7 @@ const COPIED = [
   '.changeset',
   'CHANGELOG.md',
   'LICENSE',
+  'README.md',
   'apps',
   'package.json',
   'packages',
