@@ -16,13 +16,13 @@ import { isOwnUnit, UnitMemory } from '../units/memory.ts';
 import { runUnitJobs } from '../units/starting.ts';
 import { prepareUnits } from '../units/stopping.ts';
 import { Executor } from './executor.ts';
-import { observe, type Finding } from './observe.ts';
+import { observe, type ItemFinding } from './observe.ts';
 import type { RunOutcome } from './outcome.ts';
-import { keyOf, plan, type Step } from './plan.ts';
+import { keyOf, plan, type PlannedStep } from './plan.ts';
 import { runSystemJobs } from './system-jobs.ts';
 import { outcomeOf } from './verdict.ts';
 
-export interface RunOptions {
+export interface ConvergeOptions {
   /** `look` changes nothing, `follow` applies changed declarations, and `correct` also undoes manual changes. */
   readonly task: 'look' | 'follow' | 'correct';
   readonly undoes?: number | undefined;
@@ -30,22 +30,22 @@ export interface RunOptions {
 }
 
 class Run {
-  readonly #options: RunOptions;
+  readonly #options: ConvergeOptions;
   readonly #scene: Scene;
   readonly #memory: UnitMemory;
   readonly #executor: Executor;
   readonly #declaredIds: ReadonlySet<string>;
-  readonly #findings = new Map<string, Finding>();
+  readonly #findings = new Map<string, ItemFinding>();
   /** The IDs of the items that were as declared when the run began. */
   readonly #wereRight = new Set<string>();
   /** The first step of each item that changes the node. */
-  readonly #changes = new Map<string, Step>();
+  readonly #changes = new Map<string, PlannedStep>();
   readonly #preparedJobs = new Set<string>();
   #ended: readonly BundleItem[];
   /** Sums up the changes. */
   #origin: Origin;
 
-  constructor(scene: Scene, options: RunOptions) {
+  constructor(scene: Scene, options: ConvergeOptions) {
     const { host, bundle, state } = scene;
     this.#options = options;
     this.#scene = scene;
@@ -79,12 +79,12 @@ class Run {
       this.#findings.set(id, finding);
   }
 
-  #findingsOf(items: readonly BundleItem[]): readonly Finding[] {
+  #findingsOf(items: readonly BundleItem[]): readonly ItemFinding[] {
     return items.map(({ id }) => this.#findings.get(id)).filter((finding) => finding !== undefined);
   }
 
   /** Leaves out the paths that have ended, except below a mount that is still there. */
-  #endings(): readonly Finding[] {
+  #endings(): readonly ItemFinding[] {
     const { records } = this.#scene.state;
     return this.#findingsOf(this.#ended).filter(({ item }) => {
       const { isEnded, progress, coveredBy = '' } = records.get(item.id) ?? {};
@@ -92,7 +92,7 @@ class Run {
     });
   }
 
-  #plan(): readonly Step[] {
+  #plan(): readonly PlannedStep[] {
     const { bundle, state } = this.#scene;
     return plan({
       ...state,
@@ -118,7 +118,7 @@ class Run {
       };
   }
 
-  async #prepareUnits(steps: readonly Step[]): Promise<void> {
+  async #prepareUnits(steps: readonly PlannedStep[]): Promise<void> {
     const { host, state } = this.#scene;
     const fresh = steps.filter(
       ({ action, finding: { item } }) =>
@@ -144,7 +144,7 @@ class Run {
     for (const { itemId, origin } of causes)
       this.#noteOrigin(retried.has(itemId) ? { ...origin, undoes: undefined } : origin);
     if (!host.hasSystemd || causes.length === 0) return;
-    const goes = ({ action, finding: { item }, released }: Step): boolean =>
+    const goes = ({ action, finding: { item }, released }: PlannedStep): boolean =>
       action === 'put'
         ? item.type === 'absent'
         : released.some((subject) => state.originals.get(subject) === null);
@@ -161,7 +161,7 @@ class Run {
     });
   }
 
-  async #runStage(stage: number, steps: readonly Step[]): Promise<void> {
+  async #runStage(stage: number, steps: readonly PlannedStep[]): Promise<void> {
     const { tried, failures } = this.#executor;
     const { records } = this.#scene.state;
     for (const step of steps) await this.#executor.run(step);
@@ -291,7 +291,7 @@ class Run {
   }
 }
 
-export function converge(host: Host, declared: Bundle, options: RunOptions): Promise<RunOutcome> {
+export function converge(host: Host, declared: Bundle, options: ConvergeOptions): Promise<RunOutcome> {
   const canWrite = options.task !== 'look';
   const state = loadRecords(host, canWrite);
   const takeOver = readFirstFormat(host, state);

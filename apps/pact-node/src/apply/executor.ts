@@ -9,7 +9,7 @@ import { isPath, typeNamed } from '../kinds/table.ts';
 import { messageOf } from '../messages.ts';
 import { addJob, removeUnusedCopies, saveRecords, type ItemRecord, type Job } from '../state/records.ts';
 import { statOf } from '../system/files.ts';
-import type { Step } from './plan.ts';
+import type { PlannedStep } from './plan.ts';
 
 export class Executor {
   readonly #scene: Scene;
@@ -25,7 +25,7 @@ export class Executor {
   }
 
   /** Stores the inverse and the jobs of each step. A step fails if that is impossible. */
-  async recordIntent(steps: readonly Step[]): Promise<void> {
+  async recordIntent(steps: readonly PlannedStep[]): Promise<void> {
     const { host, state } = this.#scene;
     try {
       await this.#keepOriginals(steps);
@@ -40,9 +40,9 @@ export class Executor {
     }
   }
 
-  async #keepOriginals(steps: readonly Step[]): Promise<void> {
+  async #keepOriginals(steps: readonly PlannedStep[]): Promise<void> {
     const { host, state } = this.#scene;
-    const copied = new Map<string, readonly [Step, unknown]>();
+    const copied = new Map<string, readonly [PlannedStep, unknown]>();
     for (const step of steps) {
       const { item, sight, difference } = step.finding;
       const { kind } = typeNamed(item.type);
@@ -65,7 +65,7 @@ export class Executor {
   }
 
   /** A missing unit is a problem only as long as a declaration names it. */
-  #forgetMissingUnits(steps: readonly Step[]): void {
+  #forgetMissingUnits(steps: readonly PlannedStep[]): void {
     const { jobs, records } = this.#scene.state;
     const replaced = new Set(
       steps.flatMap(({ finding: { item }, inverse: { record } }) =>
@@ -79,7 +79,7 @@ export class Executor {
     }
   }
 
-  #note({ action, finding: { item, newFolders = [] }, inverse: { record }, jobs }: Step): void {
+  #note({ action, finding: { item, newFolders = [] }, inverse: { record }, jobs }: PlannedStep): void {
     const { state } = this.#scene;
     const sizes = (): number => state.folders.size + state.jobs.size;
     const before = sizes();
@@ -96,7 +96,7 @@ export class Executor {
     this.#isUnsaved ||= sizes() !== before;
   }
 
-  #fail({ finding: { item }, inverse: { record } }: Step, reason: string, hasChanged = false): void {
+  #fail({ finding: { item }, inverse: { record } }: PlannedStep, reason: string, hasChanged = false): void {
     const { records, jobs } = this.#scene.state;
     this.tried.add(item.id);
     this.failures.set(item.id, reason);
@@ -107,7 +107,7 @@ export class Executor {
   }
 
   /** Call `recordIntent` first. */
-  async run(step: Step): Promise<void> {
+  async run(step: PlannedStep): Promise<void> {
     const { records, originals } = this.#scene.state;
     const {
       action,
@@ -150,7 +150,7 @@ export class Executor {
     else records.set(item.id, done);
   }
 
-  /** Stores what is done, and drops what no record needs any more. Returns false if it cannot write. */
+  /** Stores what is done, and drops what the records no longer need. Returns false if it cannot write. */
   recordResult(): boolean {
     const { host, state } = this.#scene;
     const needed = new Set([...state.records.values()].flatMap(({ subjects }) => subjects));

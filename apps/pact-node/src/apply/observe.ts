@@ -4,7 +4,7 @@ import { differenceOf, type Circumstances, type Scene, type Sight } from '../kin
 import { typeNamed, type AnyKind } from '../kinds/table.ts';
 import { messageOf } from '../messages.ts';
 
-export interface Finding extends Circumstances {
+export interface ItemFinding extends Circumstances {
   readonly item: BundleItem;
   /** Undefined if the node is as declared. */
   readonly difference: string | undefined;
@@ -16,13 +16,13 @@ export interface Finding extends Circumstances {
 export async function observe(
   scene: Scene,
   items: readonly BundleItem[],
-): Promise<ReadonlyMap<string, Finding>> {
+): Promise<ReadonlyMap<string, ItemFinding>> {
   const byKind = new Map<AnyKind, BundleItem[]>();
   for (const item of items) {
     const { kind } = typeNamed(item.type);
     if (byKind.get(kind)?.push(item) === undefined) byKind.set(kind, [item]);
   }
-  const findings = new Map<string, Finding>();
+  const findings = new Map<string, ItemFinding>();
   const fail = (item: BundleItem, error: unknown): void => {
     const obstacle = `failed: ${messageOf(error)}`;
     findings.set(item.id, {

@@ -3,19 +3,19 @@ import type { BundleItem } from '../bundle/bundle.ts';
 import { LATER } from '../kinds/kind.ts';
 import { isPath, STAGES, typeNamed } from '../kinds/table.ts';
 import type { ItemRecord } from '../state/records.ts';
-import type { Finding } from './observe.ts';
-import { originOf, recordOfDeclaration, recordOfEnd, type Arrival } from './versions.ts';
+import type { ItemFinding } from './observe.ts';
+import { originOf, recordOfDeclaration, recordOfEnd, type BundleArrival } from './versions.ts';
 
 export const VERSION_PATH = '/etc/pact/version';
 
-export interface Situation extends Arrival {
+export interface Situation extends BundleArrival {
   /** Manual changes are undone too. */
   readonly corrects: boolean;
   /** The run takes back the entries from this one on, so it repairs the items that they have harmed. */
   readonly repairsFrom: number | undefined;
-  readonly declared: readonly Finding[];
+  readonly declared: readonly ItemFinding[];
   /** In the order of their arrival. */
-  readonly ended: readonly Finding[];
+  readonly ended: readonly ItemFinding[];
   readonly records: ReadonlyMap<string, ItemRecord>;
   readonly originals: ReadonlyMap<string, unknown>;
   /** The IDs of the items that were right when the run began. If one differs now, another step has caused that. */
@@ -24,11 +24,11 @@ export interface Situation extends Arrival {
   readonly tried: ReadonlySet<string>;
 }
 
-export interface Step {
+export interface PlannedStep {
   /** `accept` only records an item that is right. `wait` only records since when it waits. */
   readonly action: 'put' | 'accept' | 'wait' | 'restore';
   readonly stage: number;
-  readonly finding: Finding;
+  readonly finding: ItemFinding;
   readonly jobs: readonly string[];
   /** For `restore`: the subjects that get their originals back. */
   readonly released: readonly string[];
@@ -49,7 +49,11 @@ function stageOf(item: BundleItem): number {
   return item.jobs.includes('system/users') ? STAGES.users : typeNamed(item.type).stage;
 }
 
-function inverseOf({ present = [] }: Finding, record: ItemRecord, { originals }: Situation): Step['inverse'] {
+function inverseOf(
+  { present = [] }: ItemFinding,
+  record: ItemRecord,
+  { originals }: Situation,
+): PlannedStep['inverse'] {
   const added = present.map(([subject]) => subject).filter((subject) => !record.subjects.includes(subject));
   return {
     record: added.length === 0 ? record : { ...record, subjects: [...record.subjects, ...added] },
@@ -58,14 +62,14 @@ function inverseOf({ present = [] }: Finding, record: ItemRecord, { originals }:
 }
 
 /** An undo reverses the order of the change: units first, then paths from the longest to the shortest, and mounts last. */
-function endOrder({ item: a }: Finding, { item: b }: Finding): number {
+function endOrder({ item: a }: ItemFinding, { item: b }: ItemFinding): number {
   const isNested = (isPath(a) && isPath(b)) || (a.type === 'mount' && b.type === 'mount');
   return isNested
     ? Number(keyOf(a) < keyOf(b)) - Number(keyOf(a) > keyOf(b))
     : typeNamed(a.type).rank - typeNamed(b.type).rank;
 }
 
-function planEndings(situation: Situation): readonly Step[] {
+function planEndings(situation: Situation): readonly PlannedStep[] {
   const { declared, records, originals, tried } = situation;
   const ended = situation.ended.filter(({ item }) => !tried.has(item.id));
   if (ended.length === 0) return [];
@@ -73,7 +77,7 @@ function planEndings(situation: Situation): readonly Step[] {
   return ended
     .toReversed()
     .sort(endOrder)
-    .map((finding): Step => {
+    .map((finding): PlannedStep => {
       const { item, obstacle, sight } = finding;
       const known = records.get(item.id);
       const record = recordOfEnd(item, known, situation);
@@ -94,10 +98,10 @@ function planEndings(situation: Situation): readonly Step[] {
 
 /** `handedOver`: the subjects of the items that end. */
 function planDeclaration(
-  finding: Finding,
+  finding: ItemFinding,
   situation: Situation,
   handedOver: ReadonlySet<string>,
-): Step | undefined {
+): PlannedStep | undefined {
   const { item, difference, obstacle, coveredBy, present = [] } = finding;
   const known = situation.records.get(item.id);
   const isSettled = known?.progress === 'done' && known.line === item.line && known.isEnded !== true;
@@ -133,7 +137,7 @@ function planDeclaration(
   };
 }
 
-export function plan(situation: Situation): readonly Step[] {
+export function plan(situation: Situation): readonly PlannedStep[] {
   const endings = planEndings(situation);
   const handedOver = new Set(endings.flatMap(({ inverse }) => inverse.record.subjects));
   const steps = situation.declared.flatMap((finding) =>
@@ -141,7 +145,8 @@ export function plan(situation: Situation): readonly Step[] {
   );
   // A path below these leads to another place afterward, so it must be observed again first.
   const moving = [...endings, ...steps].filter(movesPaths).map(({ finding }) => `${keyOf(finding.item)}/`);
-  const rankOf = ({ stage, finding }: Step): number => 2 * stage + Number(finding.item.type !== 'directory');
+  const rankOf = ({ stage, finding }: PlannedStep): number =>
+    2 * stage + Number(finding.item.type !== 'directory');
   return [
     ...endings,
     ...steps
@@ -158,6 +163,6 @@ export function plan(situation: Situation): readonly Step[] {
   ];
 }
 
-const movesPaths = ({ action, finding: { item } }: Step): boolean =>
+const movesPaths = ({ action, finding: { item } }: PlannedStep): boolean =>
   (item.type === 'link' && action === 'put') ||
   ((item.type === 'link' || item.type === 'mount') && action === 'restore');

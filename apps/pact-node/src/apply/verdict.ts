@@ -2,7 +2,7 @@
 import { LATER, NEEDS_REBOOT, type Scene } from '../kinds/kind.ts';
 import { findUnitProblems } from '../units/health.ts';
 import { isOwnUnit, type UnitMemory } from '../units/memory.ts';
-import type { Finding } from './observe.ts';
+import type { ItemFinding } from './observe.ts';
 import type { Difference, RunOutcome } from './outcome.ts';
 
 function rolloutUnitsOf({ bundle, state }: Scene, { started }: UnitMemory): RunOutcome['rolloutUnits'] {
@@ -22,7 +22,7 @@ function rolloutUnitsOf({ bundle, state }: Scene, { started }: UnitMemory): RunO
 export async function outcomeOf(
   scene: Scene,
   memory: UnitMemory,
-  { declared, ended }: Readonly<Record<'declared' | 'ended', readonly Finding[]>>,
+  { declared, ended }: Readonly<Record<'declared' | 'ended', readonly ItemFinding[]>>,
   failures: ReadonlyMap<string, string>,
 ): Promise<RunOutcome> {
   const { records, jobs } = scene.state;
@@ -30,7 +30,7 @@ export async function outcomeOf(
     ? await findUnitProblems(scene, memory)
     : { problems: [], isSettling: false };
   const differences: Difference[] = [...units.problems];
-  const note = ({ item: { id, name }, obstacle }: Finding, found: string | undefined): void => {
+  const note = ({ item: { id, name }, obstacle }: ItemFinding, found: string | undefined): void => {
     if (found === undefined || found === LATER) return;
     const record = records.get(id);
     const origin = record?.progress === 'done' && obstacle === undefined ? record.harmedBy : record?.origin;

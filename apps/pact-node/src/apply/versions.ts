@@ -4,13 +4,16 @@ import { digestOf, type ItemRecord, type Origin } from '../state/records.ts';
 
 const EARLIER_VERSIONS_MAX = 16;
 
-export interface Arrival {
+export interface BundleArrival {
   readonly header: BundleHeader;
   /** The whole bundle takes back the entries from this one on. */
   readonly undoes?: number | undefined;
 }
 
-export function originOf({ name }: BundleItem, { header: { sequence, rollout }, undoes }: Arrival): Origin {
+export function originOf(
+  { name }: BundleItem,
+  { header: { sequence, rollout }, undoes }: BundleArrival,
+): Origin {
   return { since: sequence, undoes, rollout: rollout?.names?.has(name) === false ? undefined : rollout?.id };
 }
 
@@ -23,7 +26,7 @@ const appliedLine = ({ progress, line, replaces }: ItemRecord): string | undefin
 export function recordOfDeclaration(
   item: BundleItem,
   record: ItemRecord | undefined,
-  arrival: Arrival,
+  arrival: BundleArrival,
 ): ItemRecord {
   const { line } = item;
   if (record?.line === line && record.isEnded !== true)
@@ -66,7 +69,11 @@ export function recordOfDeclaration(
   };
 }
 
-export function recordOfEnd(item: BundleItem, known: ItemRecord | undefined, arrival: Arrival): ItemRecord {
+export function recordOfEnd(
+  item: BundleItem,
+  known: ItemRecord | undefined,
+  arrival: BundleArrival,
+): ItemRecord {
   const record = known ?? recordOfDeclaration(item, undefined, arrival);
   if (record.isEnded === true) return record;
   const { began, earlier = [], inheritedJobs = [] } = record;

@@ -1,6 +1,6 @@
 /** Takes a download as the configuration of this node. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
-import { converge, type RunOptions } from '../apply/converge.ts';
+import { converge, type ConvergeOptions } from '../apply/converge.ts';
 import type { RunOutcome } from '../apply/outcome.ts';
 import { VERSION_PATH } from '../apply/plan.ts';
 import type { Bundle } from '../bundle/bundle.ts';
@@ -29,7 +29,7 @@ export const firstEntry = ({ run }: Host): number | undefined => numberIn(`${run
 export const appliedRollout = ({ state }: Host): number | undefined => numberIn(`${state}/rollout`);
 
 /** Leaves out the changes that have cut the node off. The caller holds the lock. */
-export async function runBundle(host: Host, bundle: Bundle, options: RunOptions): Promise<RunOutcome> {
+export async function runBundle(host: Host, bundle: Bundle, options: ConvergeOptions): Promise<RunOutcome> {
   const trials = loadTrials(host);
   const outcome = await converge(host, inForce(bundle, trials), options);
   return { ...outcome, differences: [...withheldDifferences(trials), ...outcome.differences] };

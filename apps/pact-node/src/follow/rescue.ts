@@ -71,7 +71,7 @@ export async function goBackForBoot(host: Host): Promise<void> {
 }
 
 /**
- * Decides the open trial, if there is one. `last`: the outcome of the last run, or undefined if that run may not have finished.
+ * Decides the open trial, if there is one. `last`: the outcome of the last run, or undefined if that run might not have finished.
  * `staysOpen`: a unit can still cut the node off, so a contact is not final. Returns the outcome of the last run.
  */
 export async function settleTrial(

@@ -47,9 +47,9 @@ interface Member {
 interface Family {
   readonly wanted: string;
   readonly named: Member;
-  /** The units in its `Also=` that have no declaration of their own. */
+  /** The units in its `Also=` that are not declared themselves. */
   readonly companions: readonly Member[];
-  /** It has no links of its own: a socket, for example, enables and starts it. */
+  /** It has no links: a socket, for example, enables and starts it. */
   readonly isIndirect: boolean;
   /** An earlier declaration has masked it. */
   readonly hasOwnMask: boolean;

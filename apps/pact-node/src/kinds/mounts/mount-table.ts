@@ -42,7 +42,7 @@ export const fstabPoints = cached(({ host }: Scene) =>
     .filter((point) => point.startsWith('/')),
 );
 
-/** The mount points that the journal or the fstab declares, and that are not mounted. Those of the fstab have no item. */
+/** The mount points that the journal or the fstab declares, and that are not mounted. An entry of the fstab has no item. */
 export const unmountedPoints = cached(
   (scene: Scene): readonly { readonly point: string; readonly id: string }[] => {
     if (mountTable(scene) === undefined) return [];

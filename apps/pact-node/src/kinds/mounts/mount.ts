@@ -1,5 +1,5 @@
 /**
- * Mounts and swap. Their unit files are items of their own. Programs can use a mount, so a changed one needs a reboot.
+ * Mounts and swap. Their unit files are separate items. Programs can use a mount, so a changed one needs a reboot.
  *
  * Arguments: the mount point or the swap device, the same as the kernel prints it, the unit that starts it or `-`, a pattern for
  * the type, the source or `-`, `ro` or `rw`, and a digest of the unit files.

@@ -1,5 +1,5 @@
 /**
- * Interfaces. Their files are items of their own. A change could cut the node off, so it needs a reboot.
+ * Interfaces. Their files are separate items. A change could cut the node off, so it needs a reboot.
  *
  * Arguments: the name, the MAC address or `-`, the MTU or `-`, the addresses or `-`, `required` or `optional`, and a digest of the files.
  */

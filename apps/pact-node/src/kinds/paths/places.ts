@@ -106,7 +106,7 @@ const temporaryName = cached(
 const temporaryFor = (scene: Scene, path: string): string =>
   `${scene.host.root}${dirname(path)}/${temporaryName(scene.bundle)}`;
 
-/** Deletes what a killed run has left beside a path. */
+/** Deletes what a killed run has left next to a path. */
 export function removeTemporary(scene: Scene, path: string): void {
   const temporary = temporaryFor(scene, path);
   if (statOf(temporary) !== undefined && !folderAt(scene, dirname(path)).isOutside) unlinkSync(temporary);
