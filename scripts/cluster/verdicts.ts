@@ -1,10 +1,14 @@
 /** A node compares every declared field, and a rollout judges only its own change. */
 import assert from 'node:assert/strict';
 import { assertOn, commit, reboot, ROLLOUT, type Checks } from './cluster.ts';
-import { ADMIN_ADDRESS } from './network.ts';
+import { ADMIN_ADDRESS, NODES, PREFIX_LENGTH } from './network.ts';
 import { eventually } from './processes.ts';
 
 const NODE = 'cpu002';
+/** An empty field, such as `mtu=`, would hide the inherited value. */
+const RESTORE_INTERFACE = commit(NODE, {
+  network: { eth0: { addresses: [`${NODES[NODE].address}/${PREFIX_LENGTH}`] } },
+});
 const tmpfs = (options: string): object => ({ source: 'tmpfs', type: 'tmpfs', options });
 
 export const VERDICTS: Checks = {
@@ -34,7 +38,7 @@ export const VERDICTS: Checks = {
       await assertTrueOrNamed('findmnt /data | grep -q nosuid.*size=4096k', /mounts \/data/u);
       await assertTrueOrNamed('ip route | grep -q ^default', /network eth0/u);
     }
-    await admin.run(`pact-journal set network eth0 'gateway= dns=' --node ${NODE}`);
+    await admin.run(RESTORE_INTERFACE);
     await admin.run(`pact-journal unset mounts /tmp /data --node ${NODE}`);
     await reboot(cluster, NODE);
   },
@@ -58,7 +62,7 @@ export const VERDICTS: Checks = {
     await reboot(cluster, NODE);
     assert.match(await admin.run('pact-journal rollout status --wait'), /complete/u);
     await assertOn(cluster, [NODE], 'cat /sys/class/net/eth0/mtu', '1450');
-    await admin.run(`pact-journal set network eth0 mtu= --node ${NODE}`);
+    await admin.run(RESTORE_INTERFACE);
     await admin.run(`pact-journal unset kernel net.core.unknown --node ${NODE}`);
     await reboot(cluster, NODE);
   },
