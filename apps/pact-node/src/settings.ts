@@ -5,7 +5,7 @@ import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { Invocation } from './invocation.ts';
 import { ExitError } from './messages.ts';
 
-export interface Settings {
+export interface NodeSettings {
   /** The path of node.conf. */
   readonly file: string;
   /** URLs without a slash at the end. */
@@ -37,7 +37,10 @@ done`;
 let inherited: Variables | undefined;
 
 /** The variables that the file exports become part of the environment, for hooks and for the TPM. */
-export async function readSettings({ host, config }: Pick<Invocation, 'host' | 'config'>): Promise<Settings> {
+export async function readSettings({
+  host,
+  config,
+}: Pick<Invocation, 'host' | 'config'>): Promise<NodeSettings> {
   const { root, state, run } = host;
   const file = config ?? `${root}/etc/pact/node.conf`;
   const text = config === undefined && !existsSync(file) ? '' : readConfig(file);

@@ -7,7 +7,7 @@ import { connect, createServer, type AddressInfo, type Server, type Socket } fro
 import { initCerts } from '@pact-journal/journal-auth';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { Journal } from '../src/journal/journal.ts';
-import type { Settings } from '../src/settings.ts';
+import type { NodeSettings } from '../src/settings.ts';
 import { hostAt } from '../src/system/host.ts';
 import { folderWith } from './scratch.ts';
 
@@ -57,7 +57,7 @@ function member(protocol = 'h2'): Server {
   return protocol === 'h2' ? createSecureServer(pair, answer) : createHttpsServer(pair, answer);
 }
 
-function settingsOf(ports: readonly number[], ca = 'server-ca'): Settings {
+function settingsOf(ports: readonly number[], ca = 'server-ca'): NodeSettings {
   const members = ports.map((port) => `https://127.0.0.1:${String(port)}`);
   return {
     file: '',

@@ -1,11 +1,11 @@
 /** The arguments and node.conf. */
 import { expect, it } from 'vitest';
 import { parseArguments } from '../src/invocation.ts';
-import { readSettings, type Settings } from '../src/settings.ts';
+import { readSettings, type NodeSettings } from '../src/settings.ts';
 import { hostAt } from '../src/system/host.ts';
 import { folderWith } from './scratch.ts';
 
-function read(text: string, cmdline = ''): Promise<Settings> {
+function read(text: string, cmdline = ''): Promise<NodeSettings> {
   const root = folderWith({ 'etc/pact/node.conf': text, 'proc/cmdline': cmdline, other: 'MEMBERS=a,b' });
   return readSettings({ host: hostAt(root), config: undefined });
 }

@@ -11,7 +11,7 @@ import { settleTrial } from '../follow/rescue.ts';
 import { loadTrials } from '../follow/trial.ts';
 import { checkHeader, checkWave, type WaveCheck } from '../follow/wave.ts';
 import type { Invocation } from '../invocation.ts';
-import type { Progress } from '../journal/journal.ts';
+import type { WaitProgress } from '../journal/journal.ts';
 import { JournalError } from '../journal/members.ts';
 import { patiently } from '../journal/patience.ts';
 import { print } from '../messages.ts';
@@ -26,7 +26,7 @@ const LOCKOUT_SECONDS = 10;
 const PROBLEMS_MAX = 6;
 
 interface Pause {
-  readonly progress: Progress;
+  readonly progress: WaitProgress;
   readonly seconds: number;
   readonly signal?: AbortSignal | undefined;
 }

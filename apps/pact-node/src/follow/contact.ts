@@ -4,9 +4,9 @@ import { sortedOnce, type Difference } from '../apply/outcome.ts';
 import { VERSION_PATH } from '../apply/plan.ts';
 import type { Invocation } from '../invocation.ts';
 import { Journal } from '../journal/journal.ts';
-import type { Reach } from '../journal/probe.ts';
+import type { Reachability } from '../journal/probe.ts';
 import { ExitError, messageOf, say } from '../messages.ts';
-import { readSettings, type Settings } from '../settings.ts';
+import { readSettings, type NodeSettings } from '../settings.ts';
 import { readLines } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 
@@ -16,7 +16,7 @@ const REPORTED_BYTES_MAX = 16_384;
 
 interface OpenContact {
   readonly journal: Journal;
-  readonly settings: Settings;
+  readonly settings: NodeSettings;
 }
 
 /** A report has names, never contents. */
@@ -62,7 +62,7 @@ export class JournalContact {
   }
 
   /** Tries what a new process would try. */
-  async probe(): Promise<Reach> {
+  async probe(): Promise<Reachability> {
     try {
       return await (await this.#readSettings()).journal.probe();
     } catch (error) {

@@ -2,15 +2,15 @@
 import type { Download } from '../bundle/read.ts';
 import type { OwnCertificate } from '../identity/identity.ts';
 import { messageOf } from '../messages.ts';
-import type { Settings } from '../settings.ts';
+import type { NodeSettings } from '../settings.ts';
 import type { Host } from '../system/host.ts';
 import type { WebAnswer, WebRequest } from './connection.ts';
 import { JournalError, MemberList, refusalOf, shuffled } from './members.ts';
 import { Pauses, sleep } from './patience.ts';
-import type { Reach } from './probe.ts';
+import type { Reachability } from './probe.ts';
 
 /** What a waiting node reports about itself. */
-export interface Progress {
+export interface WaitProgress {
   readonly stamp: string;
   readonly applied: number | undefined;
   readonly problems: string;
@@ -34,14 +34,14 @@ export class Journal {
   #identity: OwnCertificate | undefined;
 
   /** Throws ExitError if the settings lack the members or their authority. */
-  constructor(host: Host, settings: Settings) {
+  constructor(host: Host, settings: NodeSettings) {
     this.#host = host;
     this.#members = new MemberList(settings);
     this.#caches = shuffled(settings.caches);
   }
 
   /** Keeps the preferred member if it is still listed. Throws like the constructor, and then changes nothing. */
-  reconfigure(settings: Settings): void {
+  reconfigure(settings: NodeSettings): void {
     this.#members.reconfigure(settings);
     this.#caches = shuffled(settings.caches);
   }
@@ -63,7 +63,7 @@ export class Journal {
   }
 
   /** Never rejects. Returns `unchanged` after the seconds or an abort. */
-  async waitForChange(progress: Progress, seconds: number, signal?: AbortSignal): Promise<WaitResult> {
+  async waitForChange(progress: WaitProgress, seconds: number, signal?: AbortSignal): Promise<WaitResult> {
     if (seconds <= 0 || signal?.aborted === true) return 'unchanged';
     const end = new AbortController();
     const abort = (): void => end.abort();
@@ -90,7 +90,7 @@ export class Journal {
   }
 
   /** Tries new connections for at most 5 s. Any answer of a verified member counts. */
-  async probe(): Promise<Reach> {
+  async probe(): Promise<Reachability> {
     return this.#members.probe((await this.#loadIdentity()).current());
   }
 
@@ -98,7 +98,7 @@ export class Journal {
     this.#members.close();
   }
 
-  async #poll(url: string, progress: Progress, signal: AbortSignal): Promise<WaitResult> {
+  async #poll(url: string, progress: WaitProgress, signal: AbortSignal): Promise<WaitResult> {
     const identity = await this.#loadIdentity();
     const headers = {
       'if-match': `"${progress.stamp}"`,

@@ -1,9 +1,9 @@
 /** Sends requests to the members. Each node has its own random order of them, so the nodes spread evenly. */
 import { readFileSync } from 'node:fs';
 import { ExitError, messageOf } from '../messages.ts';
-import type { Settings } from '../settings.ts';
+import type { NodeSettings } from '../settings.ts';
 import type { WebAnswer, WebConnection, WebRequest } from './connection.ts';
-import type { Reach } from './probe.ts';
+import type { Reachability } from './probe.ts';
 import type { KeyPair, LocalEnd } from './sockets.ts';
 
 /** A request has failed, and can succeed later. */
@@ -54,7 +54,7 @@ export class MemberList {
   /** The time to connect includes the wait in a busy member's queue, so it grows like the pauses between attempts. */
   #pauseSeconds = 1;
 
-  constructor(settings: Settings) {
+  constructor(settings: NodeSettings) {
     this.reconfigure(settings);
   }
 
@@ -63,7 +63,7 @@ export class MemberList {
   }
 
   /** Throws ExitError, and changes nothing, if the settings lack the members or their authority. */
-  reconfigure({ members, caFile, file }: Settings): void {
+  reconfigure({ members, caFile, file }: NodeSettings): void {
     if (members.length === 0)
       throw new ExitError(2, `no member is known: set MEMBERS="10.0.0.1 10.0.0.2" in ${file}`);
     const [formerCa, preferred] = [this.#ca, this.preferred];
@@ -127,7 +127,7 @@ export class MemberList {
     }
   }
 
-  async probe(pair: KeyPair | undefined): Promise<Reach> {
+  async probe(pair: KeyPair | undefined): Promise<Reachability> {
     this.#keep(undefined);
     const { probeMembers } = await import('./probe.ts');
     const found = await probeMembers(this.#urls, { ca: this.#ca, pair });

@@ -4,9 +4,9 @@ import { WebConnection } from './connection.ts';
 import { UntrustedError, type SocketOptions } from './sockets.ts';
 
 /** `busy`: a member has accepted the connection, but has not answered in time. */
-export type Reach = 'reached' | 'busy' | 'unreached';
+export type Reachability = 'reached' | 'busy' | 'unreached';
 
-type Result = { readonly url: string; readonly connection: WebConnection } | Exclude<Reach, 'reached'>;
+type Result = { readonly url: string; readonly connection: WebConnection } | Exclude<Reachability, 'reached'>;
 
 const PROBE_SECONDS = 5;
 /** All attempts start within this time. */
