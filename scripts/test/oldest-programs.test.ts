@@ -10,7 +10,7 @@ const OPTIONS = {
     output request retry show-error silent speed-limit speed-time user version write-out`,
   openssl: `addext algorithm alpn attime binary checkend connect days hex in key keyout new newkey nodes noout out outform pkeyopt pubin
     pubkey pubout purpose sha256 showcerts startdate subj subject trusted untrusted x509`,
-  systemctl: 'kill-who no-block no-reload now property quiet root signal value',
+  systemctl: 'kill-who no-block no-reload now property quiet root signal value version',
   journalctl: 'lines output quiet since unit vacuum-size',
 };
 

@@ -241,6 +241,10 @@ export async function runUnitJobs(
   await run.startOwed(origin);
   const isWatched = !scene.host.isBooting && run.ran.size > 0;
   if (isWatched) await sleep(SETTLE_MS);
+  // A unit that a rollout has left broken is now a problem of its undo.
+  for (const [unit, start] of memory.started)
+    if (start.origin.rollout !== undefined && start.origin.since >= (origin.undoes ?? Infinity))
+      memory.started.set(unit, { ...start, origin });
   const after = await showUnits(isWatched ? run.ran.keys() : []);
   for (const [unit, cause] of run.ran) {
     memory.owed.delete(unit);
