@@ -1,14 +1,12 @@
 /** A node compares every declared field, and a rollout judges only its own change. */
 import assert from 'node:assert/strict';
 import { assertOn, commit, reboot, ROLLOUT, type Checks } from './cluster.ts';
-import { ADMIN_ADDRESS, NODES, PREFIX_LENGTH } from './network.ts';
+import { ADMIN_ADDRESS } from './network.ts';
 import { eventually } from './processes.ts';
 
 const NODE = 'cpu002';
-/** An empty field, such as `mtu=`, would hide the inherited value. */
-const RESTORE_INTERFACE = commit(NODE, {
-  network: { eth0: { addresses: [`${NODES[NODE].address}/${PREFIX_LENGTH}`] } },
-});
+/** As in the guide's site, the interface then inherits its other fields. */
+const RESTORE_INTERFACE = 'pact-journal apply site';
 const tmpfs = (options: string): object => ({ source: 'tmpfs', type: 'tmpfs', options });
 
 export const VERDICTS: Checks = {
