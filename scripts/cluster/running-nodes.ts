@@ -92,8 +92,8 @@ export const RUNNING_NODES: Checks = {
     const unit = '[Service]\nExecStart=/bin/sh /etc/picky.sh\nExecReload=/bin/grep -q sleep /etc/picky.sh\n';
     const script = (text: string, verb: string): string =>
       set(`files /etc/picky.sh --content ${quoted(text)} --${verb} picky`);
-    await admin.run(script('exec sleep infinity', 'reload'));
     await admin.run(set(`files /etc/systemd/system/picky.service --content ${quoted(unit)}`));
+    await admin.run(script('exec sleep infinity', 'reload'));
     await admin.run(set('services picky enabled'));
     assert.match((await admin.try(script('exit 1', 'reload'))).output, /picky\.service: failed: .* reload/u);
     assert.match(await admin.on('cpu003', 'pact-node diff || :'), /did not reload/u);
