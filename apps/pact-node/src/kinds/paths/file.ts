@@ -1,5 +1,14 @@
 /** Files, links, and paths that must not exist. */
-import { closeSync, fsyncSync, openSync, symlinkSync, unlinkSync, writeFileSync, type Stats } from 'node:fs';
+import {
+  closeSync,
+  fsyncSync,
+  lchownSync,
+  openSync,
+  symlinkSync,
+  unlinkSync,
+  writeFileSync,
+  type Stats,
+} from 'node:fs';
 import { statOf, targetOf } from '../../system/files.ts';
 import { NotApplied, unless, type Circumstances, type ItemKind, type Sight } from '../kind.ts';
 import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
@@ -99,7 +108,11 @@ export const linkKind: ItemKind<
     target: (target, present) => unless(target === present.target, CHANGED),
   },
   put: ({ declared: { path, target }, scene }) =>
-    replacePath(scene, path, (temporary) => symlinkSync(target, temporary)),
+    replacePath(scene, path, (temporary) => {
+      symlinkSync(target, temporary);
+      // A folder can pass its group on.
+      if (scene.host.isRoot) lchownSync(temporary, 0, 0);
+    }),
 };
 
 /** Argument: path. */
