@@ -75,6 +75,64 @@ export const WAYS_BACK: Checks = {
     await checkWentBack(cluster, 'cpu001');
   },
 
+  async 'lockout: routes, rules and sysctls that units leave behind go too, and so does a drop-in of pact-node'(
+    cluster,
+  ) {
+    const { admin } = cluster;
+    const state = 'ip route; ip rule; nft list ruleset; sysctl net.ipv4.ip_local_reserved_ports';
+    const before = await admin.on('cpu001', state);
+    const files = {
+      '/etc/cut.nft': { content: LOCKOUT.files['/etc/nftables.conf'].content },
+      '/etc/systemd/system/cut.service': oneShot(
+        'ExecStart=nft -f /etc/cut.nft\nExecStart=ip route add blackhole 10.0.3.0/29\nExecStart=ip rule add to 10.0.3.0/29 prohibit',
+      ),
+      '/etc/sysctl.d/ports.conf': {
+        content: 'net.ipv4.ip_local_reserved_ports = 1024-65535\n',
+        restart: 'systemd-sysctl',
+      },
+    };
+    const own = {
+      '/etc/systemd/system/pact-node.service.d/cut.conf': {
+        content: '[Service]\nRestrictAddressFamilies=AF_UNIX AF_NETLINK\n',
+        restart: 'pact-node',
+      },
+    };
+    await confirmQuickly(cluster, 'cpu001');
+    for (const values of [{ files, services: { cut: 'enabled' } }, { files: own }]) {
+      assert.match(await failRollout(cluster, 'cpu001', values), /has cut the node off/u);
+      await assertOn(cluster, ['cpu001'], `${state}; pact-node diff`, before);
+    }
+  },
+
+  async 'undo: a file that a later mount covers returns on both file systems, in either order'(cluster) {
+    const { admin } = cluster;
+    const file = { files: { '/lower/f': { content: 'declared\n' } } };
+    const mount = { mounts: { '/lower': { source: '/upper', type: 'none', options: 'bind' } } };
+    const assertFiles = (text: string): Promise<void> =>
+      assertOn(cluster, ['cpu002'], 'cat /upper/f /lower/f | xargs', text);
+    await admin.on('cpu002', 'mkdir /upper /lower; echo upper >/upper/f; echo lower >/lower/f');
+    for (const [first, between, second] of [
+      [mount, 'upper declared', file],
+      [file, 'upper upper', mount],
+    ] as const) {
+      for (const values of [file, mount]) await admin.run(commit('cpu002', values, '--wait'));
+      await assertFiles('declared declared');
+      await unset(cluster, 'cpu002', first);
+      await assertFiles(between);
+      await unset(cluster, 'cpu002', second);
+      await assertFiles('upper lower');
+    }
+  },
+
+  async 'undo: a unit that an administrator has stopped fails no rollout, and stays off'(cluster) {
+    const { admin } = cluster;
+    const values = { files: { '/etc/default/cron': { content: '# new\n', restart: 'cron' } } };
+    await admin.on('cpu002', 'systemctl stop cron');
+    await admin.run(commit('cpu002', values, `${ROLLOUT} --wait`));
+    await unset(cluster, 'cpu002', values);
+    await assertOn(cluster, ['cpu002'], 'systemctl is-active cron; systemctl start cron', 'inactive');
+  },
+
   async 'lockout: a node with a disk goes back after a reboot'(cluster) {
     const { admin, machines } = cluster;
     await admin.run('cp -a image disk && echo CONFIRM_SECONDS=600 >>disk/etc/pact/node.conf');

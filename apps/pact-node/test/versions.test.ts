@@ -59,7 +59,9 @@ it('a changed interface is on trial at the next boot, without the files that cam
   });
   const [before, changed] = [bundleAt(1, 'old'), bundleAt(2, 'new')];
   const start = { seconds: 30, releases: false };
-  const confirmed = keepChange(beginTrial({}, before, changed, { ...start, isBoot: false }), true);
+  const confirmed = keepChange(beginTrial({}, before, changed, { ...start, isBoot: false }), [
+    { name: 'network eth0', reason: 'needs reboot', origin: { since: 2 } },
+  ]);
   const { open } = beginTrial(confirmed, changed, changed, { ...start, isBoot: true });
   const back = inForce(changed, { open: open && { ...open, phase: 'back' } });
   expect(back.items.map(({ args }) => back.contents.get(args[1] ?? '')?.toString())).toEqual(['new', 'old']);

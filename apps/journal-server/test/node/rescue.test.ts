@@ -1,6 +1,7 @@
 /** A node that a change cuts off from the members goes back by itself. `npm run test:cluster` has the firewalls. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { rmSync } from 'node:fs';
 import { connect, createServer, type AddressInfo, type Socket } from 'node:net';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { runHere } from '../cli/run-cli.ts';
@@ -109,6 +110,17 @@ it('a lockout fails its rollout, and the node confirms the undo', async () => {
   expect(stdout).toContain('has cut the node off');
   expect(stdout).toContain('undone on 1 of 1');
   expect(image.read(CONFIG)).toBe(good);
+});
+
+it('a change that takes effect only at a later attempt is on trial then', async () => {
+  image.put(CONFIG, `${good}\n[ ! -f "$root/etc/members" ] || . "$root/etc/members"\n`);
+  image.put('/etc/members/obstacle', '');
+  const { log } = await watching();
+  await set('/etc/members', NOWHERE);
+  await expect.poll(log).toContain('the path is a directory');
+  rmSync(image.at('/etc/members'), { recursive: true });
+  await expect.poll(log, SLOW).toContain('has cut this node off');
+  expect(image.read('/etc/members')).toBeUndefined();
 });
 
 it('a disk that reboots before it has gone back starts without the change', async () => {

@@ -1,11 +1,13 @@
 /** One run: observe, plan, execute, and observe again, until no step is left. The caller holds the lock. */
 import { parseItem, type Bundle, type BundleItem } from '../bundle/bundle.ts';
 import type { Scene } from '../kinds/kind.ts';
+import { withUpperPaths } from '../kinds/mounts/covers.ts';
 import { withResolver } from '../kinds/network/resolver.ts';
 import { leftByArchives } from '../kinds/paths/archives.ts';
 import { labelTouched } from '../kinds/paths/labels.ts';
 import { isSecret } from '../kinds/paths/originals.ts';
 import { removeEmptyFolders } from '../kinds/paths/places.ts';
+import { withSysctlsOfFiles } from '../kinds/sysctl-files.ts';
 import { isPath, STAGES, typeNamed } from '../kinds/table.ts';
 import { ExitError, messageOf, print } from '../messages.ts';
 import { readFirstFormat } from '../state/first-format.ts';
@@ -54,8 +56,8 @@ class Run {
     this.#origin = { since: -1, undoes: options.undoes };
     this.#declaredIds = new Set(bundle.items.map(({ id }) => id));
     const omitted = new Set(bundle.items.flatMap(({ type, name }) => (type === 'omitted' ? name : [])));
-    const ended = [...state.records].flatMap(([id, { line }]) =>
-      this.#declaredIds.has(id) ? [] : parseItem(line),
+    const ended = [...state.records].flatMap(([id, { line, coveredBy }]) =>
+      this.#declaredIds.has(id) || coveredBy !== undefined ? [] : parseItem(line),
     );
     // A partial bundle lacks the secrets, which must stay. The last output of a broken template is better than none.
     this.#ended = bundle.header.isPartial
@@ -83,15 +85,6 @@ class Run {
     return items.map(({ id }) => this.#findings.get(id)).filter((finding) => finding !== undefined);
   }
 
-  /** Leaves out the paths that have ended, except below a mount that is still there. */
-  #endings(): readonly ItemFinding[] {
-    const { records } = this.#scene.state;
-    return this.#findingsOf(this.#ended).filter(({ item }) => {
-      const { isEnded, progress, coveredBy = '' } = records.get(item.id) ?? {};
-      return isEnded !== true || progress !== 'done' || !records.has(coveredBy);
-    });
-  }
-
   #plan(): readonly PlannedStep[] {
     const { bundle, state } = this.#scene;
     return plan({
@@ -101,7 +94,7 @@ class Run {
       repairsFrom: this.#origin.undoes,
       corrects: this.#options.task === 'correct',
       declared: this.#findingsOf(bundle.items),
-      ended: this.#endings(),
+      ended: this.#findingsOf(this.#ended),
       wereRight: this.#wereRight,
       tried: this.#executor.tried,
     });
@@ -162,13 +155,12 @@ class Run {
   }
 
   async #runStage(stage: number, steps: readonly PlannedStep[]): Promise<void> {
-    const { tried, failures } = this.#executor;
+    const { tried } = this.#executor;
     const { records } = this.#scene.state;
     for (const step of steps) await this.#executor.run(step);
     if (stage === STAGES.endings) {
       removeEmptyFolders(this.#scene);
       this.#ended = this.#ended.filter(({ id }) => records.has(id));
-      for (const { id } of this.#ended) if (!failures.has(id)) tried.delete(id);
     }
     const changed = steps.flatMap(({ action, finding }) =>
       action === 'accept' || finding.item.name === '' ? [] : finding.item,
@@ -284,14 +276,14 @@ class Run {
       if (!host.isLive) await labelTouched(host);
       this.#printChanges();
     }
-    const findings = { declared: this.#findingsOf(bundle.items), ended: this.#endings() };
+    const findings = { declared: this.#findingsOf(bundle.items), ended: this.#findingsOf(this.#ended) };
     const outcome = await outcomeOf(this.#scene, this.#memory, findings, this.#executor.failures);
     if (!isLook) this.#memory.save();
     return { ...outcome, isPending: outcome.isPending || !isStored };
   }
 }
 
-export function converge(host: Host, declared: Bundle, options: ConvergeOptions): Promise<RunOutcome> {
+export async function converge(host: Host, declared: Bundle, options: ConvergeOptions): Promise<RunOutcome> {
   const canWrite = options.task !== 'look';
   const state = loadRecords(host, canWrite);
   const takeOver = readFirstFormat(host, state);
@@ -300,10 +292,21 @@ export function converge(host: Host, declared: Bundle, options: ConvergeOptions)
   } catch (error) {
     throw new ExitError(3, `cannot write to ${host.state}: ${messageOf(error)}`);
   }
-  const bundle = withResolver(host, declared, state);
+  const bundle = withSysctlsOfFiles(withResolver(host, declared, state));
   const inEffect = new InEffect(host, state, bundle.items, canWrite);
-  return new Run(
-    { host, bundle, state, inEffect, pausedUnits: new Set(), isRescue: options.isRescue ?? false },
-    options,
-  ).finish();
+  const scene: Scene = {
+    host,
+    bundle,
+    state,
+    inEffect,
+    pausedUnits: new Set(),
+    isRescue: options.isRescue ?? false,
+  };
+  const run = (): Promise<RunOutcome> =>
+    new Run({ ...scene, bundle: withUpperPaths({ ...scene }, isPath) }, options).finish();
+  const outcome = await run();
+  const hasUncovered = [...state.records.values()].some(
+    ({ coveredBy }) => coveredBy !== undefined && !state.records.has(coveredBy),
+  );
+  return canWrite && hasUncovered ? run() : outcome;
 }

@@ -132,7 +132,7 @@ export class Executor {
         `failed: ${messageOf(error).replace(/^E[A-Z]+: (.*?), \w+(?: '[^]*)?$/u, '$1')}`,
       );
     }
-    const { line, origin, began, subjects, earlier, coveredBy, isEnded } = record;
+    const { line, origin, began, subjects, earlier, isEnded } = record;
     const printed = action === 'put' ? kind.printed?.(sight) : record.printed;
     const done: ItemRecord = {
       line,
@@ -141,12 +141,9 @@ export class Executor {
       subjects,
       progress: 'done',
       earlier,
-      coveredBy,
-      isEnded,
       printed,
     };
-    // The version below a mount ends when it is visible again.
-    if (isEnded === true && !records.has(coveredBy ?? '')) records.delete(item.id);
+    if (isEnded === true) records.delete(item.id);
     else records.set(item.id, done);
   }
 

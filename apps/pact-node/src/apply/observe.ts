@@ -39,10 +39,10 @@ export async function observe(
         scene,
         all.map(({ declared }) => declared),
       );
-      const isComparable = kind.isComparable?.(scene) ?? true;
       for (const { item, declared } of all) {
         try {
           const sight = { item, declared, observed: read(declared, item), scene };
+          const isComparable = kind.isComparable?.(scene, item) ?? true;
           const circumstances = kind.circumstances?.(sight);
           const difference =
             circumstances?.obstacle ??

@@ -102,24 +102,18 @@ function planDeclaration(
   situation: Situation,
   handedOver: ReadonlySet<string>,
 ): PlannedStep | undefined {
-  const { item, difference, obstacle, coveredBy, present = [] } = finding;
+  const { item, difference, obstacle, present = [] } = finding;
   const known = situation.records.get(item.id);
   const isSettled = known?.progress === 'done' && known.line === item.line && known.isEnded !== true;
   const isHeir = handedOver.size > 0 && present.some(([subject]) => handedOver.has(subject));
   if (isSettled && difference === undefined && !isHeir) return undefined;
 
-  const isCovered =
-    coveredBy !== undefined &&
-    coveredBy !== '' &&
-    !situation.records.has(coveredBy) &&
-    (known?.subjects.length ?? 0) > 0;
   const isHarmed =
     known?.harmedBy !== undefined && known.harmedBy.since >= (situation.repairsFrom ?? Infinity);
-  const isAffected = isHeir || isCovered || isHarmed || situation.wereRight.has(item.id);
+  const isAffected = isHeir || isHarmed || situation.wereRight.has(item.id);
   if (isSettled && !isAffected && !situation.corrects && obstacle === undefined) return undefined;
 
   let record = recordOfDeclaration(item, known, situation);
-  if (isCovered) record = { ...record, coveredBy };
   if (isSettled && isAffected)
     record = { ...record, origin: { ...originOf(item, situation), rollout: situation.header.rollout?.id } };
   const action = obstacle !== undefined ? 'wait' : difference === undefined ? 'accept' : 'put';

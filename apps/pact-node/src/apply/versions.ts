@@ -36,12 +36,12 @@ export function recordOfDeclaration(
   const origin = originOf(item, arrival);
   if (record === undefined) return { line, origin, began: origin.since, progress: 'intended', subjects: [] };
 
-  const { began, subjects, coveredBy, earlier = [], inheritedJobs = [] } = record;
+  const { began, subjects, earlier = [], inheritedJobs = [] } = record;
   const next = {
     line,
     began,
     subjects,
-    coveredBy,
+
     progress: 'intended',
     replaces: appliedLine(record),
   } as const;

@@ -7,6 +7,7 @@ import { loadStored, storedBundlePath } from '../bundle/store.ts';
 import { runBundle } from '../follow/configuration.ts';
 import type { Invocation } from '../invocation.ts';
 import { isSecret } from '../kinds/paths/originals.ts';
+import { settingOf } from '../kinds/sysctl-files.ts';
 import { ExitError, print } from '../messages.ts';
 import { readSettings } from '../settings.ts';
 import { isReadableByAll, statOf } from '../system/files.ts';
@@ -20,7 +21,7 @@ function placeOf(name: string, key = ''): string {
   const declared = name.slice(name.indexOf(' ') + 1);
   if (/^(?:files|mounts) \//u.test(name)) return declared;
   if (!name.startsWith('kernel ')) return key;
-  return `/proc/sys/${/^[^./]*\//u.test(declared) ? declared : declared.replaceAll(/[./]/gu, (each) => (each === '.' ? '/' : '.'))}`;
+  return `/proc/sys/${settingOf(declared)}`;
 }
 
 /** Keeps the differences at and below the paths. An item that has ended is only among the differences. */

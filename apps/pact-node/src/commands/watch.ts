@@ -21,8 +21,8 @@ import type { Host } from '../system/host.ts';
 /** Without a commit, the node is compared with its configuration about this often. */
 const CHECK_SECONDS = 3_600;
 const FIRST_RETRY_SECONDS = 4;
-/** A unit can still cut the node off this long after its start. */
-const LOCKOUT_SECONDS = 10;
+/** A unit can still cut the node off this long after its start. In a rollout, the trial lasts until the node has passed. */
+const LOCKOUT_SECONDS = 25;
 const PROBLEMS_MAX = 6;
 
 interface Pause {
@@ -103,7 +103,9 @@ class Watcher {
     });
     if (!this.#isEmergency && loadTrials(host).open?.phase === 'applied') {
       this.#trialEnds = outcome.isSettling ? process.uptime() + LOCKOUT_SECONDS : 0;
-      outcome = (await settleTrial(this.#contact, outcome, outcome.isSettling)) ?? outcome;
+      outcome =
+        (await settleTrial(this.#contact, outcome, outcome.isSettling || header.rollout !== undefined)) ??
+        outcome;
     }
     this.#outcome = outcome;
     this.#printDifferences(header, outcome);
@@ -164,6 +166,7 @@ class Watcher {
     if (rollout !== undefined && !this.#isEmergency) {
       const check = await checkWave(host, rollout, outcome);
       if (check.state === 'passed') await resumeNode(host);
+      else this.#trialEnds = Math.max(this.#trialEnds, process.uptime() + 2 * FIRST_RETRY_SECONDS);
       return {
         progress: { ...progress, rollout: checkHeader(rollout.id, check) },
         seconds: check.state === 'checking' ? 3 : 15,

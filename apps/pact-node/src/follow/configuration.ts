@@ -10,7 +10,8 @@ import { say } from '../messages.ts';
 import { readLines } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { withLock } from '../system/lock.ts';
-import { beginTrial, inForce, loadTrials, saveTrials, withheldDifferences } from './trial.ts';
+import { saveNetwork } from './network-snapshot.ts';
+import { beginTrial, inForce, loadTrials, runsUnits, saveTrials, withheldDifferences } from './trial.ts';
 
 export interface ApplyOptions {
   readonly task: 'follow' | 'correct';
@@ -62,7 +63,11 @@ export function applyDownload(
       isBoot,
       releases: task === 'correct' && !isBoot,
     });
-    if (begun !== trials) saveTrials(host, begun);
+    if (begun !== trials) {
+      if (host.hasSystemd && !isBoot && begun.open?.items.some(runsUnits) === true)
+        await saveNetwork(host, sequence);
+      saveTrials(host, begun);
+    }
     storeBundle(host, bytes);
     const isClean = !existsSync(host.root + VERSION_PATH);
     if (mode === 'emergency' && !(isBoot && (isClean || existsSync(`${host.run}/fresh`)))) {
@@ -75,6 +80,13 @@ export function applyDownload(
     if (rollout !== undefined) noteRollout(host, rollout.id);
     const outcome = await runBundle(host, bundle, { task: mode === 'enforce' ? 'correct' : task, undoes });
     noteRollout(host, rollout?.id);
+    const resumed = beginTrial(begun, bundle, bundle, {
+      seconds,
+      isBoot,
+      releases: false,
+      differences: outcome.differences,
+    });
+    if (resumed !== begun) saveTrials(host, resumed);
     return outcome;
   });
 }

@@ -3,14 +3,15 @@
  * outage, and the node applies the change again. Both results are final.
  */
 import type { RunOutcome } from '../apply/outcome.ts';
+import { runOwnJobs } from '../apply/system-jobs.ts';
 import { loadStored } from '../bundle/store.ts';
 import { sleep } from '../journal/patience.ts';
-import { NEEDS_REBOOT } from '../kinds/kind.ts';
 import { say } from '../messages.ts';
 import type { Host } from '../system/host.ts';
 import { withLock } from '../system/lock.ts';
 import { runBundle } from './configuration.ts';
 import type { JournalContact } from './contact.ts';
+import { restoreNetwork } from './network-snapshot.ts';
 import { keepChange, loadTrials, saveTrials, type Trials, type TriedChange } from './trial.ts';
 
 /** A member that accepts connections is only busy. But a wrong MTU looks the same, and does not pass. */
@@ -60,9 +61,6 @@ async function wasMemberUp(contact: JournalContact, wentBack: number): Promise<b
   );
 }
 
-const awaitsReboot = ({ differences }: RunOutcome): boolean =>
-  differences.some(({ name, reason }) => name.startsWith('network ') && reason === NEEDS_REBOOT);
-
 /** A boot that finds no journal starts without a change that no member has confirmed. `watch` decides about it afterward. */
 export async function goBackForBoot(host: Host): Promise<void> {
   const { open } = loadTrials(host);
@@ -85,6 +83,13 @@ export async function settleTrial(
   const began = process.uptime();
   const outcome = last ?? (await runStored(host, open));
   if (outcome === undefined) return undefined;
+  if (open.phase === 'kept') {
+    await update(host, open, (trials) => keepChange(trials, outcome.differences));
+    return outcome;
+  }
+  if (open.phase === 'back' && outcome.hasOwnJobs) await runOwnJobs(host);
+  if (open.phase === 'back' && (await contact.probe()) !== 'reached')
+    await restoreNetwork(host, open.origin.since);
   const applied = process.uptime();
   const isReached = await reaches(contact, open.seconds);
   const turn = async (message: string, next: TriedChange): Promise<void> => {
@@ -96,8 +101,9 @@ export async function settleTrial(
   if (open.phase !== 'back') {
     if (isReached) {
       await update(host, open, (trials) => ({
-        ...keepChange(trials, awaitsReboot(outcome)),
-        open: staysOpen ? { ...open, phase: 'reached' } : undefined,
+        ...keepChange(trials, outcome.differences),
+        // After its own restart, the program must reach a member too.
+        open: staysOpen || outcome.hasOwnJobs ? { ...open, phase: 'reached' } : undefined,
       }));
       return outcome;
     }
@@ -109,8 +115,9 @@ export async function settleTrial(
   }
   if (!isReached) {
     say(`going back has not helped, so the journal has an outage: applying ${entry} again`);
-    await update(host, open, (trials) => keepChange(trials, !open.hasBooted));
-    return runStored(host, { ...open, phase: 'applied' });
+    const kept: TriedChange = { ...open, phase: 'kept' };
+    await update(host, open, (trials) => ({ ...trials, open: kept }));
+    return settleTrial(contact, undefined);
   }
   if (
     open.isSecondTry === true ||

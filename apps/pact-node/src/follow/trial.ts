@@ -20,8 +20,8 @@ interface ChangedItem {
 export interface TriedChange {
   readonly origin: Origin;
   readonly items: readonly ChangedItem[];
-  /** `reached`: a member has answered, but a unit is still starting. `back`: the node tries the former configuration. */
-  readonly phase: 'applied' | 'reached' | 'back';
+  /** `reached`: a member has answered, but a unit is still starting. `back`: the node tries the former configuration. `kept`: that has not helped. */
+  readonly phase: 'applied' | 'reached' | 'back' | 'kept';
   /** How long the node tries to reach a member. The change can replace that setting too. */
   readonly seconds: number;
   /** The node has booted with it, so its interfaces are in effect. */
@@ -33,8 +33,8 @@ export interface Trials {
   readonly open?: TriedChange | undefined;
   /** The changes that have cut the node off. */
   readonly held?: readonly TriedChange[];
-  /** Changed interfaces can only be tried at the next boot. */
-  readonly nextBoot?: readonly ChangedItem[];
+  /** The items of kept changes that are not in effect yet. Their trial begins when they are, and for interfaces at the next boot. */
+  readonly unfinished?: readonly ChangedItem[];
 }
 
 const CUT_OFF = 'failed: the change has cut the node off, so it has gone back';
@@ -50,15 +50,18 @@ export const loadTrials = (host: Host): Trials =>
 /** The caller holds the lock. They stay in memory if the disk is full or read-only. */
 export function saveTrials(host: Host, trials: Trials): void {
   const [disk, memory] = pathsOf(host);
-  const { open, held = [], nextBoot = [] } = trials;
+  const { open, held = [], unfinished = [] } = trials;
   try {
-    if (open !== undefined || held.length + nextBoot.length > 0) writeDurably(disk, JSON.stringify(trials));
+    if (open !== undefined || held.length + unfinished.length > 0) writeDurably(disk, JSON.stringify(trials));
     else if (existsSync(disk)) rmSync(disk);
     if (existsSync(memory)) rmSync(memory);
   } catch {
     writeDurably(memory, JSON.stringify(trials));
   }
 }
+
+export const runsUnits = ({ tried = '', former = '' }: ChangedItem): boolean =>
+  [tried, former].map(parseItem).some(({ type, jobs }) => type === 'unit' || jobs.length > 0);
 
 const byId = ({ items }: Bundle): Map<string, BundleItem> => new Map(items.map((item) => [item.id, item]));
 
@@ -111,19 +114,33 @@ export interface TrialStart {
   readonly isBoot: boolean;
   /** An administrator wants another attempt. */
   readonly releases: boolean;
+  /** After a run: how the node differs. */
+  readonly differences?: readonly Difference[];
 }
+
+/** An interface that has come up is in effect, also if it differs. */
+const awaitedNames = (differences: readonly Difference[]): ReadonlySet<string> =>
+  new Set(
+    differences.flatMap(({ name, reason, origin }) =>
+      origin !== undefined && /^(?:failed|needs reboot)|not mounted/u.test(reason) ? name : [],
+    ),
+  );
 
 /** Returns the trials after a download. A change is held back until the journal changes one of its items. Pure. */
 export function beginTrial(
   trials: Trials,
   stored: Bundle,
   next: Bundle,
-  { seconds, isBoot, releases }: TrialStart,
+  { seconds, isBoot, releases, differences }: TrialStart,
 ): Trials {
-  const { open, nextBoot = [] } = trials;
+  const { open, unfinished = [] } = trials;
   if (seconds === 0) return {};
   const isNew = stored.header.tag !== next.header.tag || (releases && withheldBy(trials).length > 0);
-  if (!isNew && (!isBoot || nextBoot.length === 0))
+  const awaited = differences && awaitedNames(differences);
+  const due = new Set(
+    unfinished.filter(({ name }) => (isBoot && name.startsWith('network ')) || awaited?.has(name) === false),
+  );
+  if (!isNew && due.size === 0)
     return isBoot && open ? { ...trials, open: { ...open, hasBooted: true } } : trials;
 
   const declared = byId(next);
@@ -132,16 +149,13 @@ export function beginTrial(
       !releases && items.every(({ id, name, tried }) => name === '' || declared.get(id)?.line === tried),
   );
   const unconfirmed = open?.phase === 'reached' ? undefined : open;
-  const confirmed = without(inForce(stored, trials), [
-    ...(unconfirmed?.items ?? []),
-    ...(isBoot ? nextBoot : []),
-  ]);
+  const confirmed = without(inForce(stored, trials), [...(unconfirmed?.items ?? []), ...due]);
   const items = changesBetween(confirmed, inForce(next, { held }));
   const origin = { since: next.header.sequence, rollout: next.header.rollout?.id };
   const hasBooted = isBoot || unconfirmed?.hasBooted === true;
   return {
     held,
-    nextBoot: isBoot ? [] : nextBoot,
+    unfinished: unfinished.filter((item) => !due.has(item)),
     open: items.some(({ name }) => name !== '')
       ? { origin, items, phase: 'applied', seconds, hasBooted }
       : undefined,
@@ -149,10 +163,16 @@ export function beginTrial(
 }
 
 /** Ends the open trial, and keeps its change. Pure. */
-export function keepChange({ open, held = [], nextBoot = [] }: Trials, awaitsReboot: boolean): Trials {
-  const waiting =
-    open?.items.filter(
-      ({ id, name }) => name.startsWith('network ') && !nextBoot.some((each) => each.id === id),
-    ) ?? [];
-  return { held, nextBoot: awaitsReboot ? [...nextBoot, ...waiting] : [] };
+export function keepChange(
+  { open, held = [], unfinished = [] }: Trials,
+  differences: readonly Difference[],
+): Trials {
+  const [awaited, known] = [awaitedNames(differences), new Set(unfinished.map(({ id }) => id))];
+  return {
+    held,
+    unfinished: [
+      ...unfinished,
+      ...(open?.items.filter(({ id, name }) => awaited.has(name) && !known.has(id)) ?? []),
+    ],
+  };
 }

@@ -5,7 +5,17 @@ import type { BundleHeader } from '../bundle/bundle.ts';
 import { readJson, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { runProgram } from '../system/programs.ts';
-import { hasFailed, isRunning, isStarting, isTask, mayBeInactive, showUnits } from '../units/systemd.ts';
+import {
+  hasEverStarted,
+  hasFailed,
+  hasQuit,
+  isRunning,
+  isStarting,
+  isTask,
+  mayBeInactive,
+  showUnits,
+  type UnitFacts,
+} from '../units/systemd.ts';
 import { OUTPUT_LENGTH_MAX, runHook } from './hooks.ts';
 
 export interface WaveCheck {
@@ -29,6 +39,11 @@ const UNFINISHED = /(?:needs reboot|is not mounted|not mounted yet)$/u;
 export const checkHeader = (id: number, { state, text }: WaveCheck): string =>
   `${String(id)} ${state} ${Buffer.from(text).subarray(0, 900).toString('base64')}`.trimEnd();
 
+/** A unit that an administrator has stopped is no problem of the change. */
+const shouldRun = (unit: UnitFacts): boolean =>
+  unit.UnitFileState === 'enabled' &&
+  !(unit.ActiveState === 'inactive' && hasEverStarted(unit) && !hasQuit(unit));
+
 /** The affected units are those that the change has started, and the enabled ones that its items name. */
 async function checkUnits(
   { started, named }: RunOutcome['rolloutUnits'],
@@ -37,9 +52,7 @@ async function checkUnits(
   const lookup = await showUnits([...started, ...named]);
   let starting: WaveCheck | undefined;
   // The cause comes before the units that have stopped with it.
-  const affected = [
-    ...new Set([...started, ...named.filter((name) => lookup(name).UnitFileState === 'enabled')]),
-  ];
+  const affected = [...new Set([...started, ...named.filter((name) => shouldRun(lookup(name)))])];
   for (const name of affected.sort((a, b) => Number(hasFailed(lookup(b))) - Number(hasFailed(lookup(a))))) {
     const unit = lookup(name);
     restarts[name] ??= unit.NRestarts;

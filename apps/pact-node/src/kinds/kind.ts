@@ -66,8 +66,6 @@ export interface Circumstances<Original = unknown> {
   readonly present?: readonly (readonly [subject: string, Original])[];
   /** Why the item can be neither compared nor changed now. */
   readonly obstacle?: string;
-  /** The ID of the mount that it waits for. */
-  readonly coveredBy?: string | undefined;
   /** The folders that `put` creates. */
   readonly newFolders?: readonly string[];
   /** The jobs of `put`, besides the declared ones. */
@@ -95,7 +93,7 @@ export interface ItemKind<Declared, Observed, Original = never> {
   ): Eventually<(declared: Declared, item: BundleItem) => Observed>;
   readonly fields: Comparisons<Declared, Observed>;
   /** Returns false if this system lacks the facts, as an image lacks a kernel. */
-  isComparable?(scene: Scene): boolean;
+  isComparable?(scene: Scene, item: BundleItem): boolean;
   circumstances?(sight: Sight<Declared, Observed>): Circumstances<Original>;
   /** Completes a present state before it becomes the original. */
   keep?(sight: Sight<Declared, Observed>, present: Original, isAsDeclared: boolean): Eventually<Original>;

@@ -1,4 +1,4 @@
-/** Sysctls. Arguments: a path below /proc/sys, which can be a pattern, and the value. */
+/** Sysctls. Arguments: a path below /proc/sys, which can be a pattern, and the value. Without a value, the node only keeps the original. */
 import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { SEPARATOR, type Bundle } from '../bundle/bundle.ts';
 import { statOf } from '../system/files.ts';
@@ -39,7 +39,9 @@ const COUPLED: readonly (readonly [RegExp, ...string[]])[] = [
 
 const declaredSettings = cached(
   ({ items }: Bundle) =>
-    new Set(items.flatMap(({ type, args }) => (type === 'sysctl' ? args.slice(0, 1) : []))),
+    new Set(
+      items.flatMap(({ type, args }) => (type === 'sysctl' && args.length > 1 ? args.slice(0, 1) : [])),
+    ),
 );
 
 /** Returns undefined if the setting is missing, or can only be written. */
@@ -96,6 +98,7 @@ export const sysctlKind: ItemKind<
       return other && unless(printed === printedForm(value, values), `is ${other[1]}`);
     },
   },
+  isComparable: (_, { args }) => args.length > 1,
   circumstances: ({ observed, scene: { host } }) => ({
     present: observed.values.map(([setting, value]) => [
       `sysctl ${setting}`,
@@ -137,9 +140,12 @@ export const sysctlKind: ItemKind<
     }
     if (known.some(({ setting, value }) => differs(setting, value))) throw new NotApplied(NEEDS_REBOOT);
   },
-  restoreJobs: (_, originals) =>
-    originals
-      .filter(({ isEarly }) => isEarly)
-      .flatMap(({ setting, coupled = [] }) => [setting, ...coupled.map(([other]) => other)])
-      .map((setting) => `sysctl/${setting}`),
+  // A file in sysctl.d can have taken the setting over.
+  restoreJobs: ({ declared, observed }, originals) =>
+    originals.length === 0 && observed.values.length > 0
+      ? [`sysctl/${declared.pattern}`]
+      : originals
+          .filter(({ isEarly }) => isEarly)
+          .flatMap(({ setting, coupled = [] }) => [setting, ...coupled.map(([other]) => other)])
+          .map((setting) => `sysctl/${setting}`),
 };

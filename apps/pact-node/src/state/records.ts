@@ -39,7 +39,7 @@ export interface ItemRecord {
   readonly inheritedJobs?: readonly string[] | undefined;
   /** The change after which it differed. */
   readonly harmedBy?: Origin | undefined;
-  /** The ID of a later mount. The path was written below it too. */
+  /** The ID of a later mount that hides the path. */
   readonly coveredBy?: string | undefined;
   /** What the system has shown right after the change. */
   readonly printed?: string | undefined;

@@ -2,6 +2,7 @@
 import { closeSync, constants, mkdirSync, openSync } from 'node:fs';
 import { statOf } from '../../system/files.ts';
 import { NotApplied, unless, type ItemKind } from '../kind.ts';
+import { subjectOf } from '../mounts/covers.ts';
 import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
 import { touch } from './labels.ts';
 import { setAttributes, unknownOwner, type OwnerIds } from './owners.ts';
@@ -27,10 +28,10 @@ export const directoryKind: ItemKind<OwnedPath, PathFacts, DirectoryOriginal> = 
   }),
   observer: pathObserver,
   fields: { path: (_, { stat }) => unless(stat?.isDirectory() === true, CHANGED), ...ATTRIBUTE_FIELDS },
-  circumstances({ declared: { path }, observed: { stat }, scene }) {
+  circumstances({ item, declared: { path }, observed: { stat }, scene }) {
     const present =
       stat?.isDirectory() === true ? { mode: stat.mode & 0o7777, uid: stat.uid, gid: stat.gid } : null;
-    const found = circumstancesOf(scene, path, `directory ${path}`, present);
+    const found = circumstancesOf(scene, path, `directory ${subjectOf(item)}`, present);
     return present === null && found.newFolders !== undefined
       ? { ...found, newFolders: [path, ...found.newFolders] }
       : found;

@@ -11,6 +11,7 @@ import {
 } from 'node:fs';
 import { statOf, targetOf } from '../../system/files.ts';
 import { NotApplied, unless, type Circumstances, type ItemKind, type Sight } from '../kind.ts';
+import { subjectOf } from '../mounts/covers.ts';
 import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
 import { keepManualVersion, keepPath, restorePath, type PathOriginal } from './originals.ts';
 import { setAttributes, unknownOwner } from './owners.ts';
@@ -28,11 +29,17 @@ interface Found {
 
 const SHARED = {
   circumstances: ({
+    item,
     declared: { path },
     observed: { stat },
     scene,
   }: Sight<Place, Found>): Circumstances<PathOriginal> =>
-    circumstancesOf(scene, path, path, stat?.isDirectory() === false ? { isUnknown: false } : null),
+    circumstancesOf(
+      scene,
+      path,
+      subjectOf(item),
+      stat?.isDirectory() === false ? { isUnknown: false } : null,
+    ),
   keep: keepPath,
   accept: ({ declared, scene }: Sight<Place, Found>): void => removeTemporary(scene, declared.path),
   restore: restorePath,

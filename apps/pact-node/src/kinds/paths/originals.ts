@@ -20,6 +20,7 @@ import { statOf, syncPath, targetOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { hasProgram, inBatches, mustRun, runProgram } from '../../system/programs.ts';
 import { NotApplied, type Scene, type Sight } from '../kind.ts';
+import { subjectOf } from '../mounts/covers.ts';
 import { committedPaths, isDelivered, isGenerated, isSecretOfArchive } from './archives.ts';
 import { fingerprintOf, prepareFolder, removeEmptyFolders, removeTemporary, replacePath } from './places.ts';
 
@@ -111,7 +112,11 @@ export function keepManualVersion({ item, declared: { path }, scene: { host, sta
   const applied = parseItem(state.records.get(item.id)?.replaces ?? '');
   const file = host.root + path;
   if (applied.type !== 'file' || applied.args[4] !== 'public' || statOf(file)?.isFile() !== true) return;
-  if ([applied.args[1], item.args[1], fingerprintOf(copyPath(host, path))].includes(fingerprintOf(file)))
+  if (
+    [applied.args[1], item.args[1], fingerprintOf(copyPath(host, subjectOf(item)))].includes(
+      fingerprintOf(file),
+    )
+  )
     return;
   const kept = `${host.state}/manual/${item.id}`;
   mkdirSync(dirname(kept), { recursive: true });
@@ -126,7 +131,7 @@ export async function restorePath(sight: PathSight, [original]: readonly PathOri
     declared: { path },
     scene,
   } = sight;
-  const [file, kept] = [scene.host.root + path, copyPath(scene.host, path)];
+  const [file, kept] = [scene.host.root + path, copyPath(scene.host, subjectOf(item))];
   removeTemporary(scene, path);
   // The file can have become a secret after its original was kept.
   if (original?.isUnknown === true && !isSecret(item)) {

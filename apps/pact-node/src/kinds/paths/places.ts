@@ -93,7 +93,7 @@ export function circumstancesOf<Original>(
 ): Circumstances<Original> {
   if (scene.host.isOffline && /^\/(?:run|dev|proc|sys)\//u.test(path)) return { obstacle: NOT_MOUNTED };
   const cover = unmountedPoints(scene).find(({ point }) => `${path}/`.startsWith(`${point}/`));
-  if (cover !== undefined) return { obstacle: NOT_MOUNTED, coveredBy: cover.id };
+  if (cover !== undefined) return { obstacle: NOT_MOUNTED };
   const { missing, isOutside } = folderAt(scene, dirname(path));
   return isOutside ? {} : { present: [[subject, present]], newFolders: missing };
 }

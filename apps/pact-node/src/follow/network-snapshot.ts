@@ -1,0 +1,65 @@
+/** A unit can leave routes and firewall rules behind when it stops. A node that is cut off restores them as they were before the change. */
+import { writeFileSync } from 'node:fs';
+import { readJson, writeDurably } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
+import { runProgram } from '../system/programs.ts';
+
+const LISTS = ['-4 route', '-6 route', '-4 rule', '-6 rule'] as const;
+
+interface NetworkSnapshot {
+  readonly sequence: number;
+  readonly lists: readonly (readonly string[] | undefined)[];
+  readonly firewall: string | undefined;
+}
+
+async function outputOf(program: string, args: readonly string[]): Promise<string | undefined> {
+  const { status, stdout } = await runProgram(program, args);
+  return status === 0 ? stdout : undefined;
+}
+
+/** Returns the lines as `ip` accepts them, without what the kernel and routers maintain. */
+async function readList(list: string): Promise<readonly string[] | undefined> {
+  return (await outputOf('ip', ['-oneline', ...list.split(' ')]))
+    ?.split('\n')
+    .filter((line) => line !== '' && !/ proto (?:kernel|ra) | expires /u.test(line))
+    .map((line) =>
+      line
+        .replace(/^(\d+):\s/u, 'priority $1 ')
+        .replaceAll(/\\| linkdown| dead/gu, '')
+        .trim(),
+    );
+}
+
+async function readSnapshot(sequence: number): Promise<NetworkSnapshot> {
+  const lists = await Promise.all(LISTS.map(readList));
+  return { sequence, lists, firewall: await outputOf('nft', ['--stateless', 'list', 'ruleset']) };
+}
+
+/** `sequence`: the entry that the node is about to apply. */
+export async function saveNetwork({ run }: Host, sequence: number): Promise<void> {
+  writeDurably(`${run}/network.json`, JSON.stringify(await readSnapshot(sequence)));
+}
+
+/** Does what it can. The next contact with a member shows whether that has helped. */
+export async function restoreNetwork({ run }: Host, sequence: number): Promise<void> {
+  const former = readJson(`${run}/network.json`) as NetworkSnapshot | undefined;
+  if (former?.sequence !== sequence) return;
+  const present = await readSnapshot(sequence);
+  for (const [at, list] of LISTS.entries()) {
+    const [then, now] = [former.lists[at], present.lists[at]];
+    if (!then || !now) continue;
+    // A route through a gateway needs the route to that gateway.
+    const lost = then
+      .filter((line) => !now.includes(line))
+      .sort((a, b) => Number(a.includes(' via ')) - Number(b.includes(' via ')));
+    const commands = [
+      ...now.filter((line) => !then.includes(line)).map((line) => `delete ${line}`),
+      ...lost.map((line) => `add ${line}`),
+    ];
+    for (const command of commands) await runProgram('ip', `${list} ${command}`.split(/\s+/u));
+  }
+  if (former.firewall === undefined || former.firewall === present.firewall) return;
+  // nft applies all of a file or nothing.
+  writeFileSync(`${run}/network.nft`, `flush ruleset\n${former.firewall}`);
+  await runProgram('nft', ['--file', `${run}/network.nft`]);
+}
