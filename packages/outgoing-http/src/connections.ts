@@ -3,7 +3,7 @@
  * stage. A shared agent of undici would continue to wait for a handshake or a proxy, and keep the process alive.
  */
 import type { SecureContext } from 'node:tls';
-import type { Dispatcher } from 'undici';
+import type { RequestSender } from './node-client.ts';
 
 export interface Destination {
   readonly origin: string;
@@ -14,7 +14,7 @@ export interface Destination {
 
 export interface Connection {
   readonly destination: Destination;
-  readonly dispatcher: Dispatcher;
+  readonly dispatcher: RequestSender;
   close(): void;
 }
 
@@ -43,9 +43,17 @@ export async function loadHttpClient(): Promise<void> {
 }
 
 async function create(destination: Destination): Promise<Connection> {
-  const { Client, ProxyAgent } = await import('undici');
   const { origin, proxy, trust } = destination;
   const closing = new AbortController();
+  if (!('WebAssembly' in globalThis)) {
+    const { nodeClient } = await import('./node-client.ts');
+    return {
+      destination,
+      dispatcher: nodeClient(origin, proxy, trust, closing.signal),
+      close: () => closing.abort(),
+    };
+  }
+  const { Client, ProxyAgent } = await import('undici');
   // The request has the time limits.
   const connect = { signal: closing.signal, timeout: 0, ...(trust && { secureContext: trust }) };
   const dispatcher =

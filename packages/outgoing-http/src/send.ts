@@ -1,7 +1,6 @@
 /** Sends one request to an outside service. */
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Dispatcher } from 'undici';
 import { trustOf, type ExtraAuthority } from './authorities.ts';
 import { keepConnection, takeConnection, type Connection, type Destination } from './connections.ts';
 import { HttpError, isHttpError, toHttpError } from './errors.ts';
@@ -94,7 +93,7 @@ async function destinationOf(
 }
 
 async function exchange(
-  dispatcher: Dispatcher,
+  dispatcher: Connection['dispatcher'],
   url: URL,
   { method, headers, body, maxResponseBytes }: HttpRequest,
   onProgress: () => void,

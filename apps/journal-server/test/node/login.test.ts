@@ -2,6 +2,7 @@
 import { spawn } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { once } from 'node:events';
+import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, beforeEach, expect, it } from 'vitest';
@@ -22,13 +23,13 @@ beforeEach(() => {
 afterAll(() => cluster.stop());
 
 /** Returns the exit status and the messages of each client, with the node first. */
-async function logInWithBoth(): Promise<readonly string[]> {
+async function logInWithBoth(program = 'sh', args = [PACT_NODE]): Promise<readonly string[]> {
   const image = new Image(cluster, 'n1');
   expect(await image.run('apply')).toMatchObject({ code: 0 });
   image.put('/etc/issue', image.root);
   const journal = ['--endpoint', cluster.only.grpc, '--ca', cluster.file('server-ca.pem')];
   const commands = [
-    spawn('sh', [PACT_NODE, 'commit', '--root', image.root, '/etc/issue', '-m', 'why']),
+    spawn(program, [...args, 'commit', '--root', image.root, '/etc/issue', '-m', 'why']),
     startCli(['login', '--device', ...journal], { env: { XDG_CONFIG_HOME: image.at('/home') } }),
   ];
   return Promise.all(
@@ -59,6 +60,11 @@ function answerForms(answer: (form: URLSearchParams) => object): void {
 
 it('the administrator logs in with a code', async () => {
   for (const result of await logInWithBoth()) expect(result).toMatch(/^0 /u);
+});
+
+it('the login needs no executable memory, which SELinux can forbid', async () => {
+  const [node] = await logInWithBoth(process.execPath, ['--jitless', join(PACT_NODE, '../../pact-node.cjs')]);
+  expect(node).toMatch(/^0 /u);
 });
 
 it('a provider can require PKCE for a code, as Keycloak does', async () => {

@@ -10,7 +10,10 @@ export function sleep(seconds: number, signal?: AbortSignal): Promise<void> {
       signal?.removeEventListener('abort', end);
       resolve();
     };
-    const timer = setTimeout(end, signal?.aborted === true ? 0 : Math.min(seconds * 1_000, 2 ** 31 - 1));
+    const timer = setTimeout(
+      end,
+      signal?.aborted === true ? 0 : Math.min(Math.max(0, seconds) * 1_000, 2 ** 31 - 1),
+    );
     signal?.addEventListener('abort', end);
   });
 }
