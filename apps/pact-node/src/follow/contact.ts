@@ -62,9 +62,9 @@ export class JournalContact {
   }
 
   /** Tries what a new process would try. */
-  async probe(): Promise<Reachability> {
+  async probe(seconds: number): Promise<Reachability> {
     try {
-      return await (await this.#readSettings()).journal.probe();
+      return await (await this.#readSettings()).journal.probe(seconds);
     } catch (error) {
       if (error instanceof ExitError) return 'unreached';
       throw error;

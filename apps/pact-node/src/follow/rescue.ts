@@ -18,13 +18,15 @@ import { keepChange, loadTrials, saveTrials, type Trials, type TriedChange } fro
 const BUSY_SECONDS_MAX = 600;
 /** If a member answers later than this after the way back, an outage can have ended by chance. */
 const PROMPT_SECONDS = 10;
-const PROBE_SECONDS = 5;
+/** A busy member gets more time with each attempt. */
+const [PROBE_SECONDS, PROBE_SECONDS_MAX] = [5, 40];
 
 async function reaches(contact: JournalContact, seconds: number): Promise<boolean> {
   const began = process.uptime();
-  for (let deadline = began + seconds; ;) {
+  for (let deadline = began + seconds, patience = PROBE_SECONDS; ;) {
     const isLast = process.uptime() >= deadline;
-    const reach = await contact.probe();
+    const reach = await contact.probe(patience);
+    patience = reach === 'busy' ? Math.min(2 * patience, PROBE_SECONDS_MAX) : PROBE_SECONDS;
     if (reach === 'reached') return true;
     if (reach === 'busy' && process.uptime() < began + BUSY_SECONDS_MAX)
       deadline = process.uptime() + seconds;
@@ -88,7 +90,7 @@ export async function settleTrial(
     return outcome;
   }
   if (open.phase === 'back' && outcome.hasOwnJobs) await runOwnJobs(host);
-  if (open.phase === 'back' && (await contact.probe()) !== 'reached')
+  if (open.phase === 'back' && (await contact.probe(PROBE_SECONDS)) !== 'reached')
     await restoreNetwork(host, open.origin.since);
   const applied = process.uptime();
   const isReached = await reaches(contact, open.seconds);

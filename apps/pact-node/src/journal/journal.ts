@@ -89,9 +89,9 @@ export class Journal {
     }
   }
 
-  /** Tries new connections for at most 5 s. Any answer of a verified member counts. */
-  async probe(): Promise<Reachability> {
-    return this.#members.probe((await this.#loadIdentity()).current());
+  /** Tries new connections for at most these seconds. Any answer of a verified member counts. */
+  async probe(seconds = 5): Promise<Reachability> {
+    return this.#members.probe((await this.#loadIdentity()).current(), seconds);
   }
 
   close(): void {

@@ -127,10 +127,10 @@ export class MemberList {
     }
   }
 
-  async probe(pair: KeyPair | undefined): Promise<Reachability> {
+  async probe(pair: KeyPair | undefined, seconds: number): Promise<Reachability> {
     this.#keep(undefined);
     const { probeMembers } = await import('./probe.ts');
-    const found = await probeMembers(this.#urls, { ca: this.#ca, pair });
+    const found = await probeMembers(this.#urls, { ca: this.#ca, pair }, seconds);
     if (typeof found === 'string') return found;
     this.#prefer(found.url);
     this.#keep({ ...found, pair });

@@ -8,7 +8,6 @@ export type Reachability = 'reached' | 'busy' | 'unreached';
 
 type Result = { readonly url: string; readonly connection: WebConnection } | Exclude<Reachability, 'reached'>;
 
-const PROBE_SECONDS = 5;
 /** All attempts start within this time. */
 const STAGGER_MS = 2_000;
 /** Every member serves this from memory, to any caller. */
@@ -17,14 +16,15 @@ const CHEAP_PATH = '/auth/discovery';
 export async function probeMembers(
   urls: readonly string[],
   trust: Pick<SocketOptions, 'ca' | 'pair'>,
+  seconds: number,
 ): Promise<Result> {
   const end = new AbortController();
   const { signal } = end;
   setMaxListeners(0, signal);
-  const timers = [setTimeout(() => end.abort(), PROBE_SECONDS * 1_000)];
+  const timers = [setTimeout(() => end.abort(), seconds * 1_000)];
   const attempts: Promise<Result>[] = [];
   for (const url of urls) {
-    const attempt = ask(url, { ...trust, signal, connectSeconds: PROBE_SECONDS }).then((result) => {
+    const attempt = ask(url, { ...trust, signal, connectSeconds: seconds }).then((result) => {
       if (typeof result !== 'string') end.abort();
       return result;
     });

@@ -1,6 +1,13 @@
 /** `GetProgress`: which nodes have applied a change. Each member knows the nodes that wait for it, so this asks all. */
 import { journal } from '@pact-journal/journal-proto';
-import { DELTA_KINDS, entrySeq, scopesIn, type JournalState, type Scope } from '@pact-journal/journal-state';
+import {
+  DELTA_KINDS,
+  entrySeq,
+  isNodeList,
+  scopesIn,
+  type JournalState,
+  type Scope,
+} from '@pact-journal/journal-state';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ChangeWaits, Follower } from '../boots/change-waits.ts';
 import type { Contacts } from '../boots/contacts.ts';
@@ -112,10 +119,12 @@ function effectOf(state: JournalState, sequences: readonly number[]): Omit<Await
   const names = deltas.flatMap((delta) =>
     DELTA_KINDS.flatMap((kind) => delta[kind].map(({ key }) => `${kind} ${key}`)),
   );
-  const movesNodes = entries.some(({ change, state_delta }) =>
-    change === undefined ? state_delta === null : change.groups.length + change.moves.length > 0,
-  );
-  const reachesTemplates = movesNodes || names.some(isTemplateInput);
+  const changesInputs = entries.some(({ change, entry_type, scope, sequence, state_delta }) => {
+    if (change !== undefined) return change.groups.length + change.moves.length > 0;
+    if (entry_type !== 'Rollback' || isNodeList(scope)) return state_delta === null;
+    return [...itemsIn([state.config.effect(sequence, scope)])].some(isTemplateInput);
+  });
+  const reachesTemplates = changesInputs || names.some(isTemplateInput);
   // A move or a rollback does not list its items. Nodes with the same scopes share the search for them.
   const byScopes = new Map<string, ReadonlySet<string>>();
   const concerns = (Node: string, name: string): boolean => {
