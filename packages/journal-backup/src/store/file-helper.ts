@@ -58,7 +58,8 @@ class Helper {
 
   constructor() {
     const child = fork(MAIN, {
-      execArgv: [],
+      // The sources must run without a build of the packages that they import.
+      execArgv: MAIN.pathname.endsWith('.ts') ? ['--conditions=@pact-journal/source'] : [],
       env: { ...process.env, NODE_OPTIONS: '' },
       serialization: 'advanced',
       // A helper that hangs must not keep the output of this process open.
