@@ -2,6 +2,7 @@
 import type { JournalState, StoredOverlay } from '@pact-journal/journal-state';
 import { canonicalContent, OVERLAY_RAW_BYTES_MAX, overlayContentOf } from '@pact-journal/overlay-builder';
 import { loadZstd } from '@pact-journal/zstd';
+import { reasonOf } from '@pact-journal/utilities';
 
 /**
  * Yields one line per wrong overlay. Ignores overlays that are out of date, because the server builds them again before
@@ -21,7 +22,7 @@ function checkOverlay(state: JournalState, overlay: StoredOverlay): string | und
   try {
     content = loadZstd().decompress(overlay.data, OVERLAY_RAW_BYTES_MAX);
   } catch (error) {
-    return `cannot be decompressed: ${error instanceof Error ? error.message : String(error)}`;
+    return `cannot be decompressed: ${reasonOf(error)}`;
   }
   const declared = overlayContentOf(state, overlay.vcluster_id);
   // Overlays of feature level 0 have plain mounts. Both forms stand for the same configuration.

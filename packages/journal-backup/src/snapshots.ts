@@ -4,6 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { toLogIndex, toTerm, type SnapshotSource, type StoredSnapshot } from '@pact-journal/raft-core';
 import { DirectorySnapshotStore, DiskFileSystem, isWalStorageError } from '@pact-journal/wal-storage';
+import { systemCode } from '@pact-journal/utilities';
 import { BackupError, damagedObject, isBackupError } from './errors.ts';
 import { chunkKey, snapshotKey } from './format/keys.ts';
 import type { Repository } from './format/repository.ts';
@@ -24,7 +25,7 @@ export class TemporarySnapshots {
     try {
       return new TemporarySnapshots(await mkdtemp(join(tmpdir(), 'pact-journal-verify-')));
     } catch (error) {
-      const why = error instanceof Error && 'code' in error ? String(error.code) : 'for an unknown reason';
+      const why = systemCode(error) ?? 'for an unknown reason';
       throw new BackupError(
         'unusable',
         `cannot create a temporary directory in ${tmpdir()} (${why}): set TMPDIR to another directory`,

@@ -5,7 +5,7 @@ export { cutLongWords } from './long-words.ts';
 /** @internal */
 export { lowerPriority } from './priority.ts';
 /** @internal */
-export { innermostReason, reasonOf, systemCode } from './reason.ts';
+export { ignoreMissing, innermostReason, reasonOf, systemCode } from './reason.ts';
 /** @internal */
 export { replaceFile, replaceFileDurably, replaceFileSync, syncDirectory } from './replace-file.ts';
 /** @internal */

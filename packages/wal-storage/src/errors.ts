@@ -1,4 +1,5 @@
 /** The errors and warnings of this package. */
+import { reasonOf, systemCode } from '@pact-journal/utilities';
 
 export type WalStorageErrorCode =
   // Damage. The member must not continue.
@@ -89,12 +90,6 @@ export function isWalStorageError(error: unknown, code?: WalStorageErrorCode): e
   );
 }
 
-/** Returns the error code of the operating system, such as `ENOSPC` or `EIO`. */
-export function systemErrorCode(error: unknown): string | undefined {
-  if (typeof error !== 'object' || error === null || !('code' in error)) return undefined;
-  return typeof error.code === 'string' ? error.code : undefined;
-}
-
 /**
  * Returns true if the fsync of a directory failed. It must not be retried: after a failed fsync, a second one may
  * succeed although the data was lost. The contents of a file can be written again first, but new names cannot.
@@ -108,15 +103,15 @@ const SHORTAGES: ReadonlySet<string | undefined> = new Set(['ENOSPC', 'EDQUOT', 
 
 /** Returns true if a system call failed because no disk space or no file descriptor was left. */
 export function isShortage(error: unknown): boolean {
-  return SHORTAGES.has(systemErrorCode(error)) && !isFailedDirectorySync(error);
+  return SHORTAGES.has(systemCode(error)) && !isFailedDirectorySync(error);
 }
 
 /** Describes a failed system call. `doing` completes "while ...". Rethrows errors that have no system error code. */
 export function ioError(error: unknown, doing: string, path: string): WalStorageError {
   if (isWalStorageError(error)) return error;
-  const code = systemErrorCode(error);
+  const code = systemCode(error);
   if (code === undefined) throw error;
-  const reason = error instanceof Error ? error.message : String(error);
+  const reason = reasonOf(error);
   const at = `while ${doing} (${path})`;
   const failure = (what: WalStorageErrorCode, message: string): WalStorageError =>
     new WalStorageError(what, message, { path, cause: error });

@@ -1,6 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { parse, TomlError } from 'smol-toml';
 import { tomlReason } from '@pact-journal/site-config/internal/text';
+import { systemCode } from '@pact-journal/utilities';
 import { ConfigError } from './errors.ts';
 
 /** A parsed TOML file that can return the line of a key. */
@@ -17,7 +18,7 @@ export async function readToml(path: string): Promise<TomlSource> {
   try {
     source = await readFile(path, 'utf8');
   } catch (error) {
-    const reason = error instanceof Error && 'code' in error ? String(error.code) : 'unknown error';
+    const reason = systemCode(error) ?? 'unknown error';
     throw new ConfigError(
       [
         {

@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { replaceFile, systemCode } from '@pact-journal/utilities';
+import { ignoreMissing, replaceFile } from '@pact-journal/utilities';
 import { namedMember } from '../tls/certificates.ts';
 import { Authority, type Issued } from './authority.ts';
 
@@ -22,12 +22,12 @@ export class CertsFolder {
 
   /** Returns undefined if there is no such file. */
   async read(file: string): Promise<string | undefined> {
-    return readFile(join(this.path, file), 'utf8').catch(unlessMissing);
+    return readFile(join(this.path, file), 'utf8').catch(ignoreMissing);
   }
 
   /** Returns the rest of the names of the folders `KIND-*`, sorted. */
   async names(kind: 'member' | 'user'): Promise<readonly string[]> {
-    const found = (await readdir(this.path, { withFileTypes: true }).catch(unlessMissing)) ?? [];
+    const found = (await readdir(this.path, { withFileTypes: true }).catch(ignoreMissing)) ?? [];
     return found
       .filter((item) => item.isDirectory() && item.name.startsWith(`${kind}-`))
       .map(({ name }) => name.slice(kind.length + 1))
@@ -80,9 +80,4 @@ export class CertsFolder {
       }),
     );
   }
-}
-
-function unlessMissing(error: unknown): undefined {
-  if (systemCode(error) === 'ENOENT') return undefined;
-  throw error;
 }

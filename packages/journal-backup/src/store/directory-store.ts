@@ -3,8 +3,8 @@ import { randomUUID } from 'node:crypto';
 import { setMaxListeners } from 'node:events';
 import { dirname, join } from 'node:path';
 import { BackupError, isBackupError, type BackupErrorCode } from '../errors.ts';
-import { ignoreMissing, type HelperCalls } from './file-calls.ts';
-import { systemCode } from '@pact-journal/utilities';
+import type { HelperCalls } from './file-calls.ts';
+import { ignoreMissing, systemCode } from '@pact-journal/utilities';
 import { callHelper, type HelperResult } from './file-helper.ts';
 import {
   assertKey,

@@ -4,7 +4,7 @@
  */
 import { constants } from 'node:fs';
 import { link, lstat, mkdir, open, opendir, rename, stat, unlink } from 'node:fs/promises';
-import { syncDirectory, systemCode } from '@pact-journal/utilities';
+import { ignoreMissing, syncDirectory } from '@pact-journal/utilities';
 
 export interface FileFacts {
   readonly sizeBytes: number;
@@ -109,10 +109,4 @@ export function fileCalls(progress: () => void): HelperCalls {
       }
     },
   };
-}
-
-/** Throws every error except ENOENT. */
-export function ignoreMissing(error: unknown): undefined {
-  if (systemCode(error) !== 'ENOENT') throw error;
-  return undefined;
 }

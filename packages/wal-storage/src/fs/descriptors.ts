@@ -3,7 +3,7 @@
  */
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
-import { systemErrorCode } from '../errors.ts';
+import { systemCode } from '@pact-journal/utilities';
 
 /** More than the log and the snapshots need at the same time. */
 const RESERVED = 16;
@@ -12,7 +12,7 @@ const reserve: number[] = [];
 
 /** Returns true if the process or the system had no file descriptor left. */
 export function isOutOfDescriptors(error: unknown): boolean {
-  const code = systemErrorCode(error);
+  const code = systemCode(error);
   return code === 'EMFILE' || code === 'ENFILE';
 }
 

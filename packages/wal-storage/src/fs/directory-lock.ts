@@ -15,7 +15,8 @@ import { closeSync, openSync, rmSync, statSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { WalStorageError, ioError, systemErrorCode } from '../errors.ts';
+import { systemCode } from '@pact-journal/utilities';
+import { WalStorageError, ioError } from '../errors.ts';
 import type { DirectoryLock, LockPurpose } from './file-system.ts';
 import { makeDirectory } from './make-directory.ts';
 
@@ -42,7 +43,7 @@ function listen(address: string): Promise<Server | undefined> {
       socket.end(`${process.pid}\n`);
     });
     server.once('error', (error) => {
-      if (systemErrorCode(error) === 'EADDRINUSE') resolve(undefined);
+      if (systemCode(error) === 'EADDRINUSE') resolve(undefined);
       else reject(error);
     });
     server.listen({ path: address, exclusive: true }, () => {
@@ -153,7 +154,7 @@ async function requireUnlocked(directory: string, path: string): Promise<void> {
 /** If the disk is full, the socket gets the inode of the spare file or of the socket file of a killed process. */
 async function listenOnFile(directory: string, path: string): Promise<Server> {
   const first = await listen(path).catch((error: unknown) => {
-    if (!FULL.has(systemErrorCode(error))) throw error;
+    if (!FULL.has(systemCode(error))) throw error;
     return undefined;
   });
   if (first !== undefined) return first;

@@ -2,7 +2,7 @@
 import { fdatasync, fsync, ftruncate, promises, read, write } from 'node:fs';
 import { fstatSync, readSync, renameSync, statSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { systemErrorCode } from '../errors.ts';
+import { ignoreMissing, systemCode } from '@pact-journal/utilities';
 import { closeDescriptor, openDescriptor, reserveDescriptors, withDescriptor } from './descriptors.ts';
 import { acquireDirectoryLock } from './directory-lock.ts';
 import type { DirectoryItem, DirectoryLock, FileSystem, LockPurpose, OpenFile } from './file-system.ts';
@@ -138,12 +138,7 @@ export class DiskFileSystem implements FileSystem {
   }
 
   async size(path: string): Promise<number | undefined> {
-    try {
-      return (await promises.stat(path)).size;
-    } catch (error) {
-      if (systemErrorCode(error) === 'ENOENT') return undefined;
-      throw error;
-    }
+    return (await promises.stat(path).catch(ignoreMissing))?.size;
   }
 
   // The file has the deprecated `empty` too. With two generic signatures, a subclass may still return any `OpenFile`.
@@ -158,7 +153,7 @@ export class DiskFileSystem implements FileSystem {
     try {
       return openFile(path, 'r+');
     } catch (error) {
-      if (systemErrorCode(error) !== 'ENOENT') throw error;
+      if (systemCode(error) !== 'ENOENT') throw error;
       return openFile(path, 'wx+');
     }
   }
@@ -178,11 +173,7 @@ export class DiskFileSystem implements FileSystem {
   }
 
   async remove(path: string): Promise<void> {
-    try {
-      await promises.unlink(path);
-    } catch (error) {
-      if (systemErrorCode(error) !== 'ENOENT') throw error;
-    }
+    await promises.unlink(path).catch(ignoreMissing);
   }
 
   async syncDirectory(path: string): Promise<void> {

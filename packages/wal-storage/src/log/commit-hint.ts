@@ -4,6 +4,7 @@
  * the append.
  */
 import { join } from 'node:path';
+import { reasonOf } from '@pact-journal/utilities';
 import { isShortage } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { FileSystem, OpenFile } from '../fs/file-system.ts';
@@ -72,7 +73,7 @@ export class CommitHint {
       // If the disk is full, the next commit retries, and the log store reports the problem.
       if (isShortage(error)) return;
       this.#failed = true;
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = reasonOf(error);
       this.#warn({
         code: 'commitHintNotWritten',
         message: `writing ${this.#path}: ${reason}. No data is lost: after a restart, this member gets the commit index from the leader`,

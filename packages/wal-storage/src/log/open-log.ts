@@ -1,6 +1,7 @@
 /** Checks and recovers the log at startup. RECOVERY.md lists every case. */
 import { dirname, join } from 'node:path';
-import { WalStorageError, ioError, systemErrorCode } from '../errors.ts';
+import { systemCode } from '@pact-journal/utilities';
+import { WalStorageError, ioError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 import { BOUNDS_FILE, COMMITTED_FILE, IDENTITY_FILE, VOTE_FILE, walFileName } from '../layout.ts';
@@ -204,7 +205,7 @@ async function listDirectory(fileSystem: FileSystem, path: string): ReturnType<F
   try {
     return await fileSystem.list(path);
   } catch (error) {
-    if (systemErrorCode(error) === 'ENOENT') {
+    if (systemCode(error) === 'ENOENT') {
       throw new WalStorageError('metadataMissing', `the directory ${path} is missing`, {
         path,
         repair: REJOIN_REPAIR,

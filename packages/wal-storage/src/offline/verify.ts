@@ -1,7 +1,7 @@
 /** Checks a whole directory and reports all damage, not only the first problem. */
 import { join } from 'node:path';
-import { TimeSlicer } from '@pact-journal/utilities';
-import { WalStorageError, ioError, isWalStorageError, systemErrorCode } from '../errors.ts';
+import { TimeSlicer, systemCode } from '@pact-journal/utilities';
+import { WalStorageError, ioError, isWalStorageError } from '../errors.ts';
 import { DiskFileSystem } from '../fs/disk.ts';
 import type { DirectoryLock, FileSystem, LockPurpose } from '../fs/file-system.ts';
 import { layoutOf, walFileName } from '../layout.ts';
@@ -197,7 +197,7 @@ async function requireDirectory<Result>(path: string, read: () => Promise<Result
   try {
     return await read();
   } catch (error) {
-    if (systemErrorCode(error) !== 'ENOENT') throw ioError(error, 'reading the directory', path);
+    if (systemCode(error) !== 'ENOENT') throw ioError(error, 'reading the directory', path);
     throw new WalStorageError('metadataMissing', `the directory ${path} is missing`, { path, cause: error });
   }
 }
@@ -257,7 +257,7 @@ function reportIfReadable(
   try {
     return reportOnFile(buffer.read(fileSystem, path), file, next);
   } catch (error) {
-    if (systemErrorCode(error) !== 'EIO') throw ioError(error, 'reading the log', path);
+    if (systemCode(error) !== 'EIO') throw ioError(error, 'reading the log', path);
     const end = {
       kind: 'damaged',
       reason: 'cannot be read (EIO)',

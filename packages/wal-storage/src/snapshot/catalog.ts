@@ -1,7 +1,8 @@
 /** Keeps track of the snapshots and chunks on disk, and deletes the ones that are no longer needed. */
 import { join } from 'node:path';
 import type { SnapshotChunkRef, StoredSnapshot } from '@pact-journal/raft-core';
-import { WalStorageError, isWalStorageError, systemErrorCode } from '../errors.ts';
+import { reasonOf, systemCode } from '@pact-journal/utilities';
+import { WalStorageError, isWalStorageError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 import { chunkFileName, parseChunkFileName, parseSnapshotFileName, snapshotFileName } from '../layout.ts';
@@ -179,8 +180,8 @@ export class SnapshotCatalog {
     } catch (error) {
       // A read error of the disk (EIO) counts as damage.
       const cause = isWalStorageError(error, 'io') ? error.cause : error;
-      if (!isWalStorageError(error, 'corrupt') && systemErrorCode(cause) !== 'EIO') throw error;
-      this.#warnOfUnusable(path, index, error instanceof Error ? error.message : String(error));
+      if (!isWalStorageError(error, 'corrupt') && systemCode(cause) !== 'EIO') throw error;
+      this.#warnOfUnusable(path, index, reasonOf(error));
     }
     return undefined;
   }
@@ -301,7 +302,7 @@ export class SnapshotCatalog {
       await this.#removeSnapshots(rest.filter((record) => !leased.includes(record)));
       await this.#removeChunks();
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = reasonOf(error);
       const path = this.#layout.snapshots;
       this.#warn({
         code: 'cleanupFailed',

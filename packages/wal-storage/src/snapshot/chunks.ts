@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { loadZstd } from '@pact-journal/zstd';
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer, reasonOf } from '@pact-journal/utilities';
 import type { Decompressor } from '@pact-journal/zstd';
 import { WalStorageError, ioError } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
@@ -174,7 +174,7 @@ function decompress(path: string, content: Uint8Array, chunk: ChunkInfo, decompr
     if (raw.length === chunk.rawSizeBytes) return raw;
     throw new Error(`it decompresses to ${raw.length} bytes instead of ${chunk.rawSizeBytes}`);
   } catch (error) {
-    const reason = error instanceof Error ? error.message : String(error);
+    const reason = reasonOf(error);
     throw new WalStorageError('corrupt', `${path} does not match the manifest of the snapshot: ${reason}`, {
       path,
       cause: error,

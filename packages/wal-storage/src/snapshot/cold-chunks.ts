@@ -6,7 +6,8 @@ import { createHash } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import type { SnapshotSource } from '@pact-journal/raft-core';
 import { loadZstd } from '@pact-journal/zstd';
-import { WalStorageError, ioError, systemErrorCode } from '../errors.ts';
+import { systemCode } from '@pact-journal/utilities';
+import { WalStorageError, ioError } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 import { chunkFileName } from '../layout.ts';
 import { writeWholeFile } from '../meta/replace-file.ts';
@@ -42,7 +43,7 @@ export function readColdChunk(fileSystem: FileSystem, chunk: ColdChunk): Iterabl
   try {
     sizeBytes = fileSystem.readSync(path, content, 0);
   } catch (error) {
-    if (systemErrorCode(error) !== 'ENOENT') throw ioError(error, 'reading a chunk of a snapshot', path);
+    if (systemCode(error) !== 'ENOENT') throw ioError(error, 'reading a chunk of a snapshot', path);
     throw new WalStorageError('corrupt', `${path} is missing`, { path, cause: error });
   }
   return decodeChunk(path, content.subarray(0, sizeBytes), chunk, loadZstd(), (lines, count) => {
@@ -56,7 +57,7 @@ export async function isColdChunkIntact(fileSystem: FileSystem, chunk: ColdChunk
   try {
     return await isIntact(fileSystem, chunk.path, chunk);
   } catch (error) {
-    if (systemErrorCode(error) === 'EIO') return false;
+    if (systemCode(error) === 'EIO') return false;
     throw ioError(error, 'checking a chunk of a snapshot', chunk.path);
   }
 }

@@ -1,5 +1,6 @@
 /** Simulates a power failure at every system call of a workload, and checks every disk that could result. */
 import { createHash } from 'node:crypto';
+import { reasonOf } from '@pact-journal/utilities';
 import { crashImages } from './crash-images.ts';
 import type { CrashImageOptions } from './crash-images.ts';
 import { FaultyFileSystem } from './faulty-file-system.ts';
@@ -110,7 +111,7 @@ class Explorer<Promised> {
     try {
       await this.#options.check(new FaultyFileSystem(image.disk), image.promised);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = reasonOf(error);
       throw new Error(`after a power cut at ${image.where}: ${reason}`, { cause: error });
     }
   }
@@ -119,7 +120,7 @@ class Explorer<Promised> {
     try {
       await this.#options.checkKilled?.(new FaultyFileSystem(image.disk), image.promised);
     } catch (error) {
-      const reason = error instanceof Error ? error.message : String(error);
+      const reason = reasonOf(error);
       throw new Error(`after being killed at ${image.where}: ${reason}`, { cause: error });
     }
   }

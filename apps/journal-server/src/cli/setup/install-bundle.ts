@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CliError } from '@pact-journal/journal-cli/internal/commands';
-import { reasonOf, systemCode, syncDirectory } from '@pact-journal/utilities';
+import { ignoreMissing, reasonOf, syncDirectory, systemCode } from '@pact-journal/utilities';
 import { isConfigError, loadConfig, type ServerConfig } from '../../config/index.ts';
 import { findPackage } from '../../package-folder.ts';
 import { checkCertificates, checkDataDirectory } from '../doctor/machine.ts';
@@ -139,8 +139,5 @@ async function replace(path: string, text: string, groupId: number, mode: number
 }
 
 async function readIfThere(path: string): Promise<string | undefined> {
-  return readFile(path, 'utf8').catch((error: unknown) => {
-    if (systemCode(error) === 'ENOENT') return undefined;
-    throw error;
-  });
+  return readFile(path, 'utf8').catch(ignoreMissing);
 }

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { SEAL_BYTES, type Decrypt } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
-import { syncDirectory } from '@pact-journal/utilities';
+import { ignoreMissing, syncDirectory, systemCode } from '@pact-journal/utilities';
 
 export const KEY_BYTES = 32;
 const CIPHER = 'aes-256-gcm';
@@ -32,9 +32,7 @@ export class KeyRing {
   async load(keyId: string): Promise<boolean> {
     if (this.#keys.has(keyId)) return true;
     const path = this.#pathOf(keyId);
-    const text = await readFile(path, 'utf8').catch((error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') throw error;
-    });
+    const text = await readFile(path, 'utf8').catch(ignoreMissing);
     if (text === undefined) return false;
     const key = Buffer.from(text, 'base64');
     if (keyIdOf(key) !== keyId) throw new Error(`${path} does not contain the key ${keyId}`);
@@ -45,7 +43,7 @@ export class KeyRing {
   /** Reads all keys in the directory. Never rejects. */
   async loadAll(onError: (error: unknown) => void): Promise<void> {
     const names = await readdir(this.directory).catch((error: unknown) => {
-      if ((error as NodeJS.ErrnoException).code !== 'ENOENT') onError(error);
+      if (systemCode(error) !== 'ENOENT') onError(error);
     });
     for (const name of names ?? [])
       if (name.endsWith('.key')) await this.load(name.slice(0, -'.key'.length)).catch(onError);
