@@ -651,6 +651,10 @@ importers:
       '@pact-journal/zstd':
         specifier: workspace:*
         version: link:../zstd
+    devDependencies:
+      fast-check:
+        specifier: 'catalog:'
+        version: 4.10.2
 
   packages/journal-cli:
     dependencies:

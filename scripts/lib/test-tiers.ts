@@ -17,9 +17,10 @@ const QUICK_IN_SERVER = [
   'server/enrollment/*',
   'server/fleet/*',
   'server/levels/*',
+  'server/queries/query-service',
   'server/raft/{leader-client,precheck,removal,writer}',
-  'server/rpc/{documented-limits,repeats,request-limits}',
-  'server/services/{first-release,pages,query-service,services}',
+  'server/rpc/{documented-limits,pages,repeats,request-limits}',
+  'server/services/{first-release,services}',
   'stored/*',
   'telemetry/{event-loop-delay,span-queue}',
 ].map((pattern) => testFiles(`${SERVER}/${pattern}`));
