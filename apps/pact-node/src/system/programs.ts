@@ -44,6 +44,15 @@ export function endPrograms(): void {
 export const hasProgram = (name: string): boolean =>
   (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(`${folder}/${name}`));
 
+/** Keeps the exit status of the program. */
+const THROUGH_PIPE = 'output=$("$@"); status=$?; [ -z "$output" ] || printf "%s\\n" "$output"; exit $status';
+
+/** Node reads output from sockets. SELinux confines these programs, and lets them write only to pipes. */
+const commandLineOf = (program: string, args: readonly string[]): readonly [string, readonly string[]] =>
+  (program === 'ip' || program === 'nft') && existsSync('/sys/fs/selinux/enforce')
+    ? ['sh', ['-c', THROUGH_PIPE, 'sh', program, ...args]]
+    : [program, args];
+
 /** Never rejects. The time limit and an abort end the program with all its children. */
 export function runProgram(
   program: string,
@@ -51,7 +60,7 @@ export function runProgram(
   { timeoutMs = 60_000, signal, descriptor, onlyTail = false }: ProgramOptions = {},
 ): Promise<ProgramResult> {
   return new Promise<ProgramResult>((resolve) => {
-    const child = spawn(program, args, {
+    const child = spawn(...commandLineOf(program, args), {
       detached: true,
       stdio: ['ignore', 'pipe', 'pipe', ...(descriptor === undefined ? [] : [descriptor])],
       env: { ...process.env, LC_ALL: 'C', SYSTEMD_COLORS: '0' },

@@ -91,5 +91,6 @@ export async function readNetwork(): Promise<NetworkFacts> {
     routesOf('-4'),
     routesOf('-6'),
   ]);
+  if (devices.length === 0) throw new Error('ip -json lists no interface');
   return { devices, routes: [...four, ...six], ...resolverSettings() };
 }
