@@ -8,7 +8,8 @@ import type { ApplyOutcome } from './apply/outcome.ts';
 import type { Sha256 } from './canonical.ts';
 import { EffectiveConfigs } from './config/effective.ts';
 import { resolveKey } from './config/resolve.ts';
-import { NodeDeltas } from './config/node-delta.ts';
+import { layersIn } from './config/layers-of.ts';
+import { narrowDifferences, NodeDeltas } from './config/node-delta.ts';
 import { driftedNodes, withAssignment, type DriftedNode } from './deprecated.ts';
 import { checkSequence, type Moment } from './moment/moment.ts';
 import type { EvictOptions } from './past/cold-store.ts';
@@ -387,7 +388,7 @@ export class JournalState implements JournalView {
    * the value of the virtual cluster as `previous`. If `vclusterId` is null, compares with the global scope.
    */
   nodeDifferences(nodeId: ComputeNodeId, vclusterId: VClusterId | null): StateDelta {
-    return this.#deltas.differencesIn(nodeId, vclusterId);
+    return narrowDifferences(layersIn(this.#tables, { Node: nodeId }, vclusterId));
   }
 
   /**

@@ -28,7 +28,6 @@ import {
   isPartial,
   overriding,
   resolveKey,
-  resolveKeyAt,
   sameDeclared,
   VersionReader,
 } from './resolve.ts';
@@ -52,9 +51,19 @@ export interface FoldDraft {
   widerLayers(scope: LayerScope): readonly LayerView[];
 }
 
-/** Returns what follows a kept value when a wider scope sets the key in the entry `seq`. */
-export function afterKept(cell: KeyCell, seq: number): readonly [KeyVersion, Declared] {
-  const own = coveredBy(cell.setBy, cell);
+/**
+ * A kept value ends when a wider scope sets the key. Returns what follows the version `kept` of a cell, or undefined if it stays.
+ * `wider`: the versions of the key in wider scopes. Only those after the entry `since` count.
+ */
+export function afterKept(
+  cell: KeyCell,
+  wider: readonly (KeyVersion | undefined)[],
+  since = UNSET,
+  kept: KeyVersion = cell,
+): readonly [KeyVersion, Declared] | undefined {
+  const seq = Math.max(...wider.map((version) => version?.seq ?? UNSET));
+  if (kept.isKept !== true || seq <= since) return undefined;
+  const own = coveredBy(kept.setBy, cell);
   return [{ seq, setBy: own?.set_by ?? UNSET }, own];
 }
 
@@ -65,6 +74,9 @@ interface LostValue {
   readonly wanted: Declared;
 }
 
+const sameLayers = (a: readonly LayerView[], b: readonly LayerView[]): boolean =>
+  a.length === b.length && a.every((layer, at) => layer === b[at]);
+
 /** Returns the keys whose value in the layers `then` was another one right after `target` than it is in `now`. */
 function lostBetween(
   then: readonly LayerView[],
@@ -72,12 +84,12 @@ function lostBetween(
   target: number,
   reader: VersionReader,
 ): readonly LostValue[] {
-  const reassigned = then.length !== now.length || then.some((layer, at) => layer !== now[at]);
+  const reassigned = !sameLayers(then, now);
   const lost: LostValue[] = [];
   for (const wider of new Set([...then, ...now])) {
     for (const { of, seq } of wider.allCells()) {
       if (seq <= target && !reassigned) continue;
-      const wanted = resolveKeyAt(then, of, target, reader);
+      const wanted = resolveKey(then, of, reader.at(target));
       if (!sameDeclared(wanted, resolveKey(now, of))) lost.push({ of, wanted });
     }
   }
@@ -192,11 +204,12 @@ export class ConfigFold {
     // A draft calls `afterKept` when it reads a cell, so it never visits all nodes.
     if (of.kept === 0 || isNode(layer.scope) || this.#draft !== undefined) return;
     for (const cell of of.cells) {
-      const { isKept, scope } = cell;
-      const narrower: Layer | undefined =
-        isKept && scope !== layer.scope ? this.#scopes.find(scope) : undefined;
-      if (narrower === undefined || !this.#widerLayers(narrower.scope, version.seq).includes(layer)) continue;
-      narrower.set(of, ...afterKept(cell, version.seq));
+      const narrower = cell.isKept ? this.#scopes.find(cell.scope) : undefined;
+      if (narrower === undefined) continue;
+      const isWider = this.#widerLayers(narrower.scope, version.seq).includes(layer);
+      const next = afterKept(cell, isWider ? [version] : []);
+      if (next === undefined) continue;
+      narrower.set(of, ...next);
       narrower.version = version.seq;
     }
   }
@@ -277,15 +290,17 @@ export class ConfigFold {
     isRestored: (of: ConfigKey) => boolean,
   ): (scope: LayerScope, sequence: number) => readonly LostValue[] {
     const known = new Map<string, readonly LostValue[]>();
+    let last:
+      { then: readonly LayerView[]; now: readonly LayerView[]; lost: readonly LostValue[] } | undefined;
     return (scope, sequence) => {
       const then = this.#widerLayers(scope, target);
       const now = this.#presentWider(scope, sequence);
+      if (last && sameLayers(last.then, then) && sameLayers(last.now, now)) return last.lost;
       const key = [then, now].map((layers) => layers.map(({ number }) => number).join()).join(' ');
-      let lost = known.get(key);
-      if (lost === undefined) {
-        lost = lostBetween(then, now, target, reader).filter(({ of }) => isRestored(of));
-        known.set(key, lost);
-      }
+      const lost =
+        known.get(key) ?? lostBetween(then, now, target, reader).filter(({ of }) => isRestored(of));
+      known.set(key, lost);
+      last = { then, now, lost };
       return lost;
     };
   }
@@ -327,10 +342,7 @@ export class ConfigFold {
         for (const layer of layers) {
           const cell = layer.cell(of);
           if (cell === undefined || cell.setBy !== expired) continue;
-          const standing = this.#newestStanding(cell);
-          const covered = standing && coveredBy(standing.setBy, cell);
-          const uncovered = covered && { seq: covered.set_by, setBy: covered.set_by, isKept: false };
-          const previous = this.#hasEnded(standing, cell, layer, entry.sequence) ? uncovered : standing;
+          const previous = this.#uncovered(cell, entry.sequence);
           const { setBy, isKept = false } = previous ?? { setBy: UNSET };
           this.#set(layer, of, { seq: entry.sequence, setBy, isKept }, reader.read(cell, previous));
         }
@@ -338,12 +350,13 @@ export class ConfigFold {
     }
   }
 
-  /** Returns true if the value was kept only until a wider scope changed the key, and one has changed it. */
-  #hasEnded(version: KeyVersion | undefined, { of }: KeyCell, layer: FoldLayer, sequence: number): boolean {
-    if (version?.isKept !== true) return false;
-    return this.#widerLayers(layer.scope, sequence).some(
-      (wider) => (wider.cell(of)?.seq ?? UNSET) > version.seq,
-    );
+  /** Returns the version that follows the end of a TTL. A kept value can have ended in the meantime. */
+  #uncovered(cell: KeyCell, sequence: number): KeyVersion | undefined {
+    const standing = this.#newestStanding(cell);
+    if (standing?.isKept !== true) return standing;
+    const wider = this.#widerLayers(cell.scope, sequence).map((layer) => layer.cell(cell.of));
+    const [next] = afterKept(cell, wider, standing.seq, standing) ?? [];
+    return next === undefined ? standing : { seq: next.setBy, setBy: next.setBy };
   }
 
   /** Returns what a cell will declare when all TTLs have ended. `expires`: returns true for an entry whose TTL still runs. */

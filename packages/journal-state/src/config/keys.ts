@@ -1,8 +1,9 @@
 import { LargeList, LargeMap } from '../past/large.ts';
 import { canonicalKey } from '../parse/canonical-key.ts';
+import { compareKeys, mapKinds } from '../parse/delta.ts';
 import { Past } from '../past/past.ts';
 import { recordDigest } from '../table-digest.ts';
-import type { DeltaKind } from '../types.ts';
+import { DELTA_KINDS, type DeltaKind } from '../types.ts';
 import type { ConfigKey } from './cell.ts';
 import { VersionLog } from './versions.ts';
 
@@ -10,18 +11,12 @@ import { VersionLog } from './versions.ts';
 const SPELLINGS_MAX = 16;
 const NO_KEYS: readonly ConfigKey[] = [];
 
+export const byKindAndKey = (a: ConfigKey, b: ConfigKey): number =>
+  DELTA_KINDS.indexOf(a.kind) - DELTA_KINDS.indexOf(b.kind) || compareKeys(a.key, b.key);
+
 /** All keys that any scope has ever declared. */
 export class KeyTable {
-  readonly #kinds: { readonly [Kind in DeltaKind]: LargeMap<string, ConfigKey> } = {
-    mounts: new LargeMap(),
-    files: new LargeMap(),
-    network: new LargeMap(),
-    services: new LargeMap(),
-    kernel: new LargeMap(),
-    packages: new LargeMap(),
-    gpu: new LargeMap(),
-  };
-
+  readonly #kinds = mapKinds(() => new LargeMap<string, ConfigKey>());
   /** The keys that are not in their canonical spelling, by `kind/canonical key`. */
   readonly #unusual = new LargeMap<string, readonly ConfigKey[]>();
   /** All keys by their numbers. */

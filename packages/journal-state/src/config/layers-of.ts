@@ -57,4 +57,5 @@ export const isNode = (scope: LayerScope): scope is { readonly Node: string } =>
   scope !== 'Global' && 'Node' in scope;
 
 /** Returns true for the layers that are not a part of an overlay. These belong to groups and nodes. */
-export const isNarrow = ({ scope }: LayerView): boolean => scope !== 'Global' && !('VCluster' in scope);
+export const isNarrow = ({ scope }: Pick<LayerView, 'scope'>): boolean =>
+  scope !== 'Global' && !('VCluster' in scope);

@@ -1,12 +1,11 @@
 import { EMPTY_DELTA, mapKinds, compareKeys } from '../parse/delta.ts';
-import { DELTA_KINDS } from '../types.ts';
-import type { ComputeNodeId, DeltaItem, DeltaKind, StateDelta, VClusterId } from '../types.ts';
+import type { ComputeNodeId, DeltaItem, DeltaKind, StateDelta } from '../types.ts';
 import type { EffectiveItem, NodeDelta } from '../view.ts';
 import type { EffectiveConfigs } from './effective.ts';
 import { stampOf } from './effective.ts';
 import { resolveKey, sameDeclared } from './resolve.ts';
-import type { ConfigKey, KeyCell } from './cell.ts';
-import { isNarrow } from './layers-of.ts';
+import type { ConfigKey, Declared, KeyCell } from './cell.ts';
+import { isNarrow, isNode } from './layers-of.ts';
 import type { LayerView } from './layer.ts';
 
 /**
@@ -49,49 +48,27 @@ export class NodeDeltas {
     return result;
   }
 
-  /** Returns the values of the node that would differ from this virtual cluster, or from the global scope if it is null. */
-  differencesIn(nodeId: ComputeNodeId, vclusterId: VClusterId | null): StateDelta {
-    const layers = this.#configs.layersOfNodeIn(nodeId, vclusterId);
-    const narrow = layers.filter(isNarrow);
-    const wider = layers.slice(0, layers.length - narrow.length);
-    return mapKinds((kind) =>
-      declaredKeys(narrow, kind).flatMap((of) => {
-        const [from, to] = [resolveKey(wider, of), resolveKey(layers, of)];
-        return sameDeclared(from, to) ? [] : (changeItem(of.key, from ?? undefined, to ?? undefined) ?? []);
-      }),
-    );
-  }
-
-  /** Returns the number of keys in which the node differs from its virtual cluster. */
-  deviations(nodeId: ComputeNodeId): number {
+  /** Returns the cells in which the node differs from its virtual cluster, in any order. */
+  deviatingCells(nodeId: ComputeNodeId): KeyCell[] {
     const layers = this.#configs.layers({ Node: nodeId });
-    const own = ownLayer(layers);
-    if (own === undefined) return 0;
+    const own = layers.at(-1);
+    if (own === undefined || !isNode(own.scope)) return [];
     const wider = layers.slice(0, -1);
-    let count = 0;
-    for (const cell of own.allCells()) if (deviates(cell, own, wider)) count += 1;
-    return count;
-  }
-
-  /** Returns the cells in which the node differs from its virtual cluster. */
-  *deviatingCells(nodeId: ComputeNodeId): Generator<KeyCell, void, undefined> {
-    const layers = this.#configs.layers({ Node: nodeId });
-    const own = ownLayer(layers);
-    if (own === undefined) return;
-    const wider = layers.slice(0, -1);
-    for (const kind of DELTA_KINDS) {
-      for (const cell of own.cells(kind)) if (deviates(cell, own, wider)) yield cell;
-    }
+    return own
+      .allCells()
+      .filter(({ isUnset, of }) => !isUnset && !sameDeclared(resolveKey(layers, of), resolveKey(wider, of)));
   }
 }
 
-function ownLayer(layers: readonly LayerView[]): LayerView | undefined {
-  const last = layers.at(-1);
-  return last !== undefined && last.scope !== 'Global' && 'Node' in last.scope ? last : undefined;
-}
-
-function deviates(cell: KeyCell, own: LayerView, wider: readonly LayerView[]): boolean {
-  return !cell.isUnset && !sameDeclared(resolveKey([...wider, own], cell.of), resolveKey(wider, cell.of));
+/** Returns the values in which the layers of a node and its groups differ from the wider ones. */
+export function narrowDifferences(layers: readonly LayerView[]): StateDelta {
+  const narrow = layers.filter(isNarrow);
+  const wider = layers.slice(0, layers.length - narrow.length);
+  return mapKinds((kind) =>
+    declaredKeys(narrow, kind).flatMap(
+      (of) => differingItem(of.key, resolveKey(wider, of), resolveKey(layers, of)) ?? [],
+    ),
+  );
 }
 
 /** Returns the keys that at least one of the layers declares, sorted. */
@@ -135,3 +112,7 @@ export function changeItem(
     value: to.value,
   };
 }
+
+/** Like `changeItem`, but also returns undefined for equal values. */
+export const differingItem = (key: string, from: Declared, to: Declared): DeltaItem | undefined =>
+  sameDeclared(from, to) ? undefined : changeItem(key, from ?? undefined, to ?? undefined);

@@ -52,6 +52,11 @@ export class VersionReader {
     return item === undefined ? null : declaredBy(item, entrySeq(version.setBy));
   }
 
+  /** Reads cells as they were right after an entry. @internal */
+  at(sequence: number): Reading {
+    return (cell) => this.read(cell, cell.versionAt(sequence));
+  }
+
   hasTtl(sequence: number): boolean {
     return this.#entry(sequence).ttl_seconds !== null;
   }
@@ -101,36 +106,27 @@ function sameSpec(a: DeltaItem['spec'], b: DeltaItem['spec']): boolean {
   return a !== undefined && b !== undefined && JSON.stringify(a) === JSON.stringify(b);
 }
 
-/**
- * Returns the present declaration of a key in the narrowest layer that has one. `null` and undefined both mean that the
- * key is absent.
- */
-export function resolveKey(layers: readonly LayerView[], of: ConfigKey): Declared {
-  for (let at = layers.length - 1; at >= 0; at -= 1) {
-    const declared = layers[at]?.cell(of)?.declared;
-    if (declared === undefined) continue;
-    return isPartial(of, declared) ? overriding(resolveKey(layers.slice(0, at), of), declared) : declared;
-  }
-  return undefined;
-}
+/** Returns the declaration of a cell at the time in question. */
+type Reading = (cell: KeyCell) => Declared;
 
-/** Returns the declaration right after `sequence`. */
-export function resolveKeyAt(
-  layers: readonly LayerView[],
-  of: ConfigKey,
-  sequence: number,
-  reader: VersionReader,
-): Declared {
+export const readPresent: Reading = (cell) => cell.declared;
+
+/** Returns the declaration of a key in the narrowest layer that has one. `null` and undefined both mean that the key is absent. */
+export function resolveKey(layers: readonly LayerView[], of: ConfigKey, read = readPresent): Declared {
   for (let at = layers.length - 1; at >= 0; at -= 1) {
     const cell = layers[at]?.cell(of);
-    const declared = cell === undefined ? undefined : reader.read(cell, cell.versionAt(sequence));
+    const declared = cell && read(cell);
     if (declared === undefined) continue;
     return isPartial(of, declared)
-      ? overriding(resolveKeyAt(layers.slice(0, at), of, sequence, reader), declared)
+      ? overriding(resolveKey(layers.slice(0, at), of, read), declared)
       : declared;
   }
   return undefined;
 }
+
+/** Returns the cell of the narrowest layer that declares a key. */
+export const originOf = (layers: readonly LayerView[], of: ConfigKey | undefined): KeyCell | undefined =>
+  of && layers.findLast((layer) => layer.cell(of)?.isUnset === false)?.cell(of);
 
 export const isPartial = ({ kind }: ConfigKey, declared: Declared): boolean =>
   kind === 'network' && inherits(declared?.value);

@@ -2,13 +2,14 @@
 import { KeyCell, UNSET } from '../config/cell.ts';
 import type { ConfigKey, Declared, KeptValue, KeyVersion } from '../config/cell.ts';
 import { afterKept, type FoldDraft, type FoldLayer } from '../config/fold.ts';
+import { byKindAndKey } from '../config/keys.ts';
 import type { Layer, LayerView } from '../config/layer.ts';
 import { isNode } from '../config/layers-of.ts';
 import { sameDeclared, type VersionReader } from '../config/resolve.ts';
 import { compareKeys } from '../parse/delta.ts';
 import type { LayerScope } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
-import { DELTA_KINDS, type DeltaKind } from '../types.ts';
+import type { DeltaKind } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 
 /** `null`: the key is absent. `forbidden`: a `Remove` also deletes the file of the image. Undefined: nothing is declared. */
@@ -63,8 +64,7 @@ export class MomentLayer implements FoldLayer {
   get presentView(): LayerView | undefined {
     const { scope, stored } = this;
     if (this.#view !== undefined || stored === undefined) return this.#view;
-    const isPlain = this.#written === undefined && !stored.allCells().some(({ isKept }) => isKept);
-    return (this.#view = isPlain ? stored : isNode(scope) ? this : stored.with(this.allCells()));
+    return (this.#view = this.#isAsStored ? stored : isNode(scope) ? this : stored.with(this.allCells()));
   }
 
   get itemCount(): number {
@@ -75,10 +75,9 @@ export class MomentLayer implements FoldLayer {
     const written = this.#written?.get(of);
     const cell = written ?? this.#storedCell(of);
     if (cell?.isKept !== true) return cell;
-    const seq = Math.max(
-      ...this.#source.widerLayers(this.scope).map((wider) => wider.#written?.get(of)?.seq ?? UNSET),
-    );
-    return seq > (written?.seq ?? UNSET) ? this.#detached(of, ...afterKept(cell, seq)) : cell;
+    const wider = this.#source.widerLayers(this.scope).map((layer) => layer.#written?.get(of));
+    const next = afterKept(cell, wider, written?.seq);
+    return next === undefined ? cell : this.#detached(of, ...next);
   }
 
   cells(kind: DeltaKind): readonly KeyCell[] {
@@ -86,7 +85,12 @@ export class MomentLayer implements FoldLayer {
   }
 
   allCells(): readonly KeyCell[] {
-    return this.#cellsOf(this.#keys());
+    return this.#isAsStored ? (this.stored?.allCells() ?? []) : this.#cellsOf(this.#keys());
+  }
+
+  get #isAsStored(): boolean {
+    const canDiffer = ({ isKept, seq }: KeyCell): boolean => isKept || seq > this.#source.at;
+    return this.#written === undefined && this.stored?.allCells().some(canDiffer) !== true;
   }
 
   set(of: ConfigKey, version: KeyVersion, declared: Declared, isOfRollback?: boolean): void {
@@ -111,12 +115,14 @@ export class MomentLayer implements FoldLayer {
   }
 
   /** Returns all keys that the scope has ever declared, in any order. `other`: the same scope at another moment, whose keys count too. */
-  allKeys(other?: MomentLayer): readonly ConfigKey[] {
-    if (other !== undefined && other.#written !== undefined) return other.allKeys();
-    if (this.#written === undefined) return this.#keys();
-    return this.#keys().sort(
-      (a, b) => DELTA_KINDS.indexOf(a.kind) - DELTA_KINDS.indexOf(b.kind) || compareKeys(a.key, b.key),
-    );
+  allKeys(other: MomentLayer = this): ConfigKey[] {
+    return (other.#written === undefined ? this : other).#keys();
+  }
+
+  /** Like `allKeys`, in the order of an effect: sorted if an entry is proposed for the scope. */
+  listedKeys(other: MomentLayer = this): readonly ConfigKey[] {
+    const keys = this.allKeys(other);
+    return keys.length > 1 && (this.#written ?? other.#written) ? keys.sort(byKindAndKey) : keys;
   }
 
   /** Returns the keys that an entry has written between this layer and the same scope at another moment. */
@@ -186,18 +192,18 @@ export class MomentLayer implements FoldLayer {
     const keys = cells?.map(({ of }) => of) ?? [];
     for (const of of this.#written?.keys() ?? []) {
       // A commit can add the same key while a query pauses.
-      const known = this.#source.tables.scopes.keys.find(of.kind, of.key);
+      const known = of.cells.length > 0 ? of : this.#source.tables.scopes.keys.find(of.kind, of.key);
       if ((known && this.stored?.cell(known)) === undefined) keys.push(of);
     }
     return keys;
   }
 
   #sortedKeys(kind: DeltaKind): readonly ConfigKey[] {
-    const keys =
-      this.#sorted?.get(kind) ??
-      this.#keys(this.stored?.cells(kind))
-        .filter((of) => of.kind === kind)
-        .sort((a, b) => compareKeys(a.key, b.key));
+    const known = this.#sorted?.get(kind);
+    if (known !== undefined) return known;
+    const keys = this.#keys(this.stored?.cells(kind)).filter((of) => of.kind === kind);
+    if (keys.length <= 1 && isNode(this.scope)) return keys;
+    keys.sort((a, b) => compareKeys(a.key, b.key));
     (this.#sorted ??= new Map()).set(kind, keys);
     return keys;
   }

@@ -46,7 +46,9 @@ export class LayeredConfig {
   /** Returns the items whose keys begin with `prefix`, sorted by key. */
   items(kind: DeltaKind, prefix = ''): ReadonlyMap<string, EffectiveItem> {
     const items = new Map<string, EffectiveItem>();
-    for (const key of this.layers.flatMap((layer) => layer.keys(kind, prefix)).sort(compareKeys)) {
+    const keys: string[] = [];
+    for (const layer of this.layers) for (const key of layer.keys(kind, prefix)) keys.push(key);
+    for (const key of keys.length > 1 ? keys.sort(compareKeys) : keys) {
       const item = items.get(key) ?? this.item(kind, key);
       if (item !== undefined) items.set(key, item);
     }

@@ -7,8 +7,8 @@ import type { LayerView } from '../config/layer.ts';
 import { deltaIn } from '../parse/change-parts.ts';
 import { ConfigFold, type LayerWriter } from '../config/fold.ts';
 import { isNode, NO_GROUPS, stackOf } from '../config/layers-of.ts';
-import { changeItem } from '../config/node-delta.ts';
-import { resolveKey, sameDeclared, VersionReader } from '../config/resolve.ts';
+import { differingItem } from '../config/node-delta.ts';
+import { resolveKey, VersionReader } from '../config/resolve.ts';
 import { JournalStateError } from '../errors.ts';
 import { mapKinds, compareKeys } from '../parse/delta.ts';
 import { isNodeList, namesNode, type LayerScope } from '../parse/scope.ts';
@@ -131,8 +131,7 @@ export class Moment implements LayerSource {
     }
     const delta = mapKinds((): DeltaItem[] => []);
     for (const of of keys.size > 1 ? [...keys].sort((a, b) => compareKeys(a.key, b.key)) : keys) {
-      const [from, to] = [resolveKey(before, of) ?? undefined, resolveKey(after, of) ?? undefined];
-      const item = sameDeclared(from, to) ? undefined : changeItem(of.key, from, to);
+      const item = differingItem(of.key, resolveKey(before, of), resolveKey(after, of));
       if (item !== undefined) delta[of.kind].push(item);
     }
     return delta;

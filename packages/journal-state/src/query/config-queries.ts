@@ -1,8 +1,11 @@
 /** Queries about the configuration at a moment, and about the difference between two moments. */
 import { inverseSteps } from '../apply/inverse.ts';
 import { inherits } from '../parse/interface.ts';
-import { layersOf } from '../config/layers-of.ts';
+import { isNode, layersOf } from '../config/layers-of.ts';
 import { deltaOfLast } from '../config/node-delta.ts';
+import type { Declared } from '../config/cell.ts';
+import { resolveKey } from '../config/resolve.ts';
+import type { NamedKey } from '../parse/delta.ts';
 import { ConfigVersion } from '../effect/version.ts';
 import { checkSequence, Moment } from '../moment/moment.ts';
 import { entrySeq } from '../parse/fields.ts';
@@ -50,6 +53,18 @@ export class ConfigQueries {
   /** Returns the present moment with an entry on top. Pass the result of `wholeEntry`. */
   with(entry: NewConfigEntry): Moment {
     return new Moment(this.#tables, undefined, { ...entry, sequence: entrySeq(this.#tables.entries.length) });
+  }
+
+  /** Returns the present values of some keys on a node, each with and without the node's own declaration. */
+  valuesOf(Node: ComputeNodeId, keys: readonly NamedKey[]): readonly Declared[] {
+    const layers = layersOf(this.#tables, { Node });
+    const wider = layers.filter(({ scope }) => !isNode(scope));
+    const values: Declared[] = [];
+    for (const { kind, key } of keys) {
+      const of = this.#tables.scopes.keys.find(kind, key);
+      values.push(of && resolveKey(layers, of), of && resolveKey(wider, of));
+    }
+    return values;
   }
 
   inverseSteps(sequence: EntrySeq): Steps<Change> {

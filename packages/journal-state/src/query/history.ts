@@ -1,7 +1,7 @@
 /** Queries about the past: who set a value and when, and what the configuration was. */
-import { changeItem } from '../config/node-delta.ts';
+import { differingItem } from '../config/node-delta.ts';
 import type { EffectiveConfigs } from '../config/effective.ts';
-import { VersionReader, sameDeclared } from '../config/resolve.ts';
+import { originOf, VersionReader } from '../config/resolve.ts';
 import { checkSequence, Moment } from '../moment/moment.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import type { KeyCell } from '../config/cell.ts';
@@ -79,10 +79,7 @@ export function diffConfigs(from: EffectiveConfig, to: EffectiveConfig): StateDe
   return mapKinds((kind) => {
     const items: DeltaItem[] = [];
     for (const key of new Set([...from[kind].keys(), ...to[kind].keys()])) {
-      const before = from[kind].get(key);
-      const after = to[kind].get(key);
-      if (sameDeclared(before, after)) continue;
-      const item = changeItem(key, before, after);
+      const item = differingItem(key, from[kind].get(key), to[kind].get(key));
       if (item !== undefined) items.push(item);
     }
     return items.sort((a, b) => compareKeys(a.key, b.key));
@@ -148,10 +145,7 @@ export function* blame(
   const config = configs.get(scope);
   for (const kind of DELTA_KINDS) {
     for (const [key, item] of config[kind]) {
-      const of = tables.scopes.keys.intern(kind, key);
-      const cell = layers
-        .map((layer) => layer.cell(of))
-        .findLast((candidate) => candidate?.isUnset === false);
+      const cell = originOf(layers, tables.scopes.keys.find(kind, key));
       if (cell === undefined) continue;
       const entry = tables.entries.get(item.set_by);
       const due = tables.expiryOf(item.set_by);

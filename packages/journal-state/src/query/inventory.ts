@@ -2,7 +2,7 @@
 import type { ConfigKey } from '../config/cell.ts';
 import type { LayerView } from '../config/layer.ts';
 import { isNarrow, layersOf } from '../config/layers-of.ts';
-import { resolveKey } from '../config/resolve.ts';
+import { originOf, resolveKey } from '../config/resolve.ts';
 import type { Moment } from '../moment/moment.ts';
 import { compareKeys } from '../parse/delta.ts';
 import { nodesIn } from '../parse/scope.ts';
@@ -122,8 +122,7 @@ export class InventoryQueries {
   origins(scope: Scope): (kind: DeltaKind, key: string) => string | undefined {
     const layers = this.#layers(scope);
     return (kind, key) => {
-      const of = this.#tables.scopes.keys.find(kind, key);
-      const found = of && layers.findLast((layer) => layer.cell(of)?.isUnset === false)?.scope;
+      const found = originOf(layers, this.#tables.scopes.keys.find(kind, key))?.scope;
       if (found === undefined || found === 'Global') return found && 'global';
       if ('Node' in found) return 'node';
       return 'Group' in found ? `group ${found.Group}` : `vcluster ${found.VCluster}`;
@@ -132,11 +131,7 @@ export class InventoryQueries {
 
   /** Returns true if the file of a node comes from the global scope. */
   isGlobalFile(nodeId: ComputeNodeId, path: string): boolean {
-    const of = this.#tables.scopes.keys.find('files', path);
-    const layers = this.#layers({ Node: nodeId });
-    return (
-      of !== undefined && layers.findLast((layer) => layer.cell(of)?.isUnset === false)?.scope === 'Global'
-    );
+    return this.origins({ Node: nodeId })('files', path) === 'global';
   }
 
   /**
@@ -149,9 +144,7 @@ export class InventoryQueries {
     const removed = (isNode ? layers.filter(isNarrow) : layers)
       .flatMap((layer) => layer.allCells())
       .filter((cell) => cell.of.kind === 'files' && cell.isForbidden)
-      .filter(
-        (cell) => layers.findLast((layer) => layer.cell(cell.of)?.isUnset === false)?.scope === cell.scope,
-      );
+      .filter((cell) => originOf(layers, cell.of)?.scope === cell.scope);
     return removed.map(({ of }) => of.key).sort(compareKeys);
   }
 }

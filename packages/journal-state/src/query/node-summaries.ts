@@ -19,7 +19,7 @@ export function* nodeSummaries(
       node_id: node.node_id,
       vcluster_id: assignedTo(node),
       config_state: tables.stateOf(node),
-      deviations: deltas.deviations(node.node_id),
+      deviations: deltas.deviatingCells(node.node_id).length,
       ...reportOf(tables, node),
     };
   }

@@ -1,4 +1,5 @@
 /** Queries for operators: expirations, emergencies, and nodes that deviate. */
+import { byKindAndKey } from '../config/keys.ts';
 import { emergencyWindowSeconds } from '../apply/emergency-ttl.ts';
 import { SYSTEM_IDENTITY } from '../policy/system.ts';
 import type { NodeDeltas } from '../config/node-delta.ts';
@@ -131,7 +132,7 @@ export function* deviatingNodes(
   for (const node of nodes) {
     let deviations = 0;
     let expires: Timestamp | null = null;
-    for (const cell of deltas.deviatingCells(node.node_id)) {
+    for (const cell of deltas.deviatingCells(node.node_id).sort((a, b) => byKindAndKey(a.of, b.of))) {
       deviations += 1;
       const due = cell.setBy < 0 ? undefined : tables.expiryOf(cell.setBy);
       if (due !== undefined && (expires === null || due < expires)) expires = due;

@@ -3,7 +3,9 @@
  * itself.
  */
 import type { ConfigKey } from '../config/cell.ts';
-import { isNarrow, layersOf } from '../config/layers-of.ts';
+import { isNarrow, isNode, layersOf } from '../config/layers-of.ts';
+import { originOf } from '../config/resolve.ts';
+import { assignedTo } from '../tables/nodes.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type { ComputeNodeId, Scope, StateDelta, VClusterId } from '../types.ts';
@@ -15,75 +17,24 @@ export function nodesReached(tables: Tables, scope: Scope, delta: StateDelta): n
     // Keys that no scope has declared have the same effect, so one of them is enough.
     for (const { key } of delta[kind]) changed.add(tables.scopes.keys.find(kind, key));
   if (changed.size === 0) return 0;
-  if (scope !== 'Global' && 'Node' in scope) return 1;
+  if (isNode(scope)) return 1;
 
-  const shown = new Map<VClusterId | null, number>();
-  const shownIn = (vcluster: VClusterId | null): number => {
-    let count = shown.get(vcluster);
-    if (count === undefined) {
-      count = scope === 'Global' ? changed.size - hiddenBy(tables, vcluster, changed) : changed.size;
-      shown.set(vcluster, count);
-    }
-    return count;
+  const sharedKeys = new Set([...changed].filter((of) => of?.cells.some(isNarrow) !== true));
+  const testFor = (VCluster: VClusterId | null): ((id: ComputeNodeId) => boolean) => {
+    const between = scope === 'Global' && VCluster !== null ? tables.scopes.find({ VCluster }) : undefined;
+    const shown = [...changed].filter((of) => (of && between?.cell(of))?.isUnset !== false);
+    if (shown.length === 0 || shown.some((of) => sharedKeys.has(of))) return () => shown.length > 0;
+    return (Node) => {
+      const narrow = layersOf(tables, { Node }).filter(isNarrow);
+      return shown.some((of) => originOf(narrow, of) === undefined);
+    };
   };
-  const own = ownKeys(tables, changed, scope);
-  const hasGroups = tables.scopes.groups.size > 0;
+  const tests = new Map<VClusterId | null, ReturnType<typeof testFor>>();
   let reached = 0;
-  const nodes = scope === 'Global' ? tables.nodes.all() : tables.nodes.membersOf(scope.VCluster);
-  for (const { node_id } of nodes) {
-    const vcluster = tables.nodes.assignment(node_id);
-    const isGrouped = hasGroups && tables.groups.of(node_id).length > 0;
-    if (isGrouped ? isShown(tables, node_id, scope, changed) : shownIn(vcluster) > (own.get(node_id) ?? 0))
-      reached += 1;
+  for (const node of scope === 'Global' ? tables.nodes.all() : tables.nodes.membersOf(scope.VCluster)) {
+    const vcluster = assignedTo(node);
+    if (!tests.has(vcluster)) tests.set(vcluster, testFor(vcluster));
+    if (tests.get(vcluster)?.(node.node_id) === true) reached += 1;
   }
   return reached;
-}
-
-/** Returns true if no narrower layer of the node declares one of the keys. */
-function isShown(
-  tables: Tables,
-  Node: ComputeNodeId,
-  scope: Scope,
-  keys: ReadonlySet<ConfigKey | undefined>,
-): boolean {
-  const narrower = layersOf(tables, { Node }).filter((layer) =>
-    scope === 'Global' ? layer.scope !== 'Global' : isNarrow(layer),
-  );
-  for (const key of keys)
-    if (key === undefined || narrower.every((layer) => layer.cell(key)?.isUnset !== false)) return true;
-  return false;
-}
-
-/** Returns how many of the keys the virtual cluster declares itself. */
-function hiddenBy(
-  tables: Tables,
-  vcluster: VClusterId | null,
-  keys: ReadonlySet<ConfigKey | undefined>,
-): number {
-  let count = 0;
-  for (const key of keys) if (saysItself(tables, vcluster, key)) count += 1;
-  return count;
-}
-
-function saysItself(tables: Tables, vcluster: VClusterId | null, key: ConfigKey | undefined): boolean {
-  if (vcluster === null || key === undefined) return false;
-  return tables.scopes.findVCluster(vcluster)?.cell(key)?.isUnset === false;
-}
-
-/** Returns how many of the keys each node declares itself, without those that its virtual cluster also declares. */
-function ownKeys(
-  tables: Tables,
-  keys: ReadonlySet<ConfigKey | undefined>,
-  scope: Scope,
-): ReadonlyMap<ComputeNodeId, number> {
-  const counts = new Map<ComputeNodeId, number>();
-  for (const key of keys) {
-    for (const { isUnset, scope: narrower } of key?.cells ?? []) {
-      if (isUnset || narrower === 'Global' || !('Node' in narrower)) continue;
-      const nodeId = narrower.Node;
-      if (scope === 'Global' && saysItself(tables, tables.nodes.assignment(nodeId), key)) continue;
-      counts.set(nodeId, (counts.get(nodeId) ?? 0) + 1);
-    }
-  }
-  return counts;
 }

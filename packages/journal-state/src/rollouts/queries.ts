@@ -126,12 +126,7 @@ export class RolloutQueries {
       );
   }
 
-  /** Returns the nodes of the waves that have begun. */
-  reached(id: number): Iterable<ComputeNodeId> {
-    return this.places(id).keys();
-  }
-
-  /** Returns how each of these nodes has joined the rollout. */
+  /** Returns the nodes of the waves that have begun, and how each has joined. */
   places(id: number): ActiveRollout['reached'] {
     const { entries, rollouts } = this.#tables;
     const record = rollouts.all.get(id);

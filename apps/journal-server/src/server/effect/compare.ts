@@ -132,8 +132,8 @@ export class SideComparison {
     };
     const named = new Set<ComputeNodeId>();
     for (const id of only ?? nodes) {
-      if (!named.has(id)) yield* visit(id);
-      named.add(id);
+      const { size } = named;
+      if (named.add(id).size > size) yield* visit(id);
       yield;
     }
     if (only !== undefined) return;
@@ -156,7 +156,7 @@ export class SideComparison {
   *ofScopes(left: Scope, right: Scope): Steps {
     const places = this.#placesOf(left, right);
     const keys: Keys = new Map();
-    for (const layer of places.flatMap(({ config }) => config.layers)) addAll(keys, layer.allKeys());
+    for (const layer of places.flatMap(({ config }) => config.layers)) addAll(keys, layer.listedKeys());
     for (const key of keys.values()) {
       const found = yield* compareKey(this.#files, places, key);
       if (found !== undefined) this.findings.addToScope('', found, formatScope(left) === formatScope(right));
@@ -202,9 +202,10 @@ export class SideComparison {
   ): Steps<Precedent | undefined> {
     const places = this.#placesOf({ Node });
     const own: Keys = new Map();
-    const changed = new Set(keys.filter(({ kind, key }) => now.differs(old, kind, key)));
+    const listed = now.listedKeys(old);
+    const changed = new Set(listed.filter(({ kind, key }) => now.differs(old, kind, key)));
     const hasNewInputs = shared.hasNewInputs || [...changed].some(isTemplateInput);
-    for (const named of keys) {
+    for (const named of listed) {
       if (changed.has(named)) addAll(own, withRelated(named));
       else if (shared.keys.size > 0)
         addAll(
@@ -259,7 +260,7 @@ export class SideComparison {
         const isInPlace = [old[at], now[at]].every(
           (each) => each && formatScope(each.scope) === formatScope(layer.scope),
         );
-        for (const named of isInPlace ? yield* this.#changedIn(layer.scope) : layer.allKeys()) {
+        for (const named of isInPlace ? yield* this.#changedIn(layer.scope) : layer.listedKeys()) {
           addAll(keys, withRelated(named));
           yield;
         }
@@ -292,7 +293,7 @@ export class SideComparison {
     const known = this.#changed.get(now);
     if (known !== undefined) return known;
     const changed: NamedKey[] = [];
-    for (const named of now.allKeys(old)) {
+    for (const named of now.listedKeys(old)) {
       if (now.differs(old, named.kind, named.key)) changed.push(named);
       yield;
     }

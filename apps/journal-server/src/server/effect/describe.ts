@@ -108,7 +108,7 @@ function* outcomeOf({ state, rights }: Reader, id: number): Steps<Pick<Effect, '
   const status = yield* rollouts.statusSteps(id, undefined, () => false);
   if (status === undefined) return {};
   const nodes: string[] = [];
-  for (const nodeId of rollouts.reached(id)) {
+  for (const nodeId of rollouts.places(id).keys()) {
     if (rights.readsNode(nodeId, undefined)) nodes.push(nodeId);
     yield;
   }

@@ -77,8 +77,9 @@ export class Findings {
   add({ item, actions }: KeyDifference, whom: Whom): void {
     if (item.same_value !== true) this.#reached.add(whom);
     this.#addActions(actions, whom);
-    const found = this.#keys.get(nameOf(item)) ?? { variants: new Map<string, Variant>(), others: new Set() };
-    this.#keys.set(nameOf(item), found);
+    const name = nameOf(item);
+    const found = this.#keys.get(name) ?? { variants: new Map<string, Variant>(), others: new Set() };
+    this.#keys.set(name, found);
     const identity = this.#identityOf(item);
     const known = found.variants.get(identity);
     if (known !== undefined) {
@@ -214,8 +215,9 @@ export class Findings {
   }
 
   /** Nodes have the same change if the same lines change, even if the lines around them differ. */
-  #identityOf({ diff, ...item }: ItemEffect): string {
-    if (diff === undefined) return JSON.stringify(item);
+  #identityOf(whole: ItemEffect): string {
+    if (whole.diff === undefined) return JSON.stringify(whole);
+    const { diff, ...item } = whole;
     const digest = this.#digests.get(diff) ?? hash('sha256', changedLines(diff).join('\n'), 'base64');
     this.#digests.set(diff, digest);
     return JSON.stringify(item) + digest;

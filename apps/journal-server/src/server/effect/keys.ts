@@ -74,10 +74,10 @@ function actionsOf(
   const translated = (translate: typeof mountItems): readonly (ManifestItem | undefined)[] =>
     items.map((item) => item && translate(new Map([[key, item]])).at(-1));
   if (kind === 'network') {
-    const [old, now] = places.map(({ config }) =>
-      networkOf(config.items(kind)).links.find(({ name }) => name === key),
-    );
-    return JSON.stringify(old) === JSON.stringify(now) ? [] : reboot;
+    const [old, now] = places
+      .map(({ config }) => config.items(kind))
+      .map((all) => (all.size === 0 ? undefined : networkOf(all).links.find(({ name }) => name === key)));
+    return old === now || (old && now && JSON.stringify(old) === JSON.stringify(now)) ? [] : reboot;
   }
   if (kind === 'mounts') {
     const [old, now] = translated(mountItems);

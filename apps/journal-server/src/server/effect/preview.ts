@@ -16,7 +16,9 @@ import {
   type StateDelta,
   type Steps,
   type Moment,
+  type NamedKey,
   DELTA_KINDS,
+  sameDeclared,
 } from '@pact-journal/journal-state';
 
 /** Maximum number of different changes in a preview. */
@@ -96,7 +98,7 @@ function* changesOfNodes(
   const changeOf = changesBy(state, entry);
   let last: { readonly delta: StateDelta; readonly what: string } | undefined;
   for (const id of Nodes) {
-    const delta = changeOf({ Node: id });
+    const delta = changeOf(id);
     yield;
     if (deltaSize(delta) === 0) continue;
     if (last === undefined || !isSame(last.delta, delta)) last = { delta, what: JSON.stringify(delta) };
@@ -112,6 +114,7 @@ const FIELDS = ['action', 'key', 'previous', 'previous_spec', 'spec', 'value'] a
 
 /** Successive nodes mostly have the same change, and its JSON takes longer than this comparison. */
 const isSame = (a: StateDelta, b: StateDelta): boolean =>
+  a === b ||
   DELTA_KINDS.every(
     (kind) =>
       a[kind].length === b[kind].length &&
@@ -120,19 +123,32 @@ const isSame = (a: StateDelta, b: StateDelta): boolean =>
 
 /** Returns how an entry would change the configuration of its scope, or of one of its nodes. */
 export function changeBy(state: JournalState, entry: NewConfigEntry, scope: Scope): StateDelta {
-  return changesBy(state, entry)(scope);
+  if (entry.entry_type === 'Rollback' && entry.parent === null) return emptyDelta();
+  return state.config.at().difference(state.config.with(state.wholeEntry({ ...entry, scope })), scope);
 }
 
-/** Like `changeBy`. Successive nodes mostly have the same complete items, and then share a moment. */
-function changesBy(state: JournalState, entry: NewConfigEntry): (scope: Scope) => StateDelta {
-  if (entry.entry_type === 'Rollback' && entry.parent === null) return emptyDelta;
-  const now = state.config.at();
-  let last: { readonly whole: StateDelta | null; readonly after: Moment } | undefined;
-  return (scope) => {
-    const { state_delta: whole } = state.wholeEntry({ ...entry, scope });
-    if (last === undefined || (last.whole !== whole && JSON.stringify(last.whole) !== JSON.stringify(whole)))
-      last = { whole, after: state.config.with({ ...entry, state_delta: whole }) };
-    return now.difference(last.after, scope);
+/** Like `changeBy`. Successive nodes mostly have the same complete items and values, and then get the same object. */
+function changesBy(state: JournalState, entry: NewConfigEntry): (id: ComputeNodeId) => StateDelta {
+  const [{ config }, isRollback] = [state, entry.entry_type === 'Rollback'];
+  if (isRollback && entry.parent === null) return emptyDelta;
+  const now = config.at();
+  let draft: { whole: StateDelta | null; keys: readonly NamedKey[]; after: Moment } | undefined;
+  let last: { values: ReturnType<typeof config.valuesOf>; delta: StateDelta } | undefined;
+  return (Node) => {
+    // Items that need no completion for one node need none for the others.
+    if (draft?.whole !== entry.state_delta) {
+      const { state_delta: whole } = state.wholeEntry({ ...entry, scope: { Node } });
+      if (draft === undefined || JSON.stringify(draft.whole) !== JSON.stringify(whole)) {
+        const keys = DELTA_KINDS.flatMap((kind) => whole?.[kind].map(({ key }) => ({ kind, key })) ?? []);
+        draft = { whole, keys, after: config.with({ ...entry, state_delta: whole }) };
+        last = undefined;
+      }
+    }
+    if (isRollback) return now.difference(draft.after, { Node });
+    const values = config.valuesOf(Node, draft.keys);
+    if (last?.values.every((value, at) => sameDeclared(value, values[at])) !== true)
+      last = { values, delta: now.difference(draft.after, { Node }) };
+    return last.delta;
   };
 }
 
