@@ -49,6 +49,8 @@ export interface CheckedChange {
   readonly steps: (rollout: RolloutPlan | undefined) => Promise<readonly Step[]> | readonly Step[];
   /** Without a rollout, commits in place of the steps, and prints the command's own words. */
   readonly commit?: (() => Promise<readonly WaitedEntry[]>) | undefined;
+  /** Without the sequence of an entry, `--wait` waits for all nodes. */
+  readonly waitsForAll?: boolean;
   /** Prints what follows the plan or the commit. */
   readonly remark?: () => void;
 }
@@ -74,7 +76,10 @@ export async function carryOut(
   await storeContents(journal, change.contents ?? [], authorOf(flags));
   const receipts = await (commit?.() ?? commitSteps(context, steps, true));
   change.remark?.();
-  await waitForNodes(context, journal, receipts, flags);
+  if (change.waitsForAll === true || receipts.some(({ sequence }) => sequence !== undefined))
+    await waitForNodes(context, journal, receipts, flags);
+  else if ((flags.rollout ?? flags.wait ?? flags.waitTimeout) !== undefined)
+    context.out.note('nothing has changed, so no node gets anything');
 }
 
 interface Entries extends Pick<CheckedChange, 'contents'> {

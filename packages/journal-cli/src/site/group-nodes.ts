@@ -25,6 +25,7 @@ export async function changeGroup(
     stepsOf(journal, plan, reasonIn(flags), await levelOf(journal));
   await carryOut(context, journal, flags, {
     steps,
+    waitsForAll: true,
     plan: async () => {
       const effect = await effectOfPlan(journal, plan);
       const { refusal = '', wantsApproval = false } = (await (await steps())[0]?.preview()) ?? {};

@@ -17,11 +17,13 @@ import type {
   ConfigEntry,
   EntrySeq,
   NewConfigEntry,
+  RolloutPlan,
   Scope,
   StateDelta,
   VClusterId,
 } from '../types.ts';
 import type { NodeDelta } from '../view.ts';
+import { stagedRollbackSteps } from './staged-rollback.ts';
 
 export class ConfigQueries {
   readonly #tables: Tables;
@@ -65,6 +67,11 @@ export class ConfigQueries {
       values.push(of && resolveKey(layers, of), of && resolveKey(wider, of));
     }
     return values;
+  }
+
+  /** Pass a rollback that the journal would accept. */
+  stagedRollbackSteps(entry: NewConfigEntry, rollout: RolloutPlan): ReturnType<typeof stagedRollbackSteps> {
+    return stagedRollbackSteps(this.at(), this.with(entry), entry, rollout);
   }
 
   inverseSteps(sequence: EntrySeq): Steps<Change> {

@@ -60,10 +60,19 @@ export function* previewSteps(
   entry: NewConfigEntry,
   staged: { readonly rollout?: RolloutPlan } = {},
 ): Steps<Preview> {
-  const command = { ...appendChecked(entry), ...staged };
-  const result = yield* state.review.checkSteps(command, (part) => state.check(part));
-  const refusal = result?.type === 'ValidationError' ? result.reason : '';
-  const wantsApproval = refusal === '' && state.wantsApproval(entry);
+  const isRollback = entry.entry_type === 'Rollback';
+  const command = { ...appendChecked(entry), ...(!isRollback && staged) };
+  let result = yield* state.review.checkSteps(command, (part) => state.check(part));
+  const change =
+    isRollback && staged.rollout && result?.type !== 'ValidationError'
+      ? yield* state.config.stagedRollbackSteps(entry, staged.rollout)
+      : undefined;
+  if (typeof change === 'object') result = state.check(change);
+  const refusal =
+    typeof change === 'string' ? change : result?.type === 'ValidationError' ? result.reason : '';
+  const wantsApproval =
+    refusal === '' &&
+    (typeof change === 'object' ? state.review.wantsApproval(change.change) : state.wantsApproval(entry));
   const changes = refusal === '' && changesConfiguration(entry.entry_type);
   if (isNodeList(entry.scope)) {
     const nodes = changes ? yield* changesOfNodes(state, entry, entry.scope) : [];

@@ -62,13 +62,24 @@ export function rolloutService(
     const { sequence = 0, pendingApproval, index, term } = await writer.submit(command, id);
     return { receipt: { index, term }, sequence, pendingApproval };
   };
+  const staged = async (command: ReturnType<typeof startOf>): Promise<typeof command> => {
+    if (command.type !== 'AppendEntry' || command.entry.entry_type !== 'Rollback' || !command.rollout)
+      return command;
+    const result = state().check(appendChecked(command.entry));
+    const change =
+      result?.type === 'ValidationError'
+        ? result.reason
+        : await runWithPauses(state().config.stagedRollbackSteps(command.entry, command.rollout));
+    if (typeof change === 'string') throw invalid(change);
+    return change;
+  };
   return {
-    startRollout: rpc.write(methods.startRollout, (request, { requestId, author }) =>
-      submit(startOf(request, author), requestId),
+    startRollout: rpc.write(methods.startRollout, async (request, { requestId, author }) =>
+      submit(await staged(startOf(request, author)), requestId),
     ),
     previewRollout: rpc.unary(methods.previewRollout, async ({ start }) => {
       if (start === undefined) throw invalid('start: is missing');
-      const command = startOf(start, undefined);
+      const command = await staged(startOf(start, undefined));
       await context.checkLevel(command);
       const result = state().check(command);
       if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };

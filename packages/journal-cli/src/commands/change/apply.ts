@@ -101,6 +101,7 @@ async function apply(
   reportRehearsal(context, rehearsal, flags);
   await carryOut(context, journal, flags, {
     contents,
+    waitsForAll: true,
     steps: () => steps,
     commit: () => commitSteps(context, steps, false),
     plan: () => {

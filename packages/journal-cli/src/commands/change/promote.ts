@@ -17,6 +17,7 @@ import {
   mergedInterface,
   nameOfKey,
   storedInterface,
+  type Plan,
 } from '@pact-journal/site-config/internal/plan';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
@@ -24,7 +25,7 @@ import { CliError } from '../../errors.ts';
 import { declaredItems } from '../../input/declared.ts';
 import { commitEntry } from '../../input/new-entry.ts';
 import { effectOf } from '../../output/effect.ts';
-import { checkedPreview, printPreview } from '../../output/preview.ts';
+import { checkedPreview, effectOfPlan, NEEDS_APPROVAL, printPreview } from '../../output/preview.ts';
 import { countDelta, describeScope, formatCounts, printDelta } from '../../output/render.ts';
 import { printPending } from '../../policy/approvals.ts';
 import {
@@ -101,11 +102,27 @@ async function promote(
   const reason = { ...reasonIn(flags), message: flags.message ?? `promoted from ${node}` };
   const scope = { VCluster: vcluster };
   const entry = commitEntry({ scope, delta, ...reason });
-  const lost = flags.dryRun === true ? [] : await overwritten(context, conflicts, flags.conflicts);
+  const lost = await overwritten(
+    context,
+    conflicts,
+    flags.conflicts ?? (flags.dryRun === true ? 'keep' : undefined),
+  );
+  const whole = async (): Promise<Plan> => {
+    const byNode = new Map<ComputeNodeId, ReturnType<typeof itemsIn>>();
+    for (const [names, unsets] of await keysToUnset(context, journal, node, delta, lost))
+      for (const name of names) byNode.set(name, [...(byNode.get(name) ?? []), ...itemsIn(unsets)]);
+    const parts = [
+      { scope, delta },
+      ...Array.from(byNode, ([Node, items]) => ({ scope: { Node }, delta: deltaFrom(items) })),
+    ];
+    return { groups: [], moves: [], parts };
+  };
   await carryOut(context, journal, flags, {
     plan: async () => {
-      await checkedPreview(journal, entry, { rollout: reason.rollout });
-      const effect = await effectOf(journal, { entries: [entry] });
+      const { wants_approval } = await checkedPreview(journal, entry, { rollout: reason.rollout });
+      const effect = await (lost.length > 0
+        ? effectOfPlan(journal, await whole())
+        : effectOf(journal, { entries: [entry] }));
       printPreview(context, flags, {
         effect,
         json: () => context.out.json({ dry_run: true, vcluster_id: vcluster, delta, conflicts, effect }),
@@ -113,19 +130,11 @@ async function promote(
         notes: [
           `would commit to vcluster ${vcluster}: ${formatCounts(countDelta(delta))}`,
           ...conflicts.map((conflict) => describeConflict(conflict, flags.markdown)),
+          ...(wants_approval ? [NEEDS_APPROVAL] : []),
         ],
       });
     },
-    steps: async () => {
-      const byNode = new Map<ComputeNodeId, ReturnType<typeof itemsIn>>();
-      for (const [names, unsets] of await keysToUnset(context, journal, node, delta, lost))
-        for (const name of names) byNode.set(name, [...(byNode.get(name) ?? []), ...itemsIn(unsets)]);
-      const parts = [
-        { scope, delta },
-        ...Array.from(byNode, ([Node, items]) => ({ scope: { Node }, delta: deltaFrom(items) })),
-      ];
-      return stepsOf(journal, { groups: [], moves: [], parts }, reason, await levelOf(journal));
-    },
+    steps: async () => stepsOf(journal, await whole(), reason, await levelOf(journal)),
     commit: async () => {
       // After an approval, the virtual cluster has the values already.
       const isNew = deltaSize((await checkedPreview(journal, entry)).delta) > 0;

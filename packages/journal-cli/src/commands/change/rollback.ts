@@ -24,7 +24,7 @@ import { selectScope } from '../../input/nodes.ts';
 import { addNodesOptions, authorOf, parseSequence, type NodesFlags } from '../../options.ts';
 import { parseChoice } from '../../input/parse.ts';
 import { checkVCluster } from '../../input/unknown-vcluster.ts';
-import { rollOutRollback, undo } from '../../site/undo.ts';
+import { undo } from '../../site/undo.ts';
 import { formatCount } from '../../output/tables.ts';
 import { addWayOptions, carryOut, changeOfEntries, type WayFlags } from '../../site/carry-out.ts';
 
@@ -86,7 +86,6 @@ export function register(program: Command, context: CliContext): void {
       const scope = (await selectScope(context, journal, flags)) ?? (await scopeOfEntry(journal, to));
       await checkNodes(journal, nodesIn(scope));
       const entry = entryFor(scope, keys);
-      if (flags.rollout !== undefined) return rollOutRollback(context, journal, entry, flags);
       const only = keys?.map(({ kind, key }) => `${kind} ${key}`);
       const after = `after entry ${String(to)}`;
       const [verb, whose] = isNodeList(scope) ? ['are', 'their'] : ['is', 'its'];

@@ -22,7 +22,7 @@ export function register(program: Command, context: CliContext): void {
   const rollout = program
     .command('rollout')
     .description(
-      'Show, pause, resume and abort staged rollouts. "set", "commit" and "apply" start one with --rollout.',
+      'Show, pause, resume and abort staged rollouts. Each command that changes nodes starts one with --rollout.',
     );
 
   rollout
