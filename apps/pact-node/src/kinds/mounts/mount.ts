@@ -9,7 +9,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { FstabLine } from '@pact-journal/boot-files/internal/translation';
 import { fstabFields, ifReadable } from '@pact-journal/host-capture/internal/readers';
 import type { MountSpec } from '@pact-journal/journal-state';
-import { readLines } from '../../system/files.ts';
+import { digestOf } from '../../state/records.ts';
+import { readLines, writeDurably } from '../../system/files.ts';
 import { mustRun, runProgram } from '../../system/programs.ts';
 import { showUnits, systemctl } from '../../units/systemd.ts';
 import { declarationsIn } from '../declarations.ts';
@@ -130,7 +131,10 @@ async function remount(where: string, options: readonly string[], isBind: boolea
   );
 }
 
-/** Sets the options of a mount that the image has made first, or that an administrator has changed. */
+/** Has the options of a declaration that has ended since the boot, so that a way back to it needs no reboot. */
+const endedPath = ({ item, scene }: MountSight): string => `${scene.host.run}/ended-${digestOf(item.line)}`;
+
+/** Sets the options of a mount that the image has made first, that an administrator has changed, or that returns. */
 async function correct(sight: MountSight): Promise<void> {
   const {
     item,
@@ -139,19 +143,26 @@ async function correct(sight: MountSight): Promise<void> {
     scene,
   } = sight;
   const isNew = scene.host.isBooting && !scene.inEffect.hasAny(item);
-  if (mounted === undefined || !(isInEffect || isNew)) throw new NotApplied(NEEDS_REBOOT);
+  const former = readLines(endedPath(sight));
+  if (mounted === undefined || !(isInEffect || isNew || former.length > 0))
+    throw new NotApplied(NEEDS_REBOOT);
   const other = SPEC_FIELDS.fs_type(spec.fs_type, mounted) ?? SPEC_FIELDS.source(spec.source, mounted);
   if (other !== undefined) throw new NotApplied(scene.host.isBooting ? other : NEEDS_REBOOT);
   // The kernel makes a damaged file system read-only.
   if (!spec.read_only && mounted.options.includes('ro') && mounted.source.startsWith('/dev/'))
     throw new NotApplied(NEEDS_REBOOT);
   const options = spec.options.split(',');
-  scene.inEffect.add(item);
   await remount(
     where,
-    missingOptions([...options, spec.read_only ? 'ro' : 'rw'], mounted),
+    [
+      ...(former.length > 0 ? optionsBack(former, mounted) : []),
+      ...missingOptions([...options, spec.read_only ? 'ro' : 'rw'], mounted),
+    ],
     options.some((each) => /^r?bind$/u.test(each)),
   );
+  if (former.length > 0 && !isInEffect && optionsBack(former, lookAgain(sight).mounted ?? mounted).length > 0)
+    throw new NotApplied(NEEDS_REBOOT);
+  scene.inEffect.add(item);
   const difference = differenceOf(mountKind.fields, sight.declared, lookAgain(sight));
   if (difference !== undefined) throw new NotApplied(difference);
 }
@@ -194,6 +205,7 @@ async function end(sight: MountSight, { wasMounted, options }: MountOriginal): P
     if (optionsBack(options, lookAgain(sight).mounted ?? mounted).length > 0) return false;
     if (!isRemount(unit)) return true;
   } else if (isUp && mounted !== undefined) {
+    if (scene.inEffect.has(item)) writeDurably(endedPath(sight), mounted.options.join('\n'));
     removeEmptyFolders(scene, `${where}/`);
     if ((await runProgram('umount', ['--', where], TIMEOUT)).status !== 0) return false;
   }
