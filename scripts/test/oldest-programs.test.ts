@@ -16,8 +16,12 @@ const OPTIONS = {
 
 const TEXTS = [
   ...MANUAL,
-  ...readAll('{apps/journal-server,packages/*}/src/**/*.ts', 'apps/journal-server/deploy/**/*.sh'),
-];
+  ...readAll(
+    '{apps/journal-server,packages/*}/src/**/*.ts',
+    'apps/journal-server/deploy/**/*.sh',
+    'packages/*/src/**/*.sh',
+  ),
+].filter(([path]) => !path.includes('/gen/'));
 
 test('the manual states the oldest versions', () => {
   const page = read('docs/getting-started/installing.md').replaceAll(/ +/gu, ' ');
