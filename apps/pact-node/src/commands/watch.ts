@@ -86,7 +86,7 @@ class Watcher {
     const host = this.#host;
     const { journal, settings } = await this.#contact.open();
     const stored = loadStored(host);
-    const patience = loadTrials(host).open?.phase === 'reached' ? 1 : Infinity;
+    const patience = !this.#isEmergency && loadTrials(host).open?.phase === 'reached' ? 1 : Infinity;
     const download = await patiently(patience, () => journal.fetchBundle(stored)).catch((error: unknown) => {
       if (!(error instanceof JournalError)) throw error;
     });
