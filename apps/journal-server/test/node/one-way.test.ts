@@ -37,39 +37,6 @@ it.each([
   ]);
 });
 
-it('a rollout of a rollback declares what the rollback would, or is refused', async () => {
-  const commit = async (words: string) => /committed (\d+)/u.exec(await pact(`set ${words}`))?.[1] ?? '';
-  const back = (to: string, more = '') =>
-    runHere([
-      '--endpoint',
-      cluster.localSocket(1),
-      ...`rollback --node c1 --to ${to} --rollout 1${more}`.split(' '),
-    ]);
-  await pact('node assign c[1-2] c --create');
-  const inherited = await commit('network eth0 mtu=9000 --vcluster c');
-  await commit('network eth0 mtu=1500 --vcluster c');
-  const own = await commit('network eth0 ip=10.0.0.1/24 --node c1');
-  const temporary = await commit('kernel vm.swappiness 1 --ttl 1h --node c1');
-  await commit('kernel vm.swappiness 2 --node c1');
-  await commit('network eth0 ip=10.0.0.2/24 --node c1');
-  for (const more of ['', ' --plan']) {
-    expect((await back(inherited, more)).stderr).toContain('would be kept until a wider scope changes it');
-    expect((await back(temporary, more)).stderr).toContain('would have a TTL');
-  }
-  const [, started = ''] = /rollout-(\d+)/u.exec((await back(own)).stdout) ?? [];
-  expect(await pact(`show ${started} --json`)).toMatch(
-    /"value":"(?=[^"]*inherit=yes)[^"m]*ip=10\.0\.0\.1[^"m]*"/u,
-  );
-  await pact('rollout abort');
-  expect(await pact('node assign c1 c --wait')).toBe('c1 belongs to c\n');
-});
-
-it('the plan of a promotion has the nodes that it overwrites', async () => {
-  await pact('node assign d[1-2] d --create');
-  for (const node of ['d1', 'd2']) await pact(`set files /etc/motd --content of-${node} --node ${node}`);
-  expect(await pact('promote d1 --conflicts overwrite --plan')).toMatch(/-of-d2[^]*\+of-d1/u);
-});
-
 it.each([
   ['a', '--wait', /applied on (\d) of \1/u],
   ['b', '--rollout 100% --healthy-for 1s --wait', /rollout-\d+: complete/u],
@@ -109,3 +76,37 @@ it.each([
   },
   180_000,
 );
+
+// `group set --wait` waits for all nodes, so the nodes that never connect come last.
+it('a rollout of a rollback declares what the rollback would, or is refused', async () => {
+  const commit = async (words: string) => /committed (\d+)/u.exec(await pact(`set ${words}`))?.[1] ?? '';
+  const back = (to: string, more = '') =>
+    runHere([
+      '--endpoint',
+      cluster.localSocket(1),
+      ...`rollback --node c1 --to ${to} --rollout 1${more}`.split(' '),
+    ]);
+  await pact('node assign c[1-2] c --create');
+  const inherited = await commit('network eth0 mtu=9000 --vcluster c');
+  await commit('network eth0 mtu=1500 --vcluster c');
+  const own = await commit('network eth0 ip=10.0.0.1/24 --node c1');
+  const temporary = await commit('kernel vm.swappiness 1 --ttl 1h --node c1');
+  await commit('kernel vm.swappiness 2 --node c1');
+  await commit('network eth0 ip=10.0.0.2/24 --node c1');
+  for (const more of ['', ' --plan']) {
+    expect((await back(inherited, more)).stderr).toContain('would be kept until a wider scope changes it');
+    expect((await back(temporary, more)).stderr).toContain('would have a TTL');
+  }
+  const [, started = ''] = /rollout-(\d+)/u.exec((await back(own)).stdout) ?? [];
+  expect(await pact(`show ${started} --json`)).toMatch(
+    /"value":"(?=[^"]*inherit=yes)[^"m]*ip=10\.0\.0\.1[^"m]*"/u,
+  );
+  await pact('rollout abort');
+  expect(await pact('node assign c1 c --wait')).toBe('c1 belongs to c\n');
+});
+
+it('the plan of a promotion has the nodes that it overwrites', async () => {
+  await pact('node assign d[1-2] d --create');
+  for (const node of ['d1', 'd2']) await pact(`set files /etc/motd --content of-${node} --node ${node}`);
+  expect(await pact('promote d1 --conflicts overwrite --plan')).toMatch(/-of-d2[^]*\+of-d1/u);
+});

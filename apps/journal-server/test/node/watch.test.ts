@@ -94,6 +94,12 @@ it('a node follows a template when only another node changes', async () => {
   await pact('set', 'files', '/etc/motd', '--content', 'late', '--node', 'b1');
   const unrelated = ['set', 'files', '/etc/motd', '--content', 'x', '--node', 'b2', '--wait-timeout', '10s'];
   expect(await pact(...unrelated)).toContain('applied on 1 of 1');
+  const [, before = ''] =
+    /committed (\d+)/u.exec(await pact('set', 'files', '/etc/a', '--content', 'x', '--node', 'b2')) ?? [];
+  await pact('set', 'files', '/etc/b', '--content', 'x', '--node', 'b2');
+  expect(await pact('rollback', '--node', 'b2', '--to', before, '--wait-timeout', '10s')).toContain(
+    'applied on 1 of 1',
+  );
 }, 90_000);
 
 it('manual changes stay until the policy enforces, and an emergency holds commits back', async () => {
@@ -168,10 +174,4 @@ it('only the node itself can wait, and only administrators get the secrets in it
     run('sh', ['-c', search, 'sh', '--cacert', cluster.file('server-ca.pem'), ...each, url]),
   );
   expect((await Promise.all(found)).map(({ output }) => Number(output))).toEqual([1, 0, 1, 0, 0]);
-  const [, before = ''] =
-    /committed (\d+)/u.exec(await pact('set', 'files', '/etc/a', '--content', 'x', '--node', 'b2')) ?? [];
-  await pact('set', 'files', '/etc/b', '--content', 'x', '--node', 'b2');
-  expect(await pact('rollback', '--node', 'b2', '--to', before, '--wait-timeout', '10s')).toContain(
-    'applied on 1 of 1',
-  );
 });
