@@ -23,15 +23,7 @@ const PROPERTIES = [
     'NRestarts',
     'InvocationID',
   ] as const),
-  ...([
-    'Type',
-    'RemainAfterExit',
-    'BusName',
-    'Transient',
-    'Triggers',
-    'FragmentPath',
-    'RefuseManualStart',
-  ] as const),
+  ...(['Type', 'RemainAfterExit', 'BusName', 'Transient', 'Triggers', 'RefuseManualStart'] as const),
   ...([
     'ExecStop',
     'ExecStopPost',

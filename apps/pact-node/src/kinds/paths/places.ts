@@ -92,8 +92,8 @@ export function circumstancesOf<Original>(
   present: Original,
 ): Circumstances<Original> {
   if (scene.host.isOffline && /^\/(?:run|dev|proc|sys)\//u.test(path)) return { obstacle: NOT_MOUNTED };
-  const cover = unmountedPoints(scene).find(({ point }) => `${path}/`.startsWith(`${point}/`));
-  if (cover !== undefined) return { obstacle: NOT_MOUNTED };
+  const isHidden = unmountedPoints(scene).some(({ point }) => `${path}/`.startsWith(`${point}/`));
+  if (isHidden) return { obstacle: NOT_MOUNTED };
   const { missing, isOutside } = folderAt(scene, dirname(path));
   return isOutside ? {} : { present: [[subject, present]], newFolders: missing };
 }
