@@ -11,6 +11,8 @@ const headerAt = (sequence: number) => ({
   stamp: '',
   mode: 'observe',
   isPartial: false,
+  managesPackages: false,
+  recordedGroups: undefined,
 });
 const file = (content: string, jobs = '', name = 'files /a') =>
   parseItem([name, 'file', name, jobs, '/a', content].join(SEPARATOR));

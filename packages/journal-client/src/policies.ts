@@ -56,7 +56,12 @@ export class PolicyCalls extends OverlayCalls {
     options: WriteOptions = {},
   ): Promise<PolicyReceipt> {
     const doing = `replacing the policy of ${vclusterId}`;
-    const wire = { requiredRollout: '', ...policyToWire(policy) };
+    const wire = {
+      requiredRollout: '',
+      managePackages: false,
+      recordSessions: { texts: [] },
+      ...policyToWire(policy),
+    };
     const request = { vclusterId, policy: wire, author: identityToWire(author), message };
     return await this.#calls.write(
       doing,

@@ -184,7 +184,9 @@ export { HistoryReadError, isColdSection } from './past/cold-store.ts';
 /** @internal */
 export type { EvictOptions, HistoryOptions, HistorySource } from './past/cold-store.ts';
 /** @internal */
-export { addedInVersion7 } from './parse/features.ts';
+export { addedInVersion7, addedInVersion10, deltasOf } from './parse/features.ts';
+/** @internal */
+export { RULES_FOR_MANAGED_NODES } from './parse/rules.ts';
 /** @internal */
 export type { Decrypt, SecretCommand } from './secret-types.ts';
 /** @internal */

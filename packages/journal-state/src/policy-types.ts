@@ -32,4 +32,8 @@ export interface VClusterPolicy {
   readonly ai_exec_allowed: boolean;
   /** Changes need a rollout with these waves, such as `1,10%,100%`, or with smaller ones. */
   readonly required_rollout?: string;
+  /** Nodes install, pin and remove the declared packages. Without it, they only compare them. */
+  readonly manage_packages?: true;
+  /** Nodes record the sessions of root, of sudo and of these Unix groups. Never empty. */
+  readonly record_sessions?: readonly string[];
 }

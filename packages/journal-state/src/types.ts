@@ -3,6 +3,7 @@
  * and in `bytes` fields of messages. So no conversion can lose a field.
  */
 
+import type { FileSpec } from './file-types.ts';
 import type { SecretCommand } from './secret-types.ts';
 import type { ArchivedRange } from './archive-types.ts';
 import type { ComputeNodeId, Identity, Timestamp, VClusterId } from './basic-types.ts';
@@ -88,25 +89,7 @@ export interface MountSpec {
 export const MOUNT_ATTRIBUTES = ['fs_type', 'options', 'read_only'] as const;
 export type MountAttribute = (typeof MOUNT_ATTRIBUTES)[number];
 
-/** A file's attributes. */
-export interface FileSpec {
-  /** Permission bits, for example 0o644; at most 0o7777. */
-  readonly mode?: number;
-  /** `user:group` */
-  readonly owner?: string;
-  /** The content is a template: each node gets its own values for names such as `{{node.name}}`. */
-  readonly template?: true;
-  /** `liquid`: the template has tags and filters, not only names. `json`: the content is a variable with a list or a table. */
-  readonly syntax?: 'json' | 'liquid';
-  /** Missing for a regular file. The other types have no content, so their `value` is null. */
-  readonly type?: 'absent' | 'directory' | 'link';
-  /** The path to which a `link` leads. */
-  readonly target?: string;
-  /** The units to reload after the file has changed on a running node. In a `Modify`, an empty list removes them. */
-  readonly reload?: readonly string[];
-  /** Like `reload`, for the units to restart. */
-  readonly restart?: readonly string[];
-}
+export type { FileSpec };
 
 /**
  * The change of a key:

@@ -1,5 +1,8 @@
 /** The configuration of this node. docs/internals/node-protocol.md describes the format. */
 
+/** The newest feature level whose items this program carries out. */
+export const NODE_LEVEL = 10;
+
 export interface BundleHeader {
   /** Encoded as in a URL. */
   readonly node: string;
@@ -10,6 +13,10 @@ export interface BundleHeader {
   readonly mode: string;
   /** The bundle lacks the secrets. */
   readonly isPartial: boolean;
+  /** The policy lets the node install and remove packages. */
+  readonly managesPackages: boolean;
+  /** The Unix groups whose sessions are recorded, besides root and sudo. Undefined if recording is off. */
+  readonly recordedGroups: readonly string[] | undefined;
   readonly rollout?: {
     readonly id: number;
     readonly healthySeconds: number;

@@ -57,6 +57,8 @@ function parseHeader(text: string): BundleHeader {
     stamp: field('stamp'),
     mode: field('mode'),
     isPartial: field('partial') === 'yes',
+    managesPackages: field('packages') === 'manage',
+    recordedGroups: field('record').match(/\S+/gu) ?? undefined,
     ...(field('rollout') === '' ? {} : { rollout }),
   };
 }

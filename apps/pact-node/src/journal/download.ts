@@ -9,6 +9,7 @@ import {
   type Download,
   type Envelope,
 } from '../bundle/read.ts';
+import { NODE_LEVEL } from '../bundle/bundle.ts';
 import { tarEntry } from '../bundle/tar.ts';
 import { messageOf, say } from '../messages.ts';
 import { WebConnection, type WebAnswer, type WebRequest } from './connection.ts';
@@ -31,6 +32,7 @@ export async function download(
   for (const sources of [caches, []]) {
     const headers = {
       'if-none-match': `"${tag}"`,
+      'pact-level': NODE_LEVEL,
       'pact-applied': sequence,
       'pact-parts': [...known.keys()].slice(-NAMED_PARTS_MAX).join(' '),
       'pact-cache': sources.length > 0 ? 'yes' : '',

@@ -1,4 +1,5 @@
 /** The requests of this node, with its certificate. TLS and HTTP are loaded with the first one. */
+import { NODE_LEVEL } from '../bundle/bundle.ts';
 import type { Download } from '../bundle/read.ts';
 import type { OwnCertificate } from '../identity/identity.ts';
 import { messageOf } from '../messages.ts';
@@ -102,6 +103,7 @@ export class Journal {
     const identity = await this.#loadIdentity();
     const headers = {
       'if-match': `"${progress.stamp}"`,
+      'pact-level': NODE_LEVEL,
       'pact-applied': progress.applied,
       'pact-problems': progress.problems,
       'pact-rollout': progress.rollout,

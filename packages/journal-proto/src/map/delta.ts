@@ -116,11 +116,18 @@ const files: Mapping<config.FileDelta> = {
   },
 };
 
-function detailsToWire({ reload, restart, syntax, target, type }: FileSpec = {}):
-  config.FileDetails | undefined {
-  if ((reload ?? restart ?? syntax ?? target ?? type) === undefined) return undefined;
-  const list = (units: FileSpec['reload']): config.UnitList | undefined => units && { units: [...units] };
-  return { reload: list(reload), restart: list(restart), syntax, target, type };
+function detailsToWire(spec: FileSpec = {}): config.FileDetails | undefined {
+  const { mode: _mode, owner: _owner, template: _template, ...details } = spec;
+  if (Object.values<unknown>(details).every((value) => value === undefined)) return undefined;
+  const { check, reload, replaces, restart, run, ...plain } = details;
+  return {
+    ...plain,
+    reload: reload && { units: [...reload] },
+    restart: restart && { units: [...restart] },
+    check: check && { texts: [...check] },
+    replaces: replaces && { texts: [...replaces] },
+    run: run && { texts: [...run] },
+  };
 }
 
 /** Keeps the fields in the order of their names, as the journal does. */
@@ -132,12 +139,21 @@ function withDetails(
   if (details === undefined) return spec;
   const { template, ...permissions } = spec ?? {};
   return {
+    ...present('after', details.after),
+    ...present('before', details.before),
+    ...present('check', details.check?.texts),
+    ...present('comment', details.comment),
+    ...present('edit', wordOf(details.edit, ['attributes', 'block', 'lines'] as const, `${at}.edit`)),
     ...permissions,
+    ...present('purge', details.purge),
     ...present('reload', details.reload?.units),
+    ...present('replaces', details.replaces?.texts),
     ...present('restart', details.restart?.units),
+    ...present('run', details.run?.texts),
     ...present('syntax', wordOf(details.syntax, ['json', 'liquid'] as const, `${at}.syntax`)),
     ...present('target', details.target),
     ...present('template', template),
+    ...present('timeout', details.timeout),
     ...present('type', wordOf(details.type, ['absent', 'directory', 'link'] as const, `${at}.type`)),
   };
 }

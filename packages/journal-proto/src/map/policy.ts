@@ -36,6 +36,8 @@ export function policyToWire(policy: VClusterPolicy): WirePolicy {
     emergencyAllowed: policy.emergency_allowed,
     aiExecAllowed: policy.ai_exec_allowed,
     ...(policy.required_rollout === undefined ? {} : { requiredRollout: policy.required_rollout }),
+    ...(policy.manage_packages && { managePackages: true }),
+    ...(policy.record_sessions && { recordSessions: { texts: [...policy.record_sessions] } }),
   };
 }
 
@@ -74,6 +76,8 @@ export function policyFromWire(wire: WirePolicy | undefined, at = 'policy'): VCl
     emergency_allowed: policy.emergencyAllowed,
     ai_exec_allowed: policy.aiExecAllowed,
     ...(policy.requiredRollout ? { required_rollout: policy.requiredRollout } : {}),
+    ...(policy.managePackages ? { manage_packages: true } : {}),
+    ...(policy.recordSessions?.texts.length ? { record_sessions: policy.recordSessions.texts } : {}),
   };
 }
 

@@ -4,7 +4,14 @@ import { JournalStateError } from '../errors.ts';
 import { CURSORS_MAX, OVERLAY_SIZE_BYTES_MAX } from '../limits.ts';
 import { sameOperation } from '../log/operation-log.ts';
 import { parseAuthorName, parseCommand, parseRules, readCommand, rulesFor } from '../parse/command.ts';
-import { addedInVersion3, isForSeveralNodes, addedInVersion5, addedInVersion7 } from '../parse/features.ts';
+import {
+  addedInVersion3,
+  isForSeveralNodes,
+  addedInVersion5,
+  addedInVersion7,
+  addedInVersion10,
+} from '../parse/features.ts';
+import { refuseManagedPolicy } from '../parse/policy.ts';
 import { isRecord, refuse, timestamp } from '../parse/fields.ts';
 import { HistoryReadError } from '../past/cold-store.ts';
 import { payerOf } from '../tables/history-usage.ts';
@@ -66,6 +73,7 @@ import {
   RULES_FOR_LONG_HISTORIES,
   RULES_FOR_SEVERAL_NODES,
   RULES_FOR_SITES,
+  RULES_FOR_MANAGED_NODES,
   RULES_NEWEST,
   RULES_WITH_LEVELS,
 } from '../parse/rules.ts';
@@ -139,6 +147,7 @@ export function applyEncoded(tables: Tables, bytes: Uint8Array): ApplyOutcome {
 /** Older members refuse a command that changes several nodes. So its version must be newer. */
 function commandOf(json: unknown, rules: number): JournalCommand {
   if (rules < RULES_FOR_SITES) refuseSiteFields(json);
+  if (rules === 0) refuseManagedPolicy(json);
   const command = parseCommand(json);
   if (rules < RULES_FOR_LONG_HISTORIES) refuseLongLists(command, rules);
   if (rules < RULES_FOR_SEVERAL_NODES && isForSeveralNodes(command))
@@ -160,6 +169,9 @@ function commandOf(json: unknown, rules: number): JournalCommand {
   const secret = rules < RULES_FOR_LONG_HISTORIES && !isPlain ? addedInVersion7(command) : undefined;
   if (secret !== undefined)
     refuse('rules', `at least ${String(RULES_FOR_LONG_HISTORIES)} to ${secret}`, rules);
+  const managed = rules < RULES_FOR_MANAGED_NODES ? addedInVersion10(command) : undefined;
+  if (managed !== undefined)
+    refuse('rules', `at least ${String(RULES_FOR_MANAGED_NODES)} to ${managed}`, rules);
   return command;
 }
 

@@ -5,7 +5,7 @@ import { layersOf } from '../config/layers-of.ts';
 import { JournalStateError, assert } from '../errors.ts';
 import { changesConfiguration } from '../parse/entry.ts';
 import { show } from '../parse/fields.ts';
-import { normalSpec } from '../parse/file-spec.ts';
+import { checkManagedFields, normalSpec } from '../parse/file-spec.ts';
 import { formatScope, scopesIn } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
@@ -74,7 +74,7 @@ export function isWhole(kind: DeltaKind, { action, value }: DeltaItem): boolean 
 
 /** A Modify of a key without a value declares the key, if it contains all required fields. */
 function checkNew(kind: DeltaKind, { key, value, spec }: DeltaItem, scope: Scope, at: number): void {
-  if (kind === 'files' && fileOf(spec).type !== undefined) return;
+  if (kind === 'files' && (fileOf(spec).type ?? fileOf(spec).edit) !== undefined) return;
   const hasValue = value !== null && (value !== '' || kind !== 'mounts');
   if (hasValue && (kind !== 'mounts' || mountOf(spec)?.fs_type)) return;
   const path = `entry.state_delta.${kind}[${String(at)}].${hasValue ? 'spec.fs_type' : 'value'}`;
@@ -123,7 +123,24 @@ function wholeMount(
 
 const fileOf = (spec: DeltaItem['spec']): FileSpec => (spec !== undefined && !('source' in spec) ? spec : {});
 
-function wholeFile({ spec, value }: DeltaItem, present: EffectiveItem | undefined): FileSpec | undefined {
+/** Present fields stay if they fit the result. Named fields that do not fit are refused. */
+function wholeFile(item: DeltaItem, present: EffectiveItem | undefined): FileSpec | undefined {
+  const [old, named, basic] = [fileOf(present?.spec), fileOf(item.spec), basicFile(item, present) ?? {}];
+  const value = basic.type === undefined ? (item.value ?? present?.value ?? null) : null;
+  const edits = basic.type === undefined ? [named.edit, old.edit] : [];
+  const edit = edits.find((each) => each !== undefined && (each === 'attributes') === (value === null));
+  const kept = edit === old.edit && basic.type === old.type ? old : {};
+  const { comment, purge, replaces } = { ...kept, ...named };
+  const { after, before } = named.after || named.before ? named : { ...kept, ...named };
+  const check = named.check ?? (value === null ? undefined : old.check);
+  const run = named.run ?? old.run;
+  const timeout = named.timeout ?? (check?.length || run?.length ? old.timeout : undefined);
+  const spec = normalSpec({ ...basic, after, before, check, comment, edit, purge, replaces, run, timeout });
+  checkManagedFields(spec ?? {}, value, `files[${show(item.key)}]`);
+  return spec;
+}
+
+function basicFile({ spec, value }: DeltaItem, present: EffectiveItem | undefined): FileSpec | undefined {
   const [before, named] = [fileOf(present?.spec), fileOf(spec)];
   const type =
     named.type ??

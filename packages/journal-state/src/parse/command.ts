@@ -6,6 +6,7 @@ import {
   RULES_FOR_LONG_HISTORIES,
   RULES_FOR_SEVERAL_NODES,
   RULES_FOR_SITES,
+  RULES_FOR_MANAGED_NODES,
   RULES_NEWEST,
   RULES_WITH_LEVELS,
 } from './rules.ts';
@@ -43,7 +44,13 @@ import {
   parseSeenNodes,
 } from './enrollment.ts';
 import { parseAuthor, parseIdentity, parseNewEntry } from './entry.ts';
-import { addedInVersion3, isForSeveralNodes, addedInVersion5, addedInVersion7 } from './features.ts';
+import {
+  addedInVersion3,
+  isForSeveralNodes,
+  addedInVersion5,
+  addedInVersion7,
+  addedInVersion10,
+} from './features.ts';
 import {
   entrySeqOrNull,
   id,
@@ -347,6 +354,7 @@ export function parseEnvelope(json: unknown): CommandEnvelope {
 
 /** Returns the version of the rules for a new command that contains none. */
 export function rulesFor(command: JournalCommand): number {
+  if (addedInVersion10(command) !== undefined) return RULES_FOR_MANAGED_NODES;
   if (addedInVersion7(command) !== undefined) return RULES_FOR_LONG_HISTORIES;
   if (command.type === 'EnrollNode' && command.proof !== undefined) return RULES_FOR_LARGE_SITES;
   if (command.type === 'RecordCertificates') return RULES_FOR_LARGE_SITES;

@@ -4,7 +4,7 @@ import { DELTA_KINDS, MOUNT_ATTRIBUTES } from '../types.ts';
 import type { DeltaAction, DeltaItem, DeltaKind, MountAttribute, MountSpec, StateDelta } from '../types.ts';
 import { boolean, isRecord, oneOf, refuse, refuseField, refuseSize } from './fields.ts';
 import type { JsonRecord } from './fields.ts';
-import { checkFileSpec, parseFileSpec } from './file-spec.ts';
+import { checkFileSpec, checkManagedFields, parseFileSpec } from './file-spec.ts';
 import { objectOf, textOf } from './object.ts';
 import type { Parser } from './object.ts';
 
@@ -238,6 +238,7 @@ function fileItem(json: JsonRecord, item: PlainItem, where: string): DeltaItem {
   const previous = parseFileSpec(json['previous_spec'], `${where}.previous_spec`);
   const spec = parseFileSpec(json['spec'], `${where}.spec`, item.action === 'Modify');
   if (spec !== undefined) checkFileSpec(spec, item.value, where);
+  if (spec !== undefined) checkManagedFields(spec, item.value, where, item.action === 'Modify');
   return {
     action: item.action,
     ...(item.if_missing === true ? { if_missing: true } : {}),

@@ -2,7 +2,7 @@
 import { base64DecodedLength } from '../base64.ts';
 import { DELTA_KINDS, type DeltaItem, type JournalCommand, type StateDelta } from '../types.ts';
 import { restoredKeys } from './delta.ts';
-import { hasSiteFields } from './file-spec.ts';
+import { hasManagedFields, hasSiteFields } from './file-spec.ts';
 import { inherits } from './interface.ts';
 import { nodeSetOf } from './node-set.ts';
 import { RULES_FOR_LARGE_SITES } from './rules.ts';
@@ -84,4 +84,19 @@ export function addedInVersion7(command: JournalCommand): string | undefined {
   return base64DecodedLength(command.data) > contentBytes
     ? `store a file of more than ${String(contentBytes)} bytes`
     : undefined;
+}
+
+/** Returns the values that a command declares. @internal */
+export function deltasOf(command: JournalCommand): readonly StateDelta[] {
+  if (command.type === 'CommitChange') return command.change.values.map(({ state_delta }) => state_delta);
+  return command.type === 'AppendEntry' && command.entry.state_delta ? [command.entry.state_delta] : [];
+}
+
+/** Returns what a command does that needs version 10 of the rules, or undefined. @internal */
+export function addedInVersion10(command: JournalCommand): string | undefined {
+  if (command.type === 'SetPolicy' && command.policy.manage_packages) return 'manage packages';
+  if (command.type === 'SetPolicy' && command.policy.record_sessions) return 'record sessions';
+  if (deltasOf(command).some(({ files }) => files.some(hasManagedFields)))
+    return 'use checks, commands, edits of files, or purged directories';
+  return undefined;
 }

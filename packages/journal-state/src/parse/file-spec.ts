@@ -1,10 +1,12 @@
 /** Parses the attributes of a file. */
 import { FILE_MODE_MAX, KEY_SIZE_BYTES_MAX, TEXT_SIZE_BYTES_MAX } from '../limits.ts';
 import type { DeltaItem, FileSpec } from '../types.ts';
-import { boolean, isRecord, oneOf, refuse, refuseField, refuseSize, text } from './fields.ts';
+import { boolean, integer, isRecord, oneOf, refuse, refuseField, refuseSize, text } from './fields.ts';
 import { arrayOf, objectOf, textOf, type FieldParsers, type Parser } from './object.ts';
 
 const UNITS_MAX = 16;
+const LIST_LENGTH_MAX = 64;
+const TIMEOUT_SECONDS_MAX = 3600;
 
 /** A shell script reads these names. None begins with `-`, which `systemctl` would take for an option. */
 const UNIT = /^\w[\w:.@\\-]{0,254}$/u;
@@ -44,8 +46,38 @@ const OLDER_FIELDS = {
   template: (json: unknown, path: string) => optional(boolean)(json, path) || undefined,
 };
 
-/** The fields that need version 5 of the rules. */
+function parseLine(json: unknown, path: string): string {
+  const line = text(json, path, KEY_SIZE_BYTES_MAX);
+  return /[^\t\P{Cc}]|\p{Cs}/u.test(line) ? refuse(path, 'one line without control characters', json) : line;
+}
+
+const linesOf =
+  (expected: string): Parser<readonly string[]> =>
+  (json, path) => {
+    const lines = arrayOf(parseLine, expected)(json, path);
+    return lines.length > LIST_LENGTH_MAX ? refuseSize(path, `${String(LIST_LENGTH_MAX)} items`) : lines;
+  };
+
+const parseArguments = linesOf('a list of a program and its arguments, such as ["sshd", "-t"]');
+
+/** The fields that need version 10. Versions of Node differ in their regular expressions, so `apply` compiles none. */
+const MANAGED_FIELDS = {
+  after: optional(parseLine),
+  before: optional(parseLine),
+  check: optional(parseArguments),
+  comment: optional(parseLine),
+  edit: optional((json, path) => oneOf(json, path, ['attributes', 'block', 'lines'] as const)),
+  purge: optional(boolean),
+  replaces: optional(linesOf('a list of regular expressions')),
+  run: optional(parseArguments),
+  timeout: optional((json, path) => integer(json, path, json === 0 ? 0 : 1, TIMEOUT_SECONDS_MAX)),
+};
+
+const isManagedField = (name: string): boolean => Object.hasOwn(MANAGED_FIELDS, name);
+
+/** The fields that need at least version 5 of the rules. */
 const SITE_FIELDS: FieldParsers<Omit<FileSpec, keyof typeof OLDER_FIELDS>> = {
+  ...MANAGED_FIELDS,
   reload: optional(parseUnits),
   restart: optional(parseUnits),
   syntax: optional((json, path) => oneOf(json, path, ['json', 'liquid'] as const)),
@@ -73,6 +105,7 @@ export function normalSpec(spec: {
 }): FileSpec | undefined {
   const fields = Object.entries(spec)
     .filter(([, value]) => value !== undefined && !(Array.isArray(value) && value.length === 0))
+    .filter(([name, value]) => Boolean(value) || !isManagedField(name))
     .sort(([a], [b]) => (a < b ? -1 : 1));
   return fields.length === 0 ? undefined : Object.fromEntries(fields);
 }
@@ -95,6 +128,52 @@ export function checkFileSpec(spec: FileSpec, value: string | null, where: strin
   for (const name of type === 'directory' ? ofContent : ([...ofContent, 'mode', 'owner'] as const))
     if (spec[name] !== undefined) refuse(`${where}.spec.${name}`, why, spec[name]);
 }
+
+/** Refuses fields of version 10 that do not fit the item. `isPartial`: a `Modify` can take the rest from the present item. */
+export function checkManagedFields(
+  given: FileSpec,
+  value: string | null,
+  where: string,
+  isPartial = false,
+): void {
+  if (!Object.keys(given).some(isManagedField)) return;
+  const spec = normalSpec(given) ?? {};
+  const { check, edit, run, type } = spec;
+  const demand = (name: keyof FileSpec, holds: boolean, expected: string): void => {
+    if (spec[name] !== undefined && !holds) refuse(`${where}.spec.${name}`, expected, spec[name]);
+  };
+  const isFragment = edit === 'lines' || edit === 'block';
+  demand(
+    'check',
+    check?.slice(1).some((word) => word.includes('%s')) === true,
+    'a command with %s for the new file',
+  );
+  for (const name of ['check', 'run'] as const)
+    demand(name, spec[name]?.[0] !== '', 'a command that begins with a program');
+  demand('replaces', spec.replaces?.includes('') !== true, 'a list without an empty expression');
+  demand('before', spec.after === undefined, 'left out (the item has after)');
+  demand('edit', type === undefined && spec.syntax !== 'json', 'left out (only a regular file has it)');
+  if (edit !== undefined && isFragment === (value === null))
+    refuse(
+      `${where}.value`,
+      isFragment ? `the hash of the ${edit}` : 'left out (the edit is attributes)',
+      value,
+    );
+  demand('template', edit !== 'attributes', 'left out (the edit is attributes)');
+  if (isPartial) return;
+  demand('edit', isFragment || (spec.mode ?? spec.owner) !== undefined, 'given with a mode or an owner');
+  demand('check', value !== null, 'left out (only a content, lines or a block have it)');
+  demand('timeout', (check ?? run) !== undefined, 'left out (the item has neither check nor run)');
+  demand('purge', type === 'directory', 'left out (only a directory has it)');
+  demand('replaces', edit === 'lines', 'left out (only lines have it)');
+  demand('comment', edit === 'block', 'left out (only a block has it)');
+  for (const name of ['before', 'after'] as const)
+    demand(name, isFragment, 'left out (only lines or a block have it)');
+}
+
+/** Returns true if an item of `files` has an attribute that needs version 10 of the rules. */
+export const hasManagedFields = ({ spec, previous_spec }: DeltaItem): boolean =>
+  Object.keys({ ...spec, ...previous_spec }).some(isManagedField);
 
 /** Returns true if an item of `files` has an attribute that needs version 5 of the rules. */
 export const hasSiteFields = ({ spec, previous_spec }: DeltaItem): boolean =>

@@ -1,7 +1,18 @@
 import { TEXT_SIZE_BYTES_MAX, UINT32_MAX } from '../limits.ts';
 import { parseWaves } from './waves.ts';
 import type { EnforcementMode, RoleBinding, VClusterId, VClusterPolicy } from '../types.ts';
-import { boolean, id, integer, isRecord, oneOf, refuse, textOrNull, timestamp } from './fields.ts';
+import {
+  boolean,
+  id,
+  integer,
+  isRecord,
+  oneOf,
+  record,
+  refuse,
+  refuseSize,
+  textOrNull,
+  timestamp,
+} from './fields.ts';
 import { arrayOf, objectOf, orDefault, orNull, textOf } from './object.ts';
 
 const ENFORCEMENT_MODES: readonly EnforcementMode[] = ['observe', 'warn', 'enforce'];
@@ -16,6 +27,24 @@ function seconds(json: unknown, path: string): number {
 function sensitivity(json: unknown, path: string): number {
   if (typeof json === 'number' && Number.isFinite(json) && json >= 0) return json === 0 ? 0 : json;
   return refuse(path, 'a number from 0', json);
+}
+
+const RECORDED_GROUPS_MAX = 64;
+
+/** These names appear in the header of a bundle, and in the configuration of a node. */
+const unixGroups = arrayOf(
+  (json, path) =>
+    typeof json === 'string' && /^\w[\w.@-]{0,63}$/u.test(json)
+      ? json
+      : refuse(path, 'a Unix group such as "wheel"', json),
+  'true, false or an array of Unix groups',
+);
+
+function recordedGroups(json: unknown, path: string): readonly string[] | undefined {
+  if (json === true) return ['root'];
+  const groups = [...new Set(unixGroups(json === false ? [] : (json ?? []), path))];
+  if (groups.length > RECORDED_GROUPS_MAX) refuseSize(path, `${String(RECORDED_GROUPS_MAX)} groups`);
+  return groups.length === 0 ? undefined : groups;
 }
 
 const roleBinding = objectOf<RoleBinding>({
@@ -36,7 +65,9 @@ const policy = objectOf<VClusterPolicy>({
   enforcement_mode: (json, path) => ((json ?? '') === '' ? 'observe' : oneOf(json, path, ENFORCEMENT_MODES)),
   exec_whitelist: orDefault([], listOfWords),
   federation_template: orNull(words),
+  manage_packages: (json, path) => boolean(json ?? false, path) || undefined,
   policy_id: (json, path) => textOrNull(json, path, TEXT_SIZE_BYTES_MAX) ?? '',
+  record_sessions: recordedGroups,
   regulated: orDefault(false, boolean),
   require_ack_categories: orDefault([], listOfWords),
   required_rollout: (json, path) =>
@@ -70,4 +101,10 @@ export function parsePolicy(json: unknown, vclusterId?: VClusterId, path = 'poli
 export function withName(json: unknown, vclusterId: unknown): unknown {
   const isNamed = !isRecord(json) || (json['vcluster_id'] ?? '') !== '';
   return isNamed ? json : { ...json, vcluster_id: vclusterId };
+}
+
+/** Refuses the fields of version 10 in an unparsed command. Version 0 stores its refusals, so their words must stay. */
+export function refuseManagedPolicy(command: unknown): void {
+  if (isRecord(command) && command['type'] === 'SetPolicy' && isRecord(command['policy']))
+    record(command['policy'], 'policy', [...Object.keys(DEFAULTS), 'required_rollout'].sort());
 }

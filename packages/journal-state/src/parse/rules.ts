@@ -25,8 +25,10 @@
  * - 8: a change needs approval if a global template shows it to a virtual cluster that requires one. For approvals and
  *   required rollouts, only global templates that can list nodes count.
  * - 9: a commit or a rollback does not end the drift that a node has reported.
+ * - 10: a file can have a check and a command, or be an edit of the image's file. A directory can be purged.
+ *   A policy can manage packages and record sessions.
  */
-export const RULES_NEWEST = 9;
+export const RULES_NEWEST = 10;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -51,6 +53,9 @@ export const RULES_FOR_TEMPLATE_APPROVALS = 8;
 
 /** Version 9. */
 export const RULES_FOR_LASTING_DRIFT = 9;
+
+/** Before this version, a command that `addedInVersion10` describes is malformed. @internal */
+export const RULES_FOR_MANAGED_NODES = 10;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {

@@ -142,9 +142,14 @@ function setPolicyOf(
       `policy.vcluster_id: is ${named}, but the request is for ${vcluster_id}: use the same name`,
     );
   }
-  // An older client does not know this field, and must not end the requirement by accident.
-  const requiredRollout = request.policy?.requiredRollout ?? present.required_rollout;
-  const given = request.policy && { ...request.policy, requiredRollout, vclusterId: vcluster_id };
+  // An older client does not know these fields, and must not turn them off by accident.
+  const given = request.policy && {
+    ...request.policy,
+    requiredRollout: request.policy.requiredRollout ?? present.required_rollout,
+    managePackages: request.policy.managePackages ?? present.manage_packages,
+    recordSessions: request.policy.recordSessions ?? { texts: [...(present.record_sessions ?? [])] },
+    vclusterId: vcluster_id,
+  };
   return {
     type: 'SetPolicy' as const,
     vcluster_id,

@@ -25,6 +25,8 @@ export interface Follower {
   readonly problems: readonly { readonly since: number; readonly text: string }[];
   /** The entry of its first configuration. Problems with this entry have an unknown age. */
   readonly booted?: number | undefined;
+  /** The feature level of its `pact-node`. Undefined before level 10. */
+  readonly level?: number | undefined;
   /** The entry at which the output of one of its templates has last changed, or -1. Undefined without templates. */
   readonly rendered: number | undefined;
   /** Its header `pact-rollout`. */
@@ -113,6 +115,7 @@ export class ChangeWaits {
       current: applied <= view.sequence ? applied : -1,
       problems: problemsIn(exchange.header('pact-problems') ?? ''),
       booted: sequenceIn(exchange, 'pact-booted'),
+      level: sequenceIn(exchange, 'pact-level'),
       rendered: outputsIn(stamp) === '' ? undefined : (earlier?.rendered ?? -1),
       compared: -1,
       exchange,
@@ -164,11 +167,12 @@ export class ChangeWaits {
   follower(nodeId: string): Follower | undefined {
     const waiting = this.#nodes.get(nodeId);
     if (waiting === undefined || waiting.connectedUntilMs < performance.now()) return undefined;
-    const { applied, booted, check, compared, current, problems, rendered } = waiting;
+    const { applied, booted, check, compared, current, level, problems, rendered } = waiting;
     return {
       applied,
       check,
       booted,
+      level,
       problems,
       rendered,
       current: compared === this.#changes ? this.#options.view.sequence : current,

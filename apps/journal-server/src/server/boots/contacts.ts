@@ -101,7 +101,12 @@ export class Contacts {
       problems: follower?.problems.map(({ text }) => text) ?? [],
       lacksRendering: follower !== undefined && (follower.rendered ?? -1) > follower.current,
       subscribes: follower === undefined && subscriptions > 0,
-      lastPoll: poll && { entryCount: poll.current + 1, problems: [...poll.problems], booted: poll.booted },
+      lastPoll: poll && {
+        entryCount: poll.current + 1,
+        problems: [...poll.problems],
+        booted: poll.booted,
+        level: poll.level,
+      },
       rolloutCheck: follower?.check?.split(' ', 2).join(' '),
     };
   }

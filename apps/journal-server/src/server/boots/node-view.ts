@@ -1,4 +1,5 @@
 /** What `pact-node` gets from this member: its bundle, and the stamp that tells when it needs another one. */
+import { hash } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import { isBootFilesError, type ArchiveOptions } from '@pact-journal/boot-files';
 import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
@@ -71,7 +72,9 @@ export class NodeView {
   stamp(nodeId: string): string {
     const { files, journal } = this.#options;
     const rollout = journal().rollouts.of(nodeId);
-    return [files.of(nodeId).stamp(nodeId), this.#mode(nodeId), ...(rollout ? [rollout.id] : [])].join('.');
+    const duties = JSON.stringify(this.#duties(nodeId));
+    const policy = this.#mode(nodeId) + (duties === '{}' ? '' : `-${hash('sha256', duties).slice(0, 16)}`);
+    return [files.of(nodeId).stamp(nodeId), policy, ...(rollout ? [rollout.id] : [])].join('.');
   }
 
   /** Reads the journal at once. Leaves out the parts that the request says the node has, or gets from a cache. */
@@ -79,7 +82,15 @@ export class NodeView {
     const bundle = this.#options.files.of(nodeId).bundle(nodeId, options);
     const stamp = this.stamp(nodeId);
     const node = encodeURIComponent(nodeId);
-    const fields = { format: 1, node, sequence: this.sequence, stamp, tag: stamp, mode: this.#mode(nodeId) };
+    const fields = {
+      format: 1,
+      node,
+      sequence: this.sequence,
+      stamp,
+      tag: stamp,
+      mode: this.#mode(nodeId),
+      ...this.#duties(nodeId),
+    };
     const partial = options.onlyPublic === true ? { partial: 'yes' } : {};
     const rollout = this.#options.journal().rollouts.of(nodeId);
     const wave = rollout && {
@@ -114,6 +125,17 @@ export class NodeView {
       ignoreUnassigned(error);
       return {};
     }
+  }
+
+  /** Returns the header lines for what the policy turns on. */
+  #duties(nodeId: string): { readonly packages?: string; readonly record?: string } {
+    const journal = this.#options.journal();
+    const vcluster = journal.assignment(nodeId);
+    const policy = vcluster === undefined ? undefined : journal.policy(vcluster);
+    return {
+      ...(policy?.manage_packages && { packages: 'manage' }),
+      ...(policy?.record_sessions && { record: policy.record_sessions.join(' ') }),
+    };
   }
 
   #mode(nodeId: string): EnforcementMode | 'emergency' {

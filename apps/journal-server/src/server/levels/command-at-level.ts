@@ -5,12 +5,15 @@ import {
   addedInVersion3,
   addedInVersion5,
   addedInVersion7,
+  addedInVersion10,
   authorOf,
   DELTA_KINDS,
+  deltasOf,
   exceedsSmallLimits,
   isForSeveralNodes,
   RULES_FOR_LARGE_SITES,
   RULES_FOR_LONG_HISTORIES,
+  RULES_FOR_MANAGED_NODES,
   RULES_FOR_SITES,
   RULES_NEWEST,
   usesRollouts,
@@ -60,6 +63,7 @@ export function checkForFirstLeader(command: JournalCommand, members: () => read
 /** Returns true if `commandAtLevel` refuses the command because of this level. */
 export function needsHigherLevel(command: JournalCommand, level: number): boolean {
   return (
+    (level < RULES_FOR_MANAGED_NODES && featureOfLevel10(command) !== undefined) ||
     (level < RULES_FOR_LONG_HISTORIES && addedInVersion7(command) !== undefined) ||
     (level < RULES_FOR_LARGE_SITES && addedInVersion6(command) !== undefined) ||
     (level < RULES_FOR_SITES && addedInVersion5(command) !== undefined) ||
@@ -70,11 +74,20 @@ export function needsHigherLevel(command: JournalCommand, level: number): boolea
 const addedInVersion6 = (command: JournalCommand): string | undefined =>
   usesRollouts(command) ?? exceedsSmallLimits(command);
 
+/** `apply` takes an account for a file. An older member would deliver it as one. */
+function featureOfLevel10(command: JournalCommand): string | undefined {
+  const hasAccount = deltasOf(command).some(({ files }) =>
+    files.some(({ key, value }) => value !== null && /^\/etc\/pact\/(?:users|groups)\//u.test(key)),
+  );
+  return hasAccount ? 'declare users and Unix groups' : addedInVersion10(command);
+}
+
 export function checkSiteLevel(
   command: JournalCommand,
   level: number,
   members: () => readonly MemberLevel[],
 ): void {
+  requireLevel(RULES_FOR_MANAGED_NODES, level, featureOfLevel10(command), members);
   requireLevel(RULES_FOR_LONG_HISTORIES, level, addedInVersion7(command), members);
   if (level < RULES_FOR_LARGE_SITES)
     requireLevel(RULES_FOR_LARGE_SITES, level, addedInVersion6(command), members);

@@ -248,7 +248,49 @@ export interface FileDetails {
     | UnitList
     | undefined;
   /** The units to restart after the file has changed on a running node. */
-  restart: UnitList | undefined;
+  restart:
+    | UnitList
+    | undefined;
+  /** A program and its arguments, which must accept the new content. `%s` is its file. */
+  check?:
+    | TextList
+    | undefined;
+  /** A program and its arguments, which run after a change and after its undo. */
+  run?:
+    | TextList
+    | undefined;
+  /** The seconds for each of `check` and `run`. Default 60. */
+  timeout?:
+    | number
+    | undefined;
+  /** The node moves undeclared files out of this directory. */
+  purge?:
+    | boolean
+    | undefined;
+  /** `attributes`, `lines` or `block`: the image owns the path, and the content is only a part of the file. */
+  edit?:
+    | string
+    | undefined;
+  /** For lines: regular expressions. Other lines that match are removed. */
+  replaces?:
+    | TextList
+    | undefined;
+  /** A regular expression for the line before which new lines or the block go. */
+  before?:
+    | string
+    | undefined;
+  /** A regular expression for the line after which new lines or the block go. */
+  after?:
+    | string
+    | undefined;
+  /** Begins the two marker lines of a block. Default `#`. */
+  comment?: string | undefined;
+}
+
+/** In a change, an empty list removes the texts, and a missing one keeps them. */
+export interface TextList {
+  /** In their order. */
+  texts: string[];
 }
 
 /** Units of systemd. In a Modify, an empty list removes the units, and a missing one keeps them. */
@@ -1298,7 +1340,22 @@ export const FileDelta: MessageFns<FileDelta> = {
 };
 
 function createBaseFileDetails(): FileDetails {
-  return { type: undefined, target: undefined, syntax: undefined, reload: undefined, restart: undefined };
+  return {
+    type: undefined,
+    target: undefined,
+    syntax: undefined,
+    reload: undefined,
+    restart: undefined,
+    check: undefined,
+    run: undefined,
+    timeout: undefined,
+    purge: undefined,
+    edit: undefined,
+    replaces: undefined,
+    before: undefined,
+    after: undefined,
+    comment: undefined,
+  };
 }
 
 export const FileDetails: MessageFns<FileDetails> = {
@@ -1317,6 +1374,33 @@ export const FileDetails: MessageFns<FileDetails> = {
     }
     if (message.restart !== undefined) {
       UnitList.encode(message.restart, writer.uint32(42).fork()).join();
+    }
+    if (message.check !== undefined) {
+      TextList.encode(message.check, writer.uint32(50).fork()).join();
+    }
+    if (message.run !== undefined) {
+      TextList.encode(message.run, writer.uint32(58).fork()).join();
+    }
+    if (message.timeout !== undefined) {
+      writer.uint32(64).uint32(message.timeout);
+    }
+    if (message.purge !== undefined) {
+      writer.uint32(72).bool(message.purge);
+    }
+    if (message.edit !== undefined) {
+      writer.uint32(82).string(message.edit);
+    }
+    if (message.replaces !== undefined) {
+      TextList.encode(message.replaces, writer.uint32(90).fork()).join();
+    }
+    if (message.before !== undefined) {
+      writer.uint32(98).string(message.before);
+    }
+    if (message.after !== undefined) {
+      writer.uint32(106).string(message.after);
+    }
+    if (message.comment !== undefined) {
+      writer.uint32(114).string(message.comment);
     }
     return writer;
   },
@@ -1374,6 +1458,78 @@ export const FileDetails: MessageFns<FileDetails> = {
             message.restart = UnitList.decode(reader, reader.uint32());
             continue;
           }
+          case 6: {
+            if (tag !== 50) {
+              break;
+            }
+
+            message.check = TextList.decode(reader, reader.uint32());
+            continue;
+          }
+          case 7: {
+            if (tag !== 58) {
+              break;
+            }
+
+            message.run = TextList.decode(reader, reader.uint32());
+            continue;
+          }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.timeout = reader.uint32();
+            continue;
+          }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.purge = reader.bool();
+            continue;
+          }
+          case 10: {
+            if (tag !== 82) {
+              break;
+            }
+
+            message.edit = reader.string();
+            continue;
+          }
+          case 11: {
+            if (tag !== 90) {
+              break;
+            }
+
+            message.replaces = TextList.decode(reader, reader.uint32());
+            continue;
+          }
+          case 12: {
+            if (tag !== 98) {
+              break;
+            }
+
+            message.before = reader.string();
+            continue;
+          }
+          case 13: {
+            if (tag !== 106) {
+              break;
+            }
+
+            message.after = reader.string();
+            continue;
+          }
+          case 14: {
+            if (tag !== 114) {
+              break;
+            }
+
+            message.comment = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1400,6 +1556,74 @@ export const FileDetails: MessageFns<FileDetails> = {
     message.restart = (object.restart !== undefined && object.restart !== null)
       ? UnitList.fromPartial(object.restart)
       : undefined;
+    message.check = (object.check !== undefined && object.check !== null)
+      ? TextList.fromPartial(object.check)
+      : undefined;
+    message.run = (object.run !== undefined && object.run !== null) ? TextList.fromPartial(object.run) : undefined;
+    message.timeout = object.timeout ?? undefined;
+    message.purge = object.purge ?? undefined;
+    message.edit = object.edit ?? undefined;
+    message.replaces = (object.replaces !== undefined && object.replaces !== null)
+      ? TextList.fromPartial(object.replaces)
+      : undefined;
+    message.before = object.before ?? undefined;
+    message.after = object.after ?? undefined;
+    message.comment = object.comment ?? undefined;
+    return message;
+  },
+};
+
+function createBaseTextList(): TextList {
+  return { texts: [] };
+}
+
+export const TextList: MessageFns<TextList> = {
+  encode(message: TextList, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.texts ?? []) {
+      writer.uint32(10).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): TextList {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseTextList();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.texts.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<TextList>): TextList {
+    return TextList.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<TextList>): TextList {
+    const message = createBaseTextList();
+    message.texts = object.texts?.map((e) => e) || [];
     return message;
   },
 };

@@ -154,7 +154,11 @@ export interface NodePoll {
   /** What it could not apply, the newest first. */
   problems: NodeProblem[];
   /** The entry of its first configuration. Problems with this entry have an unknown age. */
-  booted?: number | undefined;
+  booted?:
+    | number
+    | undefined;
+  /** The feature level of its `pact-node`. Missing before level 10. */
+  level?: number | undefined;
 }
 
 /** Something that a node could not apply. */
@@ -1117,7 +1121,7 @@ export const NodeContact: MessageFns<NodeContact> = {
 };
 
 function createBaseNodePoll(): NodePoll {
-  return { entryCount: 0, problems: [], booted: undefined };
+  return { entryCount: 0, problems: [], booted: undefined, level: undefined };
 }
 
 export const NodePoll: MessageFns<NodePoll> = {
@@ -1130,6 +1134,9 @@ export const NodePoll: MessageFns<NodePoll> = {
     }
     if (message.booted !== undefined) {
       writeUint64(writer.uint32(24), message.booted);
+    }
+    if (message.level !== undefined) {
+      writeUint64(writer.uint32(32), message.level);
     }
     return writer;
   },
@@ -1171,6 +1178,14 @@ export const NodePoll: MessageFns<NodePoll> = {
             message.booted = readUint64(reader);
             continue;
           }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.level = readUint64(reader);
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1191,6 +1206,7 @@ export const NodePoll: MessageFns<NodePoll> = {
     message.entryCount = object.entryCount ?? 0;
     message.problems = object.problems?.map((e) => NodeProblem.fromPartial(e)) || [];
     message.booted = object.booted ?? undefined;
+    message.level = object.level ?? undefined;
     return message;
   },
 };

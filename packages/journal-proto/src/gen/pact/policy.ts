@@ -17,7 +17,7 @@ import {
   type UntypedServiceImplementation,
 } from "@grpc/grpc-js";
 import { Timestamp } from "../google/protobuf/timestamp.ts";
-import { Identity, Scope, StateDelta } from "./config.ts";
+import { Identity, Scope, StateDelta, TextList } from "./config.ts";
 
 /** The action to check. */
 export interface PolicyEvalRequest {
@@ -115,7 +115,15 @@ export interface VClusterPolicy {
   /** AI agents may run commands. */
   aiExecAllowed: boolean;
   /** Changes need a rollout with these waves, such as `1,10%,100%`. Empty: none. If an update lacks it, it stays. */
-  requiredRollout?: string | undefined;
+  requiredRollout?:
+    | string
+    | undefined;
+  /** Nodes install, pin and remove the declared packages. If an update lacks it, it stays. */
+  managePackages?:
+    | boolean
+    | undefined;
+  /** Nodes record the sessions of root, of sudo and of these Unix groups. Empty: none. If an update lacks it, it stays. */
+  recordSessions?: TextList | undefined;
 }
 
 /** A role, its members and its rights. */
@@ -559,6 +567,8 @@ function createBaseVClusterPolicy(): VClusterPolicy {
     emergencyAllowed: false,
     aiExecAllowed: false,
     requiredRollout: undefined,
+    managePackages: undefined,
+    recordSessions: undefined,
   };
 }
 
@@ -623,6 +633,12 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
     }
     if (message.requiredRollout !== undefined) {
       writer.uint32(802).string(message.requiredRollout);
+    }
+    if (message.managePackages !== undefined) {
+      writer.uint32(808).bool(message.managePackages);
+    }
+    if (message.recordSessions !== undefined) {
+      TextList.encode(message.recordSessions, writer.uint32(818).fork()).join();
     }
     return writer;
   },
@@ -800,6 +816,22 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
             message.requiredRollout = reader.string();
             continue;
           }
+          case 101: {
+            if (tag !== 808) {
+              break;
+            }
+
+            message.managePackages = reader.bool();
+            continue;
+          }
+          case 102: {
+            if (tag !== 818) {
+              break;
+            }
+
+            message.recordSessions = TextList.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -839,6 +871,10 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
     message.emergencyAllowed = object.emergencyAllowed ?? false;
     message.aiExecAllowed = object.aiExecAllowed ?? false;
     message.requiredRollout = object.requiredRollout ?? undefined;
+    message.managePackages = object.managePackages ?? undefined;
+    message.recordSessions = (object.recordSessions !== undefined && object.recordSessions !== null)
+      ? TextList.fromPartial(object.recordSessions)
+      : undefined;
     return message;
   },
 };

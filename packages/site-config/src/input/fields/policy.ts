@@ -3,7 +3,7 @@ import { defaultPolicy, DELTA_KINDS } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../../errors.ts';
 import { boolean, isList, misspells, refuse, type Table } from './values.ts';
 
-const DEFAULTS: Table = { ...defaultPolicy('any') };
+const DEFAULTS: Table = { ...defaultPolicy('any'), manage_packages: false };
 
 /** Returns the fields with their types. `parsePolicy` then checks names and ranges. Errors begin with `name`. */
 export function typedPolicyFields(fields: Table, name: string): Table {
@@ -14,6 +14,8 @@ export function typedPolicyFields(fields: Table, name: string): Table {
 
 function typed(field: string, value: unknown, where: string): unknown {
   const usual = DEFAULTS[field];
+  if (field === 'record_sessions' && !isList(value))
+    return boolean(value, `${where} (or a list such as ["wheel"])`);
   if (typeof usual === 'boolean') return boolean(value, where);
   if (typeof usual === 'number') {
     const isNumber =
