@@ -61,7 +61,7 @@ function unquoted(text: string): string {
 
 /** A value can be a list or a dictionary of Python, which YAML can usually read. */
 function valueOf(text: string): unknown {
-  if (!/^[[{]/u.test(text)) return text;
+  if (!/^[[{]/u.test(text) || /\{[{%#]/u.test(text)) return text;
   try {
     return parse(
       text.replaceAll('\u00a0', ' '),

@@ -12,10 +12,10 @@ import {
   type SourceNode,
   type Table,
 } from './source.ts';
-import { isSecret, namesSettings, SECRETS, settingsIn } from './variables.ts';
+import { ansibleVariable } from './ansible-variables.ts';
+import { isSecret, SECRETS, settingsIn } from './variables.ts';
 
 const CONNECTION = 'connection settings of Ansible';
-const OTHERS = 'variables that contain neither kernel parameters nor mounts';
 
 /** Groups that Ansible adds itself. They are no virtual clusters. */
 const IMPLICIT: ReadonlySet<string> = new Set(['all', 'ungrouped']);
@@ -114,16 +114,15 @@ export class AnsibleInventory {
     for (const [variable, items] of this.#read(variables)) this.group(name).fromFiles.set(variable, items);
   }
 
-  /** Returns the variables with kernel parameters or mounts, and lists the others. */
+  /** Returns the kernel parameters or mounts in each variable, or else the variable itself. */
   #read(variables: Table): Variables {
     const read: Variables = new Map();
     for (const [name, value] of Object.entries(variables)) {
-      const isOwn = name.startsWith('ansible_');
-      const items = isOwn ? undefined : settingsIn(name, value, this.#omitted);
-      if (items === undefined)
-        this.#omitted.add(isSecret(name, value) ? SECRETS : isOwn ? CONNECTION : OTHERS, name);
-      // Also an empty variable replaces a wider one.
-      if (namesSettings(name)) read.set(name, items ?? []);
+      if (name.startsWith('ansible_') && name !== 'ansible_host')
+        this.#omitted.add(isSecret(name, value) ? SECRETS : CONNECTION, name);
+      // Also a variable that is left out replaces a wider one.
+      else
+        read.set(name, settingsIn(name, value, this.#omitted) ?? ansibleVariable(name, value, this.#omitted));
     }
     return read;
   }

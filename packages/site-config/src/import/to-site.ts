@@ -148,9 +148,9 @@ function hashing({ files, name }: ImportOptions): (setting: ImportedItem) => Imp
   return (setting) => {
     const { kind, item } = setting;
     if (kind !== 'files') return setting;
-    const text = JSON.stringify([item.key, item.value]);
+    const text = JSON.stringify([item.key, item.value, item.spec]);
     if (!known.has(text)) {
-      const document = { files: { [item.key]: { content: `${item.value ?? ''}\n` } } };
+      const document = { files: { [item.key]: { ...item.spec, content: `${item.value ?? ''}\n` } } };
       for (const file of deltaOfDocument(files.takeFrom(document, '-', name), name).files)
         known.set(text, { kind, item: file });
     }

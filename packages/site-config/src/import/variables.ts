@@ -10,7 +10,7 @@ import { isEmpty, isList, isTable, type Omissions, type ImportedItem, type Table
 export const SECRETS = 'passwords and other secrets';
 const KERNEL_ARGUMENTS = 'kernel arguments that iPXE cannot pass on';
 const FIELDS = 'other fields of kernel parameters and mounts';
-const TEMPLATES = 'values with a template';
+export const TEMPLATES = 'values with a template';
 const INCOMPLETE = 'kernel parameters and mounts that are incomplete or removed';
 
 const SECRET_NAME = /pass(?:wd|word|phrase|$)|secret|token|credential|private_?key|vault/iu;
@@ -42,7 +42,7 @@ const state = matching(
 );
 
 /** Returns true if the name of a variable shows that it can contain kernel parameters or mounts. */
-export const namesSettings = (name: string): boolean => /sysctl|mount|fstab/iu.test(name);
+const namesSettings = (name: string): boolean => /sysctl|mount|fstab/iu.test(name);
 
 /** Returns the settings in a variable, or undefined if it contains neither kernel parameters nor mounts. */
 export function settingsIn(
