@@ -103,7 +103,8 @@ export function authorOf(flags: AuthorFlags): Identity {
 
 /** Returns the argument for one of the seven kinds. */
 export function kindArgument(): Argument {
-  return new Argument('<kind>', DELTA_KINDS.join(', ')).argParser(parseChoice('kind', DELTA_KINDS));
+  const kinds = [...DELTA_KINDS, 'users', 'unix_groups'];
+  return new Argument('<kind>', kinds.join(', ')).argParser(parseChoice('kind', kinds));
 }
 
 /** Parses the sequence number of an entry. */

@@ -8,7 +8,7 @@ import { deltaOfDocument, type ReadOptions } from './input/delta-input.ts';
 import { doubtsAbout } from './input/fields/doubts.ts';
 import { formatOf, parseFormat } from './input/formats.ts';
 import { readInput, type InputContext } from './input/input.ts';
-import { withLines } from './input/lines.ts';
+import { withLine, withLines } from './input/lines.ts';
 import { NewFiles } from './input/new-files.ts';
 import { layoutOf, type SiteMembers } from './input/site-layout.ts';
 import { checkWellFormed } from './input/well-formed.ts';
@@ -57,7 +57,7 @@ export const SITE_FILES = ['site.toml', 'site.yaml', 'site.yml', 'site.json'] as
  */
 export async function readSiteFile(path: string): Promise<SiteFile> {
   const warnings: string[] = [];
-  const files = new NewFiles();
+  const files = new NewFiles({ force: true });
   const out = { warn: (text: string) => void warnings.push(text) };
   // Programs have always received values that no node can use.
   const { tables, members } = await readSite({ stdin: process.stdin, out }, path, files, { force: true });
@@ -77,6 +77,7 @@ export async function readSite(
   const input = await readInput(context, path);
   const format = options.format ?? formatOf(path);
   const document = parseFormat(input, format, 'a site file');
+  files.withLine = (message) => withLine(input, format, message);
   return withLines(input, format, () => {
     const { name, members, scopes } = layoutOf(document, input.name, context);
     const tables = scopes.map(({ scope, document: table, where }) => {

@@ -22,7 +22,13 @@ export { networkOf } from '../network/links.ts';
 export { foldersOf } from '../paths.ts';
 export type { Item } from '../system-file.ts';
 export type { TemplateJournal } from '../templates/values.ts';
-export { accountAt, GROUPS_FOLDER, problemOfAccount, USERS_FOLDER } from '../kinds/accounts.ts';
+export {
+  accountAt,
+  GROUPS_FOLDER,
+  problemOfAccount,
+  problemOfAccountFile,
+  USERS_FOLDER,
+} from '../kinds/accounts.ts';
 export type { UnixGroup, UnixUser } from '../kinds/accounts.ts';
 export { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '../kinds/packages.ts';
 export { columnsOf, problemOfSysusers, SYSUSERS_PATH, sysusersIn } from '../kinds/sysusers.ts';

@@ -7,6 +7,7 @@ import {
   type EntrySeq,
   type StateDelta,
 } from '@pact-journal/journal-state';
+import type { JournalClient } from '@pact-journal/journal-client';
 import { Option, type Command } from 'commander';
 import { checkWellFormed, NewFiles, type SecretFlags } from '@pact-journal/site-config/internal/files';
 import { hasRange } from '@pact-journal/site-config/internal/plan';
@@ -26,6 +27,7 @@ import { rehearsedEntries } from '../site/rehearsed-entries.ts';
 import { keepSecrets } from './kept-secrets.ts';
 import { selectScope } from './nodes.ts';
 import { parseDuration } from './parse.ts';
+import type { ChangedScope } from './present-files.ts';
 import { readableSecrets } from './secret-modes.ts';
 import { addWayOptions, carryOut, changeOfEntries, reasonIn, type WayFlags } from '../site/carry-out.ts';
 
@@ -57,23 +59,31 @@ export function addChangeOptions(command: Command): Command {
   return addWayOptions(addCreateOption(command));
 }
 
+/** A delta that depends on what the journal has. */
+type LateDelta = (journal: JournalClient, scope: ChangedScope) => Promise<StateDelta>;
+
 /** Commits the delta, and prints one line about it. Checks the scope before it reads the delta. */
 export async function commitChange(
   context: CliContext,
   flags: ChangeFlags,
-  readDelta: (files: NewFiles) => StateDelta | Promise<StateDelta>,
+  readDelta: (files: NewFiles) => StateDelta | LateDelta | Promise<StateDelta>,
   files = new NewFiles(flags),
 ): Promise<void> {
   if (flags.group === undefined) requireScope(flags);
   const given = await readDelta(files);
-  if (flags.force !== true) checkWellFormed(given);
-  const delta = flags.force === true ? withoutPrevious(given) : given;
+  if (flags.force !== true && typeof given !== 'function') checkWellFormed(given);
   await withJournal(context, async (journal) => {
-    if (flags.group !== undefined)
-      return commitToGroup(context, journal, { scope: { Group: flags.group }, delta }, files, flags);
+    const scope: ChangedScope =
+      flags.group === undefined
+        ? ((await selectScope(context, journal, flags)) ?? 'Global')
+        : { Group: flags.group };
+    const read = typeof given === 'function' ? await given(journal, scope) : given;
+    const delta = flags.force === true ? withoutPrevious(read) : read;
+    if (scope !== 'Global' && 'Group' in scope)
+      return commitToGroup(context, journal, { scope, delta }, files, flags);
     const entry = checkedEntry({
       entry_type: flags.bootConfig === true ? 'BootConfig' : 'Commit',
-      scope: (await selectScope(context, journal, flags)) ?? 'Global',
+      scope,
       author: authorOf(flags),
       parent: flags.parent ?? null,
       state_delta: delta,
@@ -120,6 +130,7 @@ export async function commitChange(
           commit: undefined,
           steps: async () => stepsOf(journal, plan, reasonIn(flags), await levelOf(journal)),
         }),
+      hasPackages: delta.packages.length > 0,
       remark: () => reportRehearsal(context, rehearsal, flags),
     });
   });

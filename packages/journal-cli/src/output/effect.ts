@@ -4,6 +4,7 @@ import { effectWords, type Effect, type EffectLine, type Wording } from '@pact-j
 import type { MissingFile } from '@pact-journal/site-config/internal/files';
 import { markSpaces, visibleText } from '@pact-journal/site-config/internal/text';
 import { isUnimplemented } from '../connection/endpoint-errors.ts';
+import type { CliContext } from '../context.ts';
 import type { Output } from './output.ts';
 
 export type DescribedChange = Omit<Parameters<JournalClient['changes']['effect']>[0], 'contents'>;
@@ -37,6 +38,17 @@ export async function effectOf(
       return undefined;
     throw error;
   }
+}
+
+/** Prints what the policy makes of the declared packages. The change can be committed already, so this never fails. */
+export async function notePackagePolicy(
+  { globals, out }: CliContext,
+  journal: JournalClient,
+  subject: DescribedChange,
+): Promise<void> {
+  const effect = globals.json ? undefined : await effectOf(journal, subject).catch(() => undefined);
+  for (const { topic, text, nodes } of effect?.notes ?? [])
+    if (topic === 'policy') out.note(nodes === '' ? text : `${nodes}: ${text}`);
 }
 
 export function printLines(out: Output, lines: readonly EffectLine[]): void {

@@ -4,6 +4,7 @@ import type { NewConfigEntry, RolloutPlan } from '@pact-journal/journal-state';
 import type { MissingFile } from '@pact-journal/site-config/internal/files';
 import type { Command } from 'commander';
 import type { CliContext } from '../context.ts';
+import { notePackagePolicy } from '../output/effect.ts';
 import { CliError } from '../errors.ts';
 import { storeContents } from '../input/contents.ts';
 import { appendEach, type AppendedEntries } from '../input/each-node.ts';
@@ -51,6 +52,7 @@ export interface CheckedChange {
   readonly commit?: (() => Promise<readonly WaitedEntry[]>) | undefined;
   /** Without the sequence of an entry, `--wait` waits for all nodes. */
   readonly waitsForAll?: boolean;
+  readonly hasPackages?: boolean;
   /** Prints what follows the plan or the commit. */
   readonly remark?: () => void;
 }
@@ -76,7 +78,10 @@ export async function carryOut(
   await storeContents(journal, change.contents ?? [], authorOf(flags));
   const receipts = await (commit?.() ?? commitSteps(context, steps, true));
   change.remark?.();
-  if (change.waitsForAll === true || receipts.some(({ sequence }) => sequence !== undefined))
+  const sequence = receipts[0]?.sequence;
+  if (change.hasPackages === true && sequence !== undefined)
+    await notePackagePolicy(context, journal, { sequence });
+  if (change.waitsForAll === true || receipts.some((each) => each.sequence !== undefined))
     await waitForNodes(context, journal, receipts, flags);
   else if ((flags.rollout ?? flags.wait ?? flags.waitTimeout) !== undefined)
     context.out.note('nothing has changed, so no node gets anything');

@@ -71,6 +71,7 @@ export async function commitToGroup(
   reportRehearsal(context, rehearsal, flags);
   await carryOut(context, journal, flags, {
     contents,
+    hasPackages: wanted.packages.length > 0,
     steps: () => steps,
     plan: async () => {
       const effect = await effectOfPlan(journal, rehearsal.plan, contents);

@@ -38,10 +38,16 @@ export async function rehearseOn(
     if (error instanceof Error && isUnimplemented(error)) return undefined;
     throw error;
   });
-  const rehearsal = rehearse(present, plan, contents ?? new Map());
+  const rehearsal = await located(rehearse(present, plan, contents ?? new Map()), files);
   return contents === undefined
     ? { ...rehearsal, omissions: rehearsal.omissions.filter(({ kind }) => kind !== 'files') }
     : rehearsal;
+}
+
+/** Adds the line of the site file to the first objection. */
+export async function located(rehearsal: Rehearsal, files: NewFiles | undefined): Promise<Rehearsal> {
+  const [first, ...others] = rehearsal.objections;
+  return first && files ? { ...rehearsal, objections: [await files.withLine(first), ...others] } : rehearsal;
 }
 
 /** Throws for an objection, unless the flags force the change. */

@@ -11,6 +11,7 @@ import type { JournalClient } from '@pact-journal/journal-client';
 import type { NewFiles } from '@pact-journal/site-config/internal/files';
 import {
   nameOfKey,
+  accountAt,
   VARIABLES_FOLDER,
   type KnownContent,
   type Plan,
@@ -110,7 +111,7 @@ export const declarationsOf = (journal: JournalClient, scope: Scope): Promise<De
     throw error;
   });
 
-/** Returns the contents that exist after a plan: the new ones in `files`, and the stored ones. Only templates and variables have bytes. */
+/** Returns the contents that exist after a plan: the new ones in `files`, and the stored ones. Only templates, variables and accounts have bytes. */
 export async function readContents(
   journal: JournalClient,
   present: Present,
@@ -126,7 +127,9 @@ export async function readContents(
   // A change can make a stored content a template without naming its hash.
   const templates = new Set(items.filter(isTemplate).map(({ key }) => key));
   const isRead = ({ key }: DeltaItem): boolean =>
-    templates.has(key) || (templates.size > 0 && key.startsWith(VARIABLES_FOLDER));
+    templates.has(key) ||
+    accountAt(key) !== undefined ||
+    (templates.size > 0 && key.startsWith(VARIABLES_FOLDER));
   for (const withPublic of [true, false]) {
     const wanted = items.flatMap((item) =>
       item.value === null || contents.has(item.value) || isRead(item) !== withPublic ? [] : [item.value],

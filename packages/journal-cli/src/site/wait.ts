@@ -101,7 +101,7 @@ async function settled(
       const [text, nowMs] = [JSON.stringify([...others]), performance.now()];
       if (text !== last.text) last = { text, sinceMs: nowMs };
       const isFinal = [...others.keys()].every((reason) =>
-        /needs reboot$|emergency$|left out: /u.test(reason),
+        /needs (?:reboot|a newer pact-node)$|emergency$|left out: /u.test(reason),
       );
       const absent = others.get(NOT_CONNECTED) ?? [];
       const known = (absentAtFirst ??= new Set(absent));

@@ -44,9 +44,11 @@ export function wholeEntry(tables: Tables, entry: NewConfigEntry): NewConfigEntr
       assert(first !== undefined, 'an entry has a scope');
       if (first.present === undefined) checkNew(kind, item, first.scope, at);
       const result = wholeItem(kind, item, first.present);
+      if (kind === 'files') checkFile(item, result, first.present);
       for (const other of others) {
         if (sameDeclared(other.present, first.present)) continue;
         if (other.present === undefined) checkNew(kind, item, other.scope, at);
+        if (kind === 'files') checkFile(item, result, other.present);
         if (canonicalJson(wholeItem(kind, item, other.present)) !== canonicalJson(result))
           refuseDifference(`entry.state_delta.${kind}[${String(at)}]`, item, [first.scope, other.scope]);
       }
@@ -123,7 +125,7 @@ function wholeMount(
 
 const fileOf = (spec: DeltaItem['spec']): FileSpec => (spec !== undefined && !('source' in spec) ? spec : {});
 
-/** Present fields stay if they fit the result. Named fields that do not fit are refused. */
+/** Present fields stay if they fit the result. */
 function wholeFile(item: DeltaItem, present: EffectiveItem | undefined): FileSpec | undefined {
   const [old, named, basic] = [fileOf(present?.spec), fileOf(item.spec), basicFile(item, present) ?? {}];
   const value = basic.type === undefined ? (item.value ?? present?.value ?? null) : null;
@@ -135,9 +137,17 @@ function wholeFile(item: DeltaItem, present: EffectiveItem | undefined): FileSpe
   const check = named.check ?? (value === null ? undefined : old.check);
   const run = named.run ?? old.run;
   const timeout = named.timeout ?? (check?.length || run?.length ? old.timeout : undefined);
-  const spec = normalSpec({ ...basic, after, before, check, comment, edit, purge, replaces, run, timeout });
-  checkManagedFields(spec ?? {}, value, `files[${show(item.key)}]`);
-  return spec;
+  return normalSpec({ ...basic, after, before, check, comment, edit, purge, replaces, run, timeout });
+}
+
+/** A client that knows no edits must not send a whole file as the new lines. Nor must a line displace a declared file. */
+function checkFile(item: DeltaItem, whole: DeltaItem, present: EffectiveItem | undefined): void {
+  const [path, old] = [`files[${show(item.key)}]`, fileOf(present?.spec).edit];
+  checkManagedFields(fileOf(whole.spec), whole.value, path);
+  if (item.value === null || !present?.value || fileOf(item.spec).edit === old) return;
+  const form = old === undefined ? 'a whole file' : old === 'block' ? 'a block' : 'lines';
+  const advice = 'give the new content in that form, or declare the item anew with "commit -f"';
+  throw new JournalStateError('nothingToModify', `${path}: is declared as ${form}: ${advice}`, { path });
 }
 
 function basicFile({ spec, value }: DeltaItem, present: EffectiveItem | undefined): FileSpec | undefined {

@@ -37,8 +37,8 @@ export interface EffectPart extends Hosts {
 
 /** What running nodes do, or need. */
 export interface NodeAction extends Hosts {
-  readonly action: 'reboot' | 'reload' | 'restart' | 'start' | 'stop';
-  /** The unit. For `reboot`, the kind and the key that need it. */
+  readonly action: 'reboot' | 'reload' | 'restart' | 'run' | 'start' | 'stop';
+  /** The unit. For `reboot`, the kind and the key that need it. For `run`, the command as a JSON list, and when it runs. */
   readonly name: string;
 }
 
@@ -72,6 +72,12 @@ export interface DecisionEffect extends Decision {
 /** What has become of a rollout. It lists the nodes whose waves have begun. */
 export interface RolloutEffect extends Hosts, Pick<RolloutStatus, 'ended_by' | 'name' | 'state'> {}
 
+/** What the policy makes of packages, what an undo cannot take back, or what some nodes cannot carry out. */
+interface EffectNote extends Hosts {
+  readonly topic: 'policy' | 'undo' | 'unsupported';
+  readonly text: string;
+}
+
 /** The nodes are those whose configuration or files change. */
 export interface Effect extends Hosts {
   readonly policy: readonly PolicyChange[];
@@ -80,6 +86,7 @@ export interface Effect extends Hosts {
   /** The part with the most nodes comes first. */
   readonly parts: readonly EffectPart[];
   readonly actions: readonly NodeAction[];
+  readonly notes?: readonly EffectNote[];
   /** What the description lacks because of its limits, with the nodes that it concerns. */
   readonly omitted: readonly (Hosts & { readonly what: string })[];
   /** The caller cannot read everything. Nodes of other virtual clusters are missing, also in the output of templates. */

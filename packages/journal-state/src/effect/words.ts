@@ -48,6 +48,8 @@ export interface Wording {
 }
 
 const VALUE_LENGTH_MAX = 100;
+const EDITS = { attributes: 'only the attributes', block: 'only a block', lines: 'only some lines' };
+const QUOTED = ['purge', 'replaces', 'before', 'after', 'comment', 'check', 'run', 'timeout'] as const;
 const NO_NEWLINE = '\\ No newline at end of file';
 
 const line = (text: string, style: EffectLine['style'] = 'plain', depth = 0): EffectLine => ({
@@ -75,11 +77,17 @@ export function describeValue(
     return [text, ...attributes.filter((attribute) => attribute !== '')].join(' ');
   }
   const mode = spec.mode === undefined ? '' : ` 0${spec.mode.toString(8)}`;
-  const content = spec.type === 'link' ? `-> ${cut(spec.target ?? '')}` : (spec.type ?? text);
+  const content =
+    spec.type === 'link'
+      ? `-> ${cut(spec.target ?? '')}`
+      : (spec.type ?? (spec.edit ? `${EDITS[spec.edit]}${value === null ? '' : ` ${text}`}` : text));
   const units = (['reload', 'restart'] as const).map((verb) =>
     spec[verb]?.length ? `${verb}=${spec[verb].join(',')}` : undefined,
   );
-  const details = [spec.owner, spec.syntax, spec.template && 'template', ...units];
+  const quoted = QUOTED.flatMap((name) =>
+    spec[name] === undefined ? [] : `${name}=${JSON.stringify(spec[name])}`,
+  );
+  const details = [spec.owner, spec.syntax, spec.template && 'template', ...units, ...quoted];
   return [content + mode, ...details.filter((detail) => detail !== undefined)].join(' ');
 }
 
@@ -140,7 +148,9 @@ function fileLines(
   ];
 }
 
-/** Returns the lines of items, kind by kind. */
+const hasCommand = ({ spec = {} }: DeltaItem): boolean => 'check' in spec || 'run' in spec;
+
+/** Returns the lines of items, kind by kind. No limit hides a command. */
 export function itemsWords(
   all: readonly ItemEffect[],
   wording: Wording = {},
@@ -150,12 +160,13 @@ export function itemsWords(
   return DELTA_KINDS.flatMap((kind) => {
     const items = all.filter((item) => item.kind === kind);
     if (items.length === 0) return [];
+    const shown = items.filter((item, at) => at < most || hasCommand(item));
     return [
       line(`${kind} (${String(items.length)})`, 'kind'),
-      ...items
-        .slice(0, most)
-        .flatMap((item) => [itemWords(item, wording, before), ...fileLines(item, wording)]),
-      ...(items.length > most ? [line(`… ${String(items.length - most)} more (${hint})`, 'quiet', 1)] : []),
+      ...shown.flatMap((item) => [itemWords(item, wording, before), ...fileLines(item, wording)]),
+      ...(items.length > shown.length
+        ? [line(`… ${String(items.length - shown.length)} more (${hint})`, 'quiet', 1)]
+        : []),
     ];
   });
 }
@@ -230,6 +241,9 @@ export function effectWords(effect: Effect, wording: Wording = {}): readonly Eff
           : `${each.action}s ${each.name}${on(each)}`,
       ),
     ),
+    ...(effect.notes ?? []).map(({ nodes, text }) =>
+      line(nodes === '' ? text : `${nodes}: ${text}`, 'changed'),
+    ),
     ...omitted.map((each) => line(`not shown: ${each.what}${on(each)}`, 'changed')),
     ...(effect.restricted === true && !isComparison && policy.length === 0
       ? [line('this covers only the nodes and values that you can read', 'quiet')]
@@ -257,7 +271,8 @@ export function effectSummary({ groups, moves, node_count, parts, policy }: Effe
     ...new Set([...policy.map(policyWords), ...moves.map(moveWords), ...groups.map(groupWords), ...keys]),
   ];
   if (all.length === 0) return 'no effect';
-  return `${firstOf(all)}${node_count === 0 ? '' : ` (${counted(node_count, 'node')})`}`;
+  const commands = parts.some(({ items }) => items.some(hasCommand)) ? ', with commands' : '';
+  return `${firstOf(all)}${commands}${node_count === 0 ? '' : ` (${counted(node_count, 'node')})`}`;
 }
 
 const firstOf = (all: readonly string[]): string =>

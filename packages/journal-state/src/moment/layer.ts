@@ -12,7 +12,7 @@ import type { Tables } from '../tables/tables.ts';
 import type { DeltaKind } from '../types.ts';
 import type { EffectiveItem } from '../view.ts';
 
-/** `null`: the key is absent. `forbidden`: a `Remove` also deletes the file of the image. Undefined: nothing is declared. */
+/** `null`: the key is absent. `forbidden`: a `Remove` also deletes the file or package of the image. Undefined: nothing is declared. */
 type Statement = EffectiveItem | 'forbidden' | null | undefined;
 
 export interface LayerSource extends FoldDraft {
@@ -104,7 +104,9 @@ export class MomentLayer implements FoldLayer {
   get(kind: DeltaKind, key: string): Statement {
     const of = this.#source.keys.find(kind, key);
     const cell = of && this.cell(of);
-    return kind === 'files' && cell?.isForbidden === true ? 'forbidden' : cell?.declared;
+    return (kind === 'files' || kind === 'packages') && cell?.isForbidden === true
+      ? 'forbidden'
+      : cell?.declared;
   }
 
   /** Returns the keys with this prefix that the scope has ever declared, sorted. */

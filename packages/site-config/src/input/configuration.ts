@@ -11,6 +11,7 @@
  */
 import { DELTA_KINDS, type DeltaItem, type DeltaKind, type StateDelta } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../errors.ts';
+import { accountPath, isAccountTable } from './accounts.ts';
 import { typedItems } from './fields/delta-item.ts';
 import { tableOfFile } from './fields/file.ts';
 import { KINDS } from './fields/kinds.ts';
@@ -23,6 +24,11 @@ export function deltaOf(document: unknown, name: string): unknown {
   if (!isTable(document))
     throw new SiteConfigError('invalidInput', `${name}: expected one table per kind, such as [kernel]`);
   const { remove, ...tables } = document;
+  if ('groups' in tables)
+    throw new SiteConfigError(
+      'invalidInput',
+      `${name}: groups: write unix_groups for Unix groups; groups of nodes belong at the top of a site`,
+    );
   const delta = new Map(
     Object.entries(tables).map(([kind, items]): [string, unknown] => [
       kind,
@@ -42,7 +48,10 @@ function removedItems(remove: unknown, where: string): readonly (readonly [strin
   return Object.entries(remove).map(([kind, keys]) => {
     if (!isList(keys))
       throw new SiteConfigError('invalidInput', `${where}: ${kind}: expected a list of keys`);
-    return [kind, keys.map((key) => ({ action: 'Remove', key: required('NAME')(key, `${where}: ${kind}`) }))];
+    const place = `${where}: ${kind}`;
+    const names = keys.map((key) => required('NAME')(key, place));
+    if (!isAccountTable(kind)) return [kind, names.map((key) => ({ action: 'Remove', key }))];
+    return ['files', names.map((name) => ({ action: 'Remove', key: accountPath(kind, name, place) }))];
   });
 }
 

@@ -13,7 +13,7 @@ import { deltaOf } from './configuration.ts';
 import { doubtsAbout } from './fields/doubts.ts';
 import { checkIsSysctl, formatOf, parseFormat, type Format } from './formats.ts';
 import { readInput, type InputContext } from './input.ts';
-import { withLines } from './lines.ts';
+import { withLine, withLines } from './lines.ts';
 import type { NewFiles } from './new-files.ts';
 import { checkWellFormed } from './well-formed.ts';
 
@@ -43,6 +43,7 @@ export async function readDelta(
     format ?? formatOf(path),
     'a state delta as printed by "pact-journal capture"',
   );
+  files.withLine = (message) => withLine(input, format ?? formatOf(path), message);
   const delta = await withLines(input, format ?? formatOf(path), () => {
     const read = deltaOfDocument(files.takeFrom(document, path, input.name), input.name);
     if (force !== true) checkWellFormed(read, input.name);
@@ -54,18 +55,30 @@ export async function readDelta(
 
 /** Checks a state delta, or configuration with a table per kind. Errors begin with `name`. */
 export function deltaOfDocument(document: unknown, name: string): StateDelta {
-  return checkedDelta(withCanonicalKeys(deltaOf(document, name)), name);
+  const json = deltaOf(document, name) as Readonly<Record<string, readonly { readonly key: string }[]>>;
+  // A table has keys and fields, and no positions.
+  const inTable = (path: string, kind: string, at: string, field?: string): string =>
+    isObject(document) && isObject(document[kind])
+      ? `${kind} ${json[kind]?.[Number(at)]?.key.slice(0, 200) ?? ''}${field === undefined ? '' : ': '}`
+      : path;
+  return checkedDelta(withCanonicalKeys(json), name, (reason) =>
+    reason.replace(/^state_delta\.(\w+)\[(\d+)\](\.spec\.|\.)?/u, inTable),
+  );
 }
 
 /** Checks a state delta. Errors begin with `name`. */
-export function checkedDelta(json: unknown, name: string): StateDelta {
+export function checkedDelta(
+  json: unknown,
+  name: string,
+  reword: (reason: string) => string = String,
+): StateDelta {
   let delta: StateDelta;
   try {
     delta = parseStateDelta(withCleared(json));
   } catch (error) {
     throw new SiteConfigError(
       'invalidInput',
-      `${name}: ${error instanceof Error ? error.message : String(error)}`,
+      `${name}: ${error instanceof Error ? reword(error.message) : String(error)}`,
       {
         cause: error,
       },

@@ -1,8 +1,9 @@
 /** Adds the line to an error about a value. The parsers keep no positions, so the file is parsed again after an error. */
 import type { AST } from 'toml-eslint-parser';
-import { isMap, isScalar, LineCounter, parseDocument } from 'yaml';
+import { isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
 import { isSiteConfigError, SiteConfigError } from '../errors.ts';
-import type { Format } from './formats.ts';
+import { isTable } from './fields/values.ts';
+import { parseFormat, type Format } from './formats.ts';
 import { withUnixLines, type InputText } from './input.ts';
 
 interface Key {
@@ -19,21 +20,28 @@ export async function withLines<Result>(
   try {
     return read();
   } catch (error) {
-    if (!isSiteConfigError(error) || !error.message.startsWith(`${input.name}: `)) throw error;
-    const place = error.message.slice(input.name.length + 2);
-    const keys = await keysIn(withUnixLines(input).text, format).catch(() => []);
-    const [best] = keys
-      .filter(({ path }) => beginsWith(place, path))
-      .sort((a, b) => b.path.join('.').length - a.path.join('.').length);
-    if (best === undefined) throw error;
-    throw new SiteConfigError(error.code, `${error.message} (line ${String(best.line)})`, { cause: error });
+    if (!isSiteConfigError(error)) throw error;
+    throw new SiteConfigError(error.code, await withLine(input, format, error.message), { cause: error });
   }
+}
+
+/** Returns the message unchanged if it names no key of the file. */
+export async function withLine(input: InputText, format: Format, message: string): Promise<string> {
+  if (!message.startsWith(`${input.name}: `)) return message;
+  const place = message.slice(input.name.length + 2).replace('state_delta.', '');
+  const keys = await keysIn(withUnixLines(input).text, format).catch(() => []);
+  const [best] = keys
+    .filter(({ path }) => beginsWith(place, path))
+    .sort((a, b) => b.path.join('.').length - a.path.join('.').length);
+  return best === undefined ? message : `${message} (line ${String(best.line)})`;
 }
 
 function beginsWith(place: string, path: readonly string[]): boolean {
   let rest = place;
   for (const name of path) {
-    const separator = rest.startsWith(name) ? /^(?:: |[ .])/u.exec(rest.slice(name.length)) : null;
+    const separator = rest.startsWith(name)
+      ? /^(?:: (?:unknown attribute ")?|[ ."]|(?=\[))/u.exec(rest.slice(name.length))
+      : null;
     if (separator === null) return false;
     rest = rest.slice(name.length + separator[0].length);
   }
@@ -45,9 +53,18 @@ async function keysIn(text: string, format: Format): Promise<readonly Key[]> {
     const { parseTOML } = await import('toml-eslint-parser');
     return [...tomlKeys(parseTOML(text).body[0].body, [])];
   }
-  if (format !== 'yaml' && format !== 'json') return [];
+  if (format === 'sysctl' || format === 'fstab')
+    return text
+      .split('\n')
+      .flatMap((line, at) => (/^\s*[^\s#;]/u.test(line) ? keysOfLine(line, at + 1, format) : []));
   const lineCounter = new LineCounter();
   return [...yamlKeys(parseDocument(text, { lineCounter, uniqueKeys: false }).contents, [], lineCounter)];
+}
+
+function keysOfLine(text: string, line: number, format: Format): readonly Key[] {
+  return Object.entries(parseFormat({ name: '', text }, format, 'a line') ?? {}).flatMap(([kind, items]) =>
+    Object.keys(isTable(items) ? items : {}).map((key) => ({ path: [kind, key], line })),
+  );
 }
 
 function* tomlKeys(
@@ -60,12 +77,21 @@ function* tomlKeys(
       path.push(key.type === 'TOMLBare' ? key.name : key.value);
       yield { path: [...path], line: key.loc.start.line };
     }
+    if (node.type === 'TOMLTable' && node.kind === 'array') path.push(`[${String(node.resolvedKey.at(-1))}]`);
     if (node.type === 'TOMLTable') yield* tomlKeys(node.body, path);
     else if (node.value.type === 'TOMLInlineTable') yield* tomlKeys(node.value.body, path);
   }
 }
 
 function* yamlKeys(node: unknown, parent: readonly string[], lines: LineCounter): Generator<Key> {
+  for (const [at, item] of (isSeq(node) ? node.items.filter(isNode) : []).entries()) {
+    const line = lines.linePos(item.range?.[0] ?? 0).line;
+    const key = isMap(item) ? item.get('key') : undefined;
+    // An error names an item of a delta by its position, or by its key.
+    if (typeof key === 'string') yield { path: [...parent, key], line };
+    yield { path: [...parent, `[${String(at)}]`], line };
+    yield* yamlKeys(item, [...parent, `[${String(at)}]`], lines);
+  }
   for (const { key, value } of isMap(node) ? node.items : []) {
     if (!isScalar(key)) continue;
     const path = [...parent, key.source ?? String(key.value)];

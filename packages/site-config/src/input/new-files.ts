@@ -2,10 +2,17 @@
 import { createHash } from 'node:crypto';
 import { readFileSync, statSync } from 'node:fs';
 import { dirname, resolve } from 'node:path';
-import { problemOfContent, syntaxOf } from '@pact-journal/boot-files/internal/translation';
+import {
+  problemOfAccountFile,
+  problemOfContent,
+  problemOfSysusers,
+  syntaxOf,
+  SYSUSERS_PATH,
+} from '@pact-journal/boot-files/internal/translation';
 import { canonicalKey, SIZE_LIMITS } from '@pact-journal/journal-state';
 import { secretRefusal, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { SiteConfigError } from '../errors.ts';
+import { ACCOUNT_TABLES, filesOfAccounts } from './accounts.ts';
 import { FILE_FIELDS } from './fields/file.ts';
 import { isTable, parseFields, refuse, type Table } from './fields/values.ts';
 import { filesInFolder, isFolder } from './source-folder.ts';
@@ -22,6 +29,8 @@ interface FileOptions {
 
 interface NewFile extends FileOptions {
   readonly content: Uint8Array;
+  /** The file and the table that declare it. */
+  readonly where?: string;
   /** The author has written `secret = false`. */
   readonly notSecret?: boolean;
   /** The content replaces or overrides a secret. Undefined if the journal was not asked. */
@@ -41,6 +50,8 @@ interface ContentHolder {
 
 export interface SecretFlags {
   readonly allowSecret?: boolean;
+  /** Accepts lines of sysusers.d that no node can use. */
+  readonly force?: boolean;
 }
 
 /** `cp FILE FOLDER/` keeps the name of the file, so such a path is a mistake. */
@@ -55,8 +66,12 @@ export function checkFilePath(path: string, where: string): void {
 export class NewFiles {
   readonly #files = new Map<string, NewFile>();
   readonly allowsSecrets: boolean;
+  readonly #isForced: boolean;
+  /** Adds the line to a message that begins with the `where` of a content. */
+  withLine = (message: string): Promise<string> => Promise.resolve(message);
 
-  constructor({ allowSecret = false }: SecretFlags = {}) {
+  constructor({ allowSecret = false, force = false }: SecretFlags = {}) {
+    this.#isForced = force;
     this.allowsSecrets = allowSecret;
   }
 
@@ -66,13 +81,20 @@ export class NewFiles {
    */
   takeFrom(document: unknown, input: string, name: string): unknown {
     if (!isTable(document)) return document;
-    const { files = {}, variables, ...others } = document;
-    if (variables === undefined && !isTable(document['files'])) return document;
+    const { files = {}, variables, users, unix_groups, ...others } = document;
+    if ([variables, users, unix_groups].every((table) => table === undefined) && !isTable(document['files']))
+      return document;
     if (!isTable(files))
-      return refuse(files, `${name}: files`, 'a table of paths, because there are variables too');
+      return refuse(files, `${name}: files`, 'a table of paths, because there are variables or accounts too');
     const folder = input === '-' ? '.' : dirname(input);
     const declared = expanded(files, folder, `${name}: files`);
-    const all = [...declared, ...filesOfVariables(variables ?? {}, `${name}: variables`, files)];
+    const all = [
+      ...declared,
+      ...filesOfVariables(variables ?? {}, `${name}: variables`, files),
+      ...ACCOUNT_TABLES.flatMap((table) =>
+        filesOfAccounts(table, document[table] ?? {}, `${name}: ${table}`, files),
+      ),
+    ];
     const hashed = all.map(({ path, file, where }) => [
       path,
       isTable(file) ? this.#withHash(file, path, folder, where) : file,
@@ -81,7 +103,7 @@ export class NewFiles {
   }
 
   /** The contents that were read, by their hashes. */
-  get contents(): ReadonlyMap<string, Pick<NewFile, 'content' | 'notSecret' | 'secret'>> {
+  get contents(): ReadonlyMap<string, Pick<NewFile, 'content' | 'notSecret' | 'secret' | 'where'>> {
     return this.#files;
   }
 
@@ -104,9 +126,9 @@ export class NewFiles {
     return this.#add(readSource(source, source), options, source);
   }
 
-  /** Takes a text as the content, and returns its hash. */
-  take(text: string, options: FileOptions): string {
-    return this.#add(Buffer.from(`${text}\n`), options, '--content');
+  /** Takes lines as the content, and returns its hash. */
+  take(lines: readonly string[], options: FileOptions): string {
+    return this.#add(Buffer.from(lines.map((line) => `${line}\n`).join('')), options, '--content');
   }
 
   /**
@@ -134,17 +156,37 @@ export class NewFiles {
   }
 
   #withHash(file: Table, path: string, folder: string, where: string): Table {
-    if (!('content' in file || 'source' in file)) return file;
-    const { content, source, hash, secret, syntax, template } = parseFields(FILE_FIELDS, file, where);
+    if (!['content', 'source', 'lines', 'block'].some((name) => name in file)) return file;
+    const { content, source, hash, lines, block, edit, secret, syntax, template } = parseFields(
+      FILE_FIELDS,
+      file,
+      where,
+    );
     const given = [content, source, hash].filter((value) => value !== undefined);
+    const fragment = lines?.map((line) => `${line}\n`).join('') ?? block;
+    if (fragment !== undefined && (given[0] ?? edit ?? (lines && block)) !== undefined)
+      throw new SiteConfigError(
+        'invalidInput',
+        `${where}: lines and block exclude each other, and content, source, hash and edit: remove one`,
+      );
     if (given.length > 1)
       throw new SiteConfigError('invalidInput', `${where}: pass only one of content, source and hash`);
     checkFilePath(path, where);
     const bytes =
-      source === undefined ? Buffer.from(content ?? '') : readSource(resolve(folder, source), where);
-    const { content: _content, source: _source, secret: _secret, ...rest } = file;
+      source === undefined
+        ? Buffer.from(content ?? fragment ?? '')
+        : readSource(resolve(folder, source), where);
+    const {
+      content: _content,
+      source: _source,
+      secret: _secret,
+      lines: _lines,
+      block: _block,
+      ...rest
+    } = file;
     return {
       ...rest,
+      ...(fragment === undefined ? {} : { edit: lines === undefined ? 'block' : 'lines' }),
       ...(template === true && syntax === undefined && syntaxOf(bytes) !== undefined
         ? { syntax: 'liquid' }
         : {}),
@@ -163,7 +205,8 @@ export class NewFiles {
 
   #add(content: Uint8Array, options: FileOptions, where: string): string {
     if (content.length > SIZE_LIMITS.contentBytes) throw tooLarge(where, content.length);
-    const problem = problemIn(content, options);
+    const problem =
+      problemIn(content, options) ?? (this.#isForced ? undefined : problemOfAccounts(content, options));
     if (problem !== undefined) throw new SiteConfigError('invalidInput', `${where}: ${problem}`);
     const hash = `sha256:${createHash('sha256').update(content).digest('hex')}`;
     const notSecret = options.secret === false || this.#files.get(hash)?.notSecret === true;
@@ -172,7 +215,7 @@ export class NewFiles {
       this.#files.get(hash)?.secret === true ||
       (this.allowsSecrets && !notSecret && looksSecret(options, content) !== undefined);
     const secret = isSecret && content.length > 0;
-    this.#files.set(hash, { ...options, content, secret, notSecret });
+    this.#files.set(hash, { ...options, content, secret, notSecret, where });
     return hash;
   }
 }
@@ -211,7 +254,14 @@ function expanded(
 }
 
 /** With only these fields, a path that ends in `/` is a directory. */
-const OF_DIRECTORY = ['mode', 'owner', 'reload', 'restart'];
+const OF_DIRECTORY = ['mode', 'owner', 'reload', 'restart', 'purge', 'run', 'timeout'];
+
+function problemOfAccounts(content: Uint8Array, { path, template }: FileOptions): string | undefined {
+  if (template === true) return undefined;
+  return SYSUSERS_PATH.test(path) && path.endsWith('.conf')
+    ? problemOfSysusers(Buffer.from(content).toString())
+    : problemOfAccountFile(path, content);
+}
 
 function problemIn(content: Uint8Array, { template, syntax }: FileOptions): string | undefined {
   if (template !== true) return syntax === 'json' ? problemOfContent(content, { syntax }) : undefined;

@@ -31,15 +31,21 @@ export function filesInFolder(
   table: Table,
   where: string,
 ): readonly (readonly [string, Table])[] {
-  const { owner, reload, restart, secret } = parseFields(FILE_FIELDS, table, where);
+  const { owner, purge, reload, restart, run, secret, timeout } = parseFields(FILE_FIELDS, table, where);
   const other = ['content', 'hash', 'link', 'directory', 'absent'].find((name) => name in table);
   if (other !== undefined)
     throw new SiteConfigError(
       'invalidInput',
       `${where}: ${other} and a folder as source exclude each other: remove one`,
     );
-  const units = { ...(reload && { reload }), ...(restart && { restart }) };
-  const found: (readonly [string, Table])[] = [];
+  const units = {
+    ...(reload && { reload }),
+    ...(restart && { restart }),
+    ...(run && { run, ...(timeout && { timeout }) }),
+  };
+  const { purge: _ofFolder, ...ofFiles } = table;
+  const found: (readonly [string, Table])[] =
+    purge === true ? [[path, { directory: true, purge, ...units }]] : [];
   const visit = (folder: string, base: string): number => {
     const names = readdirSync(folder).sort();
     for (const name of names) {
@@ -50,7 +56,7 @@ export function filesInFolder(
       else if (!info.isDirectory())
         found.push([
           to,
-          { mode: formatMode(secret === true ? bits & SECRET_BITS : bits), ...table, source: from },
+          { mode: formatMode(secret === true ? bits & SECRET_BITS : bits), ...ofFiles, source: from },
         ]);
       else {
         const isOrdinary = visit(from, to) > 0 && (bits & 0o777) === USUAL_FOLDER_MODE && owner === undefined;

@@ -1,4 +1,12 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
+export {
+  ACCOUNT_FIELDS,
+  ACCOUNT_TABLES,
+  accountIn,
+  accountPath,
+  isAccountTable,
+  type AccountTable,
+} from '../input/accounts.ts';
 export { documentOf, sameItem } from '../input/configuration.ts';
 export { checkedDelta, deltaOfDocument, readDelta } from '../input/delta-input.ts';
 export { doubtsAbout } from '../input/fields/doubts.ts';

@@ -21,3 +21,4 @@ export {
 } from '../plan/present.ts';
 export { omissionsOf, rehearse, type Omission, type Rehearsal } from '../plan/rehearse.ts';
 export { addressConflicts } from '../plan/addresses.ts';
+export { accountAt } from '@pact-journal/boot-files/internal/translation';

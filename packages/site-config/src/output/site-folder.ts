@@ -8,6 +8,7 @@ import {
   type StateDelta,
 } from '@pact-journal/journal-state';
 import { signOfSecret } from '@pact-journal/host-capture/internal/secrets';
+import { accountIn } from '../input/accounts.ts';
 import { documentOf } from '../input/configuration.ts';
 import { isTable, type Table } from '../input/fields/values.ts';
 import { dataIn } from '../input/variables.ts';
@@ -113,10 +114,11 @@ class Sources {
     this.#contents = contents;
   }
 
-  /** Replaces each hash by a source, and moves plain variables to their own table. */
+  /** Replaces each hash by a source, and moves plain variables and accounts to their own tables. */
   replaceIn(table: Table, folder: string): Table {
     const { files: declared, ...others } = table;
     const [files, variables] = [new Map<string, unknown>(), new Map<string, unknown>()];
+    const accounts: Record<string, Table> = {};
     for (const [path, file] of Object.entries(isTable(declared) ? declared : {})) {
       const { hash, ...fields } = isTable(file) ? file : { hash: file };
       const { content, secret = false } = this.#contents.get(String(hash)) ?? {};
@@ -129,7 +131,10 @@ class Sources {
         content !== undefined && !isDoubted && /^[\w-]+$/u.test(name)
           ? variableIn(content, fields)
           : undefined;
+      const account = isDoubted || Object.keys(fields).length > 0 ? undefined : accountIn(path, content);
       if (content === undefined) files.set(path, file);
+      else if (account?.isExact === true)
+        Object.assign((accounts[account.table] ??= {}), { [account.name]: account.fields });
       else if (variable !== undefined) variables.set(name, variable);
       else
         files.set(path, {
@@ -143,6 +148,7 @@ class Sources {
     }
     return {
       ...(variables.size === 0 ? {} : { variables: Object.fromEntries(variables) }),
+      ...accounts,
       ...others,
       ...(files.size === 0 ? {} : { files: Object.fromEntries(files) }),
     };

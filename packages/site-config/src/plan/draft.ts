@@ -20,10 +20,12 @@ import { deltaFrom, itemsIn } from './plan-site.ts';
 import { byScope, type PartScope, type Plan, type Present } from './present.ts';
 import { listsOf } from './inventory.ts';
 
-/** A content that exists. Its bytes are needed only for templates and variables. */
+/** A content that exists. Its bytes are needed only for templates, variables and accounts. */
 export interface KnownContent {
   readonly content?: Uint8Array | undefined;
   readonly secret?: boolean | undefined;
+  /** For a new content: the file and the table that declare it. */
+  readonly where?: string;
 }
 
 const AUTHOR = { principal: 'draft', principal_type: 'Human', role: PLATFORM_ADMIN } as const;

@@ -10,6 +10,7 @@ import type {
   EffectiveItem,
 } from '@pact-journal/journal-state';
 import { newlyShared, sharedAddresses } from './addresses.ts';
+import { hiddenFiles, repeatedIds, sharedIds } from './conflicts.ts';
 import { Draft, type KnownContent } from './draft.ts';
 import { deltaFrom, itemsIn } from './plan-site.ts';
 import { nameOfKey, type PartScope, type Plan, type Present } from './present.ts';
@@ -55,6 +56,16 @@ export function rehearse(
   const before = plan.parts.map((part) => valuesOf(draft, part));
   const delivered = deliveredFiles(draft, plan, known, contents);
   const shared = sharedAddresses(draft, plan);
+  const stored = present.declarations.flatMap(({ kind, item }) => (kind === 'files' ? [item] : []));
+  const repeated = repeatedIds([...stored, ...plan.parts.flatMap(({ delta }) => delta.files)], contents);
+  const wide = plan.parts.flatMap(({ scope }) => (scope === 'Global' || 'VCluster' in scope ? [scope] : []));
+  const conflicts = (): ReadonlyMap<string, string> =>
+    sharedIds(
+      draft,
+      repeated,
+      repeated.size === 0 ? [] : [...wide, ...reachedNodes(draft, plan).map((Node) => ({ Node }))],
+    );
+  const oldConflicts = conflicts();
   draft.commit(plan);
 
   const omissions = omissionsOf(
@@ -78,6 +89,8 @@ export function rehearse(
           `${formatScope(scope)} would lose ${path}, because only the hash of its new content is given: declare the content, for example with "set files ${path} --from FILE"`,
       ),
     ...newlyShared(shared, sharedAddresses(draft, plan)),
+    ...[...conflicts()].flatMap(([name, objection]) => (oldConflicts.has(name) ? [] : [objection])),
+    ...hiddenFiles(draft, plan).slice(0, 1),
   ];
   return {
     plan,

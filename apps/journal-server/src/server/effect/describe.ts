@@ -15,7 +15,8 @@ import {
   type Steps,
 } from '@pact-journal/journal-state';
 import { SideComparison, type Touched } from './compare.ts';
-import { hostsOf } from './findings.ts';
+import { hostsOf, type Findings } from './findings.ts';
+import { notesOf } from './notes.ts';
 import { Side, type ContentToStore, type Rights } from './side.ts';
 
 /** Of moves, and of groups. */
@@ -28,6 +29,8 @@ export interface Reader {
   readonly readsRestored: (change: Proposed) => Steps<boolean>;
   /** Returns true when the remaining nodes must only be listed. */
   readonly isLate: () => boolean;
+  /** Gets what a change that is not committed needs from its nodes. */
+  readonly onNeeds?: (needs: Findings['needs']) => void;
 }
 
 /** A configuration, now or right after an entry. */
@@ -163,7 +166,7 @@ const restriction = ({ readsEverything }: Rights): Pick<Effect, 'restricted'> =>
   readsEverything ? {} : { restricted: true };
 
 function* effectOf(
-  { rights, isLate }: Reader,
+  { rights, isLate, onNeeds }: Reader,
   before: Side,
   after: Side,
   changes: readonly Described[],
@@ -199,7 +202,19 @@ function* effectOf(
       nodes: '',
       node_count: 0,
     }));
-  return { ...found, omitted: [...found.omitted, ...more], policy, moves, groups, ...restriction(rights) };
+  const hasPolicy = policy.some(({ field }) => field === 'manage_packages');
+  const rearranged = hasPolicy ? after.version.knownNodes() : allMoves.length > 0 ? touched.nodes : [];
+  const notes = yield* notesOf(comparison.findings, before, after, rearranged);
+  if (after.journal.isDraft === true) onNeeds?.(comparison.findings.needs);
+  return {
+    ...found,
+    ...(notes.length > 0 && { notes }),
+    omitted: [...found.omitted, ...more],
+    policy,
+    moves,
+    groups,
+    ...restriction(rights),
+  };
 }
 
 function touchedBy(changes: readonly Described[]): Touched {

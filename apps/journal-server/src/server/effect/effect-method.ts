@@ -16,6 +16,8 @@ import type {
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
 import { effectBetween, proposedEffect, storedEffect, type Reader } from './describe.ts';
+import type { Findings } from './findings.ts';
+import { unsupportedNotes, type NodeContacts } from './notes.ts';
 import type { ContentToStore, Rights } from './side.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { noEntry, invalid, notFound, type ServiceContext } from '../services/context.ts';
@@ -31,7 +33,10 @@ const COMPARING_MS_MAX = 20_000;
 const DEADLINE_SHARE = 0.7;
 const NODES_PER_STEP = 10_000;
 
-export function effectMethod(context: ServiceContext): ServiceMethods<typeof methods>['describeEffect'] {
+export function effectMethod(
+  context: ServiceContext,
+  contacts: () => Promise<NodeContacts>,
+): ServiceMethods<typeof methods>['describeEffect'] {
   const { access, rpc } = context;
   let running = 0;
   return rpc.unary(methods.describeEffect, async (request, { caller, call }) => {
@@ -48,7 +53,11 @@ export function effectMethod(context: ServiceContext): ServiceMethods<typeof met
     const endMs = startMs + Math.min(COMPARING_MS_MAX, (call.deadlineMs - startMs) * DEADLINE_SHARE);
     const state = context.journal();
     const rights = rightsOf(caller, context);
+    let needs: Findings['needs'] = new Map();
     const reader: Reader = {
+      onNeeds: (found) => {
+        needs = found;
+      },
       state,
       rights,
       *readsRestored(change) {
@@ -62,7 +71,10 @@ export function effectMethod(context: ServiceContext): ServiceMethods<typeof met
     };
     running += 1;
     try {
-      return { effect: toJson(await runWithPauses(stepsOf(reader, request))) };
+      const effect = await runWithPauses(stepsOf(reader, request));
+      if (needs.size === 0) return { effect: toJson(effect) };
+      const unsupported = await runWithPauses(unsupportedNotes(needs, await contacts()));
+      return { effect: toJson({ ...effect, notes: [...(effect.notes ?? []), ...unsupported] }) };
     } finally {
       running -= 1;
     }

@@ -11,6 +11,7 @@ import type {
 } from '@pact-journal/journal-state';
 import type { Reaction } from './files.ts';
 import { nameOf, type KeyDifference } from './keys.ts';
+import { needsOf, type Need } from './needs.ts';
 
 /** Different changes of one key, such as an address per node. */
 const VARIANTS_KEPT_MAX = 200;
@@ -20,6 +21,7 @@ const KEPT_BYTES_MAX = 32 * 1024 * 1024;
 const SHOWN_BYTES_MAX = 2 * 1024 * 1024;
 const PARTS_MAX = 200;
 const ACTIONS_MAX = 100;
+const COMMANDS_BYTES_MAX = 512 * 1024;
 const OMISSIONS_MAX = 20;
 const HOST_LIST_LENGTH_MAX = 4_000;
 
@@ -64,6 +66,8 @@ const changedLines = (diff: readonly string[]): readonly string[] =>
   diff.filter((line) => /^[-+\\]/u.test(line));
 
 export class Findings {
+  /** The names of the items with each need, and their nodes. */
+  readonly needs = new Map<Need, { readonly names: Set<string>; readonly whom: NodeSet }>();
   readonly #keys = new Map<string, KeyFindings>();
   readonly #actions = new Map<string, Reaction & { readonly whom: NodeSet }>();
   readonly #reached: NodeSet = new Set();
@@ -78,6 +82,7 @@ export class Findings {
     if (item.same_value !== true) this.#reached.add(whom);
     this.#addActions(actions, whom);
     const name = nameOf(item);
+    for (const need of item.same_value ? [] : needsOf(item)) this.addNeed(need, name, whom);
     const found = this.#keys.get(name) ?? { variants: new Map<string, Variant>(), others: new Set() };
     this.#keys.set(name, found);
     const identity = this.#identityOf(item);
@@ -96,9 +101,19 @@ export class Findings {
     else found.others.add(whom);
   }
 
+  addNeed(need: Need, name: string, whom: Whom): void {
+    const known = this.needs.get(need) ?? { names: new Set(), whom: new Set() };
+    this.needs.set(need, known);
+    known.names.add(name);
+    known.whom.add(whom);
+  }
+
   /** Adds a change of a scope, unless nodes have the same one. */
   addToScope(scope: string, { item, actions }: KeyDifference, hasActions = false): void {
-    if (hasActions) this.#addActions(actions, undefined);
+    this.#addActions(
+      actions.filter(({ action }) => hasActions || action === 'run'),
+      undefined,
+    );
     const declaration = ({ action, value, previous, spec, previous_spec }: ItemEffect): string =>
       JSON.stringify([action, value, previous, spec, previous_spec]);
     const variants = [...(this.#keys.get(nameOf(item))?.variants.values() ?? [])];
@@ -177,7 +192,17 @@ export class Findings {
       });
     }
     const actions: NodeAction[] = [];
-    const wanted = [...this.#actions].sort(([a], [b]) => (a < b ? -1 : 1));
+    let room = COMMANDS_BYTES_MAX;
+    for (const { whom, ...action } of this.#actions.values()) {
+      if (action.action !== 'run' || room < 0) continue;
+      const command = { ...action, ...(yield* this.#hostsOf(whom)) };
+      room -= Buffer.byteLength(JSON.stringify(command));
+      if (room >= 0) actions.push(command);
+      else omitted.push({ what: 'more commands', nodes: '', node_count: 0 });
+    }
+    const wanted = [...this.#actions]
+      .filter(([, { action }]) => action !== 'run')
+      .sort(([a], [b]) => (a < b ? -1 : 1));
     for (const [, { whom, ...action }] of wanted.slice(0, ACTIONS_MAX))
       actions.push({ ...action, ...(yield* this.#hostsOf(whom)) });
     if (wanted.length > ACTIONS_MAX)

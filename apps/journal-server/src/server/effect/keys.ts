@@ -1,5 +1,6 @@
 /** Compares one key of any kind, and finds what a running node does after its change. */
 import {
+  fileSpecOf,
   foldersOf,
   mountItems,
   networkOf,
@@ -38,13 +39,45 @@ export function* compareKey(
 ): Steps<KeyDifference | undefined> {
   const [old, now] = places.map(({ config }) => config.item(kind, key));
   const item = sameDeclared(old, now) ? undefined : changeItem(key, old, now);
+  const [wasUnwanted, isUnwanted] = places.map(
+    ({ config }) => kind === 'packages' && config.origin(kind, key)?.get(kind, key) === 'forbidden',
+  );
+  if (wasUnwanted !== isUnwanted && now === undefined) {
+    const note = isUnwanted ? 'must not be installed' : 'can be installed again';
+    return {
+      item: {
+        kind,
+        key,
+        previous: old?.value ?? null,
+        value: null,
+        action: isUnwanted ? 'Remove' : 'Unset',
+        note,
+      },
+      actions: [],
+    };
+  }
   if (kind !== 'files')
     return item && { item: { kind, ...item }, actions: actionsOf(places, { kind, key }, old, now) };
   const [was, is] = places.map(({ config }) => effective(fileItem(config, key)));
   if (was === undefined && is === undefined) return undefined;
   const change = yield* files.compare(...places, key);
   const shown = item ?? (change && changeItem(key, was, is));
-  return shown && { item: { kind, ...shown, ...change?.details }, actions: change?.actions ?? [] };
+  const commands = change?.details.left_out === undefined ? commandsOf(old, now) : [];
+  return (
+    shown && {
+      item: { kind, ...shown, ...change?.details },
+      actions: [...(change?.actions ?? []), ...commands],
+    }
+  );
+}
+
+/** Older clients show these actions too, although they know neither field. */
+function commandsOf(old: Item | undefined, now: Item | undefined): readonly Reaction[] {
+  const [was, is] = [old && fileSpecOf(old), now && fileSpecOf(now)];
+  const commands = { 'as a check': is?.check, 'after the change': is?.run ?? was?.run };
+  return Object.entries(commands).flatMap(([when, command]) =>
+    command ? { action: 'run', name: `${JSON.stringify(command)} ${when}` } : [],
+  );
 }
 
 const effective = (item: Item | undefined): EffectiveItem | undefined =>

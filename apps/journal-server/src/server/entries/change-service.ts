@@ -6,6 +6,7 @@ import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import type { ServiceContext } from '../services/context.ts';
 import { effectMethod } from '../effect/effect-method.ts';
+import type { NodeContacts } from '../effect/notes.ts';
 import { map, pages, runWithPauses, take } from '../rpc/pages.ts';
 import { groupsReadableBy } from '../services/readable.ts';
 import { withLimits } from '../rpc/request-limits.ts';
@@ -18,7 +19,10 @@ const ITEMS_PER_MESSAGE = 2_000;
 const LARGE_BYTES = 256 * 1024;
 const HEARTBEAT_PAUSE_MS = 20;
 
-export function changeService(context: ServiceContext): ServiceMethods<typeof methods> {
+export function changeService(
+  context: ServiceContext,
+  contacts: () => Promise<NodeContacts>,
+): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state } = context;
   return {
     commitChange: rpc.write(methods.commitChange, async (request, { requestId, author }) => {
@@ -33,7 +37,7 @@ export function changeService(context: ServiceContext): ServiceMethods<typeof me
       if (result?.type === 'ValidationError') return { refusal: result.reason, wantsApproval: false };
       return { refusal: '', wantsApproval: state().review.wantsApproval(command.change) };
     }),
-    describeEffect: effectMethod(context),
+    describeEffect: effectMethod(context, contacts),
     getInverse: rpc.unary(methods.getInverse, async ({ sequence }) => ({
       change: toJson(await runWithPauses(state().config.inverseSteps(sequence as EntrySeq))),
     })),

@@ -4,7 +4,6 @@ import { secretSteps } from '@pact-journal/host-capture/internal/secrets';
 import {
   canonicalKey,
   parseStateDelta,
-  type FileSpec,
   type JournalState,
   type StateDelta,
 } from '@pact-journal/journal-state';
@@ -62,11 +61,22 @@ export async function manualChangesIn(body: string, Node: string, journal: Journ
       : problemOfDeclaredPath(path);
     if (problem !== undefined) throw invalid(`${JSON.stringify(path)} cannot be declared: ${problem}`);
     const present = journal.effectiveItem({ Node }, 'files', path);
-    const { reload, restart, template, syntax } = fileSpecOf(present ?? { value: null });
-    const units: FileSpec = { ...(reload && { reload }), ...(restart && { restart }) };
+    const { check, edit, purge, reload, restart, run, template, timeout, syntax } = fileSpecOf(
+      present ?? { value: null },
+    );
+    if (edit === 'lines' || edit === 'block')
+      throw invalid(
+        `${JSON.stringify(path)}: the journal declares only a part of this file: change it with "pact-journal set files" and --line or --block`,
+      );
+    const units = { reload, restart, run, timeout: run && timeout };
     const attributes = { mode: Number.parseInt(octal, 8), owner };
     const declare = (value: string | null, spec: object): void =>
       void files.set(path, { action: 'Add', key: path, value, spec: { ...units, ...spec } });
+    if (edit === 'attributes' && (type === 'file' || type === 'directory')) {
+      notes.push(`${path} belongs to the image: only its mode and owner are committed`);
+      declare(null, { ...attributes, edit });
+      continue;
+    }
     if (template === true) notes.push(`${path} was a template: this node no longer follows it`);
     if (type === 'directory')
       notes.push(`${path} is committed without its files: name each one to commit it`);
@@ -88,12 +98,12 @@ export async function manualChangesIn(body: string, Node: string, journal: Journ
         throw invalid(`${path} looks like a secret because of ${sign}: pass --secret or --no-secret`);
       if (secret) notes.push(`${path} is stored as a secret`);
       contents.push({ path, content, secret, notSecret: access === 'public' });
-      declare(hash, { ...attributes, ...(syntax === 'json' && { syntax }) });
+      declare(hash, { ...attributes, check, timeout, ...(syntax === 'json' && { syntax }) });
     } else {
       declare(null, {
         type,
         ...(type === 'link' && { target: decoded(data) }),
-        ...(type === 'directory' && attributes),
+        ...(type === 'directory' && { ...attributes, purge }),
       });
     }
   }

@@ -11,12 +11,14 @@ import {
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ChangeWaits, Follower } from '../boots/change-waits.ts';
 import type { Contacts } from '../boots/contacts.ts';
+import { isOlderNode, lesserClient } from '../effect/needs.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isTemplate, isTemplateInput, itemOf, itemsIn } from '../rollouts/own-items.ts';
 import { outputFilter } from '../secrets/node-output.ts';
 import type { ClusterControl } from '../members/cluster-service.ts';
 import { invalid, notFound, type ServiceContext } from '../services/context.ts';
 import { readableBy } from '../services/readable.ts';
+import { unreportedIn } from './unreported.ts';
 
 const { NodeProgress } = journal;
 
@@ -68,8 +70,15 @@ export async function progressOf(
   const last = sequences.length === 0 ? context.journal().entryCount - 1 : Math.max(...sequences);
   const change = { first, last, ...effectOf(context.journal(), sequences) };
   const found = new Map<string, Progress>();
-  for (const [nodeId, follower] of waits.followers())
-    found.set(nodeId, progressOfFollower(nodeId, follower, change));
+  const unreported = unreportedIn(context.journal(), sequences);
+  for (const [nodeId, follower] of waits.followers()) {
+    const own = progressOfFollower(nodeId, follower, change);
+    const client = isOlderNode(follower) ? 'older' : 'present';
+    found.set(
+      nodeId,
+      own.progress === NodeProgress.APPLIED ? withProblem(own, unreported?.(nodeId, client)) : own,
+    );
+  }
   for (const nodeId of contacts.subscribers()) found.set(nodeId, NEEDS_REBOOT);
 
   if (!onlyThisMember) {
@@ -79,6 +88,11 @@ export async function progressOf(
     for (const [nodeId, { throughTemplate }] of found)
       if (!reached.has(nodeId) && !throughTemplate) found.delete(nodeId);
     for (const nodeId of reached) if (!found.has(nodeId)) found.set(nodeId, NOT_CONNECTED);
+    for (const [nodeId, { contact }] of unreported ? await fleet.byName() : []) {
+      const own = found.get(nodeId);
+      if (own?.entryCount === 0 && contact?.lastPoll === undefined && lesserClient(contact) !== undefined)
+        found.set(nodeId, withProblem(own, unreported?.(nodeId, 'none')));
+    }
     await creditBoots(found, last, context.journal(), fleet);
   }
   const isReadable = caller.kind === 'member' ? undefined : readableBy(caller, context);
@@ -94,6 +108,9 @@ export async function progressOf(
   }
   return { groups: [...groups.values()] };
 }
+
+const withProblem = (own: Progress, problem: string | undefined): Progress =>
+  problem === undefined ? own : { ...own, progress: NodeProgress.PROBLEM, problem };
 
 /** A subscriber has the change if it has booted with it, from any member. */
 async function creditBoots(

@@ -1,6 +1,12 @@
-/** Refuses templates and variables that no node could use, before they get into the log. Only the leader has all contents. */
+/** Refuses templates, variables and accounts that no node could use, before they get into the log. Only the leader has all contents. */
 import { endsWithin } from '@pact-journal/utilities';
-import { excessOfData, fileSpecOf, problemSteps } from '@pact-journal/boot-files/internal/translation';
+import {
+  accountAt,
+  excessOfData,
+  fileSpecOf,
+  problemOfAccountFile,
+  problemSteps,
+} from '@pact-journal/boot-files/internal/translation';
 import {
   changesConfiguration,
   isJournalStateError,
@@ -35,11 +41,16 @@ function* checkSteps(
   const seen = new Set<string>();
   for (const item of items) {
     const spec = fileSpecOf(item);
-    if (seen.size === seen.add(`${String(item.value)} ${String(spec.syntax)}`).size) continue;
+    if (
+      seen.size ===
+      seen.add(`${String(item.value)} ${String(spec.syntax)} ${accountAt(item.key) ? item.key : ''}`).size
+    )
+      continue;
     const content = journal().fileContent(item.value ?? '');
     yield;
     let problem: string | undefined;
-    if (spec.template !== true) problem = content && excessOfData(content);
+    if (spec.template !== true)
+      problem = content && (excessOfData(content) ?? problemOfAccountFile(item.key, content));
     else if (content === undefined) problem = 'store the content of a template before the entry';
     else problem = yield* problemSteps(content, spec);
     if (problem === undefined) continue;
@@ -78,5 +89,8 @@ function parsedItems(journal: JournalState, command: JournalCommand): readonly D
 
 function isParsed(item: DeltaItem): boolean {
   const { syntax, template } = fileSpecOf(item);
-  return (item.action === 'Add' || item.action === 'Modify') && (template === true || syntax === 'json');
+  return (
+    (item.action === 'Add' || item.action === 'Modify') &&
+    (template === true || syntax === 'json' || accountAt(item.key) !== undefined)
+  );
 }

@@ -19,6 +19,7 @@ const PROBLEM = [
   '|the unit (?:does not run|did not (?:stop|restart|reload))|the change has cut the node off, so it has gone back',
   '|the kernel has no such setting|the path is (?:not )?a directory))?',
   '|differs, and the node is not connected',
+  '|needs (?:a newer )?pact-node',
   '|left out|needs reboot|does not run|runs|not mounted(?: yet)?|the node has no such interface))?',
 ].join('');
 const SUMMARY = new RegExp(String.raw`^(?:(?:${FIXED})(?=\n|$)|${PROBLEM})`, 'u');

@@ -154,7 +154,10 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     ...byPath(journal.JournalAppendServiceDefinition, appends),
     ...byPath(journal.NodeServiceDefinition, nodeService(context, { ...options, catchUp })),
     ...byPath(journal.AuditServiceDefinition, auditService(context)),
-    ...byPath(journal.ChangeServiceDefinition, changeService(context)),
+    ...byPath(
+      journal.ChangeServiceDefinition,
+      changeService(context, () => options.fleet.byName()),
+    ),
     ...byPath(journal.RolloutServiceDefinition, rolloutService(context, options)),
     ...byPath(journal.IdentityServiceDefinition, identityService(context)),
     ...byPath(journal.FileServiceDefinition, fileService(context)),

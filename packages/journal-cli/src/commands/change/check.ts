@@ -5,11 +5,12 @@ import { NOTHING_PRESENT, planSite, rehearse } from '@pact-journal/site-config/i
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { formatCount } from '../../output/tables.ts';
-import { checkRehearsal, isUnexpected, reportRehearsal } from '../../site/omissions.ts';
+import { checkRehearsal, isUnexpected, located, reportRehearsal } from '../../site/omissions.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 
 interface CheckFlags extends SiteFlags {
   readonly strict?: boolean;
+  readonly managePackages?: boolean;
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -19,22 +20,32 @@ export function register(program: Command, context: CliContext): void {
       'Check a site without a server, for example in a pull request. It applies the site to an empty journal in memory, and names each item that a node would not get.',
     )
     .argument('<site>', 'site file, or a folder with site.toml; - reads standard input')
-    .option('--strict', 'fail if a node would not get a mount, a file, an interface, a service or a sysctl');
+    .option('--strict', 'fail if a node with pact-node would not get an item')
+    .option('--manage-packages', 'assume that the policy lets nodes install and remove packages');
   addSiteOptions(command).action(async (path: string, flags: CheckFlags) => {
     const files = new NewFiles(flags);
     const site = await siteAt(context, path, files, flags);
     await files.checked({ missingContents: (hashes) => Promise.resolve(hashes) });
     const plan = planSite(site, NOTHING_PRESENT, { prune: false, hasSites: true });
-    const rehearsal = rehearse(NOTHING_PRESENT, plan, files.contents);
+    const rehearsal = await located(rehearse(NOTHING_PRESENT, plan, files.contents), files);
     checkRehearsal(rehearsal, flags);
     reportRehearsal(context, rehearsal, { ...flags, plan: true });
+    const onlyCompares =
+      flags.managePackages !== true && plan.parts.some(({ delta }) => delta.packages.length > 0);
+    if (onlyCompares)
+      context.out.warn(
+        'packages are only compared, unless the policy has manage_packages: pass --manage-packages if it does',
+      );
     const counts = {
       nodes: plan.moves.reduce((sum, { nodes }) => sum + nodes.length, 0),
       groups: plan.groups.length,
       contents: files.contents.size,
     };
     if (context.globals.json) context.out.json({ ...counts, left_out: rehearsal.omissions });
-    if (flags.strict === true && rehearsal.omissions.some(isUnexpected))
+    if (
+      flags.strict === true &&
+      (onlyCompares || rehearsal.omissions.some((each) => each.kind === 'gpu' || isUnexpected(each)))
+    )
       throw new CliError('refused', `${path}: some items would not reach their nodes: see the warnings`);
     if (!context.globals.json)
       context.out.line(

@@ -18,7 +18,7 @@ import { withJournal } from '../../connection/journal.ts';
 import { addAuthorOptions, authorOf, collect, type AuthorFlags } from '../../options.ts';
 import { printPending, registerApprovals, registerDecision } from '../../policy/approvals.ts';
 import { registerEvaluate } from '../../policy/evaluate.ts';
-import { effectOf } from '../../output/effect.ts';
+import { notePackagePolicy, effectOf } from '../../output/effect.ts';
 import {
   addMarkdownOption,
   DRY_RUN,
@@ -84,6 +84,7 @@ export function register(program: Command, context: CliContext): void {
       const base = withoutGivenId(given ?? { ...(await journal.policy(vcluster)) }, vcluster);
       const wanted = checked({ ...base, ...changes }, vcluster, '--set');
       if (flags.dryRun === true) return previewPolicy(context, journal, wanted, flags);
+      if (wanted.manage_packages) await notePackagePolicy(context, journal, { policy: wanted });
       const outcome = await journal.setPolicy(vcluster, wanted, authorOf(flags), flags.message ?? '');
       if (context.globals.json) context.out.json(outcome);
       else if ('pending_approval' in outcome) printPending(context, outcome.approval_id);

@@ -1,6 +1,6 @@
 /** `pact-journal set`: declares one value. */
 import { canonicalKey } from '@pact-journal/journal-state';
-import type { DeltaKind } from '@pact-journal/journal-state';
+import type { DeltaKind, StateDelta } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import {
   checkedDelta,
@@ -8,18 +8,23 @@ import {
   deltaOfDocument,
   FILE_FIELDS,
   fileOf,
+  isAccountTable,
   isFolder,
   KINDS,
   MOUNT_FIELDS,
+  type NewFiles,
   type Table,
 } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
+import { accountDelta, type KindArgument } from '../../input/accounts.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
 import { addSecretOption } from '../../input/contents.ts';
+import { presentFiles } from '../../input/present-files.ts';
+import { accountFields, addManagedOptions, fieldsIn, optionOf } from '../../input/set-options.ts';
 import { kindArgument } from '../../options.ts';
 
-interface SetFlags extends ChangeFlags {
+interface SetFlags extends ChangeFlags, Table {
   readonly type?: string;
   readonly options?: string;
   readonly mode?: number;
@@ -29,38 +34,36 @@ interface SetFlags extends ChangeFlags {
   readonly template?: boolean;
   readonly secret?: boolean;
   readonly syntax?: string;
-  readonly link?: string;
-  readonly directory?: boolean;
-  readonly absent?: boolean;
-  readonly reload?: readonly string[];
-  readonly restart?: readonly string[];
+  readonly line?: readonly string[];
+  readonly block?: string;
+  readonly replaces?: readonly string[];
 }
 
-const OPTIONS_OF_KINDS = {
-  files: [
-    'mode',
-    'owner',
-    'template',
-    'secret',
-    'syntax',
-    'link',
-    'directory',
-    'absent',
-    'reload',
-    'restart',
-  ],
-  mounts: ['type', 'options'],
-} as const;
+const FILE_ATTRIBUTES = [
+  ...['mode', 'owner', 'template', 'syntax', 'link', 'directory', 'absent', 'reload', 'restart'],
+  ...['check', 'run', 'timeout', 'purge', 'replaces', 'before', 'after', 'comment'],
+];
 
-/** Warns of options without an effect. Refuses a `--secret` without an effect, because the value would be public. */
-function checkOptions(kind: DeltaKind, flags: SetFlags, { out }: CliContext): void {
-  for (const [other, options] of Object.entries(OPTIONS_OF_KINDS))
-    for (const option of options.filter((name) => other !== kind && flags[name] !== undefined)) {
+const FIELDS_OF_KINDS: Readonly<Partial<Record<KindArgument, readonly string[]>>> = {
+  files: [...FILE_ATTRIBUTES, 'secret', 'line', 'block'],
+  mounts: ['type', 'options'],
+  users: accountFields('users'),
+  unix_groups: accountFields('unix_groups'),
+  packages: ['absent'],
+};
+
+/** Warns of options without an effect. Refuses them for accounts, and a `--secret`, because the value would be public. */
+function checkOptions(kind: KindArgument, flags: SetFlags, { out }: CliContext): void {
+  const seen = new Set(FIELDS_OF_KINDS[kind]);
+  for (const [other, fields] of Object.entries(FIELDS_OF_KINDS))
+    for (const field of Object.keys(fieldsIn(flags, fields)).filter((name) => !seen.has(name))) {
+      seen.add(field);
+      const option = optionOf(field).replace(/[A-Z]/u, '-$&').toLowerCase();
       const message = `--${option}: only ${other} have this option: remove it, or use "set ${other}"`;
-      if (option === 'secret') throw new CliError('usage', message);
+      if (option === 'secret' || isAccountTable(kind)) throw new CliError('usage', message);
       out.warn(message);
     }
-  if (flags.secret === true && (flags.from ?? flags.content) === undefined)
+  if (flags.secret === true && (flags.from ?? flags.content ?? flags.line ?? flags.block) === undefined)
     throw new CliError('usage', '--secret: only a content can be secret: add --from FILE or --content TEXT');
 }
 
@@ -95,7 +98,7 @@ export function register(program: Command, context: CliContext): void {
       FILE_FIELDS.link(text, '--link'),
     )
     .option('--directory', 'the path is a directory (files only)')
-    .option('--absent', 'the path must not exist (files only)')
+    .option('--absent', 'the path, package, user or Unix group must not exist')
     .option('--reload <units>', 'units to reload after a change, separated by commas (files only)', (text) =>
       FILE_FIELDS.reload(text, '--reload'),
     )
@@ -107,48 +110,81 @@ export function register(program: Command, context: CliContext): void {
     .option('--force', 'accept a value that no node can use')
     .option('--secret', 'only administrators and nodes with the file can read the new content')
     .option('--no-secret', 'the new content is public, although it looks like a secret or replaces one');
-  addSecretOption(command);
+  addSecretOption(addManagedOptions(command));
   addChangeOptions(command);
-  command.action(async (kind: DeltaKind, key: string, text: string | undefined, flags: SetFlags) => {
-    const { from, content, mode, owner, template, secret, syntax, link, directory, absent, reload, restart } =
-      flags;
-    if (kind !== 'files' && (from ?? content) !== undefined)
+  command.action(async (kind: KindArgument, key: string, text: string | undefined, flags: SetFlags) => {
+    if (isAccountTable(kind) && (text ?? flags.from ?? flags.content) !== undefined)
+      throw new CliError(
+        'usage',
+        `${kind} ${key}: an account has no value: pass options such as --uid or --gid`,
+      );
+    if (kind !== 'files' && (flags.from ?? flags.content) !== undefined)
       throw new CliError('usage', `${kind} ${key}: only files have contents: pass a value`);
     checkOptions(kind, flags, context);
-    const spec =
-      kind === 'files'
-        ? { mode, owner, template, syntax, link, directory, absent, reload, restart }
-        : { fs_type: flags.type, options: flags.options };
-    const hasSpec = Object.values(spec).some((attribute) => attribute !== undefined);
-    const values = [text, from, content].filter((each) => each !== undefined).length;
-    if (values > 1 || (values === 0 && !hasSpec)) {
-      const choices = kind === 'files' ? 'one of the hash, --from FILE and --content TEXT' : 'a value';
-      throw new CliError('usage', `${kind} ${key}: pass ${choices}`);
-    }
     await commitChange(context, flags, (files) => {
-      const name = canonicalKey(kind, key);
-      const where = `${kind} ${key}`;
-      const fields = definedIn({ ...spec, mode: mode?.toString(8).padStart(4, '0') });
-      if (from !== undefined && isFolder(from)) {
-        const document = { files: { [name]: { ...fields, ...definedIn({ secret }), source: from } } };
-        return deltaOfDocument(files.takeFrom(document, '-', '--from'), '--from');
+      if (isAccountTable(kind)) {
+        const account = { table: kind, name: key, given: fieldsIn(flags, accountFields(kind)) };
+        return (journal, scope) => accountDelta(journal, scope, files, account);
       }
-      if ((from ?? content) !== undefined) checkFilePath(key, where);
-      const given = text === undefined ? undefined : KINDS[kind].value(text, `${kind} ${key}`);
-      const options = { path: name, template, syntax, secret };
-      const value =
-        content === undefined
-          ? from === undefined
-            ? given
-            : files.read(from, options)
-          : files.take(content, options);
-      const needed = template === true ? files.syntaxOf(value ?? '') : undefined;
-      const attributes =
-        kind === 'files'
-          ? fileOf({ ...definedIn({ hash: value, syntax: needed }), ...fields }, where).spec
-          : spec;
-      const item = { action: 'Modify', key: name, value, ...(hasSpec ? { spec: attributes } : {}) };
-      return checkedDelta({ [kind]: [item] }, where);
+      if (kind !== 'files') return valueDelta(kind, key, text, flags);
+      const delta = fileDelta(key, text, flags, files);
+      const [item] = delta.files;
+      if (item?.value !== null || 'type' in (item.spec ?? {}) || (flags.mode ?? flags.owner) === undefined)
+        return delta;
+      // If no scope declares the path, the mode and the owner are for the file of the image.
+      return async (journal, scope) => {
+        const present = await presentFiles(journal, scope, item.key).catch(() => [item]);
+        const edit = { ...item, spec: { ...item.spec, edit: 'attributes' } };
+        return present.some(Boolean) ? delta : checkedDelta({ files: [edit] }, `files ${key}`);
+      };
     });
   });
+}
+
+function valueDelta(kind: DeltaKind, given: string, text: string | undefined, flags: SetFlags): StateDelta {
+  const [key, where] = [canonicalKey(kind, given), `${kind} ${given}`];
+  if (kind === 'packages' && flags['absent'] === true) {
+    if (text !== undefined) throw new CliError('usage', `${where}: pass a version or --absent, not both`);
+    return checkedDelta({ packages: [{ action: 'Remove', key }] }, where);
+  }
+  const value = text === undefined ? (kind === 'packages' ? '*' : undefined) : KINDS[kind].value(text, where);
+  const spec =
+    (flags.type ?? flags.options) === undefined ? undefined : { fs_type: flags.type, options: flags.options };
+  if ((value ?? spec) === undefined) throw new CliError('usage', `${where}: pass a value`);
+  return checkedDelta({ [kind]: [{ action: 'Modify', key, value, spec }] }, where);
+}
+
+function fileDelta(given: string, hash: string | undefined, flags: SetFlags, files: NewFiles): StateDelta {
+  const { from, content, line, block, mode, template, secret, syntax } = flags;
+  const [key, where] = [canonicalKey('files', given), `files ${given}`];
+  const fields = definedIn({
+    ...fieldsIn(flags, FILE_ATTRIBUTES),
+    mode: mode?.toString(8).padStart(4, '0'),
+    replaces: flags.replaces?.filter(Boolean),
+    edit: line ? 'lines' : block === undefined ? undefined : 'block',
+  });
+  const values = [hash, from, content, line, block].filter((each) => each !== undefined).length;
+  if (values > 1 || values + Object.keys(fields).length === 0)
+    throw new CliError(
+      'usage',
+      `${where}: pass one of the hash, --from FILE and --content TEXT, or --line or --block`,
+    );
+  if (from !== undefined && isFolder(from)) {
+    const document = { files: { [key]: { ...fields, ...definedIn({ secret }), source: from } } };
+    return deltaOfDocument(files.takeFrom(document, '-', '--from'), '--from');
+  }
+  const text = content ?? block;
+  const lines = text === undefined ? line && FILE_FIELDS.lines(line.filter(Boolean), '--line') : [text];
+  if ((from ?? lines) !== undefined) checkFilePath(given, where);
+  const options = { path: key, template, syntax, secret };
+  const value = lines ? files.take(lines, options) : from === undefined ? hash : files.read(from, options);
+  const implied = {
+    hash: value,
+    syntax: template && files.syntaxOf(value ?? ''),
+    directory: flags['purge'] === true || undefined,
+  };
+  const { spec } = fileOf({ ...definedIn(implied), ...fields }, where, true);
+  return checkedDelta({ files: [{ action: 'Modify', key, value, spec }] }, where, (reason) =>
+    reason.replace('state_delta.files[0].spec.', ''),
+  );
 }

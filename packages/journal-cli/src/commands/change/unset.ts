@@ -1,9 +1,9 @@
 /** `pact-journal unset`: removes values from a scope. */
 import { canonicalKey } from '@pact-journal/journal-state';
-import type { DeltaKind } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
-import { checkedDelta } from '@pact-journal/site-config/internal/files';
+import { checkedDelta, isAccountTable } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../../context.ts';
+import { storedAs, type KindArgument } from '../../input/accounts.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
 import { kindArgument } from '../../options.ts';
 
@@ -16,7 +16,9 @@ export function register(program: Command, context: CliContext): void {
     .addArgument(kindArgument())
     .argument('<keys...>', 'keys to unset');
   addChangeOptions(command);
-  command.action(async (kind: DeltaKind, keys: readonly string[], flags: ChangeFlags) => {
+  command.action(async (named: KindArgument, names: readonly string[], flags: ChangeFlags) => {
+    const kind = isAccountTable(named) ? 'files' : named;
+    const keys = names.map((name) => storedAs(named, name)[1]);
     // Earlier versions stored keys as they were written.
     const spellings = new Set(keys.flatMap((key) => [canonicalKey(kind, key), key]));
     const items = [...spellings].map((key) => ({ action: 'Unset', key }));

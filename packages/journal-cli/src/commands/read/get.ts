@@ -1,9 +1,10 @@
 /** `pact-journal get`: prints the value in effect for one key. */
-import { canonicalKey, formatScope, type DeltaKind, type EntrySeq } from '@pact-journal/journal-state';
+import { canonicalKey, formatScope, type EntrySeq } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import type { CliContext } from '../../context.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { CliError } from '../../errors.ts';
+import { storedAs, type KindArgument } from '../../input/accounts.ts';
 import { similarKey } from '../../input/suggestions.ts';
 import {
   addScopeOptions,
@@ -22,28 +23,31 @@ export function register(program: Command, context: CliContext): void {
     .argument('<key>', 'mount point, path, interface, service, sysctl, package or GPU index')
     .option('--as-of <sequence>', 'the value after this entry (default: now)', parseSequence('--as-of'));
   addScopeOptions(command, 'the value for');
-  command.action(async (kind: DeltaKind, given: string, flags: ScopeFlags & { readonly asOf?: EntrySeq }) => {
-    const [scope, key] = [requiredScope(flags), canonicalKey(kind, given)];
-    await withJournal(context, async (journal) => {
-      for await (const { in_effect } of journal.search.values({
-        kind,
-        key,
-        scope,
-        to_sequence: flags.asOf,
-        limit: 1,
-      })) {
-        if (in_effect === null) break;
-        if (context.globals.json) return context.out.json({ kind, key, ...in_effect });
-        const { set_by, spec, value } = in_effect;
-        // A script needs the whole value.
-        if (spec === undefined && value !== null && !/\p{C}/u.test(value)) context.out.line(value);
-        else context.out.line(describeValue(kind, value, spec));
-        return context.out.note(`from ${formatScope(in_effect.scope)}, entry ${String(set_by)}`);
-      }
-      // This fails with a better message if the scope is unknown.
-      await journal.effectiveConfig(scope, flags.asOf).next();
-      const hint = await similarKey(journal, kind, given, scope);
-      throw new CliError('refused', `${formatScope(scope)} has no ${kind} ${given}${hint}`);
-    });
-  });
+  command.action(
+    async (named: KindArgument, name: string, flags: ScopeFlags & { readonly asOf?: EntrySeq }) => {
+      const [kind, given] = storedAs(named, name);
+      const [scope, key] = [requiredScope(flags), canonicalKey(kind, given)];
+      await withJournal(context, async (journal) => {
+        for await (const { in_effect } of journal.search.values({
+          kind,
+          key,
+          scope,
+          to_sequence: flags.asOf,
+          limit: 1,
+        })) {
+          if (in_effect === null) break;
+          if (context.globals.json) return context.out.json({ kind, key, ...in_effect });
+          const { set_by, spec, value } = in_effect;
+          // A script needs the whole value.
+          if (spec === undefined && value !== null && !/\p{C}/u.test(value)) context.out.line(value);
+          else context.out.line(describeValue(kind, value, spec));
+          return context.out.note(`from ${formatScope(in_effect.scope)}, entry ${String(set_by)}`);
+        }
+        // This fails with a better message if the scope is unknown.
+        await journal.effectiveConfig(scope, flags.asOf).next();
+        const hint = await similarKey(journal, kind, given, scope);
+        throw new CliError('refused', `${formatScope(scope)} has no ${kind} ${given}${hint}`);
+      });
+    },
+  );
 }

@@ -7,6 +7,7 @@ import type { CliContext } from '../../context.ts';
 import { isUnimplemented } from '../../connection/endpoint-errors.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { addScopeOptions, kindArgument, scopeOf, type ScopeFlags } from '../../options.ts';
+import { storedAs, type KindArgument } from '../../input/accounts.ts';
 import { parseCount } from '../../input/parse.ts';
 import { similarKey } from '../../input/suggestions.ts';
 import { printLines, WHOLE } from '../../output/effect.ts';
@@ -27,7 +28,8 @@ export function register(program: Command, context: CliContext): void {
     .option('-n, --limit <n>', 'only the newest n', parseCount('--limit', 1, 0xffff_ffff))
     .option('--own', 'only what was written to the scope itself, without inherited changes');
   addScopeOptions(command, 'follow the value in effect for');
-  command.action(async (kind: DeltaKind, key: string, flags: HistoryFlags) => {
+  command.action(async (named: KindArgument, name: string, flags: HistoryFlags) => {
+    const [kind, key] = storedAs(named, name);
     await withJournal(context, async (journal) => {
       let isEmpty = true;
       for await (const entry of changesOf(context, journal, kind, canonicalKey(kind, key), flags)) {

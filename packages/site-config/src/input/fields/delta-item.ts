@@ -1,5 +1,6 @@
 /** Gives the fields of a delta item the same types as in a table. `parseStateDelta` then checks the item's structure. */
 import type { DeltaKind } from '@pact-journal/journal-state';
+import { EDIT_FIELDS } from './edits.ts';
 import { HASHED_FILE_FIELDS } from './file.ts';
 import { KINDS, MOUNT_FIELDS } from './kinds.ts';
 import { deltaMode, recordedMode } from './mode.ts';
@@ -34,7 +35,7 @@ function itemParser(kind: DeltaKind, mode: ValueParser<number>): ValueParser<Tab
   const spec = (parseMode: ValueParser<number>): ValueParser<Table> =>
     kind === 'mounts'
       ? tableWith({ ...mount, fs_type }, '{"fs_type": "nfs4"}')
-      : tableWith({ mode: parseMode, owner, template }, '{"mode": "0644"}');
+      : tableWith({ mode: parseMode, owner, template, ...EDIT_FIELDS }, '{"mode": "0644"}');
   const fields: FieldTypes = {
     action: required('Add'),
     key: text('vm.swappiness'),

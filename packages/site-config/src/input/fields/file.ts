@@ -1,11 +1,12 @@
 /** The fields of a file, and their relation to the attributes that the journal stores. */
 import { canonicalKey, type DeltaItem, type FileSpec } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../../errors.ts';
+import { EDIT_FIELDS, lines } from './edits.ts';
 import { formatMode, mode } from './mode.ts';
 import {
   flag,
-  isList,
   matching,
+  namesOf,
   parseFields,
   text,
   Unquoted,
@@ -23,17 +24,7 @@ const quoted =
 
 const unit = matching((name) => /^\w[\w:.@\\-]*$/u.test(name), 'a unit such as "slurmd"');
 
-/** Parses a list of units, or a text with commas between them. */
-const units: ValueParser<readonly string[]> = (value, where) => {
-  const names =
-    typeof value === 'string'
-      ? value
-          .split(',')
-          .map((name) => name.trim())
-          .filter((name) => name !== '')
-      : value;
-  return (isList(names) ? names : [names]).map((name) => canonicalKey('services', unit(name, where)));
-};
+const units = namesOf((name, where) => canonicalKey('services', unit(name, where)));
 
 export const FILE_FIELDS = {
   content: quoted('text', 'Welcome'),
@@ -49,21 +40,31 @@ export const FILE_FIELDS = {
   absent: flag,
   reload: units,
   restart: units,
+  lines,
+  block: quoted('text', 'Port 22'),
+  edit: matching((name) => /^(?:lines|block|none)$/u.test(name), '"lines", "block" or "none"'),
+  ...EDIT_FIELDS,
 };
 
 /** The fields of a file with a hash. `export` writes every owner that the journal has stored. */
 export const HASHED_FILE_FIELDS = { ...FILE_FIELDS, owner: text('root:adm') };
 
-/** Returns the part of an item that a table declares. `NewFiles` has already replaced `content` or `source`, and their `secret`, by `hash`. */
+/** Returns the part of an item that a table declares. `NewFiles` has already replaced the content and its `secret` by `hash`. */
 export function fileOf(
   table: Table,
   where: string,
+  isPartial = false,
 ): { readonly value: string | undefined; readonly spec: Table } {
-  const { hash, secret, link, directory, absent, syntax, ...spec } = parseFields(
-    HASHED_FILE_FIELDS,
-    table,
-    where,
-  );
+  const {
+    hash,
+    secret,
+    link,
+    directory,
+    absent,
+    syntax,
+    edit: named,
+    ...spec
+  } = parseFields(HASHED_FILE_FIELDS, table, where);
   const refusal = (reason: string): SiteConfigError =>
     new SiteConfigError('invalidInput', `${where}: ${reason}`);
   if (secret === true)
@@ -72,10 +73,13 @@ export function fileOf(
   if (other !== undefined) throw refusal(`${String(type)} and ${other} exclude each other: remove one`);
   if (syntax !== undefined && (syntax === 'json') === (spec.template === true))
     throw refusal(`syntax: "${syntax}" is ${syntax === 'json' ? 'not' : 'only'} for a template`);
+  const hasOnlyAttributes =
+    !isPartial && type === undefined && spec.template !== true && (spec.mode ?? spec.owner) !== undefined;
+  const edit = named === 'none' ? undefined : (named ?? (hasOnlyAttributes ? 'attributes' : undefined));
   if (type === undefined || type === 'content')
-    return { value: hash, spec: { ...spec, syntax: syntax === 'plain' ? undefined : syntax } };
+    return { value: hash, spec: { ...spec, edit, syntax: syntax === 'plain' ? undefined : syntax } };
   const permissions = type === 'directory' ? {} : { mode: spec.mode, owner: spec.owner };
-  const [useless] = namesGiven({ ...permissions, template: spec.template, syntax });
+  const [useless] = namesGiven({ ...permissions, template: spec.template, syntax, edit });
   if (useless !== undefined) throw refusal(`${useless} has no effect together with ${type}: remove it`);
   return { value: undefined, spec: { ...spec, type, target: link } };
 }
@@ -86,7 +90,7 @@ const namesGiven = (fields: Table): readonly string[] =>
 /** Returns the table that `fileOf` reads back as the same item. */
 export function tableOfFile(
   hash: DeltaItem['value'],
-  { mode, owner, template, syntax, type, target, reload, restart }: FileSpec,
+  { mode, owner, template, syntax, type, target, edit, ...others }: FileSpec,
 ): Table {
   const fields: Table = {
     hash: hash || undefined,
@@ -97,8 +101,12 @@ export function tableOfFile(
     owner: owner || undefined,
     template,
     syntax,
-    reload,
-    restart,
+    // A capture records the mode of a file that it cannot read. Nodes do not apply that.
+    edit:
+      edit === 'attributes'
+        ? undefined
+        : (edit ?? (!hash && !type && (mode ?? owner) !== undefined && 'none')),
+    ...others,
   };
   return Object.fromEntries(namesGiven(fields).map((name) => [name, fields[name]]));
 }

@@ -109,9 +109,25 @@ export const boolean: ValueParser<boolean> = (value, where) =>
 /** Parses a switch that is off by default. Programs write null for a field that is not set. */
 export const flag: ValueParser<boolean> = (value, where) => value !== null && boolean(value, where);
 
+export const wholeNumber =
+  (expected: string): ValueParser<number> =>
+  (value, where) =>
+    Number(matching((digits) => /^(?:0|[1-9]\d{0,14})$/u.test(digits), expected)(value, where));
+
+/** Parses one value or a list of values. */
+export function listOf(parse: ValueParser<string>): ValueParser<readonly string[]> {
+  return (value, where) => (isList(value) ? value : [value]).map((part) => parse(part, where));
+}
+
+/** Like `listOf`, but also takes a text with commas between the names. */
+export function namesOf(parse: ValueParser<string>): ValueParser<readonly string[]> {
+  const split = (names: string): readonly string[] => names.split(',').flatMap((name) => name.trim() || []);
+  return (value, where) => listOf(parse)(typeof value === 'string' ? split(value) : value, where);
+}
+
 /** Parses one value or a list of values, and joins them with commas. */
 export function commaList(parse: ValueParser<string>): ValueParser<string> {
-  return (value, where) => (isList(value) ? value : [value]).map((part) => parse(part, where)).join(',');
+  return (value, where) => listOf(parse)(value, where).join(',');
 }
 
 /** Returns the known name that equals `name`, or that `name` probably misspells. */

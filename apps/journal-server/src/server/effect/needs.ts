@@ -1,0 +1,24 @@
+/** What only `pact-node` can carry out, from feature level 10 on. */
+import { accountAt, fileSpecOf } from '@pact-journal/boot-files/internal/translation';
+import type { journal } from '@pact-journal/journal-proto';
+import { RULES_FOR_MANAGED_NODES, type ItemEffect } from '@pact-journal/journal-state';
+
+export type Need = 'check' | 'edit' | 'group' | 'package' | 'purge' | 'run' | 'user';
+
+export function needsOf(item: ItemEffect): readonly Need[] {
+  if (item.kind !== 'files') return item.kind === 'packages' ? ['package'] : [];
+  const [account, spec] = [accountAt(item.key), fileSpecOf(item)];
+  const fields = (['check', 'edit', 'purge', 'run'] as const).filter((name) => spec[name] !== undefined);
+  return account === undefined ? fields : [account.type, ...fields];
+}
+
+export const isOlderNode = ({ level = 0 }: Pick<journal.NodePoll, 'level'>): boolean =>
+  level < RULES_FOR_MANAGED_NODES;
+
+/** Returns what configures a node in place of a present `pact-node`. Undefined also if no member has heard from the node. */
+export function lesserClient(contact: journal.NodeContact | undefined): string | undefined {
+  if (contact?.subscribes === true) return 'the Rust agent';
+  if (contact?.lastPoll !== undefined)
+    return isOlderNode(contact.lastPoll) ? 'an older pact-node' : undefined;
+  return contact?.entryCount === undefined ? undefined : 'an archive or cloud-init';
+}

@@ -1,0 +1,107 @@
+/** Notes what the policy makes of packages, what an undo cannot take back, and what some nodes cannot carry out. */
+import type { journal } from '@pact-journal/journal-proto';
+import { formatScope, type ComputeNodeId, type Effect, type Steps } from '@pact-journal/journal-state';
+import { hostsOf, type Findings } from './findings.ts';
+import { lesserClient, type Need } from './needs.ts';
+import type { Side } from './side.ts';
+
+type Note = NonNullable<Effect['notes']>[number];
+export type NodeContacts = ReadonlyMap<string, { readonly contact?: journal.NodeContact | undefined }>;
+
+const NAMES_MAX = 10;
+const ONLY_COMPARED = 'packages are only compared, because the policy does not have manage_packages';
+
+const LASTING: Readonly<Partial<Record<Need, string>>> = {
+  run: 'an undo runs a command again, but cannot take back what it has done',
+  package:
+    'an undo cannot take back what package scripts have done, or install a version that has left the repository',
+  user: 'a home directory stays after an undo, and after its user is removed',
+};
+
+const CANNOT: Readonly<Record<Need, string>> = {
+  check: 'run the check of',
+  edit: 'edit',
+  group: 'manage the Unix group in',
+  package: 'compare or manage',
+  purge: 'purge',
+  run: 'run the command of',
+  user: 'manage the user in',
+};
+
+function managesPackages({ version }: Side, id: ComputeNodeId): boolean {
+  const vcluster = version.assignment(id);
+  return vcluster !== undefined && version.policy(vcluster).manage_packages === true;
+}
+
+/** Returns one note per text, with the nodes for which `textOf` returns it. */
+function* notesBy(
+  topic: Note['topic'],
+  needs: Findings['needs'],
+  textOf: (need: Need, id: ComputeNodeId) => string | undefined,
+): Steps<Note[]> {
+  const byText = new Map<string, Set<ComputeNodeId>>();
+  for (const [need, { whom }] of needs)
+    for (const each of whom)
+      for (const id of typeof each === 'string' ? [each] : each.nodes) {
+        const text = textOf(need, id);
+        if (text !== undefined) byText.set(text, (byText.get(text) ?? new Set<string>()).add(id));
+        yield;
+      }
+  const notes: Note[] = [];
+  for (const [text, nodes] of byText) notes.push({ topic, text, ...(yield* hostsOf(nodes)) });
+  return notes;
+}
+
+/** `rearranged`: the nodes that can have another policy afterwards. */
+export function* notesOf(
+  findings: Findings,
+  before: Side,
+  after: Side,
+  rearranged: Iterable<ComputeNodeId>,
+): Steps<Note[]> {
+  const isCompared = (need: Need, id: ComputeNodeId): boolean =>
+    need === 'package' && !managesPackages(after, id);
+  return [
+    ...(yield* newlyManaged(findings, before, after, rearranged)),
+    ...(yield* notesBy('policy', findings.needs, (need, id) =>
+      isCompared(need, id) ? ONLY_COMPARED : undefined,
+    )),
+    ...(yield* notesBy('undo', findings.needs, (need, id) =>
+      isCompared(need, id) ? undefined : LASTING[need],
+    )),
+  ];
+}
+
+function* newlyManaged(
+  findings: Findings,
+  before: Side,
+  after: Side,
+  candidates: Iterable<ComputeNodeId>,
+): Steps<Note[]> {
+  const [wanted, unwanted, scopes, nodes] = [new Set(), new Set(), new Set(), new Set<ComputeNodeId>()];
+  for (const Node of candidates) {
+    yield;
+    if (!after.isReadable(Node) || managesPackages(before, Node) || !managesPackages(after, Node)) continue;
+    nodes.add(Node);
+    for (const layer of after.version.config({ Node }).layers)
+      if (scopes.size < scopes.add(formatScope(layer.scope)).size)
+        for (const key of layer.keys('packages')) {
+          const statement = layer.get('packages', key);
+          if (statement) (statement === 'forbidden' ? unwanted : wanted).add(key);
+        }
+    if (wanted.size + unwanted.size > 0) findings.addNeed('package', 'the declared packages', Node);
+  }
+  const text = `the declared packages now take effect: up to ${String(wanted.size)} to install, and ${String(unwanted.size)} to remove`;
+  return nodes.size === 0 ? [] : [{ topic: 'policy', text, ...(yield* hostsOf(nodes)) }];
+}
+
+export function unsupportedNotes(needs: Findings['needs'], contacts: NodeContacts): Steps<Note[]> {
+  const listed = (names: ReadonlySet<string>): string =>
+    [...names].slice(0, NAMES_MAX).join(', ') +
+    (names.size > NAMES_MAX ? ` and ${String(names.size - NAMES_MAX)} more` : '');
+  const lists = new Map(Array.from(needs, ([need, { names }]) => [need, listed(names)]));
+  return notesBy('unsupported', needs, (need, id) => {
+    const client = lesserClient(contacts.get(id)?.contact);
+    return client && `${client} cannot ${CANNOT[need]} ${lists.get(need) ?? ''}`;
+  });
+}

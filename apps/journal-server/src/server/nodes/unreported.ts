@@ -1,0 +1,42 @@
+/** Finds the items of a change that a node ignores without a report. */
+import {
+  entrySeq,
+  isNodeList,
+  itemsOfDelta,
+  type ItemEffect,
+  type JournalState,
+} from '@pact-journal/journal-state';
+import { needsOf } from '../effect/needs.ts';
+
+/** Returns the problem of a node, or undefined. `client`: a present `pact-node`, an older one, or none. */
+export type Unreported = (nodeId: string, client: 'present' | 'older' | 'none') => string | undefined;
+
+/** Returns undefined if all nodes can carry out the entries. A move brings only items that were declared earlier. */
+export function unreportedIn(state: JournalState, sequences: readonly number[]): Unreported | undefined {
+  const deltas = sequences.flatMap((sequence) => {
+    const entry = state.entry(entrySeq(sequence));
+    if (entry?.entry_type !== 'Rollback' || entry.change !== undefined)
+      return (entry?.change?.values ?? [entry]).flatMap((each) => each?.state_delta ?? []);
+    return state.config.effect(
+      entry.sequence,
+      isNodeList(entry.scope) ? { Node: entry.scope.Nodes[0] ?? '' } : entry.scope,
+    );
+  });
+  const all = deltas.flatMap(itemsOfDelta).filter((item) => item.kind === 'gpu' || needsOf(item).length > 0);
+  if (all.length === 0) return undefined;
+  const none = [...new Map(all.map((item) => [`${item.kind} ${item.key}`, item])).values()];
+  const ignored = {
+    none,
+    older: none.filter(({ kind }) => kind !== 'files'),
+    present: none.filter(({ kind }) => kind === 'gpu'),
+  };
+  return (Node, client) => {
+    const reaches = ({ kind, key }: ItemEffect): boolean => {
+      const statement = state.config.at().config({ Node }).origin(kind, key)?.get(kind, key);
+      return statement === 'forbidden' ? kind === 'packages' : Boolean(statement);
+    };
+    const item = ignored[client].find(reaches);
+    if (item?.kind === 'gpu') return `gpu ${item.key}: left out: it only describes the hardware`;
+    return item && `${item.kind} ${item.key}: needs ${client === 'older' ? 'a newer ' : ''}pact-node`;
+  };
+}

@@ -1,0 +1,56 @@
+/** Users and Unix groups on the command line. */
+import type { JournalClient } from '@pact-journal/journal-client';
+import type { DeltaKind, StateDelta } from '@pact-journal/journal-state';
+import {
+  accountIn,
+  accountPath,
+  deltaOfDocument,
+  isAccountTable,
+  type AccountTable,
+  type NewFiles,
+  type Table,
+} from '@pact-journal/site-config/internal/files';
+import { CliError } from '../errors.ts';
+import { presentFiles, type ChangedScope } from './present-files.ts';
+
+export type KindArgument = DeltaKind | AccountTable;
+
+/** Returns the kind and the key under which the journal stores an item. */
+export const storedAs = (kind: KindArgument, key: string): readonly [DeltaKind, string] =>
+  isAccountTable(kind) ? ['files', accountPath(kind, key, `${kind} ${key}`)] : [kind, key];
+
+/** Changes only the given fields of the account in effect. An empty text removes a field. */
+export async function accountDelta(
+  journal: JournalClient,
+  scope: ChangedScope,
+  files: NewFiles,
+  { table, name, given }: { readonly table: AccountTable; readonly name: string; readonly given: Table },
+): Promise<StateDelta> {
+  const [, path] = storedAs(table, name);
+  const [previous = null, ...others] = new Set(
+    (await presentFiles(journal, scope, path)).map((item) => item?.value ?? null),
+  );
+  if (others.length > 0)
+    throw new CliError(
+      'refused',
+      `${table} ${name}: differs between these nodes: change them separately, or use "commit -f"`,
+    );
+  let present: Table | undefined;
+  for await (const { content } of journal.contents(previous ? [previous] : [], {
+    withPublic: true,
+    withSecrets: false,
+  }))
+    present = accountIn(path, content)?.fields;
+  if (previous !== null && present === undefined)
+    throw new CliError('refused', `${table} ${name}: its present fields cannot be read: use "commit -f"`);
+  const kept = (given['absent'] ?? present?.['absent']) === true ? {} : present;
+  const fields = Object.entries({ ...kept, ...given }).filter(([, value]) => String(value) !== '');
+  const delta = deltaOfDocument(
+    files.takeFrom({ [table]: { [name]: Object.fromEntries(fields) } }, '-', 'set'),
+    'set',
+  );
+  // With `previous`, the journal refuses to overwrite a change that has arrived since.
+  return scope !== 'Global' && 'Group' in scope
+    ? delta
+    : { ...delta, files: delta.files.map((item) => ({ ...item, previous })) };
+}
