@@ -19,6 +19,7 @@ import {
 it.each([
   [{ type: 'directory' }, 'spec.type: is not a known field; the fields are mode, owner, template'],
   [{ reload: 5 }, 'spec.reload: is not a known field; the fields are mode, owner, template'],
+  [{ run: 5 }, 'spec.run: is not a known field; the fields are mode, owner, template'],
   [{ targe: 'a' }, 'spec.targe: is not a known field; the fields are mode, owner, template'],
 ])('older rules refuse %j with their own words', (spec, reason) => {
   const entry = aCommit('Global', { files: { '/f': { value: null } } });

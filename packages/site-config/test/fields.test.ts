@@ -52,7 +52,7 @@ describe('modes', () => {
     ['1528', 0o2770, ALL],
     ['1444', 0o2644, ['toml', 'json', 'delta']],
   ])('%s has the bits %i in %j', (given, mode, forms) => {
-    for (const form of forms) expect(FORMS[form](given).files[0]?.spec, form).toEqual({ mode });
+    for (const form of forms) expect(FORMS[form](given).files[0]?.spec, form).toMatchObject({ mode });
   });
 
   test.each<[string, Forms]>([

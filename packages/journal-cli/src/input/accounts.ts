@@ -43,7 +43,13 @@ export async function accountDelta(
     present = accountIn(path, content)?.fields;
   if (previous !== null && present === undefined)
     throw new CliError('refused', `${table} ${name}: its present fields cannot be read: use "commit -f"`);
-  const kept = (given['absent'] ?? present?.['absent']) === true ? {} : present;
+  // Locking a deleted user must not create it again.
+  if (present?.['absent'] === true && given['absent'] !== true)
+    throw new CliError(
+      'refused',
+      `${table} ${name}: is declared as absent: unset it first, or use "commit -f"`,
+    );
+  const kept = given['absent'] === true ? {} : present;
   const fields = Object.entries({ ...kept, ...given }).filter(([, value]) => String(value) !== '');
   const delta = deltaOfDocument(
     files.takeFrom({ [table]: { [name]: Object.fromEntries(fields) } }, '-', 'set'),

@@ -31,10 +31,18 @@ export async function withLine(input: InputText, format: Format, message: string
   const place = message.slice(input.name.length + 2).replace('state_delta.', '');
   const keys = await keysIn(withUnixLines(input).text, format).catch(() => []);
   const [best] = keys
-    .filter(({ path }) => beginsWith(place, path))
+    .filter(({ path }) => spellingsOf(path).some((each) => beginsWith(place, each)))
     .sort((a, b) => b.path.join('.').length - a.path.join('.').length);
   return best === undefined ? message : `${message} (line ${String(best.line)})`;
 }
+
+/** A later check names an item by its kind and its canonical key, also if it stands in `remove`. */
+const spellingsOf = (path: readonly string[]): readonly (readonly string[])[] => [
+  path,
+  path
+    .filter((name, at) => name !== 'remove' || at !== path.length - 3)
+    .map((name) => name.replace(/(?<=.)\/$/u, '')),
+];
 
 function beginsWith(place: string, path: readonly string[]): boolean {
   let rest = place;
@@ -80,13 +88,17 @@ function* tomlKeys(
     if (node.type === 'TOMLTable' && node.kind === 'array') path.push(`[${String(node.resolvedKey.at(-1))}]`);
     if (node.type === 'TOMLTable') yield* tomlKeys(node.body, path);
     else if (node.value.type === 'TOMLInlineTable') yield* tomlKeys(node.value.body, path);
+    else if (node.value.type === 'TOMLArray')
+      for (const each of node.value.elements)
+        if (each.type === 'TOMLValue')
+          yield { path: [...path, String(each.value)], line: each.loc.start.line };
   }
 }
 
 function* yamlKeys(node: unknown, parent: readonly string[], lines: LineCounter): Generator<Key> {
   for (const [at, item] of (isSeq(node) ? node.items.filter(isNode) : []).entries()) {
     const line = lines.linePos(item.range?.[0] ?? 0).line;
-    const key = isMap(item) ? item.get('key') : undefined;
+    const key = isMap(item) ? item.get('key') : isScalar(item) && item.value;
     // An error names an item of a delta by its position, or by its key.
     if (typeof key === 'string') yield { path: [...parent, key], line };
     yield { path: [...parent, `[${String(at)}]`], line };

@@ -76,6 +76,24 @@ test('rollouts need level 6, and so does a policy that requires them', () => {
       );
 });
 
+test.each<JournalCommand>([
+  { type: 'AppendEntry', entry: aCommit('Global', { files: { '/etc/pact/users/a': 'sha256:1' } }) },
+  {
+    type: 'AppendEntry',
+    entry: aCommit('Global', { files: { '/a': { value: 'sha256:1', spec: { run: ['a'] } } } }),
+  },
+  {
+    type: 'SetPolicy',
+    author: anIdentity(),
+    policy: aPolicy('ml', { manage_packages: true }),
+    vcluster_id: 'ml',
+  },
+])('accounts, commands and managed packages need level 10 (%#)', (command) => {
+  expect(() => commandAtLevel(anEnvelope(command), 9, new JournalState(), () => [])).toThrow(
+    'needs feature level 10',
+  );
+});
+
 describe('a command at level 0', () => {
   const ml = vcluster('ml');
   const members = [member({ level: 0 }), member({ id: 3, level: undefined }), member({ id: 4, holds: true })];
