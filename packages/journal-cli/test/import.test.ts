@@ -189,15 +189,18 @@ describe('an Ansible inventory', () => {
   test('in INI has ranges, groups of groups, and variables that replace wider ones', () => {
     const seen = read(INI, ['gpu', 'cpu']);
     expect(seen.assignments).toEqual(assignments);
-    expect(seen.vclusters).toEqual({
-      gpu: { 'kernel vm.swappiness': '1', 'mounts /home': 'nas:/home' },
-      cpu: { 'kernel vm.swappiness': '10', 'kernel kernel.panic': '5' },
+    const variable = (name: string): object => ({
+      [`files /etc/pact/variables/${name}`]: expect.any(String) as unknown,
     });
-    expect(seen.nodes).toEqual({});
+    expect(seen.vclusters).toEqual({
+      gpu: { ...variable('domain'), 'kernel vm.swappiness': '1', 'mounts /home': 'nas:/home' },
+      cpu: { ...variable('domain'), 'kernel vm.swappiness': '10', 'kernel kernel.panic': '5' },
+    });
+    const host = variable('ansible_host');
+    expect(seen.nodes).toEqual({ g01: host, g02: host, g03: host });
     expect(seen.omitted).toEqual({
-      'connection settings of Ansible': ['ansible_connection', 'ansible_host'],
+      'connection settings of Ansible': ['ansible_connection'],
       'passwords and other secrets': ['ansible_become_password'],
-      'variables that contain neither kernel parameters nor mounts': ['domain'],
       'kernel parameters and mounts that are incomplete or removed': ['nfs_mounts /old'],
       'nodes outside of the groups in --vcluster-from': ['bastion'],
     });

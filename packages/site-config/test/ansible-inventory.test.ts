@@ -15,7 +15,7 @@ solo sysctl="{\"vm.quoted\": 1}"
 x[:2]
 r[a:c:2]n[08:10]:2222 sysctl_more="{'vm.range': 2}" # a comment
 [z]
-x1
+x1 sockets=2 disks="['a', 'b']"
 [a:vars]
 ansible_group_priority=10
 sysctl={"vm.priority": 1}
@@ -43,12 +43,12 @@ all:
         x2: {sysctl_more: ~}
 `,
   'README.md': 'Not an inventory.',
-  'group_vars/all.yml': 'sysctl_file: {vm.all: 1}',
-  'group_vars/z/1.yml': 'sysctl_file: {vm.first: 1}',
+  'group_vars/all.yml': 'sysctl_file: {vm.all: 1}\nrack: 1\nusers: [{uid: 5, admin: False}]\nbig: True',
+  'group_vars/z/1.yml': 'sysctl_file: {vm.first: 1}\nrack: 2',
   'group_vars/z/2.json': '{"sysctl_file": {"vm.second": 2}}',
   'group_vars/one': 'sysctl: [{name: vm.listed, value: 4}]',
   'group_vars/one.yml': 'sysctl: {vm.unread: 1}',
-  'host_vars/y2.yaml': 'sysctl_file: {vm.host: 5}',
+  'host_vars/y2.yaml': 'sysctl_file: {vm.host: 5}\nrack: 3',
 };
 
 function hostsOf({ nodes }: Source): Record<string, { groups: readonly string[]; values: object }> {
@@ -86,7 +86,10 @@ test('a folder, and what ansible-inventory prints for it, have the same hosts', 
   const hosts = hostsOf(await readSourceAt({ stdin: process.stdin, out: console }, folder, omitted));
   expect(hosts).toEqual(hostsOf(readSource({ name: 'list', text }, new Omissions())));
   expect(Object.keys(hosts)).toHaveLength(13);
-  expect(hosts['x1']?.values).toEqual({ 'vm.priority': '1', 'vm.top': '3', 'vm.second': '2' });
-  expect(hosts['y3']?.values).toEqual({ 'vm.merged': '1', 'vm.own': '2', 'vm.all': '1' });
+  expect(['y3', 'x1', 'y2'].map((name) => hosts[name]?.values)).toMatchObject(
+    ['1', '2', '3'].map((rack) => ({ '/etc/pact/variables/rack': rack })),
+  );
+  expect(hosts['x1']?.values).toMatchObject({ 'vm.priority': '1', 'vm.top': '3', 'vm.second': '2' });
+  expect(hosts['y3']?.values).toMatchObject({ 'vm.merged': '1', 'vm.own': '2', 'vm.all': '1' });
   expect(omitted.lists.flatMap(([, names]) => names)).toContain(join(folder, 'group_vars/one.yml'));
 });

@@ -2,6 +2,7 @@
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { JournalClient } from '@pact-journal/journal-client';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { ScriptedNode } from '../server/rollouts/scripted-node.ts';
 import { TestCluster } from '../support/test-cluster.ts';
@@ -78,7 +79,7 @@ it('set changes only the named fields of an account, also of an inherited one', 
   });
   expect(await refusal('set users ann --system --node n[1-2]')).toContain('differs between these nodes');
   expect(await refusal('set users ben --uid 4001 --node n2')).toContain(
-    'uid: 4001 is also the ID of ann in node/n2',
+    'uid: 4001 is also the ID of ann in node n2',
   );
   await pact('set users ben --uid 4001 --vcluster east');
   expect(await pact('unset users ann --vcluster ml --plan')).toContain('a home directory stays');
@@ -154,7 +155,8 @@ it('the plan and the progress name the nodes that cannot carry out an item', asy
   await Promise.all([present.fetch(), older.fetch(), named('n3').request('config.tar')]);
   present.poll({ 'pact-level': '10' });
   older.poll();
-  const client = cluster.client();
+  const client = new JournalClient({ endpoints: [cluster.node(1).place.grpc] });
+  onTestFinished(() => client.close());
   const problemsOf = async (sequence: number): Promise<unknown> =>
     Object.fromEntries(
       (await client.changes.progress([sequence])).flatMap(({ nodeIds, problem }) =>
@@ -179,7 +181,7 @@ it.each([
   ['[global.gpu]\n0 = "A100"', 'would not reach'],
   [
     'vclusters.a.nodes = "n1"\nglobal.users.a.uid = 7\nnodes.n1.users.b.uid = 7',
-    'users b: uid: 7 is also the ID of a in node/n1 (line 3)',
+    'users b: uid: 7 is also the ID of a in node n1 (line 3)',
   ],
 ])('check refuses %j', async (site, cause) => {
   expect(await refusal('check - --format toml --strict', [], site)).toContain(cause);

@@ -7,7 +7,8 @@ import { isSecret, SECRETS, TEMPLATES, variableOf } from './variables.ts';
 const PASSWORD_NAME = /pwd?$|authtok|keytab|(?:^|[_-])(?:pass|pwd?|psk|pin|salt|community)(?:$|[_-])/iu;
 const KEY_NAME = /keys?(?:[_-](?:b64|base64|content|data))?$/iu;
 const PUBLIC_KEY = /^(?:\S+ )?(?:ssh|ecdsa|sk)-\S+ AAAA|^(?:https?|file):\/\//u;
-const PASSWORD_HASH = /^!?\$(?:\d[a-z]?|g?y|argon2\w+)\$|^\{[A-Z\d]+\}\S|PRIVATE KEY-----/u;
+const SECRET_TEXT =
+  /^!?\$(?:\d[a-z]?|g?y|argon2\w+)\$|^\{[A-Z\d]+\}\S|PRIVATE KEY-----|:\/\/[^\s/:]*:[^\s/]+@/u;
 
 /** Returns each name and each text in a value. A text comes with the nearest name. */
 function textsIn(name: string, value: unknown): readonly (readonly [name: string, text: string])[] {
@@ -20,7 +21,7 @@ const looksSecret = ([name, text]: readonly [string, string]): boolean =>
   isSecret(name, text) ||
   hasSecret(text) ||
   PASSWORD_NAME.test(name) ||
-  PASSWORD_HASH.test(text) ||
+  SECRET_TEXT.test(text) ||
   (KEY_NAME.test(name) && !PUBLIC_KEY.test(text) && !/^(?:true|false|yes|no)$/iu.test(text));
 
 /** An inventory has only texts, but a template must see `false` as false. Sorted keys give every format the same content. */
@@ -33,7 +34,7 @@ function typed(_key: string, value: unknown): unknown {
 export function ansibleVariable(name: string, value: unknown, omitted: Omissions): readonly ImportedItem[] {
   const texts = textsIn(name, value);
   const spec = isList(value) || isTable(value) ? ({ syntax: 'json' } as const) : undefined;
-  const content = spec === undefined ? (texts[0]?.[1] ?? '') : JSON.stringify(value, typed);
+  const content = spec === undefined ? String(typed(name, value ?? '')) : JSON.stringify(value, typed);
   if (texts.some(looksSecret)) omitted.add(SECRETS, name);
   else if (texts.flat().some((text) => /\{[{%#]/u.test(text))) omitted.add(TEMPLATES, name);
   else if (!/^[\w-]+$/u.test(name) || (spec && problemOfContent(Buffer.from(content), spec)))

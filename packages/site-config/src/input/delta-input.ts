@@ -62,7 +62,7 @@ export function deltaOfDocument(document: unknown, name: string): StateDelta {
       ? `${kind} ${json[kind]?.[Number(at)]?.key.slice(0, 200) ?? ''}${field === undefined ? '' : ': '}`
       : path;
   return checkedDelta(withCanonicalKeys(json), name, (reason) =>
-    reason.replace(/^state_delta\.(\w+)\[(\d+)\](\.spec\.|\.)?/u, inTable),
+    reason.replace(/^(\w+)\[(\d+)\](\.spec\.|\.)?/u, inTable),
   );
 }
 

@@ -28,7 +28,7 @@ export async function withLines<Result>(
 /** Returns the message unchanged if it names no key of the file. */
 export async function withLine(input: InputText, format: Format, message: string): Promise<string> {
   if (!message.startsWith(`${input.name}: `)) return message;
-  const place = message.slice(input.name.length + 2).replace('state_delta.', '');
+  const place = message.slice(input.name.length + 2);
   const keys = await keysIn(withUnixLines(input).text, format).catch(() => []);
   const [best] = keys
     .filter(({ path }) => spellingsOf(path).some((each) => beginsWith(place, each)))

@@ -101,7 +101,6 @@ async function apply(
   reportRehearsal(context, rehearsal, flags);
   await carryOut(context, journal, flags, {
     contents,
-    hasPackages: wanted.parts.some(({ delta }) => delta.packages.length > 0),
     waitsForAll: true,
     steps: () => steps,
     commit: () => commitSteps(context, steps, false),

@@ -185,6 +185,6 @@ function fileDelta(given: string, hash: string | undefined, flags: SetFlags, fil
   };
   const { spec } = fileOf({ ...definedIn(implied), ...fields }, where, true);
   return checkedDelta({ files: [{ action: 'Modify', key, value, spec }] }, where, (reason) =>
-    reason.replace('state_delta.files[0].spec.', ''),
+    reason.replace('files[0].spec.', ''),
   );
 }
