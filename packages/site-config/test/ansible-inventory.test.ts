@@ -20,6 +20,9 @@ x1 sockets=2 disks="['a', 'b']"
 ansible_group_priority=10
 sysctl={"vm.priority": 1}
 [z:vars]
+cores=7  # checked
+room="a b" # checked
+row=c # stays
 sysctl={"vm.priority": 60}
 [top:children]
 a

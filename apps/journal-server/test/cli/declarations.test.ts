@@ -9,20 +9,20 @@ import { TestCluster } from '../support/test-cluster.ts';
 import { runHere } from './run-cli.ts';
 
 const KEY = `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${'A'.repeat(43)} laptop`;
-const SITE = `
-name = "east"
-[vclusters.east]
-nodes = "e[1-2]"
-users.alice = { uid = 5001, groups = ["sudo"], ssh_keys = ["${KEY}"] }
-unix_groups.ops = { gid = 5001, members = "alice, bob" }
-remove = { users = ["guest"], packages = ["telnet"] }
-[vclusters.east.files]
-"/usr/bin/wall" = { mode = "0700" }
-"/etc/captured" = { mode = "0600", edit = "none" }
-"/etc/sudoers.d/" = { purge = true }
-"/etc/ssh/sshd_config" = { lines = [], replaces = '^Port\\s', check = ["sshd", "-tf", "%s"] }
-"/etc/exports" = { block = "/a {{node.name}}", template = true, run = ["exportfs", "-ra"], timeout = 5 }
-`;
+const SITE = [
+  'name = "east"',
+  '[vclusters.east]',
+  'nodes = "e[1-2]"',
+  `users.alice = { uid = 5001, groups = ["sudo"], ssh_keys = ["${KEY}"] }`,
+  'unix_groups.ops = { gid = 5001, members = "alice, bob" }',
+  'remove = { users = ["guest"], packages = ["telnet"] }',
+  '[vclusters.east.files]',
+  '"/usr/bin/wall" = { mode = "0700" }',
+  '"/etc/captured" = { mode = "0600", edit = "none" }',
+  '"/etc/sudoers.d/" = { purge = true }',
+  `"/etc/ssh/sshd_config" = { lines = [], replaces = '^Port\\s', check = ["sshd", "-tf", "%s"] }`,
+  '"/etc/exports" = { block = "/a {{node.name}}", template = true, run = ["exportfs", "-ra"], timeout = 5 }',
+].join('\n');
 
 let cluster: TestCluster;
 
@@ -152,7 +152,7 @@ it('the plan and the progress name the nodes that cannot carry out an item', asy
     await sequenceOf('set kernel vm.a 1'),
     await sequenceOf('set gpu 0 A100'),
   ];
-  await Promise.all([present.fetch(), older.fetch(), named('n3').request('config.tar')]);
+  await Promise.all([present.fetch(), older.fetch(), named('n3').request('user-data')]);
   present.poll({ 'pact-level': '10' });
   older.poll();
   const client = new JournalClient({ endpoints: [cluster.node(1).place.grpc] });

@@ -151,3 +151,28 @@ test('the present command line changes what the release has stored, and loses no
     { key: 'sshd', value: 'disabled' },
   ]);
 });
+
+test.runIf(release.level >= 6)(
+  'the release keeps the fields of level 10, and shows their commands',
+  async () => {
+    const env = { PACT_ENDPOINT: (await serve(present)).endpoint };
+    const run = async (program: Program, line: string): Promise<string> => {
+      const { code, stdout, stderr } = await program.run(line.split(' '), { env });
+      expect(code, `${line}: ${stderr}`).toBe(0);
+      return stdout;
+    };
+    await run(present, 'set files /etc/a --line a --run sync --vcluster ml');
+    await run(present, 'policy set ml --set manage_packages=true --set record_sessions=true');
+    await run(release, 'policy set ml --set enforcement_mode=warn');
+    expect(JSON.parse(await run(present, 'policy get ml --json'))).toMatchObject({
+      enforcement_mode: 'warn',
+      manage_packages: true,
+      record_sessions: ['root'],
+    });
+    expect(await run(release, 'show 0')).toContain('runs ["sync"]');
+    for (const line of ['log', 'verify', 'set files /etc/b --content b --vcluster ml'])
+      await run(release, line);
+    const { stderr } = await release.run('set files /etc/a --content b --vcluster ml'.split(' '), { env });
+    expect(stderr).toContain('is declared as lines');
+  },
+);

@@ -12,7 +12,7 @@ import { readPresent } from '../site/present.ts';
 
 export type ChangedScope = EntryScope | GroupScope;
 
-/** Returns the item in effect for the scope, or for each node of a list. A group without its own has those of its nodes. */
+/** Returns the item in effect for the scope, or for each node of a list. A group without its own has the items of its nodes. */
 export async function presentFiles(
   journal: JournalClient,
   scope: ChangedScope,

@@ -64,7 +64,7 @@ export const optionOf = (field: string): string => OPTION_OF_FIELD[field] ?? fie
 
 export const accountFields = (table: AccountTable): readonly string[] => Object.keys(ACCOUNT_FIELDS[table]);
 
-/** Returns those of the fields whose options are given. */
+/** Returns the fields whose options are given. */
 export const fieldsIn = (flags: Table, fields: readonly string[]): Table =>
   Object.fromEntries(
     fields

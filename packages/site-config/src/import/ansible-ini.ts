@@ -51,7 +51,9 @@ function assignment(text: string, where: string): readonly [string, unknown] {
   const [, key, value] = /^([^=\s]+)\s*=\s*(.*)$/su.exec(text) ?? [];
   if (key === undefined || value === undefined)
     throw new SiteConfigError('invalidInput', `${where}: expected name=value`);
-  return [key, valueOf(unquoted(value))];
+  // Ansible ends a number or a quoted text at a comment. Any other text includes it.
+  const literal = /^(-?(?:0|[1-9]\d*)(?:\.\d+)?|True|False|"[^"]*"|'[^']*')\s*#/u.exec(value)?.[1];
+  return [key, valueOf(unquoted(literal ?? value))];
 }
 
 function unquoted(text: string): string {

@@ -80,7 +80,7 @@ export class FileComparer {
       };
     const [source, target] = [contentOf(was), contentOf(is)];
     const hidden = isSecret ? 'secret, so the content is not shown' : 'too large for a preview';
-    const isSameContent = (was?.type === 'file' || was?.type === 'edit') && was.args[1] === is?.args[1];
+    const isSameContent = was !== undefined && source !== NOTHING && was.args[1] === is?.args[1];
     const details = isSameContent ? {} : isSecret || isUnsent ? { note: hidden } : this.#diff(source, target);
     const jobs = (was?.type === is?.type ? [is] : [was, is])
       .flatMap((item) => item?.jobs ?? [])
