@@ -1,5 +1,6 @@
 import { base64Lines } from './archive/base64.ts';
 import { AFTER_PACKAGES, APPLY, APPLY_NETWORK, DELETE_ABSENT, UNPACK } from './gen/cloud-init.ts';
+import { ANY_VERSION } from './kinds/packages.ts';
 import { networkOf } from './network/links.ts';
 import { networkConfig } from './network/netplan.ts';
 import type { ItemsByKey } from './system-file.ts';
@@ -37,7 +38,9 @@ export function cloudInit({ nodeId, packages, network }: CloudInitInput): CloudI
     ...(packages.size === 0
       ? {}
       : {
-          packages: [...packages].map(([name, { value }]) => (value ? [name, value] : name)),
+          packages: [...packages].map(([name, { value }]) =>
+            value && value !== ANY_VERSION ? [name, value] : name,
+          ),
           runcmd: [script([AFTER_PACKAGES])],
         }),
   };

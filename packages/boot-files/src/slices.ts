@@ -11,11 +11,12 @@ import type {
   JournalState,
   JournalView,
   NodeDelta,
+  Scope,
 } from '@pact-journal/journal-state';
 import { Cache, type Sized } from './cache.ts';
 import { BootFilesError } from './errors.ts';
 import type { FileRules } from './kinds/files.ts';
-import { changedItems, rulesOfNode, splitConfig, type SplitConfig } from './split.ts';
+import { changedItems, rulesOfNode, splitConfig, withRemoved, type SplitConfig } from './split.ts';
 import { fileSpecOf, type Item, type ItemsByKey } from './system-file.ts';
 import { templatesOf } from './templates/templates.ts';
 import type { PartialConfig } from './translate.ts';
@@ -124,6 +125,9 @@ export class SlicedConfig {
       if (varying.length > 0) this.#varying.set(kind, varying);
       traits.push(kind, ...own.map((item) => (varies(kind, item) ? [item.key] : item)));
     }
+    // A rollback hides a package with the same item that forbids one.
+    if (this.#delta.packages.some(({ action }) => action === 'Remove'))
+      traits.push(inventory?.removedFiles({ Node: nodeId }, 'packages'));
     const key = JSON.stringify(traits);
     this.#class = slicer.present.get(key, () => this.#newClass(key, nodeDelta));
   }
@@ -176,7 +180,7 @@ export class SlicedConfig {
   #newClass(key: string, nodeDelta: NodeDelta): NodeClass {
     const { journal, nodeId, vclusterId } = this;
     const split = splitConfig(this.vcluster, nodeDelta, {
-      shared: () => journal.inventory?.removedFiles({ VCluster: vclusterId }) ?? [],
+      shared: (kind) => journal.inventory?.removedFiles({ VCluster: vclusterId }, kind) ?? [],
       own: () => journal.inventory?.removedFiles({ Node: nodeId }) ?? [],
     });
     const base = sharedSlice(
@@ -199,11 +203,24 @@ export class SlicedConfig {
     if (slice === undefined) {
       const varying = new Set(this.#varying.get(kind));
       const changes = this.#delta[kind].map((item) => (varying.has(item) ? item.key : item));
-      const key = this.#lastingKey(split, [kind, changes]);
-      slice = sharedSlice(this.#slicer.lasting, key, () => ({ [kind]: this.items(kind) }));
+      const removed = kind === 'packages' ? this.#removedPackages() : [];
+      const key = this.#lastingKey(split, [kind, changes, removed]);
+      slice = sharedSlice(this.#slicer.lasting, key, () => ({
+        [kind]: withRemoved(this.items(kind), removed),
+      }));
       kinds.set(kind, slice);
     }
     return slice;
+  }
+
+  #removedPackages(): readonly string[] {
+    const own = new Set(this.#delta.packages.map(({ key }) => key));
+    const removedIn = (scope: Scope): readonly string[] =>
+      this.journal.inventory?.removedFiles(scope, 'packages') ?? [];
+    return [
+      ...removedIn({ VCluster: this.vclusterId }).filter((name) => !own.has(name)),
+      ...removedIn({ Node: this.nodeId }),
+    ];
   }
 
   #narrowFiles(): ItemsByKey {

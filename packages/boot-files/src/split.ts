@@ -1,6 +1,6 @@
 /** Divides the configuration of a node into what it shares with other nodes, and what it has alone. */
 import { DELTA_KINDS } from '@pact-journal/journal-state';
-import type { DeltaItem, EffectiveConfig, NodeDelta } from '@pact-journal/journal-state';
+import type { DeltaItem, DeltaKind, EffectiveConfig, NodeDelta } from '@pact-journal/journal-state';
 import { REMOVED, type FileRules } from './kinds/files.ts';
 import { masksIn } from './kinds/services.ts';
 import { foldersOf } from './paths.ts';
@@ -22,8 +22,8 @@ export interface SplitConfig {
   readonly nodeClass: string;
 }
 
-/** Returns the paths in the `remove` lists of the virtual cluster and of the node. */
-export type RemovedFiles = Readonly<Record<'shared' | 'own', () => readonly string[]>>;
+/** Returns the keys in the `remove` lists of the virtual cluster and of the node. */
+export type RemovedFiles = Readonly<Record<'shared' | 'own', (kind?: DeltaKind) => readonly string[]>>;
 
 /**
  * Each kind except files becomes a few files that contain all of its items. So if a node has own values of a kind, it
@@ -48,7 +48,12 @@ export function splitConfig(
     !ownFiles.has(path) && !isTemplate(item);
   const shared = (): PartialConfig => {
     const kinds = DELTA_KINDS.filter((kind) => kind !== 'files' && !ownKinds.includes(kind));
-    const items = Object.fromEntries(kinds.map((kind) => [kind, vcluster[kind]]));
+    const items = Object.fromEntries(
+      kinds.map((kind) => [
+        kind,
+        withRemoved(vcluster[kind], kind === 'packages' ? removed.shared(kind) : []),
+      ]),
+    );
     return { ...items, files: new Map([...withRemoved(vcluster.files, removed.shared())].filter(isShared)) };
   };
   const hasServices = delta.services.length > 0;
@@ -66,7 +71,7 @@ export function splitConfig(
   return { shared, own, isFolder, isMasked: (path) => masked.has(path), nodeClass };
 }
 
-const withRemoved = (files: ItemsByKey, paths: readonly string[]): ItemsByKey =>
+export const withRemoved = (files: ItemsByKey, paths: readonly string[]): ItemsByKey =>
   paths.length === 0 ? files : new Map([...files, ...paths.map((path) => [path, REMOVED] as const)]);
 
 const existing = (files: Iterable<readonly [string, Item]>): readonly string[] =>

@@ -2,7 +2,7 @@ import type { DeltaKind } from '@pact-journal/journal-state';
 import { deliveredLines, deliveredRecord } from './delivered.ts';
 import type { JoinedFile } from './joined.ts';
 import { actionFiles, type FileAction } from './kinds/actions.ts';
-import { declaredFiles } from './kinds/files.ts';
+import { declaredFiles, REMOVED } from './kinds/files.ts';
 import type { FileRules } from './kinds/files.ts';
 import { OWNERS_SERVICE } from './kinds/owners.ts';
 import { kernelFiles, type FilledSysctls } from './kinds/kernel.ts';
@@ -43,7 +43,14 @@ export function translate(config: PartialConfig, rules: FileRules): Translated {
     listedPaths: paths.filter((path) => !isStateOfService(path)),
     owners: declared.owners,
     actions: declared.actions,
-    leftOut: all.flatMap((each) => each.leftOut).map(leftOutLine),
+    leftOut: [
+      ...all.flatMap((each) => each.leftOut),
+      ...declared.edits.map(({ path }): OmittedItem => ({
+        kind: 'files',
+        key: path,
+        reason: 'only pact-node can edit a path of the image',
+      })),
+    ].map(leftOutLine),
     delivered: deliveredLines([...generated, ...declared.files]),
   };
 }
@@ -97,7 +104,7 @@ export function recordsOf(
   return { files: [...files, ...listFile(`/etc/pact/generated${suffix}`, listed)], joined };
 }
 
-/** Returns the items that an archive lists in `/etc/pact/left-out`. */
+/** Returns the items that an archive lists in `/etc/pact/left-out`, except for edits. */
 export function leftOutOf(config: PartialConfig, rules: FileRules): readonly OmittedItem[] {
   return translateKinds(config, rules).all.flatMap(({ leftOut }) => leftOut);
 }
@@ -125,5 +132,8 @@ function listFile(path: string, lines: readonly string[]): readonly SystemFile[]
 }
 
 function withoutFiles(kind: DeltaKind, items: ItemsByKey, reason: string): Translation {
-  return { files: [], leftOut: [...items.keys()].map((key) => ({ kind, key, reason })) };
+  return {
+    files: [],
+    leftOut: [...items].flatMap(([key, item]) => (item === REMOVED ? [] : { kind, key, reason })),
+  };
 }

@@ -1,22 +1,23 @@
 /** One run: observe, plan, execute, and observe again, until no step is left. The caller holds the lock. */
 import { parseItem, type Bundle, type BundleItem } from '../bundle/bundle.ts';
+import { keyFilesOfSshd } from '../kinds/accounts/expand.ts';
 import type { Scene } from '../kinds/kind.ts';
 import { withUpperPaths } from '../kinds/mounts/covers.ts';
-import { withResolver } from '../kinds/network/resolver.ts';
 import { leftByArchives } from '../kinds/paths/archives.ts';
 import { labelTouched } from '../kinds/paths/labels.ts';
 import { isSecret } from '../kinds/paths/originals.ts';
 import { removeEmptyFolders } from '../kinds/paths/places.ts';
-import { withSysctlsOfFiles } from '../kinds/sysctl-files.ts';
 import { isPath, STAGES, typeNamed } from '../kinds/table.ts';
 import { ExitError, messageOf, print } from '../messages.ts';
 import { readFirstFormat } from '../state/first-format.ts';
 import { InEffect } from '../state/in-effect.ts';
-import { loadRecords, type Origin } from '../state/records.ts';
+import { isCommand, loadRecords, type Job, type Origin } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
 import { isOwnUnit, UnitMemory } from '../units/memory.ts';
 import { runUnitJobs } from '../units/starting.ts';
 import { prepareUnits } from '../units/stopping.ts';
+import { CommandJobs } from './command-jobs.ts';
+import { derive } from './derive.ts';
 import { Executor } from './executor.ts';
 import { observe, type ItemFinding } from './observe.ts';
 import type { RunOutcome } from './outcome.ts';
@@ -31,11 +32,15 @@ export interface ConvergeOptions {
   readonly isRescue?: boolean;
 }
 
+/** The types of items that can come from a template. */
+const OUTPUTS = new Set(['file', 'edit', 'user', 'group', 'member', 'tmpfile', 'module']);
+
 class Run {
   readonly #options: ConvergeOptions;
   readonly #scene: Scene;
   readonly #memory: UnitMemory;
   readonly #executor: Executor;
+  readonly #commands: CommandJobs;
   readonly #declaredIds: ReadonlySet<string>;
   readonly #findings = new Map<string, ItemFinding>();
   /** The IDs of the items that were as declared when the run began. */
@@ -53,6 +58,7 @@ class Run {
     this.#scene = scene;
     this.#memory = new UnitMemory(host);
     this.#executor = new Executor(scene);
+    this.#commands = new CommandJobs(scene);
     this.#origin = { since: -1, undoes: options.undoes };
     this.#declaredIds = new Set(bundle.items.map(({ id }) => id));
     const omitted = new Set(bundle.items.flatMap(({ type, name }) => (type === 'omitted' ? name : [])));
@@ -63,7 +69,7 @@ class Run {
     this.#ended = bundle.header.isPartial
       ? []
       : [...ended, ...leftByArchives(scene)].filter(
-          (item) => item.type !== 'file' || isSecret(item) || !omitted.has(item.name),
+          (item) => !OUTPUTS.has(item.type) || isSecret(item) || !omitted.has(item.name),
         );
   }
 
@@ -140,15 +146,17 @@ class Run {
     const goes = ({ action, finding: { item }, released }: PlannedStep): boolean =>
       action === 'put'
         ? item.type === 'absent'
-        : released.some((subject) => state.originals.get(subject) === null);
+        : item.type !== 'edit' && released.some((subject) => state.originals.get(subject) === null);
     const paths = new Map(
       named
-        .filter(({ finding: { item } }) => item.name.startsWith('files ') && !retried.has(item.id))
+        .filter(
+          ({ finding: { item } }) => item.name.startsWith('files ') && isPath(item) && !retried.has(item.id),
+        )
         .map((step) => [keyOf(step.finding.item), goes(step)]),
     );
     await prepareUnits(this.#scene, this.#memory, {
       origin: this.#origin,
-      jobs: jobs.map(([, job]) => job),
+      jobs: jobs.map(([, job]) => job).filter((job) => !isCommand(job)),
       paths,
       retried,
     });
@@ -157,16 +165,15 @@ class Run {
   async #runStage(stage: number, steps: readonly PlannedStep[]): Promise<void> {
     const { tried } = this.#executor;
     const { records } = this.#scene.state;
-    for (const step of steps) await this.#executor.run(step);
-    if (stage === STAGES.endings) {
-      removeEmptyFolders(this.#scene);
-      this.#ended = this.#ended.filter(({ id }) => records.has(id));
-    }
+    await this.#executor.run(steps);
+    if (stage === STAGES.endings) removeEmptyFolders(this.#scene);
+    this.#ended = this.#ended.filter(({ id }) => records.has(id));
     const changed = steps.flatMap(({ action, finding }) =>
       action === 'accept' || finding.item.name === '' ? [] : finding.item,
     );
     if (stage === STAGES.last || (changed.length === 0 && stage !== STAGES.endings)) return;
-    if (stage === STAGES.users) await runSystemJobs(this.#scene, ({ target }) => target === 'users');
+    // Accounts and packages can affect any path, and packages bring accounts.
+    const isWide = changed.some(({ type }) => type === 'user' || type === 'group' || type === 'package');
     const moved = changed
       .filter(({ type }) => stage === STAGES.endings || type === 'link' || type === 'mount')
       .map(keyOf);
@@ -175,7 +182,7 @@ class Run {
     await this.#observe(
       (item) =>
         !tried.has(item.id) &&
-        (isPath(item) ? stage === STAGES.users || isMoved(keyOf(item)) : typeNamed(item.type).stage >= stage),
+        (isWide || (isPath(item) ? isMoved(keyOf(item)) : typeNamed(item.type).stage >= stage)),
     );
   }
 
@@ -189,6 +196,16 @@ class Run {
       const ready = steps.filter(({ action, finding }) => action !== 'wait' && !tried.has(finding.item.id));
       const stage = ready[0]?.stage;
       if (stage === undefined) return tried.size > 0;
+      const isPut = ({ itemId }: Job): boolean => tried.has(itemId) && this.#declaredIds.has(itemId);
+      if (stage === STAGES.packages) await this.#commands.run(isPut);
+      // systemd-sysusers can add owners that no item has.
+      if (
+        stage >= STAGES.paths &&
+        (await runSystemJobs(this.#scene, (job) => job.target === 'users' && isPut(job)))
+      ) {
+        await this.#observe(({ id }) => !tried.has(id));
+        continue;
+      }
       // A mount needs its unit.
       if (stage === STAGES.system)
         await runSystemJobs(
@@ -202,18 +219,20 @@ class Run {
     }
   }
 
-  /** Returns true if units can have changed the node. */
+  /** Returns true if commands or units can have changed the node. */
   async #runJobs(): Promise<boolean> {
     const {
       host,
       state: { jobs },
     } = this.#scene;
     await runSystemJobs(this.#scene, () => true);
-    if (!host.hasSystemd) jobs.clear();
-    if (!host.hasSystemd || jobs.size + this.#memory.before.size === 0) return false;
-    const hasWork = jobs.size + this.#memory.owed.size > 0;
-    const failures = await runUnitJobs(this.#scene, this.#memory, [...jobs.values()], this.#origin);
-    for (const [key, job] of jobs) {
+    const hasRunCommands = await this.#commands.run(() => true);
+    const ofUnits = new Map([...jobs].filter(([, job]) => !isCommand(job)));
+    if (!host.hasSystemd) for (const key of ofUnits.keys()) jobs.delete(key);
+    if (!host.hasSystemd || ofUnits.size + this.#memory.before.size === 0) return hasRunCommands;
+    const hasWork = hasRunCommands || ofUnits.size + this.#memory.owed.size > 0;
+    const failures = await runUnitJobs(this.#scene, this.#memory, [...ofUnits.values()], this.#origin);
+    for (const [key, job] of ofUnits) {
       const failure = failures.get(job);
       if (failure !== undefined) jobs.set(key, { ...job, failure });
       else if (!isOwnUnit(job.target)) jobs.delete(key);
@@ -256,7 +275,7 @@ class Run {
         return this.#findings.get(id)?.difference === undefined ? `applied: ${item.name}` : [];
       },
     );
-    if (lines.length > 0) print(lines.join('\n'));
+    if (lines.length > 0) print([...new Set(lines)].join('\n'));
   }
 
   async finish(): Promise<RunOutcome> {
@@ -292,21 +311,27 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
   } catch (error) {
     throw new ExitError(3, `cannot write to ${host.state}: ${messageOf(error)}`);
   }
-  const bundle = withSysctlsOfFiles(withResolver(host, declared, state));
-  const inEffect = new InEffect(host, state, bundle.items, canWrite);
-  const scene: Scene = {
+  const inEffect = new InEffect(host, state, declared.items, canWrite);
+  const scene: Omit<Scene, 'bundle'> = {
     host,
-    bundle,
     state,
     inEffect,
     pausedUnits: new Set(),
     isRescue: options.isRescue ?? false,
   };
   const run = (): Promise<RunOutcome> =>
-    new Run({ ...scene, bundle: withUpperPaths({ ...scene }, isPath) }, options).finish();
+    new Run(
+      { ...scene, bundle: withUpperPaths({ ...scene, bundle: derive(host, declared, state) }, isPath) },
+      options,
+    ).finish();
+  const keyFiles = keyFilesOfSshd(host);
   const outcome = await run();
   const hasUncovered = [...state.records.values()].some(
     ({ coveredBy }) => coveredBy !== undefined && !state.records.has(coveredBy),
   );
-  return canWrite && hasUncovered ? run() : outcome;
+  return canWrite &&
+    (hasUncovered ||
+      (declared.items.some(({ type }) => type === 'account') && keyFilesOfSshd(host) !== keyFiles))
+    ? run()
+    : outcome;
 }

@@ -2,6 +2,7 @@
  * Runs steps. Their intent is durable before the first one runs, and each step can be repeated. So the next run finishes the work
  * of a killed one, or takes it back.
  */
+import { isCheck } from '../kinds/commands/declared.ts';
 import { NotApplied, type Scene } from '../kinds/kind.ts';
 import { NO_SUCH_UNIT } from '../kinds/unit.ts';
 import { copyOriginals } from '../kinds/paths/originals.ts';
@@ -87,9 +88,14 @@ export class Executor {
     state.records.set(item.id, record);
     if (this.tried.has(item.id)) return;
     if (action === 'put') for (const folder of newFolders) state.folders.add(folder);
-    for (const name of jobs) {
+    for (const name of jobs.filter((job) => !isCheck(job))) {
       const isDeclared = record.origin.undoes === undefined && item.jobs.includes(name);
-      const key = addJob(state, name, { itemId: item.id, origin: record.origin, isDeclared });
+      const key = addJob(state, name, {
+        itemId: item.id,
+        name: item.name,
+        origin: record.origin,
+        isDeclared,
+      });
       if (key !== undefined) this.#added.set(item.id, [...(this.#added.get(item.id) ?? []), key]);
       this.#isUnsaved ||= key !== undefined;
     }
@@ -106,8 +112,22 @@ export class Executor {
     for (const key of this.#added.get(item.id) ?? []) if (!stays(jobs.get(key))) jobs.delete(key);
   }
 
-  /** Call `recordIntent` first. */
-  async run(step: PlannedStep): Promise<void> {
+  /** Runs the steps of one stage. Call `recordIntent` first. */
+  async run(steps: readonly PlannedStep[]): Promise<void> {
+    const changes = steps.filter(({ action }) => action !== 'accept');
+    for (const [kind, ofKind] of Map.groupBy(changes, ({ finding }) => typeNamed(finding.item.type).kind)) {
+      const reasons = await kind
+        .changeTogether?.(ofKind.map(({ finding }) => finding.sight))
+        .catch((error: unknown) => ({ get: () => `failed: ${messageOf(error)}` }));
+      for (const step of ofKind) {
+        const reason = reasons?.get(step.finding.item.id);
+        if (reason !== undefined) this.#fail(step, reason);
+      }
+    }
+    for (const step of steps) await this.#run(step);
+  }
+
+  async #run(step: PlannedStep): Promise<void> {
     const { records, originals } = this.#scene.state;
     const {
       action,

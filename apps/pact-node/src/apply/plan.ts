@@ -1,5 +1,6 @@
 /** Turns the observed and the declared state into ordered steps, each with its inverse. Pure. */
-import type { BundleItem } from '../bundle/bundle.ts';
+import { parseItem, type BundleItem } from '../bundle/bundle.ts';
+import { isCommandJob } from '../kinds/commands/declared.ts';
 import { LATER } from '../kinds/kind.ts';
 import { isPath, STAGES, typeNamed } from '../kinds/table.ts';
 import type { ItemRecord } from '../state/records.ts';
@@ -44,9 +45,14 @@ export interface PlannedStep {
 
 export const keyOf = ({ args: [key = ''] }: BundleItem): string => key;
 
-function stageOf(item: BundleItem): number {
+/** Repositories, their keys, and what it takes to reach them. */
+const PACKAGE_SOURCES =
+  /^\/(?:etc\/(?:apt|dnf|yum\.repos\.d|pki\/(?:rpm-gpg|ca-trust)|hosts|resolv\.conf)|usr\/share\/keyrings|usr\/local\/share\/ca-certificates)(?:\/|$)/u;
+
+function stageOf(item: BundleItem, { header }: Situation): number {
   if (keyOf(item) === VERSION_PATH) return STAGES.last;
-  return item.jobs.includes('system/users') ? STAGES.users : typeNamed(item.type).stage;
+  const isSource = header.managesPackages && isPath(item) && PACKAGE_SOURCES.test(keyOf(item));
+  return isSource || item.jobs.includes('system/users') ? STAGES.sources : typeNamed(item.type).stage;
 }
 
 function inverseOf(
@@ -82,7 +88,8 @@ function planEndings(situation: Situation): readonly PlannedStep[] {
       const known = records.get(item.id);
       const record = recordOfEnd(item, known, situation);
       const inverse = known === undefined ? inverseOf(finding, record, situation) : { record, originals: [] };
-      const step = { stage: STAGES.endings, finding, inverse };
+      // Packages come and go in one transaction.
+      const step = { stage: item.type === 'package' ? STAGES.packages : STAGES.endings, finding, inverse };
       const { subjects } = inverse.record;
       if (obstacle !== undefined && obstacle !== LATER)
         return { ...step, action: subjects.length > 0 ? 'wait' : 'accept', jobs: [], released: [] };
@@ -96,6 +103,10 @@ function planEndings(situation: Situation): readonly PlannedStep[] {
     });
 }
 
+/** A command also runs if the node had its file already. */
+const newCommands = ({ jobs }: BundleItem, { replaces = '' }: ItemRecord): readonly string[] =>
+  jobs.filter((job) => isCommandJob(job) && !parseItem(replaces).jobs.includes(job));
+
 /** `handedOver`: the subjects of the items that end. */
 function planDeclaration(
   finding: ItemFinding,
@@ -106,7 +117,7 @@ function planDeclaration(
   const known = situation.records.get(item.id);
   const isSettled = known?.progress === 'done' && known.line === item.line && known.isEnded !== true;
   const isHeir = handedOver.size > 0 && present.some(([subject]) => handedOver.has(subject));
-  if (isSettled && difference === undefined && !isHeir) return undefined;
+  if (isSettled && (difference === undefined || finding.isOnlyCompared === true) && !isHeir) return undefined;
 
   const isHarmed =
     known?.harmedBy !== undefined && known.harmedBy.since >= (situation.repairsFrom ?? Infinity);
@@ -118,12 +129,16 @@ function planDeclaration(
     record = { ...record, origin: { ...originOf(item, situation), rollout: situation.header.rollout?.id } };
   const action = obstacle !== undefined ? 'wait' : difference === undefined ? 'accept' : 'put';
   const jobs =
-    action === 'put' ? [...item.jobs, ...(record.inheritedJobs ?? []), ...(finding.jobs ?? [])] : [];
+    action === 'put'
+      ? [...item.jobs, ...(record.inheritedJobs ?? []), ...(finding.jobs ?? [])]
+      : action === 'accept'
+        ? newCommands(item, record)
+        : [];
   // A mount that is away for a while changes nothing about a manual change below it.
   if (action === 'wait' && isSettled && !isAffected && !situation.corrects) record = known;
   return {
     action,
-    stage: stageOf(item),
+    stage: stageOf(item, situation),
     finding,
     jobs,
     released: [],
@@ -141,20 +156,35 @@ export function plan(situation: Situation): readonly PlannedStep[] {
   const moving = [...endings, ...steps].filter(movesPaths).map(({ finding }) => `${keyOf(finding.item)}/`);
   const rankOf = ({ stage, finding }: PlannedStep): number =>
     2 * stage + Number(finding.item.type !== 'directory');
+  const ending = new Map(
+    endings
+      .filter(({ action }) => action === 'restore')
+      .map(({ finding: { item } }) => [keyOf(item), item.type]),
+  );
+  const changesPackages =
+    situation.header.managesPackages &&
+    [...endings, ...steps].some(
+      ({ stage, action }) => stage === STAGES.packages && (action === 'put' || action === 'restore'),
+    );
+  // The original of an item is what packages bring, or what the end of another item restores.
+  const isTooEarly = ({ stage, finding: { item, present = [] } }: PlannedStep): boolean =>
+    (ending.has(keyOf(item)) && [item.type, ending.get(keyOf(item))].includes('edit')) ||
+    (changesPackages && stage >= STAGES.paths && !present.some(([subject]) => handedOver.has(subject)));
   return [
     ...endings,
     ...steps
+      .filter((step) => !isTooEarly(step))
       .filter(
         ({ finding: { item } }) =>
           !isPath(item) ||
           !moving.some(
             (start) =>
               `${keyOf(item)}/`.startsWith(start) &&
-              (item.type === 'directory' || start !== `${keyOf(item)}/`),
+              (item.type === 'directory' || item.type === 'purge' || start !== `${keyOf(item)}/`),
           ),
       )
       .sort((a, b) => rankOf(a) - rankOf(b)),
-  ];
+  ].sort((a, b) => a.stage - b.stage);
 }
 
 const movesPaths = ({ action, finding: { item } }: PlannedStep): boolean =>

@@ -20,8 +20,8 @@ async function createUsers(host: Host): Promise<void> {
     for (const suffix of ['', '-']) touch(host, `/etc/${name}${suffix}`);
 }
 
-/** Runs the chosen ones, each once, and removes them from the state. */
-export async function runSystemJobs({ host, state }: Scene, isDue: (job: Job) => boolean): Promise<void> {
+/** Runs the chosen ones, each once, and removes them from the state. Returns true if there was one. */
+export async function runSystemJobs({ host, state }: Scene, isDue: (job: Job) => boolean): Promise<boolean> {
   const due = [...state.jobs].filter(
     ([, job]) => (job.verb === 'system' || job.verb === 'sysctl') && isDue(job),
   );
@@ -38,6 +38,7 @@ export async function runSystemJobs({ host, state }: Scene, isDue: (job: Job) =>
       await runProgram(existsSync(`/usr${program}`) ? `/usr${program}` : program, prefixes);
   }
   for (const [key] of due) state.jobs.delete(key);
+  return due.length > 0;
 }
 
 /** Restarts or stops the units of this program, which can end this process. */

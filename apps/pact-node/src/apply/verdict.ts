@@ -1,5 +1,7 @@
 /** Turns the last observation of a run into its outcome. */
 import { LATER, NEEDS_REBOOT, type Scene } from '../kinds/kind.ts';
+import { ONLY_COMPARED } from '../kinds/packages/package.ts';
+import { isCommand } from '../state/records.ts';
 import { findUnitProblems } from '../units/health.ts';
 import { isOwnUnit, type UnitMemory } from '../units/memory.ts';
 import type { ItemFinding } from './observe.ts';
@@ -30,6 +32,8 @@ export async function outcomeOf(
     ? await findUnitProblems(scene, memory)
     : { problems: [], isSettling: false };
   const differences: Difference[] = [...units.problems];
+  for (const { name = '', failure, origin } of [...jobs.values()].filter(isCommand))
+    if (failure !== undefined) differences.push({ name, reason: failure, origin });
   const note = ({ item: { id, name }, obstacle }: ItemFinding, found: string | undefined): void => {
     if (found === undefined || found === LATER) return;
     const record = records.get(id);
@@ -39,7 +43,10 @@ export async function outcomeOf(
   for (const finding of declared) note(finding, finding.difference);
   for (const finding of ended) note(finding, finding.obstacle ?? 'no longer declared');
   const canHeal = ({ reason, origin }: Difference): boolean =>
-    origin !== undefined && reason !== NEEDS_REBOOT && !/^(?:left out|needs a newer|no longer)/u.test(reason);
+    origin !== undefined &&
+    reason !== NEEDS_REBOOT &&
+    !reason.endsWith(ONLY_COMPARED) &&
+    !/^(?:left out|needs a newer|no longer)/u.test(reason);
   return {
     differences: differences.filter(({ name }) => name !== ''),
     isPending: units.isSettling || differences.some(canHeal) || declared.some(({ isSettling }) => isSettling),

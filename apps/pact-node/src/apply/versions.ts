@@ -1,5 +1,6 @@
 /** Derives the record of an item's next declaration, and recognizes a way back. Pure. */
 import { parseItem, SEPARATOR, type BundleHeader, type BundleItem } from '../bundle/bundle.ts';
+import { isCommandJob } from '../kinds/commands/declared.ts';
 import { digestOf, type ItemRecord, type Origin } from '../state/records.ts';
 
 const EARLIER_VERSIONS_MAX = 16;
@@ -18,7 +19,8 @@ export function originOf(
 }
 
 const versionOf = ({ args }: BundleItem): string => digestOf(args.join(SEPARATOR)).slice(0, 12);
-const unitOf = (job: string): string => job.slice(job.indexOf('/'));
+/** A new command takes the place of the old one. */
+const unitOf = (job: string): string => (job.startsWith('run/') ? 'run' : job.slice(job.indexOf('/')));
 const appliedLine = ({ progress, line, replaces }: ItemRecord): string | undefined =>
   progress === 'done' ? line : replaces;
 
@@ -77,12 +79,15 @@ export function recordOfEnd(
   const record = known ?? recordOfDeclaration(item, undefined, arrival);
   if (record.isEnded === true) return record;
   const { began, earlier = [], inheritedJobs = [] } = record;
+  const jobs = [...item.jobs, ...inheritedJobs, ...earlier.flatMap((version) => version.jobs)];
+  // A file that its check has refused leaves nothing to undo.
+  const wasNeverThere = record.progress === 'failed' && record.replaces === undefined;
   return {
     ...record,
     isEnded: true,
     progress: 'intended',
     origin: { ...originOf(item, arrival), undoes: began },
     replaces: appliedLine(record),
-    inheritedJobs: [...new Set([...item.jobs, ...inheritedJobs, ...earlier.flatMap(({ jobs }) => jobs)])],
+    inheritedJobs: [...new Set(wasNeverThere ? jobs.filter((job) => !isCommandJob(job)) : jobs)],
   };
 }

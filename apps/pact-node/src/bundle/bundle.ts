@@ -15,6 +15,8 @@ export interface BundleHeader {
   readonly isPartial: boolean;
   /** The policy lets the node install and remove packages. */
   readonly managesPackages: boolean;
+  /** How many nodes can get a change at the same time. */
+  readonly peers?: number;
   /** The Unix groups whose sessions are recorded, besides root and sudo. Undefined if recording is off. */
   readonly recordedGroups: readonly string[] | undefined;
   readonly rollout?: {

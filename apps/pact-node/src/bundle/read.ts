@@ -58,6 +58,7 @@ function parseHeader(text: string): BundleHeader {
     mode: field('mode'),
     isPartial: field('partial') === 'yes',
     managesPackages: field('packages') === 'manage',
+    ...(fields.has('peers') ? { peers: Number(field('peers')) } : {}),
     recordedGroups: field('record').match(/\S+/gu) ?? undefined,
     ...(field('rollout') === '' ? {} : { rollout }),
   };
@@ -83,7 +84,7 @@ export function openEnvelope({ header, sizes, parts, files }: Envelope): Bundle 
     const pieces = names.map((name) => contents.get(name) ?? fail('cannot join the pieces of a file'));
     contents.set(hash, Buffer.concat(pieces));
   }
-  const bundle = { header, items: linesIn('lists/').map(parseItem), contents };
+  const bundle = { header, items: [...linesIn('lists/'), ...linesIn('optional/')].map(parseItem), contents };
   partsByBundle.set(bundle, parts);
   return bundle;
 }

@@ -24,6 +24,7 @@ const FIRST_RETRY_SECONDS = 4;
 /** A unit can still cut the node off this long after its start. In a rollout, the trial lasts until the node has passed. */
 const LOCKOUT_SECONDS = 25;
 const PROBLEMS_MAX = 6;
+const SIGN_SECONDS = 8;
 
 interface Pause {
   readonly progress: WaitProgress;
@@ -96,10 +97,20 @@ class Watcher {
     if (busy !== undefined) return busy;
 
     this.#isEmergency = header.mode === 'emergency';
+    // Packages and commands can take long, and the node must not count as silent. An outdated stamp gets its answer at once.
+    const atWork = { stamp: `old${header.stamp}`, applied: undefined, problems: '', rollout: '' };
+    const done = new AbortController();
+    const signs = setInterval(
+      () => void journal.waitForChange(atWork, SIGN_SECONDS / 2, done.signal),
+      1_000 * SIGN_SECONDS,
+    );
     let outcome = await applyDownload(host, download, {
       task: 'follow',
       confirmSeconds: settings.confirmSeconds,
       stored,
+    }).finally(() => {
+      clearInterval(signs);
+      done.abort();
     });
     if (!this.#isEmergency && loadTrials(host).open?.phase === 'applied') {
       this.#trialEnds = outcome.isSettling ? process.uptime() + LOCKOUT_SECONDS : 0;

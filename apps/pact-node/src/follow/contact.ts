@@ -25,7 +25,9 @@ function reportOf({ root }: Host, names: readonly string[]): string {
     /^\d+$/u.test(line) ? `version ${line}` : [],
   );
   let bytes = 0;
+  // Hundreds of captured packages must not hide a failed service.
   const fitting = sortedOnce(names)
+    .toSorted((a, b) => Number(a.startsWith('packages ')) - Number(b.startsWith('packages ')))
     .slice(0, REPORTED_NAMES_MAX)
     .filter((name) => (bytes += Buffer.byteLength(name)) <= REPORTED_BYTES_MAX);
   return [...version, ...fitting].map((line) => `${line}\n`).join('');

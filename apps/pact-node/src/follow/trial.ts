@@ -61,7 +61,9 @@ export function saveTrials(host: Host, trials: Trials): void {
 }
 
 export const runsUnits = ({ tried = '', former = '' }: ChangedItem): boolean =>
-  [tried, former].map(parseItem).some(({ type, jobs }) => type === 'unit' || jobs.length > 0);
+  [tried, former]
+    .map(parseItem)
+    .some(({ type, jobs }) => type === 'unit' || type === 'commands' || jobs.length > 0);
 
 const byId = ({ items }: Bundle): Map<string, BundleItem> => new Map(items.map((item) => [item.id, item]));
 

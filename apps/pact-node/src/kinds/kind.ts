@@ -72,6 +72,26 @@ export interface Circumstances<Original = unknown> {
   readonly jobs?: readonly string[];
   /** The system is about to change it. */
   readonly isSettling?: boolean;
+  /** The node cannot change it, so it does not try to correct it. */
+  readonly isOnlyCompared?: boolean;
+}
+
+/** Gives each wanted field a subject, for things of which only some fields are declared. */
+export const presentFields = <Fields extends object>(
+  subject: string,
+  wanted: Fields,
+  present: Fields,
+): readonly (readonly [string, Fields])[] =>
+  Object.entries(present).flatMap(([field, value]: [string, unknown]) =>
+    wanted[field as keyof Fields] === undefined
+      ? []
+      : [[`field ${field} of ${subject}`, { [field]: value } as Fields]],
+  );
+
+/** Returns the originals of the fields that any version of the item has declared. */
+export function formerFields<Fields extends object>({ state }: Scene, { id }: BundleItem): Partial<Fields> {
+  const subjects = state.records.get(id)?.subjects.filter((subject) => subject.startsWith('field ')) ?? [];
+  return Object.assign({}, ...subjects.map((subject) => state.originals.get(subject))) as Partial<Fields>;
 }
 
 export interface Sight<Declared, Observed> {
@@ -97,6 +117,10 @@ export interface ItemKind<Declared, Observed, Original = never> {
   circumstances?(sight: Sight<Declared, Observed>): Circumstances<Original>;
   /** Completes a present state before it becomes the original. */
   keep?(sight: Sight<Declared, Observed>, present: Original, isAsDeclared: boolean): Eventually<Original>;
+  /** Makes all changes of a stage at once, before their `put` or `restore`. Returns the reasons of failures by the IDs of the items. */
+  changeTogether?(
+    sights: readonly Sight<Declared, Observed>[],
+  ): Promise<ReadonlyMap<string, string | undefined>>;
   put(sight: Sight<Declared, Observed>): Eventually<void>;
   /** Returns what the system shows after `put`, if that can differ from the declaration. */
   printed?(sight: Sight<Declared, Observed>): string;

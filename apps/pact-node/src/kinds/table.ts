@@ -1,9 +1,16 @@
 /** All kinds of items, and their order. */
 import type { ManifestItem } from '@pact-journal/boot-files/internal/translation';
+import { groupKind, memberKind } from './accounts/groups.ts';
+import { homeKind } from './accounts/home.ts';
+import { userKind } from './accounts/user.ts';
+import { moduleKind, tmpfileKind } from './commands/effects.ts';
 import { commandLineKind, hostnameKind } from './kernel.ts';
 import { NotApplied, type ItemKind } from './kind.ts';
 import { mountKind } from './mounts/mount.ts';
 import { interfaceKind } from './network/interface.ts';
+import { packageKind } from './packages/package.ts';
+import { editKind } from './paths/edit.ts';
+import { purgeKind } from './paths/purge.ts';
 import { directoryKind } from './paths/directory.ts';
 import { absentKind, fileKind, linkKind } from './paths/file.ts';
 import { sysctlKind } from './sysctl.ts';
@@ -26,8 +33,30 @@ const impossible = (reasonOf: (args: readonly string[]) => string): ItemKind<{ r
   },
 });
 
-/** The node is observed again after each stage. Owners need their users, and services need everything else. */
-export const STAGES = { endings: 0, users: 1, paths: 2, system: 3, units: 4, last: 5 } as const;
+/** The node is observed again after each stage. Packages need their sources and fixed IDs, and bring groups and files. */
+export const STAGES = {
+  endings: 0,
+  sources: 1,
+  groups: 2,
+  users: 3,
+  packages: 4,
+  members: 5,
+  paths: 6,
+  modules: 7,
+  system: 8,
+  units: 9,
+  last: 10,
+} as const;
+
+/** Its record alone tells later runs that the node has seen something. */
+const noteKind: ItemKind<object, null> = {
+  declare: () => ({}),
+  observer: () => () => null,
+  fields: {},
+  put: () => undefined,
+};
+
+type DerivedType = 'group' | 'user' | 'member' | 'home' | 'tmpfile' | 'module' | 'note' | 'problem';
 
 /** A kind only gets values that it has made itself, so the other modules need not know their types. */
 const at = <Declared, Observed, Original>(
@@ -36,17 +65,33 @@ const at = <Declared, Observed, Original>(
 ): StagedKind => ({ stage, kind: kind as unknown as AnyKind });
 
 /** Declarations end in this order. */
-const KINDS: Readonly<Record<ManifestItem['type'], StagedKind>> = {
+const KINDS: Readonly<
+  Record<Exclude<ManifestItem['type'], 'account' | 'commands'> | DerivedType, StagedKind>
+> = {
   unit: at(STAGES.units, unitKind),
   sysctl: at(STAGES.system, sysctlKind),
   interface: at(STAGES.system, interfaceKind),
   hostname: at(STAGES.system, hostnameKind),
   cmdline: at(STAGES.system, commandLineKind),
+  tmpfile: at(STAGES.units, tmpfileKind),
+  home: at(STAGES.units, homeKind),
+  edit: at(STAGES.paths, editKind),
+  purge: at(STAGES.paths, purgeKind),
   absent: at(STAGES.paths, absentKind),
   link: at(STAGES.paths, linkKind),
   file: at(STAGES.paths, fileKind),
   directory: at(STAGES.paths, directoryKind),
   mount: at(STAGES.system, mountKind),
+  module: at(STAGES.modules, moduleKind),
+  member: at(STAGES.members, memberKind),
+  package: at(STAGES.packages, packageKind),
+  user: at(STAGES.users, userKind),
+  group: at(STAGES.groups, groupKind),
+  note: at(STAGES.sources, noteKind),
+  problem: at(
+    STAGES.last,
+    impossible(([reason = '']) => reason),
+  ),
   omitted: at(
     STAGES.last,
     impossible(([reason = '']) => `left out: ${reason}`),

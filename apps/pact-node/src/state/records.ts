@@ -54,7 +54,13 @@ export interface Job {
   /** The present declaration asks for it, so the unit must exist. */
   readonly isDeclared: boolean;
   readonly failure?: string;
+  /** The name of its item. */
+  readonly name?: string;
+  /** It had failed before this change. */
+  readonly hasFailedBefore?: boolean;
 }
+
+export const isCommand = ({ verb }: Job): boolean => verb === 'run' || verb === 'load';
 
 export interface NodeRecords {
   /** By the IDs of the items, in the order of their arrival. */
@@ -97,9 +103,14 @@ export function addJob(
   const opposite = verb === 'start' ? 'stop' : verb === 'stop' ? 'start' : undefined;
   if (opposite !== undefined)
     for (const [other, job] of jobs) if (job.verb === opposite && job.target === target) jobs.delete(other);
-  const isNew = !jobs.has(key);
-  jobs.set(key, { ...cause, verb, target });
-  return isNew ? key : undefined;
+  const known = jobs.get(key);
+  jobs.set(key, {
+    ...cause,
+    verb,
+    target,
+    hasFailedBefore: known?.hasFailedBefore === true || known?.failure !== undefined,
+  });
+  return known === undefined ? key : undefined;
 }
 
 /** Damaged records must not keep a node from booting, so a run that can write puts them aside. */

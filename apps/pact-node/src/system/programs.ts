@@ -1,4 +1,4 @@
-/** Runs programs of the node, without a shell. No wait for a program that has got a signal is unbounded. */
+/** Runs programs of the node, and no shell reads their arguments. No wait for a program that has got a signal is unbounded. */
 import { spawn } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
@@ -19,6 +19,9 @@ export interface ProgramOptions {
   readonly descriptor?: number;
   /** For a program that can print without end: `stdout` stays empty. */
   readonly onlyTail?: boolean;
+  readonly input?: string | undefined;
+  /** The program changes the system, so it starts in `/` with the usual umask. */
+  readonly isForSystem?: boolean;
 }
 
 const KILL_AFTER_MS = 2_000;
@@ -45,26 +48,46 @@ export const hasProgram = (name: string): boolean =>
   (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(`${folder}/${name}`));
 
 /** Keeps the exit status of the program. */
-const THROUGH_PIPE = 'output=$("$@"); status=$?; [ -z "$output" ] || printf "%s\\n" "$output"; exit $status';
+const THROUGH_PIPE =
+  'output=$(exec "$@"); status=$?; [ -z "$output" ] || printf "%s\\n" "$output"; exit $status';
 
-/** Node reads output from sockets. SELinux confines these programs, and lets them write only to pipes. */
-const commandLineOf = (program: string, args: readonly string[]): readonly [string, readonly string[]] =>
-  (program === 'ip' || program === 'nft') && existsSync('/sys/fs/selinux/enforce')
-    ? ['sh', ['-c', THROUGH_PIPE, 'sh', program, ...args]]
-    : [program, args];
+/** Node reads output from sockets. SELinux confines some programs, and lets them write only to pipes. */
+function commandLineOf(
+  program: string,
+  args: readonly string[],
+  isForSystem: boolean,
+): readonly [string, readonly string[]] {
+  const needsPipe =
+    (isForSystem || program === 'ip' || program === 'nft') && existsSync('/sys/fs/selinux/enforce');
+  const script = `umask 022; cd /; ${needsPipe ? THROUGH_PIPE.replace('"$@"', isForSystem ? '$& 2>&1' : '$&') : 'exec "$@"'}`;
+  return needsPipe || isForSystem ? ['sh', ['-c', script, 'sh', program, ...args]] : [program, args];
+}
 
 /** Never rejects. The time limit and an abort end the program with all its children. */
 export function runProgram(
   program: string,
   args: readonly string[],
-  { timeoutMs = 60_000, signal, descriptor, onlyTail = false }: ProgramOptions = {},
+  {
+    timeoutMs = 60_000,
+    signal,
+    descriptor,
+    onlyTail = false,
+    input,
+    isForSystem = false,
+  }: ProgramOptions = {},
 ): Promise<ProgramResult> {
   return new Promise<ProgramResult>((resolve) => {
-    const child = spawn(...commandLineOf(program, args), {
+    const child = spawn(...commandLineOf(program, args, isForSystem), {
       detached: true,
-      stdio: ['ignore', 'pipe', 'pipe', ...(descriptor === undefined ? [] : [descriptor])],
+      stdio: [
+        input === undefined ? 'ignore' : 'pipe',
+        'pipe',
+        'pipe',
+        ...(descriptor === undefined ? [] : [descriptor]),
+      ],
       env: { ...process.env, LC_ALL: 'C', SYSTEMD_COLORS: '0' },
     });
+    child.stdin?.on('error', () => undefined).end(input);
     const { pid } = child;
     const timers: NodeJS.Timeout[] = [];
     let [stdout, output, isEnded] = ['', '', false];
@@ -116,6 +139,13 @@ export async function mustRun(
   if (status !== 0) throw new Error(/.+/u.exec(output)?.[0] ?? program);
   return stdout;
 }
+
+/** Returns the end of a program's output as one line. */
+export const failureOf = ({ output }: ProgramResult): string =>
+  output
+    .replaceAll(/[\s\p{Cc}]+/gu, ' ')
+    .trim()
+    .slice(-600);
 
 const BATCH_SIZE = 200;
 

@@ -2,7 +2,7 @@
 import { uptime } from 'node:os';
 import type { Difference } from '../apply/outcome.ts';
 import type { Scene } from '../kinds/kind.ts';
-import type { Origin } from '../state/records.ts';
+import { isCommand, type Origin } from '../state/records.ts';
 import { isDeclaredOff, type StartedUnit, type UnitMemory } from './memory.ts';
 import {
   hasFailed,
@@ -38,8 +38,8 @@ export async function findUnitProblems(
   const problems: Difference[] = [];
   const note = (unit: string, reason: string, origin: Origin): unknown =>
     problems.push({ name: `services ${unit}`, reason, origin });
-  for (const { target, failure, origin } of state.jobs.values())
-    if (failure !== undefined) note(target, failure, origin);
+  for (const job of state.jobs.values())
+    if (job.failure !== undefined && !isCommand(job)) note(job.target, job.failure, job.origin);
   for (const [unit, origin] of failedStops) note(unit, 'failed: the unit did not stop cleanly', origin);
   const lookup = await showUnits(started.keys());
   let isSettling = false;

@@ -1,6 +1,8 @@
 /** The items of a manifest that are paths. */
+import type { FileSpec } from '@pact-journal/journal-state';
 import { COMMAND_LINE_PATH, commandLineOf, KERNEL_SETTING_BYTES_MAX } from '../command-line.ts';
 import { cachedSha256 } from '../delivered.ts';
+import { accountAt } from '../kinds/accounts.ts';
 import { isReadableByAll, type declaredFiles } from '../kinds/files.ts';
 import { HOSTNAME_PATH } from '../kinds/hostname.ts';
 import { unitOf } from '../kinds/services.ts';
@@ -31,7 +33,11 @@ function accountOf(name: string): string {
 /** Returns the declared files, and the settings of the kernel that some of them contain. */
 export function fileItems(
   items: ItemsByKey,
-  { files, actions }: Pick<ReturnType<typeof declaredFiles>, 'files' | 'actions'>,
+  {
+    files,
+    actions,
+    edits = [],
+  }: Pick<ReturnType<typeof declaredFiles>, 'files' | 'actions'> & { readonly edits?: readonly SystemFile[] },
 ): readonly ManifestItem[] {
   const specOf = (path: string): ReturnType<typeof fileSpecOf> =>
     fileSpecOf(items.get(path) ?? { value: null });
@@ -61,7 +67,52 @@ export function fileItems(
       args: [key],
       jobs: jobsOf(key),
     }));
-  return [...absent, ...present];
+  const edited = edits.map((file) => ({ ...editItem(file, specOf(file.path)), jobs: jobsOf(file.path) }));
+  const paths = [...absent, ...present, ...edited];
+  return [...paths, ...paths.flatMap((item) => companionsOf(item, specOf(item.key)))];
+}
+
+/** Without a mode, a user or a group, the path keeps the one that it has. */
+function editItem(
+  file: SystemFile,
+  { mode, owner = '', edit, replaces, before, after, comment }: FileSpec,
+): ManifestItem {
+  const isPrivate = !isReadableByAll(file.mode);
+  const {
+    key,
+    name,
+    args: [, sha256 = ''],
+  } = generatedItem(file, `files ${file.path}`);
+  const attributes = [
+    mode?.toString(8) ?? '',
+    owner
+      .split(':')
+      .map((part) => part && accountOf(part))
+      .join(':'),
+  ];
+  const rules = JSON.stringify({ edit, replaces, before, after, comment });
+  return {
+    type: 'edit',
+    key,
+    name,
+    args: [key, sha256, ...attributes, isPrivate ? 'secret' : 'public', rules],
+    file,
+    isPrivate,
+  };
+}
+
+/** These are separate items, so that an older node still gets the path itself, and reports what it cannot do. */
+function companionsOf(
+  { type, key, name, jobs = [] }: ManifestItem,
+  { check, run, timeout, purge }: FileSpec,
+): readonly ManifestItem[] {
+  const companions: ManifestItem[] = [];
+  if ((check ?? run) !== undefined)
+    companions.push({ type: 'commands', key, name, args: [key, JSON.stringify({ check, run, timeout })] });
+  if (purge === true) companions.push({ type: 'purge', key, name, args: [key], jobs });
+  if ((type === 'file' || type === 'absent') && accountAt(key) !== undefined)
+    companions.push({ type: 'account', key, name, args: [key] });
+  return companions;
 }
 
 function kernelSettingIn({ path, content }: SystemFile, name: string): readonly ManifestItem[] {

@@ -6,18 +6,28 @@ import { declaredFiles, type FileRules } from '../kinds/files.ts';
 import { kernelFiles } from '../kinds/kernel.ts';
 import { mountFiles } from '../kinds/mounts.ts';
 import { PRESET_PATH, serviceFiles } from '../kinds/services.ts';
+import { SYSUSERS_PATH } from '../kinds/sysusers.ts';
 import { networkOf } from '../network/links.ts';
 import { VERSION_PATH, type ItemsByKey, type OmittedItem, type SystemFile } from '../system-file.ts';
 import type { PartialConfig } from '../translate.ts';
 import { fileItems, generatedItem } from './file-items.ts';
 import type { ManifestItem } from './item.ts';
-import { interfaceItems, mountItems, sysctlItems, unitItems } from './system-items.ts';
+import { interfaceItems, mountItems, packageItems, sysctlItems, unitItems } from './system-items.ts';
 
 /** The node applies the lists in this order. Owners need their users, and services need everything else. */
-const LISTS = ['users', 'directories', 'files', 'kernel', 'network', 'mounts', 'units', 'last'] as const;
+const LISTS = [
+  'users',
+  'directories',
+  'files',
+  'kernel',
+  'network',
+  'mounts',
+  'units',
+  'last',
+  'packages',
+] as const;
 
 const SEPARATOR = '\u001F';
-const USERS = /^\/(?:etc|run|usr\/lib)\/sysusers\.d\//u;
 
 export interface ManifestRules extends FileRules {
   /** Returns true if the node declares this path. A declared file wins over a generated one. */
@@ -49,6 +59,7 @@ export function itemsOf(
     mounts = NOTHING,
     network = NOTHING,
     services = NOTHING,
+    packages = NOTHING,
   } = config;
   const declared = declaredFiles(files, rules);
   const [sysctls, units, interfaces] = [kernelFiles(kernel), serviceFiles(services), networkOf(network)];
@@ -59,6 +70,7 @@ export function itemsOf(
     ...interfaceItems(interfaces, network),
     ...mountItems(mounts),
     ...unitItems(services),
+    ...packageItems(packages),
   ].filter(({ file }) => file === undefined || !rules.isDeclared(file.path));
   return {
     items: [...fileItems(files, declared), ...generated],
@@ -124,7 +136,14 @@ function listOf({ type, key }: ManifestItem): (typeof LISTS)[number] {
     case 'file':
     case 'link':
     case 'absent':
-      return key === VERSION_PATH ? 'last' : USERS.test(key) ? 'users' : 'files';
+      return key === VERSION_PATH ? 'last' : SYSUSERS_PATH.test(key) ? 'users' : 'files';
+    case 'edit':
+    case 'purge':
+    case 'commands':
+    case 'account':
+      return 'files';
+    case 'package':
+      return 'packages';
     case 'sysctl':
     case 'hostname':
     case 'cmdline':
@@ -141,8 +160,8 @@ function listOf({ type, key }: ManifestItem): (typeof LISTS)[number] {
 }
 
 function jobsOf({ type, key, jobs = [] }: ManifestItem): readonly string[] {
-  if (type !== 'file' && type !== 'link' && type !== 'absent') return jobs;
-  if (USERS.test(key)) return [...jobs, 'system/users'];
+  if (!['file', 'link', 'absent', 'edit', 'purge'].includes(type)) return jobs;
+  if (SYSUSERS_PATH.test(key)) return [...jobs, 'system/users'];
   return /^(?:\/usr(?:\/local)?|\/etc|\/run)?(?:\/lib)?\/systemd\/system(?:\/|\.conf)/u.test(key)
     ? [...jobs, 'system/units']
     : jobs;
@@ -172,7 +191,8 @@ function listsOf(items: readonly ManifestItem[], suffix: string): readonly Syste
     lists.set(list, lines.set(id, `${[id, type, name, jobsOf(item).join(' '), ...args].join(SEPARATOR)}\n`));
   }
   return Array.from(lists, ([name, lines]) => ({
-    path: `/lists/${String(LISTS.indexOf(name))}-${name}.${suffix}`,
+    // Older nodes would report each captured package as a problem, so packages are in a folder that they ignore.
+    path: `/${name === 'packages' ? 'optional' : 'lists'}/${String(LISTS.indexOf(name))}-${name}.${suffix}`,
     content: Buffer.from([...lines.values()].join('')),
   }));
 }

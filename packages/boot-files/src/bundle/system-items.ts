@@ -2,9 +2,11 @@
 import { hash } from 'node:crypto';
 import { basename } from 'node:path/posix';
 import { cachedSha256 } from '../delivered.ts';
+import { REMOVED } from '../kinds/files.ts';
 import { kernelFiles } from '../kinds/kernel.ts';
 import { mountFiles } from '../kinds/mounts.ts';
 import { linkFiles } from '../kinds/network.ts';
+import { ANY_VERSION, NOT_INSTALLED } from '../kinds/packages.ts';
 import { serviceFiles, stateOf, unitOf } from '../kinds/services.ts';
 import { FstabLine } from '../mounts/mount.ts';
 import { isIpv6 } from '../network/attributes.ts';
@@ -48,6 +50,16 @@ export function unitItems(items: ItemsByKey): readonly ManifestItem[] {
     if (serviceFiles(new Map([[key, item]])).files.length === 0) return [];
     const unit = unitOf(key);
     return [{ type: 'unit', key: unit, name: `services ${unit}`, args: [unit, stateOf(item.value)] }];
+  });
+}
+
+export function packageItems(items: ItemsByKey): readonly ManifestItem[] {
+  return Array.from(items, ([name, item]) => {
+    // A value must not be taken for a removal.
+    const version =
+      item === REMOVED ? NOT_INSTALLED : item.value?.replaceAll(/^-|\p{Cc}/gu, '?') || ANY_VERSION;
+    const key = name.replaceAll(/\p{Cc}/gu, '?');
+    return { type: 'package', key, name: `packages ${key}`, args: [key, version] };
   });
 }
 

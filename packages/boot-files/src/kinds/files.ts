@@ -1,8 +1,9 @@
 import type { FileResult } from '@pact-journal/journal-state';
 import { COMMAND_LINE_PATH, problemOfCommandLine } from '../command-line.ts';
-import { problemOfDeclaredPath } from '../paths.ts';
+import { isSystemFolder, problemOfDeclaredPath } from '../paths.ts';
 import { declaredItem, fileSpecOf, linkTo } from '../system-file.ts';
 import type { Item, ItemsByKey, OmittedItem, SystemFile, Translation } from '../system-file.ts';
+import { problemOfAccountFile } from './accounts.ts';
 import type { FileAction } from './actions.ts';
 import { HOSTNAME_PATH } from './hostname.ts';
 
@@ -57,7 +58,13 @@ const SETUID_AND_SETGID = 0o6000;
 export function declaredFiles(
   items: ItemsByKey,
   rules: FileRules,
-): Translation & { readonly owners: readonly string[]; readonly actions: readonly FileAction[] } {
+): Translation & {
+  readonly owners: readonly string[];
+  readonly actions: readonly FileAction[];
+  /** Their contents are only parts of files, so no archive has them. */
+  readonly edits: readonly SystemFile[];
+} {
+  const edits: SystemFile[] = [];
   const files: SystemFile[] = [];
   const leftOut: OmittedItem[] = [];
   const owners: string[] = [];
@@ -70,6 +77,10 @@ export function declaredFiles(
       if (item !== REMOVED) leftOut.push({ kind: 'files', key: path, reason: made });
       continue;
     }
+    if (made.file !== undefined && fileSpecOf(item).edit !== undefined) {
+      edits.push({ ...made.file, mode: isPrivateFile(item, rules) ? SECRET_MODE : MODE });
+      continue;
+    }
     if (made.file !== undefined) files.push(made.file);
     actions.push(...actionsOf(path, item));
     if (rules.isSecret(item.value ?? '')) actions.push({ verb: 'secret', path });
@@ -77,7 +88,13 @@ export function declaredFiles(
   }
   // The kernel unpacks a file only if its folder exists.
   const folders = files.filter(isDirectory).sort((a, b) => (a.path < b.path ? -1 : 1));
-  return { files: [...folders, ...files.filter((file) => !isDirectory(file))], leftOut, owners, actions };
+  return {
+    files: [...folders, ...files.filter((file) => !isDirectory(file))],
+    leftOut,
+    owners,
+    actions,
+    edits,
+  };
 }
 
 const isDirectory = ({ content }: SystemFile): boolean => 'directory' in content;
@@ -99,6 +116,8 @@ function fileOf(
   const { value } = item;
   const spec = fileSpecOf(item);
   const problem = problemOfDeclaredPath(path);
+  if (spec.edit === 'attributes' && (problem === undefined || isSystemFolder(path)))
+    return { file: { path, content: new Uint8Array() } };
   if (problem !== undefined) return problem;
   if (spec.type !== 'directory' && isFolder(path)) return 'other declared files are below this path';
   if (spec.type === 'absent') return path === HOSTNAME_PATH ? 'every node needs this file' : {};
@@ -112,7 +131,10 @@ function fileOf(
     return 'not everyone may read it: fetch the configuration with the certificate of the node';
   const result = read(path, item);
   if ('problem' in result) return result.problem;
-  const unusable = path === COMMAND_LINE_PATH ? problemOfCommandLine(result.content) : undefined;
+  const unusable =
+    path === COMMAND_LINE_PATH
+      ? problemOfCommandLine(result.content)
+      : problemOfAccountFile(path, result.content);
   if (unusable !== undefined) return unusable;
   const declared = isSecret(value ?? '') ? {} : recorded;
   return owned({ path, content: result.content, ...declared }, mode, owner);

@@ -135,15 +135,15 @@ export class InventoryQueries {
   }
 
   /**
-   * Returns the files that a `Remove` forbids in a scope. For a node, only those of the node and its groups. If a rollback
+   * Returns the files, or the keys of another kind, that a `Remove` forbids in a scope. For a node, only those of the node and its groups. If a rollback
    * only hides the file of a wider scope, the image keeps its own file.
    */
-  removedFiles(scope: Scope): readonly string[] {
+  removedFiles(scope: Scope, kind: DeltaKind = 'files'): readonly string[] {
     const layers = this.#layers(scope);
     const isNode = scope !== 'Global' && 'Node' in scope;
     const removed = (isNode ? layers.filter(isNarrow) : layers)
       .flatMap((layer) => layer.allCells())
-      .filter((cell) => cell.of.kind === 'files' && cell.isForbidden)
+      .filter((cell) => cell.of.kind === kind && cell.isForbidden)
       .filter((cell) => originOf(layers, cell.of)?.scope === cell.scope);
     return removed.map(({ of }) => of.key).sort(compareKeys);
   }

@@ -93,6 +93,7 @@ export class NodeView {
     };
     const partial = options.onlyPublic === true ? { partial: 'yes' } : {};
     const rollout = this.#options.journal().rollouts.of(nodeId);
+    const peers = rollout?.reached.size ?? this.#options.journal().nodeCount;
     const wave = rollout && {
       rollout: [rollout.id, rollout.plan.healthy_seconds].join(' '),
       ...this.#changes(nodeId, options),
@@ -105,7 +106,10 @@ export class NodeView {
     );
     const uptimeS =
       this.#openedMs === undefined ? 0 : Math.floor((performance.now() - this.#openedMs) / 1000);
-    return { shared, own: { ...own, ifNoneMatch, uptimeS, fields: { ...fields, ...partial, ...wave } } };
+    return {
+      shared,
+      own: { ...own, ifNoneMatch, uptimeS, fields: { ...fields, peers, ...partial, ...wave } },
+    };
   }
 
   /** Returns a public part of the node's present bundle, or undefined. Call `prepare` first. */

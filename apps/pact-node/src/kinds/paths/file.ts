@@ -10,8 +10,10 @@ import {
   type Stats,
 } from 'node:fs';
 import { statOf, targetOf } from '../../system/files.ts';
+import { checkCandidate } from '../commands/declared.ts';
 import { NotApplied, unless, type Circumstances, type ItemKind, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
+import { formerDirectory, movePath } from './aside.ts';
 import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
 import { keepManualVersion, keepPath, restorePath, type PathOriginal } from './originals.ts';
 import { setAttributes, unknownOwner } from './owners.ts';
@@ -84,7 +86,7 @@ export const fileKind: ItemKind<
     // An unknown owner must not cause a restart at each attempt.
     if (ids === undefined && isEqual) throw new NotApplied(unknownOwner(owner));
     if (stat !== undefined) keepManualVersion(sight);
-    await replacePath(scene, path, (temporary) => {
+    await replacePath(scene, path, async (temporary) => {
       const descriptor = openSync(temporary, 'wx', 0o600);
       try {
         writeFileSync(descriptor, content);
@@ -94,6 +96,7 @@ export const fileKind: ItemKind<
       } finally {
         closeSync(descriptor);
       }
+      await checkCandidate(scene.host, sight.item, temporary);
     });
     if (ids === undefined) throw new NotApplied(unknownOwner(owner), true);
   },
@@ -115,7 +118,9 @@ export const linkKind: ItemKind<
     target: (target, present) => unless(target === present.target, CHANGED),
   },
   put: ({ declared: { path, target }, scene }) =>
-    replacePath(scene, path, (temporary) => {
+    replacePath(scene, path, async (temporary) => {
+      const file = scene.host.root + path;
+      if (statOf(file)?.isDirectory() === true) await movePath(scene, file, formerDirectory(file));
       symlinkSync(target, temporary);
       // A folder can pass its group on.
       if (scene.host.isRoot) lchownSync(temporary, 0, 0);

@@ -21,6 +21,7 @@ import type { Host } from '../../system/host.ts';
 import { hasProgram, inBatches, mustRun, runProgram } from '../../system/programs.ts';
 import { NotApplied, type Scene, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
+import { formerDirectory } from './aside.ts';
 import { committedPaths, isDelivered, isGenerated, isSecretOfArchive } from './archives.ts';
 import { fingerprintOf, prepareFolder, removeEmptyFolders, removeTemporary, replacePath } from './places.ts';
 
@@ -32,7 +33,7 @@ type PathSight = Sight<{ readonly path: string }, unknown>;
 export const isSecret = ({ args }: BundleItem): boolean => args[4] === 'secret';
 
 /** Node cannot read extended attributes, so only cp keeps ACLs and capabilities. */
-async function copy(from: string, to: string): Promise<void> {
+export async function copy(from: string, to: string): Promise<void> {
   if (hasProgram('cp')) return void (await mustRun('cp', ['-a', '--', from, to]));
   const stat = lstatSync(from);
   if (stat.isSymbolicLink()) symlinkSync(readlinkSync(from), to);
@@ -150,7 +151,9 @@ export async function restorePath(sight: PathSight, [original]: readonly PathOri
   } else if (original !== undefined && statOf(file)?.isDirectory() === false) {
     prepareFolder(scene, path);
     unlinkSync(file);
-  } else return;
+  }
+  if (original === null && statOf(file) === undefined && statOf(formerDirectory(file)) !== undefined)
+    renameSync(formerDirectory(file), file);
   // The copy goes next, so a power cut must not take this back.
-  syncPath(dirname(file));
+  if (original !== undefined && statOf(dirname(file)) !== undefined) syncPath(dirname(file));
 }

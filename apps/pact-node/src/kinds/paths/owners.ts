@@ -33,7 +33,7 @@ export async function findOwners(host: Host, all: readonly string[]): Promise<Re
   const owners = [...new Set(all)];
   const own = { uid: process.getuid?.() ?? 0, gid: process.getgid?.() ?? 0 };
   if (!host.isRoot) return new Map(owners.map((owner) => [owner, own]));
-  const part = (owner: string, at: number): string => owner.split(':')[at] ?? '0';
+  const part = (owner: string, at: number): string => owner.split(':')[at] || '0';
   const users = await idsIn(
     host,
     'passwd',
@@ -55,7 +55,7 @@ export async function findOwners(host: Host, all: readonly string[]): Promise<Re
 export const unknownOwner = (owner: string): string => `failed: the node does not know the owner ${owner}`;
 
 /** An owner from a directory service is unknown early in a boot. Until a later run, such a file belongs to root, and is not setuid. */
-export function setAttributes(descriptor: number, mode: number, ids: OwnerIds | undefined): void {
-  if (ids !== undefined) fchownSync(descriptor, ids.uid, ids.gid);
+export function setAttributes(descriptor: number, mode: number, ids: OwnerIds | 'same' | undefined): void {
+  if (typeof ids === 'object') fchownSync(descriptor, ids.uid, ids.gid);
   fchmodSync(descriptor, ids === undefined ? mode & 0o1777 : mode);
 }

@@ -1,0 +1,88 @@
+/** Reads the local accounts, and runs the tools that change them. */
+import { existsSync, writeFileSync, chmodSync } from 'node:fs';
+import { readLines, statOf } from '../../system/files.ts';
+import type { Host } from '../../system/host.ts';
+import { failureOf, inBatches, runProgram } from '../../system/programs.ts';
+import { cached, type Scene } from '../kind.ts';
+import { touch } from '../paths/labels.ts';
+
+type AccountTable = 'passwd' | 'group' | 'shadow';
+type AccountRows = ReadonlyMap<string, readonly string[]>;
+
+export const FROM_DIRECTORY = 'failed: the account comes from a directory service, so it is left alone';
+
+const rowsIn = (lines: readonly string[]): AccountRows =>
+  new Map(lines.map((line) => [line.split(':', 1).join(), line.split(':')]));
+const knownTables = cached<Host, Map<AccountTable, readonly [stamp: string, AccountRows]>>(() => new Map());
+
+/** Returns the present fields of each local account, by its name. */
+export function rowsOf(host: Host, table: AccountTable): AccountRows {
+  const stat = statOf(`${host.root}/etc/${table}`);
+  const [stamp, known] = [[stat?.ino, stat?.ctimeMs, stat?.size].join(), knownTables(host).get(table)];
+  const rows = known?.[0] === stamp ? known[1] : rowsIn(readLines(`${host.root}/etc/${table}`));
+  knownTables(host).set(table, [stamp, rows]);
+  return rows;
+}
+
+/** Returns those of these accounts that only a service such as LDAP has. */
+export async function remoteRows(
+  host: Host,
+  table: AccountTable,
+  names: readonly string[],
+): Promise<AccountRows> {
+  const local = rowsOf(host, table);
+  let text = '';
+  for (const batch of inBatches(host.isLive ? names.filter((name) => !local.has(name)) : []))
+    text += (await runProgram('getent', [table, '--', ...batch])).stdout;
+  return rowsIn(text.split('\n'));
+}
+
+/** The service does not answer early in a boot, and a new local account would then hide one of its accounts. */
+export function refuseIfItCanBeRemote({ host, bundle }: Scene, field: 'uid' | 'gid'): void {
+  const isUsed = (path: string): boolean =>
+    existsSync(host.root + path) ||
+    bundle.items.some(({ type, args }) => type === 'file' && args[0] === path);
+  if (['/etc/sssd/sssd.conf', '/etc/nslcd.conf', '/etc/yp.conf'].some(isUsed))
+    throw new Error(`the directory service does not know this account: a local one needs a ${field}`);
+}
+
+/** Throws if another account has this ID. */
+export function refuseUsedId(
+  host: Host,
+  table: 'passwd' | 'group',
+  name: string,
+  id: string | undefined,
+): void {
+  const [other] = [...rowsOf(host, table).values()].find((row) => row[2] === id && row[0] !== name) ?? [];
+  if (id !== undefined && other !== undefined)
+    throw new Error(
+      `the ID conflicts with the node: ${table === 'group' ? 'the group' : 'the user'} ${other} has ${id}`,
+    );
+}
+
+export async function accountTool(
+  host: Host,
+  tool: string,
+  args: readonly string[],
+  input?: string,
+): Promise<void> {
+  for (const name of ['passwd', 'group', 'shadow', 'gshadow', 'subuid', 'subgid'])
+    for (const suffix of ['', '-']) touch(host, `/etc/${name}${suffix}`);
+  // A root can be an empty folder.
+  for (const file of ['passwd', 'group', 'shadow'].map((name) => `${host.root}/etc/${name}`)) {
+    if (host.root === '' || statOf(file) !== undefined) continue;
+    writeFileSync(file, '');
+    if (!file.endsWith('shadow')) chmodSync(file, 0o644);
+  }
+  const result = await runProgram(tool, [...(host.root === '' ? [] : ['--root', host.root]), ...args], {
+    input,
+    isForSystem: true,
+  });
+  knownTables(host).clear();
+  if (result.status !== 0) throw new Error(failureOf(result));
+}
+
+/** An earlier version of this program kept no record of the accounts that a file in sysusers.d has created. */
+export function isFromEarlierSysusers({ state: { records } }: Scene, fileId: string | undefined): boolean {
+  return records.get(fileId ?? '')?.progress === 'done' && !records.has(`note-${String(fileId)}`);
+}

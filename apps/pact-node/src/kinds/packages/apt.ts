@@ -1,0 +1,139 @@
+/** Packages with dpkg and apt. */
+import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
+import { listFolder } from '@pact-journal/host-capture/internal/readers';
+import { derivedFile } from '../../bundle/derived.ts';
+import { say } from '../../messages.ts';
+import type { Host } from '../../system/host.ts';
+import { failureOf, mustRun, runProgram, type ProgramResult } from '../../system/programs.ts';
+import {
+  isVersion,
+  runToTheEnd,
+  withoutArchitecture,
+  type InstalledPackage,
+  type PackageManager,
+} from './manager.ts';
+
+const OPTIONS = [
+  'APT::Cmd::Pattern-Only=true',
+  'APT::Get::AutomaticRemove=false',
+  'DPkg::Lock::Timeout=300',
+  'DPkg::Options::=--force-confold',
+  'DPkg::Use-Pty=false',
+  // One connection at a time.
+  'Acquire::Queue-Mode=access',
+].flatMap((option) => ['-o', option]);
+const INSTALL = [
+  'apt-get',
+  ...OPTIONS,
+  'install',
+  '--quiet',
+  '--yes',
+  '--allow-downgrades',
+  '--no-install-recommends',
+];
+const NATIVE =
+  new Map([
+    ['x64', 'amd64'],
+    ['ppc64', 'ppc64el'],
+  ]).get(process.arch) ?? process.arch;
+
+const inside = ({ root }: Host, command: readonly string[]): readonly string[] =>
+  root === '' ? command : ['chroot', root, ...command];
+const ask = (host: Host, command: readonly string[]): Promise<ProgramResult> =>
+  runProgram('env', inside(host, command), { timeoutMs: 300_000, isForSystem: true });
+const errorsIn = (output: string): string =>
+  output.match(/^(?:E: .*|dpkg: error.*\n?.*| .*(?:Depends|Conflicts|Breaks): .*)/gmu)?.join(' ') ??
+  output.slice(-300);
+
+/** apt needs the whole version. */
+async function argumentFor(host: Host, name: string, version: string): Promise<string> {
+  if (version === ANY_VERSION || version === NOT_INSTALLED)
+    return version === ANY_VERSION ? name : `${name}-`;
+  const offered = (await ask(host, ['apt-cache', 'madison', name])).stdout
+    .split('\n')
+    .map((line) => line.split('|')[1]?.trim() ?? '');
+  return `${name}=${offered.includes(version) ? version : (offered.find((each) => isVersion(version, each)) ?? version)}`;
+}
+
+export const apt: PackageManager = {
+  async installed({ root }) {
+    const format = '${Package} ${Architecture} ${db:Status-Status} ${Version}\\n';
+    const found = new Map<string, InstalledPackage>();
+    for (const line of (
+      await mustRun('dpkg-query', [`--admindir=${root}/var/lib/dpkg`, '--show', '--showformat', format])
+    ).split('\n')) {
+      const [plain = '', architecture = '', status = 'not-installed', version = ''] = line.split(' ');
+      if (status === 'not-installed' || status === 'config-files') continue;
+      const name = ['all', '', NATIVE].includes(architecture) ? plain : `${plain}:${architecture}`;
+      const entry = { name, versions: [version], isWhole: /^(?:installed|triggers)/u.test(status) };
+      found.set(name, entry).set(`${plain}:${architecture}`, entry);
+    }
+    return found;
+  },
+
+  pins: (_, versions) => [
+    derivedFile(
+      '',
+      '/etc/apt/preferences.d/00-pact',
+      [...versions].map(([name, version]) => {
+        const pattern = version.replaceAll(/[.+]/gu, '[$&]').replace('*', '.*');
+        return `Package: ${name}\nPin: version /^([0-9]+:)?${pattern}(-[^-]*)?$/\nPin-Priority: 1001\n`;
+      }),
+    ),
+  ],
+
+  async refresh(host) {
+    // The other repositories can still have the packages.
+    const result = await ask(host, [
+      'apt-get',
+      ...OPTIONS,
+      'update',
+      '--quiet',
+      '-o',
+      'Acquire::Languages=none',
+    ]);
+    if (result.status !== 0) say(`apt-get update has failed: ${failureOf(result)}`);
+  },
+
+  async plan(host, wishes, installed) {
+    // apt refuses to work after a power cut during a transaction.
+    if (listFolder(`${host.root}/var/lib/dpkg/updates`).length > 0)
+      await runToTheEnd(host, inside(host, ['dpkg', '--force-confold', '--configure', '--pending']));
+    const args = new Map<string, string>();
+    for (const [name, version] of wishes) args.set(name, await argumentFor(host, name, version));
+    for (;;) {
+      const { status, stdout, output } = await ask(host, [...INSTALL, '--simulate', '--', ...args.values()]);
+      if (status === 0) {
+        const steps = stdout.matchAll(/^(?:Remv (\S+)|(?:Inst|Conf) (\S+) (?:\[\S+\] )?\((\S+))/gmu);
+        const changes = new Map(
+          Array.from(steps, ([, gone, name = gone ?? '', version = NOT_INSTALLED]) => [name, version]),
+        );
+        // apt tries to finish every broken package.
+        for (const [name, version] of changes)
+          if (!wishes.has(name) && installed.get(name)?.versions[0] === version) changes.delete(name);
+        return {
+          changes,
+          run: async () =>
+            errorsIn(await runToTheEnd(host, inside(host, [...INSTALL, '--', ...args.values()]))),
+        };
+      }
+      // apt takes only the newest version of a dependency, even if a package needs exactly another one.
+      const exact = [...stdout.matchAll(/Depends: (\S+) \(= (\S+)\) but \d\S* is to be installed/gu)].filter(
+        ([, name = '']) => !args.has(name),
+      );
+      if (exact.length === 0) throw new Error(errorsIn(output));
+      for (const [, name = '', version = ''] of exact) args.set(name, `${name}=${version}`);
+    }
+  },
+
+  /** The script of a package can delete its data in a purge. */
+  async tidy(host, names) {
+    const scripted = listFolder(`${host.root}/var/lib/dpkg/info`).flatMap(
+      (file) => /^([^:]*)(?::.*)?\.postrm$/u.exec(file)?.[1] ?? [],
+    );
+    const plain = names.filter((name) => !scripted.includes(withoutArchitecture(name)));
+    if (plain.length > 0) await ask(host, ['dpkg', '--purge', '--', ...plain]);
+  },
+
+  files: async (names) => (await runProgram('dpkg-query', ['--listfiles', '--', ...names])).stdout,
+};

@@ -1,0 +1,105 @@
+/** Packages with rpm and dnf 4. */
+import { existsSync, writeFileSync } from 'node:fs';
+import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
+import { derivedFile } from '../../bundle/derived.ts';
+import { say } from '../../messages.ts';
+import type { Host } from '../../system/host.ts';
+import { failureOf, hasProgram, mustRun, runProgram, type ProgramResult } from '../../system/programs.ts';
+import { runToTheEnd, withoutArchitecture, type InstalledPackage, type PackageManager } from './manager.ts';
+
+const OPTIONS = [
+  'clean_requirements_on_remove=False',
+  'install_weak_deps=False',
+  'max_parallel_downloads=1',
+].map((option) => `--setopt=${option}`);
+
+const optionsOf = ({ root }: Host): readonly string[] =>
+  root === '' ? OPTIONS : [...OPTIONS, `--installroot=${root}`];
+const ask = (host: Host, args: readonly string[]): Promise<ProgramResult> =>
+  runProgram('dnf', [...optionsOf(host), ...args], { timeoutMs: 300_000, isForSystem: true });
+const errorsIn = (output: string): string | undefined =>
+  output.match(/^(?:[Ee]rror(?!: Operation aborted)| ?Problem| {2}- |No match).*/gmu)?.join(' ');
+
+function specsOf(name: string, versions: string): readonly string[] {
+  if (versions === ANY_VERSION || versions === NOT_INSTALLED) return [name];
+  const plain = withoutArchitecture(name);
+  return versions
+    .split(',')
+    .map(
+      (version) =>
+        `${plain}-${version}${version.includes('-') ? '' : '-*'}${name.slice(plain.length) || '.*'}`,
+    );
+}
+
+export const dnf: PackageManager = {
+  async installed({ root }) {
+    const found = new Map<string, InstalledPackage>();
+    // rpm would create a database in an empty folder.
+    if (
+      !hasProgram('rpm') ||
+      !['/var/lib/rpm', '/usr/lib/sysimage/rpm', '/var/lib/dnf'].some((path) => existsSync(root + path))
+    )
+      return found;
+    const format = '%{NAME} %{ARCH} %|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}\\n';
+    for (const line of (
+      await mustRun('rpm', [`--root=${root}/`, '--query', '--all', '--queryformat', format])
+    ).split('\n')) {
+      const [plain = '', architecture = '', version] = line.split(' ');
+      if (version === undefined) continue;
+      const name = `${plain}.${architecture}`;
+      for (const key of [name, plain])
+        found.set(key, {
+          name,
+          versions: [...new Set([...(found.get(key)?.versions ?? []), version])],
+          isWhole: true,
+        });
+    }
+    return found;
+  },
+
+  pins: (_, versions) => [
+    derivedFile(
+      '',
+      '/etc/dnf/plugins/versionlock.list',
+      [...versions].flatMap((wish) => specsOf(...wish)),
+      true,
+    ),
+  ],
+
+  async refresh(host) {
+    const result = await ask(host, ['--assumeyes', '--refresh', 'makecache']);
+    if (result.status !== 0) say(`dnf makecache has failed: ${failureOf(result)}`);
+  },
+
+  /** Only `dnf shell` installs and removes in one transaction. Its exit status says nothing about the result. */
+  async plan(host, wishes) {
+    const file = `${host.run}/packages.dnf`;
+    const lines = [...wishes].map(
+      ([name, version]) =>
+        `${version === NOT_INSTALLED ? 'remove' : 'install'} ${specsOf(name, version).join(' ')}\n`,
+    );
+    const script = (): string => {
+      writeFileSync(file, `${lines.toSorted().join('')}run\n`);
+      return file;
+    };
+    const { stdout, output } = await ask(host, ['--verbose', '--assumeno', 'shell', script()]);
+    const changes = new Map<string, string>();
+    for (const [, name = '', version = '', fate = ''] of stdout.matchAll(
+      /^---> Package (\S+) (\S+) will be (.*)/gmu,
+    )) {
+      if (/^(?:installed|an? |obsoleting)/u.test(fate)) changes.set(name, version);
+      // A new kernel displaces the oldest one.
+      else if (/^(?:erased|obsoleted)/u.test(fate) && !changes.has(name)) changes.set(name, NOT_INSTALLED);
+    }
+    const errors = errorsIn(output);
+    if (errors !== undefined || changes.size === 0) throw new Error(errors ?? output.slice(-300));
+    return {
+      changes,
+      run: async () =>
+        errorsIn(await runToTheEnd(host, ['dnf', ...optionsOf(host), '--assumeyes', 'shell', script()])) ??
+        '',
+    };
+  },
+
+  files: async (names) => (await runProgram('rpm', ['--query', '--list', '--', ...names])).stdout,
+};

@@ -1,0 +1,251 @@
+/** Packages. Arguments: the name, a version, `*` or `-`, and the role of the item if the node manages packages. */
+import { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '@pact-journal/boot-files/internal/translation';
+import type { Bundle, BundleItem } from '../../bundle/bundle.ts';
+import { derivedItem, withDerived } from '../../bundle/derived.ts';
+import { addJob, type NodeRecords } from '../../state/records.ts';
+import { statOf } from '../../system/files.ts';
+import type { Host } from '../../system/host.ts';
+import { isDeclaredOff, isOwnUnit } from '../../units/memory.ts';
+import { isTask, listUnits, showUnits } from '../../units/systemd.ts';
+import { runProgram } from '../../system/programs.ts';
+import { LATER, NotApplied, unless, type ItemKind, type Scene, type Sight } from '../kind.ts';
+import { apt } from './apt.ts';
+import { dnf } from './dnf.ts';
+import { versionIn } from './history.ts';
+import {
+  awaitTransaction,
+  isVersion,
+  type InstalledPackage,
+  type InstalledPackages,
+  type PackageManager,
+  type PackageWishes,
+} from './manager.ts';
+import { PackageTransaction } from './transaction.ts';
+
+type PackageSight = Sight<{ readonly wish: readonly [name: string, version: string] }, InstalledPackages>;
+
+export const ONLY_COMPARED = 'the policy does not manage packages';
+
+const managerOf = ({ root }: Host): PackageManager =>
+  (statOf(`${root}/var/lib/dpkg/status`)?.size ?? 0) > 0 ? apt : dnf;
+
+function differenceFrom(version: string, found: InstalledPackage | undefined): string | undefined {
+  if (version === NOT_INSTALLED) return unless(found === undefined, 'is installed');
+  if (found === undefined) return 'is not installed';
+  const isRight = version
+    .split(',')
+    .every((wanted) => found.versions.some((each) => isVersion(wanted, each)));
+  return (
+    unless(isRight, `has the version ${found.versions.join()}`) ??
+    unless(found.isWhole, 'is only partly installed')
+  );
+}
+
+/** A managed version is a second item, so that the former version returns when only the pin ends. */
+export function withPackages(host: Host, bundle: Bundle, { records }: NodeRecords): Bundle {
+  const { managesPackages, peers, sequence, rollout } = bundle.header;
+  const packages = bundle.items.filter(({ type }) => type === 'package');
+  // Only a member that sends packages names the peers.
+  const note = derivedItem('note', '', ['packages']);
+  if (!managesPackages) {
+    // The packages that a node sees first are no change. Nor is the end of their management.
+    for (const { id, line, name } of packages) {
+      const known = records.get(id);
+      if (
+        (known === undefined ? !records.has(note.id) : known.line.endsWith('presence')) &&
+        rollout?.names?.has(name) !== true
+      )
+        records.set(id, {
+          line,
+          origin: { since: sequence },
+          began: sequence,
+          progress: 'done',
+          subjects: [],
+        });
+    }
+    return withDerived(bundle, peers === undefined ? [] : [note]);
+  }
+  const pins = new Map<string, string>();
+  const items = packages.flatMap(({ name: title, args: [name = '', version = ''] }): BundleItem[] => {
+    const problem = problemOfPackage(name, version === NOT_INSTALLED ? '' : version);
+    if (problem !== undefined) return [derivedItem('omitted', title, [problem], title)];
+    if (version === ANY_VERSION || version === NOT_INSTALLED)
+      return [derivedItem('package', title, [name, version, 'presence'])];
+    pins.set(name, version);
+    return [
+      derivedItem('package', title, [name, ANY_VERSION, 'presence']),
+      derivedItem('package', title, [name, version, 'version'], `${name} version`),
+    ];
+  });
+  const rest = { ...bundle, items: bundle.items.filter(({ type }) => type !== 'package') };
+  return withDerived(rest, [note, ...items, ...(pins.size === 0 ? [] : managerOf(host).pins(host, pins))]);
+}
+
+/** Returns the version that a step needs, or undefined. If a package has several steps, the highest rank counts. */
+function wishOf({
+  item,
+  declared: {
+    wish: [name, version],
+  },
+  observed,
+  scene: { state },
+}: PackageSight): { readonly version: string; readonly rank: number } | undefined {
+  const [role = '', isEnded] = [item.args[2], state.records.get(item.id)?.isEnded === true];
+  const original = state.originals.get(`${role} of ${name}`) as string | undefined;
+  const former = original === NOT_INSTALLED ? undefined : original;
+  if (!isEnded) return version === ANY_VERSION ? { version, rank: 0 } : { version, rank: 3 };
+  if (role === 'presence' && original === NOT_INSTALLED) return { version: original, rank: 2 };
+  return former === undefined || (role === 'presence' && observed.has(name))
+    ? undefined
+    : { version: former, rank: 1 };
+}
+
+/** The services of changed packages must run afterward. A job lets the node watch them, and start them after the files. */
+async function watchServices(
+  { scene, item }: PackageSight,
+  changes: PackageWishes,
+  before: Awaited<ReturnType<typeof listUnits>>,
+): Promise<void> {
+  const { host, bundle, state } = scene;
+  const units =
+    (await managerOf(host).files([...changes.keys()])).match(
+      /(?<=\/systemd\/system\/)[^/@\n]+\.service$/gmu,
+    ) ?? [];
+  await runProgram('systemctl', ['daemon-reload']);
+  const [lookup, after] = [await showUnits(units), await listUnits()];
+  for (const unit of units.map(lookup)) {
+    const { Id } = unit;
+    const hasRun =
+      [...before.running, ...after.running].includes(Id) ||
+      (after.failed.includes(Id) && !before.failed.includes(Id));
+    if (
+      !(hasRun || (host.isBooting && unit.UnitFileState === 'enabled')) ||
+      isTask(unit) ||
+      isOwnUnit(Id) ||
+      isDeclaredOff(bundle, Id)
+    )
+      continue;
+    const cause = {
+      itemId: item.id,
+      origin: state.records.get(item.id)?.origin ?? { since: -1 },
+      isDeclared: false,
+    };
+    addJob(state, `${host.isBooting && hasRun ? 'restart' : 'start'}/${Id}`, cause);
+  }
+}
+
+/** The last transaction of this process, if it has failed. The same one is repeated only after growing pauses. */
+let failed:
+  | {
+      readonly wishes: string;
+      readonly reasons: PackageWishes;
+      readonly pauseSeconds: number;
+      readonly at: number;
+    }
+  | undefined;
+
+/** Returns the reasons of the failures, by the names of the packages. */
+async function change(newest: PackageSight, groups: readonly PackageWishes[]): Promise<PackageWishes> {
+  const { scene, observed } = newest;
+  const { host, bundle } = scene;
+  const all = groups.flatMap((group) => [...group]);
+  // A commit can repair the repository.
+  const wishes = JSON.stringify([all, bundle.header.stamp]);
+  const last = failed?.wishes === wishes ? failed : undefined;
+  if (last !== undefined && process.uptime() < last.at + last.pauseSeconds) return last.reasons;
+  const [manager, units] = [managerOf(host), host.hasSystemd ? await listUnits() : undefined];
+  const transaction = new PackageTransaction(scene, manager, observed);
+  const { changes, errors } = await transaction.run(groups);
+  if (units !== undefined && changes.size > 0) await watchServices(newest, changes, units);
+  const installed = await manager.installed(host);
+  const reasons = new Map(
+    all.flatMap(([name, version]) => {
+      const difference = differenceFrom(version, installed.get(name));
+      const cause = (transaction.refusals.get(name) ?? errors).replaceAll(/\s+/gu, ' ').trim();
+      return difference === undefined ? [] : [[name, `failed: ${cause || difference}`]];
+    }),
+  );
+  failed =
+    reasons.size === 0
+      ? undefined
+      : {
+          wishes,
+          reasons,
+          pauseSeconds: Math.min(2 * (last?.pauseSeconds ?? 30), 3_000),
+          at: process.uptime(),
+        };
+  return reasons;
+}
+
+const sinceOf = ({ scene, item }: PackageSight): number =>
+  scene.state.records.get(item.id)?.origin.since ?? -1;
+const isManaged = ({ bundle }: Scene): boolean => bundle.header.managesPackages;
+
+export const packageKind: ItemKind<PackageSight['declared'], InstalledPackages, string> = {
+  declare: ({ args: [name = '', version = ''] }) => ({ wish: [name, version] }),
+  async observer({ host }) {
+    await awaitTransaction(host);
+    const installed = await managerOf(host).installed(host);
+    return () => installed;
+  },
+  fields: { wish: ([name, version], installed) => differenceFrom(version, installed.get(name)) },
+  circumstances({
+    item: {
+      args: [name = '', , role],
+    },
+    observed,
+    scene,
+  }) {
+    if (role === undefined) return { isOnlyCompared: true };
+    // The initramfs has neither the network nor the services that packages need.
+    return scene.host.isOffline
+      ? { obstacle: LATER }
+      : { present: [[`${role} of ${name}`, versionIn(observed, name)]] };
+  },
+  async changeTogether(sights) {
+    const chosen = new Map<string, readonly [PackageSight, string]>();
+    const ranked = sights.flatMap((sight) =>
+      [wishOf(sight) ?? []].flat().map((wish) => ({ ...wish, sight })),
+    );
+    for (const { sight, version } of ranked.sort((a, b) => a.rank - b.rank))
+      chosen.set(sight.declared.wish[0], [sight, version]);
+    const due = [...chosen].filter(
+      ([name, [{ observed, scene }, version]]) =>
+        isManaged(scene) && differenceFrom(version, observed.get(name)),
+    );
+    const newest = due.map(([, [sight]]) => sight).sort((a, b) => sinceOf(b) - sinceOf(a))[0];
+    if (newest === undefined) return new Map();
+    const { host } = newest.scene;
+    if (!host.isRoot || host.isOffline)
+      throw new Error('only root on the running system or in an image can change packages');
+    // The packages of one commit change together. At a boot, one missing package must not keep all others away.
+    const groups = Map.groupBy(due, ([name, [sight]]) => (host.isBooting ? name : sinceOf(sight)));
+    const reasons = await change(
+      newest,
+      Array.from(groups.values(), (group) => new Map(group.map(([name, [, version]]) => [name, version]))),
+    );
+    return new Map(sights.map(({ item, declared: { wish } }) => [item.id, reasons.get(wish[0])]));
+  },
+  put({
+    declared: {
+      wish: [name, version],
+    },
+    observed,
+    scene,
+  }) {
+    if (!isManaged(scene))
+      throw new NotApplied(`${differenceFrom(version, observed.get(name)) ?? ''}: ${ONLY_COMPARED}`);
+  },
+  async restore(
+    {
+      item: {
+        args: [name = '', version, role],
+      },
+      scene,
+    },
+    [original],
+  ) {
+    if (isManaged(scene) && role === 'presence' && version === ANY_VERSION && original === NOT_INSTALLED)
+      await managerOf(scene.host).tidy?.(scene.host, [name]);
+  },
+};

@@ -1,0 +1,132 @@
+/** Changes packages in one transaction. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
+import { messageOf, say } from '../../messages.ts';
+import { readJson, writeDurably } from '../../system/files.ts';
+import type { Scene } from '../kind.ts';
+import { goBack, versionIn, type PastTransaction } from './history.ts';
+import {
+  isVersion,
+  withoutArchitecture,
+  type InstalledPackages,
+  type PackageManager,
+  type PackageWishes,
+} from './manager.ts';
+
+type PackagePlan = Awaited<ReturnType<PackageManager['plan']>>;
+
+/** About this many nodes begin to download per second. */
+const NODES_PER_SECOND = 50;
+const SPREAD_SECONDS_MAX = 600;
+const HISTORY_MAX = 200;
+
+export class PackageTransaction {
+  readonly #scene: Scene;
+  readonly #manager: PackageManager;
+  readonly #installed: InstalledPackages;
+  /** By the names without the architecture. */
+  readonly #declared: PackageWishes;
+  #wishes: PackageWishes = new Map();
+  #plan: PackagePlan | undefined;
+  /** By the names of the wishes. */
+  readonly refusals = new Map<string, string>();
+
+  constructor(scene: Scene, manager: PackageManager, installed: InstalledPackages) {
+    this.#scene = scene;
+    this.#manager = manager;
+    this.#installed = installed;
+    this.#declared = new Map(
+      scene.bundle.items
+        .filter(({ type }) => type === 'package')
+        .map(({ args: [name = '', version = ''] }) => [withoutArchitecture(name), version]),
+    );
+  }
+
+  /** Throws if the plan lacks a wish, or does something that no declaration allows. `former`: what can go with the wishes. */
+  #check({ changes }: PackagePlan, wishes: PackageWishes, former: PackageWishes): void {
+    const plain = (all: PackageWishes): PackageWishes =>
+      new Map([...all].map(([name, version]) => [withoutArchitecture(name), version]));
+    const [allowed, planned] = [plain(new Map([...former, ...wishes])), plain(changes)];
+    const taken = [...planned].flatMap(([name, version]) =>
+      version === NOT_INSTALLED && (allowed.get(name) !== version || name === 'pact-node') ? name : [],
+    );
+    if (taken.length > 0) throw new Error(`that would remove other packages: ${taken.join(', ')}`);
+    for (const name of plain(wishes).keys())
+      if (!planned.has(name)) throw new Error(`no repository has a package with the name ${name}`);
+    for (const [name, version] of planned)
+      if (!(this.#declared.get(name) ?? ANY_VERSION).split(',').some((each) => isVersion(each, version)))
+        throw new Error(`that would change the declared package ${name}`);
+  }
+
+  /** Adds the groups that are possible. The wishes of one group stand or fall together. */
+  async #add(groups: readonly PackageWishes[], former: PackageWishes): Promise<void> {
+    if (groups.length === 0) return;
+    const wishes = new Map([this.#wishes, ...groups].flatMap((group) => [...group]));
+    try {
+      const plan = await this.#manager.plan(this.#scene.host, wishes, this.#installed);
+      this.#check(plan, wishes, former);
+      [this.#wishes, this.#plan] = [wishes, plan];
+    } catch (error) {
+      const half = Math.floor(groups.length / 2);
+      if (half === 0) for (const name of groups[0]?.keys() ?? []) this.refusals.set(name, messageOf(error));
+      else for (const part of [groups.slice(0, half), groups.slice(half)]) await this.#add(part, former);
+    }
+  }
+
+  /** Returns what it has tried to change, and the errors of the manager. */
+  async run(
+    groups: readonly PackageWishes[],
+  ): Promise<{ readonly changes: PackageWishes; readonly errors: string }> {
+    const [{ host, bundle }, installed] = [this.#scene, this.#installed];
+    const all = new Map(groups.flatMap((group) => [...group]));
+    if ([...all.values()].some((version) => version !== NOT_INSTALLED)) {
+      const seconds =
+        Math.random() * Math.min((bundle.header.peers ?? 0) / NODES_PER_SECOND, SPREAD_SECONDS_MAX);
+      if (seconds > 5) say(`packages wait ${seconds.toFixed(0)} s, to spread the load on the mirror`);
+      await sleep(1_000 * seconds);
+      await this.#manager.refresh(host);
+    }
+    const file = `${host.state}/packages.json`;
+    const past = (readJson(file) ?? []) as PastTransaction[];
+    const isFree = (name: string, version: string): boolean =>
+      !all.has(withoutArchitecture(name)) &&
+      [undefined, version !== NOT_INSTALLED && ANY_VERSION].includes(
+        this.#declared.get(withoutArchitecture(name)),
+      );
+    const formerFor = (wishes: PackageWishes): PackageWishes =>
+      new Map(
+        [...goBack(past, wishes, installed).former].filter(
+          ([name, version]) => isFree(name, version) && version !== versionIn(installed, name),
+        ),
+      );
+    // A package can need the former versions of others.
+    if (formerFor(all).size > 0) await this.#add([new Map([...formerFor(all), ...all])], new Map());
+    if (this.#plan === undefined) {
+      this.refusals.clear();
+      await this.#add(groups, formerFor(all));
+      await this.#add(
+        Array.from(formerFor(this.#wishes), (wish) => new Map([wish])),
+        formerFor(this.#wishes),
+      );
+    }
+    if (this.#plan === undefined) return { changes: new Map(), errors: '' };
+
+    const wishes = new Map([...all].filter(([name]) => this.#wishes.has(name)));
+    const changeOf = ([name, to]: readonly [string, string]): PastTransaction['causes'][number] => [
+      name,
+      versionIn(installed, name),
+      to,
+    ];
+    const { changes } = this.#plan;
+    const others = [...changes].filter(
+      ([name, to]) =>
+        to !== NOT_INSTALLED && !this.#wishes.has(name) && !wishes.has(withoutArchitecture(name)),
+    );
+    const history = [
+      ...goBack(past, wishes, installed).history,
+      { causes: [...wishes].map(changeOf), others: others.map(changeOf) },
+    ];
+    writeDurably(file, JSON.stringify(history.slice(-HISTORY_MAX)));
+    return { changes, errors: await this.#plan.run() };
+  }
+}

@@ -1,0 +1,227 @@
+/** Changes a part of a path that the image owns: its mode, its owner, some lines or a block. */
+import {
+  chmodSync,
+  closeSync,
+  constants,
+  fsyncSync,
+  lchownSync,
+  mkdirSync,
+  openSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  writeFileSync,
+  type Stats,
+} from 'node:fs';
+import { dirname } from 'node:path';
+import { runInNewContext } from 'node:vm';
+import { readJson, statOf, syncPath, writeDurably } from '../../system/files.ts';
+import { checkCandidate } from '../commands/declared.ts';
+import { formerFields, NotApplied, presentFields, unless, type ItemKind, type Sight } from '../kind.ts';
+import { subjectOf } from '../mounts/covers.ts';
+import { CHANGED } from './attributes.ts';
+import { edited, unedited, type EditedText, type EditRules } from './lines.ts';
+import { copy } from './originals.ts';
+import { findOwners, setAttributes, unknownOwner } from './owners.ts';
+import { circumstancesOf, prepareFolder, removeTemporary, replacePath } from './places.ts';
+
+type Attributes = Partial<Pick<Stats, 'mode' | 'uid' | 'gid'>>;
+
+interface DeclaredEdit {
+  readonly path: string;
+  readonly mode: string;
+  readonly owner: string;
+  /** Undefined if only attributes are declared. */
+  readonly edit: ((text: string) => string) | undefined;
+}
+
+interface EditFacts {
+  readonly stat: Stats | undefined;
+  /** Undefined if the owner is unknown. */
+  readonly wanted: Attributes | undefined;
+  readonly text: string;
+  /** The last edit, and the one before it in case the last one was interrupted. */
+  readonly edits: readonly StoredEdit[];
+  readonly version: string;
+}
+
+type StoredEdit = EditedText & { readonly version: string; readonly isNew: boolean };
+type EditSight = Sight<DeclaredEdit, EditFacts>;
+
+const FILE_BYTES_MAX = 16 * 1024 ** 2;
+const MATCH_TIMEOUT_MS = 5_000;
+
+const storeOf = ({ scene, item }: Pick<EditSight, 'scene' | 'item'>): string =>
+  `${scene.host.state}/edits/${item.id}`;
+const attributesOf = ({ mode, uid, gid }: Stats): Required<Attributes> => ({ mode: mode & 0o7777, uid, gid });
+
+function obstacleOf({ edit, mode }: DeclaredEdit, stat: Stats | undefined): string | undefined {
+  if (stat === undefined) return unless(edit !== undefined && mode !== '', 'the node has no such path');
+  if (stat.isSymbolicLink()) return 'the path is a link: declare its target';
+  return unless(
+    edit === undefined || (stat.isFile() && stat.size <= FILE_BYTES_MAX),
+    'the path is no file of up to 16 MiB',
+  );
+}
+
+function setOn(file: string, stat: Stats, wanted: Attributes): void {
+  const { mode, uid, gid } = { ...attributesOf(stat), ...wanted };
+  // A change of the owner would remove the capabilities of a program.
+  const ids = uid === stat.uid && gid === stat.gid ? 'same' : { uid, gid };
+  if (stat.isFile() || stat.isDirectory()) {
+    const descriptor = openSync(file, constants.O_NOFOLLOW | constants.O_NONBLOCK);
+    try {
+      return setAttributes(descriptor, mode, ids);
+    } finally {
+      closeSync(descriptor);
+    }
+  }
+  lchownSync(file, uid, gid);
+  chmodSync(file, mode);
+}
+
+async function write(
+  sight: EditSight,
+  text: string,
+  wanted: Attributes,
+  beforeRename?: (candidate: string) => Promise<void>,
+): Promise<void> {
+  const {
+    declared: { path },
+    observed: { stat, text: present },
+    scene,
+  } = sight;
+  const file = scene.host.root + path;
+  prepareFolder(scene, path);
+  if (stat !== undefined && text === present) return setOn(file, stat, wanted);
+  await replacePath(scene, path, async (temporary) => {
+    if (stat !== undefined) await copy(file, temporary);
+    if (stat !== undefined && !scene.host.isRoot) chmodSync(temporary, 0o600);
+    const descriptor = openSync(
+      temporary,
+      constants.O_WRONLY | constants.O_CREAT | constants.O_TRUNC | constants.O_NOFOLLOW,
+    );
+    try {
+      writeFileSync(descriptor, text, 'latin1');
+      fsyncSync(descriptor);
+    } finally {
+      closeSync(descriptor);
+    }
+    setOn(temporary, stat ?? statSync(temporary), wanted);
+    await beforeRename?.(temporary);
+  });
+  syncPath(dirname(file));
+}
+
+/** Arguments: those of a file, and the rules as JSON. The mode and each part of the owner can be empty. */
+export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null> = {
+  declare({ args: [path = '', sha256 = '', mode = '', owner = '', , json = ''] }, { bundle }) {
+    const [rules, content] = [
+      JSON.parse(json) as EditRules,
+      bundle.contents.get(sha256)?.toString('latin1') ?? '',
+    ];
+    // A regular expression can take years.
+    const edit = (text: string): string =>
+      runInNewContext(
+        'edit()',
+        { edit: () => edited(text, content, rules) },
+        { timeout: MATCH_TIMEOUT_MS },
+      ) as string;
+    return { path, mode, owner, edit: rules.edit === 'attributes' ? undefined : edit };
+  },
+  async observer(scene, all) {
+    const owners = await findOwners(
+      scene.host,
+      all.map(({ owner }) => owner),
+    );
+    return ({ path, mode, owner, edit }, item) => {
+      const [file, ids, [user, group]] = [scene.host.root + path, owners.get(owner), owner.split(':')];
+      const [stat, edits] = [statOf(file), (readJson(storeOf({ scene, item })) ?? []) as StoredEdit[]];
+      const wanted = ids && {
+        ...formerFields<Attributes>(scene, item),
+        ...(mode && { mode: Number.parseInt(mode, 8) }),
+        ...(user && { uid: ids.uid }),
+        ...(group && { gid: ids.gid }),
+      };
+      const isRead =
+        (edit ?? edits[0]) !== undefined && stat?.isFile() === true && stat.size <= FILE_BYTES_MAX;
+      return {
+        stat,
+        wanted,
+        edits,
+        text: isRead ? readFileSync(file, 'latin1') : '',
+        version: [item.args[1], item.args[5]].join(),
+      };
+    };
+  },
+  fields: {
+    path: (_, { stat }) => unless(stat?.isSymbolicLink() === false, CHANGED),
+    owner: (owner, { stat, wanted }) =>
+      wanted === undefined
+        ? unknownOwner(owner)
+        : unless((wanted.uid ?? stat?.uid) === stat?.uid && (wanted.gid ?? stat?.gid) === stat?.gid, CHANGED),
+    mode: (_, { stat, wanted }) =>
+      unless(wanted?.mode === undefined || wanted.mode === ((stat?.mode ?? 0) & 0o7777), CHANGED),
+    edit(edit, { text, edits, version }) {
+      try {
+        return unless(
+          edits.every((each) => each.version === version) && (edit?.(text) ?? text) === text,
+          CHANGED,
+        );
+      } catch {
+        // `put` reports the cause. As an obstacle, it would also keep the declaration from ending.
+        return CHANGED;
+      }
+    },
+  },
+  circumstances({ item, declared: { path }, observed: { stat, wanted = {} }, scene }) {
+    const subject = `edit ${subjectOf(item)}`;
+    const found = circumstancesOf(scene, path, subject, null);
+    if (found.present === undefined || stat?.isSymbolicLink() !== false) return found;
+    return { present: [...found.present, ...presentFields(subject, wanted, attributesOf(stat))] };
+  },
+  async put(sight) {
+    const {
+      item,
+      declared,
+      observed: { stat, wanted, text, edits, version },
+      scene,
+    } = sight;
+    const obstacle = obstacleOf(declared, stat);
+    if (obstacle !== undefined) throw new Error(obstacle);
+    if (wanted === undefined) throw new NotApplied(unknownOwner(declared.owner));
+    const base = stat === undefined ? '' : unedited(text, edits);
+    const next = {
+      base,
+      result: declared.edit?.(base) ?? base,
+      version,
+      isNew: edits[0]?.isNew ?? stat === undefined,
+    };
+    mkdirSync(dirname(storeOf(sight)), { recursive: true });
+    await write(sight, next.result, wanted, async (candidate) => {
+      await checkCandidate(scene.host, item, candidate);
+      writeDurably(
+        storeOf(sight),
+        JSON.stringify([next, { ...next, result: text, version: edits[0]?.version ?? version }]),
+      );
+    });
+    if ((declared.edit ?? edits[0]) !== undefined) writeDurably(storeOf(sight), JSON.stringify([next]));
+  },
+  accept: ({ declared, scene }) => removeTemporary(scene, declared.path),
+  async restore(sight) {
+    const {
+      item,
+      declared: { path },
+      observed: { stat, text, edits },
+      scene,
+    } = sight;
+    removeTemporary(scene, path);
+    if (stat?.isSymbolicLink() === false) {
+      const isRead = stat.isFile() && text.length === stat.size;
+      const base = isRead ? unedited(text, edits) : text;
+      if (isRead && base === '' && edits[0]?.isNew === true) rmSync(scene.host.root + path);
+      else await write(sight, base, formerFields<Attributes>(scene, item));
+    }
+    rmSync(storeOf(sight), { force: true });
+  },
+};

@@ -1,0 +1,98 @@
+/** A directory without undeclared files. Argument: its path. */
+import { rmSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { foldersOf } from '@pact-journal/boot-files/internal/translation';
+import { listFolder } from '@pact-journal/host-capture/internal/readers';
+import { copyPath, digestOf, saveRecords } from '../../state/records.ts';
+import { statOf } from '../../system/files.ts';
+import { cached, LATER, unless, type ItemKind, type Scene } from '../kind.ts';
+import { movePath } from './aside.ts';
+import { touch } from './labels.ts';
+import type { PathOriginal } from './originals.ts';
+import { circumstancesOf, folderAt, prepareFolder, removeIfEmpty } from './places.ts';
+
+/** A file that is left out, such as a broken template, is still declared. */
+const declaredIn = cached(({ bundle }: Scene) => {
+  const paths = bundle.items.map(({ type, name, args: [key = ''] }) =>
+    type === 'omitted' ? name.replace(/^files /u, '') : key,
+  );
+  return { paths: new Set(paths), folders: foldersOf(paths) };
+});
+
+/** A declared subdirectory keeps its files, unless it is purged too. */
+function undeclaredIn(scene: Scene, folder: string): readonly string[] {
+  const { paths, folders } = declaredIn(scene);
+  if (statOf(scene.host.root + folder)?.isDirectory() !== true || folderAt(scene, folder).isOutside)
+    return [];
+  return listFolder(scene.host.root + folder)
+    .filter((name) => !name.startsWith('.pact-') && !paths.has(`${folder}/${name}`))
+    .flatMap((name) =>
+      folders.has(`${folder}/${name}`) ? undeclaredIn(scene, `${folder}/${name}`) : `${folder}/${name}`,
+    );
+}
+
+/** It has a folder for each directory from which something was moved. */
+const storeOf = ({ host }: Scene, folder: string): string => `${host.state}/purged/${digestOf(folder)}`;
+
+async function bringBack(scene: Scene, kept: string, path: string): Promise<void> {
+  const { host, state } = scene;
+  if (
+    declaredIn(scene).paths.has(path) &&
+    state.originals.get(path) === null &&
+    statOf(kept)?.isDirectory() === false
+  ) {
+    // The file returns when the declaration of its path ends.
+    rmSync(copyPath(host, path), { force: true });
+    await movePath(scene, kept, copyPath(host, path));
+    state.originals.set(path, { isUnknown: false } satisfies PathOriginal);
+    saveRecords(host, state);
+  } else if (statOf(host.root + path) === undefined) {
+    prepareFolder(scene, path);
+    touch(host, path);
+    await movePath(scene, kept, host.root + path);
+  } else if ([kept, host.root + path].every((each) => statOf(each)?.isDirectory())) {
+    for (const name of listFolder(kept))
+      if (!name.startsWith('.pact-')) await bringBack(scene, `${kept}/${name}`, `${path}/${name}`);
+    removeIfEmpty(kept);
+  }
+}
+
+export const purgeKind: ItemKind<{ readonly path: string }, readonly string[], null> = {
+  declare: ({ args: [path = ''] }) => ({ path }),
+  observer:
+    (scene) =>
+    ({ path }) =>
+      undeclaredIn(scene, path),
+  fields: {
+    path: (path, found) =>
+      unless(
+        found.length === 0,
+        `has undeclared files: ${found
+          .slice(0, 5)
+          .map((each) => JSON.stringify(each.slice(path.length + 1)))
+          .join(', ')}`,
+      ),
+  },
+  // A partial bundle lacks the secrets in the folder.
+  circumstances: ({ declared: { path }, scene }) =>
+    scene.bundle.header.isPartial ? { obstacle: LATER } : circumstancesOf(scene, path, `purge ${path}`, null),
+  async put({ declared: { path: folder }, scene }) {
+    for (const path of undeclaredIn(scene, folder)) {
+      const [above, name] = [dirname(path).slice(folder.length), path.slice(dirname(path).length)];
+      await movePath(
+        scene,
+        scene.host.root + path,
+        `${storeOf(scene, folder)}/in${encodeURIComponent(above)}${name}`,
+      );
+    }
+  },
+  async restore({ declared: { path: folder }, scene }) {
+    const store = storeOf(scene, folder);
+    for (const above of listFolder(store)) {
+      const path = folder + decodeURIComponent(above.slice('in'.length));
+      prepareFolder(scene, `${path}/file`);
+      await bringBack(scene, `${store}/${above}`, path);
+    }
+    removeIfEmpty(store);
+  },
+};
