@@ -1,5 +1,5 @@
 /**
- * `npm test`, `npm run test:system` and `npm run test:upgrade`: installs, then runs one tier of the tests from the
+ * `npm test`, `npm run test:system`, `test:images` and `test:upgrade`: installs, then runs one tier of the tests from the
  * sources. Files that are named as arguments run in any tier, whereas `--under=PATH` selects a part of this tier.
  * `npm run test:cluster` and `npm run test:undo` have their own runners. The last line is `N passed, N failed`.
  */

@@ -1,4 +1,4 @@
-/** Divides the test files between `npm test`, `npm run test:system` and `npm run test:upgrade`. Every file is in exactly one tier. */
+/** Divides the test files between `npm test`, `npm run test:system`, `npm run test:images` and `npm run test:upgrade`. Every file is in exactly one tier. */
 
 const testFiles = (pattern: string): string => `${pattern}.test.ts`;
 const SERVER = 'apps/journal-server/test';
@@ -51,6 +51,9 @@ const SYSTEM_ELSEWHERE = [
 /** These run an earlier release, which is built from the git history. */
 const UPGRADE = testFiles('{apps,packages}/*/test/upgrade/*');
 
+/** These need root, because they change accounts and packages in images. */
+const IMAGES = testFiles(`${SERVER}/images/*`);
+
 /** These quick tests mock no module and change nothing global. They share processes, which saves a second per file. */
 export const SHARING_PROCESSES = [
   'packages/{boot-files,journal-proto,overlay-builder,site-config}/test/**/*',
@@ -76,7 +79,8 @@ export const TIERS: readonly Tier[] = [
   {
     name: 'system',
     include: [testFiles(`${SERVER}/**/*`), ...SYSTEM_ELSEWHERE],
-    exclude: [...QUICK_IN_SERVER, UPGRADE],
+    exclude: [...QUICK_IN_SERVER, UPGRADE, IMAGES],
   },
+  { name: 'images', include: [IMAGES], exclude: [] },
   { name: 'upgrade', include: [UPGRADE], exclude: [] },
 ];

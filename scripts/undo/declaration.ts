@@ -11,6 +11,12 @@ export interface DeclaredFile {
   readonly owner?: keyof typeof OWNERS;
   readonly restart?: string;
   readonly reload?: string;
+  readonly purge?: true;
+  readonly block?: string;
+  readonly lines?: readonly string[];
+  readonly replaces?: readonly string[];
+  readonly check?: readonly string[];
+  readonly run?: readonly string[];
 }
 
 export interface DeclaredMount {
@@ -25,6 +31,9 @@ export interface Declaration {
   readonly services?: Readonly<Record<string, 'enabled' | 'disabled' | 'masked'>>;
   readonly kernel?: Readonly<Record<string, string>>;
   readonly mounts?: Readonly<Record<string, DeclaredMount>>;
+  readonly packages?: Readonly<Record<string, string>>;
+  readonly users?: Readonly<Record<string, object>>;
+  readonly unix_groups?: Readonly<Record<string, object>>;
 }
 
 /** A part of a commit. */
@@ -40,7 +49,7 @@ export interface Edit extends Declaration {
 /** Draws an edit. Topics do not disturb each other, and the good edits of one topic can follow each other in any order. */
 export type Topic = (random: Random, serial: number) => Edit;
 
-export const KINDS = ['files', 'services', 'kernel', 'mounts'] as const;
+export const KINDS = ['files', 'services', 'kernel', 'mounts', 'packages', 'users', 'unix_groups'] as const;
 /** Every Debian has these numbers. */
 export const OWNERS = { 'root:root': '0:0', 'daemon:adm': '1:4', 'mail:users': '8:100' } as const;
 

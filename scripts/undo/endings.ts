@@ -72,6 +72,7 @@ export const PLAYS: Readonly<Record<Change['ending'], (trial: Trial) => Promise<
     for (const at of layers.keys()) {
       const [vcluster, stacked] = [`away-${number}-${at}`, layers.slice(0, at + 1)];
       await trial.commit(merged([base, declarationOf(stacked)]), [`--vcluster=${vcluster}`, '--create']);
+      await trial.command(['policy', 'set', vcluster, '--set=manage_packages=true']);
       trial.arm();
       await trial.command(['node', 'assign', trial.node.name, vcluster]);
       await trial.checkApplied(stacked, base);

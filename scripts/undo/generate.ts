@@ -2,9 +2,10 @@
 import { pick, seeded, type Random } from '../chaos/random.ts';
 import { merged, type Declaration, type Edit, type Topic } from './declaration.ts';
 import { PATH_TOPICS, STANDING_PATHS } from './path-topics.ts';
+import { SYSTEM_TOPICS } from './system-topics.ts';
 import { STANDING_UNITS, UNIT_TOPICS } from './unit-topics.ts';
 
-export const TOPICS: Readonly<Record<string, Topic>> = { ...PATH_TOPICS, ...UNIT_TOPICS };
+export const TOPICS: Readonly<Record<string, Topic>> = { ...PATH_TOPICS, ...UNIT_TOPICS, ...SYSTEM_TOPICS };
 /** The configuration of each node between the changes. */
 export const STANDING: Declaration = merged([STANDING_PATHS, STANDING_UNITS]);
 export const ENDINGS = ['rollout', 'rollback', 'unset', 'ttl', 'move'] as const;

@@ -1,11 +1,10 @@
 /** The image of the nodes: Debian, pact-node, and the files and services that the changes work on. */
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { cachedImage } from '../cluster/debian.ts';
+import { cachedImage, SMALL_DEBIAN } from '../cluster/debian.ts';
+import { buildAptRepository } from '../lib/test-packages.ts';
 import { command } from '../lib/workspace.mjs';
-
-const DEBIAN =
-  'mmdebstrap --variant=apt --include=systemd-sysv,dbus,curl,openssl,iproute2,procps,nftables bookworm image';
+import { PACKAGES } from './system-topics.ts';
 
 export const INSTALL = '[Install]\nWantedBy=multi-user.target\n';
 /** While this file exists, the health hook fails. */
@@ -80,11 +79,18 @@ const FILES = {
   '/srv/shape': 'image\n',
   '/srv/folder/file': 'image\n',
   '/srv/full/file': 'image\n',
+  '/srv/edited': 'a=1\nb=1\nc=1\n',
+  '/srv/adjusted': 'image\n',
+  '/srv/program': 'image\n',
+  '/srv/spool/file': 'image\n',
+  '/srv/rules/file': 'image\n',
+  '/srv/rules/deep/file': 'image\n',
+  '/etc/apt/sources.list': 'deb [trusted=yes] file:/repository ./\n',
   '/mnt/covered/file': 'image\n',
 };
 
 export function buildImage(image: string, deb: string): void {
-  command('cp', ['-a', cachedImage(DEBIAN), image]);
+  command('cp', ['-a', cachedImage(SMALL_DEBIAN), image]);
   copyFileSync(deb, join(image, 'tmp/pact-node.deb'));
   command('chroot', [image, 'dpkg', '--force-unsafe-io', '--install', '/tmp/pact-node.deb']);
   const write = (path: string, text: string): void => {
@@ -97,6 +103,7 @@ export function buildImage(image: string, deb: string): void {
   // Without an ID, systemd would enable all units at the first boot.
   write('/etc/machine-id', `${'1'.repeat(32)}\n`);
   for (const folder of ['srv/empty', 'mnt/empty', 'mnt/busy']) mkdirSync(join(image, folder));
+  buildAptRepository(join(image, 'repository'), PACKAGES);
   symlinkSync('target', join(image, 'srv/link'));
   symlinkSync('nowhere', join(image, 'srv/dangling'));
   command('chroot', [
@@ -104,6 +111,7 @@ export function buildImage(image: string, deb: string): void {
     'sh',
     '-ec',
     `chown 1:4 /srv/private /srv/folder; chmod 2750 /srv/private /srv/folder
+    dpkg --install /repository/*stock_1.deb
     rm -rf /etc/resolv.conf /etc/systemd/system/timers.target.wants
     # Most of the processor time goes into daemon-reload, which is quicker with fewer units.
     cd /usr/lib/systemd; rm -rf system-generators system/multi-user.target.wants system/getty.target.wants

@@ -6,7 +6,18 @@ const STATE = '/etc/pact/state';
 /** systemd keeps a link here for each unit that runs. */
 const INVOCATIONS = '/run/systemd/units';
 const FOLDERS = [
-  ...[STATE, INVOCATIONS, '/srv', '/srv/folder', '/opt', '/mnt', '/etc/site', '/etc/sysctl.d'],
+  ...[
+    STATE,
+    INVOCATIONS,
+    '/etc',
+    '/srv',
+    '/srv/rules',
+    '/srv/folder',
+    '/opt',
+    '/mnt',
+    '/etc/site',
+    '/etc/sysctl.d',
+  ],
   ...[
     '/etc/systemd/system',
     '/etc/systemd/system/multi-user.target.wants',

@@ -5,13 +5,22 @@ import type { TestNode } from './node.ts';
 export type NodeRecord = ReadonlyMap<string, string>;
 
 const FOLDERS = '/etc /srv /opt /mnt /root /home /usr/local /usr/lib/systemd/system /run/systemd/system';
+/** Their lines can change places, and the tools leave backups and locks. */
+const ACCOUNT_FILES = String.raw`/etc/\(passwd\|group\|g?shadow\|sub[ug]id\|\.pwd\)[^/]*`;
 /** pact-node's own notes change with each entry. */
-const FIND = `find ${FOLDERS} '(' -path /etc/pact/state -o -path /etc/pact/version ')' -prune -o`;
+const FIND = `find ${FOLDERS} '(' -path /etc/pact/state -o -path /etc/pact/version -o -regex '${ACCOUNT_FILES}' ')' -prune -o`;
 
 /** For each kind of fact, a command and the pattern of a name and a value in its output. */
 const SOURCES: Readonly<Record<string, readonly [string, RegExp]>> = {
   file: [`${FIND} -printf '%p\\t%y %m %U:%G %l\\n'`, /^(?<name>.*)\t(?<value>.*)$/gmu],
   content: [`${FIND} -type f -exec md5sum {} +`, /^(?<value>\w+) {2}(?<name>.*)$/gmu],
+  user: ['getent passwd', /^(?<name>.*?):x:(?<value>.*)$/gmu],
+  group: ['getent group', /^(?<name>.*?):x:(?<value>.*)$/gmu],
+  shadow: ['cut -d: -f1,2,8 /etc/shadow', /^(?<name>.*?):(?<value>.*)$/gmu],
+  package: [
+    "dpkg-query --show --showformat '${Package} ${db:Status-Status} ${Version}\\n'",
+    /^(?<name>\S+) (?<value>.*)$/gmu,
+  ],
   unit: [
     'systemctl list-units --plain --no-legend --full --type=service,socket,timer,path,mount,automount',
     /^(?!pact-node\.)(?<name>\S+) +(?<value>\S+ +\S+)/gmu,

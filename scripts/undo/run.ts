@@ -73,6 +73,7 @@ async function startAfresh(trial: Trial): Promise<NodeRecord> {
   const commit = ['commit', '-f', '-', '--format=json', `--vcluster=${HOME}`];
   // A new journal needs a moment to reach its feature level.
   await eventually(() => member.command(commit, JSON.stringify(STANDING)), 30_000);
+  await member.command(['policy', 'set', HOME, '--set=manage_packages=true']);
   await member.command(['node', 'assign', node.name, HOME]);
   await member.command(['node', 'register', node.name, `--mac=${node.mac}`]);
   await node.follow(member.address, readFileSync(ADMIN.PACT_CA, 'utf8'));

@@ -90,10 +90,13 @@ function wishOf({
   observed,
   scene: { state },
 }: PackageSight): { readonly version: string; readonly rank: number } | undefined {
-  const [role = '', isEnded] = [item.args[2], state.records.get(item.id)?.isEnded === true];
+  const [role = '', { isEnded = false, origin } = {}] = [item.args[2], state.records.get(item.id)];
   const original = state.originals.get(`${role} of ${name}`) as string | undefined;
   const former = original === NOT_INSTALLED ? undefined : original;
-  if (!isEnded) return version === ANY_VERSION ? { version, rank: 0 } : { version, rank: 3 };
+  if (!isEnded)
+    return version === ANY_VERSION
+      ? { version: (origin?.undoes === undefined ? undefined : former) ?? version, rank: 0 }
+      : { version, rank: 3 };
   if (role === 'presence' && original === NOT_INSTALLED) return { version: original, rank: 2 };
   return former === undefined || (role === 'presence' && observed.has(name))
     ? undefined

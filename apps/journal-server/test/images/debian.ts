@@ -1,0 +1,15 @@
+import { execFileSync } from 'node:child_process';
+import { cachedImage, SMALL_DEBIAN } from '../../../../scripts/cluster/debian.ts';
+import type { Image } from '../node/image.ts';
+
+const debian = cachedImage(SMALL_DEBIAN);
+
+/** Fills an image with Debian. No test changes /usr, so its files are shared. */
+export function installDebian({ root }: Image): void {
+  const script =
+    'for each in "$0"/*; do case $each in */usr) cp -al "$each" "$1" 2>/dev/null || cp -a "$each" "$1" ;; *) cp -a "$each" "$1" ;; esac; done';
+  execFileSync('sh', ['-ec', `${script}; chmod 755 "$1"; rm "$1/etc/apt/sources.list"`, debian, root]);
+}
+
+export const inside = ({ root }: Image, script: string): string =>
+  execFileSync('chroot', [root, 'sh', '-c', `(${script}) 2>&1 || :`], { encoding: 'utf8' }).trim();

@@ -1,0 +1,139 @@
+/** Packages with the real apt, and with the real dnf. */
+import { execFileSync } from 'node:child_process';
+import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { buildAptRepository, buildDnfRepository } from '../../../../scripts/lib/test-packages.ts';
+import { declaring } from '../node/declaring.ts';
+import { inside, installDebian } from './debian.ts';
+
+const { applies, commit, ends, image, name, pact } = declaring();
+const PACKAGES = [
+  ...['1-1', '2-1'].flatMap((version) => [
+    { name: 'libtool9', version },
+    {
+      name: 'tool',
+      version,
+      needs: `libtool9 = ${version}`,
+      files: { '/etc/tool.conf': 'of the package\n' },
+    },
+    { name: 'spare', version },
+  ]),
+  { name: 'plugin', version: '1-1', needs: 'libtool9' },
+];
+const installed = () =>
+  (existsSync(image().at('/opt')) ? readdirSync(image().at('/opt')) : [])
+    .map((each) => `${each} ${String(image().read(`/opt/${each}`))}`)
+    .join(', ');
+const manage = () => pact('policy', 'set', name(), '--set', 'manage_packages=true');
+
+describe.each(['apt', 'dnf'])('%s', { timeout: 240_000 }, (manager) => {
+  const repository = mkdtempSync(join(tmpdir(), 'pact-packages-'));
+  const byHand = (words: string) =>
+    manager === 'apt'
+      ? inside(image(), `apt-get update; apt-get --yes ${words}`)
+      : execFileSync(
+          'dnf',
+          [
+            `--installroot=${image().root}`,
+            `--setopt=pluginconfpath=${image().at('/etc/dnf/plugins')}`,
+            '--assumeyes',
+            ...words.replaceAll('=', '-').split(' '),
+          ],
+          { encoding: 'utf8', stdio: 'pipe' },
+        );
+
+  beforeAll(() => (manager === 'apt' ? buildAptRepository : buildDnfRepository)(repository, PACKAGES));
+  afterAll(() => rmSync(repository, { recursive: true }));
+  beforeEach(() => {
+    if (manager === 'apt') {
+      installDebian(image());
+      cpSync(repository, image().at('/repository'), { recursive: true });
+      image().put('/etc/apt/sources.list', 'deb [trusted=yes] file:/repository ./\n');
+    } else {
+      image().put(
+        '/etc/yum.repos.d/site.repo',
+        `[site]\nname=site\nbaseurl=file://${repository}\ngpgcheck=0\n`,
+      );
+      image().put(
+        '/etc/dnf/plugins/versionlock.conf',
+        `[main]\nenabled=1\nlocklist=${image().at('/etc/dnf/plugins/versionlock.list')}\n`,
+      );
+      image().put('/etc/dnf/plugins/versionlock.list', '');
+    }
+    byHand('install spare=1-1');
+  });
+
+  it('only compares by default, and earlier packages fail no other commit', async () => {
+    await commit({ packages: { tool: '1-1', spare: '2-1' } });
+    image().watch();
+    const set = (...args: string[]) =>
+      pact('set', ...args, '--vcluster', name(), '--wait', '--wait-timeout=1m');
+    expect(await set('files', '/etc/a', '--content=x')).toContain('applied on 1 of 1');
+    expect(await set('files', '/etc/b', '--content=x', '--rollout=1', '--healthy-for=1s')).toContain(
+      'complete',
+    );
+    expect(await ends('diff', 1)).toBe(
+      'differs: packages spare (has the version 1-1)\ndiffers: packages tool (is not installed)\n',
+    );
+    await commit({ remove: { packages: ['spare'] } }, `--node=${name()}`);
+    expect(await ends('apply', 1)).toContain(
+      'packages spare (is installed: the policy does not manage packages)',
+    );
+    expect(installed()).toBe('spare 1-1');
+  });
+
+  it('installs, pins and removes before the files, and goes back step by step', async () => {
+    await manage();
+    const undoFirst = await applies({
+      packages: { tool: '1' },
+      remove: { packages: ['spare'] },
+      files: { '/etc/tool.conf': { content: 'declared' } },
+    });
+    if (manager === 'apt') expect(inside(image(), 'grep -c ^Start-Date /var/log/apt/history.log')).toBe('2');
+    else expect(byHand('history list').match(/^ +\d+ \|/gmu)).toHaveLength(2);
+    byHand(manager === 'apt' ? 'upgrade' : 'upgrade --nobest');
+    expect(installed()).toBe('libtool9 1-1, tool 1-1');
+    await pact('unset', 'files', '/etc/tool.conf', '--vcluster', name());
+    await applies({ packages: { plugin: '*' } });
+    expect(image().read('/etc/tool.conf')).toBe('of the package');
+    const undoUpdate = await applies({ packages: { tool: '2-1' } });
+    expect(installed()).toBe('libtool9 2-1, plugin 1-1, tool 2-1');
+    await undoUpdate();
+    expect(installed()).toBe('libtool9 1-1, plugin 1-1, tool 1-1');
+    await pact('unset', 'packages', 'tool', '--vcluster', name());
+    await ends('apply', 0);
+    expect(installed()).toBe('libtool9 1-1, plugin 1-1');
+    await undoFirst();
+    expect([installed(), image().read('/etc/tool.conf')]).toEqual(['spare 1-1', undefined]);
+  });
+
+  it('returns to the former version if any version is declared again', async () => {
+    await manage();
+    await applies({ packages: { spare: '*' } });
+    for (const [change, result] of [
+      [{ packages: { spare: '2*' } }, 'spare 2-1'],
+      [{ remove: { packages: ['spare'] } }, ''],
+    ] as const) {
+      const undo = await applies(change);
+      expect(installed()).toBe(result);
+      await undo();
+      expect(installed()).toBe('spare 1-1');
+    }
+  });
+
+  it('refuses a removal that takes others with it, and a commit with an unknown package', async () => {
+    byHand('install plugin');
+    await manage();
+    await commit({ remove: { packages: ['libtool9'] } });
+    expect(await ends('apply', 1)).toContain(
+      'packages libtool9 (failed: that would remove other packages: plugin)',
+    );
+    await commit({ packages: { tool: '*', 'plug.n': '*' } });
+    expect(await ends('apply', 1)).toMatch(/packages tool \(failed: .*plug\.n/u);
+    await commit({ packages: { spare: '2-1' } });
+    await ends('apply', 1);
+    expect(installed()).toBe('libtool9 2-1, plugin 1-1, spare 2-1');
+  });
+});

@@ -1,0 +1,66 @@
+/** Builds small packages and their repositories for tests. */
+import { execFileSync } from 'node:child_process';
+import { hash } from 'node:crypto';
+import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+
+export interface TestPackage {
+  readonly name: string;
+  readonly version: string;
+  /** A name, or `NAME = VERSION`. */
+  readonly needs?: string;
+  /** Each package also has `/opt/NAME` with its version. Files in `/DEBIAN` are its scripts. */
+  readonly files?: Readonly<Record<string, string>>;
+}
+
+/** Returns the paths. */
+function writeTree(tree: string, { name, version, files }: TestPackage): readonly string[] {
+  rmSync(tree, { recursive: true, force: true });
+  return Object.entries({ [`/opt/${name}`]: `${version}\n`, ...files }).map(([path, text]) => {
+    mkdirSync(dirname(tree + path), { recursive: true });
+    writeFileSync(tree + path, text, { mode: text.startsWith('#!') ? 0o755 : 0o644 });
+    return path;
+  });
+}
+
+export function buildAptRepository(folder: string, packages: readonly TestPackage[]): void {
+  const tree = join(folder, 'tree');
+  const index = packages.map((each) => {
+    const { name, version, needs, files = {} } = each;
+    const depends = needs === undefined ? '' : `Depends: ${needs.replace(/= .*/u, '($&)')}\n`;
+    const control = `Package: ${name}\nVersion: ${version}\nArchitecture: all\nMaintainer: root\n${depends}Description: for tests\n`;
+    const conffiles = Object.keys(files)
+      .flatMap((path) => (path.startsWith('/etc/') ? `${path}\n` : []))
+      .join('');
+    writeTree(tree, {
+      ...each,
+      files: { ...files, '/DEBIAN/control': control, '/DEBIAN/conffiles': conffiles },
+    });
+    const file = `${name}_${version}.deb`;
+    execFileSync('dpkg-deb', ['--build', '-Znone', tree, join(folder, file)]);
+    const bytes = readFileSync(join(folder, file));
+    return `${control}Filename: ./${file}\nSize: ${bytes.length}\nSHA256: ${hash('sha256', bytes)}\n`;
+  });
+  writeFileSync(join(folder, 'Packages'), index.join('\n'));
+}
+
+export function buildDnfRepository(folder: string, packages: readonly TestPackage[]): void {
+  const [tree, spec] = [join(folder, 'tree'), join(folder, 'package.spec')];
+  for (const each of packages) {
+    const [version = '', release = ''] = each.version.split('-');
+    const paths = writeTree(tree, each).map((path) =>
+      path.startsWith('/etc/') ? `%config(noreplace) ${path}` : path,
+    );
+    const requires = each.needs === undefined ? '' : `Requires: ${each.needs}\n`;
+    writeFileSync(
+      spec,
+      `Name: ${each.name}\nVersion: ${version}\nRelease: ${release}\nBuildArch: noarch\nSummary: for tests\nLicense: none\n${requires}%description\n%files\n${paths.join('\n')}\n`,
+    );
+    execFileSync(
+      'rpmbuild',
+      ['-bb', '--buildroot', tree, '--define', `_topdir ${folder}`, '--dbpath', join(folder, 'db'), spec],
+      { stdio: 'pipe' },
+    );
+  }
+  execFileSync('createrepo_c', [folder]);
+}
