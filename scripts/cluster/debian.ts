@@ -31,9 +31,9 @@ export function installPackages(packages: readonly string[]): void {
   command('apt-get', ['install', '--yes', '-qq', '--no-install-recommends', ...packages], { env });
 }
 
-/** Returns the folder with the guide's Debian and nftables, before it gets pact-node. */
+/** Returns the folder with the guide's Debian and two more packages, before it gets pact-node. */
 export function baseImage(): string {
-  return cachedImage(guideBlock(BASE_IMAGE).replace('--include=', '--include=nftables,'));
+  return cachedImage(guideBlock(BASE_IMAGE).replace('--include=', '--include=nftables,ca-certificates,'));
 }
 
 /** Returns the folder `image` that the script builds. It is built once, so do not change it. */

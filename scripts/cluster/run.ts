@@ -11,6 +11,7 @@ import { ROLLOUTS } from './rollouts.ts';
 import { RUNNING_NODES } from './running-nodes.ts';
 import { enterSandbox } from './sandbox.ts';
 import { CHANGES, FIRST_START, POWER_CUT } from './scenarios.ts';
+import { SITE_LIFE } from './site-life.ts';
 import { VERDICTS } from './verdicts.ts';
 import { VM_LEASE, VM_NODE, vmChecks } from './vm-checks.ts';
 import { VirtualMachine } from './vm.ts';
@@ -25,7 +26,7 @@ const CHECKS = Object.entries({
   ...FIRST_START,
   ...CHANGES,
   // Without KVM, each commit takes the virtual machine a minute.
-  ...(vm ? {} : { ...WAYS_BACK, ...VERDICTS, ...ROLLOUTS, ...RUNNING_NODES }),
+  ...(vm ? {} : { ...WAYS_BACK, ...VERDICTS, ...SITE_LIFE, ...ROLLOUTS, ...RUNNING_NODES }),
   ...POWER_CUT,
   ...(vm && vmChecks(vm)),
 }).filter(([title]) => title in FIRST_START || options.only.test(title));
