@@ -14,7 +14,9 @@ const OPTIONS = [
 ].map((option) => `--setopt=${option}`);
 
 const optionsOf = ({ root }: Host): readonly string[] =>
-  root === '' ? OPTIONS : [...OPTIONS, `--installroot=${root}`];
+  root === ''
+    ? OPTIONS
+    : [...OPTIONS, `--installroot=${root}`, `--setopt=pluginconfpath=${root}/etc/dnf/plugins`];
 const ask = (host: Host, args: readonly string[]): Promise<ProgramResult> =>
   runProgram('dnf', [...optionsOf(host), ...args], { timeoutMs: 300_000, isForSystem: true });
 const errorsIn = (output: string): string | undefined =>
@@ -91,8 +93,11 @@ export const dnf: PackageManager = {
       // A new kernel displaces the oldest one.
       else if (/^(?:erased|obsoleted)/u.test(fate) && !changes.has(name)) changes.set(name, NOT_INSTALLED);
     }
-    const errors = errorsIn(output);
-    if (errors !== undefined || changes.size === 0) throw new Error(errors ?? output.slice(-300));
+    // dnf also prints errors for a repository that it can skip.
+    const planned = [...changes.keys()].map(withoutArchitecture);
+    const missing = [...wishes.keys()].find((name) => !planned.includes(withoutArchitecture(name)));
+    if (missing !== undefined)
+      throw new Error(`dnf cannot change ${missing}: ${errorsIn(output) ?? output.slice(-300)}`);
     return {
       changes,
       run: async () =>
