@@ -74,7 +74,7 @@ export const SITE_LIFE: Checks = {
   async 'site: a user joins, runs a job, leaves, and cannot log in'(cluster) {
     const { admin } = cluster;
     const asGuest = (script: string): Promise<string> =>
-      admin.run(`ssh -i guest guest@ctl1 ${quoted(script)}`);
+      admin.run(`ssh -o LogLevel=info -i guest guest@ctl1 ${quoted(script)}`);
     const declare =
       'pact-journal set users guest --uid 4001 --groups sudo --ssh-key "$(cat guest.pub)" --global --wait';
     await admin.run(`ssh-keygen -q -t ed25519 -N '' -f guest; ${declare}`);
