@@ -141,7 +141,7 @@ export const SITE_LIFE: Checks = {
       await set('set packages site-agent 1');
       await assert.rejects(
         set(`set packages site-agent 2 ${ROLLOUT}`),
-        /cpu001: failed: site-agent\.service does not run[^]*undone on 1 of 1/u,
+        /undone on 1 of 1\s+cpu001: failed: site-agent\.service does not run/u,
       );
       assert.equal(requests.filter((name) => name === 'site-agent_2.deb').length, 1);
       await reboot(cluster, 'cpu002');
