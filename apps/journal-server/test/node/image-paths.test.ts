@@ -97,8 +97,8 @@ it.each([{ lines: ['b=2'], replaces: ['^b='] }, { block: 'a=1' }])(
 
 it('a link replaces a directory, which returns with its files', async () => {
   image().put('/var/spool/cron/root', 'job');
-  const undo = await applies(file({ link: '../shared' }, '/var/spool/cron'));
-  expect(readlinkSync(image().at('/var/spool/cron'))).toBe('../shared');
+  const undo = await applies(file({ link: '../common' }, '/var/spool/cron'));
+  expect(readlinkSync(image().at('/var/spool/cron'))).toBe('../common');
   await undo();
   expect([image().read('/var/spool/cron/root'), readdirSync(image().at('/var/spool'))]).toEqual([
     'job',

@@ -3,7 +3,7 @@
  * of a killed one, or takes it back.
  */
 import { isCheck } from '../kinds/commands/declared.ts';
-import { NotApplied, type Scene } from '../kinds/kind.ts';
+import { groupedBy, NotApplied, type Scene } from '../kinds/kind.ts';
 import { NO_SUCH_UNIT } from '../kinds/unit.ts';
 import { copyOriginals } from '../kinds/paths/originals.ts';
 import { isPath, typeNamed } from '../kinds/table.ts';
@@ -115,7 +115,7 @@ export class Executor {
   /** Runs the steps of one stage. Call `recordIntent` first. */
   async run(steps: readonly PlannedStep[]): Promise<void> {
     const changes = steps.filter(({ action }) => action !== 'accept');
-    for (const [kind, ofKind] of Map.groupBy(changes, ({ finding }) => typeNamed(finding.item.type).kind)) {
+    for (const [kind, ofKind] of groupedBy(changes, ({ finding }) => typeNamed(finding.item.type).kind)) {
       const reasons = await kind
         .changeTogether?.(ofKind.map(({ finding }) => finding.sight))
         .catch((error: unknown) => ({ get: () => `failed: ${messageOf(error)}` }));

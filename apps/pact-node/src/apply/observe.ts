@@ -1,7 +1,7 @@
 /** Compares items with the node. It changes nothing. */
 import type { BundleItem } from '../bundle/bundle.ts';
-import { differenceOf, type Circumstances, type Scene, type Sight } from '../kinds/kind.ts';
-import { typeNamed, type AnyKind } from '../kinds/table.ts';
+import { differenceOf, groupedBy, type Circumstances, type Scene, type Sight } from '../kinds/kind.ts';
+import { typeNamed } from '../kinds/table.ts';
 import { messageOf } from '../messages.ts';
 
 export interface ItemFinding extends Circumstances {
@@ -17,11 +17,7 @@ export async function observe(
   scene: Scene,
   items: readonly BundleItem[],
 ): Promise<ReadonlyMap<string, ItemFinding>> {
-  const byKind = new Map<AnyKind, BundleItem[]>();
-  for (const item of items) {
-    const { kind } = typeNamed(item.type);
-    if (byKind.get(kind)?.push(item) === undefined) byKind.set(kind, [item]);
-  }
+  const byKind = groupedBy(items, ({ type }) => typeNamed(type).kind);
   const findings = new Map<string, ItemFinding>();
   const fail = (item: BundleItem, error: unknown): void => {
     const obstacle = `failed: ${messageOf(error)}`;

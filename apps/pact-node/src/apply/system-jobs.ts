@@ -11,23 +11,29 @@ import { hasProgram, mustRun, runProgram } from '../system/programs.ts';
 import { isOwnUnit } from '../units/memory.ts';
 import { systemctl } from '../units/systemd.ts';
 
-async function createUsers(host: Host): Promise<void> {
-  if (!host.isRoot || !hasProgram('systemd-sysusers')) return;
-  await mustRun('systemd-sysusers', host.root === '' ? [] : [`--root=${host.root}`]).catch((error: unknown) =>
-    say(`systemd-sysusers failed: ${messageOf(error)}`),
+/** Covers the lines that no item has, and images without useradd. The items report what has failed. */
+async function createUsers({ host, bundle }: Scene): Promise<void> {
+  // On a running system, the files of the image would bring absent users back.
+  const files = bundle.items.flatMap(({ jobs, args: [path = ''] }) =>
+    host.isLive && jobs.includes('system/users') && path.endsWith('.conf') && existsSync(path) ? path : [],
+  );
+  if ((host.isLive && files.length === 0) || !host.isRoot || !hasProgram('systemd-sysusers')) return;
+  await mustRun('systemd-sysusers', host.root === '' ? files.sort() : [`--root=${host.root}`]).catch(
+    (error: unknown) => say(`systemd-sysusers failed: ${messageOf(error)}`),
   );
   for (const name of ['passwd', 'group', 'shadow', 'gshadow'])
     for (const suffix of ['', '-']) touch(host, `/etc/${name}${suffix}`);
 }
 
 /** Runs the chosen ones, each once, and removes them from the state. Returns true if there was one. */
-export async function runSystemJobs({ host, state }: Scene, isDue: (job: Job) => boolean): Promise<boolean> {
+export async function runSystemJobs(scene: Scene, isDue: (job: Job) => boolean): Promise<boolean> {
+  const { host, state } = scene;
   const due = [...state.jobs].filter(
     ([, job]) => (job.verb === 'system' || job.verb === 'sysctl') && isDue(job),
   );
   const has = (name: string): boolean =>
     due.some(([, { verb, target }]) => verb === 'system' && target === name);
-  if (has('users')) await createUsers(host);
+  if (has('users')) await createUsers(scene);
   if (host.hasSystemd) {
     if (has('units')) await runProgram('systemctl', ['daemon-reload']);
     if (has('network')) await reloadNetwork();

@@ -25,6 +25,16 @@ export function cached<Key extends object, Value>(read: (key: Key) => Value): (k
   };
 }
 
+export function groupedBy<Value, Key>(
+  values: readonly Value[],
+  keyOf: (value: Value) => Key,
+): ReadonlyMap<Key, readonly Value[]> {
+  const groups = new Map<Key, Value[]>();
+  for (const value of values)
+    if (groups.get(keyOf(value))?.push(value) === undefined) groups.set(keyOf(value), [value]);
+  return groups;
+}
+
 /** One comparison per declared field. It returns how the node differs, or undefined. The first difference is reported. */
 export type Comparisons<Declared, Observed> = {
   readonly [Field in keyof Declared]-?: (declared: Declared[Field], observed: Observed) => string | undefined;

@@ -24,7 +24,7 @@ export function rowsOf(host: Host, table: AccountTable): AccountRows {
   return rows;
 }
 
-/** Returns those of these accounts that only a service such as LDAP has. */
+/** Returns the named accounts that only a service such as LDAP has. */
 export async function remoteRows(
   host: Host,
   table: AccountTable,

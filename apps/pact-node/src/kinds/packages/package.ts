@@ -8,7 +8,7 @@ import type { Host } from '../../system/host.ts';
 import { isDeclaredOff, isOwnUnit } from '../../units/memory.ts';
 import { isTask, listUnits, showUnits } from '../../units/systemd.ts';
 import { runProgram } from '../../system/programs.ts';
-import { LATER, NotApplied, unless, type ItemKind, type Scene, type Sight } from '../kind.ts';
+import { groupedBy, LATER, NotApplied, unless, type ItemKind, type Scene, type Sight } from '../kind.ts';
 import { apt } from './apt.ts';
 import { dnf } from './dnf.ts';
 import { versionIn } from './history.ts';
@@ -222,7 +222,7 @@ export const packageKind: ItemKind<PackageSight['declared'], InstalledPackages, 
     if (!host.isRoot || host.isOffline)
       throw new Error('only root on the running system or in an image can change packages');
     // The packages of one commit change together. At a boot, one missing package must not keep all others away.
-    const groups = Map.groupBy(due, ([name, [sight]]) => (host.isBooting ? name : sinceOf(sight)));
+    const groups = groupedBy(due, ([name, [sight]]) => (host.isBooting ? name : sinceOf(sight)));
     const reasons = await change(
       newest,
       Array.from(groups.values(), (group) => new Map(group.map(([name, [, version]]) => [name, version]))),

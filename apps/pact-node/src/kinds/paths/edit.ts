@@ -113,7 +113,7 @@ async function write(
   syncPath(dirname(file));
 }
 
-/** Arguments: those of a file, and the rules as JSON. The mode and each part of the owner can be empty. */
+/** Arguments: as for a file, and the rules as JSON. The mode and each part of the owner can be empty. */
 export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null> = {
   declare({ args: [path = '', sha256 = '', mode = '', owner = '', , json = ''] }, { bundle }) {
     const [rules, content] = [
