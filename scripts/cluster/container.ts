@@ -17,6 +17,8 @@ const OPTIONS = [
 ];
 /** Only the sysctls of the container's own network are writable. */
 const ENVIRONMENT = { ...process.env, SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'network' };
+/** With --keep-unit, systemd-nspawn leaves the reboot of a container to its caller. */
+const REBOOT_STATUS = 133;
 
 export class Container implements Machine {
   readonly consoleLog: string;
@@ -56,6 +58,12 @@ export class Container implements Machine {
       '--boot',
     ];
     this.#nspawn = startLogged(this.consoleLog, 'sh', args, { env: ENVIRONMENT });
+    this.#nspawn.once('exit', (status) => {
+      if (status !== REBOOT_STATUS) return;
+      ip(`link delete ${name}`);
+      ip(`netns delete ${name}`);
+      void this.powerOn({ keepDisk });
+    });
   }
 
   async powerOff(): Promise<void> {

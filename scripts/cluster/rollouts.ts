@@ -25,17 +25,7 @@ export const ROLLOUTS: Checks = {
     cluster,
   ) {
     const { admin, members } = cluster;
-    const guide = readFileSync(join(root, 'docs/guides/rollouts.md'), 'utf8');
-    const [idle = '', resume = ''] = Array.from(
-      guide.matchAll(/^```sh\n(#![^`]*)```$/gmu),
-      ([, text]) => text,
-    );
-    const files = Object.entries({ idle, resume }).map(
-      ([name, content]) =>
-        `"/etc/pact/hooks/${name}" = { mode = "0755", content = ${JSON.stringify(content)} }`,
-    );
-    const hooks = quoted(['[files]', ...files].join('\n'));
-    await admin.run(`printf '%s\\n' ${hooks} | pact-journal commit -f - --format toml --global --wait`);
+    await declareHooks(cluster);
     let leader = '';
     await checkUndone(cluster, async () => {
       // This job keeps the wave open until the leader is dead.
@@ -63,7 +53,19 @@ export const ROLLOUTS: Checks = {
   },
 };
 
-async function startJob(cluster: Cluster, node: NodeName): Promise<string> {
+/** Declares the hooks of the guide, which drain and resume a node. */
+export async function declareHooks({ admin }: Cluster): Promise<void> {
+  const guide = readFileSync(join(root, 'docs/guides/rollouts.md'), 'utf8');
+  const [idle = '', resume = ''] = Array.from(guide.matchAll(/^```sh\n(#![^`]*)```$/gmu), ([, text]) => text);
+  const files = Object.entries({ idle, resume }).map(
+    ([name, content]) =>
+      `"/etc/pact/hooks/${name}" = { mode = "0755", content = ${JSON.stringify(content)} }`,
+  );
+  const hooks = quoted(['[files]', ...files].join('\n'));
+  await admin.run(`printf '%s\\n' ${hooks} | pact-journal commit -f - --format toml --global --wait`);
+}
+
+export async function startJob(cluster: Cluster, node: NodeName): Promise<string> {
   const job = await cluster.admin.on('ctl1', `sbatch --parsable -o /dev/null -w ${node} --wrap "sleep 1d"`);
   await eventually(() => assertOn(cluster, [node], 'pgrep -xfc "sleep 1d"', '1'));
   return job;

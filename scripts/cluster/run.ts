@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { Admin } from './admin.ts';
 import type { Cluster } from './cluster.ts';
 import { Container } from './container.ts';
+import { HARDWARE, REBOOTS } from './hardware.ts';
 import { Members } from './members.ts';
 import { NODE_NAMES, NODES, startDhcp, startNetwork, type NodeName } from './network.ts';
 import { readOptions } from './options.ts';
@@ -27,6 +28,8 @@ const CHECKS = Object.entries({
   ...CHANGES,
   // Without KVM, each commit takes the virtual machine a minute.
   ...(vm ? {} : { ...WAYS_BACK, ...VERDICTS, ...SITE_LIFE, ...ROLLOUTS, ...RUNNING_NODES }),
+  ...HARDWARE,
+  ...(vm ? {} : REBOOTS),
   ...POWER_CUT,
   ...(vm && vmChecks(vm)),
 }).filter(([title]) => title in FIRST_START || options.only.test(title));

@@ -28,6 +28,8 @@ export type Subcommand = (typeof COMMANDS)[number];
 
 export interface Invocation {
   readonly host: Host;
+  /** True also for `--root /`. */
+  readonly hasRootOption?: boolean;
   readonly config: string | undefined;
   readonly bundle: string | undefined;
   /** Absolute, and without the root. Links are not resolved. */
@@ -66,7 +68,10 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
   const host = hostAt(root, { isOffline, isBooting: command === 'boot' });
   const [config, bundle] = [values.get('--config'), values.get('--bundle')];
   const [message, tokenFile] = [values.get('--message'), values.get('--token-file')];
-  return [command, { host, config, bundle, paths, message, tokenFile, access }];
+  return [
+    command,
+    { host, hasRootOption: args.includes('--root'), config, bundle, paths, message, tokenFile, access },
+  ];
 }
 
 function commandOf(name: string, paths: readonly string[]): Subcommand {

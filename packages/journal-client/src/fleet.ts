@@ -3,6 +3,7 @@ import type { Calls } from './calls.ts';
 import type { CallOptions } from './options.ts';
 
 const fleet = journal.FleetServiceDefinition;
+const hardware = journal.HardwareServiceDefinition;
 
 /** The calls about the conditions of compute nodes. They need a server of version 0.4.0. */
 export class FleetCalls {
@@ -29,6 +30,22 @@ export class FleetCalls {
       yield page;
       after = page.next;
     } while (after !== undefined);
+  }
+
+  /** @internal */
+  facts(): AsyncIterable<journal.NodesWithFacts> {
+    return this.#calls.list('listing hardware facts', hardware.listFacts, {}, {}, ({ groups }) => groups);
+  }
+
+  /** @internal */
+  async unknownMachines(): Promise<readonly journal.UnknownMachine[]> {
+    const call = { doing: 'listing unknown machines', repeat: 'read' } as const;
+    return await this.#calls.unary(
+      hardware.listUnknownMachines,
+      { onlyThisMember: false },
+      call,
+      ({ machines }) => machines,
+    );
   }
 
   async explain(nodeId: string, options: CallOptions = {}): Promise<journal.ExplainNodeResponse> {

@@ -135,6 +135,8 @@ export { rolloutName, stepIn } from './parse/step-in.ts';
 /** @internal */
 export { RolloutTrials } from './rollouts/trials.ts';
 /** @internal */
+export { wayBackSteps } from './rollouts/way-back.ts';
+/** @internal */
 export { OUTPUT_LENGTH_MAX, parseRolloutPlan, usesRollouts } from './parse/rollout.ts';
 /** @internal */
 export { journalOfWave, stagedJournal } from './staged-journal.ts';

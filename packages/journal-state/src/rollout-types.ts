@@ -5,6 +5,8 @@ import type { ComputeNodeId } from './basic-types.ts';
 export interface RolloutPlan {
   /** How long each node must stay healthy. */
   readonly healthy_seconds: number;
+  /** Each node drains and reboots. It has `boot_seconds` to come back. */
+  readonly reboot?: { readonly boot_seconds: number; readonly max_down: number };
   /** A node that no member has seen for this long is silent. */
   readonly silent_seconds: number;
   /** How long a wave can take, in addition to `healthy_seconds`. */
@@ -21,15 +23,18 @@ export interface RolloutFailure {
 
 /** What happens to a rollout after its start. @internal */
 export interface RolloutStep {
+  /** For `wave` and `reboot`: the boot that each node must end, in the order of the nodes that are not off. */
+  readonly boots?: readonly string[];
   /** For `undo`. */
   readonly failures?: readonly RolloutFailure[];
   /** The entry that has started the rollout. */
   readonly id: number;
   /** For `wave`: its nodes that were not connected. Their silence is no failure. Sorted. */
   readonly off?: readonly ComputeNodeId[];
-  /** For `undo`. */
+  /** For `undo`, and for a `settle` that a person has caused. */
   readonly reason?: string;
-  readonly step: 'wave' | 'pause' | 'resume' | 'complete' | 'undo';
+  /** After the undo of a rollout with reboots, `reboot` lets some nodes reboot again, and `settle` ends this. */
+  readonly step: 'wave' | 'pause' | 'resume' | 'complete' | 'undo' | 'reboot' | 'settle';
 }
 
 /** The part of an entry that belongs to a rollout. @internal */
@@ -62,6 +67,8 @@ export interface RolloutStatus {
   readonly undo?: {
     readonly confirmed: number;
     readonly total: number;
+    /** The nodes still reboot into the old configuration. */
+    readonly rebooting?: true;
     readonly others: readonly { readonly reason: string; readonly count: number; readonly names: string }[];
   };
   /** The affected nodes, by state and output. After the end: those that have failed, or all of a complete rollout. */

@@ -23,6 +23,7 @@ export interface Parts
       BootParts,
       | 'nodeView'
       | 'undos'
+      | 'hardware'
       | 'overlays'
       | 'bootServer'
       | 'addresses'

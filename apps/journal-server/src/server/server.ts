@@ -216,6 +216,7 @@ export class RunningServer {
     this.#watchMembership(membership, parts);
     parts.metrics.snapshotOf(await group.snapshotTimeMs());
     await parts.secrets.start();
+    await parts.hardware.start(this.#signal);
     await this.#listen(parts, security);
     void parts.undos.run(this.#signal);
     if (membership.state !== 'removed') parts.clientPort.health.setServing(true);
@@ -344,7 +345,7 @@ export class RunningServer {
     parts?.waits.close();
     parts?.earlyRendering.close();
     await Promise.race([
-      parts?.enrollment.close(),
+      Promise.all([parts?.enrollment.close(), parts?.hardware.save()]),
       new Promise((resolve) => setTimeout(resolve, RECORD_MS_MAX).unref()),
     ]);
     // First transfer leadership, so that clients find the new leader while this member still responds.

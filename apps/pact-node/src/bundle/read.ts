@@ -50,6 +50,7 @@ function parseHeader(text: string): BundleHeader {
   const [id = 0, healthySeconds = 0] = field('rollout').split(' ').map(Number);
   const names = new Set(field('changes').match(/\S+/gu)?.map(decodeURIComponent));
   const rollout = { id, healthySeconds, ...(fields.has('changes') ? { names } : {}) };
+  const [entry, phase = '', boot] = field('reboot').split(' ');
   return {
     node: field('node'),
     sequence: Number(field('sequence')),
@@ -60,6 +61,10 @@ function parseHeader(text: string): BundleHeader {
     managesPackages: field('packages') === 'manage',
     ...(fields.has('peers') ? { peers: Number(field('peers')) } : {}),
     recordedGroups: field('record').match(/\S+/gu) ?? undefined,
+    ...(fields.has('gpus') && {
+      gpus: JSON.parse(decodeURI(field('gpus'))) as NonNullable<BundleHeader['gpus']>,
+    }),
+    ...(boot ? { reboot: { id: Number(entry), phase, boot } } : {}),
     ...(field('rollout') === '' ? {} : { rollout }),
   };
 }

@@ -2,11 +2,12 @@
 import { rmSync } from 'node:fs';
 import { differenceLines, type RunOutcome } from '../apply/outcome.ts';
 import { runOwnJobs } from '../apply/system-jobs.ts';
-import type { BundleHeader } from '../bundle/bundle.ts';
+import type { Bundle, BundleHeader } from '../bundle/bundle.ts';
 import { loadStored } from '../bundle/store.ts';
 import { appliedRollout, applyDownload, firstEntry } from '../follow/configuration.ts';
 import { JournalContact } from '../follow/contact.ts';
 import { hasHook, IdleHook, resumeNode } from '../follow/hooks.ts';
+import { Rebooter } from '../follow/reboot.ts';
 import { settleTrial } from '../follow/rescue.ts';
 import { loadTrials } from '../follow/trial.ts';
 import { checkHeader, checkWave, type WaveCheck } from '../follow/wave.ts';
@@ -54,6 +55,7 @@ function problemsOf({ differences }: RunOutcome): string {
 class Watcher {
   readonly #contact: JournalContact;
   readonly #host: Host;
+  readonly #rebooter: Rebooter;
   #retrySeconds = FIRST_RETRY_SECONDS;
   #printed = '';
   #idle: IdleHook | undefined;
@@ -65,6 +67,7 @@ class Watcher {
   constructor(invocation: Invocation) {
     this.#contact = new JournalContact(invocation);
     this.#host = invocation.host;
+    this.#rebooter = new Rebooter(invocation);
   }
 
   async run(): Promise<never> {
@@ -93,6 +96,7 @@ class Watcher {
     });
     if (download === undefined) return undefined;
     const { header } = download.bundle;
+    await this.#rebooter.notice(header);
     const busy = await this.#whileBusy(header, stored?.bundle.header.sequence);
     if (busy !== undefined) return busy;
 
@@ -122,7 +126,7 @@ class Watcher {
     this.#printDifferences(header, outcome);
     const isReported = await this.#contact.report(outcome.differences);
     if (outcome.hasOwnJobs && !this.#isEmergency) await runOwnJobs(host);
-    return this.#pauseAfter(header, outcome, isReported);
+    return this.#pauseAfter(download.bundle, outcome, isReported);
   }
 
   /** Returns undefined when the node can apply the bundle. */
@@ -155,6 +159,10 @@ class Watcher {
     };
   }
 
+  #prolongTrial(): void {
+    this.#trialEnds = Math.max(this.#trialEnds, process.uptime() + 2 * FIRST_RETRY_SECONDS);
+  }
+
   #printDifferences({ mode }: BundleHeader, { differences }: RunOutcome): void {
     // systemd reads <4> as a warning.
     const text = differenceLines(differences)
@@ -164,20 +172,35 @@ class Watcher {
     this.#printed = digestOf(mode + text);
   }
 
-  async #pauseAfter(
-    { stamp, sequence, rollout }: BundleHeader,
-    outcome: RunOutcome,
-    isReported: boolean,
-  ): Promise<Pause> {
+  async #pauseAfter(bundle: Bundle, outcome: RunOutcome, isReported: boolean): Promise<Pause> {
     const host = this.#host;
+    const { stamp, sequence, rollout, reboot } = bundle.header;
     const problems = this.#isEmergency
       ? `${String(sequence)} the node has an emergency`
       : problemsOf(outcome);
     const progress = { stamp, applied: sequence, problems, rollout: '', booted: firstEntry(host) };
+    if (reboot !== undefined && !this.#isEmergency) {
+      let check = await this.#rebooter.advance(reboot, bundle, outcome);
+      const { signal } = this.#rebooter;
+      const seconds = check.state === 'checking' && rollout && !signal ? 3 : 15;
+      if (check.state !== 'passed') this.#prolongTrial();
+      // An undo cannot be undone, so the node tries again.
+      if (check.state === 'failed' && rollout === undefined) {
+        const failure = {
+          name: 'reboot',
+          reason: `failed: ${check.text.replaceAll('\n', ' ')}`,
+          origin: { since: reboot.id },
+        };
+        progress.problems = problemsOf({ ...outcome, differences: [failure, ...outcome.differences] });
+        check = { state: 'checking', text: '' };
+      }
+      return { progress: { ...progress, rollout: checkHeader(reboot.id, check) }, seconds, signal };
+    }
+    if (this.#rebooter.isShuttingDown) return { progress, seconds: 15 };
     if (rollout !== undefined && !this.#isEmergency) {
       const check = await checkWave(host, rollout, outcome);
       if (check.state === 'passed') await resumeNode(host);
-      else this.#trialEnds = Math.max(this.#trialEnds, process.uptime() + 2 * FIRST_RETRY_SECONDS);
+      else this.#prolongTrial();
       return {
         progress: { ...progress, rollout: checkHeader(rollout.id, check) },
         seconds: check.state === 'checking' ? 3 : 15,

@@ -10,6 +10,7 @@ import { say } from '../messages.ts';
 import { readLines } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { withLock } from '../system/lock.ts';
+import { gpuDifferences } from './gpus.ts';
 import { saveNetwork } from './network-snapshot.ts';
 import { beginTrial, inForce, loadTrials, runsUnits, saveTrials, withheldDifferences } from './trial.ts';
 
@@ -33,7 +34,8 @@ export const appliedRollout = ({ state }: Host): number | undefined => numberIn(
 export async function runBundle(host: Host, bundle: Bundle, options: ConvergeOptions): Promise<RunOutcome> {
   const trials = loadTrials(host);
   const outcome = await converge(host, inForce(bundle, trials), options);
-  return { ...outcome, differences: [...withheldDifferences(trials), ...outcome.differences] };
+  const gpus = await gpuDifferences(host, bundle.header);
+  return { ...outcome, differences: [...withheldDifferences(trials), ...outcome.differences, ...gpus] };
 }
 
 function noteRollout(host: Host, id: number | undefined): void {

@@ -1,5 +1,6 @@
 /** The way to the journal, by the present settings. A change can replace them. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { formatFacts, readFacts } from '@pact-journal/host-capture/internal/readers';
 import { sortedOnce, type Difference } from '../apply/outcome.ts';
 import { VERSION_PATH } from '../apply/plan.ts';
 import type { Invocation } from '../invocation.ts';
@@ -13,6 +14,8 @@ import type { Host } from '../system/host.ts';
 /** The limits of the journal for one report. */
 const REPORTED_NAMES_MAX = 100;
 const REPORTED_BYTES_MAX = 16_384;
+/** In a rollout, the node reports every few seconds. It reads its hardware less often. */
+const FACTS_SECONDS = 60;
 
 interface OpenContact {
   readonly journal: Journal;
@@ -45,6 +48,7 @@ export class JournalContact {
   readonly #invocation: Invocation;
   readonly host: Host;
   #open: OpenContact | undefined;
+  #factsDue = 0;
 
   constructor(invocation: Invocation) {
     this.#invocation = invocation;
@@ -73,6 +77,11 @@ export class JournalContact {
     }
   }
 
+  #facts(): string | undefined {
+    const facts = process.uptime() >= this.#factsDue ? readFacts(this.host.root) : undefined;
+    return facts && formatFacts(facts);
+  }
+
   /** Returns false if the journal does not have the report. */
   async report(differences: readonly Difference[]): Promise<boolean> {
     const fallback = `${this.host.run}/fallback`;
@@ -85,7 +94,9 @@ export class JournalContact {
           this.host,
           differences.map(({ name }) => name),
         ),
+        this.#facts(),
       );
+      if (process.uptime() >= this.#factsDue) this.#factsDue = process.uptime() + FACTS_SECONDS;
       return true;
     } catch (error) {
       say(`cannot report: ${messageOf(error)}`);

@@ -43,9 +43,9 @@ export class IdleHook {
   readonly #run: Promise<void>;
   failure: string | undefined;
 
-  constructor(host: Host, rollout: number) {
+  constructor(host: Host, rollout: number, cause = `rollout-${String(rollout)}`) {
     this.rollout = rollout;
-    say(`rollout-${String(rollout)}: waiting until this node is idle`);
+    say(`${cause}: waiting until this node is idle`);
     this.#run = this.#start(host);
   }
 

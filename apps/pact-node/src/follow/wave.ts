@@ -33,7 +33,7 @@ interface WaveMemory {
   healthySince?: number | undefined;
 }
 
-const UNFINISHED = /(?:needs reboot|is not mounted|not mounted yet)$/u;
+export const UNFINISHED = /(?:needs reboot|is not mounted|not mounted yet)$/u;
 
 /** Returns the header `pact-rollout`. */
 export const checkHeader = (id: number, { state, text }: WaveCheck): string =>

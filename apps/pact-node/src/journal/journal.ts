@@ -4,7 +4,7 @@ import type { Download } from '../bundle/read.ts';
 import type { OwnCertificate } from '../identity/identity.ts';
 import { messageOf } from '../messages.ts';
 import type { NodeSettings } from '../settings.ts';
-import type { Host } from '../system/host.ts';
+import { bootId, type Host } from '../system/host.ts';
 import type { WebAnswer, WebRequest } from './connection.ts';
 import { JournalError, MemberList, refusalOf, shuffled } from './members.ts';
 import { Pauses, sleep } from './patience.ts';
@@ -59,8 +59,10 @@ export class Journal {
     return download(ask, stored, this.#caches).catch(throwJournalError);
   }
 
-  async report(text: string): Promise<void> {
-    await this.#request({ path: '/boot/self/report', body: text }).catch(throwJournalError);
+  async report(text: string, facts?: string): Promise<void> {
+    await this.#request({ path: '/boot/self/report', body: text, headers: { 'pact-facts': facts } }).catch(
+      throwJournalError,
+    );
   }
 
   /** Never rejects. Returns `unchanged` after the seconds or an abort. */
@@ -108,6 +110,7 @@ export class Journal {
       'pact-problems': progress.problems,
       'pact-rollout': progress.rollout,
       'pact-booted': progress.booted,
+      'pact-boot': bootId(this.#host),
     };
     const request = { path: '/boot/self/changes', headers, silentSeconds: POLL_SECONDS, signal };
     for (let followsAnswer = false; ; followsAnswer = true) {

@@ -1,5 +1,6 @@
 /** The system on which the program works: the running one, or an image. */
 import { existsSync } from 'node:fs';
+import { readText } from '@pact-journal/host-capture/internal/readers';
 
 export interface Host {
   /** The real path of an image, or an empty text. It precedes each path of the node. */
@@ -31,3 +32,9 @@ export function hostAt(root: string, { isOffline = false, isBooting = false } = 
     isRoot: process.getuid?.() === 0,
   };
 }
+
+/** Returns a text that differs with each boot. An image has none. */
+export const bootId = ({ root }: Host): string | undefined =>
+  readText(`${root}/proc/sys/kernel/random/boot_id`)
+    ?.replaceAll(/[^\da-f]/gu, '')
+    .slice(0, 12);

@@ -4,11 +4,14 @@ import { added, sortedByKey, type CaptureSource } from '../types.ts';
 
 /** Time limit, in milliseconds. nvidia-smi can hang if the driver has a problem. */
 const TIMEOUT_MS = 10_000;
+export const GPU_QUERY = [
+  '--query-gpu=index,name,memory.total,driver_version',
+  '--format=csv,noheader,nounits',
+];
 
 export async function captureGpus(source: CaptureSource): Promise<readonly DeltaItem[]> {
   if (source.root !== '/') return [];
-  const query = '--query-gpu=index,name,memory.total,driver_version';
-  const text = await source.run('nvidia-smi', [query, '--format=csv,noheader,nounits'], TIMEOUT_MS);
+  const text = await source.run('nvidia-smi', GPU_QUERY, TIMEOUT_MS);
   return text === undefined ? [] : parseGpus(text);
 }
 

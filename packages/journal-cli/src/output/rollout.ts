@@ -27,6 +27,10 @@ export function printRollout({ globals, out }: CliContext, status: RolloutStatus
   const { author, message, nodes, scopes, undo } = status;
   out.line(rolloutHeadline(status));
   out.line(`  ${scopes}, by ${out.names.of(author)}${message === '' ? '' : `: ${message}`}`);
+  if (status.plan.reboot && (status.ended_by === undefined || undo?.rebooting))
+    out.line(
+      `  reboots its nodes${undo ? ' again' : ''}, at most ${formatCount(status.plan.reboot.max_down)} at a time`,
+    );
   if (undo !== undefined)
     out.line(`  undone on ${formatCount(undo.confirmed)} of ${formatCount(undo.total)}`);
   for (const { names, reason } of undo?.others ?? []) out.line(`    ${names}: ${reason}`);

@@ -10,7 +10,7 @@ import {
 import { Option, type Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';
-import { parseDuration } from '../input/parse.ts';
+import { parseCount, parseDuration } from '../input/parse.ts';
 import { printRollout, rolloutHeadline } from '../output/rollout.ts';
 
 /** Durations are in seconds. */
@@ -19,6 +19,9 @@ export interface RolloutFlags {
   readonly healthyFor?: number;
   readonly silentAfter?: number;
   readonly waveTimeout?: number;
+  readonly reboot?: boolean;
+  readonly maxDown?: number;
+  readonly bootTimeout?: number;
 }
 
 const PAUSE_MS = 500;
@@ -31,9 +34,12 @@ const FIRST_LOOK_MS_MAX = 3_000;
 const TRANSIENT = /^(?:still applying|not connected)$|not mounted yet$|so it has gone back$/u;
 
 const OPTION_OF_FIELD: Readonly<Record<string, string>> = {
-  healthy_seconds: '--healthy-for',
-  silent_seconds: '--silent-after',
-  timeout_seconds: '--wave-timeout',
+  healthy_seconds: '--healthy-for in seconds',
+  silent_seconds: '--silent-after in seconds',
+  timeout_seconds: '--wave-timeout in seconds',
+  waves: '--rollout',
+  'reboot.boot_seconds': '--boot-timeout in seconds',
+  'reboot.max_down': '--max-down',
 };
 
 export function addRolloutOptions(command: Command): Command {
@@ -48,7 +54,20 @@ export function addRolloutOptions(command: Command): Command {
     )
     .addOption(duration('--healthy-for', 'how long each node must stay healthy (default: 30s)'))
     .addOption(duration('--silent-after', 'a node fails if it is not connected for this long (default: 90s)'))
-    .addOption(duration('--wave-timeout', 'undo the change if a wave takes longer (default: 1h)'));
+    .addOption(
+      duration('--wave-timeout', 'undo the change if a wave takes longer (default: 1h, with --reboot 7d)'),
+    )
+    .option('--reboot', 'for --rollout: drain, reboot, check and resume each node')
+    .option(
+      '--max-down <count>',
+      'for --reboot: how many nodes can be drained or down at a time (default: 1)',
+      parseCount('--max-down', 1),
+    )
+    .option(
+      '--boot-timeout <duration>',
+      'for --reboot: a node fails if it is not back after this time (default: 15m)',
+      parseDuration('--boot-timeout'),
+    );
 }
 
 /** Returns undefined without `--rollout`. */
@@ -57,8 +76,14 @@ export function rolloutPlanOf({
   healthyFor,
   silentAfter,
   waveTimeout,
+  reboot,
+  maxDown,
+  bootTimeout,
 }: RolloutFlags): RolloutPlan | undefined {
+  if (reboot !== true && (maxDown ?? bootTimeout) !== undefined)
+    throw new CliError('usage', '--max-down and --boot-timeout are for reboots: add --reboot');
   if (rollout === undefined) {
+    if (reboot === true) throw new CliError('usage', '--reboot needs waves: add --rollout 1,10%,100%');
     if ((healthyFor ?? silentAfter ?? waveTimeout) === undefined) return undefined;
     throw new CliError(
       'usage',
@@ -68,13 +93,15 @@ export function rolloutPlanOf({
   const times = {
     healthy_seconds: healthyFor ?? 30,
     silent_seconds: silentAfter ?? 90,
-    timeout_seconds: waveTimeout ?? 3_600,
+    timeout_seconds: waveTimeout ?? (reboot === true ? 7 * 86_400 : 3_600),
+    ...(reboot === true && { reboot: { boot_seconds: bootTimeout ?? 900, max_down: maxDown ?? 1 } }),
   };
   try {
     return parseRolloutPlan({ ...times, waves: rollout }, '');
   } catch (cause) {
-    const text = describeFailure(cause).message.replace(/^\w+/u, (field) =>
-      field === 'waves' ? '--rollout' : `${OPTION_OF_FIELD[field] ?? field} in seconds`,
+    const text = describeFailure(cause).message.replace(
+      /^[\w.]+/u,
+      (field) => OPTION_OF_FIELD[field] ?? field,
     );
     throw new CliError('usage', text, { cause });
   }
@@ -98,7 +125,7 @@ export async function warnAboutSubscribers(
     if (status.ended_by === undefined && status.nodes.every(({ output }) => output === CANNOT_TAKE_PART))
       continue;
     for (const { names, output } of status.nodes)
-      if (output === CANNOT_TAKE_PART) out.warn(`${names}: ${output}`);
+      if (output === CANNOT_TAKE_PART || output.startsWith('cannot reboot')) out.warn(`${names}: ${output}`);
     return;
   }
 }
@@ -117,10 +144,12 @@ export async function followRollout(
     const { name, state } = status;
     const hasEnded = state === 'complete' || state === 'undone';
     const isLate = performance.now() - startedMs >= timeoutS * 1_000;
-    if (!isLate && status.undo?.others.some(({ reason }) => TRANSIENT.test(reason)) === true) {
+    const { others = [], rebooting = false } = status.undo ?? {};
+    if (!isLate && (rebooting || others.some(({ reason }) => TRANSIENT.test(reason)))) {
       if (undoneMs === undefined && !context.globals.json)
         context.out.line(`${name}: waits for the nodes to confirm the undo`);
-      undoneMs ??= performance.now();
+      if (undoneMs === undefined || others.some(({ reason }) => reason === 'drains and reboots'))
+        undoneMs = performance.now();
       if (performance.now() - undoneMs < UNDO_MS_MAX) continue;
     }
     if (hasEnded || isLate) {

@@ -1,6 +1,7 @@
 /** Rules for commands that change several nodes at once. */
 import { JournalStateError } from '../errors.ts';
 import { deltaSize } from '../parse/delta.ts';
+import { isSharedCapabilityChange } from '../parse/features.ts';
 import { refuse } from '../parse/fields.ts';
 import { isNodeList, scopesIn } from '../parse/scope.ts';
 import type { Tables } from '../tables/tables.ts';
@@ -13,7 +14,7 @@ const LISTED_TYPES: readonly EntryType[] = ['Commit', 'Rollback', 'BootConfig', 
 /** Checks the type and the size of an entry that changes several nodes. @throws JournalStateError */
 export function checkNodeList(tables: Tables, entry: NewConfigEntry): void {
   const { entry_type, scope } = entry;
-  if (!isNodeList(scope)) return;
+  if (!isNodeList(scope) || isSharedCapabilityChange(entry)) return;
   if (!LISTED_TYPES.includes(entry_type))
     refuse('entry.scope', `one scope (${LISTED_TYPES.join(', ')} can have several nodes)`, scope);
   const items = countItems(tables, entry, scope);

@@ -8,7 +8,7 @@ import { namesNode, scopeOfNodes } from '../parse/scope.ts';
 import { undoMessage, rolloutName } from '../parse/step-in.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { JournalCommand, NewConfigEntry, RolloutPlan } from '../types.ts';
+import type { JournalCommand, NewConfigEntry, RolloutPlan, RolloutStep } from '../types.ts';
 import { appendSpecial, type Appended } from './append.ts';
 import { checkAssignment } from './assignment.ts';
 import type { CommitChange } from './change.ts';
@@ -46,8 +46,13 @@ export function rolloutOfEntry(tables: Tables, entry: NewConfigEntry, rollout: R
 
 /** @throws JournalStateError with the code of the broken rule. Then nothing has changed */
 export function stepRollout(tables: Tables, command: StepRollout): Appended {
-  const { change, id, reached, waves } = checkStep(tables, command);
-  const { author, nodes = [], rollout } = command;
+  const { change, end, id, reached, waves } = checkStep(tables, command);
+  const { author, nodes = [] } = command;
+  // A second abort ends the reboots of the undo.
+  const rollout: RolloutStep =
+    end !== undefined && command.rollout.step === 'undo'
+      ? { id, reason: command.rollout.reason ?? 'aborted', step: 'settle' }
+      : command.rollout;
   const name = rolloutName(id);
   const append = (fields: Partial<NewConfigEntry>, carried = {}): Appended =>
     appendSpecial(tables, { ...NOTE, author, ...fields }, { ...carried, rollout });
@@ -60,6 +65,12 @@ export function stepRollout(tables: Tables, command: StepRollout): Appended {
       const message = `${name}: wave ${String(waves.length + 1)}`;
       return append({ entry_type: 'Commit', message, scope: scopeOfNodes(nodes) });
     }
+    case 'reboot': {
+      const message = `${name}: reboot into the old configuration`;
+      return append({ entry_type: 'ServiceLifecycle', message, scope: scopeOfNodes(nodes) });
+    }
+    case 'settle':
+      return append({ message: `${name} reboots no more nodes: ${rollout.reason ?? 'all are back'}` });
     case 'complete': {
       const { author: starter, message = name, policy_ref } = tables.entries.get(id);
       return append({ author: starter, entry_type: 'Commit', message, policy_ref }, { change });
@@ -90,17 +101,24 @@ export function checkStep(tables: Tables, { after, author, nodes, rollout }: Ste
   const wrong = (what: string): never => {
     throw new JournalStateError('rolloutChanged', `${rolloutName(id)} ${what}`);
   };
-  const active = tables.rollouts.active.get(id);
+  const isAfterUndo = step === 'reboot' || step === 'settle';
+  const active =
+    tables.rollouts.active.get(id) ??
+    (isAfterUndo || step === 'undo' ? tables.rollouts.returning.get(id) : undefined);
   const end = tables.rollouts.all.get(id)?.end;
   if (active === undefined)
     return wrong(end === undefined ? 'does not exist' : `has ended with entry ${String(end)}`);
+  if (isAfterUndo && end === undefined) wrong('is not undone');
   if (step === 'resume' && !active.isPaused) wrong('is not paused');
   if (step !== 'resume' && step !== 'undo' && active.isPaused) wrong('is paused');
   if (after !== undefined && after !== active.last) wrong(`has continued with entry ${String(active.last)}`);
   if (step === 'pause' || step === 'resume') checkHistory(tables, author);
-  if (step !== 'wave' && step !== 'complete') return active;
+  if (step !== 'wave' && step !== 'complete' && !isAfterUndo) return active;
   if (!isSystem(author))
     throw new JournalStateError('principalNotAllowed', 'author: only the journal lets a rollout continue');
+  if (step === 'reboot' && nodes?.every((name) => active.reached.has(name)) !== true)
+    refuse('nodes', 'nodes of its waves', nodes?.length);
+  if (isAfterUndo) return active;
   if (step === 'complete') {
     for (const move of active.change.moves)
       for (const name of move.nodes) checkAssignment(tables, name, move.to);

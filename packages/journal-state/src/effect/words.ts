@@ -300,8 +300,15 @@ export function messageOf(entry: ConfigEntry, { mark = String }: Wording = {}): 
 export const hasEffect = ({ entry_type: type }: ConfigEntry): boolean =>
   changesConfiguration(type) || type === 'PendingApproval' || type === 'PolicyUpdate';
 
-const planWords = ({ healthy_seconds, silent_seconds, timeout_seconds, waves }: RolloutPlan): string =>
-  `the waves ${waves} (healthy for ${String(healthy_seconds)} s, silent after ${String(silent_seconds)} s, wave timeout ${String(timeout_seconds)} s)`;
+const planWords = ({
+  healthy_seconds,
+  reboot,
+  silent_seconds,
+  timeout_seconds,
+  waves,
+}: RolloutPlan): string =>
+  `the waves ${waves} (healthy for ${String(healthy_seconds)} s, silent after ${String(silent_seconds)} s, wave timeout ${String(timeout_seconds)} s)` +
+  (reboot ? `, and reboots each node, at most ${String(reboot.max_down)} at a time` : '');
 
 /** Returns the rollout that an entry belongs to, with the plan if it starts there. Returns an empty text for other entries. */
 export function rolloutWords({ proposal, rollout, sequence }: ConfigEntry): string {

@@ -1,10 +1,17 @@
 /** Finds the parts of a command that need a newer version of the rules. */
 import { base64DecodedLength } from '../base64.ts';
-import { DELTA_KINDS, type DeltaItem, type JournalCommand, type StateDelta } from '../types.ts';
+import {
+  DELTA_KINDS,
+  type DeltaItem,
+  type JournalCommand,
+  type NewConfigEntry,
+  type StateDelta,
+} from '../types.ts';
 import { restoredKeys } from './delta.ts';
 import { hasManagedFields, hasSiteFields } from './file-spec.ts';
 import { inherits } from './interface.ts';
 import { nodeSetOf } from './node-set.ts';
+import { usesReboots } from './rollout.ts';
 import { RULES_FOR_LARGE_SITES } from './rules.ts';
 import { isNodeList } from './scope.ts';
 import { longListIn, sizeLimits } from './sizes.ts';
@@ -92,8 +99,15 @@ export function deltasOf(command: JournalCommand): readonly StateDelta[] {
   return command.type === 'AppendEntry' && command.entry.state_delta ? [command.entry.state_delta] : [];
 }
 
+/** Only the journal itself records one change of hardware for several nodes. */
+export const isSharedCapabilityChange = ({ author, entry_type, scope }: NewConfigEntry): boolean =>
+  entry_type === 'CapabilityChange' && author.principal === 'system:journal' && isNodeList(scope);
+
 /** Returns what a command does that needs version 10 of the rules, or undefined. @internal */
 export function addedInVersion10(command: JournalCommand): string | undefined {
+  if (command.type === 'AppendEntry' && isSharedCapabilityChange(command.entry))
+    return 'record the hardware of several nodes';
+  if (usesReboots(command)) return 'reboot nodes';
   if (command.type === 'SetPolicy' && command.policy.manage_packages) return 'manage packages';
   if (command.type === 'SetPolicy' && command.policy.record_sessions) return 'record sessions';
   if (deltasOf(command).some(({ files }) => files.some(hasManagedFields)))

@@ -10,6 +10,7 @@ export const OUTPUT_LENGTH_MAX = 1_000;
 /** An entry contains at most this many different outputs. */
 export const FAILURES_MAX = 20;
 
+const DOWN_MAX = 10_000;
 const SECONDS_MAX = 30 * 86_400;
 /** A healthy node pauses between its requests, and needs some seconds to move to another member. */
 const SILENT_SECONDS_MIN = 5;
@@ -29,6 +30,12 @@ export const parseSequence: Parser<number> = (json, path) => integer(json, path,
 /** @throws JournalStateError `malformed`, with the field */
 export const parseRolloutPlan: Parser<RolloutPlan> = objectOf<RolloutPlan>({
   healthy_seconds: seconds(0),
+  reboot: optional(
+    objectOf<NonNullable<RolloutPlan['reboot']>>({
+      boot_seconds: seconds(1),
+      max_down: (json, path) => integer(json, path, 1, DOWN_MAX),
+    }),
+  ),
   silent_seconds: seconds(SILENT_SECONDS_MIN),
   timeout_seconds: seconds(1),
   waves: parseWaves,
@@ -40,6 +47,7 @@ const failures = arrayOf(
 );
 
 export const parseRolloutStep: Parser<RolloutStep> = objectOf<RolloutStep>({
+  boots: optional(arrayOf(textOf(32), 'an array')),
   failures: optional((json, path) =>
     Array.isArray(json) && json.length > FAILURES_MAX
       ? refuse(path, `at most ${String(FAILURES_MAX)} outputs`, json.length)
@@ -48,7 +56,8 @@ export const parseRolloutStep: Parser<RolloutStep> = objectOf<RolloutStep>({
   id: parseSequence,
   off: optional(parseMembers),
   reason: optional(textOf(4_096)),
-  step: (json, path) => oneOf(json, path, ['wave', 'pause', 'resume', 'complete', 'undo']),
+  step: (json, path) =>
+    oneOf(json, path, ['wave', 'pause', 'resume', 'complete', 'undo', 'reboot', 'settle']),
 });
 
 /** Returns what a command does with rollouts, which need version 6 of the rules, or undefined. */
@@ -56,4 +65,11 @@ export function usesRollouts(command: JournalCommand): string | undefined {
   if (command.type === 'SetPolicy')
     return command.policy.required_rollout === undefined ? undefined : 'require rollouts';
   return 'rollout' in command ? 'roll out a change' : undefined;
+}
+
+/** Reboots need version 10 of the rules. */
+export function usesReboots(command: JournalCommand): boolean {
+  if (command.type !== 'StepRollout') return 'rollout' in command && command.rollout.reboot !== undefined;
+  const { boots, step } = command.rollout;
+  return boots !== undefined || step === 'reboot' || step === 'settle';
 }

@@ -19,6 +19,7 @@ export function undoMessage({ failures = [], id, reason = 'aborted' }: RolloutSt
 /** Returns a wave or its undoing without the names and outputs of other nodes. Returns other entries as they are. */
 export function stepIn(entry: ConfigEntry, scope: Scope): ConfigEntry {
   const { rollout: whole } = entry;
+  if (whole?.step === 'reboot') return { ...entry, rollout: { id: whole.id, step: 'reboot' }, scope };
   if ((whole?.step !== 'wave' && whole?.step !== 'undo') || entry.scope === 'Global') return entry;
   const own = scope !== 'Global' && 'Node' in scope ? scope.Node : undefined;
   if (own !== undefined && 'Node' in entry.scope && namesNode(entry.scope, own)) return entry;

@@ -26,6 +26,8 @@ export interface NodeCheck {
 export interface Sighting {
   readonly seenMs: number;
   readonly check?: NodeCheck | undefined;
+  /** Identifies its present boot. Empty for an older pact-node, and undefined if the leader has not asked. */
+  readonly boot?: string | undefined;
 }
 
 /** What the leader knows besides the journal. Times come from the clock of the journal, in ms since 1970. */
@@ -57,7 +59,7 @@ export interface RolloutVerdict {
 }
 
 /** A node that follows the journal has an open request nearly all the time. */
-const CONNECTED_MS = 2_000;
+export const CONNECTED_MS = 2_000;
 /** The first wave waits this long for a node that is between two requests, so that it always begins with the same node. */
 const BUSY_MS_MAX = 15_000;
 /** In a large site, some node is always between two requests. The last wave does not wait for this share of its nodes. */
@@ -65,6 +67,8 @@ const UNSURE_SHARE = 0.01;
 
 /** The output of a subscriber. */
 export const CANNOT_TAKE_PART = 'cannot take part without pact-node: needs reboot';
+export const NOT_REBOOTED = 'was not rebooted';
+const TOO_OLD = 'cannot reboot: needs a newer pact-node';
 const ONLY_SUBSCRIBERS =
   'no node can try the change without pact-node: commit it without --rollout, and remove required_rollout if the policy has it';
 
@@ -107,6 +111,13 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Ste
   if (isPaused) return wait('');
   if (reached.size === 0 && remaining.length > 0 && remaining.every(subscribes))
     return take({ reason: ONLY_SUBSCRIBERS, step: 'undo' });
+  const old = plan.reboot && reached.size === 0 ? remaining.filter((nodeId) => isTooOld(facts, nodeId)) : [];
+  if (old.length > 0)
+    return take({
+      failures: [{ nodes: old.sort(), output: TOO_OLD }],
+      reason: 'some nodes cannot reboot',
+      step: 'undo',
+    });
   const next = isChecking || remaining.length === 0 ? undefined : yield* nextWave(rollout, facts, remaining);
   const waitsFor = typeof next === 'string' ? next : isChecking ? `the nodes of ${wave}` : 'its last step';
   const limitS = plan.healthy_seconds + plan.timeout_seconds;
@@ -121,13 +132,16 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Ste
   if (isChecking || typeof next === 'string') return wait(waitsFor);
   if (next === undefined) return take({ step: 'complete' });
   const [most = 1] = waveSizes(plan.waves, nodes.size);
-  const connected = facts.trials
+  const ready = facts.trials
     ? yield* facts.trials.limit(next.connected, reached.keys(), most)
     : next.connected;
+  // All earlier nodes are up again, so the size of a wave limits the nodes that are down.
+  const connected = ready.slice(0, plan.reboot?.max_down).sort();
+  const boots = plan.reboot && connected.map((nodeId) => facts.sightings.get(nodeId)?.boot ?? '');
   // If nodes are held back, this is not the last wave.
   const off = connected.length < next.connected.length ? [] : next.off;
   return take(
-    { ...(off.length > 0 && { off: [...off].sort() }), step: 'wave' },
+    { ...(boots && { boots }), ...(off.length > 0 && { off: [...off].sort() }), step: 'wave' },
     [...connected, ...off].sort(),
   );
 }
@@ -135,6 +149,9 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Ste
 /** Returns how long the leader has not seen a node, in ms. */
 const unseenMs = ({ nowMs, sightings, watchedSinceMs }: RolloutFacts, nodeId: ComputeNodeId): number =>
   nowMs - Math.max(watchedSinceMs, sightings.get(nodeId)?.seenMs ?? -Infinity);
+
+const isTooOld = ({ sightings }: RolloutFacts, nodeId: ComputeNodeId): boolean =>
+  sightings.get(nodeId)?.boot === '';
 
 function judge(
   { id, plan }: ActiveRollout,
@@ -148,9 +165,11 @@ function judge(
   if (facts.isInEmergency(nodeId))
     return { state: wasOff ? 'off' : 'checking', output: 'the node has an emergency' };
   if (wasOff && facts.subscribers?.has(nodeId) === true) return SUBSCRIBER;
-  const [unseen, silentMs] = [unseenMs(facts, nodeId), plan.silent_seconds * 1000];
+  if (wasOff && plan.reboot) return { state: 'off', output: NOT_REBOOTED };
+  const silentS = plan.reboot && check?.state !== 'passed' ? plan.reboot.boot_seconds : plan.silent_seconds;
+  const [unseen, silentMs] = [unseenMs(facts, nodeId), silentS * 1000];
   if (wasOff && check === undefined && (sighting === undefined || unseen >= silentMs)) return OFF;
-  if (unseen >= silentMs) return { state: 'silent', output: `silent for ${String(plan.silent_seconds)} s` };
+  if (unseen >= silentMs) return { state: 'silent', output: `silent for ${String(silentS)} s` };
   // An earlier success does not count while the node may be about to go silent.
   if (sighting === undefined || facts.nowMs - sighting.seenMs >= silentMs / 2)
     return { state: 'checking', output: 'not connected' };
@@ -167,7 +186,11 @@ function* nextWave(
   for (const [at, nodeId] of remaining.entries()) {
     if (at % NODES_PER_STEP === 0) yield;
     if (facts.isInEmergency(nodeId) || facts.subscribers?.has(nodeId) === true) off.push(nodeId);
-    else if (facts.nowMs - (facts.sightings.get(nodeId)?.seenMs ?? -Infinity) <= CONNECTED_MS)
+    else if (plan.reboot && isTooOld(facts, nodeId)) off.push(nodeId);
+    else if (
+      facts.nowMs - (facts.sightings.get(nodeId)?.seenMs ?? -Infinity) <= CONNECTED_MS &&
+      (!plan.reboot || facts.sightings.get(nodeId)?.boot)
+    )
       connected.push(nodeId);
     else (unseenMs(facts, nodeId) < plan.silent_seconds * 1000 ? unsure : off).push(nodeId);
   }
@@ -180,7 +203,8 @@ function* nextWave(
   const size = waveSizes(plan.waves, total).find((each) => each > reached.size) ?? total;
   const wanted = size - reached.size;
   if (size < total && connected.length >= wanted) return { connected: connected.slice(0, wanted), off: [] };
-  if (unsure.length > (size < total ? 0 : UNSURE_SHARE * remaining.length))
+  if (plan.reboot && unsure.length > 0 && connected.length > 0) return { connected, off: [] };
+  if (unsure.length > (size < total || plan.reboot ? 0 : UNSURE_SHARE * remaining.length))
     return `nodes that are not connected, until they count as off: ${foldNames(unsure).slice(0, 200)}`;
   if (connected.length === 0 && reached.size === 0)
     return `a connected node ${off.some(facts.isInEmergency) ? 'without an emergency' : 'that can try the change'}`;

@@ -21,7 +21,11 @@ export function checkOverlap(
   change: Change,
   by: 'keys' | 'nodes' | 'rollout' = 'keys',
 ): void {
-  for (const { id, change: other } of tables.rollouts.active.values()) {
+  const { active, returning } = tables.rollouts;
+  for (const { id, end, change: other } of [
+    ...active.values(),
+    ...(by === 'rollout' ? returning.values() : []),
+  ]) {
     if (by === 'keys' && !rearranges(change) && !rearranges(other) && !meet(keysOf(change), keysOf(other)))
       continue;
     const [a, b] = [footprintOf(tables, change), footprintOf(tables, other)];
@@ -35,7 +39,7 @@ export function checkOverlap(
     const name = rolloutName(id);
     throw new JournalStateError(
       'rolloutActive',
-      `this change overlaps ${name}: wait for its end, or undo it with "pact-journal rollout abort ${name}"`,
+      `this change overlaps ${name}: wait for its end, or ${end === undefined ? 'undo it' : 'stop the reboots of its undo'} with "pact-journal rollout abort ${name}"`,
     );
   }
 }

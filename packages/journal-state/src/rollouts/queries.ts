@@ -10,7 +10,7 @@ import { toEnd, type Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import type { ComputeNodeId, RolloutStatus, Scope, StateDelta, VClusterId } from '../types.ts';
 import type { EffectiveConfig, NodeDelta } from '../view.ts';
-import { NODES_PER_STEP, type NodeVerdict, type RolloutVerdict } from './decide.ts';
+import { NODES_PER_STEP, NOT_REBOOTED, type NodeVerdict, type RolloutVerdict } from './decide.ts';
 import { reachesTemplates } from '../policy/reach.ts';
 import { rolloutName } from '../parse/step-in.ts';
 import type { ActiveRollout, RolloutRecord } from '../tables/rollouts.ts';
@@ -32,6 +32,16 @@ export class RolloutQueries {
   /** The rollouts that have not ended, the oldest first. Each object stays the same, and follows the steps. */
   get active(): readonly ActiveRollout[] {
     return [...this.#tables.rollouts.active.values()];
+  }
+
+  /** The undone rollouts whose nodes still reboot into the old configuration. */
+  get returning(): readonly ActiveRollout[] {
+    return [...this.#tables.rollouts.returning.values()];
+  }
+
+  /** See `RolloutRecord.skipped`. */
+  skippedBy(id: number): readonly ComputeNodeId[] | undefined {
+    return this.#tables.rollouts.all.get(id)?.skipped;
   }
 
   /** The first entries of all rollouts, the oldest first. */
@@ -163,9 +173,16 @@ export class RolloutQueries {
     for (const [nodeId, { wasOff }] of last?.step === 'complete'
       ? rollouts.reachOf(record, entries).reached
       : [])
-      ended.set(nodeId, { state: wasOff ? 'off' : 'passed', output: '' });
+      ended.set(nodeId, {
+        state: wasOff ? 'off' : 'passed',
+        output: wasOff && start.plan.reboot ? NOT_REBOOTED : '',
+      });
     const later = waveSizes(start.plan.waves, nodes.size).filter(
       (size) => size > (active?.reached.size ?? Infinity),
+    );
+    const most = start.plan.reboot?.max_down ?? nodes.size;
+    const counts = later.map((size, at) =>
+      Math.ceil((size - (later[at - 1] ?? active?.reached.size ?? 0)) / most),
     );
     return {
       name: rolloutName(id),
@@ -177,7 +194,7 @@ export class RolloutQueries {
       started_at: timestamp,
       plan: start.plan,
       wave: waves.length,
-      wave_count: waves.length + later.length,
+      wave_count: counts.reduce((sum, count) => sum + count, waves.length),
       reason: active ? (verdict?.waitsFor ?? '') : undo ? (undo.reason ?? 'aborted') : '',
       ...(end === undefined ? {} : { ended_by: end }),
       nodes: yield* grouped(nodes, isShown, outputOf),

@@ -10,6 +10,8 @@ export interface RolloutRecord {
   readonly waves: readonly EntrySeq[];
   /** The entry that has completed or undone it. */
   readonly end?: EntrySeq;
+  /** The nodes that were never asked to reboot after the undo, because a person has ended this. */
+  readonly skipped?: readonly ComputeNodeId[];
 }
 
 /** A rollout that has not ended. */
@@ -30,6 +32,10 @@ export interface Place {
   readonly wave: EntrySeq;
   /** The node was not connected when its wave began. */
   readonly wasOff: boolean;
+  /** The boot that the node must end for the change. */
+  readonly boot?: string;
+  /** The boot that it must end after the undo. */
+  readonly bootBack?: string;
 }
 
 /** Adds the nodes of the entry of a wave. */
@@ -40,6 +46,20 @@ function addWave(reached: Map<ComputeNodeId, Place>, { rollout, scope, sequence:
   ];
   for (const nodeId of nodesIn(scope)) reached.set(nodeId, connected);
   for (const nodeId of (rollout?.step === 'wave' && rollout.off) || []) reached.set(nodeId, off);
+  if (rollout?.step === 'wave') addBoots(reached, nodesIn(scope), 'boot', rollout.boots);
+}
+
+function addBoots(
+  reached: Map<ComputeNodeId, Place>,
+  nodes: readonly ComputeNodeId[],
+  field: 'boot' | 'bootBack',
+  boots?: readonly string[],
+): void {
+  let at = 0;
+  for (const nodeId of boots ? nodes : []) {
+    const place = reached.get(nodeId);
+    if (place?.wasOff === false) reached.set(nodeId, { ...place, [field]: boots?.[at++] ?? '' });
+  }
 }
 
 /** The change of a rollout, and the nodes that have got it. */
@@ -62,11 +82,17 @@ export class RolloutTable {
   /** The oldest first. */
   readonly #all = new Map<number, RolloutRecord>();
   readonly #active = new Map<number, Mutable>();
+  readonly #returning = new Map<number, Mutable>();
   readonly #ended = new Map<number, RolloutReach>();
   #around: { readonly sequence: number; readonly found: readonly RolloutRecord[] } | undefined;
 
   get active(): ReadonlyMap<number, ActiveRollout> {
     return this.#active;
+  }
+
+  /** The undone rollouts whose nodes still reboot into the old configuration. */
+  get returning(): ReadonlyMap<number, ActiveRollout> {
+    return this.#returning;
   }
 
   get all(): ReadonlyMap<number, RolloutRecord> {
@@ -115,7 +141,7 @@ export class RolloutTable {
       this.#all.set(sequence, started);
       return;
     }
-    const active = this.#active.get(rollout.id);
+    const active = this.#active.get(rollout.id) ?? this.#returning.get(rollout.id);
     assert(active !== undefined, 'only an active rollout has steps');
     active.last = sequence;
     active.since = timestamp;
@@ -126,12 +152,22 @@ export class RolloutTable {
     } else if (rollout.step === 'complete' || rollout.step === 'undo') {
       this.#active.delete(active.id);
       this.#all.set(active.id, { id: active.id, waves: active.waves, end: sequence });
+      if (rollout.step === 'undo' && active.plan.reboot !== undefined && active.reached.size > 0)
+        this.#returning.set(active.id, { ...active, end: sequence });
+    } else if (rollout.step === 'reboot') {
+      addBoots(active.reached, nodesIn(entry.scope), 'bootBack', rollout.boots);
+    } else if (rollout.step === 'settle') {
+      const { id, waves, end = sequence, reached } = active;
+      this.#returning.delete(id);
+      if (rollout.reason === undefined) return;
+      const skipped = [...reached].flatMap(([name, { boot, bootBack }]) => (boot && !bootBack ? name : []));
+      this.#all.set(id, { id, waves, end, skipped });
     }
   }
 
   capturePresent(): Iterable<RolloutsRow> {
     return Array.from(this.#all.values(), (record) => {
-      const active = this.#active.get(record.id);
+      const active = this.#active.get(record.id) ?? this.#returning.get(record.id);
       return active === undefined
         ? record
         : { ...active, waves: [...active.waves], reached: [...active.reached] };
@@ -141,6 +177,11 @@ export class RolloutTable {
   restorePresent(row: RolloutsRow): void {
     const active =
       'reached' in row ? { ...row, waves: [...row.waves], reached: new Map(row.reached) } : undefined;
+    if (active?.end !== undefined) {
+      this.#returning.set(row.id, active);
+      this.#all.set(row.id, { id: row.id, waves: active.waves, end: active.end });
+      return;
+    }
     if (active !== undefined) this.#active.set(row.id, active);
     this.#all.set(row.id, active ?? row);
   }

@@ -42,11 +42,14 @@ export interface Contact {
   readonly ageMs: number;
   /** What that request said about a rollout. */
   readonly check: string;
+  /** Its header `pact-boot`, or an empty text. */
+  readonly boot: string;
 }
 
 interface Waiting extends Follower {
   readonly stamp: string;
   readonly check: string;
+  readonly boot: string;
   readonly askedMs: number;
   /** The last contact after the request. */
   seenMs: number;
@@ -109,6 +112,7 @@ export class ChangeWaits {
     const waiting: Waiting = {
       stamp,
       check: (exchange.header('pact-rollout') ?? '').slice(0, CHECK_LENGTH_MAX),
+      boot: /^[\da-f]{1,32}$/u.exec(exchange.header('pact-boot') ?? '')?.[0] ?? '',
       askedMs: performance.now(),
       seenMs: 0,
       applied,
@@ -182,9 +186,9 @@ export class ChangeWaits {
   /** Returns the same nodes as `followers`, with their last contacts. */
   *contacts(): Generator<Contact, void, undefined> {
     const nowMs = performance.now();
-    for (const [nodeId, { askedMs, check, connectedUntilMs, exchange, seenMs }] of this.#nodes)
+    for (const [nodeId, { askedMs, boot, check, connectedUntilMs, exchange, seenMs }] of this.#nodes)
       if (connectedUntilMs >= nowMs)
-        yield { nodeId, unseenMs: exchange ? 0 : nowMs - seenMs, ageMs: nowMs - askedMs, check };
+        yield { nodeId, unseenMs: exchange ? 0 : nowMs - seenMs, ageMs: nowMs - askedMs, check, boot };
   }
 
   /** Sends the waiting nodes to other members if this one refuses to serve nodes. */

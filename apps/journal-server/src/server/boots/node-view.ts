@@ -2,7 +2,7 @@
 import { hash } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import { isBootFilesError, type ArchiveOptions } from '@pact-journal/boot-files';
-import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
+import { journalOfWave, type EnforcementMode, type JournalState } from '@pact-journal/journal-state';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import type { WaveFiles } from './wave-files.ts';
 import type { BundleRequest } from './responses.ts';
@@ -74,7 +74,12 @@ export class NodeView {
     const rollout = journal().rollouts.of(nodeId);
     const duties = JSON.stringify(this.#duties(nodeId));
     const policy = this.#mode(nodeId) + (duties === '{}' ? '' : `-${hash('sha256', duties).slice(0, 16)}`);
-    return [files.of(nodeId).stamp(nodeId), policy, ...(rollout ? [rollout.id] : [])].join('.');
+    return [
+      files.of(nodeId).stamp(nodeId),
+      policy,
+      ...(rollout ? [rollout.id] : []),
+      ...this.#reboot(nodeId),
+    ].join('.');
   }
 
   /** Reads the journal at once. Leaves out the parts that the request says the node has, or gets from a cache. */
@@ -94,10 +99,14 @@ export class NodeView {
     const partial = options.onlyPublic === true ? { partial: 'yes' } : {};
     const rollout = this.#options.journal().rollouts.of(nodeId);
     const peers = rollout?.reached.size ?? this.#options.journal().nodeCount;
-    const wave = rollout && {
-      rollout: [rollout.id, rollout.plan.healthy_seconds].join(' '),
-      ...this.#changes(nodeId, options),
-    };
+    const gpus = this.#gpus(nodeId);
+    const reboot = this.#reboot(nodeId).join(' ');
+    // A node that was off must not drain beyond the limit, so it takes the change like a commit.
+    const wave = rollout &&
+      (rollout.plan.reboot === undefined || reboot !== '') && {
+        rollout: [rollout.id, rollout.plan.healthy_seconds].join(' '),
+        ...this.#changes(nodeId, options),
+      };
     const ifNoneMatch = appliedBy(exchange) <= this.sequence ? exchange.header('if-none-match') : undefined;
     const known = new Set(exchange.header('pact-parts')?.split(' '));
     const hasCache = exchange.header('pact-cache') === 'yes';
@@ -108,13 +117,35 @@ export class NodeView {
       this.#openedMs === undefined ? 0 : Math.floor((performance.now() - this.#openedMs) / 1000);
     return {
       shared,
-      own: { ...own, ifNoneMatch, uptimeS, fields: { ...fields, peers, ...partial, ...wave } },
+      own: {
+        ...own,
+        ifNoneMatch,
+        uptimeS,
+        fields: { ...fields, peers, ...partial, ...wave, ...(reboot && { reboot }), ...gpus },
+      },
     };
   }
 
   /** Returns a public part of the node's present bundle, or undefined. Call `prepare` first. */
   publicPart(nodeId: string, hash: string): Promise<readonly Uint8Array[]> | undefined {
     return this.#options.files.of(nodeId).bundle(nodeId).publicPart(hash);
+  }
+
+  /** They are in the header, because an older pact-node would report an unknown type of item. */
+  #gpus(nodeId: string): { readonly gpus?: string } {
+    const items = journalOfWave(this.#options.journal(), nodeId).inventory.items(nodeId, 'gpu');
+    const gpus = Array.from(items, ([index, { set_by, value }]) => [index, set_by, value ?? '']);
+    return gpus.length === 0 ? {} : { gpus: encodeURI(JSON.stringify(gpus)) };
+  }
+
+  /** Returns the words of the header `reboot`, or none. */
+  #reboot(nodeId: string): readonly (string | number)[] {
+    const { rollouts } = this.#options.journal();
+    const rollout = rollouts.of(nodeId) ?? rollouts.returning.find(({ reached }) => reached.has(nodeId));
+    const { boot, bootBack } = rollout?.reached.get(nodeId) ?? {};
+    if (rollout === undefined || boot === undefined) return [];
+    if (rollout.end === undefined) return [rollout.id, 'forward', boot];
+    return bootBack === undefined ? [rollout.end, 'wait', boot] : [rollout.end, 'back', bootBack];
   }
 
   #changes(nodeId: string, options: ArchiveOptions): { readonly changes?: string } {

@@ -31,6 +31,7 @@ import type { IssuedCertificates } from './issued-certificates.ts';
 import type { OwnAuthority } from './own-authority.ts';
 import type { RegistryWriter } from './registry-writer.ts';
 import type { Sessions } from './sessions.ts';
+import type { UnknownMachines } from './unknown-machines.ts';
 
 export interface NodeCertificatesOptions {
   readonly clusterId: string;
@@ -38,6 +39,7 @@ export interface NodeCertificatesOptions {
   readonly authority: OwnAuthority;
   readonly writer: RegistryWriter;
   readonly attempts: FailedAttempts;
+  readonly unknown: UnknownMachines;
   readonly lag: Pick<LagGuard, 'catchUp' | 'catchUpIfPossible'>;
   /** Returns the addresses that a node itself declares, in the form `10.0.0.5/24`. */
   readonly addresses: (nodeId: string) => readonly string[];
@@ -90,6 +92,7 @@ export class NodeCertificates {
       if (reason === undefined) throw error;
       const isLimited = attempts.isLimited(address);
       attempts.add({ address, macAddress: applicant.hardware[0].mac_address, reason });
+      if (!isLimited && reason === 'NODE_NOT_ENROLLED') this.#options.unknown.add(applicant);
       // After a power cut, thousands of nodes need this answer to continue.
       if (!isLimited || reason === WRONG_ADDRESS) throw error;
       throw new RpcError(

@@ -23,6 +23,7 @@ import { Presence } from './presence.ts';
 import { RegistryWriter } from './registry-writer.ts';
 import { withoutRepeatedRecords } from './repeated-records.ts';
 import { Sessions } from './sessions.ts';
+import { UnknownMachines } from './unknown-machines.ts';
 
 export interface EnrollmentOptions {
   readonly config: Pick<ServerConfig, 'cluster' | 'node'>;
@@ -47,6 +48,7 @@ export interface EnrollmentParts {
   readonly issued: IssuedCertificates;
   readonly authority: OwnAuthority;
   readonly sessions: Sessions;
+  readonly unknown: UnknownMachines;
   readonly writer: RegistryWriter;
   readonly presence: Presence;
   /** Resolves when this member has applied everything that was committed before the call. */
@@ -103,13 +105,16 @@ export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
       ),
     log,
   });
+  const unknown = new UnknownMachines(registry);
   return {
+    unknown,
     certificates: new NodeCertificates({
       clusterId,
       registry,
       authority,
       writer,
       attempts,
+      unknown,
       lag: options.lag,
       addresses: options.addresses,
       hasProofs,

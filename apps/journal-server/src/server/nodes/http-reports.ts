@@ -14,6 +14,7 @@ import type { Access, Caller } from '@pact-journal/journal-auth/internal/access'
 import type { Contacts } from '../boots/contacts.ts';
 import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
 import { nodeIn } from '../boots/http-boots.ts';
+import type { Hardware } from '../hardware/hardware.ts';
 import type { ReportQueue } from './report-queue.ts';
 
 /** The same rights are necessary as for this method. */
@@ -22,6 +23,7 @@ const { path } = journal.NodeServiceDefinition.reportNodes;
 export interface HttpReportsOptions extends HttpResponseContext {
   readonly access: Access;
   readonly queue: ReportQueue;
+  readonly hardware: Pick<Hardware, 'report'>;
   readonly contacts: Pick<Contacts, 'reported'>;
 }
 
@@ -51,6 +53,12 @@ export class HttpReports {
       throw new RpcError(status.PERMISSION_DENIED, 'only the node can report: use its certificate');
     this.#options.contacts.reported(nodeId);
     const outcome = await queue.store(parseReport(nodeId, String(await request.body(BODY_BYTES_MAX))));
+    const facts = request.header('pact-facts');
+    if (facts !== undefined && !this.#options.hardware.report(nodeId, facts))
+      throw new RpcError(
+        status.INVALID_ARGUMENT,
+        'the header pact-facts lacks a fact, or has an impossible number',
+      );
     return [outcome === 'committed' ? 204 : 202, {}, []];
   }
 }

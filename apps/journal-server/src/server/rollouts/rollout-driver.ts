@@ -2,7 +2,9 @@
 import {
   decisionSteps,
   rolloutName,
+  wayBackSteps,
   type ActiveRollout,
+  type JournalCommand,
   type JournalState,
   type RolloutTrials,
   type RolloutVerdict,
@@ -78,14 +80,15 @@ export class RolloutDriver {
   }
 
   async #round(memory: Memory): Promise<void> {
-    const { clock, files, journal, log, outputs } = this.#options;
+    const { clock, files, journal } = this.#options;
     const { sightings, watched } = memory;
-    const { active } = journal().rollouts;
-    if (active.length === 0 || !clock.isDecided) return sightings.clear();
+    const { active, returning } = journal().rollouts;
+    if (active.length + returning.length === 0 || !clock.isDecided) return sightings.clear();
     for (const rollout of active)
       if (!watched.has(rollout))
         watched.set(rollout, { ...(await files.affectedBy(rollout)), watchedSinceMs: clock.now() });
-    const subscribers = await updateSightings(sightings, this.#options, () => clock.now());
+    const withBoots = [...active, ...returning].some(({ plan }) => plan.reboot !== undefined);
+    const subscribers = await updateSightings(sightings, this.#options, () => clock.now(), { withBoots });
     const state = journal();
     const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';
     const facts = { nowMs: clock.now(), sightings, subscribers, isInEmergency };
@@ -93,19 +96,26 @@ export class RolloutDriver {
       const known = watched.get(rollout);
       if (known === undefined || memory !== this.#memory) continue;
       known.verdict = await runWithPauses(decisionSteps(rollout, { ...facts, ...known }));
-      const { command } = known.verdict;
-      if (command?.type !== 'StepRollout' || memory !== this.#memory) continue;
-      const fields = { rollout: rolloutName(rollout.id), step: command.rollout.step };
-      await outputs.submit(command).then(
-        ({ sequence }) => {
-          if (fields.step === 'undo')
-            log.warn({ ...fields, sequence }, 'a rollout has failed and was undone');
-          else log.info({ ...fields, sequence }, 'a rollout continues');
-        },
-        (error: unknown) => {
-          log.warn({ ...fields, err: error }, 'a rollout cannot continue yet; trying again');
-        },
-      );
+      await this.#submit(memory, known.verdict.command);
     }
+    const isGone = (nodeId: string): boolean =>
+      state.nodeState(nodeId) === undefined || state.registry.get(nodeId)?.state === 'Revoked';
+    for (const rollout of returning)
+      await this.#submit(memory, await runWithPauses(wayBackSteps(rollout, { ...facts, isGone })));
+  }
+
+  async #submit(memory: Memory, command: JournalCommand | undefined): Promise<void> {
+    const { log, outputs } = this.#options;
+    if (command?.type !== 'StepRollout' || memory !== this.#memory) return;
+    const fields = { rollout: rolloutName(command.rollout.id), step: command.rollout.step };
+    await outputs.submit(command).then(
+      ({ sequence }) => {
+        if (fields.step === 'undo') log.warn({ ...fields, sequence }, 'a rollout has failed and was undone');
+        else log.info({ ...fields, sequence }, 'a rollout continues');
+      },
+      (error: unknown) => {
+        log.warn({ ...fields, err: error }, 'a rollout cannot continue yet; trying again');
+      },
+    );
   }
 }

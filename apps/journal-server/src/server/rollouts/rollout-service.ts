@@ -108,7 +108,8 @@ export function rolloutService(
       let endedLeft = sequence === undefined ? Math.min(ended, ENDED_MAX) : 1;
       for (const id of rollouts.ids.filter((each) => each === (sequence ?? each)).reverse()) {
         const active = rollouts.active.find((rollout) => rollout.id === id);
-        const start = active === undefined && endedLeft === 0 ? undefined : state().entry(entrySeq(id));
+        const isOver = active === undefined && !rollouts.returning.some((rollout) => rollout.id === id);
+        const start = isOver && endedLeft === 0 ? undefined : state().entry(entrySeq(id));
         if (start === undefined || isReadable?.(start) === false) continue;
         const isShown = (Node: string): boolean => isReadable?.({ scope: { Node } }) !== false;
         const filter = outputFilter(caller, context);
@@ -123,13 +124,13 @@ export function rolloutService(
         }
         const undo = status?.state === 'undone' ? await undos.statusOf(id, isShown, filter) : undefined;
         if (status !== undefined) found.push({ ...status, ...(undo && { undo }) });
-        if (active === undefined) endedLeft -= 1;
+        if (active === undefined && endedLeft > 0) endedLeft -= 1;
       }
       if (sequence !== undefined && found.length === 0)
         throw notFound(`there is no ${rolloutName(sequence)}`);
       return { rollouts: found.map(toJson) };
     }),
-    listFollowers: rpc.unary(methods.listFollowers, () => ownFollowers({ waits, contacts })),
+    listFollowers: rpc.unary(methods.listFollowers, (request) => ownFollowers({ waits, contacts }, request)),
   };
 }
 
@@ -137,11 +138,11 @@ export function rolloutService(
 function explainOff(
   nodes: ReadonlyMap<string, NodeFacts>,
   places: ActiveRollout['reached'],
-): (nodeId: string) => string {
-  return (nodeId) => {
+): (nodeId: string, output: string) => string {
+  return (nodeId, output) => {
     const [place, contact] = [places.get(nodeId), nodes.get(nodeId)?.contact];
     const lacksChange = place?.wasOff === true && (contact?.entryCount ?? 0) <= place.wave;
-    return lacksChange && contact?.subscribes === true ? CANNOT_TAKE_PART : '';
+    return lacksChange && contact?.subscribes === true ? CANNOT_TAKE_PART : output;
   };
 }
 

@@ -12,16 +12,17 @@ export interface SightingsOptions extends OtherMembersOptions {
 }
 
 /** Returns the answer of this member to `ListFollowers`. */
-export function ownFollowers({
-  waits,
-  contacts,
-}: Pick<SightingsOptions, 'waits' | 'contacts'>): journal.ListFollowersResponse {
+export function ownFollowers(
+  { waits, contacts }: Pick<SightingsOptions, 'waits' | 'contacts'>,
+  { withBoots }: journal.ListFollowersRequest,
+): journal.ListFollowersResponse {
   const groups = new Map<string, journal.Followers>();
-  for (const { nodeId, unseenMs, ageMs, check } of waits.contacts()) {
+  for (const { nodeId, unseenMs, ageMs, check, boot } of waits.contacts()) {
     const [unseenSeconds, ageSeconds] = [Math.floor(unseenMs / 1000), Math.floor(ageMs / 1000)];
     const key = [unseenSeconds, ageSeconds, check].join();
     const group = groups.get(key) ?? { nodeIds: [], unseenSeconds, ageSeconds, check };
     group.nodeIds.push(nodeId);
+    if (withBoots === true) group.boots = `${group.boots ?? ''}${boot},`;
     groups.set(key, group);
   }
   const subscribers = { nodeIds: contacts.subscribers(), unseenSeconds: 0, ageSeconds: 0, check: '' };
@@ -33,22 +34,28 @@ export async function updateSightings(
   known: Map<string, Sighting>,
   options: SightingsOptions,
   nowMs: () => number,
+  request: journal.ListFollowersRequest,
 ): Promise<ReadonlySet<string>> {
   const { listFollowers } = journal.RolloutServiceDefinition;
-  const answers = await Promise.all(otherMembers(options).map((ask) => ask(listFollowers, {})));
-  answers.push(ownFollowers(options));
+  const answers = await Promise.all(otherMembers(options).map((ask) => ask(listFollowers, request)));
+  answers.push(ownFollowers(options, request));
   const groups = answers.flatMap((answer) => answer?.groups ?? []);
   const atMs = nowMs();
   // A node that has moved to another member is still known to the first one, so the newest request comes last.
-  for (const { nodeIds, unseenSeconds, check: header } of groups.sort(
+  for (const { nodeIds, unseenSeconds, check: header, boots: text } of groups.sort(
     (a, b) => b.ageSeconds - a.ageSeconds,
   )) {
     const check = parseCheck(header);
-    for (const nodeId of nodeIds) {
+    const boots = text?.split(',');
+    for (const [at, nodeId] of nodeIds.entries()) {
       const earlier = known.get(nodeId);
       const hasFailed = earlier?.check?.state === 'failed' && earlier.check.rollout >= (check?.rollout ?? -1);
       const seenMs = Math.max(atMs - unseenSeconds * 1000, earlier?.seenMs ?? -Infinity);
-      known.set(nodeId, { seenMs, check: hasFailed ? earlier.check : check });
+      known.set(nodeId, {
+        seenMs,
+        check: hasFailed ? earlier.check : check,
+        boot: boots?.[at] ?? earlier?.boot,
+      });
     }
   }
   return new Set(

@@ -63,6 +63,7 @@ export class UndoWatch {
   ): Promise<RolloutStatus['undo']> {
     const undo = this.#undoOf(this.#options.journal(), id);
     if (undo === undefined) return undefined;
+    const rebooting = undo.returning !== undefined;
     const byReason = new Map<string, string[]>();
     let [confirmed, total] = [0, 0];
     const add = ({ summary: { node_id } }: NodeFacts, doubt: Doubt | undefined): void => {
@@ -82,7 +83,7 @@ export class UndoWatch {
       count: alike.length,
       names: foldNames(alike.sort()),
     }));
-    return { confirmed, total, others };
+    return { confirmed, total, others, ...(rebooting && { rebooting }) };
   }
 
   #undoOf(state: JournalState, id: number): Undo | undefined {

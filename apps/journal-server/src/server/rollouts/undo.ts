@@ -38,6 +38,7 @@ export class Undo {
   readonly #end: number;
   readonly #failed: ReadonlySet<string>;
   readonly #reachesTemplates: boolean;
+  #skipped: ReadonlySet<string> | undefined;
   /** The last result for each node with problems, because it reads the history. */
   readonly #known = new Map<string, { readonly key: string; readonly problem: string | undefined }>();
 
@@ -60,8 +61,32 @@ export class Undo {
     this.#reachesTemplates = change !== undefined && state.rollouts.reachesTemplates({ change });
   }
 
+  /** The rollout, as long as its nodes reboot into the old configuration. */
+  get returning(): ActiveRollout | undefined {
+    return this.#state.rollouts.returning.find(({ id }) => id === this.id);
+  }
+
   /** Returns undefined if the node has confirmed the undo. */
   doubtAbout(facts: NodeFacts): Doubt | undefined {
+    return this.#doubtAboutReboot(facts) ?? this.#doubtAboutItems(facts);
+  }
+
+  #doubtAboutReboot({ contact, summary: { node_id } }: NodeFacts): Doubt | undefined {
+    const skipped = this.#state.rollouts.skippedBy(this.id);
+    if (skipped && (this.#skipped ??= new Set(skipped)).has(node_id))
+      return { reason: 'was not rebooted', weight: 'harmless' };
+    const { plan, reached } = this.returning ?? {};
+    const { boot, bootBack } = reached?.get(node_id) ?? {};
+    if (boot === undefined || contact?.rolloutCheck === `${String(this.#end)} passed`) return undefined;
+    const failure = contact?.problems.find((text) => text.startsWith('reboot: failed'));
+    if (failure !== undefined) return { reason: failure, weight: 'failed' };
+    if ((contact?.agoMs ?? Infinity) > (plan?.reboot?.boot_seconds ?? 0) * 1000)
+      return { reason: 'not connected', weight: 'open' };
+    const isWaiting = bootBack === undefined && contact?.follows === true;
+    return { reason: isWaiting ? 'waits for its reboot' : 'drains and reboots', weight: 'harmless' };
+  }
+
+  #doubtAboutItems(facts: NodeFacts): Doubt | undefined {
     const { contact, summary } = facts;
     const { node_id: nodeId, booted_version: reported = -1 } = summary;
     const { wave = Infinity, wasOff = true } = this.reached.get(nodeId) ?? {};

@@ -9,6 +9,8 @@ const FIXED = [
   String.raw`[\w:.@\\-]+ (?:does not run|starts)`,
   String.raw`silent for \d+ s`,
   'the node has an emergency|(?:the node )?waits until it is idle|is healthy so far',
+  '(?:drains and )?reboots|waits for its reboot|was not rebooted',
+  'cannot reboot(?:: needs a newer pact-node|: the node has no hook idle)?',
   'not connected|applies the change|did not pass in time|other output',
   'still applying|took no part in the rollout|(?:cannot take part without pact-node: )?needs reboot',
 ].join('|');
@@ -23,7 +25,7 @@ const PROBLEM = [
   '|is (?:not )?installed(?:: the policy does not manage packages)?|has the version|needs a newer pact-node',
   '|differs, and the node is not connected',
   '|needs (?:a newer )?pact-node',
-  '|left out|needs reboot|does not run|runs|not mounted(?: yet)?|the node has no such interface))?',
+  '|left out|needs reboot|does not run|runs|not mounted(?: yet)?|the node has no such (?:interface|GPU)))?',
 ].join('');
 const SUMMARY = new RegExp(String.raw`^(?:(?:${FIXED})(?=\n|$)|${PROBLEM})`, 'u');
 const SUMMARY_LENGTH_MAX = 300;

@@ -1,4 +1,5 @@
 /** Creates the parts that boot compute nodes. */
+import { join } from 'node:path';
 import { status } from '@grpc/grpc-js';
 import { BootServer, type BootCallEnd } from '@pact-journal/boot-stream';
 import { AddressIndex } from '../boots/address-index.ts';
@@ -22,6 +23,7 @@ import type { FailureOutputs } from '../secrets/failure-outputs.ts';
 import { RolloutDriver } from '../rollouts/rollout-driver.ts';
 import { WaveFiles } from '../boots/wave-files.ts';
 import { Contacts } from '../boots/contacts.ts';
+import { Hardware } from '../hardware/hardware.ts';
 import { Fleet } from '../fleet/fleet.ts';
 import { UndoWatch } from '../rollouts/undo-watch.ts';
 import type { PartsOptions } from './options.ts';
@@ -43,6 +45,7 @@ export interface BootParts {
   readonly contacts: Contacts;
   readonly fleet: Fleet;
   readonly undos: UndoWatch;
+  readonly hardware: Hardware;
   readonly load: BootLoad;
   /** Returns why this member must not boot compute nodes, or undefined. */
   readonly refusal: () => string | undefined;
@@ -130,6 +133,15 @@ export function createBoots(
     earlyRendering: renderEarly({ machine, log }, files),
     driver: new RolloutDriver({ ...asking, files, waits, outputs, clock, log }),
     fleet,
+    hardware: new Hardware({
+      ...asking,
+      path: join(config.node.dataDir, 'hardware.jsonl'),
+      featureLevel: () => group.level.levels.current,
+      writer,
+      catchUp,
+      clock,
+      log,
+    }),
     undos: new UndoWatch({ journal, fleet, contacts, clock, log }),
     contacts,
     load,

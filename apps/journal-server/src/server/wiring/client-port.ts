@@ -30,6 +30,8 @@ import { ReportQueue } from '../nodes/report-queue.ts';
 import type { Contacts } from '../boots/contacts.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { fleetService } from '../fleet/fleet-service.ts';
+import type { Hardware } from '../hardware/hardware.ts';
+import { hardwareService } from '../hardware/hardware-service.ts';
 import { healthAndReflection, type HealthService } from '../health/health.ts';
 import { ClientForms } from '../rpc/client-forms.ts';
 import type { LagGuard } from '../rpc/lag-guard.ts';
@@ -74,6 +76,7 @@ export interface ClientPortOptions {
   readonly undos: RolloutServiceOptions['undos'];
   readonly contacts: Contacts;
   readonly fleet: Fleet;
+  readonly hardware: Hardware;
   readonly publicPages: PublicPages;
   /** Returns true while the cluster needs the overlays of the first feature level. */
   readonly plainMounts: () => boolean;
@@ -105,7 +108,7 @@ const EVERYTHING = [{ kind: 'everything' }] as const;
 export function createClientPort(options: ClientPortOptions): ClientPort {
   const { context, control, bootServer, httpBoots, limits, security, dataProtection, onBootEnd } = options;
   const { access, rpc } = context;
-  const { bootHold, lag, waits, workers, contacts } = options;
+  const { bootHold, lag, waits, workers, contacts, hardware } = options;
   const places = options.maxConnections;
   const { sessions, catchUp, issued } = options.enrollment;
   const registry = { registry: () => issued, find: issued.find, catchUp: () => lag.catchUp() };
@@ -146,7 +149,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     forward: (command, reason) =>
       leaderClient.tell(reason, journal.NodeServiceDefinition.reportNodes, reportToWire(command)),
   });
-  const httpReports = new HttpReports({ access, rpc, observer, queue, contacts });
+  const httpReports = new HttpReports({ access, rpc, observer, queue, contacts, hardware });
   const { certificates } = options.enrollment;
   const httpCertificates = new HttpCertificates({ access, rpc, observer, certificates });
   const services: Record<string, RpcMethod<Caller>> = {
@@ -181,6 +184,10 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
       }),
     ),
     ...byPath(journal.FleetServiceDefinition, fleetService(context, options.fleet, contacts)),
+    ...byPath(
+      journal.HardwareServiceDefinition,
+      hardwareService(context, hardware, options.enrollment.unknown, control),
+    ),
     ...byPath(journal.MemberServiceDefinition, memberService(context, options.enrollment)),
     ...bootMethods<Caller>({
       bootServer,

@@ -110,7 +110,7 @@ export function createClients(
     secrets,
     now,
   };
-  const { contacts, fleet, undos } = served.boots;
+  const { contacts, fleet, hardware, undos } = served.boots;
   const clientPort = createClientPort({
     context,
     control: createControl(options, served),
@@ -133,6 +133,7 @@ export function createClients(
     driver: served.boots.driver,
     contacts,
     undos,
+    hardware,
     fleet,
     plainMounts,
     publicPages: new Map([[AUTH_DISCOVERY_PATH, () => authDiscovery(config)]]),

@@ -93,6 +93,7 @@ describe('server reflection', () => {
       'pact.journal.ConfigService',
       'pact.journal.FileService',
       'pact.journal.FleetService',
+      'pact.journal.HardwareService',
       'pact.journal.IdentityService',
       'pact.journal.JournalAppendService',
       'pact.journal.JournalQueryService',

@@ -202,3 +202,13 @@ it.each([
 ])('every reader gets "%s", but not the output after it', (text) => {
   expect(summaryOf(`${text}: swordfish`)).toBe(text);
 });
+
+it('names an older pact-node in the plan of a reboot, and changes no node', async () => {
+  await following('r1', 2);
+  const set = 'set kernel vm.k 1 --vcluster r --rollout 1 --reboot';
+  await shows('node status r1', 'current');
+  expect((await attempt(`${set} --wait`)).stdout).toContain(
+    'r1: failed: cannot reboot: needs a newer pact-node',
+  );
+  expect((await status()).wave).toBe(0);
+});

@@ -55,7 +55,7 @@ function onlyFile(...given: readonly (string | undefined)[]): string {
   throw new CliError('usage', 'pass one site file: pact-journal apply site.toml');
 }
 
-async function apply(
+export async function apply(
   context: CliContext,
   journal: JournalClient,
   site: Site,

@@ -15,7 +15,11 @@ const ENDED_MAX = 100;
 const ACTIONS = [
   ['pause', 'paused', 'Start no further wave. A node that fails still undoes the change.'],
   ['resume', 'resumed', 'Continue a paused rollout.'],
-  ['abort', 'undone', 'Undo the change on all nodes that have it, and end the rollout.'],
+  [
+    'abort',
+    'undone',
+    'Undo the change on all nodes that have it, and end the rollout. After an undo with reboots: stop these.',
+  ],
 ] as const;
 
 export function register(program: Command, context: CliContext): void {
@@ -39,7 +43,7 @@ export function register(program: Command, context: CliContext): void {
           sequence,
           ended: flags.all === true ? ENDED_MAX : 1,
         });
-        const active = found.filter(({ ended_by }) => ended_by === undefined);
+        const active = found.filter(({ ended_by, undo }) => ended_by === undefined || undo?.rebooting);
         const shown = flags.all === true || active.length === 0 ? found : active;
         if (shown.length === 0 && !context.globals.json) context.out.line('no rollouts');
         await context.out.names.load(journal);
@@ -79,7 +83,7 @@ function parseName(text: string): number {
 }
 
 async function onlyActive(journal: JournalClient): Promise<number> {
-  const active = await journal.changes.rollouts.list({});
+  const active = (await journal.changes.rollouts.list({})).filter(({ ended_by }) => ended_by === undefined);
   const [only, other] = active;
   if (only === undefined) throw new CliError('refused', 'no rollout is running or paused');
   if (other === undefined) return only.sequence;

@@ -39,6 +39,8 @@ import { formatCount, printFields, printTable } from '../../output/tables.ts';
 import { addWatchOption, printOrWatch, type WatchFlags } from '../../output/watching.ts';
 import { checkNewNames } from '../../input/new-names.ts';
 import { checkVCluster, createVCluster, remarkVCluster } from '../../input/unknown-vcluster.ts';
+import { registerAdopt } from './adopt.ts';
+import { registerFacts } from './facts.ts';
 import { registerImport } from './import.ts';
 import { registerRegistry } from './registry.ts';
 import { registerRemove } from './remove.ts';
@@ -128,6 +130,8 @@ export function register(program: Command, context: CliContext): void {
     )
     .action((names: readonly string[], state: ConfigState) => setStates(context, names, state));
 
+  registerFacts(node, context);
+  registerAdopt(node, context);
   registerImport(node, context);
   registerRemove(node, context);
   registerRegistry(node, context);

@@ -9,7 +9,9 @@ import {
   type ChannelCredentials,
   Client,
   type ClientOptions,
+  type ClientReadableStream,
   type ClientUnaryCall,
+  type handleServerStreamingCall,
   type handleUnaryCall,
   makeGenericClientConstructor,
   type Metadata,
@@ -167,6 +169,58 @@ export interface NodeProblem {
   since: number;
   /** The kind, the key and the reason. */
   text: string;
+}
+
+/** Lists the facts of all nodes. */
+export interface ListFactsRequest {
+}
+
+/** Up to 1,000 nodes. */
+export interface ListFactsResponse {
+  /** Each node is in one group. */
+  groups: NodesWithFacts[];
+}
+
+/** Compute nodes with the same facts. */
+export interface NodesWithFacts {
+  /** Words such as `cpus=64`. */
+  facts: string;
+  /** Their names. */
+  nodeIds: string[];
+}
+
+/** Reports of nodes. */
+export interface ShareFactsRequest {
+  /** As a line of a member's file `hardware.jsonl`. */
+  page: string;
+}
+
+/** The member has the reports in memory. */
+export interface ShareFactsResponse {
+}
+
+/** Selects the members to ask. */
+export interface ListUnknownMachinesRequest {
+  /** For calls between members. */
+  onlyThisMember: boolean;
+}
+
+/** The unknown machines. */
+export interface ListUnknownMachinesResponse {
+  /** At most 1,000. */
+  machines: UnknownMachine[];
+}
+
+/** A machine that is not registered. Only its address is verified. */
+export interface UnknownMachine {
+  /** The IP address of its request. */
+  address: string;
+  /** Up to eight. Real devices come first. */
+  macAddresses: string[];
+  /** The serial number of its board. Can be empty. */
+  serial: string;
+  /** The time since its last attempt. */
+  agoSeconds: number;
 }
 
 function createBaseListConditionsRequest(): ListConditionsRequest {
@@ -1278,6 +1332,470 @@ export const NodeProblem: MessageFns<NodeProblem> = {
   },
 };
 
+function createBaseListFactsRequest(): ListFactsRequest {
+  return {};
+}
+
+export const ListFactsRequest: MessageFns<ListFactsRequest> = {
+  encode(_: ListFactsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListFactsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListFactsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListFactsRequest>): ListFactsRequest {
+    return ListFactsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<ListFactsRequest>): ListFactsRequest {
+    const message = createBaseListFactsRequest();
+    return message;
+  },
+};
+
+function createBaseListFactsResponse(): ListFactsResponse {
+  return { groups: [] };
+}
+
+export const ListFactsResponse: MessageFns<ListFactsResponse> = {
+  encode(message: ListFactsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.groups ?? []) {
+      NodesWithFacts.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListFactsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListFactsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.groups.push(NodesWithFacts.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListFactsResponse>): ListFactsResponse {
+    return ListFactsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListFactsResponse>): ListFactsResponse {
+    const message = createBaseListFactsResponse();
+    message.groups = object.groups?.map((e) => NodesWithFacts.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseNodesWithFacts(): NodesWithFacts {
+  return { facts: "", nodeIds: [] };
+}
+
+export const NodesWithFacts: MessageFns<NodesWithFacts> = {
+  encode(message: NodesWithFacts, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.facts !== "") {
+      writer.uint32(10).string(message.facts);
+    }
+    for (const v of message.nodeIds ?? []) {
+      writer.uint32(18).string(v!);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): NodesWithFacts {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseNodesWithFacts();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.facts = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.nodeIds.push(reader.string());
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<NodesWithFacts>): NodesWithFacts {
+    return NodesWithFacts.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<NodesWithFacts>): NodesWithFacts {
+    const message = createBaseNodesWithFacts();
+    message.facts = object.facts ?? "";
+    message.nodeIds = object.nodeIds?.map((e) => e) || [];
+    return message;
+  },
+};
+
+function createBaseShareFactsRequest(): ShareFactsRequest {
+  return { page: "" };
+}
+
+export const ShareFactsRequest: MessageFns<ShareFactsRequest> = {
+  encode(message: ShareFactsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.page !== "") {
+      writer.uint32(10).string(message.page);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ShareFactsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseShareFactsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.page = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ShareFactsRequest>): ShareFactsRequest {
+    return ShareFactsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ShareFactsRequest>): ShareFactsRequest {
+    const message = createBaseShareFactsRequest();
+    message.page = object.page ?? "";
+    return message;
+  },
+};
+
+function createBaseShareFactsResponse(): ShareFactsResponse {
+  return {};
+}
+
+export const ShareFactsResponse: MessageFns<ShareFactsResponse> = {
+  encode(_: ShareFactsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ShareFactsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseShareFactsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ShareFactsResponse>): ShareFactsResponse {
+    return ShareFactsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<ShareFactsResponse>): ShareFactsResponse {
+    const message = createBaseShareFactsResponse();
+    return message;
+  },
+};
+
+function createBaseListUnknownMachinesRequest(): ListUnknownMachinesRequest {
+  return { onlyThisMember: false };
+}
+
+export const ListUnknownMachinesRequest: MessageFns<ListUnknownMachinesRequest> = {
+  encode(message: ListUnknownMachinesRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.onlyThisMember !== false) {
+      writer.uint32(8).bool(message.onlyThisMember);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListUnknownMachinesRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListUnknownMachinesRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.onlyThisMember = reader.bool();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListUnknownMachinesRequest>): ListUnknownMachinesRequest {
+    return ListUnknownMachinesRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListUnknownMachinesRequest>): ListUnknownMachinesRequest {
+    const message = createBaseListUnknownMachinesRequest();
+    message.onlyThisMember = object.onlyThisMember ?? false;
+    return message;
+  },
+};
+
+function createBaseListUnknownMachinesResponse(): ListUnknownMachinesResponse {
+  return { machines: [] };
+}
+
+export const ListUnknownMachinesResponse: MessageFns<ListUnknownMachinesResponse> = {
+  encode(message: ListUnknownMachinesResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.machines ?? []) {
+      UnknownMachine.encode(v!, writer.uint32(10).fork()).join();
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): ListUnknownMachinesResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseListUnknownMachinesResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.machines.push(UnknownMachine.decode(reader, reader.uint32()));
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<ListUnknownMachinesResponse>): ListUnknownMachinesResponse {
+    return ListUnknownMachinesResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<ListUnknownMachinesResponse>): ListUnknownMachinesResponse {
+    const message = createBaseListUnknownMachinesResponse();
+    message.machines = object.machines?.map((e) => UnknownMachine.fromPartial(e)) || [];
+    return message;
+  },
+};
+
+function createBaseUnknownMachine(): UnknownMachine {
+  return { address: "", macAddresses: [], serial: "", agoSeconds: 0 };
+}
+
+export const UnknownMachine: MessageFns<UnknownMachine> = {
+  encode(message: UnknownMachine, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.address !== "") {
+      writer.uint32(10).string(message.address);
+    }
+    for (const v of message.macAddresses ?? []) {
+      writer.uint32(18).string(v!);
+    }
+    if (message.serial !== "") {
+      writer.uint32(26).string(message.serial);
+    }
+    if (message.agoSeconds !== 0) {
+      writer.uint32(32).uint32(message.agoSeconds);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): UnknownMachine {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseUnknownMachine();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.address = reader.string();
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.macAddresses.push(reader.string());
+            continue;
+          }
+          case 3: {
+            if (tag !== 26) {
+              break;
+            }
+
+            message.serial = reader.string();
+            continue;
+          }
+          case 4: {
+            if (tag !== 32) {
+              break;
+            }
+
+            message.agoSeconds = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<UnknownMachine>): UnknownMachine {
+    return UnknownMachine.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<UnknownMachine>): UnknownMachine {
+    const message = createBaseUnknownMachine();
+    message.address = object.address ?? "";
+    message.macAddresses = object.macAddresses?.map((e) => e) || [];
+    message.serial = object.serial ?? "";
+    message.agoSeconds = object.agoSeconds ?? 0;
+    return message;
+  },
+};
+
 /** Combines the journal with what all members have heard from the compute nodes. */
 export type FleetServiceDefinition = typeof FleetServiceDefinition;
 export const FleetServiceDefinition = {
@@ -1382,6 +1900,103 @@ export const FleetServiceClient = makeGenericClientConstructor(
 ) as unknown as {
   new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): FleetServiceClient;
   service: typeof FleetServiceDefinition;
+  serviceName: string;
+};
+
+/** The hardware of compute nodes. The members keep it outside of the journal. */
+export type HardwareServiceDefinition = typeof HardwareServiceDefinition;
+export const HardwareServiceDefinition = {
+  /** Lists the newest facts of the nodes that the caller can read. */
+  listFacts: {
+    path: "/pact.journal.HardwareService/ListFacts" as const,
+    requestStream: false as const,
+    responseStream: true as const,
+    requestSerialize: (value: ListFactsRequest): Buffer => asBuffer(ListFactsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListFactsRequest => ListFactsRequest.decode(value),
+    responseSerialize: (value: ListFactsResponse): Buffer => asBuffer(ListFactsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListFactsResponse => ListFactsResponse.decode(value),
+  },
+  /** For calls between members: passes on what nodes have reported. */
+  shareFacts: {
+    path: "/pact.journal.HardwareService/ShareFacts" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ShareFactsRequest): Buffer => asBuffer(ShareFactsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ShareFactsRequest => ShareFactsRequest.decode(value),
+    responseSerialize: (value: ShareFactsResponse): Buffer => asBuffer(ShareFactsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ShareFactsResponse => ShareFactsResponse.decode(value),
+  },
+  /** Lists the machines that have tried to enroll in the last hour, and are not registered. */
+  listUnknownMachines: {
+    path: "/pact.journal.HardwareService/ListUnknownMachines" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: ListUnknownMachinesRequest): Buffer =>
+      asBuffer(ListUnknownMachinesRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): ListUnknownMachinesRequest => ListUnknownMachinesRequest.decode(value),
+    responseSerialize: (value: ListUnknownMachinesResponse): Buffer =>
+      asBuffer(ListUnknownMachinesResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): ListUnknownMachinesResponse => ListUnknownMachinesResponse.decode(value),
+  },
+} as const;
+
+export interface HardwareServiceServer extends UntypedServiceImplementation {
+  /** Lists the newest facts of the nodes that the caller can read. */
+  listFacts: handleServerStreamingCall<ListFactsRequest, ListFactsResponse>;
+  /** For calls between members: passes on what nodes have reported. */
+  shareFacts: handleUnaryCall<ShareFactsRequest, ShareFactsResponse>;
+  /** Lists the machines that have tried to enroll in the last hour, and are not registered. */
+  listUnknownMachines: handleUnaryCall<ListUnknownMachinesRequest, ListUnknownMachinesResponse>;
+}
+
+export interface HardwareServiceClient extends Client {
+  /** Lists the newest facts of the nodes that the caller can read. */
+  listFacts(request: ListFactsRequest, options?: Partial<CallOptions>): ClientReadableStream<ListFactsResponse>;
+  listFacts(
+    request: ListFactsRequest,
+    metadata?: Metadata,
+    options?: Partial<CallOptions>,
+  ): ClientReadableStream<ListFactsResponse>;
+  /** For calls between members: passes on what nodes have reported. */
+  shareFacts(
+    request: ShareFactsRequest,
+    callback: (error: ServiceError | null, response: ShareFactsResponse) => void,
+  ): ClientUnaryCall;
+  shareFacts(
+    request: ShareFactsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ShareFactsResponse) => void,
+  ): ClientUnaryCall;
+  shareFacts(
+    request: ShareFactsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ShareFactsResponse) => void,
+  ): ClientUnaryCall;
+  /** Lists the machines that have tried to enroll in the last hour, and are not registered. */
+  listUnknownMachines(
+    request: ListUnknownMachinesRequest,
+    callback: (error: ServiceError | null, response: ListUnknownMachinesResponse) => void,
+  ): ClientUnaryCall;
+  listUnknownMachines(
+    request: ListUnknownMachinesRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: ListUnknownMachinesResponse) => void,
+  ): ClientUnaryCall;
+  listUnknownMachines(
+    request: ListUnknownMachinesRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: ListUnknownMachinesResponse) => void,
+  ): ClientUnaryCall;
+}
+
+export const HardwareServiceClient = makeGenericClientConstructor(
+  HardwareServiceDefinition,
+  "pact.journal.HardwareService",
+) as unknown as {
+  new (address: string, credentials: ChannelCredentials, options?: Partial<ClientOptions>): HardwareServiceClient;
+  service: typeof HardwareServiceDefinition;
   serviceName: string;
 };
 

@@ -27,7 +27,7 @@ export interface StartRolloutRequest {
   entry: Uint8Array;
   /** The entry also unsets the other keys of its kinds. */
   replace: boolean;
-  /** JSON with `waves`, `healthy_seconds`, `silent_seconds` and `timeout_seconds`. */
+  /** JSON with `waves`, `healthy_seconds`, `silent_seconds`, `timeout_seconds` and optionally `reboot`. */
   plan: Uint8Array;
   /** The author. With authentication, the token decides. */
   author:
@@ -109,6 +109,8 @@ export interface ListRolloutsResponse {
 
 /** Lists all followers of the member. */
 export interface ListFollowersRequest {
+  /** Also lists their boots. */
+  withBoots?: boolean | undefined;
 }
 
 /** The compute nodes that wait for this member, or did so a short time ago. */
@@ -129,6 +131,8 @@ export interface Followers {
   ageSeconds: number;
   /** The header `pact-rollout` of that request. */
   check: string;
+  /** The header `pact-boot` of each node, each followed by a comma. Only if the request asks for it. */
+  boots?: string | undefined;
 }
 
 function createBaseStartRolloutRequest(): StartRolloutRequest {
@@ -758,11 +762,14 @@ export const ListRolloutsResponse: MessageFns<ListRolloutsResponse> = {
 };
 
 function createBaseListFollowersRequest(): ListFollowersRequest {
-  return {};
+  return { withBoots: undefined };
 }
 
 export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
-  encode(_: ListFollowersRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+  encode(message: ListFollowersRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.withBoots !== undefined) {
+      writer.uint32(8).bool(message.withBoots);
+    }
     return writer;
   },
 
@@ -779,6 +786,14 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
       while (reader.pos < end) {
         const tag = reader.uint32();
         switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.withBoots = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -794,8 +809,9 @@ export const ListFollowersRequest: MessageFns<ListFollowersRequest> = {
   create(base?: DeepPartial<ListFollowersRequest>): ListFollowersRequest {
     return ListFollowersRequest.fromPartial(base ?? {});
   },
-  fromPartial(_: DeepPartial<ListFollowersRequest>): ListFollowersRequest {
+  fromPartial(object: DeepPartial<ListFollowersRequest>): ListFollowersRequest {
     const message = createBaseListFollowersRequest();
+    message.withBoots = object.withBoots ?? undefined;
     return message;
   },
 };
@@ -870,7 +886,7 @@ export const ListFollowersResponse: MessageFns<ListFollowersResponse> = {
 };
 
 function createBaseFollowers(): Followers {
-  return { nodeIds: [], unseenSeconds: 0, ageSeconds: 0, check: "" };
+  return { nodeIds: [], unseenSeconds: 0, ageSeconds: 0, check: "", boots: undefined };
 }
 
 export const Followers: MessageFns<Followers> = {
@@ -886,6 +902,9 @@ export const Followers: MessageFns<Followers> = {
     }
     if (message.check !== "") {
       writer.uint32(34).string(message.check);
+    }
+    if (message.boots !== undefined) {
+      writer.uint32(42).string(message.boots);
     }
     return writer;
   },
@@ -935,6 +954,14 @@ export const Followers: MessageFns<Followers> = {
             message.check = reader.string();
             continue;
           }
+          case 5: {
+            if (tag !== 42) {
+              break;
+            }
+
+            message.boots = reader.string();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -956,6 +983,7 @@ export const Followers: MessageFns<Followers> = {
     message.unseenSeconds = object.unseenSeconds ?? 0;
     message.ageSeconds = object.ageSeconds ?? 0;
     message.check = object.check ?? "";
+    message.boots = object.boots ?? undefined;
     return message;
   },
 };

@@ -1,0 +1,88 @@
+/** Hardware facts, and rollouts that reboot. */
+import assert from 'node:assert/strict';
+import {
+  assertOn,
+  assertRanOn,
+  commit,
+  COMPUTE_NODES,
+  ROLLOUT,
+  type Checks,
+  type Cluster,
+} from './cluster.ts';
+import type { NodeName } from './network.ts';
+import { eventually } from './processes.ts';
+import { declareHooks, startJob } from './rollouts.ts';
+
+const BOOT = 'cat /proc/sys/kernel/random/boot_id';
+const MTU = 'cat /sys/class/net/eth0/mtu';
+
+const assertReason = (cluster: Cluster, node: NodeName, reason: string): Promise<void> =>
+  assertOn(cluster, ['ctl1'], `sinfo -h -n ${node} -o %E`, reason);
+
+export const HARDWARE: Checks = {
+  async 'slurm.conf comes from adopted facts'({ admin }) {
+    assert.match(await admin.follow('Adopt the hardware #1'), /^applied on 4 of 4$/mu);
+    const found = await admin.on('cpu001', 'slurmd -C');
+    const figure = (text: string, name: string): number =>
+      Number(new RegExp(`\\b${name}=(\\d+)`, 'u').exec(text)?.[1] ?? assert.fail(text));
+    const used = await eventually(() => admin.on('ctl1', 'scontrol show node cpu001'));
+    assert.equal(figure(used, 'CPUTot'), figure(found, 'CPUs'));
+    const share = figure(used, 'RealMemory') / figure(found, 'RealMemory');
+    assert.ok(share > 0.97 && share < 0.99, `${found}\n${used}`);
+    assertRanOn(await admin.on('ctl1', 'srun -N3 --mem=100 hostname'), COMPUTE_NODES);
+    assert.match(await admin.run('pact-journal node adopt @compute --plan'), /nothing to change/u);
+  },
+};
+
+export const REBOOTS: Checks = {
+  async 'a change that needs a reboot goes through all compute nodes without killing a running job'(cluster) {
+    const { admin } = cluster;
+    await declareHooks(cluster);
+    await admin.on('ctl1', 'scontrol update NodeName=cpu003 State=DRAIN Reason=fan');
+    const job = await startJob(cluster, 'cpu002');
+    const boots = (): Promise<readonly string[]> =>
+      Promise.all(COMPUTE_NODES.map((node) => admin.on(node, BOOT)));
+    const before = await boots();
+    await admin.run(`pact-journal set network eth0 mtu=1400 --vcluster compute ${ROLLOUT} --reboot`);
+    await eventually(async () =>
+      assert.match(
+        await admin.run('pact-journal rollout status'),
+        /cpu002: checking: waits until it is idle/u,
+      ),
+    );
+    await eventually(() => assertReason(cluster, 'cpu002', 'pact-rollout'));
+    await assertReason(cluster, 'cpu001', 'none');
+    const between = await boots();
+    assert.deepEqual(
+      between.map((boot, at) => boot !== before[at]),
+      [true, false, false],
+    );
+
+    await assertOn(cluster, ['ctl1'], `squeue -h -j ${job} -o %T`, 'RUNNING');
+    await admin.on('ctl1', `scancel ${job}`);
+    assert.match(await admin.run('pact-journal rollout status --wait'), /cpu\[001-003\]: passed/u);
+    await assertOn(cluster, COMPUTE_NODES, MTU, '1400');
+    assert.equal(await admin.on('cpu001', BOOT), between[0]);
+    await assertReason(cluster, 'cpu003', 'fan');
+    assertRanOn(
+      await admin.on('ctl1', 'scontrol update NodeName=cpu003 State=RESUME && srun -N3 hostname'),
+      COMPUTE_NODES,
+    );
+  },
+
+  async 'a node that has rebooted into a bad change reboots again, and gets jobs'(cluster) {
+    const { admin } = cluster;
+    await declareHooks(cluster);
+    const content = `#!/bin/sh\n[ "$(${MTU})" != 1300 ]\n`;
+    await admin.run(
+      commit('cpu001', { files: { '/etc/pact/hooks/health': { content, mode: '0755' } } }, '--wait'),
+    );
+    const good = await admin.on('cpu001', MTU);
+    const { output } = await admin.try(
+      `pact-journal set network eth0 mtu=1300 --vcluster compute ${ROLLOUT} --reboot --wait`,
+    );
+    assert.match(output, /undone on 1 of 1\n +cpu001: failed: the hook health/u);
+    await assertOn(cluster, COMPUTE_NODES, MTU, good);
+    assertRanOn(await admin.on('ctl1', 'srun -N3 hostname'), COMPUTE_NODES);
+  },
+};
