@@ -524,6 +524,9 @@ importers:
       '@pact-journal/journal-state':
         specifier: workspace:*
         version: link:../../packages/journal-state
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../../packages/utilities
       diff:
         specifier: 'catalog:'
         version: 10.0.1

@@ -74,7 +74,7 @@ suite simulator run='npm run --silent sim -- --seeds 200' uses=workspace inputs=
 # One fault of each kind, with the server's usual election timeout, because the machine is busy.
 suite chaos run='npm run --silent chaos -- --faults 9 --tick-ms 160' uses=workspace host=golang-go \
   inputs="scripts/chaos/ packages/raft/src/ $raft $parts/raft/"
-suite cluster run='npm run --silent test:cluster' uses='debian workspace' host='dnsmasq-base iproute2' \
+suite cluster run='npm run --silent test:cluster' uses='debian workspace' host='clustershell dnsmasq-base iproute2 rsync' \
   inputs="apps/pact-node/ scripts/cluster/ scripts/packaging/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"
 suite undo run='npm run --silent test:undo -- --changes 40' uses='debian workspace' host=iproute2 \
   inputs="scripts/undo/ scripts/cluster/ scripts/packaging/ apps/pact-node/ $server/deploy/pact-node/ packages/boot-files/src/ $parts/rollouts/"

@@ -33,7 +33,9 @@ export function installPackages(packages: readonly string[]): void {
 
 /** Returns the folder with the guide's Debian and two more packages, before it gets pact-node. */
 export function baseImage(): string {
-  return cachedImage(guideBlock(BASE_IMAGE).replace('--include=', '--include=nftables,ca-certificates,'));
+  return cachedImage(
+    guideBlock(BASE_IMAGE).replace('--include=', '--include=nftables,ca-certificates,rsync,'),
+  );
 }
 
 /** Returns the folder `image` that the script builds. It is built once, so do not change it. */

@@ -4,6 +4,7 @@
  *
  * `--shell` opens the administrator's shell in the cluster, after the last check or the first failure.
  * `--only REGEXP` starts the nodes, and then runs only the checks whose titles match.
+ * `--login-cost` runs no checks, and measures what recording adds to a login.
  * `--vm` makes one node a virtual machine with dracut, NetworkManager, SELinux and a TPM.
  */
 import { join } from 'node:path';
@@ -18,7 +19,9 @@ import { VM_HOST_PACKAGES, vmBaseImage } from './vm-image.ts';
 const { vm } = readOptions(scriptArgs());
 const directory = createSandbox('pact-first-cluster-', [
   'dnsmasq-base',
+  'clustershell',
   'openssh-client',
+  'rsync',
   ...(vm ? VM_HOST_PACKAGES : []),
 ]);
 if (vm) vmBaseImage();

@@ -12,6 +12,7 @@ import { ROLLOUTS } from './rollouts.ts';
 import { RUNNING_NODES } from './running-nodes.ts';
 import { enterSandbox } from './sandbox.ts';
 import { CHANGES, FIRST_START, POWER_CUT } from './scenarios.ts';
+import { LOGIN_COST, SESSIONS } from './sessions.ts';
 import { SITE_LIFE } from './site-life.ts';
 import { VERDICTS } from './verdicts.ts';
 import { VM_LEASE, VM_NODE, vmChecks } from './vm-checks.ts';
@@ -29,10 +30,11 @@ const CHECKS = Object.entries({
   // Without KVM, each commit takes the virtual machine a minute.
   ...(vm ? {} : { ...WAYS_BACK, ...VERDICTS, ...SITE_LIFE, ...ROLLOUTS, ...RUNNING_NODES }),
   ...HARDWARE,
-  ...(vm ? {} : REBOOTS),
+  ...(vm ? {} : { ...REBOOTS, ...SESSIONS }),
   ...POWER_CUT,
   ...(vm && vmChecks(vm)),
-}).filter(([title]) => title in FIRST_START || options.only.test(title));
+}).filter(([title]) => title in FIRST_START || (!options['login-cost'] && options.only.test(title)));
+if (options['login-cost']) CHECKS.push(...Object.entries(LOGIN_COST));
 
 startNetwork();
 const dhcp = startDhcp(directory, vm ? VM_LEASE : {});

@@ -9,6 +9,7 @@ import { WithNames } from './names.tsx';
 import { linkTo, useRoute, type Route } from './route.ts';
 import './style.css';
 import './fleet/fleet.css';
+import { Timeline } from './views/timeline.tsx';
 import { Audit } from './views/audit.tsx';
 import { Boots } from './views/boots.tsx';
 import { Cluster } from './views/cluster.tsx';
@@ -31,6 +32,7 @@ const VIEWS: Readonly<Record<string, View>> = {
   vclusters: { label: 'Virtual clusters', Page: VClusters },
   nodes: { label: 'Nodes', Page: Nodes },
   boots: { label: 'Boots', Page: Boots },
+  timeline: { label: 'Timeline', Page: Timeline },
   audit: { label: 'Audit', Page: Audit },
   config: { Page: Config },
   runbook: { Page: RunbookPage },

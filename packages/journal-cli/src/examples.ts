@@ -71,6 +71,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   get: ['get kernel vm.swappiness --node n0001'],
   'vcluster list': ['vcluster list'],
   history: ['history kernel vm.swappiness --node n0001'],
+  timeline: ['timeline --node n0001 --since 1d', 'timeline --type ExecLog --grep reboot'],
   blame: ['blame --node n0001 --kind kernel'],
   export: [
     'export --vcluster ml-training > ml-training.toml',

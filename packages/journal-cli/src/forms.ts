@@ -15,7 +15,7 @@ export function addAliases(command: Command): void {
 const SWAP_KEY = /^(?:swap\d*$|(?:PART)?(?:LABEL|UUID)=)/u;
 
 /** These commands take a compute node without `--node`. They only read, so a stray word cannot redirect a change. */
-const WITH_BARE_NODE: readonly string[] = ['blame', 'log', 'watch'];
+const WITH_BARE_NODE: readonly string[] = ['blame', 'log', 'timeline', 'watch'];
 
 /** Splits `kernel/vm.swappiness`. A file or a mount other than swap is a path, so `mounts/scratch` is the mount point /scratch. */
 export function splitKey(text: string): readonly [kind: string, key: string] {

@@ -149,7 +149,7 @@ const EXIT_CODE_HELP = `
 pact-journal COMMAND --help shows the options of a command, and examples.
 An argument can also be a flag: boot n1, or boot --node n1. The exception is a key, because
 --key is the TLS option. A key is KIND KEY or KIND/KEY.
-blame, log and watch take a compute node directly after the command: blame n1.
+blame, log, timeline and watch take a compute node as an argument: blame n1.
 
 Exit status:
   0 done                      3 not reachable or no leader: try again

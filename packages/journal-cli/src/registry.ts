@@ -70,6 +70,7 @@ const GROUPS: Readonly<Record<string, readonly Row[]>> = {
   ],
   'Read the journal:': [
     ['log', 'list entries', () => import('./commands/read/log.ts')],
+    ['timeline', 'list commits, logins, commands and drift', () => import('./commands/read/timeline.ts')],
     ['show', 'show one entry', () => import('./commands/read/show.ts')],
     ['diff', 'compare two configurations', () => import('./commands/read/diff.ts')],
     ['get', 'print one value', () => import('./commands/read/get.ts')],

@@ -44,7 +44,7 @@ export {
   parseEnvelope,
   parseNewOperation,
 } from './parse/command.ts';
-export { RECORD_TYPES } from './apply/entry.ts';
+export { RECORD_TYPES } from './parse/entry.ts';
 export { authorOf } from './apply/requests.ts';
 export { isSystem } from './policy/system.ts';
 export { entrySeq, isEntrySeq } from './parse/fields.ts';
@@ -99,6 +99,14 @@ export {
   USER_NAME,
   USER_NAME_RULE,
 } from './principals.ts';
+/** @internal */
+export type { ActivityBatch, NodeActivity } from './activity-types.ts';
+/** @internal */
+export { entryTypesLike, parseActivityBatch, recordTypeOf } from './parse/activity.ts';
+/** @internal */
+export { AUDIT_CURSOR } from './parse/features.ts';
+/** @internal */
+export { timelineOf, type TimelineRow } from './query/timeline.ts';
 /** @internal */
 export { parseChange } from './parse/change.ts';
 /** @internal */

@@ -19,6 +19,7 @@ import type {
 } from './registry-types.ts';
 import type { RolloutMark, RolloutPlan, RolloutStep } from './rollout-types.ts';
 import type { ValidationCode } from './validation-codes.ts';
+import type { ActivityBatch } from './activity-types.ts';
 
 export * from './basic-types.ts';
 export * from './change-types.ts';
@@ -365,6 +366,12 @@ export type JournalCommand =
       readonly node_id: ComputeNodeId;
       readonly hardware: HardwareIdentity;
       readonly author: Identity;
+    }
+  | {
+      /** Adds the records of `pact-node` to the audit log. */
+      readonly type: 'RecordActivity';
+      /** @internal */
+      readonly batches: readonly ActivityBatch[];
     }
   | {
       /** Decommissions a node, and revokes all of its certificates. */

@@ -144,6 +144,20 @@ const SAMPLES: { readonly [Type in CommandType]: (journal: JournalState) => read
         url: 'file:///backup',
       },
     })),
+  RecordActivity: () => [
+    {
+      batches: ['n1', 'new'].map((node_id) => ({
+        node_id,
+        stream: '0123456789abcdef',
+        first: 0,
+        records: (['unit', 'boot'] as const).map((type) => ({
+          type,
+          at: '2026-01-01T00:00:00.000Z',
+          detail: type,
+        })),
+      })),
+    },
+  ],
   RevokeUser: () => [{ author, name: 'bob', message: 'left' }],
 };
 

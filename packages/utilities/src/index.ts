@@ -3,6 +3,8 @@ export { DEFAULT_DATA_DIR, localSocketPath, makeDirectory } from './directories.
 /** @internal */
 export { cutLongWords } from './long-words.ts';
 /** @internal */
+export { maskPasswords } from './passwords.ts';
+/** @internal */
 export { lowerPriority } from './priority.ts';
 /** @internal */
 export { ignoreMissing, innermostReason, reasonOf, systemCode } from './reason.ts';

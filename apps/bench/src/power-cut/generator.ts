@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { promisify } from 'node:util';
 
-export type BootKind = 'grpc' | 'archive' | 'cached' | 'enroll' | 'sequence' | 'cached-sequence';
+export type BootKind = 'grpc' | 'archive' | 'cached' | 'enroll' | 'sequence' | 'cached-sequence' | 'records';
 
 /** See `job` in main.go. */
 export interface Load {

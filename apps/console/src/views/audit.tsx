@@ -1,5 +1,6 @@
 /** The audit log: remote commands, shell sessions, and changes of the registry of nodes. */
 import type { JSX } from 'preact';
+import { activityOf } from '../../../../packages/journal-state/src/parse/activity.ts';
 import type { OperationsAnswer } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
 import { count } from '../format.ts';
@@ -7,6 +8,7 @@ import { Author, Badge, Filters, Loaded, ScopeLink, Table, Time, type Field } fr
 import { PERIOD_FIELDS, periodIn, PeriodProblem } from '../period.tsx';
 import { linkTo } from '../route.ts';
 import { visibleText } from '../visible.ts';
+import { TimelineTable } from './timeline.tsx';
 
 const EVERY_MS = 5_000;
 const COLUMNS = ['Number', 'Time', 'Who', 'What', 'Where', 'Command', 'Exit'];
@@ -38,7 +40,7 @@ export function Audit({ parameters }: { readonly parameters: URLSearchParams }):
       <Filters view="audit" fields={FIELDS} parameters={parameters} />
       <PeriodProblem parameters={parameters} />
       <Loaded reading={reading}>
-        {({ operations, more, archived = [] }) => (
+        {({ operations, more, archived = [], entries }) => (
           <>
             {archived.map(({ end, timestamp, url }) => (
               <p key={end} class="quiet">
@@ -47,7 +49,7 @@ export function Audit({ parameters }: { readonly parameters: URLSearchParams }):
               </p>
             ))}
             {operations.length === 0 ? (
-              <p class="quiet">No operation matches.</p>
+              entries === undefined && <p class="quiet">No operation matches.</p>
             ) : (
               <Table label="Operations" columns={COLUMNS} numbers={['Number', 'Exit']}>
                 {operations.map((operation) => (
@@ -59,7 +61,7 @@ export function Audit({ parameters }: { readonly parameters: URLSearchParams }):
                     <td>
                       <Author author={operation.author} />
                     </td>
-                    <td>{WORDS[operation.operation_type]}</td>
+                    <td>{activityOf(operation) ?? WORDS[operation.operation_type]}</td>
                     <td>
                       <ScopeLink scope={operation.scope} />
                     </td>
@@ -83,6 +85,12 @@ export function Audit({ parameters }: { readonly parameters: URLSearchParams }):
                 <a href={linkTo('audit', { ...filters, before: operations.at(-1)?.audit_sequence })}>Older</a>
               )}
             </nav>
+            {entries && (
+              <>
+                <h2>Recorded as entries</h2>
+                <TimelineTable rows={entries} />
+              </>
+            )}
           </>
         )}
       </Loaded>

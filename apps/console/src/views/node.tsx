@@ -63,7 +63,9 @@ function Facts({ node }: { readonly node: NodeAnswer }): JSX.Element {
         </div>
         <div>
           <dt>Last contact</dt>
-          <dd>{lastContact(node)}</dd>
+          <dd>
+            {lastContact(node)}, <a href={linkTo('timeline', { node: id })}>timeline</a>
+          </dd>
         </div>
         <div>
           <dt>Recorded state</dt>

@@ -1,7 +1,8 @@
 /** Collects the entries of one request to Loki. */
-import { entrySeq, type JournalView } from '@pact-journal/journal-state';
+import { entrySeq, type JournalState, type JournalView } from '@pact-journal/journal-state';
 import { TimeSlicer } from '@pact-journal/utilities';
 import { labelsOf, lineOf, timeOf, type LineOptions, type LokiEntry, type Position } from './line.ts';
+import { ENTRIES, type LokiSource } from './source.ts';
 
 export interface Batch {
   readonly entries: readonly LokiEntry[];
@@ -28,9 +29,10 @@ const TOO_OLD_MAX = 100_000;
 
 /** Reads the entries after a position. Gets the journal again in each turn, because a snapshot can replace it. */
 export async function collect(
-  journal: () => JournalView,
+  journal: () => JournalState,
   from: Position,
   limits: BatchLimits,
+  source: LokiSource = ENTRIES,
 ): Promise<Batch> {
   const entries: LokiEntry[] = [];
   let { next, lastNs } = from;
@@ -38,7 +40,8 @@ export async function collect(
   let tooOld = 0;
   const slicer = new TimeSlicer();
   while (next < limits.until && entries.length < limits.entriesMax && tooOld < TOO_OLD_MAX) {
-    const entry = journal().entry(entrySeq(next));
+    next = Math.max(next, source.start(journal()));
+    const entry = source.at(journal(), next);
     if (entry === undefined) break;
     const timeNs = timeOf(entry, lastNs);
     if (timeNs < limits.oldestNs) tooOld += 1;

@@ -1,11 +1,14 @@
 /** Converts a journal entry for Loki. Every member creates the same labels, time and line. */
-import { isNodeList, timestampToMs, type ConfigEntry } from '@pact-journal/journal-state';
+import { isNodeList, recordTypeOf, timestampToMs } from '@pact-journal/journal-state';
+import type { LokiRecord } from './source.ts';
 
 /** The labels of a stream. They do not contain the compute node, because that would create too many streams. */
 export interface StreamLabels {
   readonly component: 'pact-journal';
   readonly cluster: string;
   readonly entry_type: string;
+  /** Only for audit records. */
+  readonly log?: 'audit';
   /** Missing if the entry does not belong to one virtual cluster. */
   readonly vcluster?: string;
   /** The hour of the entry, such as `2026-03-01T08`. Only if Loki refuses it in its usual stream, which is too far ahead. */
@@ -41,8 +44,13 @@ export interface LineOptions {
   readonly lineSizeBytesMax: number;
 }
 
-export function labelsOf({ entry_type, scope }: ConfigEntry, cluster: string): StreamLabels {
-  const labels = { component: 'pact-journal', cluster, entry_type } as const;
+export function labelsOf(record: LokiRecord, cluster: string): StreamLabels {
+  const { scope } = record;
+  const type =
+    'sequence' in record
+      ? { entry_type: record.entry_type }
+      : { entry_type: recordTypeOf(record), log: 'audit' as const };
+  const labels = { component: 'pact-journal', cluster, ...type } as const;
   return typeof scope === 'object' && 'VCluster' in scope ? { ...labels, vcluster: scope.VCluster } : labels;
 }
 
@@ -50,22 +58,22 @@ export function labelsOf({ entry_type, scope }: ConfigEntry, cluster: string): S
  * Returns the time of the entry, or one nanosecond after the entry before it if that is later. So the times have the
  * order of the journal. A repeated entry has exactly the same time, and Loki drops it.
  */
-export function timeOf(entry: ConfigEntry, lastNs: bigint): bigint {
+export function timeOf(entry: LokiRecord, lastNs: bigint): bigint {
   const own = BigInt(timestampToMs(entry.timestamp) ?? 0) * 1_000_000n;
   return own > lastNs ? own : lastNs + 1n;
 }
 
 /** Returns the entry as JSON. If that is too long, returns only its identifying fields. */
-export function lineOf(entry: ConfigEntry, { clusterId, lineSizeBytesMax, nameOf }: LineOptions): string {
+export function lineOf(entry: LokiRecord, { clusterId, lineSizeBytesMax, nameOf }: LineOptions): string {
   const name = nameOf?.(entry.author.principal);
   const author_name = name === entry.author.principal ? undefined : name;
   const whole = JSON.stringify({ cluster_id: clusterId, author_name, ...entry });
   if (Buffer.byteLength(whole) <= lineSizeBytesMax) return whole;
+  const head = { cluster_id: clusterId, truncated: true, whole_size_bytes: Buffer.byteLength(whole) };
+  if ('detail' in entry) return JSON.stringify({ ...head, author_name, ...entry, detail: undefined });
   const { sequence, timestamp, entry_type, scope, author, parent, hash } = entry;
   return JSON.stringify({
-    cluster_id: clusterId,
-    truncated: true,
-    whole_size_bytes: Buffer.byteLength(whole),
+    ...head,
     sequence,
     timestamp,
     entry_type,

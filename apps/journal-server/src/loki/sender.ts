@@ -1,16 +1,19 @@
 /** Delivers one batch to Loki, and adapts its size and its form to the limits of Loki. */
-import type { JournalView } from '@pact-journal/journal-state';
+import type { JournalState } from '@pact-journal/journal-state';
 import type { Logger } from 'pino';
 import { collect, encodePush, type Batch, type BatchLimits } from './batch.ts';
 import type { LineOptions, Position } from './line.ts';
 import { push, type LokiTarget, type PushOutcome } from './push.ts';
+import type { LokiSource } from './source.ts';
 
 export interface LokiSenderOptions extends LineOptions {
   readonly target: LokiTarget;
   readonly batchSizeBytesMax: number;
   /** Older entries are not sent. 0 sends all. */
   readonly entryAgeMsMax: number;
-  readonly journal: () => JournalView;
+  readonly journal: () => JournalState;
+  /** Default: the entries. */
+  readonly source?: LokiSource;
   /** Resolves when a majority has confirmed this leader, and otherwise rejects. */
   readonly confirmLeadership: () => Promise<unknown>;
   readonly observer: LokiObserver;
@@ -53,7 +56,7 @@ export class LokiSender {
     const oldestNs = entryAgeMsMax === 0 ? 0n : BigInt(Date.now() - entryAgeMsMax) * 1_000_000n;
     for (let form: Form = { lineSizeBytesMax, isLate: false }; ;) {
       const limits = { ...this.#options, ...form, oldestNs, until, entriesMax: this.#entriesMax };
-      const batch = await collect(journal, from, limits);
+      const batch = await collect(journal, from, limits, this.#options.source);
       const count = batch.entries.length;
       if (count === 0) return this.#done(from, batch, 0);
       const outcome = await this.#push(batch, signal);

@@ -6,26 +6,22 @@
  * Before each request, a majority confirms the leader, so an old leader stops sending.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import {
-  HistoryReadError,
-  entrySeq,
-  timestampToMs,
-  type ExportCursor,
-  type JournalState,
-} from '@pact-journal/journal-state';
+import { HistoryReadError, timestampToMs, type ExportCursor } from '@pact-journal/journal-state';
 import { backoffMs } from '@pact-journal/journal-proto';
 import { reasonOf } from '@pact-journal/utilities';
 import { ConfirmationClock, type OverdueExport } from '../confirmation-clock.ts';
 import { positionAt } from './batch.ts';
 import { START, type Position } from './line.ts';
 import { LokiSender, type Delivery, type LokiSenderOptions } from './sender.ts';
+import { ENTRIES, type LokiSource } from './source.ts';
 
-export const LOKI_CURSOR = 'loki';
+export const LOKI_CURSOR = ENTRIES.cursor;
 
 export interface LokiShipperOptions extends LokiSenderOptions {
   /** How long new entries are collected before a request. */
   readonly batchWaitMs: number;
-  readonly journal: () => JournalState;
+  /** The export of the other log. It starts and stops with this one, and counts in its alarm and its lag. */
+  readonly companion?: LokiShipper;
   /** Resolves when the journal has the entry. Rejects when the signal aborts. */
   readonly appended: (sequence: number, signal: AbortSignal) => Promise<void>;
   /** Stores the position in the replicated state. */
@@ -45,6 +41,7 @@ const COMPLAINT_INTERVAL_MS = 60_000;
 
 export class LokiShipper {
   readonly #options: LokiShipperOptions;
+  readonly #source: LokiSource;
   readonly #clock: ConfirmationClock;
   readonly #resender: LokiSender;
   #leadership: AbortController | undefined;
@@ -55,6 +52,7 @@ export class LokiShipper {
 
   constructor(options: LokiShipperOptions) {
     this.#options = options;
+    this.#source = options.source ?? ENTRIES;
     this.#clock = new ConfirmationClock(options.target.timeoutMs);
     this.#resender = new LokiSender(options);
   }
@@ -65,10 +63,12 @@ export class LokiShipper {
     const leadership = new AbortController();
     this.#leadership = leadership;
     void this.#run(leadership.signal);
+    this.#options.companion?.start();
   }
 
   /** Call it when this member is no longer the leader. Cancels a running request. Idempotent. */
   stop(): void {
+    this.#options.companion?.stop();
     this.#leadership?.abort(new Error('this member is no longer the leader'));
     this.#leadership = undefined;
     this.#position = undefined;
@@ -82,17 +82,23 @@ export class LokiShipper {
 
   /** Returns undefined unless this leader has waited too long for a confirmation. */
   overdue(): OverdueExport | undefined {
-    return this.#clock.overdue();
+    return this.#clock.overdue() ?? this.#options.companion?.overdue();
   }
 
   /** Returns the missing entries. Only the leader has the exact position. */
   lag(nowMs: number): LokiLag {
+    const own = this.#ownLag(nowMs);
+    const { entries = 0, seconds = 0 } = this.#options.companion?.lag(nowMs) ?? {};
+    return { entries: own.entries + entries, seconds: Math.max(own.seconds, seconds) };
+  }
+
+  #ownLag(nowMs: number): LokiLag {
     const journal = this.#options.journal();
     const { next } = this.#position ?? this.#stored();
-    if (next >= journal.entryCount) return { entries: 0, seconds: 0 };
-    const entries = journal.entryCount - next;
+    const entries = this.#source.end(journal) - next;
+    if (entries <= 0) return { entries: 0, seconds: 0 };
     try {
-      const sinceMs = timestampToMs(journal.entry(entrySeq(next))?.timestamp ?? '') ?? nowMs;
+      const sinceMs = timestampToMs(this.#source.at(journal, next)?.timestamp ?? '') ?? nowMs;
       return { entries, seconds: Math.max(0, nowMs - sinceMs) / 1_000 };
     } catch (error) {
       // The other metrics must stay available, because they show the alarm for the damaged file.
@@ -114,7 +120,7 @@ export class LokiShipper {
         if (from.next >= collected) {
           await appended(from.next, signal);
           await delay(batchWaitMs, undefined, { signal });
-          collected = journal().entryCount;
+          collected = this.#source.end(journal());
         }
         await this.#ship(sender, from, signal);
       } catch (error) {
@@ -144,7 +150,7 @@ export class LokiShipper {
     }
     this.#position = delivery.end;
     const { next, lastNs } = delivery.end;
-    await moveCursor({ name: LOKI_CURSOR, next_sequence: next, detail: String(lastNs) });
+    await moveCursor({ name: this.#source.cursor, next_sequence: next, detail: String(lastNs) });
   }
 
   #complain(reason: string): void {
@@ -167,7 +173,7 @@ export class LokiShipper {
   }
 
   #stored(): Position {
-    const cursor = this.#options.journal().cursor(LOKI_CURSOR);
+    const cursor = this.#options.journal().cursor(this.#source.cursor);
     if (cursor === undefined || !/^\d+$/.test(cursor.detail)) return START;
     return { next: cursor.next_sequence, lastNs: BigInt(cursor.detail) };
   }

@@ -17,6 +17,7 @@ const VIEWS = {
   'config?node=node-1': 'no contact since',
   'config?node=node-1&keys=all': 'vm.swappiness',
   boots: 'Boots per second',
+  timeline: 'Enter the name of a compute node',
   audit: 'No operation matches',
   'runbook?alarm=noLeader': 'A member is cut off',
 };

@@ -137,6 +137,9 @@ it('no text is lost or reversed', async () => {
   await pact('op', 'record', '--type', 'exec', '--node', 'sim001', '--detail', 'cat /etc/\u202Edtom');
   await page.getByRole('link', { name: 'Audit' }).click();
   await page.getByText(String.raw`cat /etc/\u202edtom`).waitFor();
+  await page.goto(page.url().replace(/audit$/u, 'timeline?node=sim001'));
+  for (const text of ['booted (simulated)', String.raw`see /etc/\u202edtom`, String.raw`cat /etc/\u202edtom`])
+    await page.getByRole('region', { name: 'Timeline' }).getByText(text).waitFor();
   await page.close();
 }, 300_000);
 

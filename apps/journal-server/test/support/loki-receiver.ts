@@ -51,7 +51,7 @@ const LIMITS = {
   ageMs: 7 * 86_400_000,
   aheadMs: 600_000,
 } as const;
-const LABELS = ['cluster', 'component', 'entry_type', 'late', 'vcluster'];
+const LABELS = ['cluster', 'component', 'entry_type', 'late', 'log', 'vcluster'];
 const LABEL_NAME = /^[a-zA-Z_][a-zA-Z0-9_]*$/;
 
 export class LokiReceiver {

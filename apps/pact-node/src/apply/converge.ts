@@ -9,6 +9,7 @@ import { isSecret } from '../kinds/paths/originals.ts';
 import { removeEmptyFolders } from '../kinds/paths/places.ts';
 import { isPath, STAGES, typeNamed } from '../kinds/table.ts';
 import { ExitError, messageOf, print } from '../messages.ts';
+import { noteDrift, noteRepairs } from '../sessions/drift.ts';
 import { readFirstFormat } from '../state/first-format.ts';
 import { InEffect } from '../state/in-effect.ts';
 import { isCommand, loadRecords, type Job, type Origin } from '../state/records.ts';
@@ -283,6 +284,7 @@ class Run {
     const isLook = this.#options.task === 'look';
     let isStored = true;
     await this.#observe(() => true);
+    const manual = await noteDrift(this.#scene, this.#findingsOf(bundle.items));
     if (!isLook) {
       for (const [id, { difference }] of this.#findings)
         if (difference === undefined) this.#wereRight.add(id);
@@ -294,6 +296,10 @@ class Run {
       if (this.#noteHarm() || hasChanged) isStored = this.#executor.recordResult();
       if (!host.isLive) await labelTouched(host);
       this.#printChanges();
+      await noteRepairs(
+        manual,
+        (id) => this.#changes.has(id) && this.#findings.get(id)?.difference === undefined,
+      );
     }
     const findings = { declared: this.#findingsOf(bundle.items), ended: this.#findingsOf(this.#ended) };
     const outcome = await outcomeOf(this.#scene, this.#memory, findings, this.#executor.failures);

@@ -7,11 +7,12 @@ import { withResolver } from '../kinds/network/resolver.ts';
 import { withPackages } from '../kinds/packages/package.ts';
 import { withSysctlsOfFiles } from '../kinds/sysctl-files.ts';
 import { isPath } from '../kinds/table.ts';
+import { withRecording } from '../sessions/items.ts';
 import type { NodeRecords } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
 
 export function derive(host: Host, declared: Bundle, state: NodeRecords): Bundle {
-  let bundle = withEffects(withCommands(declared, isPath));
+  let bundle = withEffects(withCommands(withRecording(host, declared, state), isPath));
   bundle = withSysctlsOfFiles(withResolver(host, bundle, state));
   return withPackages(host, withAccounts(host, bundle), state);
 }

@@ -1,10 +1,10 @@
 /** The command watch. */
-import { rmSync } from 'node:fs';
+import { existsSync, rmSync } from 'node:fs';
 import { differenceLines, type RunOutcome } from '../apply/outcome.ts';
 import { runOwnJobs } from '../apply/system-jobs.ts';
 import type { Bundle, BundleHeader } from '../bundle/bundle.ts';
 import { loadStored } from '../bundle/store.ts';
-import { appliedRollout, applyDownload, firstEntry } from '../follow/configuration.ts';
+import { appliedRollout, applyDownload, firstEntry, runBundle } from '../follow/configuration.ts';
 import { JournalContact } from '../follow/contact.ts';
 import { hasHook, IdleHook, resumeNode } from '../follow/hooks.ts';
 import { Rebooter } from '../follow/reboot.ts';
@@ -16,14 +16,19 @@ import type { WaitProgress } from '../journal/journal.ts';
 import { JournalError } from '../journal/members.ts';
 import { patiently } from '../journal/patience.ts';
 import { print } from '../messages.ts';
+import { outboxPaths } from '../sessions/outbox.ts';
+import { Recorder } from '../sessions/recorder.ts';
 import { digestOf } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
+import { withLock } from '../system/lock.ts';
 
 /** Without a commit, the node is compared with its configuration about this often. */
 const CHECK_SECONDS = 3_600;
 const FIRST_RETRY_SECONDS = 4;
 /** A unit can still cut the node off this long after its start. In a rollout, the trial lasts until the node has passed. */
 const LOCKOUT_SECONDS = 25;
+/** How long the end of the process waits for its last records. */
+const FINISH_MS = 2_000;
 const PROBLEMS_MAX = 6;
 const SIGN_SECONDS = 8;
 
@@ -52,10 +57,25 @@ function problemsOf({ differences }: RunOutcome): string {
     .join('|');
 }
 
+/** The bundle must not stay in memory beside the jobs. */
+const collectSoon = (): NodeJS.Timeout =>
+  setTimeout(() => globalThis.gc?.({ type: 'major', flavor: 'last-resort' }), 1_000);
+
+const driftOf = ({ differences }: RunOutcome): string =>
+  differences
+    .flatMap(({ name, origin }) => (origin === undefined && name.startsWith('files ') ? name : []))
+    .join();
+
 class Watcher {
   readonly #contact: JournalContact;
   readonly #host: Host;
   readonly #rebooter: Rebooter;
+  readonly #invocation: Invocation;
+  #recorder: Recorder | undefined;
+  #isWaiting = false;
+  #comparison: Promise<boolean> | undefined;
+  /** The manual changes in the last report. */
+  #reportedDrift = '';
   #retrySeconds = FIRST_RETRY_SECONDS;
   #printed = '';
   #idle: IdleHook | undefined;
@@ -68,21 +88,64 @@ class Watcher {
     this.#contact = new JournalContact(invocation);
     this.#host = invocation.host;
     this.#rebooter = new Rebooter(invocation);
+    this.#invocation = invocation;
   }
 
   async run(): Promise<never> {
+    this.#record(loadStored(this.#host)?.bundle);
     for (;;) {
       if (!this.#isEmergency)
         await settleTrial(this.#contact, this.#outcome, process.uptime() < this.#trialEnds);
       const pause = await this.#follow();
       if (pause === undefined) continue;
       const { journal } = await this.#contact.open();
-      // The bundle must not stay in memory beside the jobs.
-      const collection = setTimeout(() => globalThis.gc?.({ type: 'major', flavor: 'last-resort' }), 1_000);
+      const collection = collectSoon();
+      this.#isWaiting = true;
       const result = await journal.waitForChange(pause.progress, pause.seconds, pause.signal);
       clearTimeout(collection);
+      this.#isWaiting = false;
+      await this.#comparison;
       this.#retrySeconds = result === 'changed' ? FIRST_RETRY_SECONDS : 2 * this.#retrySeconds;
     }
+  }
+
+  #record(bundle: Bundle | undefined): void {
+    if (bundle === undefined || !this.#host.hasSystemd) return;
+    const { node, recordedGroups } = bundle.header;
+    if (
+      this.#recorder === undefined &&
+      (recordedGroups !== undefined || outboxPaths(this.#host).some(existsSync))
+    ) {
+      const recorder = (this.#recorder = new Recorder(this.#invocation, node, async () => {
+        if (!this.#isWaiting || this.#comparison !== undefined) return false;
+        this.#comparison = this.#reportDrift().catch(() => false);
+        return this.#comparison.finally(() => (this.#comparison = undefined));
+      }));
+      const exit = (): never => process.exit(143);
+      process.removeAllListeners('SIGTERM').on('SIGTERM', () => {
+        // A change must not go on while systemd ends its programs.
+        if (!this.#isWaiting) exit();
+        this.#comparison = recorder.finish().then(exit, exit);
+        setTimeout(exit, FINISH_MS);
+      });
+    }
+    this.#recorder?.configure(bundle);
+  }
+
+  /** Changes nothing, so that an administrator can still commit the change. Returns false if the report has failed. */
+  async #reportDrift(): Promise<boolean> {
+    const host = this.#host;
+    const outcome = await withLock(host, 'lock', () => {
+      const stored = loadStored(host);
+      return stored && runBundle(host, stored.bundle, { task: 'look' });
+    });
+    collectSoon();
+    if (outcome === undefined || driftOf(outcome) === this.#reportedDrift) return true;
+    const contact = new JournalContact(this.#invocation);
+    const isReported = await contact.report(outcome.differences);
+    (await contact.open()).journal.close();
+    if (isReported) this.#reportedDrift = driftOf(outcome);
+    return isReported;
   }
 
   /** Returns undefined if the journal has stopped answering during the trial of a change. */
@@ -97,6 +160,7 @@ class Watcher {
     if (download === undefined) return undefined;
     const { header } = download.bundle;
     await this.#rebooter.notice(header);
+    this.#record(download.bundle);
     const busy = await this.#whileBusy(header, stored?.bundle.header.sequence);
     if (busy !== undefined) return busy;
 
@@ -123,6 +187,7 @@ class Watcher {
         outcome;
     }
     this.#outcome = outcome;
+    this.#reportedDrift = driftOf(outcome);
     this.#printDifferences(header, outcome);
     const isReported = await this.#contact.report(outcome.differences);
     if (outcome.hasOwnJobs && !this.#isEmergency) await runOwnJobs(host);

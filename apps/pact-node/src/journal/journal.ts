@@ -65,6 +65,10 @@ export class Journal {
     );
   }
 
+  async record(batch: string): Promise<void> {
+    await this.#request({ path: '/boot/self/records', body: batch }).catch(throwJournalError);
+  }
+
   /** Never rejects. Returns `unchanged` after the seconds or an abort. */
   async waitForChange(progress: WaitProgress, seconds: number, signal?: AbortSignal): Promise<WaitResult> {
     if (seconds <= 0 || signal?.aborted === true) return 'unchanged';

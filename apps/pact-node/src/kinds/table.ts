@@ -1,5 +1,6 @@
 /** All kinds of items, and their order. */
 import type { ManifestItem } from '@pact-journal/boot-files/internal/translation';
+import { recorderKind } from '../sessions/items.ts';
 import { groupKind, memberKind } from './accounts/groups.ts';
 import { homeKind } from './accounts/home.ts';
 import { userKind } from './accounts/user.ts';
@@ -56,7 +57,8 @@ const noteKind: ItemKind<object, null> = {
   put: () => undefined,
 };
 
-type DerivedType = 'group' | 'user' | 'member' | 'home' | 'tmpfile' | 'module' | 'note' | 'problem';
+type DerivedType =
+  'recorder' | 'group' | 'user' | 'member' | 'home' | 'tmpfile' | 'module' | 'note' | 'problem';
 
 /** A kind only gets values that it has made itself, so the other modules need not know their types. */
 const at = <Declared, Observed, Original>(
@@ -92,6 +94,7 @@ const KINDS: Readonly<
     STAGES.last,
     impossible(([reason = '']) => reason),
   ),
+  recorder: at(STAGES.system, recorderKind),
   omitted: at(
     STAGES.last,
     impossible(([reason = '']) => `left out: ${reason}`),

@@ -1,5 +1,6 @@
 /** Asks the running systemd about its units. */
 import { inBatches, runProgram, type ProgramResult } from '../system/programs.ts';
+import { note } from '../sessions/script.ts';
 
 /** The units that systemd stops with this one. */
 export const DEPENDENTS = ['RequiredBy', 'RequisiteOf', 'BoundBy', 'ConsistsOf', 'PropagatesStopTo'] as const;
@@ -114,14 +115,18 @@ export async function listUnits(): Promise<Readonly<Record<'running' | 'failed',
 }
 
 /** Does nothing without units. */
-export const systemctl = async (
+export async function systemctl(
   verb: string,
   units: readonly string[],
   ...options: readonly string[]
-): Promise<ProgramResult> =>
-  units.length === 0
-    ? { status: 0, stdout: '', output: '' }
-    : runProgram('systemctl', [...options, verb, '--', ...units], { timeoutMs: JOB_TIMEOUT_MS });
+): Promise<ProgramResult> {
+  if (units.length === 0) return { status: 0, stdout: '', output: '' };
+  const result = await runProgram('systemctl', [...options, verb, '--', ...units], {
+    timeoutMs: JOB_TIMEOUT_MS,
+  });
+  if (verb !== 'reset-failed') await note('unit', result.status, [verb, ...units].join(' '));
+  return result;
+}
 
 export const isRunning = ({ ActiveState }: UnitFacts): boolean =>
   ActiveState === 'active' || ActiveState === 'reloading';

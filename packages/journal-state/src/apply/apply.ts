@@ -5,6 +5,7 @@ import { CURSORS_MAX, OVERLAY_SIZE_BYTES_MAX } from '../limits.ts';
 import { sameOperation } from '../log/operation-log.ts';
 import { parseAuthorName, parseCommand, parseRules, readCommand, rulesFor } from '../parse/command.ts';
 import {
+  AUDIT_CURSOR,
   addedInVersion3,
   isForSeveralNodes,
   addedInVersion5,
@@ -82,6 +83,7 @@ import { refuseSiteFields } from '../parse/file-spec.ts';
 import { refuseLongLists } from '../parse/sizes.ts';
 import { withStoredSpellings } from './spelling.ts';
 import { checkUserRevocation, revokeUser } from './users.ts';
+import { recordActivity } from './activity.ts';
 
 /** Reasons are stored with their request IDs, so they must be short. */
 const REASON_LENGTH_MAX = 512;
@@ -261,6 +263,9 @@ function applyCommand(tables: Tables, command: JournalCommand): ApplyOutcome {
       return done(setOverlay(tables, command.overlay));
     case 'RecordOperation':
       return done(recordOperation(tables, command.operation));
+    case 'RecordActivity':
+      recordActivity(tables, command.batches);
+      return done(NO_CHANGES);
     case 'ArchiveOperations':
       archiveOperations(tables, command.part);
       return done(NO_CHANGES);
@@ -364,9 +369,10 @@ function moveCursor(tables: Tables, cursor: ExportCursor): StateChanges {
   return tables.cursors.move(cursor) ? { staleOverlays: NO_VCLUSTERS, cursor: cursor.name } : NO_CHANGES;
 }
 
-function checkCursor({ cursors, entries }: Tables, { name, next_sequence }: ExportCursor): void {
-  if (next_sequence > entries.length) {
-    refuse('cursor.next_sequence', `at most ${String(entries.length)}, the number of entries`, next_sequence);
+function checkCursor({ cursors, entries, operations }: Tables, { name, next_sequence }: ExportCursor): void {
+  const { length } = name === AUDIT_CURSOR ? operations : entries;
+  if (next_sequence > length) {
+    refuse('cursor.next_sequence', `at most ${String(length)}, the number of entries`, next_sequence);
   }
   if (cursors.get(name) === undefined && cursors.size >= CURSORS_MAX) {
     throw new JournalStateError(
@@ -435,6 +441,7 @@ export function checkCommand(tables: Tables, json: unknown): CommandResult | und
       case 'MarkNodes':
       case 'PublishAuthority':
       case 'RaiseFeatureLevel':
+      case 'RecordActivity':
       case 'RecordCertificates':
       case 'ReportNodes':
         break;

@@ -11,15 +11,7 @@ import { enforcedObjection } from '../policy/converging.ts';
 import { checkEntryAgainstRollouts, checkMovedAgainstRollouts } from '../rollouts/guards.ts';
 import { assignedTo } from '../tables/nodes.ts';
 import { timestampToMs } from '../timestamp.ts';
-import type {
-  EntrySeq,
-  EntryType,
-  Identity,
-  NewConfigEntry,
-  Scope,
-  VClusterId,
-  VClusterPolicy,
-} from '../types.ts';
+import type { EntrySeq, Identity, NewConfigEntry, Scope, VClusterId, VClusterPolicy } from '../types.ts';
 import { append, appendSpecial, ask, changesOf } from './append.ts';
 import type { Appended } from './append.ts';
 import { checkApprovedMove } from './assignment.ts';
@@ -34,6 +26,7 @@ import { NO_VCLUSTERS } from './outcome.ts';
 import { checkHistory, checkName, checkQuotas } from './quota.ts';
 import { checkErased } from './secrets.ts';
 import { isSystem, SYSTEM_IDENTITY } from '../policy/system.ts';
+import { RECORD_TYPES } from '../parse/entry.ts';
 
 /**
  * Appends an entry in its normal form. @throws JournalStateError with the code of the broken rule. Then nothing has
@@ -106,9 +99,6 @@ export function checkEntry(tables: Tables, entry: NewConfigEntry, isMove = false
   checkErased(tables, entry);
   checkQuotas(tables, entry);
 }
-
-/** The entries that record what a person did on a node. They change no configuration. */
-export const RECORD_TYPES: readonly EntryType[] = ['ExecLog', 'ShellSession', 'ServiceLifecycle'];
 
 /** A node can report what a person did there. It can change nothing in the name of a person. */
 function checkReport({ author, entry_type, scope }: NewConfigEntry): void {

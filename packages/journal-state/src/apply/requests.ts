@@ -87,6 +87,7 @@ export function authorOf(command: JournalCommand): Author | undefined {
     case 'MoveCursor':
     case 'PublishAuthority':
     case 'RaiseFeatureLevel':
+    case 'RecordActivity':
     case 'RecordCertificates':
     case 'RenewCertificate':
     case 'ReportNodes':

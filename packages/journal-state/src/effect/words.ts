@@ -1,6 +1,6 @@
 /** The wording of entries, values and effects. The command line and the console share it, and each makes the text safe to display. */
 import { restoredKeys } from '../parse/delta.ts';
-import { changesConfiguration } from '../parse/entry.ts';
+import { changesConfiguration, RECORD_TYPES } from '../parse/entry.ts';
 import { formatScope } from '../parse/scope.ts';
 import { rolloutName } from '../parse/step-in.ts';
 import { DELTA_KINDS } from '../types.ts';
@@ -293,6 +293,8 @@ export function messageOf(entry: ConfigEntry, { mark = String }: Wording = {}): 
   const { emergency_reason, entry_type, message, policy_ref, proposal } = entry;
   const type = proposal?.entry_type ?? entry_type;
   if (type === 'Rollback') return message ?? rollbackWords(entry, mark);
+  // The Rust agent stores its command as the policy.
+  if (RECORD_TYPES.includes(type)) return [policy_ref, message].filter(Boolean).join(': ');
   return message ?? emergency_reason ?? (type === 'Commit' ? (policy_ref ?? '') : '');
 }
 

@@ -69,6 +69,7 @@ import { parseBootedNodes, parseDifferences } from './report.ts';
 import { parseNodes, parseOperationScope } from './scope.ts';
 import { foldLists, unfoldLists } from './folded-lists.ts';
 import { base64, parseContentHash, parseKeyId, parseResealed, parseSealed } from './secrets.ts';
+import { parseActivityBatches } from './activity.ts';
 
 /** All states of a node. */
 export const CONFIG_STATES: readonly ConfigState[] = [
@@ -173,6 +174,10 @@ const COMMANDS: {
     setPolicy({ ...json, policy: withName(json['policy'], json['vcluster_id']) }, path),
   SetOverlay: objectOf<CommandOf<'SetOverlay'>>({ overlay, type: () => 'SetOverlay' }),
   RecordOperation: objectOf<CommandOf<'RecordOperation'>>({ operation, type: () => 'RecordOperation' }),
+  RecordActivity: objectOf<CommandOf<'RecordActivity'>>({
+    batches: parseActivityBatches,
+    type: () => 'RecordActivity',
+  }),
   AssignNode: objectOf<CommandOf<'AssignNode'>>({
     author: (json, path) => (json === undefined ? undefined : parseIdentity(json, path)),
     message: wordsOrNothing,

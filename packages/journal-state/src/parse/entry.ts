@@ -155,3 +155,6 @@ export function asNewEntry(entry: ConfigEntry): NewConfigEntry {
   const fields = Object.entries(entry).filter(([name]) => !Object.hasOwn(ADDED_FIELDS, name));
   return Object.fromEntries(fields) as unknown as NewConfigEntry;
 }
+
+/** The entries that record what a person did on a node. They change no configuration. */
+export const RECORD_TYPES: readonly EntryType[] = ['ExecLog', 'ShellSession', 'ServiceLifecycle'];

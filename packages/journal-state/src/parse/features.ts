@@ -16,6 +16,9 @@ import { RULES_FOR_LARGE_SITES } from './rules.ts';
 import { isNodeList } from './scope.ts';
 import { longListIn, sizeLimits } from './sizes.ts';
 
+/** This cursor counts audit records instead of entries. @internal */
+export const AUDIT_CURSOR = 'loki-audit';
+
 /** Returns true if the command changes several nodes at once. Such commands need version 3 of the rules. */
 export function isForSeveralNodes(command: JournalCommand): boolean {
   return (
@@ -109,6 +112,8 @@ export function addedInVersion10(command: JournalCommand): string | undefined {
     return 'record the hardware of several nodes';
   if (usesReboots(command)) return 'reboot nodes';
   if (command.type === 'SetPolicy' && command.policy.manage_packages) return 'manage packages';
+  if (command.type === 'RecordActivity') return 'store the records of nodes';
+  if (command.type === 'MoveCursor' && command.cursor.name === AUDIT_CURSOR) return 'export audit records';
   if (command.type === 'SetPolicy' && command.policy.record_sessions) return 'record sessions';
   if (deltasOf(command).some(({ files }) => files.some(hasManagedFields)))
     return 'use checks, commands, edits of files, or purged directories';

@@ -4,6 +4,7 @@ import type { ArchivedRange } from '../archive-types.ts';
 import { OPERATION_IDS_MAX } from '../past/layout.ts';
 import type { Tables } from '../tables/tables.ts';
 import { laterDecisions, type LaterDecision } from './later-decisions.ts';
+import { NODE_HISTORY_SIZE_BYTES_MAX } from '../limits.ts';
 
 export class AuditQueries {
   readonly #tables: Tables;
@@ -25,6 +26,12 @@ export class AuditQueries {
   /** From feature level 7 on, `apply` does not compare the ID of an operation with the records before this position. */
   get recentOperationsStart(): number {
     return Math.max(0, this.#tables.operations.length - OPERATION_IDS_MAX);
+  }
+
+  /** Returns true if the node's quota admits more records. Its last tenth is for reports of drift. @internal */
+  hasRoomFor(nodeId: string): boolean {
+    const { history, clock } = this.#tables;
+    return history.of(`node:${nodeId}`, clock) < 0.9 * NODE_HISTORY_SIZE_BYTES_MAX;
   }
 
   /** The readable names of authors. */

@@ -3,7 +3,7 @@ import { entryIn } from '../parse/change-parts.ts';
 import { layersOf } from '../config/layers-of.ts';
 import { lowerBound } from '../past/sorted.ts';
 import { deltaSize } from '../parse/delta.ts';
-import { changesConfiguration } from '../parse/entry.ts';
+import { changesConfiguration, RECORD_TYPES } from '../parse/entry.ts';
 import { entrySeq, timestamp } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
 import type { Matches } from '../steps.ts';
@@ -41,6 +41,8 @@ export interface OperationSearch extends Conditions {
   /** Operations in a wider scope have reached these too. A virtual cluster includes its nodes of that time. */
   readonly scopes?: readonly Scope[] | undefined;
   readonly author?: string | undefined;
+  /** Matches like `author`. Nodes report a person by name, not by subject. @internal */
+  readonly author_name?: string | undefined;
   readonly operation_types?: readonly AdminOperationType[] | undefined;
   readonly operation_id?: string | undefined;
   readonly since?: Timestamp | undefined;
@@ -144,10 +146,13 @@ function hasKind({ change, state_delta }: ConfigEntry, kinds: readonly DeltaKind
 function* textsOf({
   change,
   emergency_reason,
+  entry_type,
   message,
+  policy_ref,
   state_delta,
 }: ConfigEntry): Generator<string | null | undefined> {
   yield* [message, emergency_reason];
+  if (RECORD_TYPES.includes(entry_type)) yield policy_ref;
   for (const { node_values = [], state_delta: delta } of [
     { node_values: [], state_delta },
     ...(change?.values ?? []),
@@ -183,7 +188,7 @@ export function* searchOperations(
     const operation = operations.get(position);
     const { detail, occurred_at } = operation;
     const isMatch =
-      (author === undefined || operation.author.principal === author) &&
+      (author === undefined || [author, search.author_name].includes(operation.author.principal)) &&
       (operation_id === undefined || operation.operation_id === operation_id) &&
       operation_types?.includes(operation.operation_type) !== false &&
       (since === undefined || occurred_at >= since) &&

@@ -128,8 +128,8 @@ function nodesSection({ first, changedAt, records }: CapturedChunk<NodeRecord>):
     key: `nodes/${position(first)}-${position(changedAt)}`,
     sealed: true,
     *records() {
-      for (const { assignments, booted, drifted, earlier, enrollment, node_id, state } of records)
-        yield jsonBytes({ assignments, booted, drifted, earlier, enrollment, node_id, state });
+      for (const { assignments, booted, drifted, earlier, enrollment, node_id, recorded, state } of records)
+        yield jsonBytes({ assignments, booted, drifted, earlier, enrollment, node_id, recorded, state });
     },
   };
 }

@@ -33,7 +33,16 @@ import type { CommandResult } from '../types.ts';
 import type { Assignment } from '../view.ts';
 import type { SnapshotSummary } from './capture.ts';
 
-const NODE_FIELDS = ['assignments', 'booted', 'drifted', 'earlier', 'enrollment', 'node_id', 'state'];
+const NODE_FIELDS = [
+  'assignments',
+  'booted',
+  'drifted',
+  'earlier',
+  'enrollment',
+  'node_id',
+  'recorded',
+  'state',
+];
 const CONTENT_FIELDS = ['author', 'data', 'hash', 'secret', 'timestamp'];
 
 const int32 = (value: unknown, path: string): number => integer(value, path, -0x8000_0000, 0x7fff_ffff);
@@ -94,6 +103,7 @@ export function parseNodeRecord(json: JsonRecord): NodeRecord {
     ...(fields['enrollment'] === undefined
       ? {}
       : { enrollment: parseEnrollment(fields['enrollment'], 'node.enrollment') }),
+    ...(fields['recorded'] === undefined ? {} : { recorded: id(fields['recorded'], 'node.recorded') }),
     node_id: id(fields['node_id'], 'node.node_id'),
     state: oneOf(fields['state'], 'node.state', [...CONFIG_STATES, REMOVED]),
     assignments: assignments.map((item: unknown) => parseAssignment(item, 'node.assignments')),

@@ -33,6 +33,8 @@ export interface NodeRecord {
   readonly booted?: EntrySeq;
   /** The report that made the node `Drifted`. Missing for drift that the node has not reported with `ReportNodes`. */
   readonly drifted?: EntrySeq;
+  /** `STREAM.FIRST` of the node's newest batch of records. @internal */
+  readonly recorded?: string;
   /** Missing for a node that is not in the registry. */
   readonly enrollment?: Enrollment;
 }
@@ -174,6 +176,7 @@ export class NodeTable {
     this.digest.add(stateDigest(base, record.state));
     this.digest.add(reportDigest(base, record));
     this.#reports += Number(hasReport(record));
+    this.digest.add(batchDigest(base, record.recorded));
     this.#countEnrollment(record, base);
     record.assignments.forEach((assignment, position) => {
       this.digest.add(assignmentDigest(base, earlierCount(record) + position, assignment));
@@ -193,7 +196,11 @@ export class NodeTable {
     this.digest.add(stateDigest(base, state));
     // `drifted` belongs to the old state.
     const isLasting = booted !== undefined && state !== REMOVED;
-    const kept = { ...(earlier && { earlier }), ...(enrollment && { enrollment }) };
+    const kept = {
+      ...(node.recorded && { recorded: node.recorded }),
+      ...(earlier && { earlier }),
+      ...(enrollment && { enrollment }),
+    };
     const changed = { node_id, state, assignments, ...kept, ...(isLasting ? { booted } : {}) };
     this.#replace(number, changed, base);
     this.#states[number] = state;
@@ -227,6 +234,15 @@ export class NodeTable {
     this.digest.add(reportDigest(base, changed));
     this.#reports += Number(hasReport(changed)) - Number(hasReport(node));
     this.#records.set(number, changed);
+  }
+
+  /** @internal */
+  noteBatch(nodeId: ComputeNodeId, recorded: string): void {
+    const number = this.ensure(nodeId);
+    const [node, base] = [this.#records.at(number), nodeDigest(number, nodeId)];
+    this.digest.remove(batchDigest(base, node.recorded));
+    this.digest.add(batchDigest(base, recorded));
+    this.#records.set(number, { ...node, recorded });
   }
 
   /** True if the registry contains a node. */
@@ -381,6 +397,9 @@ function reportDigest(base: RecordDigest, node: NodeRecord): RecordDigest {
   const { booted = -1, drifted = -1 } = node;
   return hasReport(node) ? extendDigest(recordDigest('report', base), booted, drifted) : NOTHING;
 }
+
+const batchDigest = (base: RecordDigest, recorded: string | undefined): RecordDigest =>
+  recorded === undefined ? NOTHING : recordDigest(recorded, base);
 
 const enrollmentDigest = (base: RecordDigest, enrollment: Enrollment): RecordDigest =>
   recordDigest(canonicalJson(enrollment), base);

@@ -13,6 +13,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"time"
 )
 
 // The ways in which a node boots.
@@ -20,6 +21,7 @@ var boots = map[string]func(*boot) error{
 	"grpc":    (*boot).streamConfig,
 	"archive": (*boot).fetchArchive,
 	"cached":  (*boot).fetchOwnParts,
+	"records": (*boot).sendRecords,
 	"enroll": func(b *boot) error {
 		_, err := b.enroll()
 		return err
@@ -109,6 +111,17 @@ func (b *boot) runPactNode(bundleHeaders http.Header) error {
 	}
 	report := request{path: "/boot/self/report", body: []byte("version " + header["sequence"] + "\n")}
 	_, err = b.expect(204, certificate, report)
+	return err
+}
+
+// sendRecords reports one `ssh NODE uptime`.
+func (b *boot) sendRecords() error {
+	common := fmt.Sprintf(`"at":%q,"person":"alice","session":"mjp3k2a1-4711`, time.Now().UTC().Format("2006-01-02T15:04:05.000Z"))
+	body := fmt.Sprintf(`{"stream":"%016x","first":0,"records":[
+{"type":"login",%[2]s","detail":"logged in as root from 10.0.3.1 with ED25519 SHA256:%043[3]d"},
+{"type":"command",%[2]s/4712","detail":"uptime","exit_code":0},
+{"type":"logout",%[2]s","detail":"logged out"}]}`, b.number, common, 0)
+	_, err := b.expect(204, b.certificate, request{path: "/boot/self/records", body: []byte(body)})
 	return err
 }
 

@@ -63,6 +63,12 @@ async function follow(node: string, connection: Connection, signal: AbortSignal)
       await pause(APPLY_MS);
       const report = [...versionLine(bundle, Number(sequence)), differs ?? ''].join('\n');
       await connection.request({ ':method': 'POST', ':path': `${path}/report` }, [202, 204], report);
+      if (since === sequence)
+        await connection.request(
+          { ':method': 'POST', ':path': `${path}/records` },
+          [204, 400],
+          batchOf(node),
+        );
       const wait = {
         ':path': `${path}/changes`,
         'if-match': `"${stamp}"`,
@@ -81,6 +87,31 @@ async function follow(node: string, connection: Connection, signal: AbortSignal)
       await pause(RETRY_MS);
     }
   }
+}
+
+/** One parallel command, and the session behind a manual change. The journal ignores a repetition. */
+function batchOf(node: string): string {
+  const { differs, problem } = TROUBLES.get(node) ?? {};
+  const manual = [
+    { type: 'login', person: 'demo', detail: 'logged in as root (simulated)' },
+    { type: 'drift', detail: `${String(differs)} (changed); open sessions: demo` },
+    { type: 'logout', person: 'demo', detail: 'logged out' },
+  ];
+  const records = [
+    { type: 'boot', detail: 'booted (simulated)' },
+    {
+      type: 'command',
+      person: 'demo',
+      detail: 'df /scratch',
+      exit_code: Number(differs === 'mounts /scratch'),
+    },
+    ...(differs !== undefined && problem === undefined ? manual : []),
+  ].map((record) => ({ ...record, at: new Date().toISOString() }));
+  return JSON.stringify({
+    stream: createHash('sha256').update(node).digest('hex').slice(0, 16),
+    first: 0,
+    records,
+  });
 }
 
 /** Returns the words of each header line with this name. The header is the first entry of the tar. */

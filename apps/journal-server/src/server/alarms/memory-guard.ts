@@ -128,6 +128,7 @@ export function addedBy(command: JournalCommand, level: number): number {
     return (command.node_ids?.length ?? 0) * NODE_BYTES;
   if (command.type === 'AssignNode' || command.type === 'RegisterNode') return NODE_BYTES;
   if (command.type === 'StoreContent') return ITEM_BYTES;
+  if (command.type === 'RecordActivity') return record * command.batches.length;
   return command.type === 'RecordOperation' ? record : 0;
 }
 

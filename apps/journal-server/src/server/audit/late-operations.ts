@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { status } from '@grpc/grpc-js';
 import type { AdminOperation, JournalState, NewAdminOperation } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
-import { maskPasswords } from '../secrets/mask.ts';
+import { maskPasswords } from '@pact-journal/utilities';
 import type { ServiceContext } from '../services/context.ts';
 
 /** How long a late operation waits for the index, in milliseconds. */

@@ -9,6 +9,7 @@ import type {
   RolloutStatus,
   StateDelta,
   StateSummary,
+  TimelineRow,
   VClusterPolicy,
 } from '@pact-journal/journal-state';
 import type { Condition } from '../fleet/condition.ts';
@@ -195,7 +196,16 @@ export interface DiffAnswer {
   readonly delta: StateDelta;
 }
 
+export interface TimelineAnswer {
+  /** The newest first. */
+  readonly rows: readonly TimelineRow[];
+  /** The parameter `until` of the next page. */
+  readonly older?: string;
+}
+
 export interface OperationsAnswer {
+  /** On the first page: the newest commands and sessions that agents have written as entries. Omitted if there are none. */
+  readonly entries?: readonly TimelineRow[];
   /** The newest first. */
   readonly operations: readonly AdminOperation[];
   readonly more: boolean;

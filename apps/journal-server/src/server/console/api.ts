@@ -12,6 +12,7 @@ import {
   timestampFromWire,
   type BlamedItem,
 } from '@pact-journal/journal-proto';
+import { entryTypesLike, timelineOf } from '@pact-journal/journal-state';
 import type {
   AdminOperationType,
   ConfigEntry,
@@ -30,6 +31,7 @@ import type { ApiSources } from './api-sources.ts';
 import type { ServiceCalls } from './calls.ts';
 import { SIMULATED_GROUP } from './demo.ts';
 import { fleetAnswer, nodeAnswer, nodesAnswer, rolloutsAnswer } from './fleet-api.ts';
+import { findEntries, timelineAnswer } from './timeline-api.ts';
 
 const cluster = journal.ClusterServiceDefinition;
 const nodes = journal.NodeServiceDefinition;
@@ -66,6 +68,7 @@ export const API_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/changes', changesAnswer],
   ['/api/boots', bootsAnswer],
   ['/api/operations', operationsAnswer],
+  ['/api/timeline', timelineAnswer],
 ]);
 
 async function clusterAnswer(
@@ -378,8 +381,13 @@ async function operationsAnswer(
   const archived = found
     .findLast((page) => page.archived.length > 0)
     ?.archived.map(({ end, timestamp, url }) => ({ end, timestamp, url }));
+  const entryTypes = entryTypesLike(parameters.get('type') ?? undefined).map(entryTypeToWire);
+  const filter = { author, since, entryTypes, scope: scope && scopeToWire(scope), limit: PAGE };
+  const hasEntries = before === undefined && !parameters.has('id') && entryTypes.length > 0;
+  const entries = hasEntries ? await findEntries(calls, { filter, until, text, inherited: true }) : [];
   return {
     operations: operations.slice(0, PAGE),
+    ...(entries.length > 0 && { entries: timelineOf(entries, []).toReversed() }),
     more: operations.length > PAGE,
     ...(archived && { archived }),
   };

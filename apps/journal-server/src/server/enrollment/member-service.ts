@@ -3,8 +3,9 @@ import { journal } from '@pact-journal/journal-proto';
 import type { EnrollmentParts } from './enrollment.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import type { ServiceContext } from '../services/context.ts';
+import { withLimits } from '../rpc/request-limits.ts';
 
-const methods = journal.MemberServiceDefinition;
+const methods = withLimits(journal.MemberServiceDefinition, { changeRegistry: { size: 'large' } });
 
 export function memberService(
   { rpc }: Pick<ServiceContext, 'rpc'>,

@@ -15,6 +15,7 @@ const TYPES = [
   'RecordCertificates',
   'PublishAuthority',
   'RecordOperation',
+  'RecordActivity',
 ] as const;
 
 /** The changes that members can make for themselves. */

@@ -85,7 +85,10 @@ export function wantedOperations(search: OperationSearch): TermQuery {
     scopes.every((scope) => scope === 'Global' || 'Node' in scope);
   return {
     ofRecord: [...anyOf('id', operation_id), ...(isByNode ? anyPlaceOf(scopes) : [])],
-    ofSegment: [...anyOf('author', author), ...anyOf('type', operation_types)],
+    ofSegment: [
+      ...anyOf('author', author && [author, search.author_name ?? author]),
+      ...anyOf('type', operation_types),
+    ],
     sinceMs: since ? Date.parse(since) : -Infinity,
     untilMs: until ? Date.parse(until) : Infinity,
   };

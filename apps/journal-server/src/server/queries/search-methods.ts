@@ -85,6 +85,7 @@ export function searchMethods(context: ServiceContext): Pick<ServiceMethods<type
       const search = {
         ...given,
         author: given.author && principalFor(state(), given.author),
+        author_name: given.author,
         operation_id: operationId,
         operation_types: types.length === 0 ? undefined : types,
         scopes: scopes.length === 0 ? undefined : scopes,

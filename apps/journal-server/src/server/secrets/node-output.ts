@@ -1,7 +1,7 @@
 /** Separates the fixed words in the texts of compute nodes from the output of programs, which can quote a secret. */
 import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
 import type { JournalState } from '@pact-journal/journal-state';
-import { maskPasswords } from './mask.ts';
+import { maskPasswords } from '@pact-journal/utilities';
 
 /** The whole texts of the journal and of `pact-node`. A text that is missing here is only hidden from more readers. */
 const FIXED = [

@@ -21,10 +21,11 @@ import type { LokiShipper } from '../../loki/index.ts';
 import type { EnrollmentParts } from '../enrollment/enrollment.ts';
 import { HttpCertificates, isCertificatePath } from '../enrollment/http-certificates.ts';
 import type { BootHold } from '../boots/boot-hold.ts';
-import type { HttpBoots } from '../boots/http-boots.ts';
+import { nodeIn, type HttpBoots } from '../boots/http-boots.ts';
 import type { ChangeWaits } from '../boots/change-waits.ts';
 import { serveChanges } from '../boots/http-changes.ts';
 import { serveCommit } from '../nodes/http-commits.ts';
+import { HttpRecords } from '../audit/http-records.ts';
 import { HttpReports } from '../nodes/http-reports.ts';
 import { ReportQueue } from '../nodes/report-queue.ts';
 import type { Contacts } from '../boots/contacts.ts';
@@ -150,6 +151,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
       leaderClient.tell(reason, journal.NodeServiceDefinition.reportNodes, reportToWire(command)),
   });
   const httpReports = new HttpReports({ access, rpc, observer, queue, contacts, hardware });
+  const httpRecords = new HttpRecords({ ...context, observer, writer: options.enrollment.writer });
   const { certificates } = options.enrollment;
   const httpCertificates = new HttpCertificates({ access, rpc, observer, certificates });
   const services: Record<string, RpcMethod<Caller>> = {
@@ -216,6 +218,9 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
       serveCommit(request, { ...context, observer, methods: services, catchUp })
     )
       return;
+    const ownNode = request.identity?.kind === 'node' ? request.identity.nodeId : undefined;
+    const recorder = request.method === 'POST' ? nodeIn(request.path, '/records', ownNode) : undefined;
+    if (recorder !== undefined) return httpRecords.serve(request, recorder);
     if (request.method === 'POST') return httpReports.serve(request);
     if (serveChanges(request, { access, sessions, waits, contacts })) return;
     const { identity, share } = request;
@@ -225,7 +230,6 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     };
     // A role for a virtual cluster does not allow to read secret files.
     const readsAll = identity?.kind === 'node' || access.canRead(access.callerOf(identity), EVERYTHING);
-    const ownNode = identity?.kind === 'node' ? identity.nodeId : undefined;
     const isPerson = identity?.kind === 'user';
     httpBoots.serve({ exchange: request, ownNode, share, authorize, onlyPublic: !readsAll, isPerson });
   };

@@ -285,6 +285,30 @@ it('the list of nodes shows that a full report can miss differences', async () =
   expect(stdout).toContain('at least 95 more');
 });
 
+it('only the node itself can send its records', async () => {
+  const batch = {
+    stream: 'a'.repeat(16),
+    first: 0,
+    records: [{ type: 'boot', at: new Date(), detail: 'booted' }],
+  };
+  const post = async (credentials: readonly string[]): Promise<string> =>
+    (
+      await run('curl', [
+        '-s',
+        ...credentials,
+        '--data',
+        JSON.stringify(batch),
+        `${String(urls()[0])}/boot/node-2/records`,
+      ])
+    ).output;
+  const [token = ''] = (await cluster.as('pact-platform-admin')).get('authorization');
+  expect(await post(as('node-1'))).toContain('node-1 is not allowed');
+  expect(
+    await post(['--cacert', cluster.file('server-ca.pem'), '-H', `authorization: ${String(token)}`]),
+  ).toContain('only the node');
+  expect(await post(as('node-2'))).toBe('');
+});
+
 it('only the node itself can report', async () => {
   await boot('node-1');
   const [url = ''] = urls();

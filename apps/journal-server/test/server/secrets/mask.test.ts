@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { maskPasswords } from '../../../src/server/secrets/mask.ts';
+import { maskPasswords } from '@pact-journal/utilities';
 
 test.each([
   'tool --password=@ -v',

@@ -1,6 +1,8 @@
 /** `pact-journal op`: writes and reads the audit log of remote commands and shell sessions. */
 import {
+  entryTypesLike,
   scopesIn,
+  type EntryScope,
   type AdminOperation,
   type AdminOperationType,
   type ArchivedRange,
@@ -14,6 +16,7 @@ import { addScopeOptions, type ScopeFlags } from '../../options.ts';
 import { parseChoice, parseCount, parseSince } from '../../input/parse.ts';
 import { operationLine } from '../../output/operations.ts';
 import { registerRecord } from './op-record.ts';
+import { printOthers, warnOfArchive } from '../../output/timeline.ts';
 
 const LISTED_TYPES: readonly AdminOperationType[] = ['Exec', 'ShellStart', 'ShellEnd', 'Enrollment'];
 
@@ -52,28 +55,33 @@ export function register(program: Command, context: CliContext): void {
     .action((flags: ListFlags) =>
       withJournal(context, async (journal) => {
         if (!context.globals.json) await context.out.names.load(journal);
-        for await (const operation of await operationsOf(context, journal, flags)) {
+        const scope = await selectScope(context, journal, flags);
+        let room = flags.limit ?? Infinity;
+        for await (const operation of operationsOf(context, journal, scope, flags)) {
+          room -= 1;
           if (context.globals.json) context.out.json(operation);
           else context.out.line(operationLine(context, operation));
         }
+        if (context.globals.json || (flags.id ?? flags.from) !== undefined) return;
+        await printOthers(context.out, journal, scope, {
+          ...flags,
+          type: entryTypesLike(flags.type),
+          only: 'entries',
+          limit: room,
+        });
       }),
     );
 }
 
-async function operationsOf(
+function operationsOf(
   context: CliContext,
   journal: JournalClient,
+  scope: EntryScope | undefined,
   flags: ListFlags,
-): Promise<AsyncIterable<AdminOperation>> {
+): AsyncIterable<AdminOperation> {
   const { author, from, grep: text, id, limit, type } = flags;
-  const scope = await selectScope(context, journal, flags);
   const [since, until] = [flags.since?.toISOString(), flags.until?.toISOString()];
-  const onArchived = (parts: readonly ArchivedRange[]): void => {
-    for (const { end, timestamp, url } of parts)
-      context.out.warn(
-        `the records before ${String(end)} (up to ${timestamp}) are archived: search them with "pact-journal backup audit ${url}"`,
-      );
-  };
+  const onArchived = (parts: readonly ArchivedRange[]): void => warnOfArchive(context.out, parts);
   if ((scope ?? author ?? type ?? id ?? text ?? since ?? until) === undefined)
     return journal.operations({ ...flags, onArchived });
   return journal.search.operations({

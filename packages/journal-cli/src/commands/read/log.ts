@@ -4,6 +4,7 @@ import {
   DELTA_KINDS,
   ENTRY_TYPES,
   formatScope,
+  RECORD_TYPES,
   type DeltaKind,
   type EntrySearch,
   type EntrySeq,
@@ -18,6 +19,7 @@ import { addScopeOptions, parseSequence, scopeOf, type ScopeFlags } from '../../
 import { parseChoice, parseCount, parseKinds, parseSince } from '../../input/parse.ts';
 import { printEntryLine } from '../../output/render.ts';
 import { remarkUnknown } from '../../input/unknown-scope.ts';
+import { printOthers } from '../../output/timeline.ts';
 
 interface LogFlags extends ScopeFlags {
   readonly type?: readonly EntryType[];
@@ -73,6 +75,12 @@ export function register(program: Command, context: CliContext): void {
       const last = await print(context, journal, filter);
       if (last < 0 && !context.globals.json) await remarkUnknown(context, journal, scope);
       if (!context.globals.json) await remarkInherited(context, journal, filter);
+      const type = flags.type?.filter((each) => each === 'AutoConverge' || RECORD_TYPES.includes(each));
+      const wantsRecords = type === undefined ? flags.grep !== undefined : type.length > 0;
+      if (wantsRecords && !context.globals.json && (flags.kind ?? flags.from ?? flags.to) === undefined) {
+        const limit = flags.limit !== undefined && last >= 0 ? 0 : flags.limit;
+        await printOthers(context.out, journal, scope, { ...flags, type, limit, only: 'records' });
+      }
       if (flags.follow !== true) return;
       await untilInterrupted((signal) => follow(context, journal, filter, Math.max(known, last + 1), signal));
     });

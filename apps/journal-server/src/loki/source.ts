@@ -1,0 +1,34 @@
+/** The two logs that Loki gets. Each has its own position. */
+import {
+  AUDIT_CURSOR,
+  entrySeq,
+  RULES_FOR_MANAGED_NODES,
+  type AdminOperation,
+  type ConfigEntry,
+  type JournalState,
+} from '@pact-journal/journal-state';
+
+export type LokiRecord = ConfigEntry | AdminOperation;
+
+export interface LokiSource {
+  readonly cursor: string;
+  /** The records before this position are archived. */
+  start(journal: JournalState): number;
+  end(journal: JournalState): number;
+  at(journal: JournalState, position: number): LokiRecord | undefined;
+}
+
+export const ENTRIES: LokiSource = {
+  cursor: 'loki',
+  start: () => 0,
+  end: (journal) => journal.entryCount,
+  at: (journal, position) => journal.entry(entrySeq(position)),
+};
+
+export const AUDIT_RECORDS: LokiSource = {
+  cursor: AUDIT_CURSOR,
+  start: (journal) => journal.audit.archive.at(-1)?.end ?? 0,
+  // Members of a lower level would refuse the cursor.
+  end: (journal) => (journal.level.applied < RULES_FOR_MANAGED_NODES ? 0 : journal.operationCount),
+  at: (journal, from) => [...journal.operations({ from, limit: 1 })][0],
+};

@@ -1,0 +1,57 @@
+/** Records manual changes with their time, and their repair. */
+import { writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import type { ItemFinding } from '../apply/observe.ts';
+import type { Scene } from '../kinds/kind.ts';
+import { readLines, statOf } from '../system/files.ts';
+import { note } from './script.ts';
+
+const FILES_MAX = 100;
+
+/** Returns undefined unless the item is a file. The file of an account does not change with the account. */
+export const pathIn = (name: string): string | undefined =>
+  /^files (?!\/etc\/pact\/(?:users|groups)\/)(\/.*)/su.exec(name)?.[1];
+
+/** Call it before a run changes anything. Returns the findings of manual changes. */
+export async function noteDrift(
+  { host, bundle, state }: Scene,
+  findings: readonly ItemFinding[],
+): Promise<readonly ItemFinding[]> {
+  if (!host.hasSystemd || bundle.header.recordedGroups === undefined) return [];
+  const manual = findings.filter(({ item, difference, obstacle }) => {
+    const record = state.records.get(item.id);
+    const isSettled =
+      record?.progress === 'done' && record.line === item.line && (record.harmedBy ?? obstacle) === undefined;
+    // Only files outlast a reboot.
+    return (
+      isSettled &&
+      difference !== undefined &&
+      (host.isBooting ? pathIn(item.name) !== undefined : item.name !== '')
+    );
+  });
+  const noted = readLines(`${host.run}/drift`);
+  const present: string[] = [];
+  for (const { item, difference } of manual.slice(0, FILES_MAX)) {
+    const path = pathIn(item.name);
+    if (path === undefined) continue;
+    const key = `${item.id} ${String(statOf(path)?.ctimeMs)}`;
+    const changedMs = (statOf(path) ?? statOf(dirname(path)))?.ctimeMs ?? Date.now();
+    if (!noted.includes(key)) await note('drift', changedMs, `${item.name} (${String(difference)})`);
+    present.push(key);
+  }
+  try {
+    if (present.join() !== noted.join()) writeFileSync(`${host.run}/drift`, present.join('\n'));
+  } catch {
+    // The next run records these changes again.
+  }
+  return manual;
+}
+
+/** `isRepaired` gets the ID of an item. */
+export async function noteRepairs(
+  manual: readonly ItemFinding[],
+  isRepaired: (id: string) => boolean,
+): Promise<void> {
+  const names = new Set(manual.flatMap(({ item }) => (isRepaired(item.id) ? item.name : [])));
+  if (names.size > 0) await note('repair', 0, `repaired ${[...names].join(', ').slice(0, 30_000)}`);
+}

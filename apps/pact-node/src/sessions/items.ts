@@ -1,0 +1,153 @@
+/** The configuration that recording needs: the script, and one line in each file that calls it. */
+import { hash } from 'node:crypto';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  readdirSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
+import { parseItem, SEPARATOR, type Bundle, type BundleItem } from '../bundle/bundle.ts';
+import { unless, type ItemKind, type Scene } from '../kinds/kind.ts';
+import { replacePath } from '../kinds/paths/places.ts';
+import type { NodeRecords } from '../state/records.ts';
+import type { Host } from '../system/host.ts';
+import { SCRIPT_PATH, scriptFor } from './script.ts';
+
+const NAME = 'services pact-node.service: recording';
+const SHELL_FILES = ['/etc/bash.bashrc', '/etc/bashrc'];
+const SUDO_FILES = ['/etc/pam.d/sudo', '/etc/pam.d/sudo-i'];
+/** Both lines do no harm without the script. */
+const SHELL_LINE = `if [ -n "\${BASH_EXECUTION_STRING-}" ] && [ -r ${SCRIPT_PATH} ]; then . ${SCRIPT_PATH} ssh; fi\n`;
+const SUDO_LINE = `-session [default=ignore] pam_exec.so quiet seteuid /bin/bash -p ${SCRIPT_PATH} sudo\n`;
+
+const lineFor = (path: string): string => (SHELL_FILES.includes(path) ? SHELL_LINE : SUDO_LINE);
+const bytesOf = ({ root }: Host, path: string): string | undefined =>
+  ifReadable(() => readFileSync(root + path, 'latin1'));
+
+/** The line comes first, before any `return` or jump. On RHEL, `sudo-i` includes `sudo`, and needs none. */
+function edited(path: string, text: string, isWanted: boolean): string {
+  const line = lineFor(path);
+  if (!isWanted || /^session\s+include\s+sudo\s*$/mu.test(text)) return text.replaceAll(line, '');
+  return `\n${text}`.includes(`\n${line}`) ? text : line + text;
+}
+
+async function edit(scene: Scene, path: string, isWanted: boolean): Promise<void> {
+  const { root } = scene.host;
+  const text = bytesOf(scene.host, path);
+  if (text === undefined || edited(path, text, isWanted) === text) return;
+  const real = realpathSync(root + path);
+  if (!real.startsWith(`${root}/`)) throw new Error(`${path} is a link that leaves the image`);
+  const { mode, uid, gid } = statSync(real);
+  await replacePath(scene, real.slice(root.length), (temporary) => {
+    writeFileSync(temporary, edited(path, text, isWanted), { encoding: 'latin1', flush: true });
+    chownSync(temporary, uid, gid);
+    chmodSync(temporary, mode);
+  });
+}
+
+/** Arguments: `on` or `off`, and the path. It keeps no original, so it can share its file with any declaration. */
+export const recorderKind: ItemKind<{ readonly path: string }, boolean> = {
+  declare: ({ args: [, path = ''] }) => ({ path }),
+  observer:
+    ({ host }) =>
+    ({ path }, { args }) => {
+      const text = bytesOf(host, path);
+      return text === undefined || edited(path, text, args[0] === 'on') === text;
+    },
+  fields: { path: (path, isRight) => unless(isRight, `its line in ${path} has changed`) },
+  put: ({ scene, declared, item }) => edit(scene, declared.path, item.args[0] === 'on'),
+  restore: ({ scene, declared }) => edit(scene, declared.path, false),
+};
+
+/** Returns a file together with its drop-in files. */
+const withDropIns = (path: string): string =>
+  [path, ...(ifReadable(() => readdirSync(`${path}.d`)) ?? []).map((name) => `${path}.d/${name}`)]
+    .map((each) => readText(each) ?? '')
+    .join('\n');
+
+/** Returns what the running system lacks. */
+function missingOn({ hasSystemd }: Host): readonly string[] {
+  const needs = {
+    journald: hasSystemd && !/^Storage=none/mu.test(withDropIns('/etc/systemd/journald.conf')),
+    '/usr/bin/logger': existsSync('/usr/bin/logger'),
+    'bash as the shell of root': /^root:.*\/bash$/mu.test(readText('/etc/passwd') ?? ''),
+    'a bashrc in /etc that root reads':
+      existsSync('/etc/bash.bashrc') || readText('/root/.bashrc')?.includes('/etc/bashrc') === true,
+    'the LogLevel INFO of sshd': !/^\s*LogLevel[\s=]+(?:quiet|fatal|error)/imu.test(
+      withDropIns('/etc/ssh/sshd_config'),
+    ),
+    'PAM sessions in sudo':
+      !existsSync('/usr/bin/sudo') ||
+      (existsSync('/etc/pam.d/sudo') && !/^Defaults.*!pam_session/mu.test(withDropIns('/etc/sudoers'))),
+  };
+  return Object.entries(needs).flatMap(([need, isMet]) => (isMet ? [] : need));
+}
+
+const itemOf = (...fields: readonly string[]): BundleItem => parseItem(fields.join(SEPARATOR));
+const callerItem = (path: string, state: 'on' | 'off'): BundleItem =>
+  itemOf(
+    `recorder-${state}${path.replaceAll('/', '-')}`,
+    'recorder',
+    state === 'on' ? NAME : '',
+    '',
+    state,
+    path,
+  );
+
+/** Adds these items to the bundle if its policy records sessions. A declared content of one of the files gets the line too. */
+export function withRecording(host: Host, bundle: Bundle, { originals }: NodeRecords): Bundle {
+  const { recordedGroups } = bundle.header;
+  const paths = [...SHELL_FILES, ...SUDO_FILES];
+  if (recordedGroups === undefined) {
+    // The undo of a declaration can bring back a file with the line.
+    const left = paths.filter(
+      (path) =>
+        originals.has(path) && !bundle.items.some(({ type, args }) => type === 'file' && args[0] === path),
+    );
+    return left.length === 0
+      ? bundle
+      : { ...bundle, items: [...bundle.items, ...left.map((path) => callerItem(path, 'off'))] };
+  }
+  const contents = new Map(bundle.contents);
+  const store = (text: string): string => {
+    const content = Buffer.from(text, 'latin1');
+    const sha256 = hash('sha256', content);
+    contents.set(sha256, content);
+    return sha256;
+  };
+  const declared = bundle.items.map((item) => {
+    const [path = '', sha256 = ''] = item.args;
+    const text =
+      item.type === 'file' && paths.includes(path) ? contents.get(sha256)?.toString('latin1') : undefined;
+    return text === undefined ? item : parseItem(item.line.replace(sha256, store(edited(path, text, true))));
+  });
+  const own = [
+    itemOf(
+      'file-recorder',
+      'file',
+      NAME,
+      '',
+      SCRIPT_PATH,
+      store(scriptFor(recordedGroups)),
+      '644',
+      '0:0',
+      'public',
+    ),
+    ...paths.map((path) => callerItem(path, 'on')),
+    ...(host.isLive ? missingOn(host) : []).map((need, at) =>
+      itemOf(
+        `omitted-recorder-${String(at)}`,
+        'omitted',
+        `${NAME} needs ${need}`,
+        '',
+        'records are incomplete',
+      ),
+    ),
+  ];
+  return { ...bundle, items: [...declared, ...own], contents };
+}

@@ -1,0 +1,238 @@
+/** Follows journald beside `watch`, and forwards the records. Without sessions, it has no timer. */
+import { existsSync } from 'node:fs';
+import { release, uptime } from 'node:os';
+import { readText } from '@pact-journal/host-capture/internal/readers';
+import type { Bundle } from '../bundle/bundle.ts';
+import { JournalContact } from '../follow/contact.ts';
+import type { Invocation } from '../invocation.ts';
+import { JournalError } from '../journal/members.ts';
+import { sleep } from '../journal/patience.ts';
+import { messageOf, say } from '../messages.ts';
+import { statOf } from '../system/files.ts';
+import { runProgram } from '../system/programs.ts';
+import { pathIn } from './drift.ts';
+import { Outbox } from './outbox.ts';
+import { People } from './people.ts';
+import { SCRIPT_PATH } from './script.ts';
+import { followLog, oldestMessageMs } from './system-log.ts';
+import { timeOf, Tracker } from './tracker.ts';
+
+/** Records collect for this time. A command that runs longer gets its exit status in a second record. */
+const COLLECT_MS = 1_000;
+const OPEN_SESSION_MS = 30_000;
+const RETRY_SECONDS_MAX = 30;
+
+/** In a container, the kernel is older than the first process. */
+const bootTimeMs = (): number =>
+  Date.now() - 1_000 * uptime() + 10 * Number(readText('/proc/1/stat')?.split(' ')[21] ?? 0);
+
+export class Recorder {
+  readonly #invocation: Invocation;
+  readonly #compare: () => Promise<boolean>;
+  readonly #people = new People();
+  readonly #outbox: Outbox;
+  readonly #tracker: Tracker;
+  readonly #boot = readText('/proc/sys/kernel/random/boot_id')?.replaceAll(/\W/gu, '') ?? '';
+  #reading: AbortController | undefined;
+  #reader: Promise<void> | undefined;
+  /** The uptime of the process at the last line. Infinity while the reader cannot take one. */
+  #lastLine = Infinity;
+  #timer: NodeJS.Timeout | undefined;
+  #isSoon = false;
+  #sending: Promise<void> | undefined;
+  #failures = 0;
+  #paths: readonly string[] = [];
+  #comparedTimes = 0;
+
+  /** `compare` reports manual changes, and returns false if it should be called again. */
+  constructor(invocation: Invocation, node: string, compare: () => Promise<boolean>) {
+    this.#invocation = invocation;
+    this.#compare = compare;
+    this.#outbox = new Outbox(invocation.host, node);
+    this.#tracker = new Tracker(this.#outbox.stored.spans, this.#people, (record) =>
+      this.#outbox.add(record),
+    );
+  }
+
+  /** Starts or ends the recording. Records that wait are sent in both cases. */
+  configure(bundle: Bundle): void {
+    const { stored } = this.#outbox;
+    const isOn = bundle.header.recordedGroups !== undefined;
+    this.#catchUp();
+    this.#people.configure(bundle);
+    this.#paths = isOn ? bundle.items.flatMap(({ name }) => pathIn(name) ?? []) : [];
+    if (isOn && this.#reading === undefined)
+      this.#reader = this.#read((this.#reading = new AbortController()).signal);
+    if (!isOn && stored.readUntilMs !== undefined) {
+      this.#reading?.abort();
+      this.#tracker.release(Infinity);
+      stored.endedMs = Date.now();
+      this.#addGap(
+        stored.endedMs,
+        `the policy has ended the recording: it is complete until ${timeOf(stored.readUntilMs)}`,
+      );
+      this.#reading = stored.cursor = stored.readUntilMs = undefined;
+      stored.spans.length = 0;
+    }
+    this.#schedule(true);
+  }
+
+  /** Sends the last records, such as `reboot`. A node without a disk would lose them. */
+  async finish(): Promise<void> {
+    const { stored } = this.#outbox;
+    this.#reading?.abort();
+    await this.#reader;
+    stored.isShutDown = (await runProgram('systemctl', ['is-system-running'])).stdout === 'stopping\n';
+    if (stored.readUntilMs !== undefined) {
+      const nowMs = Date.now();
+      // journald wakes its readers only four times per second.
+      await this.#follow(stored.readUntilMs);
+      stored.readUntilMs = nowMs;
+    }
+    this.#tracker.release(Infinity);
+    this.#outbox.save();
+    await this.#send();
+  }
+
+  #addGap(timeMs: number, detail: string): void {
+    this.#outbox.add({ type: 'gap', at: timeOf(timeMs), detail });
+  }
+
+  async #read(signal: AbortSignal): Promise<void> {
+    const { stored } = this.#outbox;
+    let canHaveGap = stored.readUntilMs !== undefined && stored.isShutDown !== true;
+    stored.isShutDown = false;
+    stored.readUntilMs ??= Math.max(
+      bootTimeMs(),
+      stored.endedMs ?? 0,
+      statOf(SCRIPT_PATH)?.mtimeMs ?? Date.now(),
+    );
+    if (stored.boot !== this.#boot)
+      this.#outbox.add({ type: 'boot', at: timeOf(bootTimeMs()), detail: `booted Linux ${release()}` });
+    stored.boot = this.#boot;
+    for (; !signal.aborted; canHaveGap = true) {
+      const sinceMs = stored.readUntilMs;
+      const oldestMs = canHaveGap ? await oldestMessageMs() : 0;
+      if (oldestMs > sinceMs && this.#reading?.signal === signal) {
+        this.#addGap(
+          sinceMs,
+          `records until ${timeOf(oldestMs)} can be missing: journald no longer has that time`,
+        );
+        stored.readUntilMs = oldestMs - 1;
+      }
+      await this.#follow(sinceMs, signal).catch((error: unknown) =>
+        say(`cannot read journald: ${messageOf(error)}`),
+      );
+      this.#lastLine = Infinity;
+      await sleep(RETRY_SECONDS_MAX, signal);
+    }
+  }
+
+  async #follow(sinceMs: number, signal?: AbortSignal): Promise<void> {
+    const { stored } = this.#outbox;
+    // journalctl can take seconds to find its first line.
+    this.#lastLine = process.uptime() + 10;
+    for await (const line of followLog(stored.cursor, sinceMs, signal)) {
+      this.#lastLine = Infinity;
+      while (this.#outbox.isCrowded && this.#failures === 0) await sleep(1);
+      if (signal?.aborted === true) return;
+      // One bad line must not stop all later ones.
+      const isNews = await this.#tracker
+        .read(line)
+        .catch((error: unknown) =>
+          this.#addGap(line.timeMs, `cannot read a line of journald: ${messageOf(error)}`),
+        );
+      if (this.#reading === undefined) return;
+      [stored.cursor, stored.readUntilMs, this.#lastLine] = [line.cursor, line.timeMs, process.uptime()];
+      if (isNews !== false) this.#schedule(true);
+    }
+  }
+
+  #schedule(isSoon: boolean): void {
+    if (this.#isSoon) return;
+    clearTimeout(this.#timer);
+    this.#isSoon = isSoon;
+    const tick = (): void =>
+      void this.#tick().catch((error: unknown) => {
+        say(`cannot store the records of sessions: ${messageOf(error)}`);
+        this.#schedule(false);
+      });
+    this.#timer = setTimeout(tick, isSoon ? COLLECT_MS : OPEN_SESSION_MS);
+  }
+
+  /** Returns true if the reader has all lines up to now. */
+  #catchUp(): boolean {
+    const isIdle =
+      this.#reading !== undefined && 1_000 * (process.uptime() - this.#lastLine) > COLLECT_MS / 2;
+    if (isIdle) this.#outbox.stored.readUntilMs = Date.now();
+    return isIdle;
+  }
+
+  async #tick(): Promise<void> {
+    const { stored } = this.#outbox;
+    this.#isSoon = false;
+    if (this.#catchUp()) this.#sweep();
+    this.#tracker.release((stored.readUntilMs ?? 0) - COLLECT_MS);
+    if (this.#outbox.isEmpty || this.#sending !== undefined) this.#outbox.save();
+    const { open } = this.#tracker;
+    if (open.length > 0) this.#schedule(open.some(({ held }) => held !== undefined));
+    if (this.#sending !== undefined) return;
+    await this.#send();
+    if (stored.spans.length > 0) await this.#compareFiles();
+  }
+
+  /** The last line of a process can still be on its way, so the process must be missing for some seconds. */
+  #sweep(): void {
+    this.#tracker.sweep((span) => {
+      if (span.boot !== this.#boot) return false;
+      return existsSync(`/proc/${span.pid}`) || Date.now() - (span.missingSinceMs ??= Date.now()) < 5_000;
+    }, Date.now());
+  }
+
+  /** Finds the drift of a session now, and not at the hourly comparison. */
+  async #compareFiles(): Promise<void> {
+    const times = this.#paths.reduce((sum, path) => (sum + (statOf(path)?.ctimeMs ?? 0)) % 2 ** 40, 0);
+    if (times === this.#comparedTimes) return;
+    if (await this.#compare()) this.#comparedTimes = times;
+    else this.#schedule(false);
+  }
+
+  /** Resolves when the journal has all records. */
+  #send(): Promise<void> {
+    return (this.#sending ??= this.#sendAll().finally(() => (this.#sending = undefined)));
+  }
+
+  async #sendAll(): Promise<void> {
+    while (!this.#outbox.isEmpty) {
+      try {
+        await this.#sendBatches();
+      } catch (error) {
+        if (this.#failures === 0) say(`the records of sessions wait: ${messageOf(error)}`);
+        this.#failures += 1;
+        await sleep(Math.min(RETRY_SECONDS_MAX, 2 ** this.#failures) * (0.5 + Math.random() / 2));
+      }
+    }
+  }
+
+  /** Uses its own connection, because the other one waits for changes. */
+  async #sendBatches(): Promise<void> {
+    const { journal } = await new JournalContact(this.#invocation).open();
+    try {
+      for (let batch; (batch = this.#outbox.nextBatch()) !== undefined; this.#failures = 0) {
+        const { records } = batch;
+        await journal.record(JSON.stringify(batch)).catch((error: unknown) => {
+          // A malformed batch would block all later ones.
+          if (
+            !(error instanceof JournalError && error.message.includes(' batch.records[')) ||
+            records.every(({ type }) => type === 'gap')
+          )
+            throw error;
+          this.#addGap(Date.now(), `${String(records.length)} records were dropped: ${error.message}`);
+        });
+        this.#outbox.stored.batch = undefined;
+      }
+    } finally {
+      journal.close();
+    }
+  }
+}

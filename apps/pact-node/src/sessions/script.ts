@@ -1,0 +1,82 @@
+/**
+ * The script that writes commands to journald. sshd logs neither a command nor its exit status, and a ForceCommand would
+ * override the forced commands of keys. The log of sudo has its caller's user ID, so anyone could forge it.
+ */
+import { existsSync } from 'node:fs';
+import { runProgram } from '../system/programs.ts';
+
+export const SCRIPT_PATH = '/etc/pact/record-session';
+export const IDENTIFIER = 'pact-session';
+/** Separates the arguments of sudo. */
+export const ARGUMENT_END = '\u001F';
+
+/**
+ * A note is the field `PACT_NOTE=KIND PID CLIENT VALUE BYTES TEXT.`, with at most 4 KiB. It has no `MESSAGE`, so syslog does not get it.
+ *
+ * sshd's own shell is the leader of a session. It becomes a small parent, whose arguments `pkill -f` does not match. The child
+ * starts as the shell would have. With `hidepid`, a user cannot read the name of sshd.
+ */
+export const scriptFor = (
+  groups: readonly string[],
+): string => `# Written by pact-node, because the policy has record_sessions.
+# sh runs only this block. The rest is for bash.
+if [ "$1" = run ]; then
+  set -- "$2" "$PACT_COMMAND"
+  unset PACT_COMMAND
+  exec 3>&2 2>/dev/null
+  trap : INT QUIT TERM USR1 USR2
+  (SHLVL=0 exec "$1" -c "$2" bash 2>&3 3>&-)
+  status=$?
+  printf 'SYSLOG_IDENTIFIER=${IDENTIFIER}\\nPACT_NOTE=exit %s 0 %s 0 .\\n' $$ $status | /usr/bin/logger --journald
+  exit $status
+fi
+
+pact_note() {
+  local LC_ALL=C text client
+  text=\${4:0:3800} client=\${SSH_CLIENT-}
+  text=\${text//'%'/%25} client=\${client% *}
+  text=\${text//$'\\n'/%0A} client=\${client:0:80} client=\${client:-0}
+  /usr/bin/logger --journald < <(printf 'SYSLOG_IDENTIFIER=${IDENTIFIER}\\nPACT_NOTE=%s %s %s %s %s %s.\\n' \\
+    "$1" "$2" "\${client//[!0-9a-z.:%]/_}" "\${3// /%20}" "\${#4}" "\${text:0:3800}")
+} >/dev/null 2>&1
+
+pact_is_recorded() {
+  local IFS=' ' stat parent=sshd group
+  read -ra stat </proc/$$/stat
+  read -r parent </proc/$PPID/comm
+  [[ $0 == bash && \${stat[5]} == "$$" && $parent == sshd* ]] || return
+  [[ $EUID == 0 ]] && return
+  while read -rd '' group; do
+    case $group in ${groups.map((group) => `'${group}'`).join(' | ')}) return 0 ;; esac
+  done < <(/usr/bin/id -Gnz)
+  return 1
+} 2>/dev/null
+
+case \${1-} in
+  sudo)
+    [[ $PAM_TYPE == open_session ]] || { pact_note sudo-end $PPID 0 ''; exit 0; }
+    mapfile -d '' words </proc/$PPID/environ
+    for word in "\${words[@]}"; do [[ $word == SSH_CLIENT=* ]] && SSH_CLIENT=\${word#*=}; done
+    mapfile -d '' words </proc/$PPID/cmdline
+    [[ \${words[0]} == *sudoedit ]] && words[0]=sudoedit || words[0]=sudo
+    IFS=$'\\x1f'
+    pact_note sudo "$PPID" "$PAM_RUSER" "\${words[*]}"
+    exit 0
+    ;;
+  note) pact_note "$2" 0 "$3" "$4" ;;
+  ssh)
+    if pact_is_recorded; then
+      pact_note command $$ 0 "$BASH_EXECUTION_STRING\${SSH_ORIGINAL_COMMAND+ # forced instead of: $SSH_ORIGINAL_COMMAND}"
+      shopt -s execfail
+      PACT_COMMAND=$BASH_EXECUTION_STRING exec /bin/sh ${SCRIPT_PATH} run "$BASH"
+    fi
+    unset -f pact_note pact_is_recorded
+    ;;
+esac
+`;
+
+/** Records an action of this program, if recording is on. Any process can call it. */
+export async function note(kind: 'unit' | 'drift' | 'repair', value: number, text: string): Promise<void> {
+  if (existsSync(SCRIPT_PATH))
+    await runProgram('bash', ['-p', SCRIPT_PATH, 'note', kind, String(value), text], { timeoutMs: 5_000 });
+}

@@ -1,0 +1,104 @@
+/** What the node makes of journald's lines. `npm run test:cluster` has the real programs. */
+import { rmSync, writeFileSync } from 'node:fs';
+import { parseActivityBatch, type NodeActivity } from '@pact-journal/journal-state';
+import { expect, it } from 'vitest';
+import { parseItem, SEPARATOR, type Bundle } from '../src/bundle/bundle.ts';
+import { Outbox } from '../src/sessions/outbox.ts';
+import { ownersIn, People } from '../src/sessions/people.ts';
+import { parseLine } from '../src/sessions/system-log.ts';
+import { Tracker } from '../src/sessions/tracker.ts';
+import { hostAt, type Host } from '../src/system/host.ts';
+import { folderWith } from './scratch.ts';
+
+const login = (account: string, port: number, proof = ''): object => ({
+  _TRANSPORT: 'syslog',
+  _EXE: '/usr/lib/openssh/sshd-session',
+  _PID: String(port),
+  MESSAGE: `Accepted publickey for ${account} from ::1 port ${String(port)} ssh2: ${proof}`,
+});
+const note = (_UID: string, PACT_NOTE: string): object => ({ _TRANSPORT: 'journal', _UID, PACT_NOTE });
+
+async function recordsOf(...lines: readonly object[]): Promise<readonly string[]> {
+  const records: NodeActivity[] = [];
+  const people = new People();
+  people.recordedId = (account) => Promise.resolve({ root: '0', dave: '1000' }[account]);
+  const tracker = new Tracker([], people, (record) => records.push(record));
+  for (const line of lines)
+    await tracker.read(parseLine(JSON.stringify({ __REALTIME_TIMESTAMP: '1000000', ...line })));
+  tracker.release(Infinity);
+  return records.map(({ type, person, detail, exit_code }) =>
+    [type, person, type === 'login' ? '' : detail, exit_code].filter(Boolean).join(' '),
+  );
+}
+
+it('lets a recorded user write only under the own name', async () => {
+  expect(
+    await recordsOf(
+      login('root', 1, String.raw`ED25519-CERT SHA256:a ID zo\303\253 (serial 1) CA ED25519 SHA256:b`),
+      login('dave', 2, 'ED25519-CERT SHA256:a ID alice (serial 1) CA ED25519 SHA256:b'),
+      login('erin', 3),
+      { ...login('root', 4), _EXE: '/usr/bin/su' },
+      note('0', 'command 10 ::1_1 0 2 id.'),
+      note('1000', 'exit 10 0 5 0 .'),
+      note('1000', 'command 11 ::1_1 0 6 forged.'),
+      note('1000', 'sudo 12 ::1_2 alice 6 forged.'),
+      note('1001', 'command 13 ::1_2 0 6 forged.'),
+      note('1000', 'command 14 ::1_2 0 3 own.'),
+    ),
+  ).toEqual(['login zoë', 'login dave (alice)', 'command zoë id', 'command dave (alice) own']);
+});
+
+it('hides a password that the cut has left without its closing quote', async () => {
+  const [record] = await recordsOf(note('0', `command 1 0 0 9000 ${'x'.repeat(3_780)} --password="hunter2.`));
+  expect(record).toMatch(/^command root \[shortened from 9000 bytes\] x+…$/u);
+});
+
+it("records journald's rate limit as a gap if it can concern sessions", async () => {
+  const lines = ['ssh', 'slurmd'].map((unit) => ({
+    _TRANSPORT: 'driver',
+    MESSAGE: `Suppressed 9 messages from ${unit}.service`,
+  }));
+  expect(await recordsOf(...lines)).toEqual([expect.stringMatching(/^gap .* 9 messages from ssh/u)]);
+});
+
+it('prefers the declared user of a key to its comment', () => {
+  const files = {
+    '/root/.ssh/authorized_keys':
+      'ssh-rsa AAAAaaaa laptop\nfrom="a b" ssh-rsa AAAAbbbb Bob B.\r\n# ssh-rsa AAAAcccc old\nssh-rsa AAAAdddd\n',
+    '/etc/pact/users/alice': '{"ssh_keys":["ssh-rsa AAAAaaaa other"]}',
+    '/etc/pact/users/root': '{"ssh_keys":["ssh-rsa AAAAeeee carol"]}',
+    '/etc/pact/users/slurm': '{}',
+  };
+  const bundle: Pick<Bundle, 'items' | 'contents'> = {
+    items: Object.keys(files).map((path) =>
+      parseItem([path, 'file', `files ${path}`, '', path, `#${path}`].join(SEPARATOR)),
+    ),
+    contents: new Map(Object.entries(files).map(([path, text]) => [`#${path}`, Buffer.from(text)])),
+  };
+  expect([...ownersIn(bundle).values()]).toEqual(['alice', 'Bob B.', 'carol']);
+});
+
+const aHost = (): Host => hostAt(folderWith({ 'etc/pact/state/bundle': '', 'run/pact-node/lock': '' }));
+const COMMAND = { type: 'command', at: '2026-01-01T00:00:00.000Z', detail: '\u001B'.repeat(3_800) } as const;
+
+it('repeats an unconfirmed batch after a crash, and counts what it drops', () => {
+  const host = aHost();
+  const crashed = new Outbox(host, 'n1');
+  for (let count = 0; count < 200; count += 1) crashed.add(COMMAND);
+  const unconfirmed = crashed.nextBatch();
+  expect(new Outbox(host, 'clone').isEmpty).toBe(true);
+  const outbox = new Outbox(host, 'n1');
+  expect(outbox.nextBatch()).toEqual(unconfirmed);
+  const sent: NodeActivity[] = [];
+  for (; !outbox.isEmpty; outbox.stored.batch = undefined)
+    sent.push(...parseActivityBatch({ ...outbox.nextBatch(), node_id: 'n1' }, '').records);
+  expect(sent.pop()?.detail).toContain(`${String(200 - sent.length)} records until`);
+}, 30_000);
+
+it.each(['', '{"format":1', 'null', undefined])('records a gap if its file becomes %j', (text) => {
+  const host = aHost();
+  new Outbox(host, 'n1').save();
+  if (text === undefined) rmSync(`${host.state}/sessions.json`);
+  else writeFileSync(`${host.state}/sessions.json`, text);
+  expect(new Outbox(host, 'n1').nextBatch()?.records).toMatchObject([{ type: 'gap' }]);
+});
