@@ -84,6 +84,9 @@ export const SYSTEM_TOPICS: Readonly<Record<string, Topic>> = {
     pick<Edit>(random, [
       having('/srv/source', { content: `${serial}\n`, run: COMPILE }, `${serial}\n`, '/srv/compiled'),
       having('/srv/source', { content: 'good\n', run: COMPILE, check: CHECK }, 'good\n', '/srv/compiled'),
+      {
+        files: { '/srv/script': { content: `#!/bin/sh\n: ${serial}\n`, mode: '0755', run: ['/srv/script'] } },
+      },
       { files: { '/srv/source': { content: 'bad\n', run: COMPILE, check: CHECK } }, quality: 'bad' },
       {
         files: { '/srv/failing': { content: `${serial}\n`, run: ['test', '!', '-e', '/srv/failing'] } },

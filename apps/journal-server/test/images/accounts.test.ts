@@ -63,10 +63,50 @@ it('an account of the image returns with its password and its groups', async () 
   }
 });
 
+it('the undo of a deletion brings the account back as it last was', async () => {
+  on('useradd vendor; echo vendor:word | chpasswd');
+  await applies({ users: { vendor: { shell: '/bin/bash' } } });
+  on('passwd --lock vendor; chage --maxdays 90 vendor');
+  const before = on('grep vendor /etc/passwd /etc/shadow');
+  await (
+    await applies({ users: { vendor: { absent: true } } })
+  )();
+  expect(on('grep vendor /etc/passwd /etc/shadow')).toBe(before);
+});
+
+it('the own group follows a corrected ID', async () => {
+  for (const uid of [2001, 2002]) await applies({ users: { guest: { uid } } });
+  expect(on('id -g guest')).toBe('2002');
+});
+
+it('a new owner keeps the capabilities of a program', async () => {
+  on('cp /bin/true /srv/program; setcap cap_net_raw+ep /srv/program');
+  await applies({ files: { '/srv/program': { owner: 'root:adm' } } });
+  expect(on('stat -c %G /srv/program; getcap /srv/program')).toBe('adm\n/srv/program cap_net_raw=ep');
+});
+
+it('without records of accounts, only the users that systemd-sysusers has made end with their file', async () => {
+  const lines = 'u made 1500\nu manual 1501\n';
+  on(`useradd --uid 1501 manual; echo '${lines}' | systemd-sysusers -`);
+  const before = on('getent passwd manual');
+  const undo = await applies(sysusers(lines));
+  const stored = JSON.parse(image().read('/etc/pact/state/records.json') ?? '') as Record<
+    'records' | 'originals',
+    [string][]
+  >;
+  const [records, originals] = [stored.records, stored.originals].map((all) =>
+    all.filter(([key]) => /^(?:file-|\/)/u.test(key)),
+  );
+  image().put('/etc/pact/state/records.json', JSON.stringify({ ...stored, format: 2, records, originals }));
+  await ends('apply', 0);
+  await undo();
+  expect(on('getent passwd made manual')).toBe(before);
+});
+
 it('an ID that conflicts with the image changes nothing', async () => {
   const before = accounts();
   const undo = await commit({
-    users: { mail: { uid: 980 }, guest: { uid: 33 } },
+    users: { mail: { uid: 980, groups: ['sudo'] }, guest: { uid: 33 } },
     unix_groups: { adm: { gid: 981 }, lab: { gid: 27 } },
   });
   const output = await ends('apply', 1);

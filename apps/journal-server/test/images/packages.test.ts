@@ -123,6 +123,28 @@ describe.each(['apt', 'dnf'])('%s', { timeout: 240_000 }, (manager) => {
     }
   });
 
+  it('keeps what a declared package needs, and gives an earlier file the original of its package', async () => {
+    await manage();
+    const undo = await applies({
+      packages: { libtool9: '*' },
+      files: { '/etc/tool.conf': { content: 'x' }, '/opt/tool': { content: 'x' } },
+    });
+    await applies({ packages: { tool: '*' } });
+    await pact('unset', 'packages', 'libtool9', '--vcluster', name());
+    await pact('unset', 'files', '/etc/tool.conf', '/opt/tool', '--vcluster', name());
+    await ends('apply', 0);
+    expect([installed(), image().read('/etc/tool.conf')]).toEqual([
+      'libtool9 2-1, spare 1-1, tool 2-1',
+      'of the package',
+    ]);
+    image().put('/etc/tool.conf', 'manual');
+    await undo();
+    expect([installed(), image().read('/etc/tool.conf') ?? image().read('/etc/tool.conf.rpmsave')]).toEqual([
+      'spare 1-1',
+      'manual',
+    ]);
+  });
+
   it('refuses a removal that takes others with it, and a commit with an unknown package', async () => {
     byHand('install plugin');
     await manage();

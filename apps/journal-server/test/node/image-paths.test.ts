@@ -32,6 +32,21 @@ it.each([{ content: 'bad\n' }, { lines: ['bad'] }, { block: 'bad' }])(
   },
 );
 
+it('the check of a secret prints nothing of it', async () => {
+  await commit(file({ content: 'bad word', secret: true, check: CHECK }));
+  expect(await ends('apply', 1)).toContain('(failed: the check has ended with status 1)');
+});
+
+it('a rollout that only removes something of the image has a wave', async () => {
+  image().put('/etc/conf', 'image');
+  image().put('/run/remove.toml', 'remove.files = ["/etc/conf"]');
+  image().watch();
+  const flags = ['--vcluster', name(), '--rollout=1', '--healthy-for=1s', '--wait'];
+  expect(await pact('commit', '-f', image().at('/run/remove.toml'), ...flags)).toContain(`${name()}: passed`);
+  expect(await pact('set', 'packages', 'telnet', '--absent', ...flags)).toContain(`${name()}: passed`);
+  expect(image().read('/etc/conf')).toBeUndefined();
+});
+
 it('a check has a time limit', async () => {
   await commit(file({ content: 'x', check: ['tail', '-f', '%s'], timeout: 1 }));
   expect(await ends('apply', 1)).toContain('the check did not end within 1 s');

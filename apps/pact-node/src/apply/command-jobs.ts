@@ -34,8 +34,11 @@ export class CommandJobs {
       const text = JSON.stringify(command);
       if (command !== undefined && !failures.has(text)) failures.set(text, await runCommand(command));
       const failure = failures.get(text);
-      // A command that has never worked does not fail the undo.
-      const isGivenUp = !isNamed && job.hasFailedBefore === true;
+      // A command that has never worked, or whose program has gone too, does not fail the undo.
+      const isGivenUp =
+        !isNamed &&
+        (job.hasFailedBefore === true ||
+          (job.origin.undoes !== undefined && failure?.includes('status 127:') === true));
       if (failure !== undefined && isGivenUp) say(`${job.name ?? ''}: ${failure}`);
       if (failure === undefined || isGivenUp) state.jobs.delete(key);
       else state.jobs.set(key, { ...job, failure });

@@ -14,5 +14,5 @@ import type { Host } from '../system/host.ts';
 export function derive(host: Host, declared: Bundle, state: NodeRecords): Bundle {
   let bundle = withEffects(withCommands(withRecording(host, declared, state), isPath));
   bundle = withSysctlsOfFiles(withResolver(host, bundle, state));
-  return withPackages(host, withAccounts(host, bundle), state);
+  return withPackages(host, withAccounts(host, bundle, state), state);
 }

@@ -1,6 +1,6 @@
 /** Turns the observed and the declared state into ordered steps, each with its inverse. Pure. */
 import { parseItem, type BundleItem } from '../bundle/bundle.ts';
-import { isCommandJob } from '../kinds/commands/declared.ts';
+import { checkInPlace, isCheck, isCommandJob } from '../kinds/commands/declared.ts';
 import { LATER } from '../kinds/kind.ts';
 import { isPath, STAGES, typeNamed } from '../kinds/table.ts';
 import type { ItemRecord } from '../state/records.ts';
@@ -51,6 +51,8 @@ const PACKAGE_SOURCES =
 
 function stageOf(item: BundleItem, { header }: Situation): number {
   if (keyOf(item) === VERSION_PATH) return STAGES.last;
+  // A package can bring this user.
+  if (item.type === 'user' && item.args[1]?.includes('"uid":') === false) return STAGES.otherUsers;
   const isSource = header.managesPackages && isPath(item) && PACKAGE_SOURCES.test(keyOf(item));
   return isSource || item.jobs.includes('system/users') ? STAGES.sources : typeNamed(item.type).stage;
 }
@@ -103,9 +105,11 @@ function planEndings(situation: Situation): readonly PlannedStep[] {
     });
 }
 
-/** A command also runs if the node had its file already. */
-const newCommands = ({ jobs }: BundleItem, { replaces = '' }: ItemRecord): readonly string[] =>
-  jobs.filter((job) => isCommandJob(job) && !parseItem(replaces).jobs.includes(job));
+/** A new command or check also runs if the node had its file already. */
+const newCommands = (item: BundleItem, { replaces = '' }: ItemRecord): readonly string[] =>
+  item.jobs
+    .filter((job) => (isCommandJob(job) || isCheck(job)) && !parseItem(replaces).jobs.includes(job))
+    .map((job) => (isCheck(job) ? checkInPlace(job, keyOf(item)) : job));
 
 /** `handedOver`: the subjects of the items that end. */
 function planDeclaration(
@@ -169,7 +173,7 @@ export function plan(situation: Situation): readonly PlannedStep[] {
   // The original of an item is what packages bring, or what the end of another item restores.
   const isTooEarly = ({ stage, finding: { item, present = [] } }: PlannedStep): boolean =>
     (ending.has(keyOf(item)) && [item.type, ending.get(keyOf(item))].includes('edit')) ||
-    (changesPackages && stage >= STAGES.paths && !present.some(([subject]) => handedOver.has(subject)));
+    (changesPackages && stage > STAGES.packages && !present.some(([subject]) => handedOver.has(subject)));
   return [
     ...endings,
     ...steps

@@ -32,8 +32,6 @@ export async function outcomeOf(
     ? await findUnitProblems(scene, memory)
     : { problems: [], isSettling: false };
   const differences: Difference[] = [...units.problems];
-  for (const { name = '', failure, origin } of [...jobs.values()].filter(isCommand))
-    if (failure !== undefined) differences.push({ name, reason: failure, origin });
   const note = ({ item: { id, name }, obstacle }: ItemFinding, found: string | undefined): void => {
     if (found === undefined || found === LATER) return;
     const record = records.get(id);
@@ -42,6 +40,8 @@ export async function outcomeOf(
   };
   for (const finding of declared) note(finding, finding.difference);
   for (const finding of ended) note(finding, finding.obstacle ?? 'no longer declared');
+  for (const { name = '', failure, origin } of [...jobs.values()].filter(isCommand))
+    if (failure !== undefined) differences.push({ name, reason: failure, origin });
   const canHeal = ({ reason, origin }: Difference): boolean =>
     origin !== undefined &&
     reason !== NEEDS_REBOOT &&

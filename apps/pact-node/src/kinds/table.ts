@@ -41,12 +41,13 @@ export const STAGES = {
   groups: 2,
   users: 3,
   packages: 4,
-  members: 5,
-  paths: 6,
-  modules: 7,
-  system: 8,
-  units: 9,
-  last: 10,
+  otherUsers: 5,
+  members: 6,
+  paths: 7,
+  modules: 8,
+  system: 9,
+  units: 10,
+  last: 11,
 } as const;
 
 /** Its record alone tells later runs that the node has seen something. */

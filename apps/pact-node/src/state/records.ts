@@ -6,7 +6,9 @@ import { ExitError, say } from '../messages.ts';
 import { writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 
-const FORMAT = 2;
+const FORMAT = 3;
+/** A version that knows only format 2 would drop these originals, and with them the way back. */
+const NEEDS_FORMAT_3 = /^(?:user|group|member|presence|edit|purge) /u;
 
 /** The change that has caused something. */
 export interface Origin {
@@ -122,7 +124,7 @@ export function loadRecords({ state }: Host, canWrite: boolean): NodeRecords {
     const stored = JSON.parse(text) as StoredRecords;
     if (stored.format > FORMAT)
       throw new ExitError(3, `a newer pact-node has written ${path}: install that version`);
-    if (stored.format === FORMAT) return recordsOf(stored);
+    if (stored.format >= 2) return recordsOf(stored);
   } catch (error) {
     if (error instanceof ExitError) throw error;
   }
@@ -138,7 +140,7 @@ export function loadRecords({ state }: Host, canWrite: boolean): NodeRecords {
 /** The records are durable when this returns. */
 export function saveRecords({ state }: Host, { records, originals, jobs, folders }: NodeRecords): void {
   const stored: StoredRecords = {
-    format: FORMAT,
+    format: [...originals.keys()].some((subject) => NEEDS_FORMAT_3.test(subject)) ? FORMAT : 2,
     records: [...records],
     originals: [...originals],
     jobs: [...jobs],

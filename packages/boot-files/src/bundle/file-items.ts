@@ -69,7 +69,13 @@ export function fileItems(
     }));
   const edited = edits.map((file) => ({ ...editItem(file, specOf(file.path)), jobs: jobsOf(file.path) }));
   const paths = [...absent, ...present, ...edited];
-  return [...paths, ...paths.flatMap((item) => companionsOf(item, specOf(item.key)))];
+  // Without a mode or an owner, a purged directory keeps what the image has.
+  const isOnlyPurged = ({ purge, mode, owner }: FileSpec): boolean =>
+    purge === true && (mode ?? owner) === undefined;
+  return [
+    ...paths.filter(({ key }) => !isOnlyPurged(specOf(key))),
+    ...paths.flatMap((item) => companionsOf(item, specOf(item.key))),
+  ];
 }
 
 /** Without a mode, a user or a group, the path keeps the one that it has. */

@@ -32,3 +32,4 @@ export {
 export type { UnixGroup, UnixUser } from '../kinds/accounts.ts';
 export { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '../kinds/packages.ts';
 export { columnsOf, problemOfSysusers, SYSUSERS_PATH, sysusersIn } from '../kinds/sysusers.ts';
+export { LOADED_PATHS } from '../kinds/loaded-paths.ts';

@@ -117,8 +117,16 @@ export class Moment implements LayerSource {
     return new LayeredConfig(this.keys, this.layers(scope));
   }
 
-  /** Returns the items that turn the configuration of a scope into the one at another moment. It resolves only keys that can differ. */
-  difference(other: Moment, scope: LayerScope, fallback: VClusterId | null = null): StateDelta {
+  /**
+   * Returns the items that turn the configuration of a scope into the one at another moment. It resolves only keys that can differ.
+   * `withForbidden`: also the undeclared files and packages that only one moment forbids. The image can have them.
+   */
+  difference(
+    other: Moment,
+    scope: LayerScope,
+    fallback: VClusterId | null = null,
+    withForbidden = false,
+  ): StateDelta {
     const [before, after] = [this.layers(scope, fallback), other.layers(scope, fallback)];
     const keys = new Set<ConfigKey>();
     for (let at = 0; at < Math.max(before.length, after.length); at += 1) {
@@ -133,6 +141,13 @@ export class Moment implements LayerSource {
     for (const of of keys.size > 1 ? [...keys].sort((a, b) => compareKeys(a.key, b.key)) : keys) {
       const item = differingItem(of.key, resolveKey(before, of), resolveKey(after, of));
       if (item !== undefined) delta[of.kind].push(item);
+      else if (withForbidden && forbids(before, of) !== forbids(after, of))
+        delta[of.kind].push({
+          action: forbids(after, of) ? 'Remove' : 'Unset',
+          key: of.key,
+          previous: null,
+          value: null,
+        });
     }
     return delta;
   }
@@ -170,6 +185,9 @@ export class Moment implements LayerSource {
       : stackOf({ find }, scope, null, NO_GROUPS);
   }
 }
+
+const forbids = (layers: readonly MomentLayer[], { kind, key }: ConfigKey): boolean =>
+  layers.findLast((layer) => layer.get(kind, key) !== undefined)?.get(kind, key) === 'forbidden';
 
 function isSameScope(a: LayerScope, b: LayerScope): boolean {
   if (a === 'Global' || b === 'Global') return a === b;

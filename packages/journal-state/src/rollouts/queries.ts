@@ -62,7 +62,7 @@ export class RolloutQueries {
   /** Returns how the change of a rollout alters the values of a node. */
   changeFor(rollout: ActiveRollout, nodeId: ComputeNodeId, vclusterId: VClusterId | null = null): StateDelta {
     const [plain, staged] = this.momentsOf(rollout);
-    return plain.difference(staged, { Node: nodeId }, vclusterId);
+    return plain.difference(staged, { Node: nodeId }, vclusterId, true);
   }
 
   /** Returns the present without and with the change of a rollout. */
@@ -81,7 +81,8 @@ export class RolloutQueries {
   withWave(own: NodeDelta, vclusterId: VClusterId): NodeDelta {
     const rollout = this.of(own.node_id);
     if (rollout === undefined) return own;
-    const added = this.changeFor(rollout, own.node_id, vclusterId);
+    const [plain, staged] = this.momentsOf(rollout);
+    const added = plain.difference(staged, { Node: own.node_id }, vclusterId);
     const delta = mapKinds((kind) =>
       [...new Map([...own.delta[kind], ...added[kind]].map((item) => [item.key, item])).values()].sort(
         (a, b) => compareKeys(a.key, b.key),

@@ -1,14 +1,15 @@
 /** What only `pact-node` can carry out, from feature level 10 on. */
-import { accountAt, fileSpecOf } from '@pact-journal/boot-files/internal/translation';
+import { accountAt, fileSpecOf, LOADED_PATHS } from '@pact-journal/boot-files/internal/translation';
 import type { journal } from '@pact-journal/journal-proto';
 import { RULES_FOR_MANAGED_NODES, type ItemEffect } from '@pact-journal/journal-state';
 
-export type Need = 'check' | 'edit' | 'group' | 'package' | 'purge' | 'run' | 'user';
+export type Need = 'check' | 'edit' | 'group' | 'load' | 'package' | 'purge' | 'run' | 'user';
 
 export function needsOf(item: ItemEffect): readonly Need[] {
   if (item.kind !== 'files') return item.kind === 'packages' ? ['package'] : [];
   const [account, spec] = [accountAt(item.key), fileSpecOf(item)];
   const fields = (['check', 'edit', 'purge', 'run'] as const).filter((name) => spec[name] !== undefined);
+  if (Object.values(LOADED_PATHS).some((pattern) => pattern.test(item.key))) return ['load', ...fields];
   return account === undefined ? fields : [account.type, ...fields];
 }
 

@@ -13,15 +13,17 @@ const ONLY_COMPARED = 'packages are only compared, because the policy does not h
 
 const LASTING: Readonly<Partial<Record<Need, string>>> = {
   run: 'an undo runs a command again, but cannot take back what it has done',
+  load: 'an undo cannot take back what a udev rule has set, or the contents, ACLs and whole trees that tmpfiles.d has changed',
   package:
     'an undo cannot take back what package scripts have done, or install a version that has left the repository',
-  user: 'a home directory stays after an undo, and after its user is removed',
+  user: 'a home directory stays after an undo, and after its user is removed. An account that a node had before needs `absent` to go',
 };
 
 const CANNOT: Readonly<Record<Need, string>> = {
   check: 'run the check of',
   edit: 'edit',
   group: 'manage the Unix group in',
+  load: 'put into effect',
   package: 'compare or manage',
   purge: 'purge',
   run: 'run the command of',

@@ -27,7 +27,7 @@ export function unreportedIn(state: JournalState, sequences: readonly number[]):
   const none = [...new Map(all.map((item) => [`${item.kind} ${item.key}`, item])).values()];
   const ignored = {
     none,
-    older: none.filter(({ kind }) => kind !== 'files'),
+    older: none.filter((item) => item.kind !== 'files' || needsOf(item).includes('load')),
     present: none.filter(({ kind }) => kind === 'gpu'),
   };
   return (Node, client) => {

@@ -21,6 +21,9 @@ import {
   type DerivedItem,
 } from '../../bundle/derived.ts';
 import type { Host } from '../../system/host.ts';
+import type { Scene } from '../kind.ts';
+import { rowsOf } from './database.ts';
+import { isNewUser } from './user.ts';
 
 /** The nodes share the home directories, but not the keys. */
 const KEYS_FOLDER = '/etc/ssh/pact-keys';
@@ -29,7 +32,10 @@ const DROP_IN = '/etc/ssh/sshd_config.d/00-pact-keys.conf';
 const membership = (name: string, ...args: readonly string[]): BundleItem =>
   derivedItem('member', name, args, args.slice(0, 2).join(' '));
 
-function itemsOfAccount(bundle: Bundle, item: BundleItem): readonly DerivedItem[] {
+function itemsOfAccount(
+  { host, bundle, state }: Pick<Scene, 'host' | 'bundle' | 'state'>,
+  item: BundleItem,
+): readonly DerivedItem[] {
   const account = accountAt(item.args[0] ?? '');
   if (account === undefined) return [];
   const { type, name } = account;
@@ -39,12 +45,19 @@ function itemsOfAccount(bundle: Bundle, item: BundleItem): readonly DerivedItem[
   if (problem !== undefined) return [derivedItem('omitted', item.name, [problem], item.name)];
   const { groups = [], members = [], ssh_keys: keys = [], create_home: createsHome, ...fields } = all;
   const own = derivedItem(type, item.name, [name, JSON.stringify(fields)]);
-  if (fields.absent === true) return [own];
+  // With another ID, the account of the image can be another person's.
+  const [id, present] = [
+    fields.uid ?? fields.gid,
+    rowsOf(host, type === 'user' ? 'passwd' : 'group').get(name)?.[2],
+  ];
+  const isOwn = type === 'user' ? isNewUser({ state }, name) : state.originals.get(`group ${name}`) === null;
+  const conflicts = id !== undefined && present !== undefined && String(id) !== present && !isOwn;
+  if (fields.absent === true || conflicts) return [own];
   return [
     own,
     ...groups.map((group) => membership(item.name, name, group)),
     ...members.map((user) => membership(item.name, user, name)),
-    ...(type === 'user' && (createsHome ?? fields.system !== true)
+    ...(type === 'user' && (createsHome ?? (fields.system !== true && fields.home !== '/nonexistent'))
       ? [derivedItem('home', item.name, [name, createsHome === true ? 'always' : 'new'])]
       : []),
     ...(keys.length > 0 && fields.locked !== true
@@ -119,12 +132,15 @@ function itemsOfSshd(host: Host, keyFiles: readonly BundleItem[]): readonly Deri
 }
 
 /** An item of the type `account` says that the file with its path is an account. */
-export function withAccounts(host: Host, bundle: Bundle): Bundle {
+export function withAccounts(host: Host, bundle: Bundle, state: Scene['state']): Bundle {
   const paths = new Set(bundle.items.filter(({ type }) => type === 'account').map(({ args }) => args[0]));
   const declared = bundle.items.filter(
     ({ type, args }) => (type === 'file' || type === 'absent') && paths.has(args[0]),
   );
-  const items = [...declared.flatMap((item) => itemsOfAccount(bundle, item)), ...itemsOfSysusers(bundle)];
+  const items = [
+    ...declared.flatMap((item) => itemsOfAccount({ host, bundle, state }, item)),
+    ...itemsOfSysusers(bundle),
+  ];
   const gone = new Set(
     items
       .filter(({ type, args }) => type === 'user' && args[1]?.includes('"absent":true'))

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { UnixUser } from '@pact-journal/boot-files/internal/translation';
 import { listFolder } from '@pact-journal/host-capture/internal/readers';
+import { saveRecords } from '../../state/records.ts';
 import { statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { formerFields, NotApplied, presentFields, unless, type ItemKind, type Scene } from '../kind.ts';
@@ -25,7 +26,7 @@ interface UserOriginal {
   /** Null if the user did not exist. */
   readonly account: {
     readonly fields: UserFields;
-    readonly password: string;
+    readonly shadow: readonly string[];
     readonly groups: readonly string[];
   } | null;
   /** The group with the same name, which useradd and userdel change too. */
@@ -51,13 +52,11 @@ function fieldsOf(host: Host, name: string, row = rowsOf(host, 'passwd').get(nam
 const differing = (wanted: UserFields, present: UserFields = {}): readonly (keyof UserFields)[] =>
   OPTIONS.filter((option) => wanted[option] !== undefined && wanted[option] !== present[option]);
 
-const optionsFor = (wanted: UserFields, present?: UserFields): readonly string[] =>
-  differing(wanted, present).flatMap((option) => [`--${option}`, wanted[option] ?? '']);
-
-const originalOf = ({ state }: Scene, name: string): UserOriginal | undefined =>
+const originalOf = ({ state }: Pick<Scene, 'state'>, name: string): UserOriginal | undefined =>
   state.originals.get(`user ${name}`) as UserOriginal | undefined;
 
-export const isNewUser = (scene: Scene, name: string): boolean => originalOf(scene, name)?.account === null;
+export const isNewUser = (scene: Pick<Scene, 'state'>, name: string): boolean =>
+  originalOf(scene, name)?.account === null;
 
 function defaultsOf(host: Host, { name, system }: NamedUser): UserFields {
   const nologin = existsSync(`${host.root}/usr/sbin/nologin`) ? '/usr/sbin/nologin' : '/sbin/nologin';
@@ -90,7 +89,6 @@ async function setFields(
   additions: readonly string[] = [],
 ): Promise<void> {
   const present = fieldsOf(host, name);
-  const options = optionsFor(wanted, present);
   // sshd can take the usual `!` for a lock.
   if (present === undefined)
     await accountTool(host, 'useradd', [
@@ -99,11 +97,14 @@ async function setFields(
       '--password',
       '*',
       ...additions,
-      ...options,
+      ...differing(wanted).flatMap((option) => [`--${option}`, wanted[option] ?? '']),
       '--',
       name,
     ]);
-  else if (options.length > 0) await accountTool(host, 'usermod', [...options, '--', name]);
+  // usermod refuses some changes while the user has processes, and a lock must not fail with them.
+  else
+    for (const option of differing(wanted, present).toReversed())
+      await accountTool(host, 'usermod', [`--${option}`, wanted[option] ?? '', '--', name]);
 }
 
 async function recreate(host: Host, name: string, { account, ownGroup }: UserOriginal): Promise<void> {
@@ -117,9 +118,20 @@ async function recreate(host: Host, name: string, { account, ownGroup }: UserOri
       ...(Number(account.fields.uid) < FIRST_UID ? ['--system'] : []),
     ]);
   }
-  if (rowsOf(host, 'shadow').get(name)?.[1] === '*' && account.password !== '*')
-    await accountTool(host, 'chpasswd', ['--encrypted'], `${name}:${account.password}\n`);
+  const [, password = '*', ...days] = account.shadow;
+  if (rowsOf(host, 'shadow').get(name)?.[1] !== '*' || password === '*') return;
+  await accountTool(host, 'chpasswd', ['--encrypted'], `${name}:${password}\n`);
+  const aging = ['lastday', 'mindays', 'maxdays', 'warndays', 'inactive'].map(
+    (option, at) => `--${option}=${days[at] || '-1'}`,
+  );
+  await accountTool(host, 'chage', [...aging, '--', name]);
 }
+
+const accountOf = (host: Host, name: string, fields: UserFields): UserOriginal['account'] => ({
+  fields,
+  shadow: rowsOf(host, 'shadow').get(name) ?? [],
+  groups: [...rowsOf(host, 'group')].flatMap(([group, row]) => (membersOf(row).includes(name) ? group : [])),
+});
 
 /** Also works while the user has processes. The home directory stays. */
 async function remove({ host, state }: Scene, name: string, keepsGroup: boolean): Promise<void> {
@@ -185,33 +197,38 @@ export const userKind: ItemKind<{ readonly user: NamedUser }, UserFacts, UserOri
       return option && `the user ${name} has the ${option} ${JSON.stringify(present[option])}`;
     },
   },
-  circumstances({
-    declared: {
-      user: { name, sysusersFile },
-    },
-    observed: { present, wanted, isRemote },
-    scene,
-  }) {
+  circumstances({ declared: { user }, observed: { present, wanted, isRemote }, scene }) {
     if (isRemote) return {};
+    const { name, sysusersFile } = user;
+    // Only an account that is exactly as systemd-sysusers makes it can come from there.
+    const made = {
+      ...wanted,
+      home: wanted.home ?? '/',
+      comment: wanted.comment ?? '',
+      shell: wanted.shell ?? defaultsOf(scene.host, user).shell,
+      expiredate: '',
+    };
     const [subject, groups] = [`user ${name}`, rowsOf(scene.host, 'group')];
     const isEarlier =
       isFromEarlierSysusers(scene, sysusersFile) &&
       Number(wanted.uid) >= FIRST_UID &&
-      differing(wanted, present).length === 0;
+      differing(made, present).length === 0 &&
+      /^![*!]$/u.test(rowsOf(scene.host, 'shadow').get(name)?.[1] ?? '');
     const ownGroup = isEarlier ? null : (groups.get(name) ?? null);
     if (present === undefined || isEarlier || isNewUser(scene, name))
       return { present: [[subject, { account: null, ownGroup }]] };
-    const password = rowsOf(scene.host, 'shadow').get(name)?.[1] ?? '*';
-    const account = {
-      fields: present,
-      password,
-      groups: [...groups].flatMap(([group, row]) => (membersOf(row).includes(name) ? group : [])),
-    };
+    const account = accountOf(scene.host, name, present);
     return { present: [[subject, { account, ownGroup }], ...presentFields(subject, wanted, present)] };
   },
-  async put({ declared: { user }, observed: { wanted, isRemote }, scene }) {
+  async put({ item, declared: { user }, observed: { present, wanted, isRemote }, scene }) {
     const [{ host }, { name }, original] = [scene, user, originalOf(scene, user.name)];
     if (isRemote || original === undefined) throw new NotApplied(FROM_DIRECTORY);
+    if (user.absent === true && original.account !== null) {
+      // The password and the groups can have changed since the first declaration.
+      const account = accountOf(host, name, { ...present, ...formerFields<UserFields>(scene, item) });
+      scene.state.originals.set(`user ${name}`, { ...original, account });
+      saveRecords(host, scene.state);
+    }
     if (user.absent === true) return remove(scene, name, original.ownGroup !== null);
     if (original.account !== null) {
       await recreate(host, name, original);
@@ -242,6 +259,15 @@ export const userKind: ItemKind<{ readonly user: NamedUser }, UserFacts, UserOri
       ]);
     }
     await setFields(host, name, { ...wanted, uid }, system);
+    // The user's own group follows a corrected ID.
+    const isOwnGroup = original.ownGroup === null && !scene.state.originals.has(`group ${name}`);
+    if (
+      isOwnGroup &&
+      present !== undefined &&
+      uid !== present.uid &&
+      rowsOf(host, 'group').get(name)?.[2] === present.uid
+    )
+      await accountTool(host, 'groupmod', ['--gid', uid ?? '', '--', name]);
   },
   async restore({
     item,

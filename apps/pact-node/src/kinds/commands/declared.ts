@@ -25,6 +25,12 @@ export const isCommandJob = (job: string): boolean => job.startsWith('run/') || 
 /** A check stands among the jobs of a line, because it is no part of the item's version. */
 export const isCheck = (job: string): boolean => job.startsWith(CHECK);
 
+/** Returns the job that runs a check on the file that is already in place. */
+export function checkInPlace(check: string, path: string): string {
+  const [seconds, ...words] = decoded(check.slice(CHECK.length));
+  return `run/${encoded([seconds, ...words.map((word) => word.split('%s').join(path))])}`;
+}
+
 /** Moves the items of the type `commands` into the jobs of their paths. */
 export function withCommands(bundle: Bundle, isPath: (item: BundleItem) => boolean): Bundle {
   const byPath = new Map(
@@ -72,7 +78,7 @@ export async function runCommand(
 /** Throws if the item's check refuses the file `candidate`. An image with programs runs its own. */
 export async function checkCandidate(
   { root, isRoot }: Host,
-  { jobs }: BundleItem,
+  { jobs, args }: BundleItem,
   candidate: string,
 ): Promise<void> {
   const check = jobs.find(isCheck);
@@ -83,6 +89,9 @@ export async function checkCandidate(
     word.split('%s').join(isInside ? candidate.slice(root.length) : candidate),
   );
   const failure = await runCommand([seconds, ...(isInside ? ['chroot', root] : []), ...filled], 'check');
+  // The output can quote the file.
+  if (failure !== undefined && args[4] === 'secret')
+    throw new NotApplied(failure.replace(/(?<=status \d+).*/u, ''));
   // The name of the candidate differs between nodes, and reports group equal texts.
   if (failure !== undefined) throw new NotApplied(failure.replaceAll(/\S*\.pact-new-[\w-]*/gu, 'FILE'));
 }

@@ -1,7 +1,7 @@
 /** What files in tmpfiles.d and modules-load.d do to the running system. systemd never takes that back. */
 import { chmodSync, existsSync, lchownSync, unlinkSync, writeFileSync, type Stats } from 'node:fs';
 import { dirname } from 'node:path';
-import { columnsOf } from '@pact-journal/boot-files/internal/translation';
+import { columnsOf, LOADED_PATHS } from '@pact-journal/boot-files/internal/translation';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { Bundle } from '../../bundle/bundle.ts';
 import { derivedItem, textOf, withDerived } from '../../bundle/derived.ts';
@@ -9,7 +9,8 @@ import { statOf } from '../../system/files.ts';
 import { mustRun, runProgram } from '../../system/programs.ts';
 import { NEEDS_REBOOT, NotApplied, unless, type ItemKind } from '../kind.ts';
 import { folderAt, removeIfEmpty } from '../paths/places.ts';
-import { MODULES, TMPFILES } from './loaders.ts';
+
+const { modules: MODULES, tmpfiles: TMPFILES } = LOADED_PATHS;
 
 export function withEffects(bundle: Bundle): Bundle {
   const items = bundle.items.flatMap((item) => {

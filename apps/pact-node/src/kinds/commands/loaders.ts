@@ -1,27 +1,24 @@
-/** The folders whose files take effect only when a program has read them. */
+/** The programs that put a changed file into effect. */
 import { existsSync } from 'node:fs';
+import { LOADED_PATHS } from '@pact-journal/boot-files/internal/translation';
 import { statOf } from '../../system/files.ts';
 import { hasProgram } from '../../system/programs.ts';
 
 /** Returns the command after a change of this path, or undefined if there is nothing to do. */
 type Loader = (path: string) => readonly string[] | undefined;
 
-const SYSTEMD = '/(?:etc|run|(?:usr/(?:local/)?)?lib)';
-export const TMPFILES = new RegExp(String.raw`^${SYSTEMD}/tmpfiles\.d/[^/]*\.conf$`, 'u');
-export const MODULES = new RegExp(String.raw`^${SYSTEMD}/modules-load\.d/[^/]*\.conf$|^/etc/modules$`, 'u');
-
 const LOADERS: readonly (readonly [RegExp, Loader])[] = [
-  [TMPFILES, (path) => (existsSync(path) ? ['systemd-tmpfiles', '--create', path] : undefined)],
+  [LOADED_PATHS.tmpfiles, (path) => (existsSync(path) ? ['systemd-tmpfiles', '--create', path] : undefined)],
   [
-    new RegExp(String.raw`^${SYSTEMD}/udev/rules\.d(?:/|$)`, 'u'),
+    LOADED_PATHS.udev,
     () =>
       existsSync('/run/udev/control')
         ? ['sh', '-ec', 'udevadm control --reload; udevadm trigger; udevadm settle']
         : undefined,
   ],
-  [/^\/etc\/ld\.so\.conf(?:$|\.d(?:\/|$))/u, () => ['ldconfig']],
+  [LOADED_PATHS.libraries, () => ['ldconfig']],
   [
-    /^\/usr\/local\/share\/ca-certificates(?:\/|$)|^\/etc\/ca-certificates\.conf$/u,
+    LOADED_PATHS.debianAuthorities,
     // Without --fresh, the links to a removed certificate stay. A site can declare the paths of both families of Linux.
     (path) =>
       hasProgram('update-ca-trust')
@@ -29,7 +26,7 @@ const LOADERS: readonly (readonly [RegExp, Loader])[] = [
         : ['update-ca-certificates', ...(statOf(path)?.isFile() === true ? [] : ['--fresh'])],
   ],
   [
-    /^\/(?:etc\/pki\/ca-trust\/|usr\/share\/pki\/ca-trust-)source\//u,
+    LOADED_PATHS.rpmAuthorities,
     () => (hasProgram('update-ca-certificates') ? undefined : ['update-ca-trust']),
   ],
 ];

@@ -12,6 +12,7 @@ import {
   type InstalledPackage,
   type PackageManager,
 } from './manager.ts';
+import { undeclaredMd5 } from './originals.ts';
 
 const OPTIONS = [
   'APT::Cmd::Pattern-Only=true',
@@ -126,13 +127,24 @@ export const apt: PackageManager = {
     }
   },
 
-  /** The script of a package can delete its data in a purge. */
-  async tidy(host, names) {
+  /** The script of a package can delete its data in a purge, and a changed configuration file is data too. */
+  async tidy(scene, names) {
+    const { host } = scene;
     const scripted = listFolder(`${host.root}/var/lib/dpkg/info`).flatMap(
       (file) => /^([^:]*)(?::.*)?\.postrm$/u.exec(file)?.[1] ?? [],
     );
-    const plain = names.filter((name) => !scripted.includes(withoutArchitecture(name)));
-    if (plain.length > 0) await ask(host, ['dpkg', '--purge', '--', ...plain]);
+    for (const name of names.filter((each) => !scripted.includes(withoutArchitecture(each)))) {
+      const { stdout } = await ask(host, [
+        'dpkg-query',
+        '--show',
+        '--showformat=${db:Status-Status}\\n${Conffiles}',
+        name,
+      ]);
+      const isUnchanged = [...stdout.matchAll(/^ (.*) ([\da-f]{32})/gmu)].every(
+        ([, path = '', md5]) => (undeclaredMd5(scene, path) ?? md5) === md5,
+      );
+      if (stdout.startsWith('config-files') && isUnchanged) await ask(host, ['dpkg', '--purge', '--', name]);
+    }
   },
 
   files: async (names) => (await runProgram('dpkg-query', ['--listfiles', '--', ...names])).stdout,

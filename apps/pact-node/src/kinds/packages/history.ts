@@ -35,6 +35,6 @@ export function goBack(
   }));
   return {
     history: left.toReversed().filter(({ causes, others }) => causes.length + others.length > 0),
-    former: undone.size === 0 ? new Map() : former,
+    former: undone.size === 0 && ![...wishes.values()].includes(NOT_INSTALLED) ? new Map() : former,
   };
 }

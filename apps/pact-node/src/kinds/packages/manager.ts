@@ -4,6 +4,7 @@ import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { DerivedItem } from '../../bundle/derived.ts';
 import type { Host } from '../../system/host.ts';
 import { hasProgram, runProgram } from '../../system/programs.ts';
+import type { Scene } from '../kind.ts';
 
 export interface InstalledPackage {
   /** The name that the manager uses in its plans. */
@@ -33,7 +34,7 @@ export interface PackageManager {
     installed: InstalledPackages,
   ): Promise<{ readonly changes: PackageWishes; run(): Promise<string> }>;
   /** Deletes what removed packages have left, unless that could delete data. */
-  tidy?(host: Host, names: readonly string[]): Promise<void>;
+  tidy?(scene: Scene, names: readonly string[]): Promise<void>;
   /** Returns the paths in these packages, one per line. */
   files(names: readonly string[]): Promise<string>;
 }

@@ -8,7 +8,16 @@ import type { Host } from '../../system/host.ts';
 import { isDeclaredOff, isOwnUnit } from '../../units/memory.ts';
 import { isTask, listUnits, showUnits } from '../../units/systemd.ts';
 import { runProgram } from '../../system/programs.ts';
-import { groupedBy, LATER, NotApplied, unless, type ItemKind, type Scene, type Sight } from '../kind.ts';
+import {
+  cached,
+  groupedBy,
+  LATER,
+  NotApplied,
+  unless,
+  type ItemKind,
+  type Scene,
+  type Sight,
+} from '../kind.ts';
 import { apt } from './apt.ts';
 import { dnf } from './dnf.ts';
 import { versionIn } from './history.ts';
@@ -20,7 +29,8 @@ import {
   type PackageManager,
   type PackageWishes,
 } from './manager.ts';
-import { PackageTransaction } from './transaction.ts';
+import { followOriginals } from './originals.ts';
+import { historyOf, PackageTransaction } from './transaction.ts';
 
 type PackageSight = Sight<{ readonly wish: readonly [name: string, version: string] }, InstalledPackages>;
 
@@ -158,14 +168,16 @@ async function change(newest: PackageSight, groups: readonly PackageWishes[]): P
   if (last !== undefined && process.uptime() < last.at + last.pauseSeconds) return last.reasons;
   const [manager, units] = [managerOf(host), host.hasSystemd ? await listUnits() : undefined];
   const transaction = new PackageTransaction(scene, manager, observed);
-  const { changes, errors } = await transaction.run(groups);
+  const { changes, errors } = await followOriginals(scene, () => transaction.run(groups));
   if (units !== undefined && changes.size > 0) await watchServices(newest, changes, units);
   const installed = await manager.installed(host);
   const reasons = new Map(
     all.flatMap(([name, version]) => {
       const difference = differenceFrom(version, installed.get(name));
       const cause = (transaction.refusals.get(name) ?? errors).replaceAll(/\s+/gu, ' ').trim();
-      return difference === undefined ? [] : [[name, `failed: ${cause || difference}`]];
+      return difference === undefined || transaction.needed.has(name)
+        ? []
+        : [[name, `failed: ${cause || difference}`]];
     }),
   );
   failed =
@@ -182,6 +194,15 @@ async function change(newest: PackageSight, groups: readonly PackageWishes[]): P
 
 const sinceOf = ({ scene, item }: PackageSight): number =>
   scene.state.records.get(item.id)?.origin.since ?? -1;
+/** The packages that have only come with declared ones. */
+const dependenciesOf = cached(
+  ({ host }: Scene) =>
+    new Set(
+      historyOf(host).flatMap(({ others }) =>
+        others.flatMap(([name, from]) => (from === NOT_INSTALLED ? name : [])),
+      ),
+    ),
+);
 const isManaged = ({ bundle }: Scene): boolean => bundle.header.managesPackages;
 
 export const packageKind: ItemKind<PackageSight['declared'], InstalledPackages, string> = {
@@ -200,10 +221,11 @@ export const packageKind: ItemKind<PackageSight['declared'], InstalledPackages, 
     scene,
   }) {
     if (role === undefined) return { isOnlyCompared: true };
+    const isDependency = role === 'presence' && dependenciesOf(scene).has(observed.get(name)?.name ?? '');
     // The initramfs has neither the network nor the services that packages need.
     return scene.host.isOffline
       ? { obstacle: LATER }
-      : { present: [[`${role} of ${name}`, versionIn(observed, name)]] };
+      : { present: [[`${role} of ${name}`, isDependency ? NOT_INSTALLED : versionIn(observed, name)]] };
   },
   async changeTogether(sights) {
     const chosen = new Map<string, readonly [PackageSight, string]>();
@@ -221,8 +243,12 @@ export const packageKind: ItemKind<PackageSight['declared'], InstalledPackages, 
     const { host } = newest.scene;
     if (!host.isRoot || host.isOffline)
       throw new Error('only root on the running system or in an image can change packages');
-    // The packages of one commit change together. At a boot, one missing package must not keep all others away.
-    const groups = groupedBy(due, ([name, [sight]]) => (host.isBooting ? name : sinceOf(sight)));
+    // The packages of one commit change together. At a boot and in an undo, one missing package must not keep all others away.
+    const groups = groupedBy(due, ([name, [sight]]) =>
+      host.isBooting || sight.scene.state.records.get(sight.item.id)?.isEnded === true
+        ? name
+        : sinceOf(sight),
+    );
     const reasons = await change(
       newest,
       Array.from(groups.values(), (group) => new Map(group.map(([name, [, version]]) => [name, version]))),
@@ -249,6 +275,6 @@ export const packageKind: ItemKind<PackageSight['declared'], InstalledPackages, 
     [original],
   ) {
     if (isManaged(scene) && role === 'presence' && version === ANY_VERSION && original === NOT_INSTALLED)
-      await managerOf(scene.host).tidy?.(scene.host, [name]);
+      await followOriginals(scene, async () => managerOf(scene.host).tidy?.(scene, [name]));
   },
 };

@@ -20,6 +20,10 @@ const NODES_PER_SECOND = 50;
 const SPREAD_SECONDS_MAX = 600;
 const HISTORY_MAX = 200;
 
+const historyPath = ({ state }: Scene['host']): string => `${state}/packages.json`;
+export const historyOf = (host: Scene['host']): readonly PastTransaction[] =>
+  (readJson(historyPath(host)) ?? []) as PastTransaction[];
+
 export class PackageTransaction {
   readonly #scene: Scene;
   readonly #manager: PackageManager;
@@ -30,6 +34,8 @@ export class PackageTransaction {
   #plan: PackagePlan | undefined;
   /** By the names of the wishes. */
   readonly refusals = new Map<string, string>();
+  /** The packages that stay after the end of their declaration, because a declared one needs them. */
+  readonly needed = new Set<string>();
 
   constructor(scene: Scene, manager: PackageManager, installed: InstalledPackages) {
     this.#scene = scene;
@@ -50,7 +56,8 @@ export class PackageTransaction {
     const taken = [...planned].flatMap(([name, version]) =>
       version === NOT_INSTALLED && (allowed.get(name) !== version || name === 'pact-node') ? name : [],
     );
-    if (taken.length > 0) throw new Error(`that would remove other packages: ${taken.join(', ')}`);
+    if (taken.length > 0)
+      throw new Error(`that would remove other packages: ${taken.join(', ')}`, { cause: taken });
     for (const name of plain(wishes).keys())
       if (!planned.has(name)) throw new Error(`no repository has a package with the name ${name}`);
     for (const [name, version] of planned)
@@ -68,8 +75,14 @@ export class PackageTransaction {
       [this.#wishes, this.#plan] = [wishes, plan];
     } catch (error) {
       const half = Math.floor(groups.length / 2);
-      if (half === 0) for (const name of groups[0]?.keys() ?? []) this.refusals.set(name, messageOf(error));
-      else for (const part of [groups.slice(0, half), groups.slice(half)]) await this.#add(part, former);
+      for (const part of half === 0 ? [] : [groups.slice(0, half), groups.slice(half)])
+        await this.#add(part, former);
+      const { cause } = error as { readonly cause?: readonly string[] };
+      for (const [name, version] of half === 0 ? (groups[0] ?? []) : []) {
+        this.refusals.set(name, messageOf(error));
+        const isEnded = version === NOT_INSTALLED && !this.#declared.has(withoutArchitecture(name));
+        if (isEnded && cause?.some((other) => this.#declared.has(other)) === true) this.needed.add(name);
+      }
     }
   }
 
@@ -86,8 +99,7 @@ export class PackageTransaction {
       await sleep(1_000 * seconds);
       await this.#manager.refresh(host);
     }
-    const file = `${host.state}/packages.json`;
-    const past = (readJson(file) ?? []) as PastTransaction[];
+    const past = historyOf(host);
     const isFree = (name: string, version: string): boolean =>
       !all.has(withoutArchitecture(name)) &&
       [undefined, version !== NOT_INSTALLED && ANY_VERSION].includes(
@@ -103,13 +115,13 @@ export class PackageTransaction {
     if (formerFor(all).size > 0) await this.#add([new Map([...formerFor(all), ...all])], new Map());
     if (this.#plan === undefined) {
       this.refusals.clear();
-      await this.#add(groups, formerFor(all));
+      this.needed.clear();
+      await this.#add(groups, new Map([...formerFor(all), ...all]));
       await this.#add(
         Array.from(formerFor(this.#wishes), (wish) => new Map([wish])),
         formerFor(this.#wishes),
       );
     }
-    if (this.#plan === undefined) return { changes: new Map(), errors: '' };
 
     const wishes = new Map([...all].filter(([name]) => this.#wishes.has(name)));
     const changeOf = ([name, to]: readonly [string, string]): PastTransaction['causes'][number] => [
@@ -117,7 +129,10 @@ export class PackageTransaction {
       versionIn(installed, name),
       to,
     ];
-    const { changes } = this.#plan;
+    const changes = this.#plan?.changes ?? new Map<string, string>();
+    const left = [...this.needed]
+      .filter((name) => all.has(name))
+      .map((name) => [installed.get(name)?.name ?? name, NOT_INSTALLED, versionIn(installed, name)] as const);
     const others = [...changes].filter(
       ([name, to]) =>
         to !== NOT_INSTALLED && !this.#wishes.has(name) && !wishes.has(withoutArchitecture(name)),
@@ -125,8 +140,9 @@ export class PackageTransaction {
     const history = [
       ...goBack(past, wishes, installed).history,
       { causes: [...wishes].map(changeOf), others: others.map(changeOf) },
+      { causes: [], others: left },
     ];
-    writeDurably(file, JSON.stringify(history.slice(-HISTORY_MAX)));
-    return { changes, errors: await this.#plan.run() };
+    writeDurably(historyPath(host), JSON.stringify(history.slice(-HISTORY_MAX)));
+    return { changes, errors: (await this.#plan?.run()) ?? '' };
   }
 }

@@ -16,6 +16,7 @@ import {
 import { dirname } from 'node:path';
 import { runInNewContext } from 'node:vm';
 import { readJson, statOf, syncPath, writeDurably } from '../../system/files.ts';
+import { hasProgram, mustRun, runProgram } from '../../system/programs.ts';
 import { checkCandidate } from '../commands/declared.ts';
 import { formerFields, NotApplied, presentFields, unless, type ItemKind, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
@@ -66,7 +67,6 @@ function obstacleOf({ edit, mode }: DeclaredEdit, stat: Stats | undefined): stri
 
 function setOn(file: string, stat: Stats, wanted: Attributes): void {
   const { mode, uid, gid } = { ...attributesOf(stat), ...wanted };
-  // A change of the owner would remove the capabilities of a program.
   const ids = uid === stat.uid && gid === stat.gid ? 'same' : { uid, gid };
   if (stat.isFile() || stat.isDirectory()) {
     const descriptor = openSync(file, constants.O_NOFOLLOW | constants.O_NONBLOCK);
@@ -93,7 +93,13 @@ async function write(
   } = sight;
   const file = scene.host.root + path;
   prepareFolder(scene, path);
-  if (stat !== undefined && text === present) return setOn(file, stat, wanted);
+  if (stat !== undefined && text === present) {
+    // A change of the owner removes the capabilities of a program.
+    const printed = stat.isFile() && hasProgram('getcap') ? (await runProgram('getcap', [file])).stdout : '';
+    setOn(file, stat, wanted);
+    if (printed.startsWith(file)) await mustRun('setcap', [printed.slice(file.length).trim(), file]);
+    return;
+  }
   await replacePath(scene, path, async (temporary) => {
     if (stat !== undefined) await copy(file, temporary);
     if (stat !== undefined && !scene.host.isRoot) chmodSync(temporary, 0o600);

@@ -155,7 +155,9 @@ export function removeIfEmpty(folder: string): void {
 /** A folder that this program has created goes with the last item in it. */
 export function removeEmptyFolders(scene: Scene, below = ''): void {
   const { host, bundle, state } = scene;
-  const declared = new Set(bundle.items.flatMap(({ type, args }) => (type === 'directory' ? args[0] : [])));
+  const declared = new Set(
+    bundle.items.flatMap(({ type, args }) => (type === 'directory' || type === 'purge' ? args[0] : [])),
+  );
   for (const folder of [...state.folders].sort().reverse())
     if (folder.startsWith(below) && !declared.has(folder) && !readFolder(host.root, folder).isOutside)
       removeIfEmpty(host.root + folder);

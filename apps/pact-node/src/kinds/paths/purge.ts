@@ -57,26 +57,31 @@ async function bringBack(scene: Scene, kept: string, path: string): Promise<void
   }
 }
 
-export const purgeKind: ItemKind<{ readonly path: string }, readonly string[], null> = {
+export const purgeKind: ItemKind<{ readonly path: string }, readonly string[] | undefined, null> = {
   declare: ({ args: [path = ''] }) => ({ path }),
   observer:
     (scene) =>
     ({ path }) =>
-      undeclaredIn(scene, path),
+      statOf(scene.host.root + path)?.isDirectory() === true ? undeclaredIn(scene, path) : undefined,
   fields: {
     path: (path, found) =>
-      unless(
-        found.length === 0,
-        `has undeclared files: ${found
-          .slice(0, 5)
-          .map((each) => JSON.stringify(each.slice(path.length + 1)))
-          .join(', ')}`,
-      ),
+      found === undefined
+        ? 'the path is not a directory'
+        : unless(
+            found.length === 0,
+            `has undeclared files: ${found
+              .slice(0, 5)
+              .map((each) => JSON.stringify(each.slice(path.length + 1)))
+              .join(', ')}`,
+          ),
   },
   // A partial bundle lacks the secrets in the folder.
   circumstances: ({ declared: { path }, scene }) =>
-    scene.bundle.header.isPartial ? { obstacle: LATER } : circumstancesOf(scene, path, `purge ${path}`, null),
+    scene.bundle.header.isPartial
+      ? { obstacle: LATER }
+      : circumstancesOf(scene, `${path}/file`, `purge ${path}`, null),
   async put({ declared: { path: folder }, scene }) {
+    prepareFolder(scene, `${folder}/file`);
     for (const path of undeclaredIn(scene, folder)) {
       const [above, name] = [dirname(path).slice(folder.length), path.slice(dirname(path).length)];
       await movePath(

@@ -1,0 +1,50 @@
+/** A transaction can bring, replace or remove the file that a declared path has covered. The way back must lead to that new state. */
+import { hash } from 'node:crypto';
+import { readFileSync, rmSync } from 'node:fs';
+import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
+import { copyPath, saveRecords } from '../../state/records.ts';
+import { statOf } from '../../system/files.ts';
+import type { Scene } from '../kind.ts';
+import { movePath } from '../paths/aside.ts';
+import { copyOriginals, type PathOriginal } from '../paths/originals.ts';
+
+/** Returns the MD5 that a file would have without its declaration, or undefined if it would be missing. */
+export const undeclaredMd5 = ({ host, state }: Scene, path: string): string | undefined =>
+  state.originals.get(path) === null
+    ? undefined
+    : ifReadable(() =>
+        hash('md5', readFileSync(state.originals.has(path) ? copyPath(host, path) : host.root + path)),
+      );
+
+/** Runs `work`, and updates the originals. */
+export async function followOriginals<Result>(scene: Scene, work: () => Promise<Result>): Promise<Result> {
+  const { host, state } = scene;
+  const paths = [...state.originals.keys()].filter((subject) => /^\/[^/]/u.test(subject));
+  const before = new Map(paths.map((path) => [path, statOf(host.root + path)]));
+  const [startedMs, status] = [Date.now(), readText(`${host.root}/var/lib/dpkg/status`) ?? ''];
+  const result = await work();
+  for (const [path, old] of before) {
+    const now = statOf(host.root + path);
+    // dpkg and rpm put a new configuration file next to a changed one.
+    const offered = ['.dpkg-dist', '.rpmnew']
+      .map((suffix) => host.root + path + suffix)
+      .find((file) => statOf(file));
+    const md5 = offered && undeclaredMd5(scene, path);
+    let original: PathOriginal = { isUnknown: false };
+    if (offered !== undefined && (md5 === undefined || status.includes(` ${path} ${md5}`))) {
+      rmSync(copyPath(host, path), { force: true });
+      await movePath(scene, offered, copyPath(host, path));
+    } else if (now === undefined && old !== undefined) original = null;
+    // An unpacked file has the time of its package, unlike one that a script has edited.
+    else if (
+      now?.isFile() !== true ||
+      now.mtimeMs === old?.mtimeMs ||
+      now.mtimeMs >= startedMs ||
+      (await copyOriginals(host, [path])).size > 0
+    )
+      continue;
+    state.originals.set(path, original);
+    saveRecords(host, state);
+  }
+  return result;
+}
