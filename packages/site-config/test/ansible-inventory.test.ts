@@ -46,7 +46,8 @@ all:
         x2: {sysctl_more: ~}
 `,
   'README.md': 'Not an inventory.',
-  'group_vars/all.yml': 'sysctl_file: {vm.all: 1}\nrack: 1\nusers: [{uid: 5, admin: False}]\nbig: True',
+  'group_vars/all.yml':
+    'sysctl_file: {vm.all: 1}\nrack: 1\nusers: [{uid: 5, admin: False}]\nbig: True\ngpu: no\nword: "no"',
   'group_vars/z/1.yml': 'sysctl_file: {vm.first: 1}\nrack: 2',
   'group_vars/z/2.json': '{"sysctl_file": {"vm.second": 2}}',
   'group_vars/one': 'sysctl: [{name: vm.listed, value: 4}]',

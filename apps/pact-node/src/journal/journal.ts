@@ -114,7 +114,7 @@ export class Journal {
       'pact-problems': progress.problems,
       'pact-rollout': progress.rollout,
       'pact-booted': progress.booted,
-      'pact-boot': bootId(this.#host),
+      'pact-boot': bootId(this.#host) ?? '0',
     };
     const request = { path: '/boot/self/changes', headers, silentSeconds: POLL_SECONDS, signal };
     for (let followsAnswer = false; ; followsAnswer = true) {

@@ -107,9 +107,14 @@ export async function previewEntries(
   const deltas = previews.flatMap(({ delta, nodes }) =>
     nodes.length === 0 ? [{ node_ids: [], delta }] : nodes,
   );
-  const change = [...new Set(deltas.map(({ delta }) => formatCounts(countDelta(delta)) || 'nothing'))].join(
-    ' or ',
-  );
+  const change = [
+    ...new Set(
+      deltas.map(
+        ({ delta }) =>
+          formatCounts(countDelta(delta)) || ((effect?.node_count ?? 0) > 0 ? 'the items above' : 'nothing'),
+      ),
+    ),
+  ].join(' or ');
   const sum = (field: 'affected_nodes' | 'affected_vclusters'): number =>
     previews.reduce((total, each) => total + each[field], 0);
   // An effect does not count the nodes that the server had no time for.

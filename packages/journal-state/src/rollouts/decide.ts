@@ -26,12 +26,14 @@ export interface NodeCheck {
 export interface Sighting {
   readonly seenMs: number;
   readonly check?: NodeCheck | undefined;
-  /** Identifies its present boot. Empty for an older pact-node, and undefined if the leader has not asked. */
+  /** Identifies its present boot. `0` for an image, empty for an older pact-node, and undefined if the leader has not asked. */
   readonly boot?: string | undefined;
 }
 
 /** What the leader knows besides the journal. Times come from the clock of the journal, in ms since 1970. */
 export interface RolloutFacts {
+  /** The change has packages that nodes must install or remove. An older pact-node would pass without them. */
+  readonly installsPackages?: boolean;
   readonly nowMs: number;
   /** Since when this leader has watched the nodes. It cannot know about earlier contacts. */
   readonly watchedSinceMs: number;
@@ -68,7 +70,6 @@ const UNSURE_SHARE = 0.01;
 /** The output of a subscriber. */
 export const CANNOT_TAKE_PART = 'cannot take part without pact-node: needs reboot';
 export const NOT_REBOOTED = 'was not rebooted';
-const TOO_OLD = 'cannot reboot: needs a newer pact-node';
 const ONLY_SUBSCRIBERS =
   'no node can try the change without pact-node: commit it without --rollout, and remove required_rollout if the policy has it';
 
@@ -111,11 +112,18 @@ export function* decisionSteps(rollout: ActiveRollout, facts: RolloutFacts): Ste
   if (isPaused) return wait('');
   if (reached.size === 0 && remaining.length > 0 && remaining.every(subscribes))
     return take({ reason: ONLY_SUBSCRIBERS, step: 'undo' });
-  const old = plan.reboot && reached.size === 0 ? remaining.filter((nodeId) => isTooOld(facts, nodeId)) : [];
+  const needsLevel = plan.reboot !== undefined || facts.installsPackages === true;
+  const old =
+    needsLevel && reached.size === 0
+      ? remaining.filter((nodeId) =>
+          plan.reboot ? isTooOld(facts, nodeId) : facts.sightings.get(nodeId)?.boot === '',
+        )
+      : [];
+  const task = plan.reboot ? 'reboot' : 'change packages';
   if (old.length > 0)
     return take({
-      failures: [{ nodes: old.sort(), output: TOO_OLD }],
-      reason: 'some nodes cannot reboot',
+      failures: [{ nodes: old.sort(), output: `cannot ${task}: needs a newer pact-node` }],
+      reason: `some nodes cannot ${task}`,
       step: 'undo',
     });
   const next = isChecking || remaining.length === 0 ? undefined : yield* nextWave(rollout, facts, remaining);
@@ -151,7 +159,7 @@ const unseenMs = ({ nowMs, sightings, watchedSinceMs }: RolloutFacts, nodeId: Co
   nowMs - Math.max(watchedSinceMs, sightings.get(nodeId)?.seenMs ?? -Infinity);
 
 const isTooOld = ({ sightings }: RolloutFacts, nodeId: ComputeNodeId): boolean =>
-  sightings.get(nodeId)?.boot === '';
+  /^0?$/u.test(sightings.get(nodeId)?.boot ?? '-');
 
 function judge(
   { id, plan }: ActiveRollout,

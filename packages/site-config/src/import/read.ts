@@ -62,7 +62,8 @@ function readInto(inventory: AnsibleInventory, given: InputText, omitted: Omissi
     if (document === undefined) readAnsibleIni(input, inventory);
     else if (!isTable(document))
       throw new SiteConfigError('invalidInput', `expected a table. ${FORMATS_READ}`);
-    else if (isWarewulf(document)) return readWarewulf(document, omitted);
+    else if (isWarewulf(document))
+      return readWarewulf(tableOf(parseDocument(input, 'inventory'), input.name), omitted);
     else readAnsibleYaml(document, inventory);
     return undefined;
   });
@@ -80,10 +81,10 @@ function isIni(text: string): boolean {
   return !/^\s*(?:---|%YAML|- |\{|\[\s*(?:[{"]|$)|[^=[#]*:(?:\s|$))/u.test(first);
 }
 
-function parseDocument(input: InputText): unknown {
+function parseDocument(input: InputText, purpose: 'inventory' | 'ansible' = 'ansible'): unknown {
   return /^\s*\{\s*"/u.test(input.text)
     ? parseJson(input, 'an inventory', asText)
-    : parseYaml(input, 'inventory');
+    : parseYaml(input, purpose);
 }
 
 /** Gives JSON the texts that YAML has. Ansible prints encrypted values and values without templates as objects. */

@@ -28,7 +28,10 @@ const KNOWN_TAG = /^(?:!|tag:yaml\.org,2002:(?:str|int|float|bool|null|map|seq|m
  * Parses a document. A configuration has `Unquoted` values, and no tags of other programs. An inventory has only
  * texts, and can have tags such as `!vault`. Errors name the file.
  */
-export function parseYaml({ name, text }: InputText, purpose: 'configuration' | 'inventory'): unknown {
+export function parseYaml(
+  { name, text }: InputText,
+  purpose: 'configuration' | 'inventory' | 'ansible',
+): unknown {
   const lineCounter = new LineCounter();
   // With `uniqueKeys`, the time grows with the square of the number of keys.
   const document = parseDocument(text, { schema: 'failsafe', merge: true, uniqueKeys: false, lineCounter });
@@ -47,7 +50,7 @@ export function parseYaml({ name, text }: InputText, purpose: 'configuration' | 
   const [problem] = document.errors;
   if (problem !== undefined) refuse(problem.pos[0], problem.message.split(' at line')[0] ?? '');
   const check = (node: Node, isKey: boolean): void => {
-    if (purpose === 'inventory') return;
+    if (purpose !== 'configuration') return;
     if (node.tag !== undefined && !KNOWN_TAG.test(node.tag))
       refuse(node.range?.[0], `the tag ${node.tag} is not supported: write the value itself, in quotes`);
     if (isKey && isCollection(node))
@@ -67,6 +70,9 @@ export function parseYaml({ name, text }: InputText, purpose: 'configuration' | 
       if (/^(?:~|null|Null|NULL)$/u.test(source)) node.value = null;
       else if (purpose === 'configuration' && /^(?:\d*|[Tt]rue|TRUE|[Ff]alse|FALSE)$/u.test(source))
         node.value = new Unquoted(source);
+      // Ansible reads YAML 1.1.
+      else if (purpose === 'ansible' && /^(?:[Yy]es|YES|[Oo]n|ON|[Nn]o|NO|[Oo]ff|OFF)$/u.test(source))
+        node.value = String(/^y|^on/iu.test(source));
       else node.value = source;
     },
   });

@@ -45,7 +45,12 @@ export class WaveFiles {
   /** Returns the nodes whose values or templates a rollout changes, in the order of their waves. Works in short turns. */
   async affectedBy(
     rollout: ActiveRollout,
-  ): Promise<{ readonly affected: readonly string[]; readonly trials: RolloutTrials }> {
+  ): Promise<{
+    readonly affected: readonly string[];
+    readonly trials: RolloutTrials;
+    readonly installsPackages: boolean;
+  }> {
+    let installsPackages = false;
     const trials = new RolloutTrials(rollout.change);
     const journal = this.#journal();
     const { inventory, rollouts } = journal;
@@ -63,6 +68,9 @@ export class WaveFiles {
       const isAssigned = journal.assignment(nodeId) !== undefined && !leaving.has(nodeId);
       if (state === 'Revoked' || (state === undefined && !isAssigned)) continue;
       const effect = rollouts.changeFor(rollout, nodeId);
+      installsPackages ||=
+        effect.packages.length > 0 &&
+        journal.policy(journal.assignment(nodeId) ?? '').manage_packages === true;
       if (deltaSize(effect) > 0 || (reachesTemplates && (await this.#changesOutputs(rollout, nodeId)))) {
         trials.add(nodeId, journal.assignment(nodeId), effect);
         const alike = byVCluster.get(journal.assignment(nodeId)) ?? [];
@@ -75,7 +83,7 @@ export class WaveFiles {
       .flatMap((alike) => alike.sort().map((nodeId, at) => ({ nodeId, share: at / alike.length })))
       .sort((a, b) => a.share - b.share || (a.nodeId < b.nodeId ? -1 : 1))
       .map(({ nodeId }) => nodeId);
-    return { affected, trials };
+    return { affected, trials, installsPackages };
   }
 
   async #changesOutputs(rollout: ActiveRollout, nodeId: string): Promise<boolean> {

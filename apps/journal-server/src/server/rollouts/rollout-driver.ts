@@ -29,6 +29,7 @@ export interface RolloutDriverOptions extends SightingsOptions {
 interface Watched {
   readonly affected: readonly string[];
   readonly trials: RolloutTrials;
+  readonly installsPackages: boolean;
   readonly watchedSinceMs: number;
   verdict?: RolloutVerdict;
 }
@@ -87,7 +88,9 @@ export class RolloutDriver {
     for (const rollout of active)
       if (!watched.has(rollout))
         watched.set(rollout, { ...(await files.affectedBy(rollout)), watchedSinceMs: clock.now() });
-    const withBoots = [...active, ...returning].some(({ plan }) => plan.reboot !== undefined);
+    const withBoots = [...active, ...returning].some(
+      (rollout) => rollout.plan.reboot !== undefined || watched.get(rollout)?.installsPackages === true,
+    );
     const subscribers = await updateSightings(sightings, this.#options, () => clock.now(), { withBoots });
     const state = journal();
     const isInEmergency = (nodeId: string): boolean => state.nodeState(nodeId) === 'Emergency';

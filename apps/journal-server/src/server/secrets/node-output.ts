@@ -10,7 +10,7 @@ const FIXED = [
   String.raw`silent for \d+ s`,
   'the node has an emergency|(?:the node )?waits until it is idle|is healthy so far',
   '(?:drains and )?reboots|waits for its reboot|was not rebooted',
-  'cannot reboot(?:: needs a newer pact-node|: the node has no hook idle)?',
+  'cannot (?:reboot|change packages)(?:: needs a newer pact-node|: the node has no hook idle)?',
   'not connected|applies the change|did not pass in time|other output',
   'still applying|took no part in the rollout|(?:cannot take part without pact-node: )?needs reboot',
 ].join('|');

@@ -212,3 +212,12 @@ it('names an older pact-node in the plan of a reboot, and changes no node', asyn
   );
   expect((await status()).wave).toBe(0);
 });
+
+it('an older pact-node does not pass a rollout of managed packages', async () => {
+  await following('p1', 2);
+  await pact('policy set p --set manage_packages=true');
+  await shows('node status p1', 'current');
+  expect((await attempt('set packages htop --vcluster p --rollout 1 --wait')).stdout).toContain(
+    'p1: failed: cannot change packages: needs a newer pact-node',
+  );
+});
