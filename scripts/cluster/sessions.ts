@@ -35,10 +35,10 @@ export const SESSIONS: Checks = {
     const keys = await admin.run(`mkdir keys; grep -v IdentityFile .ssh/config >.ssh/plain
       for name in alice bob backup carol authority; do ssh-keygen -q -t ed25519 -N '' -C \${name/bob/laptop} -f keys/$name; done
       ssh-keygen -q -s keys/authority -I carol@example.org -n root keys/carol.pub
-      cat keys/{alice,bob}.pub
+      cat .ssh/id_ed25519.pub keys/{alice,bob}.pub
       echo 'command="echo only this"' $(<keys/backup.pub); echo cert-authority $(<keys/authority.pub)`);
     const files = {
-      '/root/.ssh/authorized_keys': { content: `${keys}\n` },
+      '/etc/ssh/authorized_keys/root': { content: `${keys}\n` },
       '/etc/ssh/authorized_keys/dave': { content: `${keys}\n` },
       '/etc/ssh/authorized_keys/erin': { content: `${keys}\n` },
       '/etc/sudoers.d/dave': { content: 'dave ALL=(ALL) NOPASSWD: ALL\n', mode: '0440', restart: 'cron' },

@@ -3,7 +3,7 @@ import { rmSync, writeFileSync } from 'node:fs';
 import { parseActivityBatch, type NodeActivity } from '@pact-journal/journal-state';
 import { expect, it } from 'vitest';
 import { parseItem, SEPARATOR, type Bundle } from '../src/bundle/bundle.ts';
-import { Outbox } from '../src/sessions/outbox.ts';
+import { RecordOutbox } from '../src/sessions/outbox.ts';
 import { ownersIn, People } from '../src/sessions/people.ts';
 import { parseLine } from '../src/sessions/system-log.ts';
 import { Tracker } from '../src/sessions/tracker.ts';
@@ -63,7 +63,7 @@ it("records journald's rate limit as a gap if it can concern sessions", async ()
 
 it('prefers the declared user of a key to its comment', () => {
   const files = {
-    '/root/.ssh/authorized_keys':
+    '/etc/ssh/authorized_keys/root':
       'ssh-rsa AAAAaaaa laptop\nfrom="a b" ssh-rsa AAAAbbbb Bob B.\r\n# ssh-rsa AAAAcccc old\nssh-rsa AAAAdddd\n',
     '/etc/pact/users/alice': '{"ssh_keys":["ssh-rsa AAAAaaaa other"]}',
     '/etc/pact/users/root': '{"ssh_keys":["ssh-rsa AAAAeeee carol"]}',
@@ -83,11 +83,11 @@ const COMMAND = { type: 'command', at: '2026-01-01T00:00:00.000Z', detail: '\u00
 
 it('repeats an unconfirmed batch after a crash, and counts what it drops', () => {
   const host = aHost();
-  const crashed = new Outbox(host, 'n1');
+  const crashed = new RecordOutbox(host, 'n1');
   for (let count = 0; count < 200; count += 1) crashed.add(COMMAND);
   const unconfirmed = crashed.nextBatch();
-  expect(new Outbox(host, 'clone').isEmpty).toBe(true);
-  const outbox = new Outbox(host, 'n1');
+  expect(new RecordOutbox(host, 'clone').isEmpty).toBe(true);
+  const outbox = new RecordOutbox(host, 'n1');
   expect(outbox.nextBatch()).toEqual(unconfirmed);
   const sent: NodeActivity[] = [];
   for (; !outbox.isEmpty; outbox.stored.batch = undefined)
@@ -97,8 +97,8 @@ it('repeats an unconfirmed batch after a crash, and counts what it drops', () =>
 
 it.each(['', '{"format":1', 'null', undefined])('records a gap if its file becomes %j', (text) => {
   const host = aHost();
-  new Outbox(host, 'n1').save();
+  new RecordOutbox(host, 'n1').save();
   if (text === undefined) rmSync(`${host.state}/sessions.json`);
   else writeFileSync(`${host.state}/sessions.json`, text);
-  expect(new Outbox(host, 'n1').nextBatch()?.records).toMatchObject([{ type: 'gap' }]);
+  expect(new RecordOutbox(host, 'n1').nextBatch()?.records).toMatchObject([{ type: 'gap' }]);
 });

@@ -57,7 +57,7 @@ function problemsOf({ differences }: RunOutcome): string {
     .join('|');
 }
 
-/** The bundle must not stay in memory beside the jobs. */
+/** The bundle must not stay in memory next to the jobs. */
 const collectSoon = (): NodeJS.Timeout =>
   setTimeout(() => globalThis.gc?.({ type: 'major', flavor: 'last-resort' }), 1_000);
 

@@ -72,12 +72,13 @@ const withDropIns = (path: string): string =>
 
 /** Returns what the running system lacks. */
 function missingOn({ hasSystemd }: Host): readonly string[] {
+  const [, home = '', shell = ''] = /^root:.*:(.*):(.*)$/mu.exec(readText('/etc/passwd') ?? '') ?? [];
   const needs = {
     journald: hasSystemd && !/^Storage=none/mu.test(withDropIns('/etc/systemd/journald.conf')),
     '/usr/bin/logger': existsSync('/usr/bin/logger'),
-    'bash as the shell of root': /^root:.*\/bash$/mu.test(readText('/etc/passwd') ?? ''),
+    'bash as the shell of root': shell.endsWith('/bash'),
     'a bashrc in /etc that root reads':
-      existsSync('/etc/bash.bashrc') || readText('/root/.bashrc')?.includes('/etc/bashrc') === true,
+      existsSync('/etc/bash.bashrc') || readText(`${home}/.bashrc`)?.includes('/etc/bashrc') === true,
     'the LogLevel INFO of sshd': !/^\s*LogLevel[\s=]+(?:quiet|fatal|error)/imu.test(
       withDropIns('/etc/ssh/sshd_config'),
     ),

@@ -7,14 +7,14 @@ import { truncateSync, writeFileSync } from 'node:fs';
 import type { ActivityBatch, NodeActivity } from '@pact-journal/journal-state';
 import { readJson, statOf, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
-import { timeOf, type Span } from './tracker.ts';
+import { timeOf, type SessionSpan } from './tracker.ts';
 
 type Batch = Omit<ActivityBatch, 'node_id'>;
 
 interface StoredOutbox {
   readonly format: 1;
   readonly node: string;
-  readonly spans: Span[];
+  readonly spans: SessionSpan[];
   readonly records: NodeActivity[];
   batch?: Batch | undefined;
   dropped?: { readonly count: number; readonly from: string; readonly to: string } | undefined;
@@ -43,7 +43,7 @@ export const outboxPaths = ({ state, run }: Host): readonly [string, string] => 
   `${run}/sessions.json`,
 ];
 
-export class Outbox {
+export class RecordOutbox {
   readonly stored: StoredOutbox;
   readonly #paths: readonly [string, string];
   readonly #stream = randomBytes(8).toString('hex');

@@ -1,4 +1,4 @@
-/** Follows journald beside `watch`, and forwards the records. Without sessions, it has no timer. */
+/** Follows journald during `watch`, and forwards the records. Without sessions, it has no timer. */
 import { existsSync } from 'node:fs';
 import { release, uptime } from 'node:os';
 import { readText } from '@pact-journal/host-capture/internal/readers';
@@ -11,7 +11,7 @@ import { messageOf, say } from '../messages.ts';
 import { statOf } from '../system/files.ts';
 import { runProgram } from '../system/programs.ts';
 import { pathIn } from './drift.ts';
-import { Outbox } from './outbox.ts';
+import { RecordOutbox } from './outbox.ts';
 import { People } from './people.ts';
 import { SCRIPT_PATH } from './script.ts';
 import { followLog, oldestMessageMs } from './system-log.ts';
@@ -30,7 +30,7 @@ export class Recorder {
   readonly #invocation: Invocation;
   readonly #compare: () => Promise<boolean>;
   readonly #people = new People();
-  readonly #outbox: Outbox;
+  readonly #outbox: RecordOutbox;
   readonly #tracker: Tracker;
   readonly #boot = readText('/proc/sys/kernel/random/boot_id')?.replaceAll(/\W/gu, '') ?? '';
   #reading: AbortController | undefined;
@@ -48,7 +48,7 @@ export class Recorder {
   constructor(invocation: Invocation, node: string, compare: () => Promise<boolean>) {
     this.#invocation = invocation;
     this.#compare = compare;
-    this.#outbox = new Outbox(invocation.host, node);
+    this.#outbox = new RecordOutbox(invocation.host, node);
     this.#tracker = new Tracker(this.#outbox.stored.spans, this.#people, (record) =>
       this.#outbox.add(record),
     );

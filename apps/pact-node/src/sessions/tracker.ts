@@ -6,7 +6,7 @@ import { ARGUMENT_END } from './script.ts';
 import { textOf, type LogLine } from './system-log.ts';
 
 /** An SSH connection, one of its commands, or a run of sudo. */
-export interface Span {
+export interface SessionSpan {
   readonly kind: 'login' | 'command' | 'sudo';
   readonly boot: string;
   readonly pid: string;
@@ -52,13 +52,13 @@ function detailOf(kind: string, escaped: string, sizeBytes: number): string {
 }
 
 export class Tracker {
-  readonly #spans: Span[];
+  readonly #spans: SessionSpan[];
   readonly #people: Pick<People, 'recordedId' | 'personOf'>;
   readonly #add: (record: NodeActivity) => void;
 
   /** Changes `spans`. The caller stores them together with the records and the cursor. */
   constructor(
-    spans: Span[],
+    spans: SessionSpan[],
     people: Pick<People, 'recordedId' | 'personOf'>,
     add: (record: NodeActivity) => void,
   ) {
@@ -67,7 +67,7 @@ export class Tracker {
     this.#add = add;
   }
 
-  get open(): readonly Span[] {
+  get open(): readonly SessionSpan[] {
     return this.#spans.filter(({ endMs }) => endMs === undefined);
   }
 
@@ -94,16 +94,16 @@ export class Tracker {
   }
 
   /** Ends what has ended without a line, as in a crash. */
-  sweep(isRunning: (span: Span) => boolean, nowMs: number): void {
+  sweep(isRunning: (span: SessionSpan) => boolean, nowMs: number): void {
     for (const span of this.open)
       if (!isRunning(span)) this.#end(span, nowMs, undefined, 'the session has ended by now');
   }
 
-  #find(kind: Span['kind'], { boot, pid }: Pick<LogLine, 'boot' | 'pid'>): Span | undefined {
+  #find(kind: SessionSpan['kind'], { boot, pid }: Pick<LogLine, 'boot' | 'pid'>): SessionSpan | undefined {
     return this.open.findLast((span) => span.kind === kind && span.pid === pid && span.boot === boot);
   }
 
-  #begin(span: Span): void {
+  #begin(span: SessionSpan): void {
     const { open } = this;
     if (open.length >= OPEN_SPANS_MAX)
       this.#end(open[0], span.startMs, undefined, 'too many sessions are open to follow this one');
@@ -114,7 +114,7 @@ export class Tracker {
       );
   }
 
-  #release(span: Span, result?: Pick<NodeActivity, 'exit_code'>): void {
+  #release(span: SessionSpan, result?: Pick<NodeActivity, 'exit_code'>): void {
     const { held, person, session, startMs } = span;
     if (held !== undefined)
       this.#add({ type: 'command', at: timeOf(startMs), detail: held, person, session, ...result });
@@ -122,7 +122,7 @@ export class Tracker {
   }
 
   #end(
-    span: Span | undefined,
+    span: SessionSpan | undefined,
     timeMs: number,
     result?: Pick<NodeActivity, 'exit_code'>,
     detail = 'logged out',

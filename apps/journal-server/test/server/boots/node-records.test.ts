@@ -118,7 +118,7 @@ it('finds the commands of a node, however they were recorded', async () => {
   }
 }, 60_000);
 
-it('refuses a malformed batch, and stores those of other nodes', async () => {
+it('refuses a malformed batch, and stores the batches of other nodes', async () => {
   expect(
     await send(NODES.slice(0, 6), 9, (at) => [{ type: at === 0 ? 'party' : 'boot', detail: 'booted' }]),
   ).toEqual([400, 204]);
