@@ -1,6 +1,7 @@
 /**
- * `pnpm bench records [--nodes 10000] [--members 3] [--concurrency 1000]`: each node sends the three records of one
- * `ssh NODE COMMAND` on a new TLS connection. Measures the time until a search finds the command on all nodes. It needs Go.
+ * `pnpm bench records [--nodes 10000] [--members 3]`: each node sends the three records of one
+ * `ssh NODE COMMAND` on its open connection, like `pact-node` one second after the login.
+ * Measures the time until a search finds the command on all nodes. It needs Go.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -13,11 +14,7 @@ import { print, round, type BenchReport } from './report.ts';
 import { makeCertificates } from './secured/server.ts';
 
 export async function run(args: readonly string[]): Promise<BenchReport> {
-  const {
-    nodes,
-    members: count,
-    concurrency,
-  } = readOptions(args, { nodes: 10_000, members: 3, concurrency: 1_000 });
+  const { nodes, members: count } = readOptions(args, { nodes: 10_000, members: 3 });
   await requireGo();
   const folder = mkdtempSync(join(tmpdir(), 'pact-bench-records-'));
   const certs = join(folder, 'certs');
@@ -26,13 +23,15 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     await makeCertificates(certs, [`--members=${count}`]);
     generator = await startGenerator(folder, certs, nodes, count);
     members = await startMembers(folder, certs, count);
-    await members.command('policy', 'set', 'compute', '--set=record_sessions=true');
+    await members.command('set', 'kernel', 'vm.swappiness', '1', '--vcluster=compute', '--create');
     await members.command('node', 'assign', nodeRange(nodes), 'compute');
+    const turnOn = members.command.bind(members, 'policy', 'set', 'compute', '--set=record_sessions=true');
+    await generator.wait({ ports: members.ports, nodes, concurrency: 200 }, turnOn);
     const term = await members.term();
     const { seconds, failures } = await generator.storm('records', {
       ports: members.ports,
       nodes,
-      concurrency,
+      concurrency: nodes,
     });
     const searchedMs = performance.now();
     const found = await members.command('timeline', '--grep=uptime', '--since=1h');

@@ -70,7 +70,6 @@ class Watcher {
   readonly #contact: JournalContact;
   readonly #host: Host;
   readonly #rebooter: Rebooter;
-  readonly #invocation: Invocation;
   #recorder: Recorder | undefined;
   #isWaiting = false;
   #comparison: Promise<boolean> | undefined;
@@ -88,7 +87,6 @@ class Watcher {
     this.#contact = new JournalContact(invocation);
     this.#host = invocation.host;
     this.#rebooter = new Rebooter(invocation);
-    this.#invocation = invocation;
   }
 
   async run(): Promise<never> {
@@ -116,7 +114,7 @@ class Watcher {
       this.#recorder === undefined &&
       (recordedGroups !== undefined || outboxPaths(this.#host).some(existsSync))
     ) {
-      const recorder = (this.#recorder = new Recorder(this.#invocation, node, async () => {
+      const recorder = (this.#recorder = new Recorder(this.#contact, node, async () => {
         if (!this.#isWaiting || this.#comparison !== undefined) return false;
         this.#comparison = this.#reportDrift().catch(() => false);
         return this.#comparison.finally(() => (this.#comparison = undefined));
@@ -141,9 +139,7 @@ class Watcher {
     });
     collectSoon();
     if (outcome === undefined || driftOf(outcome) === this.#reportedDrift) return true;
-    const contact = new JournalContact(this.#invocation);
-    const isReported = await contact.report(outcome.differences);
-    (await contact.open()).journal.close();
+    const isReported = await this.#contact.report(outcome.differences);
     if (isReported) this.#reportedDrift = driftOf(outcome);
     return isReported;
   }

@@ -3,8 +3,7 @@ import { existsSync } from 'node:fs';
 import { release, uptime } from 'node:os';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { Bundle } from '../bundle/bundle.ts';
-import { JournalContact } from '../follow/contact.ts';
-import type { Invocation } from '../invocation.ts';
+import type { JournalContact } from '../follow/contact.ts';
 import { JournalError } from '../journal/members.ts';
 import { sleep } from '../journal/patience.ts';
 import { messageOf, say } from '../messages.ts';
@@ -27,7 +26,7 @@ const bootTimeMs = (): number =>
   Date.now() - 1_000 * uptime() + 10 * Number(readText('/proc/1/stat')?.split(' ')[21] ?? 0);
 
 export class Recorder {
-  readonly #invocation: Invocation;
+  readonly #contact: JournalContact;
   readonly #compare: () => Promise<boolean>;
   readonly #people = new People();
   readonly #outbox: RecordOutbox;
@@ -45,10 +44,10 @@ export class Recorder {
   #comparedTimes = 0;
 
   /** `compare` reports manual changes, and returns false if it should be called again. */
-  constructor(invocation: Invocation, node: string, compare: () => Promise<boolean>) {
-    this.#invocation = invocation;
+  constructor(contact: JournalContact, node: string, compare: () => Promise<boolean>) {
+    this.#contact = contact;
     this.#compare = compare;
-    this.#outbox = new RecordOutbox(invocation.host, node);
+    this.#outbox = new RecordOutbox(contact.host, node);
     this.#tracker = new Tracker(this.#outbox.stored.spans, this.#people, (record) =>
       this.#outbox.add(record),
     );
@@ -214,25 +213,21 @@ export class Recorder {
     }
   }
 
-  /** Uses its own connection, because the other one waits for changes. */
+  /** Shares the connection that waits for changes, so a parallel command causes no TLS handshakes. */
   async #sendBatches(): Promise<void> {
-    const { journal } = await new JournalContact(this.#invocation).open();
-    try {
-      for (let batch; (batch = this.#outbox.nextBatch()) !== undefined; this.#failures = 0) {
-        const { records } = batch;
-        await journal.record(JSON.stringify(batch)).catch((error: unknown) => {
-          // A malformed batch would block all later ones.
-          if (
-            !(error instanceof JournalError && error.message.includes(' batch.records[')) ||
-            records.every(({ type }) => type === 'gap')
-          )
-            throw error;
-          this.#addGap(Date.now(), `${String(records.length)} records were dropped: ${error.message}`);
-        });
-        this.#outbox.stored.batch = undefined;
-      }
-    } finally {
-      journal.close();
+    const { journal } = await this.#contact.open();
+    for (let batch; (batch = this.#outbox.nextBatch()) !== undefined; this.#failures = 0) {
+      const { records } = batch;
+      await journal.record(JSON.stringify(batch)).catch((error: unknown) => {
+        // A malformed batch would block all later ones.
+        if (
+          !(error instanceof JournalError && error.message.includes(' batch.records[')) ||
+          records.every(({ type }) => type === 'gap')
+        )
+          throw error;
+        this.#addGap(Date.now(), `${String(records.length)} records were dropped: ${error.message}`);
+      });
+      this.#outbox.stored.batch = undefined;
     }
   }
 }

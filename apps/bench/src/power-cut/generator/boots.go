@@ -4,6 +4,7 @@ import (
 	"archive/tar"
 	"bytes"
 	"compress/gzip"
+	"context"
 	"crypto/tls"
 	"encoding/binary"
 	"encoding/pem"
@@ -114,15 +115,18 @@ func (b *boot) runPactNode(bundleHeaders http.Header) error {
 	return err
 }
 
-// sendRecords reports one `ssh NODE uptime`.
+// sendRecords reports one `ssh NODE uptime`, on the connection of an earlier wait.
 func (b *boot) sendRecords() error {
 	common := fmt.Sprintf(`"at":%q,"person":"alice","session":"mjp3k2a1-4711`, time.Now().UTC().Format("2006-01-02T15:04:05.000Z"))
 	body := fmt.Sprintf(`{"stream":"%016x","first":0,"records":[
 {"type":"login",%[2]s","detail":"logged in as root from 10.0.3.1 with ED25519 SHA256:%043[3]d"},
 {"type":"command",%[2]s/4712","detail":"uptime","exit_code":0},
 {"type":"logout",%[2]s","detail":"logged out"}]}`, b.number, common, 0)
-	_, err := b.expect(204, b.certificate, request{path: "/boot/self/records", body: []byte(body)})
-	return err
+	received, err := b.watch.send(context.Background(), request{path: "/boot/self/records", body: []byte(body)})
+	if err != nil {
+		return err
+	}
+	return received.expect(204)
 }
 
 var unzippers = sync.Pool{New: func() any { return new(gzip.Reader) }}
