@@ -1,4 +1,5 @@
 /** A process that embeds the library, and executes the calls that it gets from `library.ts`. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import {
   connectCoordination,
   startCoordination,
@@ -24,10 +25,11 @@ export interface Reply {
 async function start(options: StartCoordinationOptions): Promise<Calls> {
   const shared = await startCoordination(options);
   // Some calls go through a client that is not a member. It has the faults of this process.
-  const client = await connectCoordination({ members: options.members });
+  const client = await connectCoordination({ members: options.members, sessionMs: options.sessionMs });
   process.on('SIGTERM', () => void shared.stop().then(() => process.exit(0)));
   let calls = 0;
-  const map = () => (calls++ % 3 === 2 ? client : shared).map<number>('registers');
+  const next = () => (calls++ % 3 === 2 ? client : shared);
+  const map = () => next().map<number>('registers');
   const { node } = shared.member;
   return {
     read: async (key, isStale) => {
@@ -36,6 +38,25 @@ async function start(options: StartCoordinationOptions): Promise<Calls> {
     },
     write: (key, value, expected) =>
       map().set(key, value, expected?.version === undefined ? {} : { ifVersion: expected.version }),
+    async increment(counter) {
+      const user = next();
+      const counters = user.map<number>('counters');
+      if (counter === 'lock')
+        return await user.lock('counter').run(async () => {
+          const value = ((await counters.get('locked')) ?? 0) + 1;
+          await sleep(20);
+          await counters.set('locked', value);
+          return value;
+        });
+      await counters.get('up');
+      const [{ value = 0, version }, down] = [counters.peek('up'), counters.peek('down')];
+      if (value + (down.value ?? 0) !== 0) return 'torn';
+      const changes = [
+        { key: 'down', value: -value - 1 },
+        { key: 'up', value: value + 1, ifVersion: version },
+      ];
+      return (await counters.transact(changes)) ? value + 1 : 'refused';
+    },
     view: () => {
       const { leaderId, appliedIndex, members } = node.status();
       const voters = members.filter(({ role }) => role === 'voter');

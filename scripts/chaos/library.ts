@@ -16,6 +16,8 @@ export const library: Target = {
       directory,
       members: Object.fromEntries(members.map((member) => [member, `${hostOf(member)}:${PORT.proxy}`])),
       listen: `${hostOf(id)}:${PORT.own}`,
+      // Many faults then end a lease.
+      sessionMs: 2 * ELECTION_TICKS * tickMs,
       // Short logs make members that were away need a snapshot.
       nodeOptions: {
         tickIntervalMs: tickMs,
@@ -47,6 +49,7 @@ export const library: Target = {
     return {
       read: (...args) => ask('read', ...args),
       write: (...args) => ask('write', ...args),
+      increment: (counter) => ask('increment', counter),
       view: () => ask('view'),
       remove: (id) => ask('remove', id),
       promote: (id) => ask('promote', id),

@@ -4,6 +4,7 @@ import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Checker } from './checker.ts';
 import type { Cluster } from './cluster.ts';
+import { CounterCheck, COUNTERS } from './counters.ts';
 import { FAULTS, isolate, planFaults } from './faults.ts';
 import { History, nowUs } from './history.ts';
 import { pick, seeded } from './random.ts';
@@ -27,17 +28,31 @@ export async function runChaos(run: Run): Promise<void> {
   await checkStaleRead(run);
 
   const workload = new Workload(cluster, run.seed, run.hasStaleReads);
+  const counters =
+    'increment' in cluster.client(1) ? COUNTERS.map((name) => new CounterCheck(cluster, name)) : [];
   const started = performance.now();
   try {
     await injectFaults(run, workload.history);
     await cluster.whole();
     await workload.stop();
     await workload.readAll();
+    for (const counter of counters) {
+      counter.stop();
+      await cluster.until('the last increment', () => counter.increment(cluster.ids[0] ?? 0));
+    }
     const seconds = Math.round((performance.now() - started) / 1000);
     report(true, `the group recovers from ${run.faults} faults (${seconds} s)`);
   } catch (error) {
     report(false, `the group does not recover: ${String(error)}`);
     await workload.stop();
+  }
+  for (const counter of counters) {
+    counter.stop();
+    const { name, problems, acknowledged } = counter;
+    report(
+      problems.length === 0,
+      `${acknowledged.size} increments with a ${name}: ${problems[0] ?? 'each counts once'}`,
+    );
   }
   await cluster.close();
 

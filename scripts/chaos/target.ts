@@ -24,6 +24,8 @@ export interface Client {
   read(key: string, isStale: boolean): Promise<Reading>;
   /** Returns false if the register does not contain `expected`. */
   write(key: string, value: number, expected?: Reading): Promise<boolean>;
+  /** Returns the new value. Only the library has locks and transactions. */
+  increment?(counter: 'lock' | 'transaction'): Promise<number | 'refused' | 'torn'>;
   view(): Promise<View>;
   remove(id: number): Promise<unknown>;
   promote(id: number): Promise<unknown>;

@@ -20,6 +20,7 @@ export type {
 } from './coordination/next-cache-handler.ts';
 export { SharedMap } from './coordination/shared-map.ts';
 export type { MapEntry, SetOptions } from './coordination/shared-map.ts';
+export type { MapChange } from './coordination/transaction.ts';
 export { startCoordination } from './coordination/start-coordination.ts';
 export type { StartCoordinationOptions } from './coordination/start-coordination.ts';
 export type { JsonValue } from './coordination/state/commands.ts';

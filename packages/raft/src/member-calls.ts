@@ -9,6 +9,8 @@ const PROPOSE_BATCH = 'b'.charCodeAt(0);
 const JOIN = 'j'.charCodeAt(0);
 const LEAVE = 'l'.charCodeAt(0);
 export const CALL_TIMEOUT_MS = 5_000;
+/** A large proposal gets the time that it needs at 4 Mbit/s. */
+const BYTES_PER_MS_MIN = 500;
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
@@ -72,7 +74,9 @@ async function call(caller: Caller, to: NodeId, kind: number, data: Uint8Array):
   const request = new Uint8Array(data.length + 1);
   request[0] = kind;
   request.set(data, 1);
-  const answer = decoder.decode(await caller.call(to, request, CALL_TIMEOUT_MS));
+  const answer = decoder.decode(
+    await caller.call(to, request, CALL_TIMEOUT_MS + Math.floor(data.length / BYTES_PER_MS_MIN)),
+  );
   if (answer === '') return;
   // A failure of the other member says nothing about this one. Only an invalid request fails everywhere.
   const code = answer.startsWith('invalidArgument ') ? 'invalidArgument' : 'notCommitted';

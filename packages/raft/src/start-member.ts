@@ -34,6 +34,8 @@ export interface ClientHooks {
   answer(from: NodeId, request: Uint8Array): Promise<Uint8Array> | undefined;
   /** Called when a proposal of this process was applied. */
   applied(sender: string): void;
+  /** Returns what the leader puts into the log for a proposal. */
+  admit?: (entry: Uint8Array) => Uint8Array;
 }
 
 const MEMBERSHIP_INTERVAL_MS = 1_000;
@@ -63,7 +65,7 @@ export async function startMember<Result>(
     stateMachine: filter,
     answerCall: async (from, data) => {
       if (started.node === undefined) throw new RaftError('notCommitted', `member ${id} has not started yet`);
-      return await (clients?.answer(from, data) ?? answerCall(started.node, from, data));
+      return await (clients?.answer(from, data) ?? answerCall(started.node, from, data, proposeHere));
     },
     features: { level, holds: false, refusal: () => undefined },
     onEvent: (event) => refusals.observe(event),
@@ -74,11 +76,13 @@ export async function startMember<Result>(
       ? explainMissingLeader(participation, refusals)
       : `the leader is member ${leaderId}`;
   };
+  const proposeHere = (batch: readonly Uint8Array[]): Promise<void> =>
+    node.proposeInOrder(clients?.admit === undefined ? batch : batch.map(clients.admit));
   let { leaderId } = node.status();
   const deliver = async (batch: readonly Uint8Array[]): Promise<void> => {
     try {
       if (leaderId === 0) throw new RaftError('notLeader', 'proposing: there is no leader');
-      await (leaderId === id ? node.proposeInOrder(batch) : forwardProposals(transport, leaderId, batch));
+      await (leaderId === id ? proposeHere(batch) : forwardProposals(transport, leaderId, batch));
     } catch (error) {
       throw endOf(node) ?? error;
     }

@@ -12,12 +12,17 @@ export interface Link {
 }
 
 /** Starts a network path to an address on loopback, until the end of the test. */
-export async function linkTo(target: string): Promise<Link> {
+export async function linkTo(target: string, bytesPerMs = Infinity): Promise<Link> {
   let held: (() => unknown)[] | undefined;
   const pass = (action: () => unknown): unknown => (held === undefined ? action() : held.push(action));
   const join = (from: Socket, to: Socket): Socket =>
     from
-      .on('data', (bytes) => pass(() => to.write(bytes)))
+      .on('data', (bytes) => {
+        pass(() => to.write(bytes));
+        if (bytes.length < bytesPerMs) return;
+        from.pause();
+        setTimeout(() => from.resume(), bytes.length / bytesPerMs);
+      })
       .on('close', () => pass(() => to.end()))
       .on('error', () => undefined);
   const server = createServer({ noDelay: true }, (near) => {

@@ -1,6 +1,7 @@
 /** The calls of a client: a letter, then frames. The first frame is JSON. */
 import { toNodeId } from '@pact-journal/raft-core';
 import { packFrames, unpackFrames } from '../network/frames.ts';
+import type { MemberAddress } from './known-members.ts';
 
 /** All clients use this id in their handshakes. It is the highest one that a node can have. */
 export const CLIENT_ID = toNodeId(Number.MAX_SAFE_INTEGER - 2);
@@ -32,6 +33,8 @@ export type FeedAnswer =
       readonly position: FeedPosition;
       readonly leaderId: number;
       readonly indexes: readonly number[];
+      /** Only members that take requests in pieces name them. */
+      readonly members?: readonly MemberAddress[];
     }
   /** The further frames are pairs: the key of a section, and a record. */
   | { readonly type: 'records'; readonly position: FeedPosition; readonly isLast: boolean }

@@ -8,6 +8,9 @@ import { LEVEL_NEWEST } from '../coordination/state/commands.ts';
 import { CALL_TIMEOUT_MS, forwardProposals } from '../member-calls.ts';
 import { decodeMessage, encodeMessage } from './feed-protocol.ts';
 import type { FeedAnswer, FeedRequest, FeedPosition } from './feed-protocol.ts';
+import { KnownMembers } from './known-members.ts';
+import type { MemberAddress } from './known-members.ts';
+import { callInPieces } from './pieces.ts';
 
 type Sections = Parameters<StateMachine<unknown>['restore']>[0];
 
@@ -38,14 +41,17 @@ export class FeedReader {
   readonly #readers = new Set<() => void>();
   /** Aborts the calls to the present member. */
   #visit = new AbortController();
-  #turn: number;
+  readonly #members: KnownMembers;
+  #member: MemberAddress;
+  #takesPieces = false;
   #position: FeedPosition | undefined;
   #leaderId = 0;
   #end: RaftError | undefined;
 
   constructor(host: FeedReaderHost) {
     this.#host = host;
-    this.#turn = Math.floor(Math.random() * host.members.length);
+    this.#members = new KnownMembers(host.members);
+    this.#member = this.#members.next();
   }
 
   async run(): Promise<void> {
@@ -65,7 +71,7 @@ export class FeedReader {
         this.#host.caller.close();
         await sleep(RETRY_MS);
         this.#visit = new AbortController();
-        this.#turn += 1;
+        this.#member = this.#members.next(member);
       }
     }
   }
@@ -101,10 +107,6 @@ export class FeedReader {
     return index;
   }
 
-  get #member(): Member {
-    return this.#host.members[this.#turn % this.#host.members.length] as Member;
-  }
-
   async #fetchEntries(after: FeedPosition): Promise<void> {
     const { client, pollMs, machine } = this.#host;
     // The first answer of a member shows the leader, so it must not wait.
@@ -123,6 +125,8 @@ export class FeedReader {
       this.#position = undefined;
       return;
     }
+    this.#members.learn(head.members);
+    this.#takesPieces = head.members !== undefined;
     // The locks and maps do not use the terms of entries.
     const term = toTerm(head.position.term);
     const entries = frames.map((data, at) => ({
@@ -177,8 +181,12 @@ export class FeedReader {
 
   async #call(data: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     if (this.#end !== undefined) throw this.#end;
-    this.#visit.signal.throwIfAborted();
-    return await this.#host.caller.call(this.#member, data, timeoutMs, this.#visit.signal);
+    const [member, { signal }] = [this.#member, this.#visit];
+    const call = (piece: Uint8Array, ms: number): Promise<Uint8Array> => {
+      signal.throwIfAborted();
+      return this.#host.caller.call(member, piece, ms, signal);
+    };
+    return await callInPieces(call, data, timeoutMs, this.#takesPieces);
   }
 }
 

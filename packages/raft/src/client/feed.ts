@@ -6,6 +6,7 @@ import type { ClientHooks, StartedMember } from '../start-member.ts';
 import { CLIENT_ID, decodeMessage, encodeMessage, FEED } from './feed-protocol.ts';
 import type { FeedAnswer, FeedRequest, FeedPosition } from './feed-protocol.ts';
 import type { OlderClients } from './older-clients.ts';
+import { PIECE, Pieces } from './pieces.ts';
 
 /** The state at one position, which a client fetches in pages. */
 interface Transfer {
@@ -24,10 +25,12 @@ const encoder = new TextEncoder();
  * passes its proposals on to the leader.
  */
 export class Feed<Result> implements ClientHooks {
+  admit?: (entry: Uint8Array) => Uint8Array;
   #started: StartedMember<Result> | undefined;
   /** The polls that wait for new entries, by client. */
   readonly #polls = new Map<string, () => void>();
   readonly #transfers = new Map<string, Transfer>();
+  readonly #pieces = new Pieces();
   readonly #older: OlderClients;
 
   constructor(older: OlderClients) {
@@ -37,14 +40,24 @@ export class Feed<Result> implements ClientHooks {
   start(started: StartedMember<Result>): void {
     this.#started = started;
     started.member.node.on('leaderChange', () => this.wakeAll());
+    started.member.node.on('membershipChange', () => this.wakeAll());
   }
 
   answer(from: NodeId, request: Uint8Array): Promise<Uint8Array> | undefined {
     if (from !== CLIENT_ID) return undefined;
     const started = this.#started;
     if (started === undefined) throw new RaftError('notCommitted', 'the member has not started yet');
-    if (request[0] !== FEED) return answerCall(started.member.node, from, request, started.deliver);
-    return this.#serve(started, decodeMessage<FeedRequest>(request).head);
+    return request[0] === PIECE
+      ? this.#pieces.answer(request, (whole) => this.#answer(started, whole))
+      : this.#answer(started, request);
+  }
+
+  async #answer(started: StartedMember<Result>, request: Uint8Array): Promise<Uint8Array> {
+    if (request[0] !== FEED)
+      return await answerCall(started.member.node, CLIENT_ID, request, started.deliver);
+    const { head } = decodeMessage<FeedRequest>(request);
+    const answer = await this.#serve(started, head);
+    return (head.level ?? 0) < 2 ? answer : this.#pieces.begin(answer);
   }
 
   /** Answers the poll of a client. Entries that do not concern it, such as the renewals of others, wait for its timeout. */
@@ -73,20 +86,20 @@ export class Feed<Result> implements ClientHooks {
 
   async #entries(
     started: StartedMember<Result>,
-    { client, level, after, waitMs }: Extract<FeedRequest, { type: 'entries' }>,
+    { client, level = 0, after, waitMs }: Extract<FeedRequest, { type: 'entries' }>,
   ): Promise<Uint8Array> {
     const { member, log } = started;
     const { appliedIndex: before } = member.node.status();
     // The client has seen more at another member. If that is still so after a read, the group has lost data.
     if (before < after.index) await member.node.linearizableRead();
     else if (before === after.index) await this.#wait(client, Math.min(waitMs, POLL_MAX_MS));
-    const { appliedIndex, groupId, leaderId } = member.node.status();
+    const { appliedIndex, groupId, leaderId, members } = member.node.status();
     const last = toLogIndex(after.index);
     const follows =
       groupId === after.groupId &&
       last >= log.firstIndex() - 1 &&
       last <= appliedIndex &&
-      (level !== undefined || this.#older.canContinueAfter(last)) &&
+      this.#older.canContinueAfter(last, level) &&
       log.term(last) === after.term;
     if (!follows) return encodeMessage<FeedAnswer>({ type: 'gap' });
     const entries =
@@ -94,11 +107,19 @@ export class Feed<Result> implements ClientHooks {
         ? []
         : log.entries(toLogIndex(last + 1), toLogIndex(appliedIndex + 1), PAGE_BYTES);
     const { index, term } = entries.at(-1) ?? after;
-    const commands = entries.filter(({ type, data }) => type === 'normal' && data.length > 0);
+    const commands = entries
+      .filter(({ type, data }) => type === 'normal' && data.length > 0)
+      .flatMap((entry) => this.#older.dataOf(entry, level).map((data) => ({ data, index: entry.index })));
     const indexes = commands.map((entry) => entry.index);
     return encodeMessage<FeedAnswer>(
-      { type: 'entries', position: { groupId, index, term }, leaderId, indexes },
-      commands.map((entry) => (level === undefined ? this.#older.dataOf(entry) : entry.data)),
+      {
+        type: 'entries',
+        position: { groupId, index, term },
+        leaderId,
+        indexes,
+        members: members.map(({ id, address }) => ({ id, address })),
+      },
+      commands.map(({ data }) => data),
     );
   }
 
@@ -123,7 +144,7 @@ export class Feed<Result> implements ClientHooks {
     const idle = setTimeout(() => this.#endTransfer(client), TRANSFER_IDLE_MS).unref();
     this.#transfers.set(client, {
       position,
-      records: recordsOf(filter.snapshot(), level !== undefined),
+      records: recordsOf(filter.snapshot(), level ?? 0),
       idle,
     });
   }
@@ -154,10 +175,16 @@ export class Feed<Result> implements ClientHooks {
   }
 }
 
-function* recordsOf(content: SnapshotContent, hasLevels: boolean): Generator<readonly [string, Uint8Array]> {
+function* recordsOf(content: SnapshotContent, level: number): Generator<readonly [string, Uint8Array]> {
   try {
-    for (const section of content.sections.filter(({ key }) => hasLevels || key !== LEVEL_SECTION))
-      for (const record of section.records()) yield [section.key, record];
+    for (const section of content.sections.filter(({ key }) => level > 0 || key !== LEVEL_SECTION))
+      for (const record of section.records())
+        yield [
+          section.key,
+          section.key === LEVEL_SECTION && Number(Buffer.from(record).toString()) > level
+            ? encoder.encode(String(level))
+            : record,
+        ];
   } finally {
     content.release();
   }

@@ -1,37 +1,71 @@
 import type { Entry } from '@pact-journal/raft-core';
+import { LEVEL_NEWEST, NO_CHANGE } from '../coordination/state/commands.ts';
 import type { Command } from '../coordination/state/commands.ts';
+import type { Outcome } from '../coordination/state/coordination-state.ts';
 import { decodeProposal, encodeProposal } from '../proposal-filter.ts';
 
 /** A client that is further behind fetches the state again. */
 const ENTRIES_MAX = 20_000;
-const NO_CHANGE = JSON.stringify({ type: 'renew', session: '' } satisfies Command);
 
-/** Keeps the state of clients without levels equal to the state of the members, by hiding what they would apply wrongly. */
+/** Returns the commands of an older level with the same effect. The first one gives the answer. */
+function translate(command: Command, { answer, changes }: Outcome, level: number): readonly Command[] {
+  if (command.type === 'raise' && level > 0) return [{ type: 'raise', level }];
+  if (command.type === 'transact' && answer === 'done')
+    return command.writes.map(({ key, value }) => ({
+      type: 'set',
+      map: command.map,
+      key,
+      value,
+      maxBytes: command.maxBytes,
+    }));
+  if (command.type !== 'end' && command.type !== 'open') return [];
+  return [
+    command,
+    ...changes.flatMap((change): Command[] =>
+      change.type === 'written' ? [{ ...change, type: 'set' }] : [],
+    ),
+  ];
+}
+
+/** Keeps the state of clients with older levels equal to the state of the members, by replacing what they would apply wrongly. */
 export class OlderClients {
-  readonly #hidden = new Set<number>();
-  /** `#hidden` is complete after this index. */
+  readonly #outcomes = new Map<number, Outcome>();
+  /** `#outcomes` is complete after this index. */
   #knownAfter = 0;
 
-  /** Records an entry that must change nothing in these clients. */
-  hide(index: number): void {
-    this.#hidden.add(index);
-    if (this.#hidden.size > ENTRIES_MAX) this.forgetUpTo([...this.#hidden][ENTRIES_MAX / 2] ?? index);
+  /** Records an entry that needs a level. */
+  note(index: number, command: Command, outcome: Outcome): void {
+    // No older command takes claims back.
+    if (command.type === 'claim') return this.forgetUpTo(index);
+    this.#outcomes.set(index, command.type === 'transact' ? { ...outcome, changes: [] } : outcome);
+    if (this.#outcomes.size > ENTRIES_MAX)
+      this.forgetUpTo([...this.#outcomes.keys()][ENTRIES_MAX / 2] ?? index);
   }
 
   /** Also call it with the index of a restored snapshot, because this process has not applied its entries. */
   forgetUpTo(index: number): void {
     this.#knownAfter = index;
-    for (const each of this.#hidden) if (each <= index) this.#hidden.delete(each);
+    for (const each of this.#outcomes.keys()) if (each <= index) this.#outcomes.delete(each);
   }
 
-  canContinueAfter(index: number): boolean {
-    return index >= this.#knownAfter;
+  canContinueAfter(index: number, level: number): boolean {
+    return level >= LEVEL_NEWEST || index >= this.#knownAfter;
   }
 
-  /** A hidden proposal keeps its number, so that the client also ignores its repetitions. */
-  dataOf({ index, data }: Entry): Uint8Array {
-    if (!this.#hidden.has(index)) return data;
+  /** A replaced proposal keeps its number, so that the client also ignores its repetitions. */
+  dataOf({ index, data }: Entry, level: number): readonly Uint8Array[] {
+    const outcome = this.#outcomes.get(index);
+    if (outcome?.level === undefined || outcome.level <= level) return [data];
     const proposal = decodeProposal(data);
-    return proposal === undefined ? Buffer.from(NO_CHANGE) : encodeProposal(proposal, NO_CHANGE);
+    const [first = NO_CHANGE, ...others] = translate(
+      JSON.parse(new TextDecoder().decode(proposal?.data ?? data)) as Command,
+      outcome,
+      level,
+    );
+    return [first, ...others].map((command, at) =>
+      at === 0 && proposal !== undefined
+        ? encodeProposal(proposal, JSON.stringify(command))
+        : Buffer.from(JSON.stringify(command)),
+    );
   }
 }

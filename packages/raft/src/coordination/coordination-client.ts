@@ -12,7 +12,7 @@ import { createNextCacheHandler } from './next-cache-handler.ts';
 import type { NextCacheHandler, NextCacheOptions } from './next-cache-handler.ts';
 import type { SessionKeeper } from './session-keeper.ts';
 import { SharedMap } from './shared-map.ts';
-import type { JsonValue } from './state/commands.ts';
+import type { JsonShape, JsonValue } from './state/commands.ts';
 
 /** Options of `stop` and `leave`. The signal ends the waits for the work and for the group. */
 export interface StopOptions extends WaitingOptions {
@@ -53,9 +53,9 @@ export class CoordinationClient {
   }
 
   /** Returns the map with this name. */
-  map<Value extends JsonValue>(name: string): SharedMap<Value> {
+  map<Value extends JsonShape<Value> = JsonValue>(name: string): SharedMap<Value> {
     checkText('name', name);
-    return new SharedMap<Value>(name, this.#group);
+    return new SharedMap<Value>(name, this.#group, this.#sessions);
   }
 
   /**

@@ -28,13 +28,11 @@ export class CoordinationMachine implements StateMachine<Answer> {
 
   apply(entries: readonly Entry[]): readonly Answer[] {
     return entries.map(({ data, index }) => {
-      const { answer, changes, needsLevel } = this.state.apply(
-        JSON.parse(decoder.decode(data)) as Command,
-        index,
-      );
-      if (needsLevel === true) this.olderClients.hide(index);
-      for (const change of changes) this.#onChange(change);
-      return answer;
+      const command = JSON.parse(decoder.decode(data)) as Command;
+      const outcome = this.state.apply(command, index);
+      if (outcome.level !== undefined) this.olderClients.note(index, command, outcome);
+      for (const change of outcome.changes) this.#onChange(change);
+      return outcome.answer;
     });
   }
 

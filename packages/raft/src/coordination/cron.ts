@@ -1,6 +1,7 @@
 import type { RunCoordinator, ScheduledTask, TaskContext } from 'node-cron';
 import { hasEnded } from '../calls/failures.ts';
 import { checkNames, refuse } from '../checks.ts';
+import { describeMistimed } from './claim-guard.ts';
 import type { Group } from './group.ts';
 import type { HeldLock } from './held-lock.ts';
 import { describeLock } from './leases.ts';
@@ -23,6 +24,7 @@ const LATE_MAX_MS = 30_000;
 /** Lets one process run a job, once per scheduled time. */
 export async function claimRun(group: Group, job: string, timeMs: number): Promise<boolean> {
   const { answer } = await group.propose({ type: 'claim', job, timeMs });
+  if (answer === 'mistimed') group.warn(describeMistimed(job, timeMs));
   return answer === 'done';
 }
 

@@ -1,16 +1,56 @@
+import { waitFor } from '../calls/waiting.ts';
 import type { WaitingOptions } from '../calls/waiting.ts';
 import { refuse } from '../checks.ts';
 import type { Group } from './group.ts';
 import { HeldLock, leaseContext, locksBySignal } from './held-lock.ts';
 import { describeLock } from './leases.ts';
-import type { Answer, SetCommand } from './state/commands.ts';
+import type { Answer, SetCommand, TransactCommand } from './state/commands.ts';
 
 type Options = WaitingOptions & { readonly lock?: HeldLock | null | undefined };
 
+type MapCommand = SetCommand | TransactCommand;
+type Preparation = (() => Promise<Pick<TransactCommand, 'session'>>) | undefined;
+
+/** Settles when the last change that had to wait is in the queue. */
+const turns = new WeakMap<Group, Promise<unknown>>();
+
+/** A change that waits for its preparation holds the later ones back, so that they keep their order. */
+function proposeInTurn(
+  group: Group,
+  command: MapCommand,
+  options: Options,
+  prepare: Preparation,
+): ReturnType<Group['propose']> {
+  const earlier = turns.get(group);
+  if ((earlier ?? prepare) === undefined) return group.propose(command, options);
+  // The caller can change its objects meanwhile.
+  const copy = JSON.parse(JSON.stringify(command)) as MapCommand;
+  const queued = Promise.all([prepare?.(), earlier && waitFor(earlier, options, group.explain)]).then(
+    ([fields]) => ({ result: group.propose({ ...copy, ...fields }, options) }),
+  );
+  const turn: Promise<unknown> = Promise.allSettled([earlier, queued]).then(
+    () => turns.get(group) === turn && turns.delete(group),
+  );
+  turns.set(group, turn);
+  return queued.then(({ result }) => result);
+}
+
 /** Proposes a change with the locks of its caller. Rejects with an `AbortError` if one of them is no longer held. */
-export async function proposeFenced(group: Group, command: SetCommand, options: Options): Promise<Answer> {
+export async function proposeFenced(
+  group: Group,
+  command: MapCommand,
+  options: Options,
+  prepare?: Preparation,
+): Promise<Answer> {
   const locks = locksOf(options);
-  if (locks.length === 0) return (await group.propose(command, options)).answer;
+  if (locks.length === 0) {
+    const { answer } = await proposeInTurn(group, command, options, prepare);
+    if (answer !== 'fenced') return answer;
+    throw new DOMException(
+      `map ${JSON.stringify(command.map)} was not changed: the session has ended; repeat the call`,
+      'AbortError',
+    );
+  }
   options.signal?.throwIfAborted();
   const over = locks.filter(({ isValid, isInState }) => !isValid || !isInState);
   if (over.length > 0) throw refusal(command, over);
@@ -18,7 +58,12 @@ export async function proposeFenced(group: Group, command: SetCommand, options: 
   const own = locks.filter(({ request }) => group.state.sessions.has(request.session));
   const ends = own.map((lock) => lock.beginWork());
   try {
-    const { answer } = await group.propose({ ...command, under: own.map(({ request }) => request) }, options);
+    const { answer } = await proposeInTurn(
+      group,
+      { ...command, under: own.map(({ request }) => request) },
+      options,
+      prepare,
+    );
     if (answer === 'fenced') throw refusal(command, own);
     return answer;
   } finally {
@@ -33,7 +78,7 @@ function locksOf({ lock, signal }: Options): readonly HeldLock[] {
   return leaseContext.leases(lock ?? (signal && locksBySignal.get(signal)));
 }
 
-function refusal({ map }: SetCommand, locks: readonly HeldLock[]): DOMException {
+function refusal({ map }: MapCommand, locks: readonly HeldLock[]): DOMException {
   const names = locks.map(({ request }) => describeLock(request.lock)).join(' or ');
   const advice = 'repeat the work under a new lock, or pass lock: null if the change needs none';
   return new DOMException(

@@ -109,7 +109,11 @@ export function createNextCacheHandler(
       writing.set(storedKey, record);
       const done = (): boolean => writing.get(storedKey) === record && writing.delete(storedKey);
       // A visitor does not wait for it. If the entry is lost, Next.js creates the page again.
-      entries.set(storedKey, record, { maxBytes }).then(done, done);
+      // A page that is too large must not leave its older version.
+      entries
+        .set(storedKey, record, { maxBytes })
+        .catch(() => entries.delete(storedKey))
+        .then(done, done);
       // If the entry is evicted later, the older one of the build must not return.
       tags.mark(storedKey);
     },

@@ -14,10 +14,12 @@ export function raiseLevel({ member: { node }, levelOf }: StartedMember<Answer>,
     if (lifecycle !== 'running' || group.state.level === LEVEL_NEWEST) return clearInterval(timer);
     if (role !== 'leader') return;
     const older = members.filter(({ id }) => id !== node.id && levelOf(id) < LEVEL_NEWEST);
-    if (older.length === 0) group.propose({ type: 'raise', level: LEVEL_NEWEST }).catch(() => undefined);
+    const level = Math.min(LEVEL_NEWEST, ...older.map(({ id }) => levelOf(id)));
+    if (level > group.state.level) group.propose({ type: 'raise', level }).catch(() => undefined);
     else if ((checks += 1) === WARN_AFTER_CHECKS) {
       const names = older.map(({ id }) => `member ${id}`).join(' and ');
-      group.warn(`maps cannot refuse late changes under a lost lock yet: upgrade, start or remove ${names}`);
+      const task = group.state.level === 0 ? 'refuse late changes under a lost lock' : 'run transactions';
+      group.warn(`maps cannot ${task} yet: upgrade, start or remove ${names}`);
     }
   };
   const timer = setInterval(check, INTERVAL_MS).unref();

@@ -5,8 +5,11 @@ import { proposeFenced } from './fenced-change.ts';
 import type { Group } from './group.ts';
 import { leaseContext } from './held-lock.ts';
 import type { HeldLock } from './held-lock.ts';
-import type { JsonValue } from './state/commands.ts';
+import type { JsonValue, TransactCommand } from './state/commands.ts';
 import type { StoredValue } from './state/maps.ts';
+import type { SessionKeeper } from './session-keeper.ts';
+import { checkKey, jsonOf, prepareTransaction, transactionOf } from './transaction.ts';
+import type { MapChange } from './transaction.ts';
 
 /** A value of a {@link SharedMap}. */
 export interface MapEntry<Value> {
@@ -21,23 +24,28 @@ export interface MapEntry<Value> {
 export interface SetOptions extends WaitingOptions {
   /** Writes only if the value still has this version; 0 if there must be no value. */
   readonly ifVersion?: number;
-  /** Then deletes the values that were written first, until the map has at most this size. Default: no limit. */
+  /** Then deletes the values that were written first, until the map has at most this size. A larger value is an error. Default: no limit. */
   readonly maxBytes?: number;
   /**
    * Writes only while this lock is held. The work of `run`, of a leader and of a job passes its lock by itself. With null,
    * the write needs no lock.
    */
   readonly lock?: HeldLock | null | undefined;
+  /** The group deletes the key when this process stops or loses its session. A later write without this option keeps it. */
+  readonly ephemeral?: boolean;
 }
 
-const SET_OPTIONS = { ...WAIT_OPTIONS, ifVersion: true, maxBytes: true, lock: true } as const;
+const TRANSACT_OPTIONS = { ...WAIT_OPTIONS, lock: true, ephemeral: true } as const;
+const SET_OPTIONS = { ...TRANSACT_OPTIONS, ifVersion: true, maxBytes: true } as const;
 
 /** A map that all processes share. Each of them has all values in memory. */
-export class SharedMap<Value extends JsonValue> {
+export class SharedMap<Value> {
   readonly #name: string;
   readonly #group: Group;
+  readonly #sessions: SessionKeeper | undefined;
 
-  constructor(name: string, group: Group) {
+  constructor(name: string, group: Group, sessions?: SessionKeeper) {
+    this.#sessions = sessions;
     this.#name = name;
     this.#group = group;
   }
@@ -78,6 +86,15 @@ export class SharedMap<Value extends JsonValue> {
     return this.#write(key, undefined, options, false);
   }
 
+  /** Makes all changes in one step. If a key has another version than its `ifVersion`, changes nothing and returns false. */
+  async transact(
+    changes: readonly MapChange<Value>[],
+    options: Omit<SetOptions, 'ifVersion' | 'maxBytes'> = {},
+  ): Promise<boolean> {
+    checkWait('a transaction', options, TRANSACT_OPTIONS);
+    return await this.#transact(transactionOf(this.#name, changes), options);
+  }
+
   /**
    * Calls the listener for each change, in the same order on every process. After a long interruption, changes can be
    * combined. An error of the listener is reported to `onError`. Returns a function that ends it.
@@ -109,6 +126,21 @@ export class SharedMap<Value extends JsonValue> {
     };
   }
 
+  async #transact(command: TransactCommand, options: SetOptions): Promise<boolean> {
+    const [group, { ephemeral = false }] = [this.#group, options];
+    if (typeof ephemeral !== 'boolean') refuse('ephemeral', 'it must be true or false');
+    const prepare = (): ReturnType<typeof prepareTransaction> =>
+      prepareTransaction(group, ephemeral ? this.#sessions : undefined, options);
+    return (
+      (await proposeFenced(
+        group,
+        command,
+        options,
+        ephemeral || group.state.level < 2 ? prepare : undefined,
+      )) === 'done'
+    );
+  }
+
   async #write(
     key: string,
     value: Value | undefined,
@@ -116,13 +148,34 @@ export class SharedMap<Value extends JsonValue> {
     needsValue: boolean,
   ): Promise<boolean> {
     const { ifVersion: version, maxBytes } = options;
-    if (needsValue && JSON.stringify(value) === undefined)
-      refuse('value', 'it must be a value that JSON can express; use delete to remove the old one');
+    const json = needsValue ? jsonOf(value) : undefined;
     checkWait('changing a map', options, SET_OPTIONS);
     checkKey(key);
     if (version !== undefined) checkInteger('ifVersion', version, 0);
     if (maxBytes !== undefined) checkInteger('maxBytes', maxBytes, 0);
-    const command = { type: 'set', map: this.#name, key, value, version, maxBytes } as const;
+    if (json !== undefined && key.length + json.length > (maxBytes ?? Infinity))
+      refuse(
+        'value',
+        `with its key, it has ${key.length + json.length} bytes, but maxBytes is ${String(maxBytes)}`,
+      );
+    if (needsValue && (options.ephemeral ?? false) !== false)
+      return await this.#transact(
+        {
+          ...transactionOf(this.#name, [
+            { key, value, ...(version !== undefined && { ifVersion: version }) },
+          ]),
+          maxBytes,
+        },
+        options,
+      );
+    const command = {
+      type: 'set',
+      map: this.#name,
+      key,
+      value: value as JsonValue,
+      version,
+      maxBytes,
+    } as const;
     return (await proposeFenced(this.#group, command, options)) === 'done';
   }
 }
@@ -130,8 +183,4 @@ export class SharedMap<Value extends JsonValue> {
 function entryOf<Value>(key: string, stored: StoredValue | undefined): MapEntry<Value> {
   const value = stored === undefined ? undefined : (JSON.parse(stored.json) as Value);
   return { key, value, version: stored?.version ?? 0 };
-}
-
-function checkKey(key: unknown): void {
-  if (typeof key !== 'string') refuse('key', `it must be a string, not a ${typeof key}`);
 }

@@ -3,6 +3,7 @@ import { join } from 'node:path';
 import { Feed } from '../client/feed.ts';
 import type { StartRaftOptions } from '../options.ts';
 import { startMember } from '../start-member.ts';
+import { claimGuard } from './claim-guard.ts';
 import { Coordination } from './coordination.ts';
 import { GroupBuilder } from './create-group.ts';
 import type { SharingOptions } from './create-group.ts';
@@ -31,6 +32,7 @@ export async function startCoordination(options: StartCoordinationOptions): Prom
     isLeader = role === 'leader';
   });
   const { group, sessions } = builder.build(started, nameOf(options.directory), () => isLeader);
+  feed.admit = claimGuard(group, () => void member.node.transferLeadership().catch(() => undefined));
   feed.start(started);
   raiseLevel(started, group);
   group.onChange((change) => {

@@ -30,7 +30,7 @@ it('the snapshot and the log of the release open with the same state', async () 
   for (const name of ['snapshot', 'log']) {
     await old.lock(name).acquire();
     await old.map('m').set(name, 1);
-    await old.runCoordinator.shouldRun(`${name}:2026-01-01T00:00:00.000Z`, 1000);
+    await old.runCoordinator.shouldRun(`${name}:${new Date().toISOString()}`, 1000);
     if (name === 'snapshot') await old.member.node.snapshot();
   }
   const stored = await stateOf(old);
@@ -67,8 +67,23 @@ it('members and clients of both versions have the same state during and after a 
     members[at] = await group.start(at + 1);
     await work();
   }
-  await expect.poll(() => client.lock('any').group.state.level).toBe(1);
+  await expect.poll(() => client.lock('any').group.state.level).toBe(2);
   clients.push(await group.connect({}, release), await group.connect());
+  const brief = await group.connect();
+  await brief.map('m').transact(
+    [
+      { key: 'x', value: 1 },
+      { key: 'y', value: 2 },
+      { key: 'late', delete: true },
+    ],
+    { ephemeral: true },
+  );
+  await brief.map('m').transact([{ key: 'y', value: 3, ifVersion: 0 }]);
+  expect([await oldClient.map('m').get('x'), oldClient.map('m').peek('y')]).toEqual([
+    1,
+    brief.map('m').peek('y'),
+  ]);
+  await brief.stop();
   expect(await work()).toBe('fenced');
   expect(group.errors).toEqual([]);
 });

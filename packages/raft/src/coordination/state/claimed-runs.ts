@@ -1,3 +1,5 @@
+import { CLOCK_ERROR_MAX_MS } from './commands.ts';
+
 /** Times that are remembered per job. Older ones are refused. */
 const TIMES_MAX = 100;
 
@@ -9,10 +11,7 @@ interface Claimed {
   floor: number;
 }
 
-/**
- * The jobs that ran. A process whose clock is years ahead can claim later times, but does not prevent the others from
- * running the job at the right ones.
- */
+/** The jobs that ran. */
 export class ClaimedRuns {
   readonly #jobs = new Map<string, Claimed>();
 
@@ -24,6 +23,21 @@ export class ClaimedRuns {
     const dropped = all.length > TIMES_MAX ? all.shift() : undefined;
     this.#jobs.set(job, { times: all, floor: dropped ?? floor });
     return true;
+  }
+
+  /** @internal */
+  newest(job: string): number {
+    return this.#jobs.get(job)?.times.at(-1) ?? -Infinity;
+  }
+
+  /** Ends the claims of a wrong clock. The times before `nowMs` that they have displaced still count as claimed. @internal */
+  dropFuture(job: string, nowMs: number): void {
+    const { times = [], floor = -Infinity } = this.#jobs.get(job) ?? {};
+    const limit = nowMs + 2 * CLOCK_ERROR_MAX_MS;
+    this.#jobs.set(job, {
+      times: times.filter((time) => time <= limit),
+      floor: floor > limit ? nowMs - 1 : floor,
+    });
   }
 
   save(): readonly (readonly [string, readonly number[], number | null])[] {

@@ -7,8 +7,21 @@ export type JsonValue =
   | readonly JsonValue[]
   | { readonly [name: string]: JsonValue | undefined };
 
+/** A {@link JsonValue}, or an interface whose fields JSON can express. */
+export type JsonShape<Value> =
+  | JsonValue
+  | (object & {
+      readonly [Name in keyof Value]: Value[Name] extends (...args: never) => unknown
+        ? never
+        : JsonShape<Value[Name]> | undefined;
+    });
+
 /** The version of the rules. A group begins at level 0, where the state ignores the fields of later levels. */
-export const LEVEL_NEWEST = 1;
+export const LEVEL_NEWEST = 2;
+
+export const CLOCK_ERROR_MAX_MS = 600_000;
+/** Every level refuses it. */
+export const NO_CHANGE = { type: 'renew', session: '' } as const;
 
 /**
  * A change of the state. None contains a time of day: the state has no clock.
@@ -18,17 +31,19 @@ export const LEVEL_NEWEST = 1;
  */
 export type Command =
   | OpenCommand
-  | { readonly type: 'renew'; readonly session: string }
+  /** With `isMistimed`, it stands for a claim that the leader has refused. */
+  | { readonly type: 'renew'; readonly session: string; readonly isMistimed?: true }
   /** Ends a session. With `renewals`, only if it was not renewed again. */
   | { readonly type: 'end'; readonly session: string; readonly renewals?: number }
   /** Takes a lock, or waits for it. From level 1, a request with `ifFree` does not wait. */
   | ({ readonly type: 'acquire'; readonly ifFree?: boolean } & LockRequest)
   /** From level 1, `isOrdered` means that the request cannot arrive later, so the state need not remember it. */
   | ({ readonly type: 'release'; readonly isOrdered?: boolean } & LockRequest)
-  /** Gets the right to run a job that is due at `timeMs`. */
-  | { readonly type: 'claim'; readonly job: string; readonly timeMs: number }
+  /** Gets the right to run a job that is due at `timeMs`. From level 2, `dropsFuture` first ends much later claims. */
+  | { readonly type: 'claim'; readonly job: string; readonly timeMs: number; readonly dropsFuture?: true }
   | { readonly type: 'raise'; readonly level: number }
-  | SetCommand;
+  | SetCommand
+  | TransactCommand;
 
 /** Begins a session, and ends all earlier ones of the same data directory, because their processes have ended. */
 export interface OpenCommand {
@@ -64,8 +79,17 @@ export interface SetCommand {
   readonly under?: readonly LockRequest[];
 }
 
+/** From level 2: changes several keys if all versions match. */
+export interface TransactCommand extends Pick<SetCommand, 'map' | 'maxBytes' | 'under'> {
+  readonly type: 'transact';
+  readonly versions: readonly (readonly [key: string, version: number])[];
+  readonly writes: readonly Pick<SetCommand, 'key' | 'value'>[];
+  /** The written keys end with this session. */
+  readonly session?: string | undefined;
+}
+
 /** The result of a command. `waiting` means that the lock is taken, and `fenced` that a change has lost its lock. */
-export type Answer = 'done' | 'refused' | 'waiting' | 'fenced';
+export type Answer = 'done' | 'refused' | 'waiting' | 'fenced' | 'mistimed';
 
 /** What a command has changed. */
 export type StateChange =

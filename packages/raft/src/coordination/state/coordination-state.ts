@@ -1,6 +1,6 @@
 import { ClaimedRuns } from './claimed-runs.ts';
 import { LEVEL_NEWEST } from './commands.ts';
-import type { Answer, StateChange, Command, OpenCommand } from './commands.ts';
+import type { Answer, StateChange, Command, OpenCommand, TransactCommand } from './commands.ts';
 import { Locks } from './locks.ts';
 import { Maps } from './maps.ts';
 
@@ -20,12 +20,18 @@ export interface SessionRecord {
 export interface Outcome {
   readonly answer: Answer;
   readonly changes: readonly StateChange[];
-  /** True if a process without levels must skip the command to get the same state. @internal */
-  readonly needsLevel?: boolean;
+  /** A process below this level needs other commands to get the same state. @internal */
+  readonly level?: number;
 }
 
 const DONE: Outcome = { answer: 'done', changes: [] };
 const REFUSED: Outcome = { answer: 'refused', changes: [] };
+
+const afterEnd = (changes: readonly StateChange[]): Outcome => ({
+  answer: 'done',
+  changes,
+  ...(changes.some(({ type }) => type === 'written') && { level: 2 }),
+});
 
 /** Throws if this version cannot apply the level. */
 export function knownLevel(level: number): number {
@@ -45,16 +51,16 @@ export class CoordinationState {
   /** Applies the command of the log entry at `index`. Throws if this version does not know the command. */
   apply(command: Command, index: number): Outcome {
     const answer = this.level === 0 ? undefined : this.#answerWithoutChange(command);
-    if (answer !== undefined) return { answer, changes: [], needsLevel: true };
+    if (answer !== undefined) return { answer, changes: [], level: command.type === 'transact' ? 2 : 1 };
     switch (command.type) {
       case 'raise':
         this.level = Math.max(this.level, knownLevel(command.level));
-        return { ...DONE, needsLevel: true };
+        return { ...DONE, level: command.level };
       case 'open':
         return this.#open(command, index);
       case 'renew': {
         const session = this.sessions.get(command.session);
-        if (session === undefined) return REFUSED;
+        if (session === undefined) return command.isMistimed ? { ...REFUSED, answer: 'mistimed' } : REFUSED;
         this.sessions.set(command.session, { ...session, renewals: session.renewals + 1 });
         return { answer: 'done', changes: [{ type: 'renewed', session: command.session }] };
       }
@@ -62,7 +68,7 @@ export class CoordinationState {
         const session = this.sessions.get(command.session);
         if (session === undefined) return REFUSED;
         if (command.renewals !== undefined && command.renewals !== session.renewals) return REFUSED;
-        return { answer: 'done', changes: this.#end(command.session, index) };
+        return afterEnd(this.#end(command.session, index));
       }
       case 'acquire': {
         const token = this.sessions.has(command.session) ? this.locks.acquire(command, index) : undefined;
@@ -75,8 +81,13 @@ export class CoordinationState {
         if (!this.sessions.has(session)) return REFUSED;
         return { answer: 'done', changes: this.locks.release({ lock, session, request }, index) };
       }
-      case 'claim':
-        return this.runs.claim(command.job, command.timeMs) ? DONE : REFUSED;
+      case 'claim': {
+        if (command.dropsFuture) this.runs.dropFuture(command.job, command.timeMs);
+        const outcome = this.runs.claim(command.job, command.timeMs) ? DONE : REFUSED;
+        return command.dropsFuture ? { ...outcome, level: 2 } : outcome;
+      }
+      case 'transact':
+        return { ...this.#transact(command, index), level: 2 };
       case 'set': {
         const keys = this.maps.set(command, index);
         if (keys === undefined) return REFUSED;
@@ -92,7 +103,7 @@ export class CoordinationState {
   /** Applies the conditions of level 1. Returns undefined if the command takes effect. */
   #answerWithoutChange(command: Command): Answer | undefined {
     const { locks, sessions } = this;
-    if (command.type === 'set')
+    if (command.type === 'set' || command.type === 'transact')
       return command.under?.some((request) => (locks.tokenOf(request) ?? 0) === 0) ? 'fenced' : undefined;
     if (command.type === 'acquire' && command.ifFree === true && sessions.has(command.session))
       return locks.holderOf(command.lock) === undefined ? undefined : 'waiting';
@@ -101,16 +112,30 @@ export class CoordinationState {
     return undefined;
   }
 
+  #transact({ map, versions, writes, session, maxBytes }: TransactCommand, index: number): Outcome {
+    if (session !== undefined && !this.sessions.has(session)) return { ...REFUSED, answer: 'fenced' };
+    if (versions.some(([key, version]) => version !== (this.maps.get(map, key)?.version ?? 0)))
+      return REFUSED;
+    const keys = writes.flatMap(
+      (write) => this.maps.set({ ...write, type: 'set', map, maxBytes }, index, session) ?? [],
+    );
+    return { answer: 'done', changes: keys.map((key) => ({ type: 'written', map, key })) };
+  }
+
   #open({ session, directory, ttlMs, after }: OpenCommand, index: number): Outcome {
     const former = [...this.sessions].filter(([, each]) => each.directory === directory);
     if (former.some(([, { openedAt }]) => openedAt > after)) return REFUSED;
     const ended = former.flatMap(([each]) => this.#end(each, index));
     this.sessions.set(session, { directory, openedAt: index, ttlMs, renewals: 0 });
-    return { answer: 'done', changes: [...ended, { type: 'renewed', session }] };
+    return afterEnd([...ended, { type: 'renewed', session }]);
   }
 
   #end(session: string, index: number): readonly StateChange[] {
     this.sessions.delete(session);
-    return [{ type: 'ended', session }, ...this.locks.removeSession(session, index)];
+    return [
+      { type: 'ended', session },
+      ...this.locks.removeSession(session, index),
+      ...this.maps.removeSession(session),
+    ];
   }
 }

@@ -1,4 +1,4 @@
-import type { SetCommand } from './commands.ts';
+import type { SetCommand, StateChange } from './commands.ts';
 
 /** A stored value. */
 export interface StoredValue {
@@ -6,12 +6,16 @@ export interface StoredValue {
   readonly json: string;
   /** The index of the entry that wrote it. */
   readonly version: number;
+  /** The value ends with this session. */
+  readonly session?: string;
 }
 
 interface StoredMap {
   /** The value that was written first is the first one. */
   readonly values: Map<string, StoredValue>;
   sizeBytes: number;
+  /** The keys that end with a session, in the same order. */
+  ephemeral?: Map<string, string>;
 }
 
 /** The replicated maps. */
@@ -30,12 +34,17 @@ export class Maps {
   set(
     { map: name, key, value, version, maxBytes }: SetCommand,
     index: number,
+    session?: string,
   ): readonly string[] | undefined {
     if (version !== undefined && version !== (this.get(name, key)?.version ?? 0)) return undefined;
     const map = this.#maps.get(name) ?? { values: new Map<string, StoredValue>(), sizeBytes: 0 };
     const changed = this.#delete(map, key) ? [key] : [];
     if (value !== undefined) {
-      this.#put(map, key, { json: JSON.stringify(value), version: index });
+      this.#put(map, key, {
+        json: JSON.stringify(value),
+        version: index,
+        ...(session !== undefined && { session }),
+      });
       if (changed.length === 0) changed.push(key);
     }
     // Finding the first key is slow after many were deleted.
@@ -48,6 +57,15 @@ export class Maps {
     if (map.values.size === 0) this.#maps.delete(name);
     else this.#maps.set(name, map);
     return changed;
+  }
+
+  /** @internal */
+  removeSession(session: string): readonly StateChange[] {
+    const ended = [...this.#maps].flatMap(([map, { ephemeral = [] }]) =>
+      [...ephemeral].flatMap(([key, owner]) => (owner === session ? { map, key } : [])),
+    );
+    for (const each of ended) this.set({ ...each, type: 'set' }, 0);
+    return ended.map((each) => ({ ...each, type: 'written' }));
   }
 
   /** Returns all values. Later changes do not affect the result. */
@@ -69,6 +87,7 @@ export class Maps {
 
   #put(map: StoredMap, key: string, value: StoredValue): void {
     map.values.set(key, value);
+    if (value.session !== undefined) (map.ephemeral ??= new Map()).set(key, value.session);
     map.sizeBytes += key.length + value.json.length;
   }
 
@@ -76,6 +95,7 @@ export class Maps {
     const value = map.values.get(key);
     if (value === undefined) return false;
     map.sizeBytes -= key.length + value.json.length;
+    map.ephemeral?.delete(key);
     return map.values.delete(key);
   }
 }

@@ -1,0 +1,88 @@
+/** Checks the parts of a transaction, and waits for what it needs. */
+import { RaftError } from '@pact-journal/raft-core';
+import { TIMEOUT_MS, waitFor } from '../calls/waiting.ts';
+import type { WaitingOptions } from '../calls/waiting.ts';
+import { checkInteger, checkNames, refuse } from '../checks.ts';
+import type { Group } from './group.ts';
+import { pause } from './leases.ts';
+import type { SessionKeeper } from './session-keeper.ts';
+import type { JsonValue, TransactCommand } from './state/commands.ts';
+
+/** A part of a transaction. With neither `value` nor `delete`, it is only a condition. */
+export interface MapChange<Value> {
+  readonly key: string;
+  readonly value?: Value;
+  readonly delete?: boolean;
+  /** The key must still have this version; 0 if there must be no value. */
+  readonly ifVersion?: number;
+}
+
+const LEVEL_POLL_MS = 50;
+
+export function checkKey(key: unknown): void {
+  if (typeof key !== 'string') refuse('key', `it must be a string, not a ${typeof key}`);
+}
+
+export const jsonOf = (value: unknown): string =>
+  (JSON.stringify(value) as string | undefined) ??
+  refuse('value', 'it must be a value that JSON can express; use delete to remove the old one');
+
+export function transactionOf(map: string, changes: readonly MapChange<unknown>[]): TransactCommand {
+  if (!(Array.isArray(changes) as boolean))
+    refuse('changes', 'it must be an array such as [{ key, value, ifVersion }]');
+  const keys = new Set<string>();
+  for (const change of changes) {
+    checkNames('a change of a transaction', change, {
+      key: true,
+      value: true,
+      delete: true,
+      ifVersion: true,
+    });
+    checkKey(change.key);
+    if (keys.has(change.key)) refuse('changes', `the key ${JSON.stringify(change.key)} occurs twice`);
+    keys.add(change.key);
+    if (change.ifVersion !== undefined) checkInteger('ifVersion', change.ifVersion, 0);
+    if ('value' in change) jsonOf(change.value);
+    if (
+      change.delete === true
+        ? 'value' in change
+        : (change.ifVersion === undefined && !('value' in change)) || (change.delete ?? false) !== false
+    )
+      refuse(
+        'changes',
+        `the key ${JSON.stringify(change.key)} needs either a value, delete: true, or only ifVersion`,
+      );
+  }
+  return {
+    type: 'transact',
+    map,
+    versions: changes.flatMap(({ key, ifVersion }) =>
+      ifVersion === undefined ? [] : [[key, ifVersion] as const],
+    ),
+    writes: changes
+      .filter((each) => each.delete === true || 'value' in each)
+      .map(({ key, value }) => ({ key, value: value as JsonValue })),
+  };
+}
+
+/** Resolves when all members know transactions. With `sessions`, also returns the session of this process. */
+export async function prepareTransaction(
+  group: Group,
+  sessions: SessionKeeper | undefined,
+  options: WaitingOptions,
+): Promise<Pick<TransactCommand, 'session'>> {
+  const limit = AbortSignal.timeout(TIMEOUT_MS);
+  const why = (): string =>
+    `${group.state.level < 2 ? 'transactions and ephemeral keys need version 0.9 on all members' : 'waiting for a session'}; ${group.explain()}`;
+  const prepare = async (): Promise<Pick<TransactCommand, 'session'>> => {
+    while (group.state.level < 2 && options.signal?.aborted !== true) {
+      await group.catchUp({ signal: limit });
+      if (group.state.level < 2) await pause(group, LEVEL_POLL_MS);
+    }
+    sessions?.leases.stopping.throwIfAborted();
+    return { session: (await sessions?.get(limit))?.name };
+  };
+  return await waitFor(prepare(), options, why).catch((error: unknown) => {
+    throw limit.aborted ? new RaftError('notCommitted', why()) : error;
+  });
+}
