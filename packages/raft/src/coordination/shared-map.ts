@@ -31,7 +31,7 @@ export interface SetOptions extends WaitingOptions {
    * the write needs no lock.
    */
   readonly lock?: HeldLock | null | undefined;
-  /** The group deletes the key when this process stops or loses its session. A later write without this option keeps it. */
+  /** The group deletes the key when this process stops or loses its session. A later write without this option makes it permanent. */
   readonly ephemeral?: boolean;
 }
 

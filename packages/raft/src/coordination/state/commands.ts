@@ -9,12 +9,13 @@ export type JsonValue =
 
 /** A {@link JsonValue}, or an interface whose fields JSON can express. */
 export type JsonShape<Value> =
-  | JsonValue
-  | (object & {
-      readonly [Name in keyof Value]: Value[Name] extends (...args: never) => unknown
-        ? never
-        : JsonShape<Value[Name]> | undefined;
-    });
+  JsonValue | (object & { readonly [Name in keyof Value]: JsonField<Value[Name]> });
+
+type JsonField<Value> = Value extends JsonValue | undefined
+  ? Value
+  : Value extends (...args: never) => unknown
+    ? never
+    : JsonShape<Value>;
 
 /** The version of the rules. A group begins at level 0, where the state ignores the fields of later levels. */
 export const LEVEL_NEWEST = 2;
