@@ -40,7 +40,7 @@ const SYSTEM_ELSEWHERE = [
   'apps/examples/test/kv',
   'packages/journal-cli/test/{cluster,emergency,endpoints,fields-at-boot,files,import-sequences,new-names}',
   'packages/journal-cli/test/{effect,forms,promote,queries,questions,quick,site,storm,terminal}',
-  'packages/raft/test/{readme,start-raft}',
+  'packages/raft/test/{equal-members,readme,start-raft}',
   'packages/raft-core/test/sim/mutants',
   'packages/rpc-server/test/through-workers',
   'packages/site-config/test/random-sites',

@@ -20,6 +20,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { capture, pinnedNode, root, workspaceEnv } from '../lib/workspace.mjs';
 import { Background } from './background.ts';
+import { writeMachines } from './machines.ts';
 import { startRegistry } from './registry.mjs';
 import { PUBLISHED, manifestIn, publishPackages, stagePackages } from './stage.mjs';
 
@@ -310,6 +311,7 @@ export async function dryRun() {
   checkLinks(project);
   await buildTrace(project);
   const examples = writeExamples(project);
+  writeMachines(join(project, 'machines'));
   checkTypes(project, background);
   const all = nodes();
   for (const [major, node] of Object.entries(all)) {
@@ -323,6 +325,7 @@ export async function dryRun() {
   check('Jest loads each entry point', all[24], jest, { cwd: project });
   const vitest = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', 'vitest.test.mjs'];
   check('vitest loads each entry point', all[24], vitest, { cwd: project });
+  for (const [major, node] of Object.entries(all)) checkOn(major, node, ['machines/node.test.cjs'], project);
   if (all[20] !== undefined && addZstdBinary(project))
     checkOn('20 with zstd-napi', all[20], ['jobs.mjs'], project);
 

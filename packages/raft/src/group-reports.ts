@@ -27,6 +27,21 @@ export class OutageReport {
   }
 }
 
+/** Reports each member whose state differs from this one. */
+export function reportDifferences(
+  node: Pick<RaftNode<unknown>, 'id' | 'on'>,
+  isCertain: boolean,
+  warn: (message: string) => void,
+): void {
+  const repair = 'stop the member that is wrong, move its data away, and start it again';
+  const doubt = isCertain
+    ? ''
+    : '; if equal states can have different snapshots, add the method stateDigest instead';
+  node.on('stateDiffers', ({ member, index }) => {
+    warn(`the state of member ${member} differs from member ${node.id} at entry ${index}: ${repair}${doubt}`);
+  });
+}
+
 /** Reports each new member, and a group that cannot lose any of its two voters. */
 export function reportMembers(
   node: Pick<RaftNode<unknown>, 'id' | 'on' | 'status'>,

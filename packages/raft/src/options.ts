@@ -141,6 +141,8 @@ export function checkOptions<Result>(options: StartRaftOptions<Result>): Checked
   for (const method of ['apply', 'snapshot', 'restore'] as const)
     if (typeof (stateMachine as Partial<typeof stateMachine> | undefined)?.[method] !== 'function')
       refuse('stateMachine', `it needs an object with the method ${method}`);
+  if (checkInteger('stateMachine.machineVersion', stateMachine.machineVersion ?? 0, 0) >= 2 ** 32)
+    refuse('stateMachine.machineVersion', 'it must be below 2^32');
   const conflict = Object.keys(OWN_NODE_OPTIONS).find((name) => name in nodeOptions);
   if (conflict !== undefined) refuse(`nodeOptions.${conflict}`, 'remove it, because startRaft sets it');
   if (!(removeLostAfterMs > 0)) refuse('removeLostAfterMs', 'it must be more than 0 milliseconds');

@@ -22,6 +22,8 @@ type Sections = Parameters<StateMachine<unknown>['restore']>[0];
 /** Processes that are remembered. A proposal is repeated for less than a minute, so a group never needs as many. */
 const SENDERS_MAX = 1000;
 const SECTION = 'raft/senders';
+/** The group's version is the `answered` of this sender. Its proposals have the number 0, so no machine gets them. */
+const VERSION_SENDER = 'raft/version';
 const NEWLINE = 10;
 const HEADER_BYTES_MAX = 80;
 const encoder = new TextEncoder();
@@ -34,6 +36,11 @@ export function encodeProposal(
 ): Uint8Array {
   const header = `${sender} ${number} ${answered}\n`;
   return typeof data === 'string' ? Buffer.from(header + data) : Buffer.concat([Buffer.from(header), data]);
+}
+
+/** Returns the entry that raises the version of the state machine. */
+export function encodeVersion(version: number): Uint8Array {
+  return encodeProposal({ sender: VERSION_SENDER, number: 0, answered: version }, '');
 }
 
 /** Returns undefined for an entry without a number. */
@@ -57,6 +64,8 @@ async function* copies(records: AsyncIterable<Uint8Array>): AsyncIterable<Uint8A
  * leader has changed.
  */
 export class ProposalFilter<Result> implements StateMachine<Result | undefined> {
+  readonly machineVersion: number;
+  readonly stateDigest?: () => string;
   readonly #machine: StateMachine<Result>;
   readonly #onApplied: (proposal: ProposalNumber, entry: Entry, result: Result) => void;
   readonly #onRestored: () => void;
@@ -71,6 +80,13 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
     this.#machine = machine;
     this.#onApplied = onApplied;
     this.#onRestored = onRestored;
+    this.machineVersion = machine.machineVersion ?? 0;
+    if (typeof machine.stateDigest === 'function') this.stateDigest = machine.stateDigest.bind(machine);
+  }
+
+  /** The version of the state machine that is in effect. */
+  get version(): number {
+    return this.#senders.get(VERSION_SENDER)?.answered ?? 0;
   }
 
   blockingMs(entry: Entry): number {
@@ -107,11 +123,17 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
 
   apply(entries: readonly Entry[]): readonly (Result | undefined)[] {
     const proposals = entries.map((entry) => decodeProposal(entry.data));
+    // All entries of a call have the same version.
+    if (entries.length > 1 && proposals.some((proposal) => proposal?.sender === VERSION_SENDER))
+      return entries.flatMap((entry) => this.apply([entry]));
     const isNew = proposals.map((proposal) => proposal === undefined || this.#accept(proposal));
     const passed = entries.flatMap((entry, at) =>
       isNew[at] === true ? [{ ...entry, data: proposals[at]?.data ?? entry.data }] : [],
     );
-    const results = passed.length === 0 ? [] : this.#machine.apply(passed);
+    const results =
+      passed.length === 0
+        ? []
+        : this.#machine.apply(passed, this.machineVersion > 0 ? this.version : undefined);
     // The node reports it as a fatal error.
     if (!Array.isArray(results) || results.length !== passed.length) return results;
     let next = 0;
@@ -151,16 +173,26 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
   async #readSenders(lines: AsyncIterable<Uint8Array>): Promise<void> {
     for await (const line of lines) {
       const [sender, answered, applied] = JSON.parse(decoder.decode(line)) as [string, number, number[]];
+      if (sender === VERSION_SENDER) this.#checkVersion(answered);
       this.#senders.set(sender, { answered, applied: new Set(applied) });
     }
   }
 
+  #checkVersion(version: number): void {
+    if (version <= this.machineVersion) return;
+    throw new Error(
+      `the group uses machineVersion ${version}, but this member has ${this.machineVersion}: upgrade it`,
+    );
+  }
+
   /** Returns false if the proposal was applied before. */
   #accept({ sender: name, number, answered }: ProposalNumber): boolean {
+    if (name === VERSION_SENDER) this.#checkVersion(answered);
     const sender = this.#senders.get(name) ?? { answered: 0, applied: new Set<number>() };
     this.#senders.delete(name);
     this.#senders.set(name, sender);
-    const [oldest] = this.#senders.size > SENDERS_MAX ? this.#senders.keys() : [];
+    const [first, second] = this.#senders.size > SENDERS_MAX ? this.#senders.keys() : [];
+    const oldest = first === VERSION_SENDER ? second : first;
     if (oldest !== undefined) this.#senders.delete(oldest);
     const isNew = number > sender.answered && !sender.applied.has(number);
     if (isNew) sender.applied.add(number);

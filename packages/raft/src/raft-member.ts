@@ -17,6 +17,8 @@ export interface RaftMemberParts<Result> {
   /** Ends everything besides the node. */
   readonly close: () => void;
   /** @internal */
+  readonly version: () => number;
+  /** @internal */
   readonly catchUp: (options: WaitingOptions) => Promise<LogIndex>;
   /** Removes this member from the group. Gives up if the signal aborts. @internal */
   readonly leave: (signal: AbortSignal | undefined) => Promise<void>;
@@ -34,6 +36,11 @@ export class RaftMember<Result> {
   constructor(parts: RaftMemberParts<Result>) {
     this.node = parts.node;
     this.#parts = parts;
+  }
+
+  /** The version of the state machine that is in effect on this member. Check it before you propose a new kind of command. */
+  get machineVersion(): number {
+    return this.#parts.version();
   }
 
   /**

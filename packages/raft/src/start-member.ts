@@ -3,14 +3,15 @@ import type { LogIndex, LogStore, NodeId, RaftNode } from '@pact-journal/raft-co
 import { ProposalQueue } from './calls/proposal-queue.ts';
 import { SharedReads } from './calls/shared-reads.ts';
 import { GroupMembership } from './group-membership.ts';
-import { OutageReport, reportMembers } from './group-reports.ts';
+import { OutageReport, reportDifferences, reportMembers } from './group-reports.ts';
 import { leaveGroup } from './leave-group.ts';
 import { answerCall, askToJoin, askToLeave, forwardProposals } from './member-calls.ts';
 import { explainMissingLeader, Refusals } from './missing-leader.ts';
 import { checkOptions } from './options.ts';
 import type { StartRaftOptions } from './options.ts';
-import { ProposalFilter } from './proposal-filter.ts';
+import { encodeVersion, ProposalFilter } from './proposal-filter.ts';
 import { RaftMember } from './raft-member.ts';
+import { raiseVersion } from './raise-version.ts';
 import { startNode } from './start-node.ts';
 
 /** A running member, with the parts that programs do not see. */
@@ -46,7 +47,7 @@ export const STOP_PATIENCE_MS = 1_000;
 export async function startMember<Result>(
   options: StartRaftOptions<Result>,
   clients?: ClientHooks,
-  level = 0,
+  level?: number,
 ): Promise<StartedMember<Result>> {
   const checked = checkOptions(options);
   const { id, own, members, removeLostAfterMs, warn } = checked;
@@ -67,7 +68,14 @@ export async function startMember<Result>(
       if (started.node === undefined) throw new RaftError('notCommitted', `member ${id} has not started yet`);
       return await (clients?.answer(from, data) ?? answerCall(started.node, from, data, proposeHere));
     },
-    features: { level, holds: false, refusal: () => undefined },
+    features: {
+      level: level ?? filter.machineVersion,
+      holds: false,
+      refusal: (peer, { level: theirs = 0 }) =>
+        theirs < filter.version
+          ? `the group uses machineVersion ${filter.version}, but member ${peer} has ${theirs}: upgrade it`
+          : undefined,
+    },
     onEvent: (event) => refusals.observe(event),
   });
   const explain = (): string => {
@@ -102,6 +110,7 @@ export async function startMember<Result>(
     queue.repeat();
   });
   reportMembers(node, members, warn);
+  reportDifferences(node, filter.stateDigest !== undefined || clients !== undefined, warn);
   const membership = new GroupMembership({
     node,
     members,
@@ -114,6 +123,7 @@ export async function startMember<Result>(
     node,
     propose: (data, timeoutMs, wait) => queue.propose(data, { ...wait, timeoutMs }),
     explain,
+    version: () => filter.version,
     close: () => clearInterval(timer),
     catchUp: (wait) => reads.catchUp(wait),
     leave: async (signal) => {
@@ -128,6 +138,15 @@ export async function startMember<Result>(
     },
   });
   const levelOf = (peer: NodeId): number => transport.stats(peer)?.features?.level ?? 0;
+  raiseVersion({
+    node,
+    levelOf,
+    current: () => filter.version,
+    newest: filter.machineVersion,
+    propose: (version) => node.propose(encodeVersion(version)),
+    onWait: (names) =>
+      warn(`machineVersion ${filter.machineVersion} is not in effect yet: upgrade, start or remove ${names}`),
+  });
   return { member, queue, reads, log, filter, deliver, levelOf, explain, warn };
 }
 

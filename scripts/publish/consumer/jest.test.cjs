@@ -4,3 +4,8 @@ const { expect, test } = require('@jest/globals');
 test.each(require('./entries.json'))('%s', (path) => {
   expect(Object.keys(require(path))).not.toHaveLength(0);
 });
+
+require('./machines/cases.cjs')(
+  (name, run) => test(name, run, 60_000),
+  require('@pact-journal/raft-core/testing'),
+);

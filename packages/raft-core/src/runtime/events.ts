@@ -20,6 +20,11 @@ export interface RaftEvents {
   /** A snapshot from another member has replaced the local state. */
   snapshotInstalled: { readonly snapshot: StoredSnapshot };
   /**
+   * Another member has a different state than this node after the same entries. Emitted once until they are equal again.
+   * Only nodes with a listener compare their states: after a start or an election, and every 60 election timeouts.
+   */
+  stateDiffers: { readonly member: NodeId; readonly index: LogIndex };
+  /**
    * This instance has stopped because of an error. Emitted once, after the `roleChange` of a leader. Without a
    * listener, the error is thrown as an uncaught exception, which ends the process.
    */

@@ -199,9 +199,19 @@ export interface SnapshotStore {
 export interface StateMachine<Result> {
   /**
    * Applies committed entries in order and returns one result per entry. Gets only entries of type `normal` with data.
-   * If it throws, the node stops.
+   * If it throws, the node stops. `version` is the group's version at these entries: see `machineVersion`.
    */
-  apply(entries: readonly Entry[]): readonly Result[];
+  apply(entries: readonly Entry[], version?: number): readonly Result[];
+  /**
+   * The newest version of its rules that this machine can apply, an integer. Default 0. With `startRaft`, it takes effect
+   * when all members have it, at the same entry on each. A plain `RaftNode` passes no version to `apply`.
+   */
+  readonly machineVersion?: number;
+  /**
+   * Returns a text that is equal exactly if the states are equal, for example a checksum. Members then compare it instead
+   * of the records of `snapshot`. It blocks the node while it runs.
+   */
+  stateDigest?(): string;
   /**
    * Returns for how many ms an entry can block the members while they apply it, or 0 for an ordinary entry. It is called when the node
    * appends the entry. For this time, no election begins, not even after a crash of the leader. Must be cheap, and must not throw.

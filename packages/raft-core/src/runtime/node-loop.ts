@@ -22,6 +22,7 @@ import { AppendWorker } from './storage/append-worker.ts';
 import { ApplyWorker } from './storage/apply-worker.ts';
 import { isRaftError, NotLeaderError, type RaftError } from './errors.ts';
 import { RaftEventEmitter } from './events.ts';
+import { StateComparison } from './comparison/state-comparison.ts';
 import { createCore } from './create-core.ts';
 import { applyConfChange, installSnapshot } from './membership/group-changes.ts';
 import { Inbox } from './peers/inbox.ts';
@@ -73,6 +74,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   groupId: string;
   readonly #onFatal: (error: RaftError) => void;
   readonly #slowEntries: SlowEntries;
+  readonly #comparison: StateComparison<Result>;
   #ticker: Ticker | undefined;
   #durable: Message[] = [];
   /** An offer from before this node participated. The leader would repeat it only after `snapshotTimeoutMs`. */
@@ -163,6 +165,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       onEmpty: (entry) => {
         this.proposals.appliedOther(entry);
         this.membership.othersApplied([entry]);
+        this.#comparison.reached(entry.index);
       },
       onConfChange: (entry) => applyConfChange(this, entry),
       onApplied: (fromIndex, toIndex, bytes) => {
@@ -175,6 +178,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
       },
     });
     this.handshake = createHandshake(this, recovered);
+    this.#comparison = new StateComparison(this);
   }
 
   get running(): boolean {
@@ -376,6 +380,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     if (this.transfer.expire(now)) this.core.transferLeader(this.options.id);
     this.appendWorker.flushHint();
     if (this.leadership.role === 'leader') this.leaderTasks.tick();
+    this.#comparison.tick();
   }
 
   #stepAll(): void {
@@ -383,6 +388,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.#durable = [];
     for (const message of durable) this.#step(message);
     for (const message of this.inbox.take()) {
+      if (this.#comparison.receive(message)) continue;
       const isSnapshot = message.type === 'MsgSnap';
       if (!this.handshake.admit(message)) {
         if (isSnapshot && !this.handshake.participates) this.#earlySnapshot = message;

@@ -13,6 +13,8 @@ export { MemorySnapshotStore } from './memory-snapshot-store.ts';
 export type { MemorySnapshotStoreOptions } from './memory-snapshot-store.ts';
 export { MemoryTransport } from './memory-transport.ts';
 export type { MemoryFabric } from './memory-transport.ts';
+export type { SimulationOptions } from './simulation/options.ts';
+export { simulateStateMachine } from './simulation/simulate.ts';
 export { testSnapshotStore } from './snapshot-store-suite.ts';
 export type { SnapshotStoreFixture } from './snapshot-store-suite.ts';
 export { testStateMachine } from './state-machine-suite.ts';

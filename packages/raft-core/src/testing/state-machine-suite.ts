@@ -68,6 +68,9 @@ export function testStateMachine<Result>(
       const machine = create();
       ensureEqual(machine.apply([]).length, 0, 'results for no entries');
       ensureEqual(machine.apply(entries).length, entries.length, 'number of results');
+      // With 0, the node restores a snapshot, which is always safe.
+      const index = machine.appliedIndexOnDisk?.() ?? 0;
+      if (index !== 0) ensureEqual(index, entries.length, 'appliedIndexOnDisk after the entries');
     }),
 
     it('the same entries in batches of any size give the same results and the same snapshot', () => {

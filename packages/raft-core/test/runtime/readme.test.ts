@@ -7,7 +7,7 @@ import { expect, it } from 'vitest';
 const packageRoot = join(import.meta.dirname, '..', '..');
 
 const readme = readFileSync(join(packageRoot, 'README.md'), 'utf8');
-const [first = '', stateMachine = '', coreLoop = ''] = [
+const [first = '', stateMachine = '', simulation = '', coreLoop = ''] = [
   ...readme.matchAll(/```ts\n(import[\s\S]*?)\n```/g),
 ].map(([, example]) => example);
 
@@ -38,6 +38,11 @@ it("the README's state machine refuses invalid commands, and passes the conforma
     { total: 5 },
     { refused: 'expected "NAME AMOUNT", not "no JSON"' },
   ]);
+});
+
+it("the README's simulation is short, and passes", async () => {
+  expect(simulation.split('\n').length).toBeLessThanOrEqual(20);
+  expect(await outputOf(simulation)).toContain('pass 1');
 });
 
 it("the README's loop around the core replicates an entry", async () => {

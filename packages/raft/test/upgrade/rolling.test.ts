@@ -6,6 +6,7 @@ import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import type * as present from '../../src/index.ts';
 import type { CoordinationClient } from '../../src/index.ts';
 import { freeAddresses, LocalGroup } from '../local-group.ts';
+import { ownGroup, Versions } from '../own-group.ts';
 
 const built = join(process.env['PACT_RELEASE_DIRECTORY'] ?? '', 'packages/raft/dist/index.js');
 const loadRelease = async (): Promise<typeof present> =>
@@ -86,4 +87,19 @@ it('members and clients of both versions have the same state during and after a 
   await brief.stop();
   expect(await work()).toBe('fenced');
   expect(group.errors).toEqual([]);
+  expect(group.warnings.join()).not.toContain('differs');
+});
+
+it('a state machine gets its version after a rolling upgrade, and the release is then refused', async () => {
+  const [{ start, states, warnings }, release] = [await ownGroup(), await loadRelease()];
+  await Promise.all([1, 2, 3].map(async (id) => (await start(id, new Versions(), release)).propose('x')));
+  for (const id of [1, 2]) await (await start(id, new Versions(1))).propose('x');
+  expect(await states()).toEqual(['00000', '00000', '00000']);
+  const last = await start(3, new Versions(1));
+  await expect.poll(() => last.machineVersion, { timeout: 30_000 }).toBe(1);
+  await last.propose('x');
+  expect(await states()).toEqual(['000001', '000001', '000001']);
+  expect(warnings()).not.toContain('differs');
+  await start(3, new Versions(), release);
+  await expect.poll(warnings, { timeout: 30_000 }).toContain('uses machineVersion 1, but member 3 has 0');
 });

@@ -4,7 +4,7 @@ import type { NodeParts } from '../node-parts.ts';
 import type { Recovered } from '../storage/recovery.ts';
 import { isTemporary } from '../refusal.ts';
 import { MemberHandshake } from './member-handshake.ts';
-import { bootstrapGroup, skipLostEntries } from './own-snapshots.ts';
+import { bootstrapGroup, copyFirstSnapshot, skipLostEntries } from './own-snapshots.ts';
 import { memberAddressChanged, ownAddressChange, ownMember } from './address-changes.ts';
 
 /** Creates the handshake of a node. */
@@ -50,6 +50,8 @@ export function createHandshake<Result>(loop: NodeParts<Result>, recovered: Reco
       dismissDataLoss: () => loop.core.dismissDataLoss(),
       reportMemberDataLoss: (peer, last) => loop.core.reportMemberDataLoss(peer, last.index),
       bootstrap: (groupId) => bootstrapGroup(loop, groupId),
+      initial: recovered.initial,
+      copyFirstSnapshot: (from) => copyFirstSnapshot(loop, from),
       skipLostEntries: (highestTerm, onEnd) => skipLostEntries(loop, highestTerm, onEnd),
       replaced: (by) => {
         // No snapshot is possible yet. As with a full disk, the other members report it again after a restart.

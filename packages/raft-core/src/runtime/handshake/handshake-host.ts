@@ -1,4 +1,5 @@
 import type { EntryId, Message, NodeId, Term } from '../../core/types.ts';
+import type { InitialState } from '../comparison/initial-states.ts';
 import type { Member } from '../interfaces.ts';
 import type { Hello } from './hello.ts';
 
@@ -10,6 +11,10 @@ export type LocalReport = Omit<
 
 /** What the handshake needs from the node. */
 export interface HandshakeHost {
+  /** See `Recovered.initial`. */
+  readonly initial: InitialState | undefined;
+  /** Joins a new group with the first snapshot of another member. */
+  copyFirstSnapshot(from: NodeId): void;
   readonly id: NodeId;
   /** Ticks that a restarted node waits for answers. */
   readonly electionTicks: number;

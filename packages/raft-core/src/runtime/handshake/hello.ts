@@ -1,4 +1,5 @@
 import type { ConfState, EntryId, LogIndex, NodeId, Term } from '../../core/types.ts';
+import type { InitialState } from '../comparison/initial-states.ts';
 import type { Member } from '../interfaces.ts';
 
 /** The group id of data from versions without group ids. It matches every group. */
@@ -37,6 +38,8 @@ export interface Hello {
   readonly acceptsLoss?: boolean;
   /** True if the loss was accepted on the sender. The voter with the newest log then skips the lost indexes and terms. */
   readonly requestsSkip?: boolean;
+  /** The data that the sender brings into a new group. Older versions omit it. */
+  readonly initial?: InitialState | undefined;
 }
 
 const encoder = new TextEncoder();

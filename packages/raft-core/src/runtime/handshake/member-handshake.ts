@@ -25,6 +25,8 @@
  */
 import { createMessage } from '../../core/message.ts';
 import type { ConfState, EntryId, Message, NodeId, Term } from '../../core/types.ts';
+import { findSource } from '../comparison/initial-states.ts';
+import type { InitialState } from '../comparison/initial-states.ts';
 import { AcceptedLoss } from './accepted-loss.ts';
 import type { HandshakeHost } from './handshake-host.ts';
 import { canHold, decodeHello, encodeHello, reaches, replaces, sameGroup, UNNAMED_GROUP } from './hello.ts';
@@ -58,6 +60,7 @@ export class MemberHandshake {
   readonly #new = new Set<NodeId>();
   /** The `run` of members that belonged to no group when they sent a request. */
   readonly #newRuns = new Map<NodeId, string>();
+  readonly #initial = new Map<NodeId, InitialState>();
   readonly #seenTerms = new Map<NodeId, Term>();
   /** True if this process started with data from a backup. A new member has data only after it has joined. */
   readonly #isRestored: boolean;
@@ -74,6 +77,7 @@ export class MemberHandshake {
 
   constructor(host: HandshakeHost, hasLostData: boolean, replacedBy: readonly NodeId[] = []) {
     this.#host = host;
+    if (host.initial !== undefined) this.#initial.set(host.id, host.initial);
     this.#loss = new AcceptedLoss(host);
     for (const id of replacedBy) this.#replacedBy.add(id);
     const { groupId, confState, last } = host.localReport();
@@ -195,6 +199,7 @@ export class MemberHandshake {
     const isAnswer = type === 'MsgHelloResp';
     if (isAnswer && other.run !== this.#host.run) return;
     this.#known.set(from, other);
+    if (other.initial !== undefined) this.#initial.set(from, other.initial);
     if (isAnswer) this.#answered.add(from);
     if (other.groupId === '') this.#new.add(from);
     if (!isAnswer && this.#waiting === 'bootstrapping') {
@@ -243,6 +248,12 @@ export class MemberHandshake {
   /** Called if the disk was full. The next tick tries again. */
   bootstrapFailed(): void {
     this.#bootstrapFrom = undefined;
+  }
+
+  /** The next tick tries again. If the group has begun meanwhile, its leader sends the data. */
+  copyFailed(): void {
+    this.#new.clear();
+    this.bootstrapFailed();
   }
 
   /** Called when the group was bootstrapped on this node, or joined through the leader's snapshot. */
@@ -312,10 +323,16 @@ export class MemberHandshake {
       this.#tryBootstrapRestored(present);
       return;
     }
+    const source = findSource(
+      founders.filter((each) => each === id || present.includes(each)),
+      this.#initial,
+    );
     if (!present.every((other) => this.#isNew(other))) return;
     const groupId = others.map((other) => this.#known.get(other)?.groupId ?? '').find((name) => name !== '');
-    if (groupId === undefined && present.some((other) => other < id)) return;
-    this.#bootstrap(groupId);
+    if (groupId === undefined && id !== (source ?? Math.min(id, ...present))) return;
+    if (source === undefined || this.#host.initial !== null) return this.#bootstrap(groupId);
+    this.#bootstrapFrom = this.#host.localReport().last;
+    this.#host.copyFirstSnapshot(source);
   }
 
   /**
@@ -471,6 +488,7 @@ export class MemberHandshake {
       ...(moved === undefined ? {} : { moved }),
       ...(foundedWith === undefined ? {} : { foundedWith }),
       ...this.#loss.report,
+      initial: this.#host.initial,
       founders: this.#waiting === 'bootstrapping' ? this.#host.founders : [],
       contradicts: this.#conflicts(to),
       vouches: this.#waiting === undefined || this.#waiting === 'starting',

@@ -2,12 +2,12 @@
 import { toLogIndex, toTerm } from '../../core/ids.ts';
 import { createMessage } from '../../core/message.ts';
 import { NO_NODE } from '../../core/types.ts';
-import type { Snapshot, Term } from '../../core/types.ts';
+import type { NodeId, Snapshot, Term } from '../../core/types.ts';
 import { RaftError } from '../errors.ts';
 import type { SnapshotMeta, StoredSnapshot } from '../interfaces.ts';
 import type { NodeParts } from '../node-parts.ts';
 import { isTemporary } from '../refusal.ts';
-import { bootstrapMeta } from '../storage/recovery.ts';
+import { bootstrapMeta, FOUNDING } from '../storage/recovery.ts';
 import { replacingGroup } from './hello.ts';
 
 /** A recovery skips at least this many, whatever the clock shows. */
@@ -35,6 +35,22 @@ export function bootstrapGroup<Result>(loop: NodeParts<Result>, existingId: stri
     if (stored === undefined) loop.handshake.bootstrapFailed();
     else if (restored === undefined) install(loop, stored);
     else loop.joined(groupId);
+  });
+}
+
+/** See `HandshakeHost.copyFirstSnapshot`. Stopping the transport ends the transfer. */
+export function copyFirstSnapshot<Result>(loop: NodeParts<Result>, from: NodeId): void {
+  const { transport, snapshotStore } = loop.options;
+  const { signal } = new AbortController();
+  loop.appendWorker.enqueueJob(async () => {
+    try {
+      const { stored, source } = await transport.fetchSnapshot(from, FOUNDING.index, FOUNDING.term, signal);
+      await snapshotStore.receive(stored, source, signal);
+      loop.call(() => install(loop, stored));
+    } catch (error) {
+      loop.events.emit('snapshotTransfer', { from, index: FOUNDING.index, phase: 'failed', error });
+      loop.call(() => loop.handshake.copyFailed());
+    }
   });
 }
 

@@ -1,6 +1,8 @@
 import { toLogIndex, toTerm } from '../../core/ids.ts';
 import { NO_NODE } from '../../core/types.ts';
 import type { ConfState, NodeId, HardState, LogIndex, Term } from '../../core/types.ts';
+import { readInitialState } from '../comparison/initial-states.ts';
+import type { InitialState } from '../comparison/initial-states.ts';
 import { RaftError } from '../errors.ts';
 import type { LogStore, LogStoreState, Member, SnapshotMeta, StoredSnapshot } from '../interfaces.ts';
 import { reaches, UNNAMED_GROUP } from '../handshake/hello.ts';
@@ -23,6 +25,8 @@ export interface Recovered {
   readonly hasLostData: boolean;
   /** See `SnapshotMeta.replacedBy`. */
   readonly replacedBy: readonly NodeId[];
+  /** The data that this node brings into a new group. Undefined if it has entries. */
+  readonly initial?: InitialState;
 }
 
 const NO_MEMBERS: ConfState = {
@@ -33,7 +37,7 @@ const NO_MEMBERS: ConfState = {
   autoLeave: false,
 };
 /** All initial members start with the same snapshot at this position. */
-const FOUNDING = { index: toLogIndex(1), term: toTerm(1) };
+export const FOUNDING = { index: toLogIndex(1), term: toTerm(1) };
 
 /** Returns the metadata of a new group's first snapshot. It is the same on all initial members. */
 export function bootstrapMeta({ members, learners = [] }: Bootstrap, groupId: string): SnapshotMeta {
@@ -56,6 +60,14 @@ export function bootstrapMeta({ members, learners = [] }: Bootstrap, groupId: st
  * | commit index beyond the end        | any             | entries were lost                     | fail with `damaged`     |
  */
 export async function recover<Result>(options: ResolvedNodeOptions<Result>): Promise<Recovered> {
+  const recovered = await openStores(options);
+  const { bootstrap, logStore, stateMachine } = options;
+  const hasEntries = Math.max(logStore.lastIndex(), recovered.indexOnDisk) > FOUNDING.index;
+  if (hasEntries || (bootstrap?.members.length ?? 0) < 2) return recovered;
+  return { ...recovered, initial: await readInitialState(stateMachine) };
+}
+
+async function openStores<Result>(options: ResolvedNodeOptions<Result>): Promise<Recovered> {
   const log = await options.logStore.open();
   const snapshot = await options.snapshotStore.open();
   if (snapshot === undefined) {

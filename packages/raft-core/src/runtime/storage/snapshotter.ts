@@ -109,6 +109,11 @@ export class Snapshotter {
     this.#reset();
   }
 
+  /** Starts `work` at once, unless a snapshot is being saved or installed. Those then wait for it. */
+  runIfIdle(work: () => Promise<void>): void {
+    if (this.#busy === undefined && !this.#stopped) this.#occupy(work());
+  }
+
   /** Saves the current state with the given metadata. */
   async saveAs(meta: SnapshotMeta): Promise<StoredSnapshot> {
     let saved: StoredSnapshot | undefined;

@@ -1,0 +1,145 @@
+/**
+ * Compares the states of running members. At each empty entry, all members summarize their state and send the summary to
+ * each other. A new leader appends such an entry, and a member asks for one after its start and at intervals.
+ *
+ * The notes travel in a `MsgHelloResp`. Earlier releases ignore both them and the empty entries.
+ */
+import { isRaftCoreError } from '../../core/errors.ts';
+import { createMessage } from '../../core/message.ts';
+import type { LogIndex, Message, NodeId } from '../../core/types.ts';
+import { isRaftError } from '../errors.ts';
+import type { NodeParts } from '../node-parts.ts';
+import { differ, summarize } from './digest.ts';
+import type { MachineSummary } from './digest.ts';
+
+/** Without a summary, it asks the leader for an empty entry. */
+interface Note {
+  readonly index: LogIndex;
+  readonly summary?: MachineSummary;
+}
+
+const PREFIX = 'state ';
+const INTERVAL_ELECTIONS = 60;
+/** The interval is at least this many times as long as a summary takes. */
+const IDLE_FACTOR = 100;
+
+export class StateComparison<Result> {
+  readonly #loop: NodeParts<Result>;
+  /** The newest summary of each member. */
+  readonly #notes = new Map<NodeId, Note>();
+  readonly #differing = new Set<NodeId>();
+  readonly #electionMs: number;
+  /** Entries up to this one are from before the start. */
+  readonly #startIndex: LogIndex;
+  #intervalMs: number;
+  #waitMs: number;
+  #waitingSince: number;
+  #appendedAt = -Infinity;
+  #isSummarizing = false;
+
+  constructor(loop: NodeParts<Result>) {
+    const { electionTicks, tickIntervalMs, logStore, clock } = loop.options;
+    this.#loop = loop;
+    this.#waitMs = this.#electionMs = electionTicks * tickIntervalMs;
+    this.#intervalMs = INTERVAL_ELECTIONS * this.#electionMs;
+    this.#startIndex = logStore.lastIndex();
+    this.#waitingSince = clock.now();
+    loop.events.on('snapshotInstalled', () => void (this.#waitMs = this.#electionMs));
+  }
+
+  get #isEnabled(): boolean {
+    return this.#loop.events.has('stateDiffers') && this.#loop.directory.list().length > 1;
+  }
+
+  tick(): void {
+    if (!this.#isEnabled) return;
+    const { options, leadership } = this.#loop;
+    const now = options.clock.now();
+    if (leadership.leaderId === 0 || this.#isSummarizing) this.#waitingSince = now;
+    if (now - this.#waitingSince < this.#waitMs) return;
+    this.#waitingSince = now;
+    this.#waitMs = Math.min(2 * this.#waitMs, this.#intervalMs);
+    this.#send(leadership.leaderId, { index: this.#startIndex });
+  }
+
+  /** Call it while the state machine contains exactly the entries before an empty one. */
+  reached(index: LogIndex): void {
+    const loop = this.#loop;
+    if (!this.#isEnabled || index <= this.#startIndex || loop.applyWorker.isReplaying) return;
+    const { clock, stateMachine } = loop.options;
+    const pause = async (): Promise<void> => {
+      await new Promise<void>((resolve) => clock.defer(resolve));
+      if (!loop.running) throw new Error('the node has stopped');
+    };
+    loop.snapshotter.runIfIdle(async () => {
+      const startedAt = clock.now();
+      this.#isSummarizing = true;
+      try {
+        const summary = await summarize(stateMachine, pause);
+        this.#intervalMs = Math.max(
+          INTERVAL_ELECTIONS * this.#electionMs,
+          IDLE_FACTOR * (clock.now() - startedAt),
+        );
+        loop.call(() => loop.directory.list().forEach(({ id }) => this.#send(id, { index, summary })));
+      } catch (error) {
+        // The next save reports a snapshot that cannot be read.
+        if (isRaftError(error, 'stateMachineFailed')) loop.fail(error);
+      }
+      this.#isSummarizing = false;
+    });
+  }
+
+  /** Returns true if the message is a note. */
+  receive({ type, from, context }: Message): boolean {
+    if (type !== 'MsgHelloResp') return false;
+    const text = new TextDecoder().decode(context);
+    const prefix = `${PREFIX}${this.#loop.groupId} `;
+    if (!text.startsWith(prefix)) return false;
+    let note: Note;
+    try {
+      note = { ...(JSON.parse(text.slice(prefix.length)) as Note) };
+    } catch {
+      return true;
+    }
+    this.#take(from, note);
+    return true;
+  }
+
+  #send(to: NodeId, note: Note): void {
+    const { id: from, transport } = this.#loop.options;
+    if (to === from) return this.#take(from, note);
+    if (transport.stats(to)?.predatesHello === true) return;
+    const context = new TextEncoder().encode(`${PREFIX}${this.#loop.groupId} ${JSON.stringify(note)}`);
+    transport.send(to, [createMessage({ type: 'MsgHelloResp', to, from, context })]);
+  }
+
+  #take(from: NodeId, note: Note): void {
+    if (!note.summary) return this.#appendEmpty();
+    const { options, events } = this.#loop;
+    const own = this.#notes.set(from, note).get(options.id);
+    for (const [member, { index, summary }] of this.#notes) {
+      if (member === options.id || index !== note.index || index !== own?.index || !summary || !own.summary)
+        continue;
+      this.#waitingSince = options.clock.now();
+      this.#waitMs = this.#intervalMs;
+      if (!differ(own.summary, summary)) this.#differing.delete(member);
+      else if (!this.#differing.has(member)) {
+        this.#differing.add(member);
+        events.emit('stateDiffers', { member, index });
+      }
+    }
+  }
+
+  #appendEmpty(): void {
+    const loop = this.#loop;
+    const now = loop.options.clock.now();
+    if (loop.leadership.role !== 'leader' || now - this.#appendedAt < this.#electionMs) return;
+    this.#appendedAt = now;
+    try {
+      loop.core.proposeBatch([new Uint8Array(0)]);
+    } catch (error) {
+      // The member asks again, for example after a transfer of the leadership.
+      if (!isRaftCoreError(error)) throw error;
+    }
+  }
+}

@@ -1,0 +1,138 @@
+import type { Entry } from '../../core/types.ts';
+import { ownDigest } from '../../runtime/comparison/digest.ts';
+import { describeError } from '../../runtime/errors.ts';
+import type { SnapshotContent, StateMachine } from '../../runtime/interfaces.ts';
+import { mixSeeds } from '../../runtime/random.ts';
+import type { SimulationOptions } from './options.ts';
+import { withSurroundings } from './surroundings.ts';
+
+interface Step {
+  readonly index: number;
+  /** For example `after command "a 1" (entry 3)`. */
+  readonly when: string;
+  readonly result: string;
+  readonly state: readonly string[];
+}
+
+const SHOWN_CHARACTERS = 200;
+const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
+
+/** Applies each command once to a machine without faults, and throws if a member differs from it. */
+export class Reference<Machine extends StateMachine<unknown>> {
+  readonly #machine: Machine;
+  readonly #invariants: SimulationOptions<Machine>['invariants'];
+  readonly #seed: number;
+  readonly #steps: [Step, ...Step[]];
+
+  constructor(machine: Machine, { invariants }: SimulationOptions<Machine>, seed: number) {
+    this.#machine = machine;
+    this.#invariants = invariants;
+    this.#seed = seed;
+    this.#steps = [{ index: 0, when: 'before the first command', result: '', state: stateOf(machine) }];
+  }
+
+  get commands(): number {
+    return this.#steps.length - 1;
+  }
+
+  /** Returns the last step up to an index. */
+  at(index: number): Step {
+    return this.#steps.findLast((step) => step.index <= index) ?? this.#steps[0];
+  }
+
+  /** Applies entries to a member's machine, and checks it. */
+  apply(machine: Machine, id: number, who: string, entries: readonly Entry[]): void {
+    for (const entry of entries) if (entry.index > this.at(Infinity).index) this.#extend(entry);
+    const last = this.at(entries.at(-1)?.index ?? 0);
+    const name = entries.length > 1 ? `${who}, in a batch of ${entries.length},` : who;
+    const results = explained(`${name} failed ${last.when}`, () => this.#results(machine, id, entries));
+    for (const [at, { index }] of entries.entries()) {
+      const { when, result } = this.at(index);
+      ensureSame(results.slice(at, at + 1), [result], `${name} returns another result ${when}`);
+    }
+    this.check(machine, name, last.index);
+  }
+
+  /** Checks a machine that must contain exactly the entries up to `index`. */
+  check(machine: Machine, who: string, index: number): void {
+    const { when, state } = this.at(index);
+    ensureSame(stateOf(machine), state, `${who} has another state ${when}`);
+    this.#checkInvariants(machine, `on ${who} ${when}`);
+  }
+
+  #extend(entry: Entry): void {
+    const { index, data } = entry;
+    const when = `after command ${JSON.stringify(textOf(data).slice(0, SHOWN_CHARACTERS))} (entry ${index})`;
+    const [result = ''] = explained(`apply failed ${when}`, () => this.#results(this.#machine, 0, [entry]));
+    this.#steps.push({ index, when, result, state: stateOf(this.#machine) });
+    this.#checkInvariants(this.#machine, when);
+  }
+
+  #results(machine: Machine, id: number, entries: readonly Entry[]): readonly string[] {
+    const seed = mixSeeds(this.#seed, id, entries[0]?.index ?? 0);
+    const copies = entries.map((entry) => ({ ...entry, data: entry.data.slice() }));
+    const results = withSurroundings(seed, () => machine.apply(copies, machine.machineVersion));
+    if (!Array.isArray(results) || results.length !== entries.length)
+      throw new Error('apply must return an array with one result per entry, and must not be async');
+    return results.map((result) => JSON.stringify(result, toJson) ?? 'undefined');
+  }
+
+  #checkInvariants(machine: Machine, where: string): void {
+    for (const [name, holds] of Object.entries(this.#invariants ?? {})) {
+      explained(`the invariant "${name}" fails ${where}`, () => {
+        const answer = holds(machine);
+        if (answer === false) throw new Error('it returned false');
+        if (answer instanceof Promise) throw new Error('it must not be async');
+      });
+    }
+  }
+}
+
+/** Returns a line per record. */
+export function linesOf({ sections }: SnapshotContent): readonly string[] {
+  return sections.flatMap((each) => Array.from(each.records(), (record) => `${each.key}: ${textOf(record)}`));
+}
+
+/** Throws with the first line that differs. */
+export function ensureSame(found: readonly string[], expected: readonly string[], problem: string): void {
+  for (let at = 0; at < Math.max(found.length, expected.length); at += 1) {
+    if (found[at] === expected[at]) continue;
+    const [one, other] = [expected[at] ?? 'nothing', found[at] ?? 'nothing'];
+    let common = 0;
+    while (common < one.length && one[common] === other[common]) common += 1;
+    const from = Math.max(0, common - SHOWN_CHARACTERS / 2);
+    const part = (line: string): string => line.slice(from, from + SHOWN_CHARACTERS);
+    throw new Error(`${problem}\n  expected ${part(one)}\n  found    ${part(other)}`);
+  }
+}
+
+function stateOf(machine: StateMachine<unknown>): readonly string[] {
+  if (machine.stateDigest !== undefined) return [ownDigest(machine)];
+  const content = machine.snapshot();
+  try {
+    return linesOf(content);
+  } finally {
+    content.release();
+  }
+}
+
+function textOf(bytes: Uint8Array): string {
+  try {
+    return decoder.decode(bytes);
+  } catch {
+    return `bytes ${bytes.join(' ')}`;
+  }
+}
+
+function toJson(_key: string, value: unknown): unknown {
+  if (value instanceof Map || value instanceof Set) return [...value];
+  return typeof value === 'bigint' || value instanceof Error ? String(value) : value;
+}
+
+function explained<Value>(problem: string, work: () => Value): Value {
+  try {
+    return work();
+  } catch (cause) {
+    throw new Error(`${problem}: ${describeError(cause)}`, { cause });
+  }
+}

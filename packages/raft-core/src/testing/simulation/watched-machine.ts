@@ -1,0 +1,85 @@
+import type { Entry } from '../../core/types.ts';
+import type { SnapshotContent, StateMachine } from '../../runtime/interfaces.ts';
+import { readIndexOnDisk } from '../../runtime/storage/resume.ts';
+import { ensureSame, linesOf } from './reference.ts';
+import type { Reference } from './reference.ts';
+
+interface Watch<Machine extends StateMachine<unknown>> {
+  readonly id: number;
+  readonly reference: Reference<Machine>;
+  readonly batchSize: number;
+  /** Runs work while the simulated time stands still, so that real I/O cannot change the run. */
+  readonly betweenSteps: (work: () => Promise<void>) => void;
+}
+
+/** The user's machine in one process of a member. Checks it after each call of the node. */
+export class WatchedMachine<Machine extends StateMachine<unknown>> implements StateMachine<unknown> {
+  isClosed = false;
+  readonly #machine: Machine;
+  readonly #watch: Watch<Machine>;
+  #who: string;
+  #saving: { readonly content: SnapshotContent; readonly lines: readonly string[] } | undefined;
+
+  constructor(machine: Machine, watch: Watch<Machine>) {
+    this.#machine = machine;
+    this.#watch = watch;
+    this.#who = `member ${watch.id}`;
+  }
+
+  appliedIndexOnDisk(): number {
+    const index = readIndexOnDisk(this.#machine);
+    if (index === 0) return 0;
+    this.#who = `member ${this.#watch.id} (restarted with appliedIndexOnDisk ${index})`;
+    this.#watch.reference.check(this.#machine, this.#who, index);
+    return index;
+  }
+
+  apply(entries: readonly Entry[]): readonly unknown[] {
+    const { id, reference, batchSize } = this.#watch;
+    for (let from = 0; from < entries.length; from += batchSize) {
+      const batch = entries.slice(from, from + batchSize);
+      reference.apply(this.#machine, id, this.#who, batch);
+      if (this.#saving === undefined) continue;
+      const { when } = reference.at(batch.at(-1)?.index ?? 0);
+      const problem = `a snapshot of member ${id} changed ${when}: it must not share mutable state with the machine`;
+      ensureSame(linesOf(this.#saving.content), this.#saving.lines, problem);
+    }
+    return entries;
+  }
+
+  snapshot(): SnapshotContent {
+    const content = this.#machine.snapshot();
+    this.#saving = { content, lines: linesOf(content) };
+    return { sections: content.sections, release: () => this.#release() };
+  }
+
+  restore(...[sections, snapshot]: Parameters<StateMachine<unknown>['restore']>): Promise<void> {
+    const { id, reference, betweenSteps } = this.#watch;
+    const index = snapshot?.meta.index ?? 0;
+    return new Promise((resolve) => {
+      betweenSteps(async () => {
+        if (this.isClosed) return;
+        await this.#machine.restore(sections, snapshot);
+        if (index > 1) this.#who = `member ${id} (restored from the snapshot at entry ${index})`;
+        reference.check(this.#machine, this.#who, index);
+        resolve();
+      });
+    });
+  }
+
+  async close(): Promise<void> {
+    if (this.isClosed) return;
+    this.isClosed = true;
+    this.#release();
+    await closeMachine(this.#machine);
+  }
+
+  #release(): void {
+    this.#saving?.content.release();
+    this.#saving = undefined;
+  }
+}
+
+export async function closeMachine(machine: StateMachine<unknown> & { close?(): unknown }): Promise<void> {
+  if (typeof machine.close === 'function') await machine.close();
+}
