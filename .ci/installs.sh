@@ -12,6 +12,15 @@ cd "$project"
 case $1 in
   git) npm install --allow-git=all "git+file://$source" ;;
   tarballs)
+    libraries=$(sed -n 's|^  npm install \(.*/libraries\)/\*\.tgz.*|\1|p' "$source")
+    for name in raft-core raft journal-state journal-client; do
+      npm install --prefix "$project/only/$name" "$libraries/$name"/*.tgz
+      (cd "only/$name" && node --eval "require('@pact-journal/$name')")
+    done
+    [ "$(npm ls --prefix only/raft-core --all --parseable | grep -c node_modules)" = 1 ]
+    [ ! -e only/raft/node_modules/@pact-journal/journal-state ]
+    [ -z "$(find only -name binding.gyp)" ]
+    rm -r only
     grep '^  npm install ' "$source" | bash -ex
     node --input-type=module - "$checkout"/packages/* <<'END'
 import { readFileSync } from 'node:fs';

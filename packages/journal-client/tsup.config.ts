@@ -1,4 +1,4 @@
 import { defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
 
-export default defineConfig(libraryOptions({ index: 'src/index.ts' }));
+export default defineConfig(libraryOptions({ index: 'src/index.ts', testing: 'src/testing.ts' }));

@@ -4,6 +4,7 @@ import { libraryOptions } from '../../tsup.base.ts';
 export default defineConfig(
   libraryOptions({
     index: 'src/index.ts',
+    testing: 'src/testing.ts',
     'internal-plan': 'src/internal/plan.ts',
     'internal-files': 'src/internal/files.ts',
     'internal-host-list': 'src/internal/host-list.ts',

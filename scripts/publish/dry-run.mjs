@@ -61,10 +61,6 @@ const TEST_TOOLS = {
 };
 /** `module` of a tsconfig, with the `moduleResolution` that belongs to it. */
 const MODULES = { node16: 'node16', nodenext: 'nodenext', esnext: 'bundler' };
-/** These packages must not install zstd-napi. */
-const WITHOUT_ZSTD = ['journal-client', 'raft-core', 'journal-state', 'journal-server'].map(
-  (name) => `@pact-journal/${name}`,
-);
 
 /** The projects must not find the tools of the workspace. */
 const { env } = process;
@@ -174,6 +170,7 @@ function writeProject(directory, url, staged) {
 
 /** Writes the complete programs in the READMEs to files, and returns their names. */
 function writeExamples(directory) {
+  cpSync(join(root, 'apps', 'examples', 'slurm-site'), join(directory, 'site'), { recursive: true });
   return PUBLISHED.flatMap((path) => {
     const readme = readFileSync(join(root, path, 'README.md'), 'utf8');
     const programs = Array.from(readme.matchAll(/```ts\n(import[\s\S]*?\n)```/g), ([, program]) => program);
@@ -305,7 +302,11 @@ export async function dryRun() {
   const lock = JSON.parse(readFileSync(join(project, 'package-lock.json'), 'utf8')).packages;
   const copies = Object.keys(lock).filter((path) => path.endsWith('node_modules/@grpc/grpc-js'));
   report(copies.length === 1, 'there is one copy of @grpc/grpc-js', copies.join('\n'));
-  checkWithout(lock, WITHOUT_ZSTD, ['zstd-napi']);
+  checkWithout(
+    lock,
+    PUBLISHED.map((path) => manifestIn(join(staged, path)).name),
+    ['zstd-napi', 'node-gyp', 'node-addon-api'],
+  );
   checkWithout(lock, ['@pact-journal/journal-cli'], ['@pact-journal/journal-server', '@aws-sdk/client-s3']);
 
   checkLinks(project);

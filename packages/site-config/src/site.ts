@@ -7,7 +7,7 @@ import { SiteConfigError } from './errors.ts';
 import { deltaOfDocument, type ReadOptions } from './input/delta-input.ts';
 import { doubtsAbout } from './input/fields/doubts.ts';
 import { formatOf, parseFormat } from './input/formats.ts';
-import { readInput, type InputContext } from './input/input.ts';
+import { readInput, type InputContext, type InputText } from './input/input.ts';
 import { withLine, withLines } from './input/lines.ts';
 import { NewFiles } from './input/new-files.ts';
 import { layoutOf, type SiteMembers } from './input/site-layout.ts';
@@ -74,7 +74,18 @@ export async function readSite(
   options: ReadOptions = {},
 ): Promise<Site> {
   const path = siteFileAt(given);
-  const input = await readInput(context, path);
+  return siteIn(context, await readInput(context, path), path, files, options, path !== given);
+}
+
+/** `path`: the site file, to which sources are relative. */
+export function siteIn(
+  context: InputContext,
+  input: InputText,
+  path: string,
+  files: NewFiles,
+  options: ReadOptions,
+  isFolder = false,
+): Site {
   const format = options.format ?? formatOf(path);
   const document = parseFormat(input, format, 'a site file');
   files.withLine = (message) => withLine(input, format, message);
@@ -87,11 +98,11 @@ export async function readSite(
       return { scope, where, delta };
     });
     const id = name === undefined ? idOfPath(path) : `site:${name}`;
-    return { id, isWhole: name !== undefined || path !== given, members, tables };
+    return { id, isWhole: name !== undefined || isFolder, members, tables };
   });
 }
 
-function siteFileAt(path: string): string {
+export function siteFileAt(path: string): string {
   if (path === '-' || !existsSync(path) || !statSync(path).isDirectory()) return path;
   const [found, other] = SITE_FILES.filter((name) => existsSync(join(path, name)));
   if (found !== undefined && other === undefined) return join(path, found);

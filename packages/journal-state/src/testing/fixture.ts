@@ -1,6 +1,7 @@
 import type { ApplyOutcome } from '../apply/outcome.ts';
 import { JournalState } from '../journal-state.ts';
 import type { JournalStateOptions } from '../journal-state.ts';
+import { RULES_NEWEST } from '../parse/rules.ts';
 import { timestampToMs, msToTimestamp } from '../timestamp.ts';
 import type {
   BootOverlay,
@@ -25,9 +26,14 @@ import { TEST_EPOCH, anEnvelope, anIdentity } from './builders.ts';
 export class JournalFixture {
   readonly journal: JournalState;
   readonly log: CommandEnvelope[] = [];
+  readonly #rules: number | undefined;
   #time: Timestamp;
 
-  constructor(options: JournalStateOptions & { readonly time?: Timestamp } = {}) {
+  /** With `rules: 'newest'`, commands have the same results as on a server. Without it, each one gets the oldest rules that know it. */
+  constructor(
+    options: JournalStateOptions & { readonly time?: Timestamp; readonly rules?: number | 'newest' } = {},
+  ) {
+    this.#rules = options.rules === 'newest' ? RULES_NEWEST : options.rules;
     this.journal = new JournalState(options);
     this.#time = options.time ?? TEST_EPOCH;
   }
@@ -43,7 +49,10 @@ export class JournalFixture {
 
   /** Applies a command and returns the result, even if it is refused. */
   try(command: JournalCommand, requestId?: string): ApplyOutcome {
-    const envelope = anEnvelope(command, this.#time, requestId);
+    const envelope = {
+      ...anEnvelope(command, this.#time, requestId),
+      ...(this.#rules !== undefined && { rules: this.#rules }),
+    };
     this.log.push(envelope);
     this.advance(1);
     return this.journal.apply(envelope);

@@ -1,0 +1,36 @@
+import { join } from 'node:path';
+import { expect, test } from 'vitest';
+import { loadSite } from '../src/testing.ts';
+
+const SITE = join(import.meta.dirname, '../../../apps/examples/slurm-site');
+
+test('the files of a node follow changes of variables, groups and assignments', async () => {
+  const site = await loadSite(SITE);
+  expect([site.file('login1', '/etc/motd'), site.file('cpu001', '/etc/motd')]).toEqual([
+    expect.stringContaining('Welcome to example.'),
+    undefined,
+  ]);
+  await site.change({ groups: { login: { variables: { cluster: 'lab' } } } });
+  expect(site.file('login1', '/etc/motd')).toContain('Welcome to lab.');
+  await site.change({
+    groups: { login: { nodes: 'login1,cpu001' } },
+    vclusters: { service: { nodes: 'cpu002' } },
+  });
+  expect(site.file('cpu001', '/etc/motd')).toContain('not on cpu001');
+  expect(site.journal.assignment('cpu002')).toBe('service');
+  expect(site.file('cpu001', '/etc/hostname')).toBe('cpu001\n');
+  expect(site.file('cpu001', '/etc/sysctl.d/zz-pact.conf')).toMatch(/vm.swappiness ?= ?1/u);
+});
+
+test('mistakes are errors, and a refused change leaves the site as it was', async () => {
+  const site = await loadSite(SITE);
+  expect(() => site.file('login9', '/etc/motd')).toThrow('no node "login9"');
+  await expect(
+    site.change({ global: { files: { '/etc/a': { content: 'a' }, '/etc/b': { contnet: 'b' } } } }),
+  ).rejects.toThrow('contnet');
+  expect(site.file('login1', '/etc/a')).toBeUndefined();
+  await site.change({
+    global: { files: { '/etc/a': { content: '{{ variables.switch }}', template: true } } },
+  });
+  expect(() => site.file('login1', '/etc/a')).toThrow(/login1 does not get \/etc\/a: .*switch/u);
+});
