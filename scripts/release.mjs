@@ -86,7 +86,7 @@ async function buildTree(tree) {
 }
 
 async function buildLibraries() {
-  await ensureInstalled();
+  await ensureInstalled({ nativeZstd: false });
   await ensureBuilt();
   command(pinnedNode(), sourceArgs('scripts/publish/pack-libraries.ts', libraries));
   console.log(`To add the libraries to a project, run there:\n  npm install ${quoted(libraries)}/*.tgz`);

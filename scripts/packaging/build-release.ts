@@ -33,7 +33,8 @@ const version = String(readManifest('apps/journal-server')['version']);
 // dpkg-deb and rpmbuild read the variable.
 const epoch = (process.env['SOURCE_DATE_EPOCH'] ??= command('git', ['log', '-1', '--format=%ct']).trim());
 
-for (const name of readdirSync(join(output, 'libraries'))) addChecksum(join(output, 'libraries', name));
+for (const name of readdirSync(join(output, 'libraries')))
+  if (name.endsWith('.tgz')) addChecksum(join(output, 'libraries', name));
 const scratch = mkdtempSync(join(output, 'build-'));
 process.on('exit', () => rmSync(scratch, { recursive: true }));
 const treeName = `pact-journal-${version}-linux-${process.arch}`;

@@ -1,6 +1,8 @@
 /** A real journal for a test. */
 import { execFile, spawn } from 'node:child_process';
+import { once } from 'node:events';
 import { existsSync, mkdtempSync, rmSync } from 'node:fs';
+import { createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
@@ -20,6 +22,19 @@ function installedFrom(folder: string): string {
   return dirname(folder) === folder ? 'pact-journal' : installedFrom(dirname(folder));
 }
 
+async function freeListeners(): Promise<readonly string[]> {
+  const servers = ['grpc', 'raft', 'metrics'].map((name) => ({
+    name,
+    server: createServer().listen(0, '127.0.0.1'),
+  }));
+  await Promise.all(servers.map(({ server }) => once(server, 'listening')));
+  const flags = servers.map(
+    ({ name, server }) => `--listen-${name}=127.0.0.1:${String((server.address() as AddressInfo).port)}`,
+  );
+  await Promise.all(servers.map(({ server }) => once(server.close(), 'close')));
+  return flags;
+}
+
 /** Starts the server in another process, on free ports and with an empty temporary folder. It ends with this process at the latest. */
 export async function startJournal(
   options: {
@@ -36,7 +51,7 @@ export async function startJournal(
     ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !name.startsWith('PACT_'))),
     XDG_CONFIG_HOME: folder,
   };
-  const ports = ['grpc', 'raft', 'metrics'].map((name) => `--listen-${name}=127.0.0.1:0`);
+  const ports = await freeListeners();
   const args = [
     ...first,
     'serve',
@@ -71,6 +86,8 @@ export async function startJournal(
     return { endpoint, stop };
   } catch (error) {
     await stop();
+    // Another program has taken one of the ports meanwhile.
+    if (/127\.0\.0\.1:\d+.* in use|EADDRINUSE/u.test(log)) return await startJournal(options);
     throw error;
   }
 }

@@ -85,7 +85,7 @@ export function siteIn(
   files: NewFiles,
   options: ReadOptions,
   isFolder = false,
-): Site {
+): Promise<Site> {
   const format = options.format ?? formatOf(path);
   const document = parseFormat(input, format, 'a site file');
   files.withLine = (message) => withLine(input, format, message);

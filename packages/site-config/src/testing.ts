@@ -36,7 +36,7 @@ export async function loadSite(path: string): Promise<LoadedSite> {
   const context = { stdin: process.stdin, out: { warn: () => undefined } };
   const contents = new Map<string, KnownContent>();
   const journal = new Draft(NOTHING_PRESENT, contents);
-  const apply = async (read: (files: NewFiles) => Site | Promise<Site>): Promise<void> => {
+  const apply = async (read: (files: NewFiles) => Promise<Site>): Promise<void> => {
     const files = new NewFiles({});
     const site = await read(files);
     await files.checked({ missingContents: async (hashes) => hashes.filter((hash) => !contents.has(hash)) });

@@ -19,7 +19,7 @@ test('the files of a node follow changes of variables, groups and assignments', 
   expect(site.file('cpu001', '/etc/motd')).toContain('not on cpu001');
   expect(site.journal.assignment('cpu002')).toBe('service');
   expect(site.file('cpu001', '/etc/hostname')).toBe('cpu001\n');
-  expect(site.file('cpu001', '/etc/sysctl.d/zz-pact.conf')).toMatch(/vm.swappiness ?= ?1/u);
+  expect(site.file('cpu001', '/etc/sysctl.d/90-pact.conf')).toMatch(/vm.swappiness ?= ?1/u);
 });
 
 test('mistakes are errors, and a refused change leaves the site as it was', async () => {
