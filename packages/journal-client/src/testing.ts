@@ -87,7 +87,7 @@ export async function startJournal(
   } catch (error) {
     await stop();
     // Another program has taken one of the ports meanwhile.
-    if (/127\.0\.0\.1:\d+.* in use|EADDRINUSE/u.test(log)) return await startJournal(options);
+    if (log.includes('set another port')) return await startJournal(options);
     throw error;
   }
 }
