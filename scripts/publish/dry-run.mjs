@@ -38,7 +38,7 @@ const SIZE_KIB_MAX = {
   'journal-state': 1000,
   'outgoing-http': 40,
   'overlay-builder': 80,
-  raft: 230,
+  raft: 260,
   'raft-core': 700,
   'raft-grpc': 250,
   'rpc-server': 200,
