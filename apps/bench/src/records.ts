@@ -9,6 +9,7 @@ import { join } from 'node:path';
 import { readOptions } from './options.ts';
 import { requireGo, startGenerator, type LoadGenerator } from './power-cut/generator.ts';
 import { startMembers, type Members } from './power-cut/members.ts';
+import { treeCpuMs } from './power-cut/process-tree.ts';
 import { nodeRange } from './power-cut/site.ts';
 import { print, round, type BenchReport } from './report.ts';
 import { makeCertificates } from './secured/server.ts';
@@ -28,6 +29,7 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     const turnOn = members.command.bind(members, 'policy', 'set', 'compute', '--set=record_sessions=true');
     await generator.wait({ ports: members.ports, nodes, concurrency: 200 }, turnOn);
     const term = await members.term();
+    const cpuMs = treeCpuMs(members.pids);
     const { seconds, failures } = await generator.storm('records', {
       ports: members.ports,
       nodes,
@@ -40,10 +42,11 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     const ours = {
       searchable_s: round(seconds, 1),
       search_s: round((performance.now() - searchedMs) / 1_000, 1),
+      members_cpu_s: round((treeCpuMs(members.pids) - cpuMs) / 1_000, 1),
       elections: (await members.term()) - term,
     };
     print(
-      `${found}searchable after ${ours.searchable_s} s, found in ${ours.search_s} s, ${ours.elections} elections`,
+      `${found}searchable after ${ours.searchable_s} s, found in ${ours.search_s} s, ${ours.elections} elections, ${ours.members_cpu_s} s of the members' CPU`,
     );
     return { ours, peer: {}, ratios: {} };
   } finally {
