@@ -25,6 +25,8 @@ export interface ChangeOptions extends WriteOptions {
 
 /** What `ChangeCalls.effect` describes: a stored entry, two configurations, or the other fields as one proposed change. */
 export interface EffectSubject {
+  /** The change would be a rollout with reboots. @internal */
+  readonly reboot?: boolean | undefined;
   readonly sequence?: number;
   readonly between?: readonly [ConfigPoint, ConfigPoint];
   readonly changes?: readonly Change[];
@@ -86,6 +88,7 @@ export class ChangeCalls {
       replace = false,
       policy,
       contents = [],
+      reboot,
     }: EffectSubject,
     options: CallOptions = {},
   ): Promise<Effect> {
@@ -103,6 +106,7 @@ export class ChangeCalls {
       policy: policy && toJson(policy),
       vclusterId: policy?.vcluster_id ?? '',
       contents: [...contents],
+      reboot,
     };
     const call = { ...LONG_CALL, ...options, doing: 'describing a change', repeat: 'read' } as const;
     return await this.#calls.unary(changes.describeEffect, request, call, ({ effect }) =>

@@ -163,12 +163,11 @@ it('the plan and the progress name the nodes that cannot carry out an item', asy
         problem ? nodeIds.map((id) => [id, problem]) : [],
       ),
     );
-  const gpu = 'gpu 0: left out: it only describes the hardware';
   await vi.waitFor(async () => {
     expect(await Promise.all(sequences.map(problemsOf))).toEqual([
       { n2: 'packages nhc: needs a newer pact-node', n3: 'packages nhc: needs pact-node' },
       {},
-      { n1: gpu, n2: gpu, n3: gpu },
+      { n2: 'gpu 0: needs a newer pact-node', n3: 'gpu 0: needs pact-node' },
     ]);
     expect(await pact('set files /etc/d --line d --vcluster ml --plan')).toMatch(
       /only some lines.*\+d\n.*\nn2: an older pact-node cannot edit files \/etc\/d\nn3: an archive or cloud-init cannot edit/su,

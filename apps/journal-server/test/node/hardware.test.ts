@@ -147,7 +147,7 @@ it('changes slurm.conf only when a person adopts the facts', async () => {
   expect((await as('pact-ops-b', 'node adopt b1 --rollout 1 --reboot --max-down 3')).stdout).toContain(
     'approv',
   );
-  const approval = /^(\d+) /mu.exec(await pact('policy approvals'))?.[1];
+  const approval = /^(\d+) .* with reboots: /mu.exec(await pact('policy approvals'))?.[1];
   expect(await pact(`show ${String(approval)}`)).toContain('reboots each node, at most 3 at a time');
   expect(await file()).toBe(adopted);
 });
@@ -186,7 +186,7 @@ it('takes only plain words from a node, and only about itself', async (context) 
 it('compares declared GPUs with the hardware', async () => {
   const image = await boot('d1', 1);
   image.watch();
-  await pact('set gpu 1 10de:20b2 --node d1');
+  expect(await pact('set gpu 1 10de:20b2 --node d1 --wait-timeout 1m')).toContain('applied on 1 of 1');
   expect((await attempt('set gpu 0 10de:2330 --node d1 --rollout 1 --wait')).stdout).toContain(
     'd1: failed: gpu 0: the node has 10de:20b2',
   );

@@ -61,6 +61,7 @@ const goesDown = (image: Image) =>
 
 it('reboots one node at a time, into a bad change and back, also across a restart of the leader', async () => {
   const [first, second] = [await started('a1'), await started('a2')];
+  expect(await pact(`${change('a')} --plan`)).toContain('each node drains and reboots');
   await pact(change('a'));
   await shows('a1: checking: reboots');
   expect([first, second].map(isDrained)).toEqual([true, false]);

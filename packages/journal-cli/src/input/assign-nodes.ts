@@ -112,7 +112,7 @@ export function changeOfMove(
     steps: async () => (await planned())[1],
     plan: async () => {
       const [plan, steps] = await planned();
-      const effect = await effectOfPlan(journal, plan);
+      const effect = await effectOfPlan(journal, plan, [], flags);
       // A server that does not describe the moves to this caller does not check them either.
       const isWaiting = effect !== undefined && (await checkSteps(steps));
       const moves = plan.moves.map(({ nodes: node_ids, from }) => ({ node_ids, from, to }));

@@ -14,6 +14,7 @@ import { counted } from './tables.ts';
 
 export interface PreviewFlags {
   readonly markdown?: boolean;
+  readonly reboot?: boolean;
 }
 
 export const DRY_RUN = 'this was a dry run, so nothing was committed';
@@ -58,9 +59,10 @@ export async function effectOfPlan(
   journal: JournalClient,
   plan: Plan,
   contents?: readonly MissingFile[],
+  { reboot }: PreviewFlags = {},
 ): Promise<Effect | undefined> {
   const changes = changesOf(plan, RULES_NEWEST);
-  return changes.length === 0 ? undefined : effectOf(journal, { changes }, contents);
+  return changes.length === 0 ? undefined : effectOf(journal, { changes, reboot }, contents);
 }
 
 /** Returns the preview of a plan with this effect. */
@@ -103,7 +105,11 @@ export async function previewEntries(
   if (parts.length > entries.length && options.rollout === undefined)
     context.out.warn(dividedNote(parts.length));
   for (const entry of parts) previews.push(await checkedPreview(journal, entry, options));
-  const effect = await effectOf(journal, { entries: parts, replace: options.replace === true }, contents);
+  const effect = await effectOf(
+    journal,
+    { entries: parts, reboot: flags.reboot, replace: options.replace === true },
+    contents,
+  );
   const deltas = previews.flatMap(({ delta, nodes }) =>
     nodes.length === 0 ? [{ node_ids: [], delta }] : nodes,
   );

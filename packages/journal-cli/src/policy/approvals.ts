@@ -39,7 +39,8 @@ export function registerApprovals(policy: Command, context: CliContext): void {
         const changes: string[] = [];
         for (const { approval_id } of approvals) {
           const effect = await effectOf(journal, { sequence: Number(approval_id) });
-          changes.push(effect === undefined ? '' : shorten(effectSummary(effect), CHANGE_WIDTH));
+          const reboots = effect?.notes?.some(({ topic }) => topic === 'reboot') ? 'with reboots: ' : '';
+          changes.push(effect === undefined ? '' : shorten(reboots + effectSummary(effect), CHANGE_WIDTH));
         }
         await context.out.names.load(journal);
         printTable(

@@ -27,7 +27,7 @@ export async function changeGroup(
     steps,
     waitsForAll: true,
     plan: async () => {
-      const effect = await effectOfPlan(journal, plan);
+      const effect = await effectOfPlan(journal, plan, [], flags);
       const { refusal = '', wantsApproval = false } = (await (await steps())[0]?.preview()) ?? {};
       // The preview checks a commit. A group that only names nodes needs no approval and no rollout.
       const isOnlyName = (flags.rollout ?? order) === undefined && effect?.node_count === 0;

@@ -74,7 +74,7 @@ export async function commitToGroup(
     hasPackages: wanted.packages.length > 0,
     steps: () => steps,
     plan: async () => {
-      const effect = await effectOfPlan(journal, rehearsal.plan, contents);
+      const effect = await effectOfPlan(journal, rehearsal.plan, contents, flags);
       const plan = { ...rehearsal.plan, parts: rehearsal.shown };
       printPreview(context, flags, previewOfPlan(context, plan, effect, []));
       context.out.note(`nodes in the group: ${formatCount(nodes.length)}; ${DRY_RUN}`);

@@ -36,7 +36,7 @@ export async function undo(
     steps: () => steps,
     plan: async () => {
       const isWaiting = await checkSteps(steps);
-      const effect = await effectOf(journal, { changes: [rollout ? earlier : change] });
+      const effect = await effectOf(journal, { changes: [rollout ? earlier : change], reboot: flags.reboot });
       printPreview(context, flags, previewOfPlan(context, plan, effect, []));
       context.out.note(isWaiting ? `${DRY_RUN}; ${NEEDS_APPROVAL}` : DRY_RUN);
     },

@@ -74,7 +74,7 @@ export interface RolloutEffect extends Hosts, Pick<RolloutStatus, 'ended_by' | '
 
 /** What the policy makes of packages, what an undo cannot take back, or what some nodes cannot carry out. */
 interface EffectNote extends Hosts {
-  readonly topic: 'policy' | 'undo' | 'unsupported';
+  readonly topic: 'policy' | 'reboot' | 'undo' | 'unsupported';
   readonly text: string;
 }
 

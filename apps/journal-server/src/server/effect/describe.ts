@@ -29,6 +29,8 @@ export interface Reader {
   readonly readsRestored: (change: Proposed) => Steps<boolean>;
   /** Returns true when the remaining nodes must only be listed. */
   readonly isLate: () => boolean;
+  /** The proposed change would be a rollout with reboots. */
+  readonly reboots?: boolean | undefined;
   /** Gets what a change that is not committed needs from its nodes. */
   readonly onNeeds?: (needs: Findings['needs']) => void;
 }
@@ -39,7 +41,7 @@ export interface Point {
   readonly asOf: number | undefined;
 }
 
-type Described = Proposed & Pick<ConfigEntry, 'group'>;
+type Described = Proposed & Pick<ConfigEntry, 'group' | 'rollout'>;
 
 const NO_EFFECT: Effect = {
   nodes: '',
@@ -122,7 +124,7 @@ function* outcomeOf({ state, rights }: Reader, id: number): Steps<Pick<Effect, '
 /** A wave gives the change of a rollout to its nodes, and an undoing step takes it from them. */
 function* stepEffect({ state, rights, isLate }: Reader, entry: ConfigEntry, id: number): Steps<Effect> {
   const [start, nodes] = [state.entry(id as EntrySeq), nodesIn(entry.scope)];
-  if (start === undefined || nodes.length === 0) return NO_EFFECT;
+  if (start === undefined || nodes.length === 0 || entry.rollout?.step === 'reboot') return NO_EFFECT;
   const plain = new Side(state, yield* state.config.versionAfter(entry.sequence), rights);
   const staged = new Side(state, yield* state.config.versionAfter(entry.sequence), rights);
   yield* staged.version.propose(start);
@@ -166,7 +168,7 @@ const restriction = ({ readsEverything }: Rights): Pick<Effect, 'restricted'> =>
   readsEverything ? {} : { restricted: true };
 
 function* effectOf(
-  { rights, isLate, onNeeds }: Reader,
+  { rights, isLate, onNeeds, reboots }: Reader,
   before: Side,
   after: Side,
   changes: readonly Described[],
@@ -204,6 +206,8 @@ function* effectOf(
     }));
   const hasPolicy = policy.some(({ field }) => field === 'manage_packages');
   const rearranged = hasPolicy ? after.version.knownNodes() : allMoves.length > 0 ? touched.nodes : [];
+  if (reboots === true || changes.some(({ rollout }) => rollout?.step === 'start' && rollout.plan.reboot))
+    comparison.findings.addReboots();
   const notes = yield* notesOf(comparison.findings, before, after, rearranged);
   if (after.journal.isDraft === true) onNeeds?.(comparison.findings.needs);
   return {

@@ -60,6 +60,7 @@ export function effectMethod(
       },
       state,
       rights,
+      reboots: request.reboot,
       *readsRestored(change) {
         for (const scope of rights.readsEverything ? [] : inSlices(change.scope)) {
           if (!access.canRead(caller, restoringTargets({ ...change, scope }, state))) return false;

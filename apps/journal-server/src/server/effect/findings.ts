@@ -101,6 +101,11 @@ export class Findings {
     else found.others.add(whom);
   }
 
+  /** Call this after the comparison. */
+  addReboots(): void {
+    for (const whom of [...this.#reached, ...this.#unchecked]) this.addNeed('reboot', 'the node', whom);
+  }
+
   addNeed(need: Need, name: string, whom: Whom): void {
     const known = this.needs.get(need) ?? { names: new Set(), whom: new Set() };
     this.needs.set(need, known);

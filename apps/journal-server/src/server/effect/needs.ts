@@ -3,7 +3,7 @@ import { accountAt, fileSpecOf, LOADED_PATHS } from '@pact-journal/boot-files/in
 import type { journal } from '@pact-journal/journal-proto';
 import { RULES_FOR_MANAGED_NODES, type ItemEffect } from '@pact-journal/journal-state';
 
-export type Need = 'check' | 'edit' | 'group' | 'load' | 'package' | 'purge' | 'run' | 'user';
+export type Need = 'check' | 'edit' | 'group' | 'load' | 'package' | 'purge' | 'reboot' | 'run' | 'user';
 
 export function needsOf(item: ItemEffect): readonly Need[] {
   if (item.kind !== 'files') return item.kind === 'packages' ? ['package'] : [];

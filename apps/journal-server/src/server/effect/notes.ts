@@ -26,6 +26,7 @@ const CANNOT: Readonly<Record<Need, string>> = {
   load: 'put into effect',
   package: 'compare or manage',
   purge: 'purge',
+  reboot: 'reboot',
   run: 'run the command of',
   user: 'manage the user in',
 };
@@ -64,6 +65,9 @@ export function* notesOf(
   const isCompared = (need: Need, id: ComputeNodeId): boolean =>
     need === 'package' && !managesPackages(after, id);
   return [
+    ...(yield* notesBy('reboot', findings.needs, (need) =>
+      need === 'reboot' ? 'each node drains and reboots, and once more after an undo' : undefined,
+    )),
     ...(yield* newlyManaged(findings, before, after, rearranged)),
     ...(yield* notesBy('policy', findings.needs, (need, id) =>
       isCompared(need, id) ? ONLY_COMPARED : undefined,

@@ -28,7 +28,7 @@ export function unreportedIn(state: JournalState, sequences: readonly number[]):
   const ignored = {
     none,
     older: none.filter((item) => item.kind !== 'files' || needsOf(item).includes('load')),
-    present: none.filter(({ kind }) => kind === 'gpu'),
+    present: [],
   };
   return (Node, client) => {
     const reaches = ({ kind, key }: ItemEffect): boolean => {
@@ -36,7 +36,6 @@ export function unreportedIn(state: JournalState, sequences: readonly number[]):
       return statement === 'forbidden' ? kind === 'packages' : Boolean(statement);
     };
     const item = ignored[client].find(reaches);
-    if (item?.kind === 'gpu') return `gpu ${item.key}: left out: it only describes the hardware`;
     return item && `${item.kind} ${item.key}: needs ${client === 'older' ? 'a newer ' : ''}pact-node`;
   };
 }

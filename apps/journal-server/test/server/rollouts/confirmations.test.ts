@@ -206,7 +206,7 @@ it.each([
 it('names an older pact-node in the plan of a reboot, and changes no node', async () => {
   await following('r1', 2);
   const set = 'set kernel vm.k 1 --vcluster r --rollout 1 --reboot';
-  await shows('node status r1', 'current');
+  await shows(`${set} --plan`, 'an older pact-node cannot reboot the node');
   expect((await attempt(`${set} --wait`)).stdout).toContain(
     'r1: failed: cannot reboot: needs a newer pact-node',
   );

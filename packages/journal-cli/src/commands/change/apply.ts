@@ -87,7 +87,8 @@ export async function apply(
 
   // The journal can have the hash of a file, but not its content. It does not tell everyone which secrets it has.
   const missing = contents.filter(({ secret, isPublic }) => (secret === true) === isPublic);
-  const effect = flags.dryRun === true ? await effectOfPlan(journal, rehearsal.plan, contents) : undefined;
+  const effect =
+    flags.dryRun === true ? await effectOfPlan(journal, rehearsal.plan, contents, flags) : undefined;
   const shown = new Set(effect?.parts.flatMap(({ items }) => items.map(({ key }) => key)));
   const notes = [
     ...missing.flatMap(({ path, isPublic }) => {

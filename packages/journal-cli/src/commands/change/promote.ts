@@ -121,8 +121,8 @@ async function promote(
     plan: async () => {
       const { wants_approval } = await checkedPreview(journal, entry, { rollout: reason.rollout });
       const effect = await (lost.length > 0
-        ? effectOfPlan(journal, await whole())
-        : effectOf(journal, { entries: [entry] }));
+        ? effectOfPlan(journal, await whole(), [], flags)
+        : effectOf(journal, { entries: [entry], reboot: flags.reboot }));
       printPreview(context, flags, {
         effect,
         json: () => context.out.json({ dry_run: true, vcluster_id: vcluster, delta, conflicts, effect }),

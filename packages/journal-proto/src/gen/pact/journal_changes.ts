@@ -90,6 +90,8 @@ export interface DescribeEffectRequest {
   vclusterId: string;
   /** The contents that the proposed change would store. */
   contents: ProposedContent[];
+  /** The proposed change would be a rollout with reboots. */
+  reboot?: boolean | undefined;
 }
 
 /** The content of a file in a proposed change. It is not stored. */
@@ -464,6 +466,7 @@ function createBaseDescribeEffectRequest(): DescribeEffectRequest {
     policy: undefined,
     vclusterId: "",
     contents: [],
+    reboot: undefined,
   };
 }
 
@@ -492,6 +495,9 @@ export const DescribeEffectRequest: MessageFns<DescribeEffectRequest> = {
     }
     for (const v of message.contents ?? []) {
       ProposedContent.encode(v!, writer.uint32(66).fork()).join();
+    }
+    if (message.reboot !== undefined) {
+      writer.uint32(72).bool(message.reboot);
     }
     return writer;
   },
@@ -573,6 +579,14 @@ export const DescribeEffectRequest: MessageFns<DescribeEffectRequest> = {
             message.contents.push(ProposedContent.decode(reader, reader.uint32()));
             continue;
           }
+          case 9: {
+            if (tag !== 72) {
+              break;
+            }
+
+            message.reboot = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -600,6 +614,7 @@ export const DescribeEffectRequest: MessageFns<DescribeEffectRequest> = {
     message.policy = object.policy ?? undefined;
     message.vclusterId = object.vclusterId ?? "";
     message.contents = object.contents?.map((e) => ProposedContent.fromPartial(e)) || [];
+    message.reboot = object.reboot ?? undefined;
     return message;
   },
 };
