@@ -3,13 +3,13 @@ import { expect, it } from 'vitest';
 import { TIERS } from '../lib/test-tiers.ts';
 import { root } from '../lib/workspace.mjs';
 
-const [quick = [], system = [], upgrade = []] = TIERS.map(({ include, exclude }) =>
+const [quick = [], ...others] = TIERS.map(({ include, exclude }) =>
   globSync(include, { cwd: root, exclude }),
 );
 
 it('every test file is in exactly one tier', () => {
   const all = globSync('{apps,packages,scripts}/**/*.test.ts', { cwd: root, exclude: ['**/node_modules'] });
-  expect([...quick, ...system, ...upgrade].sort()).toEqual(all.sort());
+  expect([...quick, ...others.flat()].sort()).toEqual(all.sort());
 });
 
 it('every package has quick tests', () => {
