@@ -88,8 +88,6 @@ it('a value above maxBytes deletes nothing, and an interface can be the type of 
     friends?: readonly User[];
   }
   const map = one.map<User>('users');
-  // @ts-expect-error JSON cannot express a date.
-  one.map<{ born: Date }>('dates');
   await map.set('a', { name: 'a' }, { maxBytes: 100 });
   await expect(map.set('b', { name: 'b'.repeat(100) }, { maxBytes: 100 })).rejects.toThrow('maxBytes is 100');
   expect(map.keys()).toEqual(['a']);

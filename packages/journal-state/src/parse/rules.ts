@@ -26,7 +26,7 @@
  *   required rollouts, only global templates that can list nodes count.
  * - 9: a commit or a rollback does not end the drift that a node has reported.
  * - 10: a file can have a check and a command, or be an edit of the image's file. A directory can be purged.
- *   A policy can manage packages and record sessions.
+ *   A policy can manage packages and record sessions. A rollout can reboot nodes. A change of the hardware can name several nodes.
  */
 export const RULES_NEWEST = 10;
 

@@ -6,7 +6,7 @@ import type { ClientHooks, StartedMember } from '../start-member.ts';
 import { CLIENT_ID, decodeMessage, encodeMessage, FEED } from './feed-protocol.ts';
 import type { FeedAnswer, FeedRequest, FeedPosition } from './feed-protocol.ts';
 import type { OlderClients } from './older-clients.ts';
-import { PIECE, Pieces } from './pieces.ts';
+import { PIECE, PieceTransfers } from './pieces.ts';
 
 /** The state at one position, which a client fetches in pages. */
 interface Transfer {
@@ -30,7 +30,7 @@ export class Feed<Result> implements ClientHooks {
   /** The polls that wait for new entries, by client. */
   readonly #polls = new Map<string, () => void>();
   readonly #transfers = new Map<string, Transfer>();
-  readonly #pieces = new Pieces();
+  readonly #pieces = new PieceTransfers();
   readonly #older: OlderClients;
 
   constructor(older: OlderClients) {

@@ -69,7 +69,7 @@ export async function callInPieces(
 }
 
 /** The unfinished transfers of a member. */
-export class Pieces {
+export class PieceTransfers {
   readonly #open = new Map<string, { readonly data: readonly Uint8Array[]; readonly idle: NodeJS.Timeout }>();
 
   /** Returns a small answer itself, and the first piece of a large one. */

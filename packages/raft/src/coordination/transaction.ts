@@ -24,12 +24,11 @@ export function checkKey(key: unknown): void {
 }
 
 export const jsonOf = (value: unknown): string =>
-  (JSON.stringify(value) as string | undefined) ??
+  JSON.stringify(value) ??
   refuse('value', 'it must be a value that JSON can express; use delete to remove the old one');
 
 export function transactionOf(map: string, changes: readonly MapChange<unknown>[]): TransactCommand {
-  if (!(Array.isArray(changes) as boolean))
-    refuse('changes', 'it must be an array such as [{ key, value, ifVersion }]');
+  if (!Array.isArray(changes)) refuse('changes', 'it must be an array such as [{ key, value, ifVersion }]');
   const keys = new Set<string>();
   for (const change of changes) {
     checkNames('a change of a transaction', change, {

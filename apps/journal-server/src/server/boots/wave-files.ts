@@ -43,9 +43,7 @@ export class WaveFiles {
   }
 
   /** Returns the nodes whose values or templates a rollout changes, in the order of their waves. Works in short turns. */
-  async affectedBy(
-    rollout: ActiveRollout,
-  ): Promise<{
+  async affectedBy(rollout: ActiveRollout): Promise<{
     readonly affected: readonly string[];
     readonly trials: RolloutTrials;
     readonly installsPackages: boolean;
