@@ -28,7 +28,8 @@ export const jsonOf = (value: unknown): string =>
   refuse('value', 'it must be a value that JSON can express; use delete to remove the old one');
 
 export function transactionOf(map: string, changes: readonly MapChange<unknown>[]): TransactCommand {
-  if (!Array.isArray(changes)) refuse('changes', 'it must be an array such as [{ key, value, ifVersion }]');
+  const given: unknown = changes;
+  if (!Array.isArray(given)) refuse('changes', 'it must be an array such as [{ key, value, ifVersion }]');
   const keys = new Set<string>();
   for (const change of changes) {
     checkNames('a change of a transaction', change, {
