@@ -40,9 +40,9 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     if (!found.includes(nodeRange(nodes)))
       throw new Error(`records are missing: ${JSON.stringify(failures)}`);
     const ours = {
-      searchable_s: round(seconds, 1),
-      search_s: round((performance.now() - searchedMs) / 1_000, 1),
-      members_cpu_s: round((treeCpuMs(members.pids) - cpuMs) / 1_000, 1),
+      searchable_s: round(seconds, 3),
+      search_s: round((performance.now() - searchedMs) / 1_000, 3),
+      members_cpu_s: round((treeCpuMs(members.pids) - cpuMs) / 1_000, 3),
       elections: (await members.term()) - term,
     };
     print(
