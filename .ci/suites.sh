@@ -44,7 +44,7 @@ suite system-backup run=system_tests uses='user minio' \
   inputs="packages/journal-backup/ packages/outgoing-http/ $parts/data-protection/ $parts/history/ $parts/index/"
 suite system-boots run=system_tests uses=user \
   machine='cloud-init cpio curl network-manager nginx-light openssl python3 systemd util-linux zstd' \
-  tests="apps/pact-node/test/connections.test.ts $tests/node/ $tests/server/rollouts/ $tests/server/boots/ packages/boot-files/ packages/host-capture/" \
+  tests="apps/pact-node/test/connections.test.ts $tests/node/ $tests/server/manual-changes.test.ts $tests/server/rollouts/ $tests/server/boots/ packages/boot-files/ packages/host-capture/" \
   inputs="apps/pact-node/ packages/boot-stream/ packages/overlay-builder/ $parts/boots/ $parts/fleet/ $parts/rollouts/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/guides/"
 suite system-cli run=system_tests uses=user machine='ansible-core clustershell curl git openssl' \
   tests="$tests/cli/ $tests/dev/ packages/journal-cli/ packages/site-config/" \

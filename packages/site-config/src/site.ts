@@ -46,6 +46,8 @@ export interface Site extends Pick<SiteFile, 'tables' | 'members'> {
   readonly id: string | undefined;
   /** True for a folder, and for a site with a name. A plain file can be rewritten for other scopes, so it covers only those that it has. */
   readonly isWhole?: boolean;
+  /** The declared fields of policies, by virtual cluster. */
+  readonly policies?: ReadonlyMap<string, object>;
 }
 
 /** The names of the site file in a folder. */
@@ -90,7 +92,7 @@ export function siteIn(
   const document = parseFormat(input, format, 'a site file');
   files.withLine = (message) => withLine(input, format, message);
   return withLines(input, format, () => {
-    const { name, members, scopes } = layoutOf(document, input.name, context);
+    const { name, members, policies, scopes } = layoutOf(document, input.name, context);
     const tables = scopes.map(({ scope, document: table, where }) => {
       const delta = deltaOfDocument(files.takeFrom(table, path, where), where);
       if (options.force !== true) checkWellFormed(delta, where);
@@ -98,7 +100,7 @@ export function siteIn(
       return { scope, where, delta };
     });
     const id = name === undefined ? idOfPath(path) : `site:${name}`;
-    return { id, isWhole: name !== undefined || isFolder, members, tables };
+    return { id, isWhole: name !== undefined || isFolder, members, policies, tables };
   });
 }
 

@@ -1,6 +1,7 @@
 /** Divides a site file into its name, the lists of nodes, and the table of each scope. */
-import { UINT32_MAX, type GroupScope } from '@pact-journal/journal-state';
+import { isJournalStateError, parsePolicy, UINT32_MAX, type GroupScope } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../errors.ts';
+import { typedPolicyFields } from './fields/policy.ts';
 import { isList, isTable, matching, meantBy, text, type Table } from './fields/values.ts';
 import { parseHostList } from './host-list.ts';
 import type { InputContext } from './input.ts';
@@ -27,6 +28,7 @@ interface ScopeTable {
 export interface SiteLayout {
   readonly name: string | undefined;
   readonly members: readonly SiteMembers[];
+  readonly policies: ReadonlyMap<string, Table>;
   readonly scopes: readonly ScopeTable[];
 }
 
@@ -46,6 +48,7 @@ const wholeNumber = matching(
 export function layoutOf(site: unknown, file: string, { out }: InputContext): SiteLayout {
   const members: SiteMembers[] = [];
   const scopes: ScopeTable[] = [];
+  const policies = new Map<string, Table>();
   const budget = new NodeBudget();
   const { name, ...parts } = tableAt(site, file);
   for (const [part, content] of Object.entries(parts)) {
@@ -66,16 +69,41 @@ export function layoutOf(site: unknown, file: string, { out }: InputContext): Si
           where,
         });
       else {
+        const { policy, ...rest } = tableAt(table, where);
+        if (part === 'vclusters' && policy !== undefined)
+          policies.set(key, policyOf(policy, `${where}: policy`));
         const { document, ...listed } =
           part === 'groups'
             ? groupOf(key, table, where, at + 1, budget)
-            : vclusterOf(key, table, where, budget);
+            : vclusterOf(key, rest, where, budget);
         scopes.push({ scope: listed.scope, document, where });
         if (listed.nodes !== undefined || part === 'groups') members.push(listed);
       }
     }
   }
-  return { name: name === undefined ? undefined : siteName(name, `${file}: name`), members, scopes };
+  return {
+    name: name === undefined ? undefined : siteName(name, `${file}: name`),
+    members,
+    policies,
+    scopes,
+  };
+}
+
+/** The other fields govern how a site is applied, so the same command must not change them. */
+function policyOf(table: unknown, where: string): Table {
+  const other = Object.keys(tableAt(table, where)).find((name) => name !== 'record_sessions');
+  if (other !== undefined)
+    throw new SiteConfigError(
+      'invalidInput',
+      `${where}: ${other}: a site can declare only record_sessions: use "pact-journal policy set"`,
+    );
+  const fields = typedPolicyFields(tableAt(table, where), where);
+  try {
+    parsePolicy(fields, 'any', where);
+  } catch (error) {
+    throw isJournalStateError(error) ? new SiteConfigError('invalidInput', error.message) : error;
+  }
+  return fields;
 }
 
 function vclusterOf(

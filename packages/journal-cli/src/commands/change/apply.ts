@@ -12,9 +12,11 @@ import { checkPatterns } from '../../input/known-nodes.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/new-names.ts';
 import { effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../../output/preview.ts';
 import { counted } from '../../output/tables.ts';
+import { printPending } from '../../policy/approvals.ts';
 import { checkSteps, commitSteps, stepsOf } from '../../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omissions.ts';
 import { ownGroups } from '../../site/own-groups.ts';
+import { changedPolicies } from '../../site/policies.ts';
 import { hasSites, levelOf, readPresent } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 import { touchesEmergency, withTtls } from '../../site/temporary.ts';
@@ -90,16 +92,27 @@ export async function apply(
   const effect =
     flags.dryRun === true ? await effectOfPlan(journal, rehearsal.plan, contents, flags) : undefined;
   const shown = new Set(effect?.parts.flatMap(({ items }) => items.map(({ key }) => key)));
+  const policies = await changedPolicies(journal, site);
   const notes = [
+    ...policies.map(({ note }) => note),
     ...missing.flatMap(({ path, isPublic }) => {
       if (isPublic) return [`the content of ${path} becomes secret`];
       return shown.has(path) ? [] : [`new content of ${path}`];
     }),
-    ...(steps.length + missing.length === 0 ? ['nothing to change'] : []),
+    ...(steps.length + missing.length + policies.length === 0 ? ['nothing to change'] : []),
     ...(isWaiting && flags.dryRun === true ? [NEEDS_APPROVAL] : []),
   ];
   printPreview(context, flags, previewOfPlan(context, { ...wanted, parts: rehearsal.shown }, effect, notes));
   reportRehearsal(context, rehearsal, flags);
+  for (const { policy } of flags.dryRun === true ? [] : policies) {
+    const outcome = await journal.setPolicy(
+      policy.vcluster_id,
+      policy,
+      reasonIn(flags).author,
+      flags.message ?? '',
+    );
+    if ('pending_approval' in outcome && !context.globals.json) printPending(context, outcome.approval_id);
+  }
   await carryOut(context, journal, flags, {
     contents,
     waitsForAll: true,
@@ -108,6 +121,7 @@ export async function apply(
     plan: () => {
       const scopes = wanted.parts.length + wanted.groups.length + wanted.moves.length;
       if (scopes > 0) throw new CliError('changes', `${counted(scopes, 'scopes')} would change`);
+      if (policies.length > 0) throw new CliError('changes', 'a policy would change');
       if (missing.length > 0)
         throw new CliError('changes', `${counted(missing.length, 'contents')} would be stored`);
     },

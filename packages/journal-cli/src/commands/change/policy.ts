@@ -27,6 +27,7 @@ import {
   type PreviewFlags,
 } from '../../output/preview.ts';
 import { printFields } from '../../output/tables.ts';
+import { withoutGivenId } from '../../site/policies.ts';
 
 interface SetFlags extends AuthorFlags, CreateFlags, PreviewFlags {
   readonly file?: string;
@@ -126,17 +127,6 @@ async function previewPolicy(
       ...(current.two_person_approval ? [NEEDS_APPROVAL] : []),
     ],
   });
-}
-
-/** Removes the id that the journal assigned to this version of the policy. The next version gets a new one. */
-function withoutGivenId(
-  policy: Readonly<Record<string, unknown>>,
-  vcluster: string,
-): Readonly<Record<string, unknown>> {
-  const { policy_id: id } = policy;
-  const wasGiven =
-    typeof id === 'string' && id.startsWith(`${vcluster}@`) && /^\d+$/.test(id.slice(vcluster.length + 1));
-  return wasGiven ? { ...policy, policy_id: '' } : policy;
 }
 
 function checked(json: unknown, vcluster: string, name: string): VClusterPolicy {

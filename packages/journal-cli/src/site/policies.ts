@@ -1,0 +1,30 @@
+/** The fields of policies that a site declares. */
+import type { JournalClient } from '@pact-journal/journal-client';
+import { parsePolicy, policyChanges, policyWords, type VClusterPolicy } from '@pact-journal/journal-state';
+import type { Site } from '@pact-journal/site-config/internal/files';
+
+/** Returns the policies that the site changes, each with a line for people. */
+export async function changedPolicies(
+  journal: JournalClient,
+  { policies }: Site,
+): Promise<readonly { readonly policy: VClusterPolicy; readonly note: string }[]> {
+  const changed = [];
+  for (const [vcluster, fields] of policies ?? []) {
+    const present = await journal.policy(vcluster);
+    const words = policyChanges(present, parsePolicy({ ...present, ...fields })).map(policyWords);
+    const policy = parsePolicy(withoutGivenId({ ...present, ...fields }, vcluster));
+    if (words.length > 0) changed.push({ policy, note: `policy of ${vcluster}: ${words.join(', ')}` });
+  }
+  return changed;
+}
+
+/** Removes the id that the journal assigned to this version of the policy. The next version gets a new one. */
+export function withoutGivenId(
+  policy: Readonly<Record<string, unknown>>,
+  vcluster: string,
+): Readonly<Record<string, unknown>> {
+  const { policy_id: id } = policy;
+  const wasGiven =
+    typeof id === 'string' && id.startsWith(`${vcluster}@`) && /^\d+$/.test(id.slice(vcluster.length + 1));
+  return wasGiven ? { ...policy, policy_id: '' } : policy;
+}
