@@ -302,6 +302,10 @@ test('the example that init writes reaches its nodes, and its files follow a new
   };
   const fileOf = (node: string, path: string): Promise<string> => there('file', 'get', path, '--node', node);
   await there('apply', site);
+  expect(JSON.parse(await there('policy', 'get', 'compute', '--json'))).toMatchObject({
+    record_sessions: ['root'],
+  });
+  expect(await there('apply', site, '--plan')).toBe('nothing to change\n');
   expect(await fileOf('gpu002', '/etc/slurm/slurm.conf')).toContain('NodeName=cpu[001-008] CPUs=1\n');
   const path = join(site, 'site.toml');
   writeFileSync(path, readFileSync(path, 'utf8').replaceAll('-008]', '-009]').replaceAll('[1-8]', '[1-9]'));
