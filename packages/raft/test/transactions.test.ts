@@ -92,3 +92,21 @@ it('a value above maxBytes deletes nothing, and an interface can be the type of 
   await expect(map.set('b', { name: 'b'.repeat(100) }, { maxBytes: 100 })).rejects.toThrow('maxBytes is 100');
   expect(map.keys()).toEqual(['a']);
 });
+
+it.each([true, false])(
+  'a stop finishes the changes that wait for their turn; connected: %s',
+  async (isConnected) => {
+    const client = await group.connect();
+    const name = `last ${String(isConnected)}`;
+    const map = client.map(name);
+    if (isConnected) await map.get('any');
+    const [, ...results] = await Promise.all([
+      map.set('gone', 1, { ephemeral: true }).catch(() => false),
+      map.transact([{ key: 'a', value: 1 }]),
+      map.set('b', 2),
+      client.stop(),
+    ]);
+    expect(results).toEqual([true, true, undefined]);
+    expect([await one.map(name).get('b'), one.map(name).keys()]).toEqual([2, ['a', 'b']]);
+  },
+);

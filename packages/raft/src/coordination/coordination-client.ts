@@ -4,6 +4,7 @@ import type { WaitingOptions } from '../calls/waiting.ts';
 import { checkMs, checkNames, checkText, refuse } from '../checks.ts';
 import { runCoordinator, scheduleOnce } from './cron.ts';
 import type { CronOptions, JobContext } from './cron.ts';
+import { turns } from './fenced-change.ts';
 import type { Group } from './group.ts';
 import { Leader } from './leader.ts';
 import { DRAIN_TIMEOUT_MS, pause } from './leases.ts';
@@ -29,7 +30,7 @@ export class CoordinationClient {
   readonly #sessions: SessionKeeper;
   readonly #close: (signal: AbortSignal | undefined) => Promise<void>;
   readonly #tasks = new Map<string, ScheduledTask>();
-  #released: Promise<void> | undefined;
+  #released: Promise<unknown> | undefined;
 
   /** @internal */
   constructor(
@@ -111,9 +112,10 @@ export class CoordinationClient {
     const timeoutMs = checkMs('drainTimeoutMs', options.drainTimeoutMs ?? DRAIN_TIMEOUT_MS, 0);
     for (const task of [...this.#tasks.values()]) void task.destroy();
     await this.#sessions.leases.drain(timeoutMs, options);
-    this.#released ??= Promise.race([this.#sessions.stop(), pause(this.#group, RELEASE_MAX_MS)]).catch(
-      () => undefined,
-    );
+    this.#released ??= Promise.race([
+      Promise.all([this.#sessions.stop(), turns.get(this.#group)]),
+      pause(this.#group, RELEASE_MAX_MS),
+    ]).catch(() => undefined);
     await waitFor(this.#released, { signal: options.signal }, this.#group.explain).catch(() => undefined);
   }
 

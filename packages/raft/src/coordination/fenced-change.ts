@@ -12,7 +12,7 @@ type MapCommand = SetCommand | TransactCommand;
 type Preparation = (() => Promise<Pick<TransactCommand, 'session'>>) | undefined;
 
 /** Settles when the last change that had to wait is in the queue. */
-const turns = new WeakMap<Group, Promise<unknown>>();
+export const turns = new WeakMap<Group, Promise<unknown>>();
 
 /** A change that waits for its preparation holds the later ones back, so that they keep their order. */
 function proposeInTurn(

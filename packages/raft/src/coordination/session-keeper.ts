@@ -68,6 +68,7 @@ export class SessionKeeper {
           return undefined;
         });
         if (this.leases.stopping.aborted) session?.end();
+        this.leases.stopping.throwIfAborted();
         if (session?.isValid === true) {
           this.#current = session;
           for (const { resolve } of this.#waiters) resolve(session);

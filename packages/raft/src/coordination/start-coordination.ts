@@ -2,12 +2,12 @@ import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Feed } from '../client/feed.ts';
 import type { StartRaftOptions } from '../options.ts';
+import { raiseVersion } from '../raise-version.ts';
 import { startMember } from '../start-member.ts';
 import { claimGuard } from './claim-guard.ts';
 import { Coordination } from './coordination.ts';
 import { GroupBuilder } from './create-group.ts';
 import type { SharingOptions } from './create-group.ts';
-import { raiseLevel } from './raise-level.ts';
 import { SessionExpiry } from './session-expiry.ts';
 import { LEVEL_NEWEST } from './state/commands.ts';
 import type { Answer } from './state/commands.ts';
@@ -34,7 +34,17 @@ export async function startCoordination(options: StartCoordinationOptions): Prom
   const { group, sessions } = builder.build(started, nameOf(options.directory), () => isLeader);
   feed.admit = claimGuard(group, () => void member.node.transferLeadership().catch(() => undefined));
   feed.start(started);
-  raiseLevel(started, group);
+  raiseVersion({
+    node: member.node,
+    levelOf: started.levelOf,
+    current: () => group.state.level,
+    newest: LEVEL_NEWEST,
+    propose: (level) => group.propose({ type: 'raise', level }),
+    onWait: (names) => {
+      const task = group.state.level === 0 ? 'refuse late changes under a lost lock' : 'run transactions';
+      group.warn(`maps cannot ${task} yet: upgrade, start or remove ${names}`);
+    },
+  });
   group.onChange((change) => {
     if (change.type === 'written' || change.type === 'restored') feed.wakeAll();
     else if (change.type === 'granted')
