@@ -50,6 +50,7 @@ it('starts no group from certainly different data, and keeps it', async () => {
 it.each([
   [undefined, ['1:3', '2:3', '3:1', '3:2']],
   [() => 'equal', []],
+  [() => Promise.resolve('equal') as never, ['1:3', '2:3', '3:1', '3:2']],
 ])(
   'keeps running with different snapshots, and reports them unless the digests agree: %#',
   async (digest, expected) => {

@@ -55,3 +55,18 @@ it('the conformance suite finds an index that is too low', async () => {
   });
   await expect(Promise.all(cases.map(({ run }) => run()))).rejects.toThrow('appliedIndexOnDisk');
 });
+
+it('opens one snapshot of a machine at a time, like a node', async () => {
+  class OneReader extends Tickets {
+    #isOpen = false;
+    override snapshot(): ReturnType<Tickets['snapshot']> {
+      if (this.#isOpen) throw new Error('a snapshot is still open');
+      this.#isOpen = true;
+      return { ...super.snapshot(), release: () => void (this.#isOpen = false) };
+    }
+  }
+  await simulateStateMachine({ create: () => new OneReader(), command, seeds: 3 });
+  await expect(simulateStateMachine({ create: () => new OneReader('oldData'), command })).rejects.toThrow(
+    'has another state',
+  );
+});

@@ -19,9 +19,10 @@ export async function summarize(
   machine: StateMachine<unknown>,
   pause?: () => Promise<void>,
 ): Promise<MachineSummary> {
-  const isCertain = machine.stateDigest !== undefined;
+  const own = ownDigest(machine);
+  const isCertain = own !== undefined;
   const kind = `${isCertain ? 'digest' : 'records'} ${machine.machineVersion ?? 0}`;
-  if (isCertain) return { kind, isCertain, digest: hash(encoder.encode(ownDigest(machine))).join() };
+  if (isCertain) return { kind, isCertain, digest: hash(encoder.encode(own)).join() };
   const content = machine.snapshot();
   try {
     let [low, high, bytes] = [0, 0, 0];
@@ -46,12 +47,11 @@ export function differ(one: MachineSummary, other: MachineSummary): boolean {
   return one.kind === other.kind && one.digest !== other.digest;
 }
 
-/** Returns the answer of `stateDigest`. Throws `stateMachineFailed`. */
-export function ownDigest(machine: StateMachine<unknown>): string {
+/** Returns the answer of `stateDigest` if it is a text: older machines can use that name for something else. Throws `stateMachineFailed`. */
+export function ownDigest(machine: StateMachine<unknown>): string | undefined {
   try {
-    const digest = machine.stateDigest?.();
-    if (typeof digest === 'string') return digest;
-    throw new Error('it must return a string, and must not be async');
+    const digest = typeof machine.stateDigest === 'function' && machine.stateDigest();
+    return typeof digest === 'string' ? digest : undefined;
   } catch (error) {
     throw new RaftError('stateMachineFailed', `calling stateDigest: ${describeError(error)}`);
   }

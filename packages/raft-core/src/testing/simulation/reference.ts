@@ -40,8 +40,8 @@ export class Reference<Machine extends StateMachine<unknown>> {
     return this.#steps.findLast((step) => step.index <= index) ?? this.#steps[0];
   }
 
-  /** Applies entries to a member's machine, and checks it. */
-  apply(machine: Machine, id: number, who: string, entries: readonly Entry[]): void {
+  /** Applies entries to a member's machine, and checks it. Like a node, it never opens a second snapshot. */
+  apply(machine: Machine, id: number, who: string, entries: readonly Entry[], isSaving: boolean): void {
     for (const entry of entries) if (entry.index > this.at(Infinity).index) this.#extend(entry);
     const last = this.at(entries.at(-1)?.index ?? 0);
     const name = entries.length > 1 ? `${who}, in a batch of ${entries.length},` : who;
@@ -50,7 +50,8 @@ export class Reference<Machine extends StateMachine<unknown>> {
       const { when, result } = this.at(index);
       ensureSame(results.slice(at, at + 1), [result], `${name} returns another result ${when}`);
     }
-    this.check(machine, name, last.index);
+    if (isSaving) this.#checkInvariants(machine, `on ${name} ${last.when}`);
+    else this.check(machine, name, last.index);
   }
 
   /** Checks a machine that must contain exactly the entries up to `index`. */
@@ -107,7 +108,10 @@ export function ensureSame(found: readonly string[], expected: readonly string[]
 }
 
 function stateOf(machine: StateMachine<unknown>): readonly string[] {
-  if (machine.stateDigest !== undefined) return [ownDigest(machine)];
+  const digest = ownDigest(machine);
+  if (digest !== undefined) return [digest];
+  if (machine.stateDigest !== undefined)
+    throw new Error('stateDigest must return a string, and must not be async');
   const content = machine.snapshot();
   try {
     return linesOf(content);

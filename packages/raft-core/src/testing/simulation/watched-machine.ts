@@ -35,10 +35,11 @@ export class WatchedMachine<Machine extends StateMachine<unknown>> implements St
   }
 
   apply(entries: readonly Entry[]): readonly unknown[] {
-    const { id, reference, batchSize } = this.#watch;
+    const { id, reference } = this.#watch;
+    const batchSize = this.#saving === undefined ? this.#watch.batchSize : 1;
     for (let from = 0; from < entries.length; from += batchSize) {
       const batch = entries.slice(from, from + batchSize);
-      reference.apply(this.#machine, id, this.#who, batch);
+      reference.apply(this.#machine, id, this.#who, batch, this.#saving !== undefined);
       if (this.#saving === undefined) continue;
       const { when } = reference.at(batch.at(-1)?.index ?? 0);
       const problem = `a snapshot of member ${id} changed ${when}: it must not share mutable state with the machine`;
@@ -49,6 +50,7 @@ export class WatchedMachine<Machine extends StateMachine<unknown>> implements St
 
   snapshot(): SnapshotContent {
     const content = this.#machine.snapshot();
+    if (this.#watch.batchSize === 1) return copyOf(content);
     this.#saving = { content, lines: linesOf(content) };
     return { sections: content.sections, release: () => this.#release() };
   }
@@ -78,6 +80,16 @@ export class WatchedMachine<Machine extends StateMachine<unknown>> implements St
     this.#saving?.content.release();
     this.#saving = undefined;
   }
+}
+
+/** Releases a snapshot at once, so that the search for the exact command can read the state after each one. */
+function copyOf(content: SnapshotContent): SnapshotContent {
+  const sections = content.sections.map((section) => {
+    const copies = Array.from(section.records(), (record) => new Uint8Array(record));
+    return { key: section.key, sealed: section.sealed, records: () => copies };
+  });
+  content.release();
+  return { sections, release: () => undefined };
 }
 
 export async function closeMachine(machine: StateMachine<unknown> & { close?(): unknown }): Promise<void> {
