@@ -65,7 +65,9 @@ export async function startJournal(
   let log = '';
   child.stderr?.setEncoding('utf8').on('data', (text: string) => (log = (log + text).slice(-4_000)));
   child.on('error', ({ message }) => (log = `${message}: install @pact-journal/journal-server`));
-  const ended = new Promise((resolve) => child.once('close', resolve));
+  // A shell wrapper does not pass the signal on. The server then ends with the channel, and Node emits no `close` for the child.
+  child.once('exit', () => child.connected && child.disconnect());
+  const ended = new Promise((resolve) => (child.stderr ?? child).once('close', resolve));
   const stop = async (): Promise<void> => {
     child.kill();
     await ended;

@@ -42,3 +42,11 @@ it.each([
     fixture.append(aCommit('Global', { services: { [unit]: 'enabled' } }));
   expect(fixture.journal.effectiveConfig('Global').services.size).toBe(count);
 });
+
+it('stops a server behind a wrapper that passes no signal on', async () => {
+  const journal = await startJournal({ command: ['sh', '-c', '"$@"; exit', 'sh', ...command] });
+  const call = () => execFileSync('curl', ['-s', '--http2-prior-knowledge', `http://${journal.endpoint}/`]);
+  expect(call).not.toThrow();
+  await journal.stop();
+  expect(call).toThrow();
+});
