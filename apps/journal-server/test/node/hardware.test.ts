@@ -17,8 +17,11 @@ vi.setConfig({ testTimeout: 240_000 });
 let cluster: SecuredCluster;
 
 beforeAll(async () => {
-  cluster = await SecuredCluster.start({ nodes: 3, computeNodes: ['a1', 'a2', 'a3', 'b1', 'c1', 'd1'] });
-  for (const nodes of ['a[1-3]', 'b1', 'c1', 'd1'])
+  cluster = await SecuredCluster.start({
+    nodes: 3,
+    computeNodes: ['a1', 'a2', 'a3', 'b1', 'c1', 'd1', 'f1'],
+  });
+  for (const nodes of ['a[1-3]', 'b1', 'c1', 'd1', 'f1'])
     await pact(`node assign ${nodes} ${nodes.charAt(0)} --create`);
 }, 90_000);
 
@@ -142,6 +145,11 @@ it('changes slurm.conf only when a person adopts the facts', async () => {
   await boot('b1', 1, { kib: (64 << 20) - 12 });
   expect((await as('pact-ops-b', 'node adopt b1')).stdout).toContain('nothing to change');
 
+  writeFileSync(cluster.file('site.toml'), 'nodes.b1.variables.rack = "1"');
+  await pact(`apply --prune ${cluster.file('site.toml')}`);
+  expect(await file()).toBe(adopted);
+  expect((await pact('promote b1')).match(/variables\/\w+/gu)).toEqual(['variables/rack']);
+
   await boot('b1', 1, { gpus: 1 });
   await pact('policy set b --set two_person_approval=true');
   expect((await as('pact-ops-b', 'node adopt b1 --rollout 1 --reboot --max-down 3')).stdout).toContain(
@@ -208,6 +216,32 @@ it('compares declared GPUs with the hardware', async () => {
   expect((await image.run('diff')).output).toContain('gpu 1 (the node has no such GPU)');
   rmSync(image.at('/proc'), { recursive: true });
   expect((await image.run('diff')).output).not.toContain('gpu');
+});
+
+it('blames an outdated capture on no move, but a new package on its change', async (context) => {
+  needs(context, 'dpkg-query');
+  const packages = Array.from({ length: 600 }, (_, at) => `packages.p${String(at)} = "1"\n`);
+  writeFileSync(cluster.file('capture.toml'), `gpu.5 = "name=A100"\n${packages.join('')}`);
+  await pact(`commit --create --vcluster captured -f ${cluster.file('capture.toml')}`);
+  const image = await boot('f1', 1);
+  image.put(
+    '/var/lib/dpkg/status',
+    'Package: p1\nStatus: install ok installed\nVersion: 2\nArchitecture: all\nMaintainer: a\nDescription: a\n',
+  );
+  image.watch();
+  await pact('set files /etc/motd --content up --node f1 --wait-timeout 1m');
+  const waves = '--rollout 1 --healthy-for 0s';
+  for (const move of ['captured', 'f', `captured ${waves}`])
+    await pact(`node assign f1 ${move} --wait-timeout 1m`);
+  for (const way of [`${waves} --wait`, '--wait'])
+    expect((await attempt(`set packages new 1 --node f1 ${way}`)).stdout).toContain(
+      'packages new: is not installed',
+    );
+  await image.stop();
+  expect(await image.run('apply')).toMatchObject({
+    code: 0,
+    output: expect.stringContaining('packages p1 (has the version 2') as string,
+  });
 });
 
 it('lists the unknown machines of all members, and registers one', async () => {

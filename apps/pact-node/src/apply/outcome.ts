@@ -7,6 +7,8 @@ export interface Difference {
   readonly reason: string;
   /** The change that has not taken effect, or has caused this. Undefined for a manual change. */
   readonly origin?: Origin | undefined;
+  /** The node only compares this item, so `apply` has not failed. */
+  readonly isOnlyCompared?: boolean;
 }
 
 export interface RunOutcome {

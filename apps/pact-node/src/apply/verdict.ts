@@ -7,6 +7,21 @@ import { isOwnUnit, type UnitMemory } from '../units/memory.ts';
 import type { ItemFinding } from './observe.ts';
 import type { Difference, RunOutcome } from './outcome.ts';
 
+/** A move or an undo that brings an old capture to the node is not the cause of its differences. A capture removes no package. */
+function withoutBlame(difference: Difference, { bundle: { header } }: Scene): Difference {
+  const { name, reason, origin } = difference;
+  if (header.compared === undefined || !name.startsWith('packages ') || reason.startsWith('is installed'))
+    return difference;
+  return {
+    ...difference,
+    isOnlyCompared: true,
+    origin: origin && {
+      since: Math.min(origin.since, header.compared),
+      rollout: header.compared >= (origin.rollout ?? 0) ? origin.rollout : undefined,
+    },
+  };
+}
+
 function rolloutUnitsOf({ bundle, state }: Scene, { started }: UnitMemory): RunOutcome['rolloutUnits'] {
   const { rollout } = bundle.header;
   if (rollout === undefined) return { started: [], named: [] };
@@ -48,7 +63,7 @@ export async function outcomeOf(
     !reason.endsWith(ONLY_COMPARED) &&
     !/^(?:left out|needs a newer|no longer)/u.test(reason);
   return {
-    differences: differences.filter(({ name }) => name !== ''),
+    differences: differences.filter(({ name }) => name !== '').map((each) => withoutBlame(each, scene)),
     isPending: units.isSettling || differences.some(canHeal) || declared.some(({ isSettling }) => isSettling),
     isSettling: units.isSettling,
     rolloutUnits: rolloutUnitsOf(scene, memory),

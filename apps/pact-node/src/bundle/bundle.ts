@@ -19,6 +19,8 @@ export interface BundleHeader {
   readonly peers?: number;
   /** The Unix groups whose sessions are recorded, besides root and sudo. Undefined if recording is off. */
   readonly recordedGroups: readonly string[] | undefined;
+  /** The newest entry that has declared a package. Missing if the policy manages packages. */
+  readonly compared?: number;
   readonly gpus?: readonly (readonly [index: string, entry: number, value: string])[];
   /** `id`: the entry of the rollout or of its undo. `boot`: the boot that must end, or for `wait` the one before the change. */
   readonly reboot?: { readonly id: number; readonly phase: string; readonly boot: string };

@@ -61,6 +61,7 @@ function parseHeader(text: string): BundleHeader {
     managesPackages: field('packages') === 'manage',
     ...(fields.has('peers') ? { peers: Number(field('peers')) } : {}),
     recordedGroups: field('record').match(/\S+/gu) ?? undefined,
+    ...(fields.has('compared') && { compared: Number(field('compared')) }),
     ...(fields.has('gpus') && {
       gpus: JSON.parse(decodeURI(field('gpus'))) as NonNullable<BundleHeader['gpus']>,
     }),

@@ -40,7 +40,7 @@ const confirmSecondsOf = async (invocation: Invocation): Promise<number> =>
 async function finish(host: Host, { differences, hasOwnJobs }: RunOutcome): Promise<number> {
   if (differences.length > 0) print(differenceLines(differences).join('\n'));
   if (hasOwnJobs) await runOwnJobs(host);
-  return differences.length === 0 ? 0 : 1;
+  return differences.every(({ isOnlyCompared }) => isOnlyCompared) ? 0 : 1;
 }
 
 export async function commandApply(invocation: Invocation): Promise<number> {

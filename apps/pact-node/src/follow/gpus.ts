@@ -31,6 +31,6 @@ export async function gpuDifferences(
   return gpus.flatMap(([index, since, value]) => {
     const reason = reasonOf(index, value);
     const origin = { since, rollout: since === rollout?.id ? since : undefined };
-    return reason === undefined ? [] : { name: `gpu ${index}`, reason, origin };
+    return reason === undefined ? [] : { name: `gpu ${index}`, reason, origin, isOnlyCompared: true };
   });
 }

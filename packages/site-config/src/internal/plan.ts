@@ -10,7 +10,7 @@ export {
   storedInterface,
   writtenInterface,
 } from '../plan/interfaces.ts';
-export { deltaFrom, itemsIn, planSite } from '../plan/plan-site.ts';
+export { deltaFrom, FACTS_PATH, itemsIn, planSite } from '../plan/plan-site.ts';
 export {
   byScope,
   nameOfKey,

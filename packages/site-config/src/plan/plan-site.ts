@@ -1,5 +1,11 @@
 /** Compares a site with a journal. After the plan is committed, the plan of the same site is empty. */
-import { DELTA_KINDS, deltaSize, emptyDelta, formatScope } from '@pact-journal/journal-state';
+import {
+  DELTA_KINDS,
+  deltaSize,
+  emptyDelta,
+  formatScope,
+  VARIABLES_FOLDER,
+} from '@pact-journal/journal-state';
 import type {
   ChangePart,
   Declaration,
@@ -14,6 +20,9 @@ import { storedInterface } from './interfaces.ts';
 import { Inventory } from './inventory.ts';
 import { byScope, type ScopeDeclarations, type Plan, type Present } from './present.ts';
 import { wantedBy, type WantedScope } from './wanted.ts';
+
+/** The variable of `node adopt`. It describes one machine, and comes from no site. */
+export const FACTS_PATH = `${VARIABLES_FOLDER}facts`;
 
 export interface PlanOptions {
   /**
@@ -95,8 +104,9 @@ function prunedKeys(
   const kinds = new Set(Array.from(items.values(), ({ kind }) => kind));
   return [...declared]
     .filter(
-      ([name, { kind, site }]) =>
-        !items.has(name) && (kinds.has(kind) || (site !== undefined && site === id)),
+      ([name, { kind, item, site }]) =>
+        !items.has(name) &&
+        ((kinds.has(kind) && item.key !== FACTS_PATH) || (site !== undefined && site === id)),
     )
     .map(([, { kind, item }]) => ({
       kind,

@@ -121,7 +121,15 @@ export class NodeView {
         ...own,
         ifNoneMatch,
         uptimeS,
-        fields: { ...fields, peers, ...partial, ...wave, ...(reboot && { reboot }), ...gpus },
+        fields: {
+          ...fields,
+          peers,
+          ...partial,
+          ...wave,
+          ...(reboot && { reboot }),
+          ...gpus,
+          ...this.#compared(nodeId),
+        },
       },
     };
   }
@@ -136,6 +144,15 @@ export class NodeView {
     const items = journalOfWave(this.#options.journal(), nodeId).inventory.items(nodeId, 'gpu');
     const gpus = Array.from(items, ([index, { set_by, value }]) => [index, set_by, value ?? '']);
     return gpus.length === 0 ? {} : { gpus: encodeURI(JSON.stringify(gpus)) };
+  }
+
+  /** Returns the newest entry that has declared a package, if the node only compares packages. */
+  #compared(nodeId: string): { readonly compared?: number } {
+    if (this.#duties(nodeId).packages !== undefined) return {};
+    const { inventory } = journalOfWave(this.#options.journal(), nodeId);
+    let compared = -1;
+    for (const [, { set_by }] of inventory.items(nodeId, 'packages')) compared = Math.max(compared, set_by);
+    return compared < 0 ? {} : { compared };
   }
 
   /** Returns the words of the header `reboot`, or none. */

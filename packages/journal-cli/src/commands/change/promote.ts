@@ -13,6 +13,7 @@ import { Option, type Command } from 'commander';
 import { documentOf, toPactTables, writeDocument } from '@pact-journal/site-config/internal/files';
 import {
   deltaFrom,
+  FACTS_PATH,
   itemsIn,
   mergedInterface,
   nameOfKey,
@@ -82,7 +83,8 @@ async function promote(
       `${node} belongs to no virtual cluster: assign it with "pact-journal node assign ${node} VCLUSTER"`,
     );
   const declaring = await declaredItems(journal);
-  const own = declaring.get(formatScope({ Node: node }))?.items ?? emptyDelta();
+  const all = declaring.get(formatScope({ Node: node }))?.items ?? emptyDelta();
+  const own = { ...all, files: all.files.filter(({ key }) => key !== FACTS_PATH) };
   if (deltaSize(own) === 0) throw new CliError('refused', `${node} has no own changes`);
   const members = new Set<ComputeNodeId>();
   for await (const { node_id } of journal.nodes({ vcluster_id: vcluster, deviating_only: false }))

@@ -1,8 +1,9 @@
 /** `pact-journal node adopt`: commits reported facts as a variable. Templates never read a report itself. */
 import { changedFacts, parseFacts, type HardwareFacts } from '@pact-journal/host-capture/internal/readers';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { canonicalJson, nodesIn, VARIABLES_FOLDER } from '@pact-journal/journal-state';
+import { canonicalJson, nodesIn } from '@pact-journal/journal-state';
 import { deltaOfDocument, NewFiles } from '@pact-journal/site-config/internal/files';
+import { FACTS_PATH } from '@pact-journal/site-config/internal/plan';
 import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
@@ -12,8 +13,6 @@ import { addWayOptions, type WayFlags } from '../../site/carry-out.ts';
 import { readPresent } from '../../site/present.ts';
 import { apply } from '../change/apply.ts';
 import { modelsOf, readFacts } from './facts.ts';
-
-const PATH = `${VARIABLES_FOLDER}facts`;
 
 export function registerAdopt(node: Command, context: CliContext): void {
   const command = node
@@ -61,14 +60,14 @@ export function registerAdopt(node: Command, context: CliContext): void {
 /** A variable in another form counts as missing. */
 async function adoptedFacts(journal: JournalClient): Promise<ReadonlyMap<string, HardwareFacts | undefined>> {
   const hashes = (await readPresent(journal)).declarations
-    .filter(({ kind, item }) => kind === 'files' && item.key === PATH)
+    .filter(({ kind, item }) => kind === 'files' && item.key === FACTS_PATH)
     .flatMap(({ scope, item: { value } }) =>
       value === null ? [] : nodesIn(scope).map((nodeId) => [nodeId, value] as const),
     );
   const byHash = new Map<string, HardwareFacts | undefined>();
   for (const [Node, hash] of hashes) {
     if (byHash.has(hash)) continue;
-    const { content } = await journal.file({ Node }, PATH);
+    const { content } = await journal.file({ Node }, FACTS_PATH);
     try {
       byHash.set(hash, parseFacts({ ...(JSON.parse(new TextDecoder().decode(content)) as object) }));
     } catch (error) {
