@@ -20,6 +20,8 @@ case $1 in
     [ "$(npm ls --prefix only/raft-core --all --parseable | grep -c node_modules)" = 1 ]
     [ ! -e only/raft/node_modules/@pact-journal/journal-state ]
     [ -z "$(find only -name binding.gyp)" ]
+    npm install --prefix "$project/only/cli" "$libraries"/journal-cli/*.tgz
+    [ ! -e only/cli/node_modules/@pact-journal/raft-core ]
     rm -r only
     grep '^  npm install ' "$source" | bash -ex
     node --input-type=module - "$checkout"/packages/* <<'END'

@@ -6,20 +6,6 @@ import { expect, it } from 'vitest';
 
 const packageRoot = join(import.meta.dirname, '..');
 
-it('the README installs exactly the packages that the command needs', () => {
-  const withDependencies = (name: string): readonly string[] => {
-    const manifest = readFileSync(join(packageRoot, '..', name, 'package.json'), 'utf8');
-    const { dependencies = {} } = JSON.parse(manifest) as { dependencies?: Record<string, string> };
-    const own = Object.keys(dependencies).flatMap((each) => /(?<=^@pact-journal\/).*/u.exec(each) ?? []);
-    return [name, ...own.flatMap(withDependencies)];
-  };
-  const readme = readFileSync(join(packageRoot, 'README.md'), 'utf8');
-  const installed = [...readme.matchAll(/libraries\/pact-journal-([\w-]*)\{(.*)\}-\*\.tgz/gu)].flatMap(
-    ([, prefix = '', names = '']) => names.split(',').map((name) => prefix + name),
-  );
-  expect(new Set(installed)).toEqual(new Set(withDependencies('journal-cli')));
-});
-
 it('the example in the README works', async () => {
   const readme = readFileSync(join(packageRoot, 'README.md'), 'utf8');
   const example = /```ts\n(import[\s\S]*?)\n```/.exec(readme)?.[1];

@@ -30,6 +30,8 @@ function ignoreUnassigned(error: unknown): void {
 
 export class NodeView {
   readonly #options: NodeViewOptions;
+  /** A capture has hundreds of packages, so nodes with the same scopes share the result of `#compared`. */
+  readonly #newestPackages = new WeakMap<JournalState, { revision: string; byScopes: Map<string, number> }>();
   #openedMs: number | undefined;
 
   constructor(options: NodeViewOptions) {
@@ -149,9 +151,22 @@ export class NodeView {
   /** Returns the newest entry that has declared a package, if the node only compares packages. */
   #compared(nodeId: string): { readonly compared?: number } {
     if (this.#duties(nodeId).packages !== undefined) return {};
-    const { inventory } = journalOfWave(this.#options.journal(), nodeId);
-    let compared = -1;
-    for (const [, { set_by }] of inventory.items(nodeId, 'packages')) compared = Math.max(compared, set_by);
+    const journal = journalOfWave(this.#options.journal(), nodeId);
+    const { inventory } = journal;
+    if (this.#newestPackages.get(journal)?.revision !== inventory.sharedRevision)
+      this.#newestPackages.set(journal, { revision: inventory.sharedRevision, byScopes: new Map() });
+    const shared =
+      inventory.ownKeys(nodeId, 'packages').size > 0
+        ? undefined
+        : this.#newestPackages.get(journal)?.byScopes;
+    const scopes = JSON.stringify([journal.assignment(nodeId), inventory.groupsOf(nodeId)]);
+    const compared =
+      shared?.get(scopes) ??
+      [...inventory.items(nodeId, 'packages').values()].reduce(
+        (newest, { set_by }) => Math.max(newest, set_by),
+        -1,
+      );
+    shared?.set(scopes, compared);
     return compared < 0 ? {} : { compared };
   }
 
