@@ -39,7 +39,7 @@ class SimulatedNode {
       state,
       output,
     });
-    if ((end === undefined ? boot : bootBack) === String(this.boot)) {
+    if ((end === undefined ? boot : bootBack) === String(this.boot + 1)) {
       this.isDown = true;
       if (bootSeconds === 0) return says('checking');
       this.boot += 1;
@@ -78,7 +78,7 @@ function simulate(seed: number): string {
     const [[active], [returning]] = [journal.rollouts.active, journal.rollouts.returning];
     if ((active ?? returning) === undefined) break;
     for (const node of nodes.filter((each) => (each.offFor -= 1) < 0)) {
-      const boot = String(node.boot);
+      const boot = String(node.boot + 1);
       const check = node.follow(journal, random.pick([0, 0, 2, 12]));
       if (random.chance(0.95)) leader.sightings.set(node.name, { seenMs: nowMs, boot, check });
     }
