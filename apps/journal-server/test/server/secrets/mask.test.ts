@@ -11,9 +11,23 @@ test.each([
   'ipmitool -H bmc1 -U admin -P @ power status',
   'mysqldump -u root -p@ slurm',
   "echo 'root:@' | chpasswd",
+  'echo root:@ | /usr/sbin/chpasswd',
+  'echo start; id; echo @ | passwd --stdin ann',
+  'echo "@" | sudo -S id',
+  'printf @ | kinit ann',
+  'chpasswd <<< @',
+  'usermod -p @ ann',
+  'ipmitool user set password 2 @',
+  'ipmipower -h bmc1 -p @ --stat',
+  'ldapsearch -x -w @',
+  'echo StoragePass=@ >>slurmdbd.conf',
 ])('hides the password in %s', (line) => {
   const withValue = (value: string): string => line.replaceAll(/(?<!@)@/gu, value);
   expect(maskPasswords(withValue('hunter2'))).toBe(withValue('***'));
+});
+
+test('hides a password in escaped quotes', () => {
+  expect(maskPasswords(String.raw`sh -c "tool --password=\"a b\""`)).toBe('sh -c "tool --password=***"');
 });
 
 test('keeps command lines without a password', () => {
