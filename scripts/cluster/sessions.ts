@@ -123,6 +123,9 @@ EOF
     await admin.on(NODE, ': with a full disk');
     await awaitTimeline(cluster, /Gap .* journald no longer has/u, /with a full disk/u);
     await admin.on(NODE, 'rm /etc/pact/state/filler');
+    for (const verb of ['stop', 'start'])
+      await admin.on(NODE, `systemctl ${verb} systemd-journald{.socket,-dev-log.socket,.service}`);
+    await awaitTimeline(cluster, /Gap .* journald was stopped/u);
   },
 
   async 'sessions: copies and forced commands work alike, and the end of recording restores the node'(
@@ -136,12 +139,14 @@ EOF
       echo 'ls /etc/hosts' | sftp -F .ssh/config -b - ${NODE}
       ${sshWith('backup')} anything; ${sshWith('alice', 'dave')} anything
       ssh ${NODE} 'echo $0 $# $- $SHLVL; umask; trap; env | grep -v ^SSH_ | sort; ls /proc/self/fd; grep ^Sig[IB] /proc/self/status; missing' || echo $?
+      ssh ${NODE} 'kill -0 -- -$$'; ssh ${NODE} setsid false
       ssh ${NODE} pgrep -f no-such-program || echo $?`;
     const files = {
       '/etc/ssh/sshd_config.d/90-forced.conf': {
         content: 'Match User dave\nForceCommand echo no $SSH_ORIGINAL_COMMAND\n',
         reload: 'ssh',
       },
+      '/etc/pam.d/sudo': { lines: ['session optional pam_exec.so /bin/true'], replaces: ['pam_exec'] },
       '/etc/bash.bashrc': { content: 'export FROM_SITE=$FROM_SITE+\n' },
     };
     await admin.run(commit(NODE, { files }, '--wait'));
@@ -157,7 +162,8 @@ EOF
     assert.equal(recorded, await admin.run(behavior));
     await setRecording(cluster, []);
     assert.equal(recorded, await admin.run(behavior));
-    await admin.run(`pact-journal unset files /etc/bash.bashrc --node ${NODE} --wait`);
+    for (const path of ['/etc/bash.bashrc', '/etc/pam.d/sudo'])
+      await admin.run(`pact-journal unset files ${path} --node ${NODE} --wait`);
     await assertOn(
       cluster,
       ['cpu002', NODE],

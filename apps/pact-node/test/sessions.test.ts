@@ -61,6 +61,21 @@ it("records journald's rate limit as a gap if it can concern sessions", async ()
   expect(await recordsOf(...lines)).toEqual([expect.stringMatching(/^gap .* 9 messages from ssh/u)]);
 });
 
+it('records a stop of journald as a gap, except during a boot or a shutdown', async () => {
+  const [stop = {}, start = {}] = ['stopped', 'started'].map((word) => ({
+    _TRANSPORT: 'driver',
+    MESSAGE: `Journal ${word}`,
+  }));
+  expect(
+    await recordsOf(stop, start, login('root', 1), stop, start, stop, { ...start, _BOOT_ID: 'next' }),
+  ).toEqual(['login root', expect.stringMatching(/^gap .* journald was stopped/u)]);
+});
+
+it('records sudo once if PAM runs the script twice', async () => {
+  const [start, end] = [note('0', 'sudo 7 0 dave 4 sudo.'), note('0', 'sudo-end 7 0 0 0 .')];
+  expect(await recordsOf(start, start, end, end, start)).toEqual(['sudo dave sudo', 'sudo dave sudo']);
+});
+
 it('prefers the declared user of a key to its comment', () => {
   const files = {
     '/etc/ssh/authorized_keys/root':

@@ -50,17 +50,17 @@ async function edit(scene: Scene, path: string, isWanted: boolean): Promise<void
   });
 }
 
-/** Arguments: `on` or `off`, and the path. It keeps no original, so it can share its file with any declaration. */
+/** Arguments: the path, and `on` or `off`. It keeps no original, so it can share its file with any declaration. */
 export const recorderKind: ItemKind<{ readonly path: string }, boolean> = {
-  declare: ({ args: [, path = ''] }) => ({ path }),
+  declare: ({ args: [path = ''] }) => ({ path }),
   observer:
     ({ host }) =>
     ({ path }, { args }) => {
       const text = bytesOf(host, path);
-      return text === undefined || edited(path, text, args[0] === 'on') === text;
+      return text === undefined || edited(path, text, args[1] === 'on') === text;
     },
   fields: { path: (path, isRight) => unless(isRight, `its line in ${path} has changed`) },
-  put: ({ scene, declared, item }) => edit(scene, declared.path, item.args[0] === 'on'),
+  put: ({ scene, declared, item }) => edit(scene, declared.path, item.args[1] === 'on'),
   restore: ({ scene, declared }) => edit(scene, declared.path, false),
 };
 
@@ -96,9 +96,18 @@ const callerItem = (path: string, state: 'on' | 'off'): BundleItem =>
     'recorder',
     state === 'on' ? NAME : '',
     '',
-    state,
     path,
+    state,
   );
+
+/** Hides the line from the patterns of declared lines or a block. */
+function sparingLine({ line, args: [, , , , , json = ''] }: BundleItem): BundleItem {
+  const spare = (pattern: string): string => `^(?!.*${SCRIPT_PATH})[^]*?(?:${pattern})`;
+  const rules = JSON.stringify(JSON.parse(json), (key, value: unknown) =>
+    /^(?:before|after|\d+)$/u.test(key) ? spare(String(value)) : value,
+  );
+  return parseItem(line.replace(json, () => rules));
+}
 
 /** Adds these items to the bundle if its policy records sessions. A declared content of one of the files gets the line too. */
 export function withRecording(host: Host, bundle: Bundle, { originals }: NodeRecords): Bundle {
@@ -123,6 +132,7 @@ export function withRecording(host: Host, bundle: Bundle, { originals }: NodeRec
   };
   const declared = bundle.items.map((item) => {
     const [path = '', sha256 = ''] = item.args;
+    if (item.type === 'edit' && paths.includes(path)) return sparingLine(item);
     const text =
       item.type === 'file' && paths.includes(path) ? contents.get(sha256)?.toString('latin1') : undefined;
     return text === undefined ? item : parseItem(item.line.replace(sha256, store(edited(path, text, true))));

@@ -15,6 +15,7 @@ export const ARGUMENT_END = '\u001F';
  *
  * sshd's own shell is the leader of a session. It becomes a small parent, whose arguments `pkill -f` does not match. The child
  * starts as the shell would have. With `hidepid`, a user cannot read the name of sshd.
+ * Only a command that needs its own process group gets one, because sshd sends a client's signals to the group of the parent.
  */
 export const scriptFor = (
   groups: readonly string[],
@@ -25,7 +26,8 @@ if [ "$1" = run ]; then
   unset PACT_COMMAND
   exec 3>&2 2>/dev/null
   trap : INT QUIT TERM USR1 USR2
-  (SHLVL=0 exec "$1" -c "$2" bash 2>&3 3>&-)
+  case $2 in *setsid* | *'-$$'*) [ -t 0 ] || set -- "$1" "$2" "$(command -v setsid)" ;; esac
+  (SHLVL=0 exec $3 "$1" -c "$2" bash 2>&3 3>&-)
   status=$?
   printf 'SYSLOG_IDENTIFIER=${IDENTIFIER}\\nPACT_NOTE=exit %s 0 %s 0 .\\n' $$ $status | /usr/bin/logger --journald
   exit $status

@@ -5,6 +5,8 @@ import { runProgram } from '../system/programs.ts';
 import { IDENTIFIER } from './script.ts';
 
 const SUPPRESSED = 'a596d6fe7bfa4994828e72309e95d61e';
+const STOPPED = 'd93fb3c9c24d451a97cea615ce59c00b';
+const STARTED = 'f77379a8490b408bbe5f6940505a777b';
 const MATCHES = [
   ...[
     '_TRANSPORT=syslog',
@@ -15,7 +17,7 @@ const MATCHES = [
     '+',
   ],
   ...['_TRANSPORT=journal', `SYSLOG_IDENTIFIER=${IDENTIFIER}`, '+'],
-  ...['_TRANSPORT=driver', `MESSAGE_ID=${SUPPRESSED}`],
+  ...['_TRANSPORT=driver', ...[SUPPRESSED, STOPPED, STARTED].map((id) => `MESSAGE_ID=${id}`)],
 ];
 
 export interface LogLine {

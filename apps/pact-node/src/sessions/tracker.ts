@@ -55,6 +55,7 @@ export class Tracker {
   readonly #spans: SessionSpan[];
   readonly #people: Pick<People, 'recordedId' | 'personOf'>;
   readonly #add: (record: NodeActivity) => void;
+  #stop: LogLine | undefined;
 
   /** Changes `spans`. The caller stores them together with the records and the cursor. */
   constructor(
@@ -79,6 +80,7 @@ export class Tracker {
       return bytes.startsWith('pam_unix(sshd:session): session closed ')
         ? this.#end(this.#find('login', line), timeMs)
         : this.#readLogin(line);
+    if (source === 'journald' && bytes.startsWith('Journal ')) return this.#readPause(line);
     if (source !== 'journald' || !/ssh|session-|user[@-]|pact-node/u.test(bytes)) return false;
     this.#add({
       type: 'gap',
@@ -97,6 +99,17 @@ export class Tracker {
   sweep(isRunning: (span: SessionSpan) => boolean, nowMs: number): void {
     for (const span of this.open)
       if (!isRunning(span)) this.#end(span, nowMs, undefined, 'the session has ended by now');
+  }
+
+  /** journald also stops at a shutdown and at the end of the initramfs, while sshd does not run. */
+  #readPause(line: LogLine): boolean {
+    const stop = this.#stop;
+    const isUp = line.timeMs > performance.timeOrigin || this.#spans.some(({ boot }) => boot === line.boot);
+    this.#stop = isUp && line.bytes === 'Journal stopped' ? line : undefined;
+    if (stop?.boot !== line.boot) return false;
+    const detail = `records until ${timeOf(line.timeMs)} can be missing: journald was stopped`;
+    this.#add({ type: 'gap', at: timeOf(stop.timeMs), detail });
+    return true;
   }
 
   #find(kind: SessionSpan['kind'], { boot, pid }: Pick<LogLine, 'boot' | 'pid'>): SessionSpan | undefined {
@@ -198,6 +211,8 @@ export class Tracker {
     };
     if (kind === 'command') this.#begin({ ...span, kind, held: detail });
     else if (kind === 'sudo') {
+      // One PAM file can include the other, so that the script runs twice.
+      if (timeMs - (this.#find(kind, span)?.startMs ?? -Infinity) < 5_000) return false;
       const person = value === 'root' ? span.person : textOf(value).replaceAll('%20', ' ');
       this.#begin({ ...span, kind, person });
       this.#add({ type: kind, at, detail, person });
