@@ -270,7 +270,7 @@ describe('completion', () => {
         .trimEnd()
         .split('\n');
     expect(complete('com')).toEqual(['commit', 'completion']);
-    expect(complete('node', 'a')).toEqual(['assign']);
+    expect(complete('node', 'a')).toEqual(['adopt', 'assign']);
     expect(complete('--json', 'commit', '--vc')).toEqual(['--vcluster']);
     expect(complete('overlay', 'show', '--endp')).toEqual(['--endpoint']);
   });
