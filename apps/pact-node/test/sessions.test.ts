@@ -21,7 +21,7 @@ const note = (_UID: string, PACT_NOTE: string): object => ({ _TRANSPORT: 'journa
 async function recordsOf(...lines: readonly object[]): Promise<readonly string[]> {
   const records: NodeActivity[] = [];
   const people = new People();
-  people.recordedId = (account) => Promise.resolve({ root: '0', dave: '1000' }[account]);
+  people.recordedId = (account) => Promise.resolve({ root: '0', dave: '1000', daemon: '1' }[account]);
   const tracker = new Tracker([], people, (record) => records.push(record));
   for (const line of lines)
     await tracker.read(parseLine(JSON.stringify({ __REALTIME_TIMESTAMP: '1000000', ...line })));
@@ -46,6 +46,13 @@ it('lets a recorded user write only under the own name', async () => {
       note('1000', 'command 14 ::1_2 0 3 own.'),
     ),
   ).toEqual(['login zoë', 'login dave (alice)', 'command zoë id', 'command dave (alice) own']);
+});
+
+it('shows a gap for an account whose shell records no commands', async () => {
+  expect(await recordsOf(login('daemon', 1))).toEqual([
+    'login daemon',
+    expect.stringMatching(/^gap ssh commands of daemon are not recorded/u),
+  ]);
 });
 
 it('hides a password that the cut has left without its closing quote', async () => {

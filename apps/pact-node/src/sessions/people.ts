@@ -66,6 +66,13 @@ export class People {
     return uid;
   }
 
+  /** Returns the login shell of an account if it records no commands. The node reports root's as a difference. */
+  async silentShellOf(account: string): Promise<string | undefined> {
+    if (account === 'root') return undefined;
+    const shell = (await runProgram('getent', ['passwd', '--', account])).stdout.trim().split(':')[6];
+    return shell?.endsWith('/bash') === false ? shell : undefined;
+  }
+
   /** `proof` is what sshd logs about the key. Other users than root can trust their own authority, so their account stays visible. */
   personOf(account: string, uid: string, proof: string): string {
     const identity = /^\S+-CERT \S+ ID (.*\S.*) \(serial \d+\) CA /u.exec(proof)?.[1];

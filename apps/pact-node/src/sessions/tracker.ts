@@ -53,14 +53,14 @@ function detailOf(kind: string, escaped: string, sizeBytes: number): string {
 
 export class Tracker {
   readonly #spans: SessionSpan[];
-  readonly #people: Pick<People, 'recordedId' | 'personOf'>;
+  readonly #people: Pick<People, 'recordedId' | 'personOf' | 'silentShellOf'>;
   readonly #add: (record: NodeActivity) => void;
   #stop: LogLine | undefined;
 
   /** Changes `spans`. The caller stores them together with the records and the cursor. */
   constructor(
     spans: SessionSpan[],
-    people: Pick<People, 'recordedId' | 'personOf'>,
+    people: Pick<People, 'recordedId' | 'personOf' | 'silentShellOf'>,
     add: (record: NodeActivity) => void,
   ) {
     this.#spans = spans;
@@ -160,6 +160,7 @@ export class Tracker {
       ACCEPTED.exec(textOf(unescaped)) ?? [];
     const uid = account && (await this.#people.recordedId(account));
     if (account === undefined || uid === undefined) return false;
+    const shell = await this.#people.silentShellOf(account);
     const [person, session] = [this.#people.personOf(account, uid, proof), `${timeMs.toString(36)}-${pid}`];
     this.#begin({
       kind: 'login',
@@ -178,6 +179,12 @@ export class Tracker {
       session,
       detail: `logged in as ${account} from ${address} with ${proof || method}`,
     });
+    if (shell !== undefined)
+      this.#add({
+        type: 'gap',
+        at: timeOf(timeMs),
+        detail: `ssh commands of ${account} are not recorded: its shell is ${shell}, not bash`,
+      });
     return true;
   }
 
