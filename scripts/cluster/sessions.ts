@@ -26,7 +26,9 @@ async function setRecording({ admin }: Cluster, groups: readonly string[]): Prom
   await admin.run(`pact-journal policy set compute --set 'record_sessions=${JSON.stringify(groups)}'`);
   const script = '/etc/pact/record-session';
   const isSet = groups.length === 0 ? `test ! -e ${script}` : `grep -q "'${String(groups[0])}'" ${script}`;
-  await eventually(() => admin.on(NODE, `${isSet} && flock /run/pact-node/lock true`));
+  // `policy set` has no --wait, and a node pauses for up to 30 seconds after an outage.
+  for (const node of ['cpu002', NODE] as const)
+    await eventually(() => admin.on(node, `${isSet} && flock /run/pact-node/lock true`));
 }
 
 export const SESSIONS: Checks = {

@@ -87,7 +87,7 @@ it('the command line says which nodes are missing, how a rack is, and what is sp
     /condition +drifted[^]*emergency +since .* replacing a disk/u,
   );
   expect(await pact('node', 'show', 'gpu001')).toMatch(
-    /vm.nr_hugepages +group gpu[^]*vm.swappiness +node +1 +\d{4}-/u,
+    /vm.nr_hugepages +group gpu[^]*vm.swappiness +node +3 +\d{4}-/u,
   );
 });
 

@@ -43,7 +43,7 @@ it.each([
   ['set network bond0 interfaces=eno1,eno2 --node n1', ['network bond0', 'network eno1', 'network eno2']],
   ['set files /etc/pact/variables/rack --content 7 --node n2', ['files /etc/racks']],
   ['group set gpu n[1-2]', ['mounts /a']],
-  ['set packages nhc 1 --node n1', []],
+  ['set packages nhc 1 --node n1', ['packages nhc']],
 ])(
   'a node in a wave gets the names of the items that "%s" changes',
   async (line, names) => {
