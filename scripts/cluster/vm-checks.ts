@@ -1,7 +1,7 @@
 /** What only a real boot with dracut, NetworkManager and SELinux can show. These checks follow the power cut. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
-import { assertOn, awaitBoot, awaitMembers, type Checks, type Cluster } from './cluster.ts';
+import { assertOn, commit, awaitBoot, awaitMembers, type Checks, type Cluster } from './cluster.ts';
 import { MEMBERS } from './members.ts';
 import { NODES, PREFIX_LENGTH } from './network.ts';
 import { eventually } from './processes.ts';
@@ -29,6 +29,23 @@ async function assertSelinux(cluster: Cluster): Promise<void> {
 export const vmChecks = (vm: VirtualMachine): Checks => {
   const onConsole = (pattern: RegExp): void => assert.match(readFileSync(vm.consoleLog, 'utf8'), pattern);
   return {
+    async 'a module, a udev rule and a user take effect, and end'(cluster) {
+      const files = {
+        '/etc/modules-load.d/site.conf': { content: 'dummy\n' },
+        '/etc/udev/rules.d/90-site.rules': { content: 'KERNEL=="null", SYMLINK+="site-null"\n' },
+      };
+      const effects = 'ls -d /dev/site-null /sys/module/dummy 2>/dev/null; id -u guest 2>/dev/null; :';
+      const wait = '--wait --wait-timeout 5m';
+      const output = await cluster.admin.run(
+        commit(VM_NODE, { files, users: { guest: { uid: 4001 } } }, wait),
+      );
+      await assertOn(cluster, [VM_NODE], effects, '/dev/site-null\n/sys/module/dummy\n4001');
+      await cluster.admin.run(
+        `pact-journal rollback --change ${String(/committed (\d+)/u.exec(output)?.[1])} ${wait}`,
+      );
+      await assertOn(cluster, [VM_NODE], effects, '');
+    },
+
     async 'the virtual machine enforces SELinux, and has the right labels and only its declared address'(
       cluster,
     ) {

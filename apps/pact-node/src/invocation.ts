@@ -20,6 +20,7 @@ export const USAGE = `Usage: pact-node COMMAND [OPTION]...
   --token-file FILE  for commit: your token. Default: the variable PACT_TOKEN, or else a login with a code
   --secret, --no-secret  for commit: who can read the content. Default: secret unless every user can read the file
 
+For apply, GPUs and packages that the node only compares do not count as differences, unless a package must be absent.
 Exit status: 0 if nothing differs, 1 if something differs, 2 for wrong arguments or settings, 3 if the journal does
 not answer or refuses.`;
 

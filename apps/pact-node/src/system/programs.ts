@@ -58,7 +58,8 @@ function commandLineOf(
   isForSystem: boolean,
 ): readonly [string, readonly string[]] {
   const needsPipe =
-    (isForSystem || program === 'ip' || program === 'nft') && existsSync('/sys/fs/selinux/enforce');
+    (isForSystem || ['ip', 'modprobe', 'nft', 'rpm'].includes(program)) &&
+    existsSync('/sys/fs/selinux/enforce');
   const script = `umask 022; cd /; ${needsPipe ? THROUGH_PIPE.replace('"$@"', isForSystem ? '$& 2>&1' : '$&') : 'exec "$@"'}`;
   return needsPipe || isForSystem ? ['sh', ['-c', script, 'sh', program, ...args]] : [program, args];
 }

@@ -98,16 +98,12 @@ export const tmpfileKind: ItemKind<
   },
 };
 
-/** modprobe also knows aliases and built-in modules. It prints what it would load. */
+/** modprobe also knows aliases and built-in modules. SELinux can swallow its output, so only its status counts. */
 async function isLoaded(name: string): Promise<boolean> {
   if (existsSync(`/sys/module/${name}`)) return true;
-  const { status, stdout } = await runProgram('modprobe', [
-    '--dry-run',
-    '--verbose',
-    '--use-blacklist',
-    name,
-  ]);
-  return status === 0 && !stdout.includes('insmod ');
+  const succeeds = async (...options: readonly string[]): Promise<boolean> =>
+    (await runProgram('modprobe', ['--dry-run', ...options, name])).status === 0;
+  return !(await succeeds('--first-time')) && succeeds();
 }
 
 /** Argument: the name of a kernel module. */
