@@ -14,6 +14,8 @@ export function launch(args) {
     if (!process.stdin.isTTY) child.kill('SIGINT');
   });
   for (const signal of ['SIGTERM', 'SIGHUP', 'SIGUSR2']) process.on(signal, () => child.kill(signal));
+  // Like an installed server, it ends with a parent that has a channel to it.
+  process.once('disconnect', () => child.killed || child.kill());
   child.on('exit', (code, signal) => {
     if (signal === null) process.exit(code ?? 1);
     process.removeAllListeners(signal);

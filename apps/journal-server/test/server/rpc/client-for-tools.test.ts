@@ -157,12 +157,18 @@ it('the examples in the README work', async () => {
   const readme = readFileSync(`${PACKAGE}README.md`, 'utf8');
   const examples = [...readme.matchAll(/```ts\n(import[\s\S]*?)\n```/gu)].map(([, code = '']) => code);
   const outputs: string[] = [];
-  // That example needs an installed server, so the dry run of the release has it.
-  for (const example of examples.filter((code) => !code.includes('startJournal'))) {
+  for (const example of examples) {
     const { stdout } = await promisify(execFile)(
       process.execPath,
       ['--conditions=@pact-journal/source', '--input-type=module-typescript', '--eval', example],
-      { cwd: PACKAGE, env: { ...process.env, PACT_ENDPOINT: cluster.places[0]?.grpc } },
+      {
+        cwd: PACKAGE,
+        env: {
+          ...process.env,
+          PACT_ENDPOINT: cluster.places[0]?.grpc,
+          PATH: `${PACKAGE}../..:${process.env['PATH'] ?? ''}`,
+        },
+      },
     );
     outputs.push(stdout.trim());
   }
@@ -171,5 +177,6 @@ it('the examples in the README work', async () => {
     'the value has changed',
     expect.stringMatching(/^\d+ \S+ /u),
     expect.stringMatching(/^100 entries are durable\n\d+ \S/u),
+    expect.stringMatching(/a new journal has a leader[^]*pass 1/u),
   ]);
 }, 180_000);
