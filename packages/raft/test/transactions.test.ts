@@ -1,4 +1,5 @@
-import { afterAll, beforeAll, expect, it } from 'vitest';
+import { afterAll, beforeAll, expect, expectTypeOf, it } from 'vitest';
+import type { JsonShape } from '../src/coordination/state/commands.ts';
 import type { Coordination } from '../src/index.ts';
 import { linkTo } from './link.ts';
 import { LocalGroup } from './local-group.ts';
@@ -88,6 +89,7 @@ it('a value above maxBytes deletes nothing, and an interface can be the type of 
     friends?: readonly User[];
   }
   const map = one.map<User>('users');
+  expectTypeOf<{ born: Date } extends JsonShape<{ born: Date }> ? true : false>().toEqualTypeOf<false>();
   await map.set('a', { name: 'a' }, { maxBytes: 100 });
   await expect(map.set('b', { name: 'b'.repeat(100) }, { maxBytes: 100 })).rejects.toThrow('maxBytes is 100');
   expect(map.keys()).toEqual(['a']);
