@@ -6,6 +6,8 @@ export default defineConfig({
   entry: {
     cli: 'src/cli/main.ts',
     'boot-worker': 'src/server/boots/boot-worker.ts',
+    'rendering-worker': 'src/server/threads/rendering-worker.ts',
+    'signing-worker': 'src/server/threads/signing-worker.ts',
     'index-worker': 'src/server/index/index-worker.ts',
   },
   format: ['esm'],

@@ -10,6 +10,7 @@ const library = libraryOptions({
   'internal-tokens': 'src/internal/tokens.ts',
   'internal-wire': 'src/internal/wire.ts',
   'internal-certs': 'src/internal/certs.ts',
+  'internal-node-certificates': 'src/internal/node-certificates.ts',
   'internal-der': 'src/internal/der.ts',
   'internal-helpers': 'src/internal/helpers.ts',
 });

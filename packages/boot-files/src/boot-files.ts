@@ -6,7 +6,7 @@ import type { ArchiveFormat } from './archive/part.ts';
 import { changedNames, nodeItems, type NodeItems } from './bundle/changed-items.ts';
 import { bundleOf, type BootBundle } from './bundle/node-bundle.ts';
 import { cloudInit } from './cloud-init.ts';
-import type { CloudInit, CloudInitFiles } from './cloud-init.ts';
+import type { CloudInit, CloudInitInput } from './cloud-init.ts';
 import { COMMAND_LINE_PATH, commandLineOf } from './command-line.ts';
 import { cachedSha256 } from './delivered.ts';
 import { declaredFiles } from './kinds/files.ts';
@@ -16,6 +16,7 @@ import { Slicer, type JournalWithFiles, type SlicedConfig } from './slices.ts';
 import { fileSpecOf, VERSION_PATH } from './system-file.ts';
 import type { SystemFile } from './system-file.ts';
 import { Preparer } from './templates/preparer.ts';
+import type { RemoteRenderer } from './templates/remote.ts';
 import { templatesOf } from './templates/templates.ts';
 import type { PartialConfig } from './translate.ts';
 
@@ -24,6 +25,8 @@ export interface BootFilesOptions {
   readonly view: () => JournalWithFiles;
   /** Memory for archives that several nodes share. Default 128 MiB. What depends on their groups can take as much again. */
   readonly cacheBytesMax?: number;
+  /** Returns the thread for long templates, if there is one. @internal */
+  readonly renderer?: () => RemoteRenderer | undefined;
 }
 
 export interface ArchiveOptions {
@@ -46,7 +49,7 @@ export class BootFiles {
   constructor(options: BootFilesOptions) {
     this.#options = options;
     this.#slicer = new Slicer(options.cacheBytesMax ?? CACHE_BYTES_MAX);
-    this.#preparer = new Preparer(options.view);
+    this.#preparer = new Preparer(options.view, options.renderer);
   }
 
   /**
@@ -82,15 +85,15 @@ export class BootFiles {
 
   /** Returns the same configuration for cloud-init, with the packages. */
   async cloudInit(nodeId: ComputeNodeId, options: ArchiveOptions = {}): Promise<CloudInit> {
-    const files = this.cloudInitFiles(nodeId);
+    const files = cloudInit(this.cloudInitInput(nodeId));
     const archive = await this.archive(nodeId, options).read('tar.gz');
     return { ...files, userData: Buffer.concat(files.userData(archive)).toString() };
   }
 
-  /** Like `cloudInit`, without the archive. @internal */
-  cloudInitFiles(nodeId: ComputeNodeId): CloudInitFiles {
+  /** Returns what `cloudInit` needs besides the archive. @internal */
+  cloudInitInput(nodeId: ComputeNodeId): CloudInitInput {
     const config = this.#configOf(nodeId);
-    return cloudInit({ nodeId, packages: config.items('packages'), network: config.items('network') });
+    return { nodeId, packages: config.items('packages'), network: config.items('network') };
   }
 
   /**

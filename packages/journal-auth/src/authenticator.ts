@@ -133,6 +133,17 @@ export class Authenticator {
     return caller?.kind === 'node' && this.#options.registeredNodes.isRevoked(caller.nodeId);
   };
 
+  /**
+   * Treats a connection as if it had the certificate that the node has just got. The node must have proved on this connection
+   * that it has the key. Each call is still checked against the registry.
+   * @internal
+   */
+  bind(socket: Socket, caller: Required<ComputeNode>): void {
+    const { authorities } = this.#options.registeredNodes;
+    this.#certificates.set(socket, { caller, refusedName: undefined, authorities, ofUser: undefined });
+    this.#lastTokens.delete(socket);
+  }
+
   #isFromUserAuthority(peer: TlsPeer): boolean {
     return this.#options.userAuthorities().some((each) => peer.isIssuedBy(each));
   }

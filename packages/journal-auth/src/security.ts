@@ -11,7 +11,7 @@ import { authenticates, type SecurityConfig, type SecurityLog } from './options.
 import { RepeatLog } from './repeat-log.ts';
 import { certificateName, MEMBER_SERVER_NAME } from './tls/certificates.ts';
 import { Authenticator } from './authenticator.ts';
-import type { Caller } from './caller.ts';
+import type { Caller, ComputeNode } from './caller.ts';
 import { IssuerKeys, type ProviderOutage } from './tokens/issuer-keys.ts';
 import { KeyFile } from './tokens/key-file.ts';
 import { Materials, type TlsIdentity, type TlsFiles } from './tls/materials.ts';
@@ -62,7 +62,7 @@ export class Security {
   readonly #keyFile: KeyFile;
   #clientPort: Pick<RpcServer, 'closeConnections' | 'renewAllTls'> | undefined;
   #registeredNodes: RegisteredNodes | undefined;
-  #isRevoked: ((socket: Socket) => boolean) | undefined;
+  #authenticator: Authenticator | undefined;
   #peerTransport: Pick<GrpcTransport, 'renewTls'> | undefined;
   #keys: IssuerKeys | undefined;
   #stopKeys: (() => void) | undefined;
@@ -185,8 +185,14 @@ export class Security {
         this.#log.error({ err: error }, 'refused a call because of a bug in this program');
       },
     });
-    this.#isRevoked = authenticator.isRevoked;
+    this.#authenticator = authenticator;
     return authenticator.admit;
+  }
+
+  /** See `Authenticator.bind`. Returns false if authentication is off. */
+  bind(socket: Socket, node: Required<ComputeNode>): boolean {
+    this.#authenticator?.bind(socket, node);
+    return this.#authenticator !== undefined;
   }
 
   /** Renews the certificates of this server from now on. */
@@ -196,7 +202,7 @@ export class Security {
 
   /** Closes the connections of decommissioned nodes and of revoked users. */
   endRevoked(): void {
-    if (this.#isRevoked !== undefined) this.#clientPort?.closeConnections(this.#isRevoked);
+    if (this.#authenticator !== undefined) this.#clientPort?.closeConnections(this.#authenticator.isRevoked);
   }
 
   /** Names new authorities of members in handshakes, because some clients send their certificate only then. */

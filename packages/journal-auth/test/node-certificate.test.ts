@@ -25,7 +25,7 @@ async function issued(more: { readonly notAfterMs?: number; readonly nodeId?: st
     serial: '5'.repeat(32),
     notBeforeMs: START_MS,
     notAfterMs,
-    publicKey: await requestedKey(csr),
+    publicKey: requestedKey(csr),
   });
   return { authority, cert, key };
 }
@@ -65,12 +65,12 @@ it('times from 2050 on have four digits for the year', async () => {
 
 it('every damaged request is refused with a reason', async () => {
   const { csr } = await newKeyRequest();
-  expect(await requestedKey(csr)).toHaveLength(91);
+  expect(requestedKey(csr)).toHaveLength(91);
   const reason = /^must (be a PKCS#10 request|have an ECDSA key|be signed with ECDSA)|^is not signed/;
   for (let at = 0; at < csr.length; at += 1) {
     const damaged = Buffer.from(csr);
     damaged[at] = (damaged[at] ?? 0) ^ (createHash('md5').update(String(at)).digest()[0] ?? 0) || 1;
-    if (!damaged.equals(csr)) await expect(requestedKey(damaged), String(at)).rejects.toThrow(reason);
-    await expect(requestedKey(csr.subarray(0, at))).rejects.toThrow(reason);
+    if (!damaged.equals(csr)) expect(() => requestedKey(damaged), String(at)).toThrow(reason);
+    expect(() => requestedKey(csr.subarray(0, at))).toThrow(reason);
   }
 });

@@ -142,7 +142,7 @@ export class RpcServer<Identity = unknown> {
   }
 }
 
-function settingsOf<Identity>(options: RpcServerOptions<Identity>): FrontSettings {
+export function settingsOf<Identity>(options: RpcServerOptions<Identity>): FrontSettings {
   return {
     tls: options.tls,
     tlsExtras: options.tlsExtras,

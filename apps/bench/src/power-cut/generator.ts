@@ -13,6 +13,7 @@ export interface Load {
   readonly nodes: number;
   readonly concurrency: number;
   readonly isReplay?: boolean;
+  readonly isHybrid?: boolean;
   readonly recordTo?: string;
 }
 
@@ -49,7 +50,7 @@ export async function requireProgram(name: string, remedy: string): Promise<void
   });
 }
 
-export const requireGo = (): Promise<void> => requireProgram('go', 'install Go 1.22 or newer');
+export const requireGo = (): Promise<void> => requireProgram('go', 'install Go 1.19 or newer');
 
 const WORKER_NICENESS = 10;
 /** See sched(7). */
@@ -73,6 +74,7 @@ export async function startGenerator(
     WORKER_NICENESS - Math.round(Math.log(members) / Math.log(SHARE_PER_NICENESS)),
   );
   const child = spawn('nice', ['-n', String(niceness), program, certs, String(count)], {
+    env: { ...process.env, GODEBUG: 'tlsmlkem=1' },
     stdio: ['pipe', 'pipe', 'inherit'],
   });
   process.once('exit', () => child.kill());

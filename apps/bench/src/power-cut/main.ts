@@ -3,15 +3,15 @@
  * serves the same bytes in turns with it. docs/performance.md describes the method.
  *
  * - `--nodes 3000`, `--concurrency 200`, `--rounds 3`, `--members 1`
- * - `--only grpc,archive,cached,sequence,large`: the measurements. `enroll` is the first step of `sequence` alone, and
- *   `cached-sequence` is `sequence` with a cache
+ * - `--only grpc,archive,cached,sequence,cold,large`: the measurements. `enroll` is the first step of `sequence` alone, and
+ *   `cached-sequence` is `sequence` with a cache. `cold` is `sequence` from the start of the members' processes
  * - `--large-bytes 169000`: the size of the archive in `large`
  * - `--commit-ms 50`: the time between two commits
  * - `--skip-nginx`
  * - `--keep DIR`: keeps the cluster there. A later run with the same size and free ports does not declare the site again
  * - `--quick`: one round with 200 nodes
  * - `--at-once`: 10,000 nodes connect at the same time
- * - `--full`: one round of `sequence` with 100,000 nodes and three members, without nginx
+ * - `--full`: one round of `cold` with 100,000 nodes and three members, without nginx
  */
 import { existsSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -24,7 +24,7 @@ import { startIssuer } from '../secured/issuer.ts';
 import { makeCertificates } from '../secured/server.ts';
 import { WireClient } from '../secured/wire-client.ts';
 import { requireGo, requireProgram, startGenerator, type BootKind, type LoadGenerator } from './generator.ts';
-import { measureIdle, measureStorm, type Committer, type RoundFigures } from './measure.ts';
+import { measureIdle, measureStorm, type Committer, type RoundFigures, type StormSetup } from './measure.ts';
 import { startMembers, type Members } from './members.ts';
 import { startReplay } from './nginx.ts';
 import { declareRandomFile, declareSite } from './site.ts';
@@ -38,6 +38,7 @@ const MEASUREMENTS: ReadonlyMap<string, BootKind> = new Map([
   ['enroll', 'enroll'],
   ['sequence', 'sequence'],
   ['cached-sequence', 'cached-sequence'],
+  ['cold', 'sequence'],
   ['large', 'archive'],
 ]);
 
@@ -47,7 +48,7 @@ const DEFAULTS = {
   concurrency: 200,
   rounds: 3,
   members: 1,
-  only: 'grpc,archive,cached,sequence,large',
+  only: 'grpc,archive,cached,sequence,cold,large',
   'large-bytes': 169_000,
   'commit-ms': 50,
   'skip-nginx': false,
@@ -64,7 +65,7 @@ const PRESETS: Readonly<Record<string, Partial<typeof DEFAULTS>>> = {
     concurrency: 1_000,
     rounds: 1,
     members: 3,
-    only: 'sequence',
+    only: 'cold',
     'skip-nginx': true,
   },
 };
@@ -81,6 +82,7 @@ interface Bench {
   readonly nginx: NginxProcess | undefined;
   readonly generator: LoadGenerator;
   readonly committer: Committer;
+  readonly connect: () => Promise<WireClient>;
 }
 
 const enrolls = (boot: BootKind | undefined): boolean =>
@@ -126,14 +128,15 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
     if (!isDeclared) await declareSite(members, folder, options.nodes);
     writeFileSync(join(folder, DECLARED), '');
     const token = issuer.token('operator@example.org', 'pact-platform-admin');
-    const client = await WireClient.connect(
-      `localhost:${members.leaderPort}`,
-      readFileSync(join(certs, 'server-ca.pem'), 'utf8'),
-      token,
-    );
-    kept({ stop: async () => client.close() });
-    const committer = { client, intervalMs: options['commit-ms'] };
-    return await measureAll({ options, folder, bodies, members, nginx, generator, committer });
+    const connect = (): Promise<WireClient> =>
+      WireClient.connect(
+        `localhost:${members.leaderPort}`,
+        readFileSync(join(certs, 'server-ca.pem'), 'utf8'),
+        token,
+      );
+    const committer = { client: await connect(), intervalMs: options['commit-ms'] };
+    kept({ stop: async () => committer.client.close() });
+    return await measureAll({ options, folder, bodies, members, nginx, generator, committer, connect });
   } finally {
     for (const part of running) await part.stop();
     if (options.keep === '') rmSync(folder, { recursive: true, force: true });
@@ -154,20 +157,18 @@ async function measureAll(bench: Bench): Promise<BenchReport> {
   const chosen = [...MEASUREMENTS].filter(([name]) => options.only.split(',').includes(name));
   for (const [name, boot] of chosen) {
     print(name);
-    const termBefore = await members.term();
     if (name === 'large') await enlargeArchive(bench);
     if (enrolls(boot) && !('first_enrollment' in ours)) {
       const first = await measureRound(bench, 'enroll');
       printFigures('first enrollment', first);
       ours['first_enrollment'] = summarize([first]);
     }
-    const { journal, nginx } = await measureRounds(bench, boot);
-    const elections = (await members.term()) - termBefore;
+    const { journal, nginx, elections, rates } = await measureRounds(bench, boot, name === 'cold');
     const commit_p99_to_idle = round(journal.commit_p99_ms / idle.p99Ms);
     print(`  ${elections} elections; the p99 of commits is ${commit_p99_to_idle} times the idle one`);
-    ours[name] = { ...journal, elections, commit_p99_to_idle };
+    ours[name] = { ...journal, rates: rates.journal, elections, commit_p99_to_idle };
     if (nginx === undefined) continue;
-    peer[name] = nginx;
+    peer[name] = { ...nginx, rates: rates.nginx };
     const own = Object.entries(ratiosOf(journal, nginx));
     print(`  ratios to nginx (above 1 is better): ${own.map((ratio) => ratio.join(' ')).join(', ')}`);
     for (const [figure, ratio] of own) ratios[`${name}_${figure}`] = ratio;
@@ -175,10 +176,17 @@ async function measureAll(bench: Bench): Promise<BenchReport> {
   return { ours, peer: bench.nginx === undefined ? null : peer, ratios };
 }
 
-async function measureRounds(
-  bench: Bench,
-  boot: BootKind,
-): Promise<{ readonly journal: RoundFigures; readonly nginx: RoundFigures | undefined }> {
+interface Measured {
+  readonly journal: RoundFigures;
+  readonly nginx: RoundFigures | undefined;
+  /** Without the first one after a start. */
+  readonly elections: number;
+  /** The boots per second of each round. */
+  readonly rates: Readonly<Record<'journal' | 'nginx', readonly number[]>>;
+}
+
+async function measureRounds(bench: Bench, boot: BootKind, isCold: boolean): Promise<Measured> {
+  let elections = 0;
   const { committer, generator, nginx, options } = bench;
   const [ours, theirs]: [RoundFigures[], RoundFigures[]] = [[], []];
   const add = (rounds: RoundFigures[], server: string, figures: RoundFigures): void => {
@@ -186,7 +194,9 @@ async function measureRounds(
   };
   await record(bench, boot);
   for (let at = 0; at < options.rounds; at += 1) {
-    add(ours, 'journal', await measureRound(bench, boot));
+    const figures = await measureRound(bench, boot, isCold);
+    elections += figures.elections;
+    add(ours, 'journal', figures);
     if (nginx === undefined) continue;
     const setup = { pids: [nginx.pid], generatorPid: generator.pid, committer };
     const load = {
@@ -200,10 +210,15 @@ async function measureRounds(
   const medians = { journal: summarize(ours), nginx: nginx && summarize(theirs) };
   for (const [server, figures] of Object.entries(medians))
     if (figures !== undefined && options.rounds > 1) printFigures(`${server}, median`, figures);
-  return medians;
+  const ratesOf = (rounds: RoundFigures[]): number[] => rounds.map((each) => round(each.boots_per_s));
+  return { ...medians, elections, rates: { journal: ratesOf(ours), nginx: ratesOf(theirs) } };
 }
 
-async function measureRound(bench: Bench, boot: BootKind): Promise<RoundFigures> {
+async function measureRound(
+  bench: Bench,
+  boot: BootKind,
+  isCold = false,
+): Promise<RoundFigures & { readonly elections: number }> {
   const { committer, generator, members } = bench;
   const { nodes, concurrency } = bench.options;
   if (enrolls(boot)) await generator.rekey(nodes);
@@ -211,8 +226,23 @@ async function measureRound(bench: Bench, boot: BootKind): Promise<RoundFigures>
   await committer.client.append(
     aCommit(vcluster('compute'), { kernel: { 'kernel.round': String(Date.now()) } }),
   );
-  const setup = { pids: members.pids, generatorPid: generator.pid, committer };
-  return measureStorm(setup, () => generator.storm(boot, { ports: members.ports, nodes, concurrency }));
+  let setup: StormSetup = { pids: members.pids, generatorPid: generator.pid, committer };
+  let term = await members.term();
+  if (isCold) {
+    committer.client.close();
+    const start = await members.restart();
+    const startedMs = performance.now();
+    await start();
+    const startSeconds = (performance.now() - startedMs) / 1_000;
+    print(`  the members listen after ${round(startSeconds)} s`);
+    const elected = members.elected().then(async () => {
+      [term, committer.client] = await Promise.all([members.term(), bench.connect()]);
+    });
+    setup = { ...setup, pids: members.pids, cold: { startSeconds, elected } };
+  }
+  const load = { ports: members.ports, nodes, concurrency, isHybrid: bench.nginx === undefined };
+  const figures = await measureStorm(setup, () => generator.storm(boot, load));
+  return { ...figures, elections: (await members.term()) - term };
 }
 
 /** Boots one node, and stores the responses for nginx. */

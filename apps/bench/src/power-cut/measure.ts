@@ -15,7 +15,8 @@ const QUIET = { cores: 0.2, ms: 6_000, triesMax: 20 };
 
 /** The CPU time of its commits counts as a part of the boots. */
 export interface Committer {
-  readonly client: WireClient;
+  /** A restart of the members replaces it. */
+  client: WireClient;
   readonly intervalMs: number;
 }
 
@@ -71,6 +72,8 @@ export interface StormSetup {
   readonly pids: readonly number[];
   readonly generatorPid: number;
   readonly committer: Committer;
+  /** The servers have started for this storm, so all their time counts. Commits begin when `elected` resolves. */
+  readonly cold?: { readonly startSeconds: number; readonly elected: Promise<void> };
 }
 
 export interface RoundFigures {
@@ -90,21 +93,22 @@ export interface RoundFigures {
 }
 
 export async function measureStorm(
-  { pids, generatorPid, committer }: StormSetup,
+  { pids, generatorPid, committer, cold }: StormSetup,
   start: () => Promise<StormResult>,
 ): Promise<RoundFigures> {
   const sample = (): Promise<number[]> => Promise.all(pids.map(familyMemoryMib));
   const samples = [sample()];
   const timer = setInterval(() => samples.push(sample()), MEMORY_INTERVAL_MS);
-  const [cpuBefore, mainBefore] = [treeCpuMs(pids), mainThreadCpuMs(pids)];
+  const [cpuBefore, mainBefore] = cold ? [0, 0] : [treeCpuMs(pids), mainThreadCpuMs(pids)];
   const generatorBefore = treeCpuMs([generatorPid]);
   const storm = start().finally(() => clearInterval(timer));
+  await cold?.elected;
   const commits = await commitDuring(committer, storm);
   const { booted, bytes, connections, deferrals, failures, handshakeP99Ms, seconds } = await storm;
   samples.push(sample());
   await sleep(SETTLE_MS);
   return {
-    boots_per_s: booted / seconds,
+    boots_per_s: booted / (seconds + (cold?.startSeconds ?? 0)),
     cpu_ms_per_boot: (treeCpuMs(pids) - cpuBefore) / booted,
     main_thread_ms_per_boot: (mainThreadCpuMs(pids) - mainBefore) / booted,
     generator_cpu_ms_per_boot: (treeCpuMs([generatorPid]) - generatorBefore) / booted,

@@ -3,18 +3,23 @@ import { execFile } from 'node:child_process';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { BUILT_CLI, startServer } from '../commit/journal.ts';
-import { freePorts, waitFor } from '../commit/processes.ts';
+import { freePorts, waitFor, type Program } from '../commit/processes.ts';
 
 export interface Members {
+  /** `restart` changes them. */
   readonly pids: readonly number[];
   /** The client ports. */
   readonly ports: readonly number[];
-  /** The client port of the first leader. */
+  /** The client port of the leader. */
   readonly leaderPort: number;
-  /** Runs `pact-journal` as the administrator of the first leader, and returns its output. */
+  /** Runs `pact-journal` as the administrator of the leader, and returns its output. */
   command(...args: readonly string[]): Promise<string>;
   /** Returns the highest Raft term. */
   term(): Promise<number>;
+  /** Ends all members. The returned function starts them again, and resolves when they listen. */
+  restart(): Promise<() => Promise<void>>;
+  /** Resolves when there is a leader, and updates `leaderPort`. */
+  elected(): Promise<void>;
   stop(): Promise<void>;
 }
 
@@ -34,32 +39,44 @@ export async function startMembers(
   const ports = Array.from({ length: count }, (_, at) => firstPort + 3 * at);
   const group = ports.map((port, at) => `--member=${at + 1}=127.0.0.1:${port + 1},127.0.0.1:${port}`);
   const dataDir = (at: number): string => join(folder, `data-${at + 1}`);
-  const servers = await Promise.all(
-    ports.map((port, at) => {
-      const own = join(certs, `member-${at + 1}`);
-      const tls = [`--tls-cert=${own}/server.pem`, `--tls-key=${own}/server.key`];
-      const peer = [`--peer-cert=${own}/peer.pem`, `--peer-key=${own}/peer.key`];
-      const trust = [`--tls-client-ca=${certs}/client-ca.pem`, `--peer-ca=${certs}/peer-ca.pem`];
-      const all = [`--node-id=${at + 1}`, ...group, ...tls, ...peer, ...trust, ...flags];
-      return startServer(dataDir(at), all, port, BUILT_CLI);
-    }),
-  );
+  const start = (): Promise<readonly Program[]> =>
+    Promise.all(
+      ports.map((port, at) => {
+        const own = join(certs, `member-${at + 1}`);
+        const tls = [`--tls-cert=${own}/server.pem`, `--tls-key=${own}/server.key`];
+        const peer = [`--peer-cert=${own}/peer.pem`, `--peer-key=${own}/peer.key`];
+        const trust = [`--tls-client-ca=${certs}/client-ca.pem`, `--peer-ca=${certs}/peer-ca.pem`];
+        const all = [`--node-id=${at + 1}`, ...group, ...tls, ...peer, ...trust, ...flags];
+        return startServer(dataDir(at), all, port, BUILT_CLI);
+      }),
+    );
   const gauges = (name: string): Promise<number[]> => Promise.all(ports.map((port) => gauge(port, name)));
-  const leader = await waitFor('the members elect a leader', async () => {
-    const at = (await gauges('pact_raft_leader')).indexOf(1);
-    return at < 0 ? undefined : at;
-  });
+  const findLeader = (): Promise<number> =>
+    waitFor('the members elect a leader', async () => {
+      const at = (await gauges('pact_raft_leader')).indexOf(1);
+      return at < 0 ? undefined : at;
+    });
+  let servers = await start();
+  let leader = await findLeader();
+  const stop = async (): Promise<void> => void (await Promise.all(servers.map((server) => server.stop())));
   return {
-    pids: servers.map(({ pid }) => pid),
+    get pids() {
+      return servers.map(({ pid }) => pid);
+    },
     ports,
-    leaderPort: firstPort + 3 * leader,
+    get leaderPort() {
+      return firstPort + 3 * leader;
+    },
+    elected: async () => void (leader = await findLeader()),
+    restart: async () => {
+      await stop();
+      return async () => void (servers = await start());
+    },
     command: async (...args) => {
       const all = [...BUILT_CLI, `--endpoint=unix:${dataDir(leader)}/local/socket`, ...args];
       return (await promisify(execFile)(process.execPath, all, { maxBuffer: 2 ** 28 })).stdout;
     },
     term: async () => Math.max(...(await gauges('pact_raft_term'))),
-    stop: async () => {
-      await Promise.all(servers.map((server) => server.stop()));
-    },
+    stop,
   };
 }

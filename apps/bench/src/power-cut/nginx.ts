@@ -22,9 +22,11 @@ export function startReplay(certs: string, bodies: string): Promise<NginxProcess
         # A file is also the response to a POST.
         error_page 405 =200 $uri;
         location = /boot/enroll { }
+        # A node fetches its bundle on the connection of its enrollment.
+        location = /boot/self/bundle { }
         location / {
           if ($ssl_client_verify != SUCCESS) { return 401; }
-          if ($uri = /boot/self/report) { return 204; }
+          if ($uri ~ ^/boot/self/(report|changes)$) { return 204; }
         }
       }
     }`,

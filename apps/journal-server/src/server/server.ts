@@ -261,7 +261,7 @@ export class RunningServer {
   }
 
   async #listenPlain(
-    { httpBoots, bootHold, addresses, bootServer }: Parts,
+    { httpBoots, bootHold, addresses, bootServer, clientPort }: Parts,
     security: Security,
   ): Promise<HttpEndpoint | undefined> {
     const address = this.#config.listen.bootHttp;
@@ -273,6 +273,7 @@ export class RunningServer {
       addresses,
       caches: this.#config.listen.bootCaches,
       security,
+      workers: clientPort.workers.options,
       maxConnections: plainPlaces(this.#config),
       maxWaiting: plainWaitingPlaces(),
       maxDurationMs: bootServer.limits.bootDurationMsMax,

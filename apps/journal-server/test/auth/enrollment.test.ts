@@ -9,7 +9,11 @@ import type { Scope } from '@pact-journal/journal-state';
 import { aCommit } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeAll, describe, expect, it, vi } from 'vitest';
 import { nodeUri } from '@pact-journal/journal-auth/internal/tls';
-import { issueNodeCertificate, openIssuer, requestedKey } from '@pact-journal/journal-auth/internal/certs';
+import {
+  issueNodeCertificate,
+  openIssuer,
+  requestedKey,
+} from '@pact-journal/journal-auth/internal/node-certificates';
 import { all, endOf } from '../support/calls.ts';
 import { EnrollmentClient, hardware, newKeyRequest, type KeyRequest } from '../support/enrolling.ts';
 import { CLUSTER_ID, SecuredCluster } from '../support/secured-cluster.ts';
@@ -121,7 +125,7 @@ describe('a registered node', () => {
         serial: response.certSerial,
         notBeforeMs: Date.now() - 60_000,
         notAfterMs: Date.now() + 60_000,
-        publicKey: await requestedKey(request.csr),
+        publicKey: requestedKey(request.csr),
       },
     );
     expect(await boot(3, 'e7', identity)).toBe('OK');

@@ -1,10 +1,13 @@
 /** Keeps the newest bundle as the last good configuration. */
-import { existsSync, readFileSync, rmSync } from 'node:fs';
+import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { uptime } from 'node:os';
 import { ifReadable } from '@pact-journal/host-capture/internal/readers';
 import { say } from '../messages.ts';
 import { writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { readBundle, type Download } from './read.ts';
+
+const CURRENT_SECONDS = 60;
 
 /** The bundle is in memory if the disk was full or read-only. */
 export const storedBundlePath = ({ run, state }: Host): string =>
@@ -32,4 +35,16 @@ export function storeBundle({ run, state }: Host, bytes: Buffer): void {
       say(`cannot store the configuration in ${folder}`);
     }
   }
+}
+
+/** Call this when a boot has fetched its bundle. */
+export function noteFetched({ run }: Host): void {
+  writeFileSync(`${run}/fetched`, String(uptime()));
+}
+
+/** Returns true once, if the boot has just fetched the bundle. The first wait then tells whether there is a newer one. */
+export function takeFetched({ run }: Host): boolean {
+  const age = uptime() - Number(ifReadable(() => readFileSync(`${run}/fetched`, 'utf8')));
+  rmSync(`${run}/fetched`, { force: true });
+  return age >= 0 && age < CURRENT_SECONDS;
 }

@@ -3,7 +3,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { differenceLines, type RunOutcome } from '../apply/outcome.ts';
 import { runOwnJobs } from '../apply/system-jobs.ts';
 import { FormatError, readBundle, type Download } from '../bundle/read.ts';
-import { loadStored } from '../bundle/store.ts';
+import { loadStored, noteFetched } from '../bundle/store.ts';
 import { applyDownload } from '../follow/configuration.ts';
 import { JournalContact, noteFallback } from '../follow/contact.ts';
 import { goBackForBoot, settleTrial } from '../follow/rescue.ts';
@@ -78,9 +78,12 @@ async function fetchForBoot(invocation: Invocation): Promise<Download> {
   const stored = loadStored(host);
   try {
     const { journal, settings } = await new JournalContact(invocation).open();
-    return await patiently(stored === undefined ? Infinity : settings.fallbackSeconds, () =>
+    const download = await patiently(stored === undefined ? Infinity : settings.fallbackSeconds, () =>
       journal.fetchBundle(stored),
     );
+    // Without a stored bundle, the node has nothing that an outdated one could take back.
+    if (stored === undefined) noteFetched(host);
+    return download;
   } catch (error) {
     if (stored === undefined || (error instanceof ExitError && loadTrials(host).open === undefined))
       throw error;

@@ -3,7 +3,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { differenceLines, type RunOutcome } from '../apply/outcome.ts';
 import { runOwnJobs } from '../apply/system-jobs.ts';
 import type { Bundle, BundleHeader } from '../bundle/bundle.ts';
-import { loadStored } from '../bundle/store.ts';
+import { loadStored, takeFetched } from '../bundle/store.ts';
 import { appliedRollout, applyDownload, firstEntry, runBundle } from '../follow/configuration.ts';
 import { JournalContact } from '../follow/contact.ts';
 import { hasHook, IdleHook, resumeNode } from '../follow/hooks.ts';
@@ -65,6 +65,10 @@ const driftOf = ({ differences }: RunOutcome): string =>
   differences
     .flatMap(({ name, origin }) => (origin === undefined && name.startsWith('files ') ? name : []))
     .join();
+
+/** A node must not drain or reboot for a rollout that has ended. */
+const isSettled = (header: BundleHeader | undefined): boolean =>
+  header?.rollout === undefined && header?.reboot === undefined;
 
 class Watcher {
   readonly #contact: JournalContact;
@@ -150,9 +154,12 @@ class Watcher {
     const { journal, settings } = await this.#contact.open();
     const stored = loadStored(host);
     const patience = !this.#isEmergency && loadTrials(host).open?.phase === 'reached' ? 1 : Infinity;
-    const download = await patiently(patience, () => journal.fetchBundle(stored)).catch((error: unknown) => {
-      if (!(error instanceof JournalError)) throw error;
-    });
+    const current = takeFetched(host) && isSettled(stored?.bundle.header) ? stored : undefined;
+    const download = await patiently(patience, async () => current ?? journal.fetchBundle(stored)).catch(
+      (error: unknown) => {
+        if (!(error instanceof JournalError)) throw error;
+      },
+    );
     if (download === undefined) return undefined;
     const { header } = download.bundle;
     await this.#rebooter.notice(header);

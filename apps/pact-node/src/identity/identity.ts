@@ -27,7 +27,7 @@ export class OwnCertificate {
   /** The files of an unfinished replacement. */
   readonly #next: KeyPair;
   #last: Found | undefined;
-  #request: { readonly key: string; readonly body: string } | undefined;
+  #request = '';
   #renewAtUptime = 0;
   #hasOwnKey = false;
 
@@ -110,15 +110,21 @@ export class OwnCertificate {
   async #ask(request: MemberRequest): Promise<KeyPair> {
     const { signingRequest } = await import('./signing-request.ts');
     const key = this.#nextKey();
-    // The challenge for a TPM depends on the bytes of the request.
-    if (this.#request?.key !== key) this.#request = { key, body: signingRequest(createPrivateKey(key)) };
-    const { body } = await this.#members.request({ ...request, body: this.#request.body });
+    const bodyFor = (binding = 'node'): string => {
+      // The challenge for a TPM depends on the bytes of the request.
+      if (request.headers?.['tpm-signature'] === undefined)
+        this.#request = signingRequest(createPrivateKey(key), binding);
+      return this.#request;
+    };
+    const answer = await this.#members.request({ ...request, bodyFor });
+    const { body } = answer;
     if (!new X509Certificate(body).checkPrivateKey(createPrivateKey(key)))
       throw new JournalError('the member has sent a certificate for another key');
     const owners = macAddresses(this.#host).map((address) => `issued to ${address}\n`);
     const cert = body.toString() + owners.join('');
     writeDurably(this.#next.cert, cert);
     this.#install();
+    this.#members.adopt(answer, { cert, key });
     return { cert, key };
   }
 

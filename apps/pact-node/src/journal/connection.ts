@@ -3,6 +3,7 @@ import type { Agent, IncomingHttpHeaders } from 'node:http';
 import { connect, constants, type ClientHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
+import { TLSSocket } from 'node:tls';
 import { openSocket, type SocketOptions } from './sockets.ts';
 
 export interface WebRequest {
@@ -67,6 +68,12 @@ export class WebConnection {
     const session = this.#session;
     if (this.#isRetired || !this.#socket.writable) return false;
     return session === undefined ? this.#requests === 0 : !session.closed && !session.destroyed;
+  }
+
+  /** The channel binding of RFC 9266: a value that only the two ends of this connection have. */
+  get binding(): string | undefined {
+    if (!(this.#socket instanceof TLSSocket)) return undefined;
+    return this.#socket.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0)).toString('hex');
   }
 
   /** Ends the connection soon if it is dead. Returns false if the protocol cannot test this. */

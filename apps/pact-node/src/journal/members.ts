@@ -19,7 +19,9 @@ export class JournalError extends Error {
 
 export interface MemberRequest extends WebRequest {
   readonly pair?: KeyPair | undefined;
-  /** Such a request gets its own connection. */
+  /** Replaces `body`. It gets the channel binding of the connection. */
+  readonly bodyFor?: (binding: string | undefined) => string;
+  /** Such a request gets a new connection, unless it answers a challenge. */
   readonly source?: LocalEnd;
   /** The connection has just delivered an answer, so it needs no check. */
   readonly followsAnswer?: boolean;
@@ -29,10 +31,16 @@ interface Kept {
   readonly url: string;
   readonly pair: KeyPair | undefined;
   readonly connection: WebConnection;
+  readonly source?: LocalEnd | undefined;
+  /** The answer to its last request if that was a POST, with the uptime of this process. */
+  posted?: { readonly answer: WebAnswer; readonly at: number } | undefined;
 }
 
 export const PAUSE_SECONDS_MAX = 15;
 export const nextPause = (seconds: number): number => Math.min(2 * seconds, PAUSE_SECONDS_MAX);
+
+/** A node changes nothing between an enrollment or a report and its next request, so it does not check the connection then. */
+const UNCHECKED_SECONDS = 1;
 
 /** All members would give the same answer. */
 const FINAL_STATUSES = [400, 403, 409];
@@ -118,13 +126,21 @@ export class MemberList {
         signal,
         connectSeconds,
       });
-      const answer = exchange(connection, request);
-      if (source === undefined) this.#keep({ url, pair, connection });
+      const opened = { url, pair, connection, source };
+      const answer = exchange(opened, request);
+      // A borrowed address ends after the request.
+      if (source?.address === undefined) this.#keep(opened);
       else connection.retire();
       return await answer;
     } catch (error) {
       throw new JournalError(`${url}: ${messageOf(error).replace(/\n.*/su, '')}`);
     }
+  }
+
+  /** Continues on the connection of an enrollment, if the member takes it for one with the new certificate. */
+  adopt(answer: WebAnswer, pair: KeyPair): void {
+    if (this.#kept?.posted?.answer === answer && answer.headers['pact-bound'] === 'yes')
+      this.#kept = { ...this.#kept, pair, source: undefined };
   }
 
   async probe(pair: KeyPair | undefined, seconds: number): Promise<Reachability> {
@@ -155,19 +171,25 @@ export class MemberList {
     this.#kept = kept;
   }
 
-  #reusable(url: string, { pair, source, followsAnswer = false }: MemberRequest): WebConnection | undefined {
+  #reusable(url: string, { pair, source, followsAnswer = false }: MemberRequest): Kept | undefined {
     const kept = this.#kept;
-    if (source !== undefined || kept?.url !== url || kept.pair?.cert !== pair?.cert) return undefined;
-    const { connection } = kept;
-    return connection.isUsable && (followsAnswer || connection.check()) ? connection : undefined;
+    if (kept?.url !== url || kept.source !== source || kept.pair?.cert !== pair?.cert) return undefined;
+    const { connection, posted } = kept;
+    const isFresh = posted !== undefined && process.uptime() - posted.at < UNCHECKED_SECONDS;
+    return connection.isUsable && (followsAnswer || isFresh || connection.check()) ? kept : undefined;
   }
 }
 
 /** After a refusal, a new connection lets a balancer choose another member. */
-async function exchange(connection: WebConnection, request: WebRequest): Promise<WebAnswer> {
+async function exchange(kept: Kept, request: MemberRequest): Promise<WebAnswer> {
+  const { connection } = kept;
+  kept.posted = undefined;
   try {
-    const answer = await connection.send(request);
-    if (answer.status >= 400 && answer.status !== 412) connection.retire();
+    const body = request.bodyFor?.(connection.binding) ?? request.body;
+    const answer = await connection.send({ ...request, ...(body !== undefined && { body }) });
+    if (body !== undefined) kept.posted = { answer, at: process.uptime() };
+    // 409 can be the challenge for a TPM.
+    if (answer.status >= 400 && answer.status !== 409 && answer.status !== 412) connection.retire();
     return answer;
   } catch (error) {
     if (request.signal?.aborted !== true) connection.retire();

@@ -98,6 +98,10 @@ async function dialFrom(
   throw failure;
 }
 
+/** The members know the authority of an enrolled node. Reading it again would only cost them time. */
+const withoutKnownAuthority = (chain: string): string =>
+  /^issued to /mu.test(chain) ? chain.replace(/(?<=-----END CERTIFICATE-----).*/su, '\n') : chain;
+
 /** The caller must check `authorized`. */
 function startTls(socket: Socket, host: string, { ca, pair }: SocketOptions): tls.TLSSocket {
   return tls
@@ -105,7 +109,7 @@ function startTls(socket: Socket, host: string, { ca, pair }: SocketOptions): tl
       socket,
       host,
       ...(isIP(host) === 0 ? { servername: host } : {}),
-      ...pair,
+      ...(pair && { key: pair.key, cert: withoutKnownAuthority(pair.cert) }),
       ca: ca ?? [...tls.getCACertificates('system'), ...tls.getCACertificates()],
       allowPartialTrustChain: true,
       rejectUnauthorized: false,

@@ -33,3 +33,4 @@ export type { UnixGroup, UnixUser } from '../kinds/accounts.ts';
 export { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '../kinds/packages.ts';
 export { columnsOf, problemOfSysusers, SYSUSERS_PATH, sysusersIn } from '../kinds/sysusers.ts';
 export { LOADED_PATHS } from '../kinds/loaded-paths.ts';
+export { renderRemotely, type RemoteRenderer } from '../templates/remote.ts';

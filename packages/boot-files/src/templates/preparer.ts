@@ -4,6 +4,7 @@ import { setImmediate } from 'node:timers/promises';
 import type { ComputeNodeId } from '@pact-journal/journal-state';
 import type { Item } from '../system-file.ts';
 import { endsWithin, inSlices } from '@pact-journal/utilities';
+import type { RemoteRenderer } from './remote.ts';
 import { templatesOf, type Templates } from './templates.ts';
 import type { TemplateJournal } from './values.ts';
 
@@ -16,12 +17,14 @@ const QUICK_MS = 5;
 
 export class Preparer {
   readonly #view: () => TemplateJournal;
+  readonly #renderer: () => RemoteRenderer | undefined;
   /** One node is served at a time, because the waiting nodes can usually share its results. */
   #running: Promise<void> | undefined;
   /** The waiting nodes continue one per turn of the event loop. Together, they would delay a heartbeat. */
   #lastTurn: Promise<void> = Promise.resolve();
 
-  constructor(view: () => TemplateJournal) {
+  constructor(view: () => TemplateJournal, renderer: () => RemoteRenderer | undefined = () => undefined) {
+    this.#renderer = renderer;
     this.#view = view;
   }
 
@@ -42,7 +45,17 @@ export class Preparer {
         restarts = 0;
         if (endsWithin(work, LONG_SLICE_MS)) return;
       }
-      this.#running ??= inSlices(work, () => isWanted() && isCurrent()).finally(() => {
+      const goesOn = (): boolean => isWanted() && isCurrent();
+      const run = async (renderer: RemoteRenderer | undefined): Promise<void> => {
+        if (renderer === undefined) return inSlices(work, goesOn);
+        for (const [path, item] of given) {
+          const long = goesOn() ? templates.longPreparation(nodeId, path, item) : undefined;
+          if (long !== undefined) await long(renderer, goesOn);
+        }
+        const rest = goesOn() ? workFor(templates, nodeId, given) : undefined;
+        if (rest !== undefined) await inSlices(rest, goesOn);
+      };
+      this.#running ??= run(this.#renderer()).finally(() => {
         this.#running = undefined;
       });
       await this.#running;

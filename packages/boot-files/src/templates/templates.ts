@@ -4,10 +4,11 @@ import type { ComputeNodeId, FileResult } from '@pact-journal/journal-state';
 import type { Template } from 'liquidjs';
 import { LARGE_BYTES_MIN, share } from '../joined.ts';
 import { fileSpecOf, type Item } from '../system-file.ts';
-import { Rendering, STEPS_PER_NODE } from './engine.ts';
+import { renderWith, type RemoteRenderer } from './remote.ts';
+import { declared, runTemplate, valueNamed, type RunResult, type RunTarget } from './run.ts';
 import { endsWithin } from '@pact-journal/utilities';
-import { parserOf, problemOf } from './syntax.ts';
-import { Roster, Values, type TemplateInventory, type TemplateJournal } from './values.ts';
+import { parserOf } from './syntax.ts';
+import { Values, type ValueJournal, type TemplateInventory, type TemplateJournal } from './values.ts';
 
 /** Returns a text that is equal for two nodes if a value is. */
 type Question = (nodeId: ComputeNodeId) => string;
@@ -28,12 +29,13 @@ interface Source {
   readonly listsNodes: boolean;
   /** True if its last run was short. Then the next one does not wait for other templates. */
   isQuick: boolean;
+  /** True if a run probably takes longer than its way to another thread. */
+  isLong: boolean;
 }
 
 /** A Liquid template for one node. */
-interface Job extends Rights {
+interface Job extends RunTarget {
   readonly source: Source;
-  readonly nodeId: ComputeNodeId;
   readonly hash: string;
   /** Identifies the tree of results. */
   readonly key: string;
@@ -41,6 +43,7 @@ interface Job extends Rights {
 }
 
 const QUICK_STEPS_MAX = 500;
+const LONG_STEPS_MIN = 2_000;
 /** Prepared results are kept for at least this many nodes, and for more while they are small. */
 const PREPARED_NODES = 8;
 const PREPARED_BYTES = 4 * 1024 * 1024;
@@ -54,6 +57,7 @@ const variablesRead = new WeakMap<FileResult, readonly string[]>();
 /** Finds every placeholder of a plain template that has another value on each node. */
 const PERSONAL = /\{\{\s*node\./u;
 
+let lastVersion = 0;
 const newest = new WeakMap<TemplateJournal, { readonly revision: string; readonly templates: Templates }>();
 
 /** Returns the templates for the present state of a journal. Do not keep them while the journal changes. */
@@ -71,6 +75,7 @@ export function templatesOf(journal: TemplateJournal): Templates {
 export class Templates {
   readonly #journal: TemplateJournal;
   readonly #site: { readonly inventory: TemplateInventory; readonly values: Values } | undefined;
+  readonly #version = (lastVersion += 1);
   readonly #sources = new Map<string, Source>();
   /** The last results of `preparation`, because the trees lack those that are for one node. */
   readonly #prepared = new Map<ComputeNodeId, Map<string, FileResult>>();
@@ -155,6 +160,33 @@ export class Templates {
     return job.source.isQuick && endsWithin(steps) ? undefined : steps;
   }
 
+  /** Like `preparation`, but returns only work that is worth another thread. The work gives up when `isCurrent` returns false. */
+  longPreparation(
+    nodeId: ComputeNodeId,
+    path: string,
+    item: Item,
+  ): ((renderer: RemoteRenderer, isCurrent: () => boolean) => Promise<void>) | undefined {
+    const [job, site, source] = [this.#jobOf(nodeId, path, item), this.#site, this.#journal];
+    if (site === undefined || job?.source.isLong !== true || this.#known(job) !== undefined) return undefined;
+    const target = {
+      nodeId,
+      hash: job.hash,
+      isGlobal: job.isGlobal,
+      isSecret: job.isSecret,
+      version: this.#version,
+    };
+    const journal: ValueJournal = {
+      assignment: (id) => source.assignment(id),
+      effectiveItem: (scope, kind, key) => source.effectiveItem(scope, kind, key),
+      fileContent: (hash) => source.fileContent(hash),
+      contentAccess: (value) => site.values.accessOf({ value }),
+    };
+    return async (renderer, isCurrent) => {
+      const result = await renderWith(renderer, target, { journal, inventory: site.inventory }, isCurrent);
+      if (result !== undefined) this.#keep(job, this.#learn(job, result));
+    };
+  }
+
   #jobOf(nodeId: ComputeNodeId, path: string, item: Item): Job | undefined {
     const hash = item.value ?? '';
     const access = this.#journal.contentAccess(hash);
@@ -163,10 +195,12 @@ export class Templates {
     let source = this.#sources.get(hash);
     if (source === undefined) {
       const read = (): Uint8Array => this.#journal.fileContent(hash) ?? Buffer.alloc(0);
+      const listsNodes = /(?<![.\w])(?:nodes|groups)\b/u.test(Buffer.from(read()).toString());
       source = {
         parse: parserOf(read, this.#journal.isDraft === true),
         isQuick: false,
-        listsNodes: /(?<![.\w])(?:nodes|groups)\b/u.test(Buffer.from(read()).toString()),
+        isLong: listsNodes,
+        listsNodes,
       };
       this.#sources.set(hash, source);
     }
@@ -193,7 +227,10 @@ export class Templates {
     const vcluster = this.#journal.assignment(job.nodeId);
     if (job.source.listsNodes && (job.isGlobal || vcluster !== undefined))
       yield* job.values.roster(job.isGlobal ? undefined : vcluster);
-    const result = yield* this.#render(job);
+    this.#keep(job, yield* this.#render(job));
+  }
+
+  #keep(job: Job, result: FileResult): void {
     if (this.#known(job) !== undefined) return;
     const own = this.#prepared.get(job.nodeId) ?? new Map<string, FileResult>();
     this.#prepared.delete(job.nodeId);
@@ -207,15 +244,19 @@ export class Templates {
   }
 
   *#render(job: Job): Steps<FileResult> {
-    const { hash, key, nodeId, source, values } = job;
-    const parsed = yield* source.parse();
-    if (typeof parsed === 'string') return { problem: parsed };
-    const run = new Run(this.#journal, values, nodeId, job);
-    const result = yield* run.render(parsed);
-    source.isQuick = run.rendering.steps <= QUICK_STEPS_MAX && !source.listsNodes;
-    this.#steps.set(hash, (this.#steps.get(hash) ?? 0) + run.rendering.steps);
-    if (!run.isPersonal) this.#remember(key, nodeId, run.questions, result);
-    return result;
+    return this.#learn(job, yield* runTemplate(job.source.parse, this.#journal, job.values, job));
+  }
+
+  #learn({ hash, key, nodeId, source, values }: Job, { file, steps, read }: RunResult): FileResult {
+    source.isQuick = steps <= QUICK_STEPS_MAX && !source.listsNodes;
+    source.isLong = steps >= LONG_STEPS_MIN;
+    this.#steps.set(hash, (this.#steps.get(hash) ?? 0) + steps);
+    const questions = read?.map((name): [string, Question] => [
+      name,
+      (other) => JSON.stringify([valueNamed(name, other, this.#journal, values)]),
+    ]);
+    if (questions !== undefined) this.#remember(key, nodeId, new Map(questions), file);
+    return file;
   }
 
   #remember(
@@ -248,128 +289,8 @@ export class Templates {
 const sizeOf = (result: FileResult): number =>
   Buffer.poolSize + ('content' in result ? result.content.length : 0);
 
-/** Drops the entry that has set an item, because it does not affect a template. */
-const declared = (item: Item | undefined): Item | undefined =>
-  item && { value: item.value, ...(item.spec && { spec: item.spec }) };
-
 function branchIn(branches: Map<string, Branch>, key: string): Branch {
   const branch = branches.get(key) ?? { answers: new Map<string, Branch>() };
   branches.set(key, branch);
   return branch;
-}
-
-interface Rights {
-  /** The template sees all nodes, not only those in the virtual cluster of its node. */
-  readonly isGlobal: boolean;
-  readonly isSecret: boolean;
-}
-
-/** Renders a template for one node, and records which values of this node it reads. */
-class Run {
-  readonly questions = new Map<string, Question>();
-  /** True if the template has read a value that no other node has. */
-  isPersonal = false;
-  readonly rendering: Rendering;
-  readonly #journal: TemplateJournal;
-  readonly #values: Values;
-  readonly #nodeId: ComputeNodeId;
-  readonly #rights: Rights;
-  #roster: Roster | undefined;
-
-  constructor(journal: TemplateJournal, values: Values, nodeId: ComputeNodeId, rights: Rights) {
-    this.#journal = journal;
-    this.#values = values;
-    this.#nodeId = nodeId;
-    this.#rights = rights;
-    const own = values.node(nodeId);
-    const variables = this.#variables();
-    const node = lazy({
-      name: () => this.#personal(nodeId),
-      address: () => this.#personal(own.address),
-      interfaces: () => this.#personal(own.interfaces),
-      groups: () => this.#ask('groups', (id) => values.groups(id)),
-      vcluster: () => this.#vcluster(),
-      variables: () => variables,
-    });
-    this.rendering = new Rendering(
-      lazy({
-        node: () => node,
-        vcluster: () => ({ name: this.#vcluster() }),
-        variables: () => variables,
-        nodes: () => this.#visible().nodes,
-        groups: () => this.#visible().groups,
-      }),
-    );
-  }
-
-  *render(parsed: Template[]): Steps<FileResult> {
-    try {
-      return { content: yield* this.rendering.run(parsed) };
-    } catch (error) {
-      const { lacking } = this.rendering;
-      return { problem: problemOf(error, typeof lacking === 'string' ? lacking : undefined) };
-    }
-  }
-
-  #personal<Value>(value: Value): Value {
-    this.isPersonal = true;
-    return value;
-  }
-
-  #ask<Value>(name: string, read: (nodeId: ComputeNodeId) => Value): Value {
-    if (!this.questions.has(name)) this.questions.set(name, (nodeId) => JSON.stringify([read(nodeId)]));
-    return read(this.#nodeId);
-  }
-
-  #vcluster(): string | undefined {
-    const journal = this.#journal;
-    return this.#ask('vcluster', (id) => journal.assignment(id));
-  }
-
-  #visible(): Roster {
-    if (this.#roster !== undefined) return this.#roster;
-    const vcluster = this.#rights.isGlobal ? undefined : this.#vcluster();
-    const isAlone = !this.#rights.isGlobal && vcluster === undefined;
-    this.#roster = isAlone
-      ? this.#personal(new Roster([this.#values.node(this.#nodeId)]))
-      : toEnd(this.#values.roster(vcluster));
-    this.rendering.stepsMax += STEPS_PER_NODE * this.#roster.nodes.length;
-    return this.#roster;
-  }
-
-  /** A proxy, because the result also depends on the variables that the node lacks. */
-  #variables(): object {
-    const [journal, values] = [this.#journal, this.#values];
-    const itemOf = (name: string | symbol): Item | undefined =>
-      typeof name === 'symbol'
-        ? undefined
-        : this.#ask(VARIABLES_FOLDER + name, (Node) =>
-            declared(journal.effectiveItem({ Node }, 'files', VARIABLES_FOLDER + name)),
-          );
-    // A loop over all nodes reads the same variable each time.
-    const read = new Map<string | symbol, unknown>();
-    return new Proxy(
-      {},
-      {
-        get: (_, name) => {
-          if (!read.has(name))
-            read.set(name, values.variable(String(name), itemOf(name), this.#rights.isSecret));
-          return read.get(name);
-        },
-        ownKeys: () => this.#ask('variables', (id) => values.variableNames(id)),
-        getOwnPropertyDescriptor: (_, name) =>
-          (read.get(name) ?? itemOf(name)) === undefined
-            ? undefined
-            : { enumerable: true, configurable: true },
-      },
-    );
-  }
-}
-
-/** Returns an object that computes each field when a template reads it. */
-function lazy(fields: Readonly<Record<string, () => unknown>>): object {
-  const object = {};
-  for (const [name, get] of Object.entries(fields))
-    Object.defineProperty(object, name, { get, enumerable: true });
-  return object;
 }

@@ -24,6 +24,16 @@ export interface TemplateJournal extends Pick<
   readonly inventory?: TemplateInventory;
 }
 
+/** All that a run of a Liquid template reads. */
+export interface ValueJournal extends Pick<
+  TemplateJournal,
+  'assignment' | 'contentAccess' | 'fileContent' | 'isDraft'
+> {
+  effectiveItem(scope: { readonly Node: ComputeNodeId }, kind: 'files', path: string): Item | undefined;
+}
+
+export type ValueInventory = Pick<TemplateInventory, 'groupsOf' | 'items' | 'nodes'>;
+
 type Table = Readonly<Record<string, unknown>>;
 
 /** What other nodes can see of a node. Most templates need few fields, so they are computed on demand. */
@@ -65,8 +75,8 @@ const READABLE_BY_ALL = 0o004;
 const NODES_PER_PAUSE = 250;
 
 export class Values {
-  readonly #journal: TemplateJournal;
-  readonly #inventory: TemplateInventory;
+  readonly #journal: ValueJournal;
+  readonly #inventory: ValueInventory;
   readonly #rosters = new Map<VClusterId | undefined, Roster>();
   /** By syntax and hash. */
   readonly #variables = new Map<string, unknown>();
@@ -78,7 +88,7 @@ export class Values {
   #lastVariables: { readonly items: ReadonlyMap<string, Item>; readonly table: Table } | undefined;
 
   /** `missing`: collects the hashes of variables whose contents the journal lacks. */
-  constructor(journal: TemplateJournal, inventory: TemplateInventory, missing: Set<string>) {
+  constructor(journal: ValueJournal, inventory: ValueInventory, missing: Set<string>) {
     this.#missing = missing;
     this.#journal = journal;
     this.#inventory = inventory;

@@ -4,13 +4,14 @@
  */
 import { createHash, createPrivateKey, randomBytes, sign, verify, X509Certificate } from 'node:crypto';
 import type { KeyObject } from 'node:crypto';
-import { promisify } from 'node:util';
 import { der, readDer, TAG, type DerValue } from './der.ts';
 
 /** An authority that can sign. */
 export interface NodeIssuer {
   /** In PEM. */
   readonly cert: string;
+  /** What `openIssuer` has got. */
+  readonly pems: { readonly cert: string; readonly key: string };
   readonly expiresAtMs: number;
   readonly key: KeyObject;
   /** Its name and the id of its key, in DER. */
@@ -29,14 +30,14 @@ export interface NodeSubject {
   readonly publicKey: Buffer;
 }
 
-const verifyInPool = promisify(verify);
-
 const hex = (text: string): Buffer => Buffer.from(text, 'hex');
 const oid = (text: string): Buffer => der(0x06, hex(text));
 
 const COMMON_NAME = oid('550403');
 const ECDSA_WITH_SHA256 = der(TAG.sequence, oid('2a8648ce3d040302'));
 const P_256 = der(TAG.sequence, oid('2a8648ce3d0201'), oid('2a8648ce3d030107'));
+/** How SPKI begins if the two coordinates follow. */
+const UNCOMPRESSED = Buffer.concat([hex('3059'), P_256, hex('03420004')]);
 const YES = der(TAG.boolean, hex('ff'));
 const VERSION_3 = der(0xa0, der(TAG.integer, hex('02')));
 
@@ -60,6 +61,7 @@ export function openIssuer({ cert, key }: { readonly cert: string; readonly key:
   const publicKey = childrenOf(fields[6])[1]?.content.subarray(1) ?? Buffer.alloc(0);
   return {
     cert,
+    pems: { cert, key },
     expiresAtMs: certificate.validToDate.getTime(),
     key: privateKey,
     name: fields[5]?.bytes ?? Buffer.alloc(0),
@@ -95,19 +97,38 @@ export function issueNodeCertificate(issuer: NodeIssuer, subject: NodeSubject): 
 }
 
 /**
- * Returns the public key of a PKCS#10 request, as SPKI in DER. Rejects if the request is invalid, is not signed with its own
- * key, or has another key than ECDSA P-256. The signature is half of the work of an enrollment, so another thread checks it.
+ * Returns the public key of a PKCS#10 request, as SPKI in DER. Throws if the request is invalid, is not signed with its own
+ * key, or has another key than ECDSA P-256.
  */
-export async function requestedKey(request: Buffer): Promise<Buffer> {
+export function requestedKey(request: Buffer): Buffer {
   const { info, algorithm, signature, publicKey, keyAlgorithm } = parseRequest(request);
   if (keyAlgorithm?.equals(P_256) !== true) throw new Error('must have an ECDSA key with the curve P-256');
   if (!algorithm.equals(ECDSA_WITH_SHA256)) throw new Error('must be signed with ECDSA and SHA-256');
-  const key = { key: publicKey, format: 'der', type: 'spki' } as const;
-  // OpenSSL throws if the key is not a point of the curve.
-  const isSigned = await verifyInPool('sha256', info, key, signature).catch(() => false);
-  if (!isSigned) throw new Error('is not signed with its own key');
+  if (!isSigned(info, publicKey, signature)) throw new Error('is not signed with its own key');
   return publicKey;
 }
+
+function isSigned(data: Buffer, publicKey: Buffer, signature: Buffer): boolean {
+  const coordinate = (at: number): string => publicKey.toString('base64url', at, at + 32);
+  const { length } = UNCOMPRESSED;
+  // OpenSSL needs longer to read SPKI than to check the signature.
+  const key = UNCOMPRESSED.equals(publicKey.subarray(0, length))
+    ? ({
+        key: { kty: 'EC', crv: 'P-256', x: coordinate(length), y: coordinate(length + 32) },
+        format: 'jwk',
+      } as const)
+    : ({ key: publicKey, format: 'der', type: 'spki' } as const);
+  try {
+    return verify('sha256', data, key, signature);
+  } catch {
+    // The key is not a point of the curve.
+    return false;
+  }
+}
+
+/** Returns true if the signed part of a request has the channel binding of a connection. Call `requestedKey` first. */
+export const isBoundTo = (request: Buffer, binding: string): boolean =>
+  parseRequest(request).info.includes(binding);
 
 /** Returns the SHA-256 of a public key in DER (SPKI), in hexadecimal. */
 export const keyHashOf = (publicKey: Uint8Array): string =>

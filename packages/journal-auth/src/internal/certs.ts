@@ -4,11 +4,3 @@ export { ADMIN_ROLE, isRole, ROLE_FORMS } from '../role-names.ts';
 export { CertsFolder } from '../certs/folder.ts';
 export { fillFolder } from '../certs/init.ts';
 export { issueUser, userAuthority } from '../certs/users.ts';
-export {
-  issueNodeCertificate,
-  keyHashOf,
-  openIssuer,
-  requestedKey,
-  serialNumber,
-  type NodeIssuer,
-} from '../certs/node-certificate.ts';

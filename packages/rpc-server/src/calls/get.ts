@@ -4,7 +4,7 @@ import type { Writable } from 'node:stream';
 import { FairQueue } from '../fair-queue.ts';
 import type { CallStatus } from '../status.ts';
 import { breakOff } from './break-off.ts';
-import type { CallStream } from './call-stream.ts';
+import type { CallConnection, CallStream } from './call-stream.ts';
 import { TOO_LARGE } from './compression.ts';
 import { readRequest } from './request.ts';
 import type { IncompleteRequests } from './request.ts';
@@ -89,6 +89,11 @@ export class GetRequest<Identity = unknown> implements HttpExchange {
   /** The source port of the client. Undefined after its connection is closed. @internal */
   get port(): number | undefined {
     return this.#stream.session?.socket.remotePort;
+  }
+
+  /** Undefined after it is closed. @internal */
+  get connection(): CallConnection | undefined {
+    return this.#stream.session;
   }
 
   get closed(): boolean {

@@ -24,6 +24,8 @@ export interface FrontSettings {
   readonly tls: TlsOptions | undefined;
   readonly tlsExtras: TlsExtras | undefined;
   readonly servesHttp1: boolean;
+  /** Only HTTP/1.1 without TLS, and one request per connection. */
+  readonly isPlain?: boolean;
   readonly timings: KeepAliveTimings;
   readonly maxStreams: number;
   readonly maxSessionMemoryBytes: number;
@@ -70,11 +72,12 @@ export class Front {
     this.#http1 = new Http1Server({
       maxHeaderBytes,
       stallTimeoutMs,
+      keepsConnections: settings.isPlain !== true,
       onCall: (stream, headers) => listener.onCall(stream, headers),
     });
     this.#contexts = contextsOf(settings.tlsExtras);
     this.server = this.#createServer(settings);
-    if (settings.servesHttp1) this.#serveHttp1(settings.tls !== undefined);
+    if (settings.servesHttp1) this.#serveHttp1(settings);
     acceptor.receive(this.server);
     this.server.on('tlsClientError', (error: Error, socket: Socket) =>
       listener.onHandshakeFailure(error, socket),
@@ -135,9 +138,9 @@ export class Front {
   }
 
   /** Must run before the acceptor takes over the connections. */
-  #serveHttp1(isTls: boolean): void {
+  #serveHttp1({ tls, isPlain = false }: FrontSettings): void {
     const { server } = this;
-    if (isTls) {
+    if (tls !== undefined) {
       // node:http2 takes every selected protocol except http/1.1 for HTTP/2.
       server.prependListener('secureConnection', (socket: Socket) => {
         if ('alpnProtocol' in socket && socket.alpnProtocol === 'http/1.0') socket.alpnProtocol = false;
@@ -148,7 +151,7 @@ export class Front {
     const listeners = server.listeners('connection');
     server.removeAllListeners('connection');
     server.on('connection', (socket: Socket) => {
-      if (usesHttp1(socket)) this.#http1.accept(socket);
+      if (isPlain || usesHttp1(socket)) this.#http1.accept(socket);
       else for (const listener of listeners) Reflect.apply(listener, server, [socket]);
     });
   }

@@ -10,6 +10,7 @@ export interface Http1Options {
   readonly maxHeaderBytes: number;
   /** How long a client may read nothing of a response, in ms. */
   readonly stallTimeoutMs: number;
+  readonly keepsConnections: boolean;
   readonly onCall: (stream: CallStream, headers: IncomingHttpHeaders) => void;
 }
 
@@ -71,6 +72,7 @@ export class Http1Server {
 
   accept(socket: Socket): void {
     const connection = new Http1Connection(socket);
+    connection.isClosing = !this.#options.keepsConnections;
     this.#connections.set(socket, connection);
     socket.once('close', () => {
       clearTimeout(connection.idle);

@@ -73,3 +73,12 @@ export function peerOf(facts: PeerFacts): TlsPeer {
 function hasIssued(authority: X509Certificate, certificate: X509Certificate): boolean {
   return certificate.checkIssued(authority) && certificate.verify(authority.publicKey);
 }
+
+/**
+ * Returns the channel binding of RFC 9266 in hexadecimal: a value that only the two ends of this connection have. Undefined
+ * without TLS 1.3.
+ */
+export function channelBindingOf(socket: Socket): string | undefined {
+  if (!(socket instanceof TLSSocket) || socket.getProtocol() !== 'TLSv1.3') return undefined;
+  return socket.exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0)).toString('hex');
+}

@@ -2,8 +2,9 @@
 export { isLoopback } from '../host/address.ts';
 export { formatAddress, isWildcard, parseAddress, sameAddress, type Address } from '../host/address.ts';
 export { noAnswerReason, UNKNOWN_AUTHORITY } from '../host/no-answer.ts';
-export { readPeer, type TlsPeer } from '../connections/tls-peer.ts';
+export { channelBindingOf, readPeer, type TlsPeer } from '../connections/tls-peer.ts';
 export type { TlsExtras, WorkerOptions } from '../options.ts';
 export type { CallConnection } from '../calls/call-stream.ts';
 export { tokenParameters } from '../host/token-parameters.ts';
 export type { BuiltResponse, TaskPlan, TaskListener } from '../calls/task.ts';
+export { listenWithoutTls } from '../plain-server.ts';

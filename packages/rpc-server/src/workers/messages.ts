@@ -47,7 +47,12 @@ export type StreamOrder = { readonly stream: number } & (
 export type Notice = { readonly type: 'ready' } | ConnectionNotice | StreamNotice;
 
 export type ConnectionNotice = { readonly connection: number } & (
-  | { readonly type: 'greeted'; readonly isHttp1: boolean; readonly peer: PeerFacts | undefined }
+  | {
+      readonly type: 'greeted';
+      readonly isHttp1: boolean;
+      readonly peer: PeerFacts | undefined;
+      readonly binding: string | undefined;
+    }
   | { readonly type: 'call'; readonly stream: number; readonly headers: IncomingHttpHeaders }
   | { readonly type: 'pong'; readonly failed: boolean }
   | { readonly type: 'flood'; readonly reason: FloodReason | 'stalled' }

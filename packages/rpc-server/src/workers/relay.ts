@@ -7,7 +7,7 @@ import { breakOff } from '../calls/break-off.ts';
 import { widen, type CallConnection, type CallStream } from '../calls/call-stream.ts';
 import { ConnectionAcceptor, tcpSocketOf } from '../connections/connection-acceptor.ts';
 import { Front, type FrontSettings } from '../connections/front.ts';
-import { factsOf, readPeer } from '../connections/tls-peer.ts';
+import { channelBindingOf, factsOf, readPeer } from '../connections/tls-peer.ts';
 import { systemCode } from '@pact-journal/utilities';
 import type { TlsExtras } from '../options.ts';
 import { Channel, type Take } from './channel.ts';
@@ -122,7 +122,8 @@ export class Relay {
       connection.session = session;
       const peer = readPeer(session.socket);
       const facts = { isHttp1: session.isHttp1 === true, peer: peer && factsOf(peer, this.#issuers) };
-      this.#channel.send({ type: 'greeted', connection: id, ...facts });
+      const binding = peer === undefined ? channelBindingOf(session.socket) : undefined;
+      this.#channel.send({ type: 'greeted', connection: id, ...facts, binding });
     }
     const streamId = (this.#lastStream += 1);
     this.#channel.send({ type: 'call', connection: id, stream: streamId, headers });

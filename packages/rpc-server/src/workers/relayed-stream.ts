@@ -18,6 +18,7 @@ export class RelayedConnection implements CallConnection {
   readonly streams = new Set<RelayedStream>();
   isHttp1 = false;
   peer: TlsPeer | undefined;
+  binding: string | undefined;
   readonly #id: number;
   readonly #channel: Channel<Order, Notice>;
   readonly #pings: ((error: Error | null) => void)[] = [];

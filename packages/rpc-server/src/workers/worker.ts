@@ -121,6 +121,7 @@ export class Worker {
     switch (notice.type) {
       case 'greeted':
         connection.isHttp1 = notice.isHttp1;
+        connection.binding = notice.binding;
         connection.peer = notice.peer && peerOf(notice.peer);
         return;
       case 'call': {

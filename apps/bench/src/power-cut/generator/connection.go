@@ -9,6 +9,7 @@ import (
 	"io"
 	"net"
 	"net/http"
+	"os"
 	"sync/atomic"
 	"syscall"
 	"time"
@@ -23,6 +24,7 @@ const firstPrivilegedPort, lastPrivilegedPort = 665, 1023
 // A connection speaks HTTP/2 over TLS 1.3.
 type connection struct {
 	socket    *countingSocket
+	secure    *tls.Conn
 	transport *http.Transport
 	origin    string
 }
@@ -45,20 +47,24 @@ func (forgetful) Get(string) (*tls.ClientSessionState, bool) { return nil, false
 func (forgetful) Put(string, *tls.ClientSessionState)        {}
 
 // connect completes the handshake. A node without a certificate wants to enroll, so it uses a privileged port.
-func connect(from net.IP, port int, certificate *tls.Certificate) (*connection, error) {
+func (n *node) connect(job *job, certificate *tls.Certificate) (*connection, error) {
 	deadline, cancel := context.WithTimeout(context.Background(), requestTimeout)
 	defer cancel()
-	address := fmt.Sprintf("127.0.0.1:%d", port)
-	plain, err := dial(deadline, from, address, certificate == nil)
+	address := fmt.Sprintf("127.0.0.1:%d", job.Ports[n.number%len(job.Ports)])
+	plain, err := dial(deadline, n.address(), address, certificate == nil && os.Getuid() == 0)
 	if err != nil {
 		return nil, err
 	}
 	socket := &countingSocket{Conn: plain}
+	curves := []tls.CurveID{tls.X25519}
+	if job.IsHybrid {
+		curves = nil
+	}
 	secure := tls.Client(socket, &tls.Config{
 		// Verifying the server's chain would only cost CPU time that the server needs.
 		InsecureSkipVerify: true,
 		MinVersion:         tls.VersionTLS13,
-		CurvePreferences:   []tls.CurveID{tls.X25519},
+		CurvePreferences:   curves,
 		NextProtos:         []string{"h2"},
 		ClientSessionCache: forgetful{},
 		GetClientCertificate: func(*tls.CertificateRequestInfo) (*tls.Certificate, error) {
@@ -73,7 +79,7 @@ func connect(from net.IP, port int, certificate *tls.Certificate) (*connection, 
 		return nil, err
 	}
 	var isUsed atomic.Bool
-	return &connection{socket: socket, origin: "https://" + address, transport: &http.Transport{
+	return &connection{socket: socket, secure: secure, origin: "https://" + address, transport: &http.Transport{
 		ForceAttemptHTTP2:  true,
 		DisableCompression: true,
 		// net/http would hide some failures by opening another connection.
@@ -112,6 +118,8 @@ type request struct {
 	headers http.Header
 	// A request with a body is a POST.
 	body []byte
+	// Replaces the body.
+	bodyFor func(*connection) ([]byte, error)
 	// Otherwise, the body of a successful response is only counted.
 	keepsBody bool
 }
@@ -125,6 +133,12 @@ func (c *connection) send(parent context.Context, r request) (response, error) {
 	deadline, cancel := context.WithTimeout(parent, requestTimeout)
 	defer cancel()
 	method := http.MethodGet
+	if r.bodyFor != nil {
+		var err error
+		if r.body, err = r.bodyFor(c); err != nil {
+			return response{}, err
+		}
+	}
 	if r.body != nil {
 		method = http.MethodPost
 	}
@@ -135,6 +149,7 @@ func (c *connection) send(parent context.Context, r request) (response, error) {
 	if r.headers != nil {
 		sent.Header = r.headers
 	}
+	sent.Header.Set("User-Agent", "pact-node")
 	received, err := c.transport.RoundTrip(sent)
 	if err != nil {
 		return response{}, err
@@ -144,7 +159,7 @@ func (c *connection) send(parent context.Context, r request) (response, error) {
 		_, err = io.Copy(io.Discard, received.Body)
 		return response{Response: received}, err
 	}
-	body := bytes.NewBuffer(make([]byte, 0, max(received.ContentLength, 0)+bytes.MinRead))
+	body := bytes.NewBuffer(make([]byte, 0, received.ContentLength+bytes.MinRead))
 	_, err = body.ReadFrom(received.Body)
 	return response{received, body.Bytes()}, err
 }

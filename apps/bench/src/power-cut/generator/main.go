@@ -27,6 +27,8 @@ type job struct {
 	Concurrency int
 	// The server only replays recorded bodies, so it sends no gRPC status and issues no usable certificate.
 	IsReplay bool
+	// Offers the key exchange X25519MLKEM768 like pact-node, from Go 1.24 on. Debian's nginx lacks it.
+	IsHybrid bool
 	// If set, each body is stored in this folder under the path of its request.
 	RecordTo string
 }
@@ -92,7 +94,7 @@ func forEach(nodes []*node, concurrency int, work func(*node) error) error {
 	var next atomic.Int64
 	var failure atomic.Pointer[error]
 	var workers sync.WaitGroup
-	for range min(concurrency, len(nodes)) {
+	for started := 0; started < concurrency && started < len(nodes); started++ {
 		workers.Add(1)
 		go func() {
 			defer workers.Done()

@@ -22,13 +22,12 @@ type node struct {
 	number int
 	// From the authority of `certs init`.
 	certificate *tls.Certificate
-	// For the next enrollment. The request is in PEM.
-	nextKey     *ecdsa.PrivateKey
-	nextRequest []byte
+	// For the next enrollment.
+	nextKey *ecdsa.PrivateKey
 	// Only for the action "wait".
 	watch *connection
-	tag   string
-	parts string
+	// The header of its bundle.
+	header map[string]string
 }
 
 func (n *node) name() string { return fmt.Sprintf("n%06d", n.number) }
@@ -76,11 +75,18 @@ func newNodes(certs string, count int) ([]*node, error) {
 
 // rekey creates the key of a diskless node. It runs before a storm, because a real node uses its own CPU for it.
 func (n *node) rekey() (err error) {
-	if n.nextKey, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader); err != nil {
-		return err
-	}
-	request := &x509.CertificateRequest{Subject: pkix.Name{CommonName: "node"}}
-	der, err := x509.CreateCertificateRequest(rand.Reader, request, n.nextKey)
-	n.nextRequest = pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der})
+	n.nextKey, err = ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	return err
+}
+
+// signingRequest returns PEM. Its name is the channel binding of the connection.
+func (n *node) signingRequest(c *connection) ([]byte, error) {
+	state := c.secure.ConnectionState()
+	binding, err := state.ExportKeyingMaterial("EXPORTER-Channel-Binding", nil, 32)
+	if err != nil {
+		return nil, err
+	}
+	request := &x509.CertificateRequest{Subject: pkix.Name{CommonName: fmt.Sprintf("%x", binding)}}
+	der, err := x509.CreateCertificateRequest(rand.Reader, request, n.nextKey)
+	return pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE REQUEST", Bytes: der}), err
 }

@@ -7,7 +7,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
-	"slices"
+	"sort"
 	"strconv"
 	"sync"
 	"time"
@@ -36,6 +36,9 @@ type boot struct {
 	deferrals  int
 	bytes      int64
 	handshakes []time.Duration
+	open       *connection
+	// Gets the outcome of the node's wait, if its boot ends with one.
+	waited chan error
 }
 
 // Addresses and names would make each reason unique.
@@ -50,9 +53,10 @@ func storm(job job, nodes []*node) error {
 	var handshakes []time.Duration
 	var lock sync.Mutex
 	started := time.Now()
-	forEach(nodes, job.Concurrency, func(n *node) error {
-		b := boot{node: n, job: &job, started: time.Now()}
-		err := steps(&b)
+	var waiting sync.WaitGroup
+	finish := func(b *boot, err error) {
+		defer waiting.Done()
+		b.hangUp()
 		lock.Lock()
 		defer lock.Unlock()
 		if err == nil {
@@ -63,29 +67,47 @@ func storm(job job, nodes []*node) error {
 		result.Deferrals += b.deferrals
 		result.Bytes += b.bytes
 		handshakes = append(handshakes, b.handshakes...)
+	}
+	forEach(nodes, job.Concurrency, func(n *node) error {
+		b := &boot{node: n, job: &job, started: time.Now()}
+		waiting.Add(1)
+		if err := steps(b); b.waited == nil {
+			finish(b, err)
+		} else {
+			go func() { finish(b, <-b.waited) }()
+		}
 		return nil
 	})
 	result.Seconds = time.Since(started).Seconds()
+	waiting.Wait()
 	if result.Connections = len(handshakes); result.Connections > 0 {
-		slices.Sort(handshakes)
+		sort.Slice(handshakes, func(a, b int) bool { return handshakes[a] < handshakes[b] })
 		result.HandshakeP99Ms = handshakes[len(handshakes)*99/100].Seconds() * 1000
 	}
 	answer(result)
 	return nil
 }
 
-// call sends a request on a new connection. It repeats the request only if the server says when.
+func (b *boot) hangUp() {
+	if b.open != nil {
+		b.bytes += b.open.close()
+		b.open = nil
+	}
+}
+
+// call sends a request on the open connection, or on a new one. It repeats the request only if the server says when.
 func (b *boot) call(certificate *tls.Certificate, r request) (response, error) {
 	r.keepsBody = r.keepsBody || b.job.RecordTo != ""
 	for {
-		started := time.Now()
-		connection, err := connect(b.address(), b.job.Ports[b.number%len(b.job.Ports)], certificate)
-		if err != nil {
-			return response{}, err
+		if b.open == nil {
+			started := time.Now()
+			var err error
+			if b.open, err = b.connect(b.job, certificate); err != nil {
+				return response{}, err
+			}
+			b.handshakes = append(b.handshakes, time.Since(started))
 		}
-		b.handshakes = append(b.handshakes, time.Since(started))
-		received, err := connection.send(context.Background(), r)
-		b.bytes += connection.close()
+		received, err := b.open.send(context.Background(), r)
 		if err != nil {
 			return received, err
 		}
@@ -94,6 +116,7 @@ func (b *boot) call(certificate *tls.Certificate, r request) (response, error) {
 			return received, b.record(r.path, received)
 		}
 		b.deferrals++
+		b.hangUp()
 		time.Sleep(pause)
 	}
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"net/http/httptrace"
-	"strings"
 	"time"
 )
 
@@ -24,14 +23,14 @@ func wait(job job, nodes []*node) error {
 	outcomes := make(chan waitOutcome, len(nodes))
 	err := forEach(nodes, job.Concurrency, func(n *node) (err error) {
 		if n.watch == nil {
-			if n.watch, err = connect(n.address(), job.Ports[n.number%len(job.Ports)], n.certificate); err != nil {
+			if n.watch, err = n.connect(&job, n.certificate); err != nil {
 				return err
 			}
 			if err = n.download(); err != nil {
 				return err
 			}
 		}
-		current := http.Header{"If-None-Match": {n.tag}}
+		current := bundleRequest(n.header, http.Header{})
 		sent := make(chan struct{}, 1)
 		signal := func() {
 			select {
@@ -45,7 +44,7 @@ func wait(job job, nodes []*node) error {
 		}()
 		<-sent
 		// The member reads a connection in order, so this response proves that the node waits.
-		received, err := n.watch.send(context.Background(), request{path: bundlePath, headers: current})
+		received, err := n.watch.send(context.Background(), current)
 		if err != nil {
 			return err
 		}
@@ -61,7 +60,12 @@ func wait(job job, nodes []*node) error {
 		if outcome.err != nil {
 			return outcome.err
 		}
-		last = waitResult{max(last.LearnedMs, outcome.LearnedMs), max(last.FetchedMs, outcome.FetchedMs)}
+		if outcome.LearnedMs > last.LearnedMs {
+			last.LearnedMs = outcome.LearnedMs
+		}
+		if outcome.FetchedMs > last.FetchedMs {
+			last.FetchedMs = outcome.FetchedMs
+		}
 	}
 	answer(last)
 	return nil
@@ -69,10 +73,8 @@ func wait(job job, nodes []*node) error {
 
 // follow waits for one change, and downloads it.
 func (n *node) follow(traced context.Context) waitOutcome {
-	// The stamp is the second part of the tag.
-	_, stamp, _ := strings.Cut(n.tag, ".")
 	for {
-		received, err := n.watch.send(traced, request{path: "/boot/self/changes", headers: http.Header{"If-Match": {`"` + stamp}}})
+		received, err := n.watch.send(traced, waitRequest(n.header))
 		if err == nil && received.StatusCode == 204 {
 			continue
 		}
@@ -88,15 +90,13 @@ func (n *node) follow(traced context.Context) waitOutcome {
 }
 
 func (n *node) download() error {
-	known := http.Header{"Pact-Parts": {n.parts}}
-	received, err := n.watch.send(context.Background(), request{path: bundlePath, headers: known, keepsBody: true})
+	received, err := n.watch.send(context.Background(), bundleRequest(n.header, http.Header{}))
 	if err == nil {
 		err = received.expect(200)
 	}
 	if err != nil {
 		return err
 	}
-	header, err := headerOf(received.body)
-	n.tag, n.parts = received.field("etag"), header["part"]
+	n.header, err = headerOf(received.body)
 	return err
 }

@@ -159,6 +159,14 @@ export class ChangeWaits {
     if (!this.#isComparing && this.#open > 0) void this.#compareAll();
   }
 
+  /** Like `changed`, if no other node can be affected. */
+  changedOnly(nodeId: string): void {
+    const waiting = this.#nodes.get(nodeId);
+    if (waiting === undefined) return;
+    waiting.compared = -1;
+    setImmediate(() => void this.#compare(nodeId, waiting));
+  }
+
   /** Returns the nodes that wait for this member, or did so a short time ago. */
   *followers(): Generator<readonly [string, Follower], void, undefined> {
     for (const nodeId of this.#nodes.keys()) {

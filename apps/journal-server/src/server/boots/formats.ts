@@ -5,12 +5,19 @@ import {
   type ArchiveOptions,
   type BootFiles,
 } from '@pact-journal/boot-files';
-import { buildArchive } from '@pact-journal/boot-files/internal/plans';
 import type { HttpExchange } from '@pact-journal/rpc-server';
 import type { TaskPlan } from '@pact-journal/rpc-server/internal/network';
-import { notFound } from '../services/context.ts';
 import type { NodeView } from './node-view.ts';
-import { archiveResponse, bundleResponse, withBody, type ArchiveResponse } from './responses.ts';
+import {
+  archiveResponse,
+  bundleResponse,
+  cloudInitResponse,
+  PLAIN,
+  userDataResponse,
+  withBody,
+  YAML,
+  type ArchiveResponse,
+} from './responses.ts';
 
 /** The node's templates are rendered already. */
 interface FormatInput {
@@ -32,9 +39,6 @@ export interface PlannedBoot {
 
 export type BootEncoder = (input: FormatInput) => PlannedBoot | Promise<PlannedBoot>;
 
-const YAML = 'text/yaml; charset=utf-8';
-const PLAIN = 'text/plain; charset=utf-8';
-
 function archive(format: ArchiveFormat): BootEncoder {
   return async ({ nodeId, exchange, options, files, isInEmergency }) => {
     const more = { isInEmergency: isInEmergency(nodeId), ifNoneMatch: exchange.header('if-none-match') };
@@ -50,33 +54,32 @@ const bundle: BootEncoder = async ({ nodeId, exchange, options, view }) => {
 };
 
 const userData: BootEncoder = async ({ nodeId, options, files }) => {
-  const texts = files.cloudInitFiles(nodeId);
-  const plan = await files.archivePlan(nodeId, 'tar.gz', options);
-  return {
-    plan,
-    build: async () => withBody({}, YAML, texts.userData(await buildArchive(plan).read('tar.gz'))),
-  };
+  const input = files.cloudInitInput(nodeId);
+  const { shared, own } = await files.archivePlan(nodeId, 'tar.gz', options);
+  const plan = { shared, own: { ...own, input } };
+  return { plan, name: 'userDataResponse', build: () => userDataResponse(plan) };
 };
 
 const text = (type: string, body: string): PlannedBoot => ({
   build: () => withBody({}, type, [Buffer.from(body)]),
 });
 
-const networkConfig: BootEncoder = ({ nodeId, files }) => {
-  const body = files.cloudInitFiles(nodeId).networkConfig;
-  if (body === undefined) throw notFound(`node ${JSON.stringify(nodeId)} has no interface with an ip`);
-  return text(YAML, body);
-};
+function cloudInitText(file: 'metaData' | 'networkConfig'): BootEncoder {
+  return ({ nodeId, files }) => {
+    const plan = { shared: {}, own: { ...files.cloudInitInput(nodeId), packages: new Map(), file } };
+    return { plan, name: 'cloudInitResponse', build: () => cloudInitResponse(plan) };
+  };
+}
 
 const commandLine = ({ nodeId, options, files }: FormatInput): string => files.commandLine(nodeId, options);
 
 /** By what follows `/boot/NODE` in the path. */
 export const BOOT_FORMATS: ReadonlyMap<string, BootEncoder> = new Map<string, BootEncoder>([
   ...ARCHIVE_FORMATS.map((format) => [`.${format}`, archive(format)] as const),
-  ['/meta-data', ({ nodeId, files }) => text(YAML, files.cloudInitFiles(nodeId).metaData)],
+  ['/meta-data', cloudInitText('metaData')],
   ['/user-data', userData],
   ['/vendor-data', () => text(YAML, '#cloud-config\n{}\n')],
-  ['/network-config', networkConfig],
+  ['/network-config', cloudInitText('networkConfig')],
   ['/cmdline', (input) => text(PLAIN, `${commandLine(input)}\n`)],
   ['/cmdline.ipxe', (input) => text(PLAIN, `#!ipxe\nset cmdline ${commandLine(input)}\n`)],
   ['/bundle', bundle],

@@ -2,32 +2,18 @@
  * The port for boots without TLS: iPXE and cloud-init have no client certificates. It identifies a node by its IP address.
  * Every user of a node has this address, so the port serves only files that every user may read.
  */
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { status } from '@grpc/grpc-js';
-import {
-  ConnectionAcceptor,
-  pathOf,
-  peerName,
-  respondStatus,
-  RpcError,
-  sendPieces,
-  type HttpExchange,
-} from '@pact-journal/rpc-server';
+import { respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
+import { listenWithoutTls, type WorkerOptions } from '@pact-journal/rpc-server/internal/network';
 import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
 import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import type { Address } from '../../config/index.ts';
 import { inNetworks } from '../rpc/networks.ts';
-import {
-  CONNECTION_REQUESTS_MAX,
-  REQUEST_HEADERS_BYTES_MAX,
-  REQUEST_TIMEOUT_MS,
-  type HttpEndpoint,
-} from '../health/http.ts';
+import { REQUEST_HEADERS_BYTES_MAX, REQUEST_TIMEOUT_MS, type HttpEndpoint } from '../health/http.ts';
 import { limitsOf } from '../rpc/port-limits.ts';
 import type { AddressIndex } from './address-index.ts';
 import type { BootHold } from './boot-hold.ts';
 import { PART_PATHS, type HttpBoots } from './http-boots.ts';
-import { PlainQueue } from './plain-queue.ts';
 
 export interface PlainPortOptions {
   readonly address: Address;
@@ -37,6 +23,7 @@ export interface PlainPortOptions {
   /** The addresses and networks of the caches that may fetch public parts. */
   readonly caches: readonly string[];
   readonly security: Pick<Security, 'refused' | 'tooManyConnections'>;
+  readonly workers: WorkerOptions | undefined;
   readonly maxConnections: number;
   /** Connections that can wait for a place. */
   readonly maxWaiting: number;
@@ -44,67 +31,33 @@ export interface PlainPortOptions {
   readonly maxDurationMs: number;
 }
 
-/** Maximum number of connections that wait to be accepted. */
-const BACKLOG = 4_096;
-const LISTENERS_MAX = 20;
-/** A client that reads nothing for this long loses its connection. In milliseconds. */
-const STALL_MS = 30_000;
 const SELF_PATH = /^\/boot\/self(?:\/|\.(?:tar|cpio)\b)/u;
 /** iPXE writes colons, also encoded ones, or hyphens. */
 const MAC_IN_PATH = /(?<=^\/boot\/)[\da-f]{2}(?:(?::|%3a|-)[\da-f]{2}){5}(?=\/|\.(?:tar|cpio)\b)/iu;
 
 /** Starts to listen. Rejects with the system error if it cannot. */
 export async function listenPlain(options: PlainPortOptions): Promise<HttpEndpoint> {
-  const { address, maxConnections, security, maxDurationMs } = options;
+  const { address, maxConnections, maxDurationMs, maxWaiting, security, workers } = options;
   const limits = limitsOf(maxConnections);
-  const queue = new PlainQueue(options.maxWaiting);
-  const acceptor = new ConnectionAcceptor({
+  const close = await listenWithoutTls(address, {
     ...limits,
-    elsewhere: queue,
+    maxDurationMs,
+    maxWaiting,
+    workers,
+    maxHeaderBytes: REQUEST_HEADERS_BYTES_MAX,
     isExempt: (peer) => limits.isExempt?.(peer) === true || isCache(peer, options),
     handshakeTimeoutMs: REQUEST_TIMEOUT_MS,
     onRefused: security.tooManyConnections('boot port'),
+    handle: (request, proven) => {
+      const isPart = options.caches.length > 0 && request.path.startsWith(PART_PATHS);
+      (isPart ? servePart : serve)(request, request.header(':method'), options, proven);
+    },
   });
-  const server = createServer(
-    {
-      requestTimeout: REQUEST_TIMEOUT_MS,
-      headersTimeout: REQUEST_TIMEOUT_MS,
-      connectionsCheckingInterval: 1_000,
-      maxHeaderSize: REQUEST_HEADERS_BYTES_MAX,
-    },
-    (request, response) => {
-      const late = setTimeout(() => request.socket.destroy(), maxDurationMs).unref();
-      response.once('close', () => {
-        clearTimeout(late);
-      });
-      const exchange = new PlainExchange(request, response);
-      const isPart = options.caches.length > 0 && exchange.path.startsWith(PART_PATHS);
-      (isPart ? servePart : serve)(exchange, request.method, options, () => {
-        acceptor.proven(peerName(request.socket));
-      });
-    },
-  );
-  server.maxRequestsPerSocket = CONNECTION_REQUESTS_MAX;
-  server.setTimeout(STALL_MS);
-  acceptor.receive(server);
-  await new Promise<void>((resolve, reject) => {
-    server.once('error', reject);
-    server.listen({ host: address.host, port: address.port, backlog: BACKLOG }, resolve);
-  });
-  server.on('error', () => undefined); // The client repeats a connection that was not accepted.
-  return {
-    close: async () => {
-      const closed = new Promise((resolve) => server.close(resolve));
-      queue.close();
-      acceptor.close();
-      acceptor.drop();
-      await closed;
-    },
-  };
+  return { close };
 }
 
 function serve(
-  exchange: PlainExchange,
+  exchange: HttpExchange,
   method: string | undefined,
   { httpBoots, bootHold, addresses, security }: PlainPortOptions,
   proven: () => void,
@@ -145,7 +98,7 @@ function serve(
     void addresses.find(address).then((nodeId) => {
       // Anybody can name a MAC address, so the IP address still identifies the node.
       if (nodeId !== undefined && macAddress !== undefined && addresses.hasMacAddress(nodeId, macAddress))
-        exchange.path = path.replace(MAC_IN_PATH, 'self');
+        Object.defineProperty(exchange, 'path', { value: path.replace(MAC_IN_PATH, 'self') });
       use(nodeId);
     });
   };
@@ -173,42 +126,4 @@ function servePart(
   }
   proven();
   httpBoots.servePart(exchange);
-}
-
-/** A request with HTTP/1.1. */
-class PlainExchange implements HttpExchange {
-  path: string;
-  readonly address: string | undefined;
-  readonly #request: IncomingMessage;
-  readonly #response: ServerResponse;
-
-  constructor(request: IncomingMessage, response: ServerResponse) {
-    this.path = pathOf(request.url);
-    this.address = request.socket.remoteAddress;
-    this.#request = request;
-    this.#response = response;
-    // A boot, its place and the sending of its pieces all listen to the end of the response.
-    response.setMaxListeners(LISTENERS_MAX);
-    response.on('error', () => undefined); // The client is gone, and the close is handled.
-  }
-
-  get closed(): boolean {
-    return this.#response.destroyed;
-  }
-
-  header(name: string): string | undefined {
-    const value = this.#request.headers[name];
-    return Array.isArray(value) ? value[0] : value;
-  }
-
-  onceClosed(listener: () => void): void {
-    this.#response.once('close', listener);
-  }
-
-  respond(code: number, headers: Readonly<Record<string, string>>, pieces: readonly Uint8Array[]): void {
-    if (this.closed || this.#response.headersSent) return;
-    // Idle connections would block other nodes.
-    this.#response.writeHead(code, { ...headers, connection: 'close' });
-    sendPieces(pieces, this.#response);
-  }
 }

@@ -3,7 +3,9 @@ import type { ArchiveFormat } from '@pact-journal/boot-files';
 import {
   buildArchive,
   buildBundle,
+  cloudInit,
   type ArchivePlan,
+  type CloudInitInput,
   type NodeBundlePlan,
 } from '@pact-journal/boot-files/internal/plans';
 import type { BuiltResponse, TaskPlan } from '@pact-journal/rpc-server/internal/network';
@@ -27,6 +29,9 @@ export type BundleRequest = Requested<
     readonly uptimeS: number;
   }
 >;
+
+export const YAML = 'text/yaml; charset=utf-8';
+export const PLAIN = 'text/plain; charset=utf-8';
 
 const CONTENT_TYPES: Readonly<Record<ArchiveFormat, string>> = {
   tar: 'application/x-tar',
@@ -56,6 +61,21 @@ export async function bundleResponse(plan: BundleRequest): Promise<ArchiveRespon
   if (hasTag(ifNoneMatch, headers.etag)) return { status: 304, headers, pieces: [] };
   const lines = Object.entries({ ...fields, tag }).map((field) => `${field.join(' ')}\n`);
   return withBody(headers, 'application/gzip', await bundle.read(lines.join('')));
+}
+
+export async function userDataResponse(
+  plan: ArchivePlan & { readonly own: { readonly input: CloudInitInput } },
+): Promise<ArchiveResponse> {
+  return withBody({}, YAML, cloudInit(plan.own.input).userData(await buildArchive(plan).read('tar.gz')));
+}
+
+export function cloudInitResponse(plan: {
+  readonly own: CloudInitInput & { readonly file: 'metaData' | 'networkConfig' };
+}): ArchiveResponse {
+  const text = cloudInit(plan.own)[plan.own.file];
+  if (text !== undefined) return withBody({}, YAML, [Buffer.from(text)]);
+  const reason = `node ${JSON.stringify(plan.own.nodeId)} has no interface with an ip\n`;
+  return { ...withBody({}, PLAIN, [Buffer.from(reason)]), status: 404 };
 }
 
 export function withBody(

@@ -9,6 +9,7 @@ import {
 } from '@pact-journal/journal-state';
 import { TimeSlicer } from '@pact-journal/utilities';
 import { setImmediate as nextTurn } from 'node:timers/promises';
+import { rendererFor } from '../threads/renderer.ts';
 
 const TURN_MS = 5;
 
@@ -21,7 +22,7 @@ export class WaveFiles {
 
   constructor(journal: () => JournalState) {
     this.#journal = journal;
-    this.committed = new BootFiles({ view: journal });
+    this.committed = new BootFiles({ view: journal, renderer: () => rendererFor(journal()) });
   }
 
   /** The result is valid until the journal changes. */
@@ -102,7 +103,7 @@ export class WaveFiles {
     let files = this.#staged.get(rollout);
     if (files === undefined) {
       const staged = stagedJournal(this.#journal(), rollout);
-      files = new BootFiles({ view: () => staged });
+      files = new BootFiles({ view: () => staged, renderer: () => rendererFor(this.#journal()) });
       this.#staged.set(rollout, files);
     }
     return files;

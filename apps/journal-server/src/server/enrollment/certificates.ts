@@ -15,16 +15,12 @@ import {
 } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
 import { nodeUri } from '@pact-journal/journal-auth/internal/tls';
-import {
-  issueNodeCertificate,
-  keyHashOf,
-  requestedKey,
-  serialNumber,
-} from '@pact-journal/journal-auth/internal/certs';
-import { reasonOf } from '@pact-journal/utilities';
+import { keyHashOf, serialNumber } from '@pact-journal/journal-auth/internal/node-certificates';
 import { statusOf } from '../rpc/grpc-status.ts';
 import type { LagGuard } from '../rpc/lag-guard.ts';
 import { invalid } from '../services/context.ts';
+import { SideThread } from '../threads/side-thread.ts';
+import type { SigningFunctions } from '../threads/signing-worker.ts';
 import { weighEvidence, WRONG_ADDRESS, type Applicant, type Verdict } from './evidence.ts';
 import type { FailedAttempts } from './failed-attempts.ts';
 import type { IssuedCertificates } from './issued-certificates.ts';
@@ -57,13 +53,15 @@ const VALID_MS = 3 * 86_400_000;
 /** New certificates are valid from a short time ago, because clocks of nodes are often wrong at boot. */
 const BACKDATE_MS = 300_000;
 
-type Issued = enrollment.RenewCertResponse;
+const signer = new SideThread<SigningFunctions>('signing-worker');
+
+type Issued = enrollment.RenewCertResponse & { readonly keyHash: string };
 type Enrolled = Issued & { readonly nodeId: string };
 
 /** A certificate that is not signed yet. */
 interface Draft {
   readonly certificate: NodeCertificate;
-  readonly sign: () => Issued;
+  readonly sign: () => Promise<Issued>;
 }
 
 interface Admitted extends Verdict {
@@ -178,7 +176,7 @@ export class NodeCertificates {
     const nodeId = admitted.node.node_id;
     const { certificate, sign } = await this.#prepare(nodeId, await keyIn(applicant.csr));
     await this.#recordEnrollment(admitted, certificate);
-    return { nodeId, ...sign() };
+    return { nodeId, ...(await sign()) };
   }
 
   /**
@@ -192,7 +190,7 @@ export class NodeCertificates {
     const present = issued.get(nodeId)?.certificates[0];
     if (present?.key_hash !== keyHashOf(publicKey) || Date.parse(present.expires_at) <= Date.now())
       return undefined;
-    return async () => ({ nodeId, ...(await this.#prepare(nodeId, publicKey, present)).sign() });
+    return async () => ({ nodeId, ...(await (await this.#prepare(nodeId, publicKey, present)).sign()) });
   }
 
   async #check(applicant: Applicant): Promise<Admitted> {
@@ -222,22 +220,25 @@ export class NodeCertificates {
       ? Date.parse(recorded.expires_at)
       : endAfter(issued.get(nodeId)?.certificates[0]);
     const expires_at = new Date(notAfterMs).toISOString();
-    const sign = (): Issued => ({
+    const keyHash = keyHashOf(publicKey);
+    const sign = async (): Promise<Issued> => ({
       signedCert: Buffer.from(
-        issueNodeCertificate(issuer, {
+        await signer.call('sign', {
+          issuer: issuer.pems,
           commonName: `pact-service-agent/${nodeId}@${clusterId}`,
           uri: nodeUri(clusterId, nodeId),
           serial,
           notBeforeMs: Date.now() - BACKDATE_MS,
           notAfterMs,
-          publicKey,
+          publicKey: publicKey.toString('base64'),
         }),
       ),
       caChain: Buffer.from(issuer.cert),
       certSerial: serial,
       certExpiresAt: expires_at,
+      keyHash,
     });
-    return { certificate: { serial, expires_at, key_hash: keyHashOf(publicKey) }, sign };
+    return { certificate: { serial, expires_at, key_hash: keyHash }, sign };
   }
 }
 
@@ -281,9 +282,7 @@ const CAUSED: ReadonlySet<status> = new Set([
 ]);
 
 async function keyIn(csr: Uint8Array): Promise<Buffer> {
-  try {
-    return await requestedKey(Buffer.from(csr));
-  } catch (error) {
-    throw invalid(`csr: ${reasonOf(error)}`);
-  }
+  const found = await signer.call('keyIn', Buffer.from(csr).toString('base64'));
+  if ('problem' in found) throw invalid(`csr: ${found.problem}`);
+  return Buffer.from(found.key, 'base64');
 }

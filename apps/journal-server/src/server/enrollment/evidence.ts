@@ -7,7 +7,7 @@ import { isIP } from 'node:net';
 import { status } from '@grpc/grpc-js';
 import type { Enrollment, HardwareIdentity, RegisteredNode } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
-import { keyHashOf } from '@pact-journal/journal-auth/internal/certs';
+import { keyHashOf } from '@pact-journal/journal-auth/internal/node-certificates';
 import { inNetworks } from '../rpc/networks.ts';
 
 /** A machine that asks for a certificate. */

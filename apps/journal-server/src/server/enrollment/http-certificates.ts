@@ -2,6 +2,9 @@
 import { status } from '@grpc/grpc-js';
 import { enrollment } from '@pact-journal/journal-proto';
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
+import { channelBindingOf } from '@pact-journal/rpc-server/internal/network';
+import { isBoundTo } from '@pact-journal/journal-auth/internal/node-certificates';
+import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import { ENROLL_PATH, RENEW_PATH } from '@pact-journal/journal-auth/internal/wire';
 import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
 import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
@@ -13,6 +16,7 @@ const { enroll, renewCert } = enrollment.EnrollmentServiceDefinition;
 
 export interface HttpCertificatesOptions extends HttpResponseContext {
   readonly access: Access;
+  readonly security: Pick<Security, 'bind'>;
   readonly certificates: NodeCertificates;
 }
 
@@ -31,18 +35,34 @@ export class HttpCertificates {
 
   /** Answers with the certificate of the node, followed by the one of its authority. */
   serve(request: GetRequest<Caller>): void {
-    const { path } = request.path === ENROLL_PATH ? enroll : renewCert;
-    const answer = this.#issue(request).then(({ signedCert, caChain }): HttpResponse => [
-      200,
-      { 'content-type': 'application/x-pem-file' },
-      [signedCert, caChain],
-    ]);
-    answerAs(path, request, answer, this.#options);
+    if (request.path === ENROLL_PATH) answerAs(enroll.path, request, this.#enroll(request), this.#options);
+    else answerAs(renewCert.path, request, this.#renew(request), this.#options);
   }
 
-  async #issue(request: GetRequest<Caller>): Promise<enrollment.RenewCertResponse> {
+  /** If the new key has signed the binding of this connection, the node continues on it. A copy of the request has another binding. */
+  async #enroll(request: GetRequest<Caller>): Promise<HttpResponse> {
+    const { certificates, security } = this.#options;
+    const applicant = await applicantOf(request);
+    const enrolled = await certificates.enroll(applicant);
+    const { connection } = request;
+    if (connection?.destroyed !== false) return chainOf(enrolled);
+    const binding = connection.binding ?? channelBindingOf(connection.socket);
+    const { nodeId, certSerial: serial, keyHash, certExpiresAt } = enrolled;
+    const node = {
+      kind: 'node',
+      nodeId,
+      expiresAtMs: Date.parse(certExpiresAt),
+      issued: { serial, keyHash },
+    } as const;
+    const isBound =
+      binding !== undefined &&
+      isBoundTo(Buffer.from(applicant.csr), binding) &&
+      security.bind(connection.socket, node);
+    return chainOf(enrolled, isBound ? { 'pact-bound': 'yes' } : {});
+  }
+
+  async #renew(request: GetRequest<Caller>): Promise<HttpResponse> {
     const { access, certificates } = this.#options;
-    if (request.path === ENROLL_PATH) return certificates.enroll(await applicantOf(request));
     const caller = access.callerOf(request.identity);
     if (caller.kind !== 'node' || caller.issued === undefined)
       throw new RpcError(
@@ -50,8 +70,15 @@ export class HttpCertificates {
         'use the certificate that the journal has issued to the node',
       );
     const csr = derOf(await request.body(BODY_BYTES_MAX));
-    return certificates.renew(caller.nodeId, caller.issued.serial, csr, { canProve: true });
+    return chainOf(await certificates.renew(caller.nodeId, caller.issued.serial, csr, { canProve: true }));
   }
+}
+
+function chainOf(
+  { signedCert, caChain }: enrollment.RenewCertResponse,
+  headers: HttpResponse[1] = {},
+): HttpResponse {
+  return [200, { 'content-type': 'application/x-pem-file', ...headers }, [signedCert, caChain]];
 }
 
 async function applicantOf(request: GetRequest<Caller>): Promise<Applicant> {

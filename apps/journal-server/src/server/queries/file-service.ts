@@ -19,6 +19,7 @@ import { notFound, notPossible, requiredId } from '../services/context.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 import { checkKnown } from './query-service.ts';
 import type { SecretsContext } from '../secrets/context.ts';
+import { rendererFor } from '../threads/renderer.ts';
 
 const methods = journal.FileServiceDefinition;
 /** A template lists the same nodes as in a boot, for every caller. */
@@ -43,7 +44,12 @@ export function fileService(context: SecretsContext): ServiceMethods<typeof meth
 
   const preparers = new WeakMap<JournalState, Preparer>();
   const preparerOf = (seen: JournalState): Preparer => {
-    const preparer = preparers.get(seen) ?? new Preparer(() => seen);
+    const preparer =
+      preparers.get(seen) ??
+      new Preparer(
+        () => seen,
+        () => rendererFor(state()),
+      );
     preparers.set(seen, preparer);
     return preparer;
   };

@@ -154,12 +154,26 @@ export function createBoots(
 
 /** Reports, audit records and certificates change no configuration, so they cost the waiting nodes nothing. */
 function tellChanges(machine: PartsOptions['machine'], waits: ChangeWaits): void {
-  let known = '';
+  let known = { revision: '', sharedRevision: '' };
   machine.onChanges((changes) => {
-    const { revision } = machine.state.inventory;
-    const isOther = changes.some(({ entry }) => entry !== undefined && entry.entry_type !== 'DriftDetected');
-    if (revision !== known || isOther) waits.changed();
-    known = revision;
+    const { revision, sharedRevision } = machine.state.inventory;
+    const entries = changes.flatMap(({ entry }) =>
+      entry && entry.entry_type !== 'DriftDetected' ? entry : [],
+    );
+    // Most values of a single node cannot reach the others.
+    const nodes = entries.flatMap(({ change, entry_type, scope }) =>
+      entry_type === 'Commit' &&
+      change === undefined &&
+      scope !== 'Global' &&
+      'Node' in scope &&
+      machine.state.rollouts.active.length === 0
+        ? scope.Node
+        : [],
+    );
+    if (nodes.length > 0 && nodes.length === entries.length && sharedRevision === known.sharedRevision)
+      for (const nodeId of nodes) waits.changedOnly(nodeId);
+    else if (revision !== known.revision || entries.length > 0) waits.changed();
+    known = { revision, sharedRevision };
   });
   machine.onReplaced(() => {
     waits.changed();

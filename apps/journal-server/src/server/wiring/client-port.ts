@@ -88,7 +88,14 @@ export interface ClientPortOptions {
   readonly workers: Workers;
   readonly security: Pick<
     Security,
-    'clientTls' | 'admit' | 'renews' | 'handshakeFailed' | 'flooded' | 'notGrpc' | 'tooManyConnections'
+    | 'clientTls'
+    | 'admit'
+    | 'bind'
+    | 'renews'
+    | 'handshakeFailed'
+    | 'flooded'
+    | 'notGrpc'
+    | 'tooManyConnections'
   >;
   readonly onBootEnd: (end: BootCallEnd) => void;
 }
@@ -97,6 +104,7 @@ export interface ClientPort {
   readonly server: RpcServer<Caller>;
   /** The services, which the local socket serves too. */
   readonly served: Pick<RpcServerOptions<Caller>, 'methods' | 'statusOf'>;
+  readonly workers: Workers;
   readonly health: HealthService;
   /** Undefined without authentication. */
   readonly admit: Admit<Caller> | undefined;
@@ -153,7 +161,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
   const httpReports = new HttpReports({ access, rpc, observer, queue, contacts, hardware });
   const httpRecords = new HttpRecords({ ...context, observer, writer: options.enrollment.writer });
   const { certificates } = options.enrollment;
-  const httpCertificates = new HttpCertificates({ access, rpc, observer, certificates });
+  const httpCertificates = new HttpCertificates({ access, rpc, observer, certificates, security });
   const services: Record<string, RpcMethod<Caller>> = {
     ...byPath(journal.ConfigServiceDefinition, configService(context, forms)),
     ...byPath(journal.JournalAppendServiceDefinition, appends),
@@ -267,7 +275,7 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     idleTimeoutMs: limits.idleTimeout,
   });
   security.renews(server);
-  return { server, served, health, admit, drain: () => appends.drain() };
+  return { server, served, workers, health, admit, drain: () => appends.drain() };
 }
 
 /** Returns the methods of a service by their paths. */

@@ -1,0 +1,34 @@
+/** The thread that checks requests for certificates, and signs them. Bytes are in base64, because a buffer would bring its whole pool. */
+import {
+  issueNodeCertificate,
+  openIssuer,
+  requestedKey,
+  type NodeIssuer,
+  type NodeSubject,
+} from '@pact-journal/journal-auth/internal/node-certificates';
+import { serveThread } from './side-thread.ts';
+
+interface SigningJob extends Omit<NodeSubject, 'publicKey'> {
+  readonly issuer: NodeIssuer['pems'];
+  readonly publicKey: string;
+}
+
+let issuer: NodeIssuer | undefined;
+
+const signing = {
+  keyIn(request: string): { readonly key: string } | { readonly problem: string } {
+    try {
+      return { key: requestedKey(Buffer.from(request, 'base64')).toString('base64') };
+    } catch (error) {
+      return { problem: (error as Error).message };
+    }
+  },
+  sign(job: SigningJob): string {
+    if (issuer?.cert !== job.issuer.cert) issuer = openIssuer(job.issuer);
+    return issueNodeCertificate(issuer, { ...job, publicKey: Buffer.from(job.publicKey, 'base64') });
+  },
+};
+
+export type SigningFunctions = typeof signing;
+
+serveThread(signing);

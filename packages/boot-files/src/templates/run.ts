@@ -1,0 +1,162 @@
+/** One run of a Liquid template for one node. */
+import {
+  toEnd,
+  VARIABLES_FOLDER,
+  type ComputeNodeId,
+  type FileResult,
+  type Steps,
+} from '@pact-journal/journal-state';
+import type { Template } from 'liquidjs';
+import type { Item } from '../system-file.ts';
+import { Rendering, STEPS_PER_NODE } from './engine.ts';
+import { problemOf } from './syntax.ts';
+import { Roster, type ValueJournal, type Values } from './values.ts';
+
+export interface RunTarget {
+  readonly nodeId: ComputeNodeId;
+  /** The template sees all nodes, not only those in the virtual cluster of its node. */
+  readonly isGlobal: boolean;
+  readonly isSecret: boolean;
+}
+
+export interface RunResult {
+  readonly file: FileResult;
+  readonly steps: number;
+  /** The names of the node's values that the template has read, for `valueNamed`. Undefined if no other node shares the file. */
+  readonly read: readonly string[] | undefined;
+}
+
+/** Drops the entry that has set an item, because it does not affect a template. */
+export const declared = (item: Item | undefined): Item | undefined =>
+  item && { value: item.value, ...(item.spec && { spec: item.spec }) };
+
+export function valueNamed(
+  name: string,
+  Node: ComputeNodeId,
+  journal: ValueJournal,
+  values: Values,
+): unknown {
+  if (name === 'groups') return values.groups(Node);
+  if (name === 'vcluster') return journal.assignment(Node);
+  if (name === 'variables') return values.variableNames(Node);
+  return declared(journal.effectiveItem({ Node }, 'files', name));
+}
+
+export function* runTemplate(
+  parse: () => Steps<Template[] | string>,
+  journal: ValueJournal,
+  values: Values,
+  target: RunTarget,
+): Steps<RunResult> {
+  const parsed = yield* parse();
+  if (typeof parsed === 'string') return { file: { problem: parsed }, steps: 0, read: undefined };
+  const run = new Run(journal, values, target);
+  const file = yield* run.render(parsed);
+  return { file, steps: run.rendering.steps, read: run.isPersonal ? undefined : [...run.read] };
+}
+
+/** Renders a template for one node, and records which values of this node it reads. */
+class Run {
+  readonly read = new Set<string>();
+  /** True if the template has read a value that no other node has. */
+  isPersonal = false;
+  readonly rendering: Rendering;
+  readonly #journal: ValueJournal;
+  readonly #values: Values;
+  readonly #nodeId: ComputeNodeId;
+  readonly #rights: RunTarget;
+  #roster: Roster | undefined;
+
+  constructor(journal: ValueJournal, values: Values, rights: RunTarget) {
+    const { nodeId } = rights;
+    this.#journal = journal;
+    this.#values = values;
+    this.#nodeId = nodeId;
+    this.#rights = rights;
+    const own = values.node(nodeId);
+    const variables = this.#variables();
+    const node = lazy({
+      name: () => this.#personal(nodeId),
+      address: () => this.#personal(own.address),
+      interfaces: () => this.#personal(own.interfaces),
+      groups: () => this.#ask('groups'),
+      vcluster: () => this.#vcluster(),
+      variables: () => variables,
+    });
+    this.rendering = new Rendering(
+      lazy({
+        node: () => node,
+        vcluster: () => ({ name: this.#vcluster() }),
+        variables: () => variables,
+        nodes: () => this.#visible().nodes,
+        groups: () => this.#visible().groups,
+      }),
+    );
+  }
+
+  *render(parsed: Template[]): Steps<FileResult> {
+    try {
+      return { content: yield* this.rendering.run(parsed) };
+    } catch (error) {
+      const { lacking } = this.rendering;
+      return { problem: problemOf(error, typeof lacking === 'string' ? lacking : undefined) };
+    }
+  }
+
+  #personal<Value>(value: Value): Value {
+    this.isPersonal = true;
+    return value;
+  }
+
+  #ask(name: string): unknown {
+    this.read.add(name);
+    return valueNamed(name, this.#nodeId, this.#journal, this.#values);
+  }
+
+  #vcluster(): string | undefined {
+    return this.#ask('vcluster') as string | undefined;
+  }
+
+  #visible(): Roster {
+    if (this.#roster !== undefined) return this.#roster;
+    const vcluster = this.#rights.isGlobal ? undefined : this.#vcluster();
+    const isAlone = !this.#rights.isGlobal && vcluster === undefined;
+    this.#roster = isAlone
+      ? this.#personal(new Roster([this.#values.node(this.#nodeId)]))
+      : toEnd(this.#values.roster(vcluster));
+    this.rendering.stepsMax += STEPS_PER_NODE * this.#roster.nodes.length;
+    return this.#roster;
+  }
+
+  /** A proxy, because the result also depends on the variables that the node lacks. */
+  #variables(): object {
+    const values = this.#values;
+    const itemOf = (name: string | symbol): Item | undefined =>
+      typeof name === 'symbol' ? undefined : (this.#ask(VARIABLES_FOLDER + name) as Item | undefined);
+    // A loop over all nodes reads the same variable each time.
+    const read = new Map<string | symbol, unknown>();
+    return new Proxy(
+      {},
+      {
+        get: (_, name) => {
+          if (!read.has(name))
+            read.set(name, values.variable(String(name), itemOf(name), this.#rights.isSecret));
+          return read.get(name);
+        },
+        ownKeys: () => this.#ask('variables') as string[],
+        getOwnPropertyDescriptor: (_, name) =>
+          (read.get(name) ?? itemOf(name)) === undefined
+            ? undefined
+            : { enumerable: true, configurable: true },
+      },
+    );
+  }
+}
+
+/** Returns an object that computes each field when a template reads it. */
+function lazy(fields: Readonly<Record<string, () => unknown>>): object {
+  const object = {};
+  for (const [name, get] of Object.entries(fields))
+    Object.defineProperty(object, name, { get, enumerable: true });
+  return object;
+}
