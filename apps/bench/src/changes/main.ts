@@ -17,9 +17,9 @@ import { bytesPerCheck } from './curl.ts';
 
 const LIMIT_S = 5;
 const CHECK_BYTES_MAX = 2_000;
-const CONNECTING_AT_ONCE = 50;
+export const CONNECTING_AT_ONCE = 50;
 
-function siteOf(count: number): string {
+export function siteOf(count: number): string {
   return `[vclusters.compute]
 nodes = "${nodeRange(count)}"
 kernel.vm.swappiness = 1

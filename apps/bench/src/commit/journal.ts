@@ -23,7 +23,7 @@ interface MemberLine {
   readonly pid: number;
 }
 
-const NODE_FLAGS = [...process.execArgv, '--max-semi-space-size=16', '--v8-pool-size=1'];
+export const NODE_FLAGS = [...process.execArgv, '--max-semi-space-size=16', '--v8-pool-size=1'];
 const SERVER = join(import.meta.dirname, '../../../journal-server');
 
 /** Arguments with which Node runs `pact-journal` from its sources. */
