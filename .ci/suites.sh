@@ -43,9 +43,9 @@ suite system-backup run=system_tests uses='user minio' \
   tests="$tests/backup/ $tests/rust-journal/ $tests/server/data-protection/ $tests/server/history/" \
   inputs="packages/journal-backup/ packages/outgoing-http/ $parts/data-protection/ $parts/history/ $parts/index/"
 suite system-boots run=system_tests uses=user \
-  machine='cloud-init cpio curl network-manager nginx-light openssl python3 systemd util-linux zstd' \
+  machine='cloud-init cpio curl golang-go network-manager nginx-light openssl python3 systemd util-linux zstd' \
   tests="apps/pact-node/test/connections.test.ts $tests/node/ $tests/server/manual-changes.test.ts $tests/server/rollouts/ $tests/server/boots/ packages/boot-files/ packages/host-capture/" \
-  inputs="apps/pact-node/ packages/boot-stream/ packages/overlay-builder/ $parts/boots/ $parts/fleet/ $parts/rollouts/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/guides/"
+  inputs="apps/bench/src/power-cut/ apps/pact-node/ packages/boot-stream/ packages/overlay-builder/ $parts/boots/ $parts/fleet/ $parts/rollouts/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/guides/"
 suite system-cli run=system_tests uses=user machine='ansible-core clustershell curl git openssl' \
   tests="$tests/cli/ $tests/dev/ packages/journal-cli/ packages/site-config/" \
   inputs="$src/dev/ $parts/effect/ $parts/rollouts/ apps/examples/slurm-site/ docs/getting-started/ docs/guides/ docs/reference/"

@@ -5,6 +5,7 @@ export default defineConfig({
   ...libraryOptions({
     index: 'src/index.ts',
     testing: 'src/testing/index.ts',
+    'internal-plain': 'src/internal/plain.ts',
     'internal-network': 'src/internal/network.ts',
     'worker-main': 'src/workers/worker-main.ts',
   }),

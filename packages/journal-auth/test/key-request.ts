@@ -10,10 +10,10 @@ export interface KeyRequest {
   readonly csr: Buffer;
 }
 
-export async function newKeyRequest(): Promise<KeyRequest> {
+export async function newKeyRequest(commonName = 'rcgen self signed cert'): Promise<KeyRequest> {
   const keys = await webcrypto.subtle.generateKey(ALGORITHM, true, ['sign', 'verify']);
   const request = await x509.Pkcs10CertificateRequestGenerator.create(
-    { name: 'CN=rcgen self signed cert', keys, signingAlgorithm: ALGORITHM },
+    { name: `CN=${commonName}`, keys, signingAlgorithm: ALGORITHM },
     webcrypto,
   );
   const der = Buffer.from(await webcrypto.subtle.exportKey('pkcs8', keys.privateKey));

@@ -12,6 +12,7 @@ import {
   rmSync,
   writeFileSync,
 } from 'node:fs';
+import { connect, createServer, type AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { text } from 'node:stream/consumers';
@@ -191,3 +192,20 @@ it('with a TPM, only this board gets in, and at once, until the node is register
   await register(name, mac);
   expect(await fetchAs(machine(mac), other)).toBe(enrolled);
 }, 60_000);
+
+it.for([false, true])('a node enrolls and fetches on one connection (TPM: %s)', async (hasTpm, context) => {
+  if (hasTpm) needs(context, 'swtpm', 'tpm2_sign');
+  const { name, root } = await registered();
+  let connections = 0;
+  const relay = createServer((socket) => {
+    connections += 1;
+    const member = connect(Number(cluster.only.grpc.split(':')[1]), '127.0.0.1');
+    for (const each of [socket, member]) each.on('error', () => undefined);
+    socket.pipe(member).pipe(socket);
+  }).listen(0, '127.0.0.1');
+  onTestFinished(() => void relay.close());
+  await once(relay, 'listening');
+  write(root, 'etc/pact/node.conf', `MEMBERS="127.0.0.1:${(relay.address() as AddressInfo).port}"\n`);
+  expect(await fetchAs(root, hasTpm ? await newTpm() : {})).toBe(`0 pact-node: enrolled as ${name}`);
+  expect(connections).toBe(1);
+});

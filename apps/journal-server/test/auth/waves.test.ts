@@ -5,6 +5,7 @@ import { readFileSync } from 'node:fs';
 import { connect, type ClientHttp2Session } from 'node:http2';
 import { connect as connectTcp } from 'node:net';
 import { buffer, text } from 'node:stream/consumers';
+import type { TLSSocket } from 'node:tls';
 import { promisify } from 'node:util';
 import { stream as wire } from '@pact-journal/journal-proto';
 import { loadZstd } from '@pact-journal/zstd';
@@ -12,6 +13,7 @@ import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { loadConfig } from '../../src/config/index.ts';
 import { workerCount } from '../../src/server/boots/workers.ts';
 import { runHere } from '../cli/run-cli.ts';
+import { newKeyRequest } from '../support/enrolling.ts';
 import { needs } from '../support/programs.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 
@@ -95,6 +97,8 @@ async function allBoots(session: ClientHttp2Session): Promise<unknown[]> {
       await ask({ ...path, 'pact-cache': 'yes' }),
     );
   }
+  for (const file of ['meta-data', 'user-data', 'network-config'])
+    answers.push(await ask({ ':path': `/boot/self/${file}` }));
   const { path, requestSerialize, responseDeserialize } = wire.BootConfigServiceDefinition.streamBootConfig;
   const request = requestSerialize({ nodeId: 'node-1', vclusterId: 'ml' });
   const grpc = { ':path': path, ':method': 'POST', 'content-type': 'application/grpc', te: 'trailers' };
@@ -123,6 +127,35 @@ it('a worker builds the same boots as the member', async () => {
   expect(compress).not.toHaveBeenCalled();
   compress.mockRestore();
   for (const each of [calm, session]) each.close();
+});
+
+it('an enrollment identifies only the connection whose binding the new key has signed', async () => {
+  const mac = '02:00:00:00:00:07';
+  await admin('node', 'register', 'node-7', '--mac', mac);
+  const [own, other] = [await inWave({}), await inWave({})];
+  const requestOn = async ({ socket }: ClientHttp2Session) => {
+    const binding = (socket as TLSSocket).exportKeyingMaterial(
+      32,
+      'EXPORTER-Channel-Binding',
+      Buffer.alloc(0),
+    );
+    return (await newKeyRequest(binding.toString('hex'))).csr;
+  };
+  const enroll = async (session: ClientHttp2Session, csr: Buffer) => {
+    const sent = session.request({ ':method': 'POST', ':path': '/boot/enroll', 'mac-address': mac });
+    const [headers] = await once(sent.end(csr).resume(), 'response');
+    return [headers[':status'], headers['pact-bound'], (await get(session, '/boot/self/bundle'))[0]];
+  };
+  const csr = await requestOn(own);
+  expect(await enroll(own, csr)).toEqual([200, 'yes', 200]);
+  expect((await get(own, '/boot/node-1/bundle'))[0]).toBe(403);
+  // A copy gets the certificate again, which is of no use without the key.
+  expect(await enroll(other, csr)).toEqual([200, undefined, 401]);
+  expect(await enroll(other, await requestOn(other))).toEqual([409, undefined, 401]);
+  other.destroy();
+  const closed = new Promise((resolve) => own.once('close', resolve));
+  await admin('node', 'decommission', 'node-7', '--force');
+  await closed;
 });
 
 it('a node gets each commit at once, and only its own configuration, until its worker dies', async () => {

@@ -32,15 +32,12 @@ interface Kept {
   readonly pair: KeyPair | undefined;
   readonly connection: WebConnection;
   readonly source?: LocalEnd | undefined;
-  /** The answer to its last request if that was a POST, with the uptime of this process. */
-  posted?: { readonly answer: WebAnswer; readonly at: number } | undefined;
+  /** Its last answer, if that has a certificate. The next request follows at once, so it needs no check. */
+  enrolled?: WebAnswer | undefined;
 }
 
 export const PAUSE_SECONDS_MAX = 15;
 export const nextPause = (seconds: number): number => Math.min(2 * seconds, PAUSE_SECONDS_MAX);
-
-/** A node changes nothing between an enrollment or a report and its next request, so it does not check the connection then. */
-const UNCHECKED_SECONDS = 1;
 
 /** All members would give the same answer. */
 const FINAL_STATUSES = [400, 403, 409];
@@ -139,8 +136,7 @@ export class MemberList {
 
   /** Continues on the connection of an enrollment, if the member takes it for one with the new certificate. */
   adopt(answer: WebAnswer, pair: KeyPair): void {
-    if (this.#kept?.posted?.answer === answer && answer.headers['pact-bound'] === 'yes')
-      this.#kept = { ...this.#kept, pair, source: undefined };
+    if (this.#kept?.enrolled === answer) this.#kept = { ...this.#kept, pair, source: undefined };
   }
 
   async probe(pair: KeyPair | undefined, seconds: number): Promise<Reachability> {
@@ -174,20 +170,21 @@ export class MemberList {
   #reusable(url: string, { pair, source, followsAnswer = false }: MemberRequest): Kept | undefined {
     const kept = this.#kept;
     if (kept?.url !== url || kept.source !== source || kept.pair?.cert !== pair?.cert) return undefined;
-    const { connection, posted } = kept;
-    const isFresh = posted !== undefined && process.uptime() - posted.at < UNCHECKED_SECONDS;
-    return connection.isUsable && (followsAnswer || isFresh || connection.check()) ? kept : undefined;
+    const { connection, enrolled } = kept;
+    return connection.isUsable && (followsAnswer || enrolled !== undefined || connection.check())
+      ? kept
+      : undefined;
   }
 }
 
 /** After a refusal, a new connection lets a balancer choose another member. */
 async function exchange(kept: Kept, request: MemberRequest): Promise<WebAnswer> {
   const { connection } = kept;
-  kept.posted = undefined;
+  kept.enrolled = undefined;
   try {
     const body = request.bodyFor?.(connection.binding) ?? request.body;
     const answer = await connection.send({ ...request, ...(body !== undefined && { body }) });
-    if (body !== undefined) kept.posted = { answer, at: process.uptime() };
+    if (answer.headers['pact-bound'] === 'yes') kept.enrolled = answer;
     // 409 can be the challenge for a TPM.
     if (answer.status >= 400 && answer.status !== 409 && answer.status !== 412) connection.retire();
     return answer;

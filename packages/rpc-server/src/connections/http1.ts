@@ -64,6 +64,7 @@ export class Http1Server {
       { maxHeaderSize: options.maxHeaderBytes, keepAliveTimeout: 0 },
       (request, response) => this.#onRequest(request, response),
     );
+    if (!options.keepsConnections) this.#server.maxRequestsPerSocket = 1;
   }
 
   get sockets(): readonly Socket[] {

@@ -7,4 +7,3 @@ export type { TlsExtras, WorkerOptions } from '../options.ts';
 export type { CallConnection } from '../calls/call-stream.ts';
 export { tokenParameters } from '../host/token-parameters.ts';
 export type { BuiltResponse, TaskPlan, TaskListener } from '../calls/task.ts';
-export { listenWithoutTls } from '../plain-server.ts';

@@ -20,7 +20,7 @@ import (
 
 const level = "10"
 
-const facts = "cpus=2 sockets=1 cores_per_socket=2 threads_per_core=1 memory_mib=500000 gpus=0 cpu_model=EPYC gpu_models= interfaces=eth0 kernel=6.1.0 image=debian-12"
+const facts = "cpus=2 sockets=1 cores_per_socket=2 threads_per_core=1 memory_mib=499712 gpus=0 cpu_model=EPYC gpu_models=none interfaces=eth0 kernel=6.1.0 image=debian-12"
 
 // A booted node waits only for this long, because a process cannot have a file for each of 100,000 nodes everywhere.
 const firstWait = time.Second

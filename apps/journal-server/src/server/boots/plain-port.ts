@@ -4,7 +4,8 @@
  */
 import { status } from '@grpc/grpc-js';
 import { respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
-import { listenWithoutTls, type WorkerOptions } from '@pact-journal/rpc-server/internal/network';
+import { listenWithoutTls } from '@pact-journal/rpc-server/internal/plain';
+import type { WorkerOptions } from '@pact-journal/rpc-server/internal/network';
 import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
 import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import type { Address } from '../../config/index.ts';

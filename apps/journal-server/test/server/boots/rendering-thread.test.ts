@@ -1,0 +1,70 @@
+import { hash } from 'node:crypto';
+import { BootFiles } from '@pact-journal/boot-files';
+import type { RemoteRenderer } from '@pact-journal/boot-files/internal/translation';
+import { aCommit, anIdentity, JournalFixture } from '@pact-journal/journal-state/testing';
+import { expect, it, vi } from 'vitest';
+import { rendererFor } from '../../../src/server/threads/renderer.ts';
+
+const NUMBERS = Array.from({ length: 1_100 }, (_, at) => at + 1);
+const addressOf = (number: number) => `10.0.${number >> 8}.${number & 255}`;
+const valueOf = (text: string) => `sha256:${hash('sha256', text)}`;
+
+function siteWith(template: string) {
+  const site = new JournalFixture();
+  const store = (text: string) => site.try({ type: 'StoreContent', author: anIdentity(), data: btoa(text) });
+  for (const text of [template, 'east', 'west']) store(text);
+  for (const number of NUMBERS.toReversed()) {
+    site.assign(`n${number}`, 'all');
+    site.append(aCommit({ Node: `n${number}` }, { network: { eth0: `ip=${addressOf(number)}/8` } }));
+  }
+  const list = { value: valueOf(template), spec: { syntax: 'liquid', template: true } } as const;
+  site.append(
+    aCommit(
+      { VCluster: 'all' },
+      { files: { '/etc/list': list, '/etc/pact/variables/hall': valueOf('east') } },
+    ),
+  );
+  site.append(aCommit({ Node: 'n7' }, { files: { '/etc/pact/variables/hall': valueOf('west') } }));
+  const thread = rendererFor(site.journal) as RemoteRenderer;
+  const renderer = vi.fn(thread);
+  const files = new BootFiles({ view: () => site.journal, renderer: () => renderer });
+  const read = async (node: string) => {
+    await files.prepare(node);
+    return String(Buffer.concat(await files.archive(node).read('tar')));
+  };
+  return { site, thread, renderer, read };
+}
+
+it('renders a list once for the nodes with equal variables', async () => {
+  const { read, renderer } = siteWith(
+    '{{ variables.hall }}:{% for n in nodes %}{{ n.name }} {{ n.address }} {{ n.variables.hall }};{% endfor %}',
+  );
+  const list = NUMBERS.map((at) => `n${at} ${addressOf(at)} ${at === 7 ? 'west' : 'east'};`).join('');
+  expect(await read('n1')).toContain(`east:${list}`);
+  expect(await read('n7')).toContain(`west:${list}`);
+  expect(await read('n2')).toContain(`east:${list}`);
+  expect(renderer).toHaveBeenCalledTimes(2);
+});
+
+it('begins again if a commit comes between', async () => {
+  const { read, renderer, site, thread } = siteWith('{{ node.name }} of {{ nodes | hostlist }}');
+  renderer.mockImplementationOnce((job) => {
+    site.assign('n1101', 'all');
+    return thread(job);
+  });
+  expect(await read('n1')).toContain('n1 of n[1-1101]');
+  expect(renderer).toHaveBeenCalledTimes(2);
+  expect(await read('n2')).toContain('n2 of n[1-1101]');
+});
+
+it('keeps no result of a run that could not read a content', async () => {
+  const { read, site } = siteWith('{% for n in nodes limit: 7 %}{{ n.variables.hall }}{% endfor %}');
+  const original = site.journal.fileContent.bind(site.journal);
+  const broken = vi.spyOn(site.journal, 'fileContent').mockImplementation((value) => {
+    if (value === valueOf('west')) throw new Error('the disk has failed');
+    return original(value);
+  });
+  await expect(read('n1')).rejects.toThrow('the disk has failed');
+  broken.mockRestore();
+  expect(await read('n1')).toContain(`${'east'.repeat(6)}west`);
+});
