@@ -31,6 +31,10 @@ export class Cache {
     return value;
   }
 
+  find(key: string): Sized | undefined {
+    return this.#values.get(key);
+  }
+
   clear(): void {
     this.#values.clear();
   }

@@ -9,37 +9,56 @@ export interface Download {
   readonly bundle: Bundle;
 }
 
+export interface Unpacked {
+  readonly parts: ReadonlyMap<string, Buffer>;
+  readonly patches: readonly { readonly name: string; readonly content: Buffer }[];
+  readonly files: ReadonlyMap<string, Buffer>;
+  /** The end of the tar, from the entry `header` on. */
+  readonly own: Buffer;
+}
+
 /** A bundle whose parts are still packed, and can be missing. */
-export interface Envelope {
+export interface Envelope extends Omit<Unpacked, 'patches'> {
   readonly header: BundleHeader;
   /** The sizes of all parts, by their hashes. */
   readonly sizes: ReadonlyMap<string, number>;
-  readonly parts: ReadonlyMap<string, Buffer>;
-  readonly files: ReadonlyMap<string, Buffer>;
 }
 
 /** The header names an unknown format. */
 export class FormatError extends Error {}
 
-const partsByBundle = new WeakMap<Bundle, Envelope['parts']>();
+const envelopes = new WeakMap<Bundle, Envelope>();
 
-export const partsOf = ({ bundle, bytes }: Download): Envelope['parts'] =>
-  partsByBundle.get(bundle) ?? readEnvelope(bytes).parts;
+export const storedEnvelope = ({ bundle, bytes }: Download): Envelope =>
+  envelopes.get(bundle) ?? readEnvelope(bytes);
 
 /** Throws the reason if the bundle is damaged or incomplete. */
 export const readBundle = (bytes: Buffer): Bundle => openEnvelope(readEnvelope(bytes));
 
-export function readEnvelope(bytes: Buffer): Envelope {
+const readEnvelope = (bytes: Buffer): Envelope => envelopeOf(unpackGzip(bytes));
+
+/** Unused pages cost nothing, and a result in one chunk is not copied. */
+export const unpackGzip = (bytes: Buffer): Unpacked =>
+  unpack(gunzipSync(bytes, { chunkSize: 32 * 1024 ** 2 }));
+
+export function unpack(tar: Buffer): Unpacked {
   const [files, parts] = [new Map<string, Buffer>(), new Map<string, Buffer>()];
-  // Unused pages cost nothing, and a result in one chunk is not copied.
-  readTar(gunzipSync(bytes, { chunkSize: 32 * 1024 ** 2 }), (name, content) => {
+  const patches: Unpacked['patches'][number][] = [];
+  let own = tar;
+  readTar(tar, (name, content, at) => {
+    if (name === 'header') own = tar.subarray(at);
     if (name.startsWith('parts/')) parts.set(name.slice('parts/'.length), content);
+    else if (name.startsWith('patches/')) patches.push({ name: name.slice('patches/'.length), content });
     else files.set(name, content);
   });
+  return { parts, patches, files, own };
+}
+
+export function envelopeOf({ parts, files, own }: Unpacked): Envelope {
   const text = files.get('header')?.toString() ?? '';
   const named = text.matchAll(/^part ([\da-f]{64}) (\d+) [a-z]*$/gmu);
   const sizes = new Map(Array.from(named, ([, hash = '', size]) => [hash, Number(size)]));
-  return { header: parseHeader(text), sizes, parts, files };
+  return { header: parseHeader(text), sizes, parts, files, own };
 }
 
 function parseHeader(text: string): BundleHeader {
@@ -70,7 +89,8 @@ function parseHeader(text: string): BundleHeader {
   };
 }
 
-export function openEnvelope({ header, sizes, parts, files }: Envelope): Bundle {
+export function openEnvelope(envelope: Envelope): Bundle {
+  const { header, sizes, parts, files } = envelope;
   const [contents, texts] = [new Map<string, Buffer>(), new Map<string, Buffer>()];
   const add = (name: string, content: Buffer): void => {
     if (name.startsWith('content/')) contents.set(name.slice('content/'.length), content);
@@ -91,7 +111,7 @@ export function openEnvelope({ header, sizes, parts, files }: Envelope): Bundle 
     contents.set(hash, Buffer.concat(pieces));
   }
   const bundle = { header, items: [...linesIn('lists/'), ...linesIn('optional/')].map(parseItem), contents };
-  partsByBundle.set(bundle, parts);
+  envelopes.set(bundle, envelope);
   return bundle;
 }
 

@@ -6,15 +6,15 @@ const REGULAR_FILE = 0x30;
 
 const padded = (sizeBytes: number): number => Math.ceil(sizeBytes / BLOCK_BYTES) * BLOCK_BYTES;
 
-/** Calls `found` with each regular file. The contents share the memory of the archive. */
-export function readTar(tar: Buffer, found: (name: string, content: Buffer) => void): void {
+/** Calls `found` with each regular file and the position of its header. The contents share the memory of the archive. */
+export function readTar(tar: Buffer, found: (name: string, content: Buffer, at: number) => void): void {
   for (let at = 0; tar[at] !== 0;) {
     const fields = tar.toString('latin1', at, at + SIZE_AT + 12);
     const size = Number.parseInt(fields.slice(SIZE_AT), 8);
     const start = at + BLOCK_BYTES;
     if (!(size >= 0 && start + size <= tar.length)) throw new Error('the archive is damaged');
     const name = fields.slice(fields.startsWith('./') ? 2 : 0, Math.min(fields.indexOf('\0'), NAME_BYTES));
-    if (tar[at + TYPE_AT] === REGULAR_FILE) found(name, tar.subarray(start, start + size));
+    if (tar[at + TYPE_AT] === REGULAR_FILE) found(name, tar.subarray(start, start + size), at);
     at = start + padded(size);
   }
 }

@@ -1,15 +1,17 @@
-/** Fetches the bundle. A member sends only the parts that are neither in the stored bundle nor in a cache. */
+/** Fetches the bundle. A member sends only what is neither in the stored bundle nor in a cache. */
 import { hash } from 'node:crypto';
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
 import {
+  envelopeOf,
   FormatError,
   openEnvelope,
-  partsOf,
-  readEnvelope,
+  storedEnvelope,
+  unpackGzip,
   type Download,
   type Envelope,
 } from '../bundle/read.ts';
 import { NODE_LEVEL } from '../bundle/bundle.ts';
+import { applyPatches, patchHeaders } from '../bundle/patches.ts';
 import { tarEntry } from '../bundle/tar.ts';
 import { messageOf, say } from '../messages.ts';
 import { WebConnection, type WebAnswer, type WebRequest } from './connection.ts';
@@ -24,8 +26,10 @@ export async function download(
   ask: (request: WebRequest) => Promise<WebAnswer>,
   stored: Download | undefined,
   caches: readonly string[],
+  wantsPatches = true,
 ): Promise<Download> {
-  const known: Parts = new Map(stored === undefined ? [] : partsOf(stored));
+  const old = stored && storedEnvelope(stored);
+  const known: Parts = new Map(old?.parts);
   const { tag = '', sequence } = stored?.bundle.header ?? {};
   let reason = '';
   // The second answer has all that the caches and the stored bundle have failed to deliver.
@@ -36,10 +40,20 @@ export async function download(
       'pact-applied': sequence,
       'pact-parts': [...known.keys()].slice(-NAMED_PARTS_MAX).join(' '),
       'pact-cache': sources.length > 0 ? 'yes' : '',
+      ...(wantsPatches && old && patchHeaders(old)),
     };
     const { status, body } = await ask({ path: '/boot/self/bundle', headers });
     if (status === 304 && stored !== undefined) return stored;
-    const envelope = envelopeIn(body);
+    const answer = explained(() => unpackGzip(body));
+    const isPatched = wantsPatches && old !== undefined && answer.patches.length > 0;
+    let envelope: Envelope;
+    try {
+      envelope = isPatched ? applyPatches(answer, old) : explained(() => envelopeOf(answer));
+    } catch (error) {
+      if (!isPatched) throw error;
+      say(`asking for whole parts, because a patch has failed: ${messageOf(error)}`);
+      return download(ask, stored, caches, false);
+    }
     updateParts(known, envelope);
     reason = 'the member has left out a part';
     for (const cache of sources)
@@ -47,15 +61,16 @@ export async function download(
         () => reason,
         (error: unknown) => `${cache}: ${messageOf(error)}`,
       );
-    if ([...envelope.sizes.keys()].every((name) => known.has(name))) return complete(body, envelope, known);
+    if ([...envelope.sizes.keys()].every((name) => known.has(name)))
+      return complete(isPatched ? undefined : body, envelope, known);
     if (sources.length > 0) say(`asking a member instead of a cache: ${reason}`);
   }
   throw new Error(reason);
 }
 
-function envelopeIn(body: Buffer): Envelope {
+function explained<Result>(read: () => Result): Result {
   try {
-    return readEnvelope(body);
+    return read();
   } catch (cause) {
     const what =
       cause instanceof FormatError ? `cannot use the download: ${cause.message}` : 'the download is damaged';
@@ -73,10 +88,11 @@ function updateParts(known: Parts, { sizes, parts }: Envelope): void {
   for (const [name, part] of parts) known.set(name, part);
 }
 
-/** Joined gzip files are one gzip file, so the answer of the member is not packed again. */
-function complete(body: Buffer, envelope: Envelope, parts: Parts): Download {
+/** Joined gzip files are one gzip file, so an answer without patches is not packed again. */
+function complete(answer: Buffer | undefined, envelope: Envelope, parts: Parts): Download {
+  const body = answer ?? gzipSync(envelope.own, { level: 1 });
   const added = [...parts].flatMap(([name, part]) =>
-    envelope.parts.has(name) ? [] : tarEntry(`parts/${name}`, part),
+    answer !== undefined && envelope.parts.has(name) ? [] : tarEntry(`parts/${name}`, part),
   );
   const bytes =
     added.length === 0 ? body : Buffer.concat([gzipSync(Buffer.concat(added), { level: 1 }), body]);

@@ -19,6 +19,7 @@ const DEFLATE_AT_ONCE_BYTES_MAX = 32 * 1024;
 const DEFLATE = { finishFlush: constants.Z_SYNC_FLUSH };
 /** For the small part of a node, setting up zlib costs more than compressing. */
 const DEFLATE_SMALL = { ...DEFLATE, level: 1, memLevel: 4, windowBits: 13, chunkSize: 4000 };
+const DEFLATE_DENSE = { ...DEFLATE_SMALL, level: 6, memLevel: 6 };
 
 const deflate = promisify(deflateRaw);
 
@@ -40,12 +41,15 @@ type Packed = Omit<PackedPart, 'digest'>;
  */
 export class ArchivePart {
   readonly #encode: (container: Container) => readonly Uint8Array[];
+  readonly #isDense: boolean;
   #tar: Uint8Array | undefined;
   #cpio: Uint8Array | undefined;
   #digest: string | undefined;
   readonly #packed: Partial<Record<ArchiveFormat, Promise<Packed>>> = {};
 
-  constructor(encode: (container: Container) => readonly Uint8Array[]) {
+  /** `isDense`: fewer bytes are worth more time, also if the part is small. */
+  constructor(encode: (container: Container) => readonly Uint8Array[], isDense = false) {
+    this.#isDense = isDense;
     this.#encode = encode;
   }
 
@@ -76,7 +80,7 @@ export class ArchivePart {
     if (format === 'tar.zst') return { bytes: await compressZstd(this.tar) };
     const plain = format === 'tar.gz' ? this.tar : (this.#cpio ??= Buffer.concat(this.#encode(CPIO)));
     const crc = { value: crc32(plain), factor: crcFactor(plain.length), sizeBytes: plain.length };
-    return { bytes: await compressDeflate(plain), crc };
+    return { bytes: await compressDeflate(plain, this.#isDense), crc };
   }
 
   /** The memory that the part uses now, without the small compressed data. */
@@ -93,9 +97,9 @@ async function compressZstd(content: Uint8Array): Promise<Uint8Array> {
 }
 
 /** Returns deflate blocks without references to data before them. */
-async function compressDeflate(content: Uint8Array): Promise<Uint8Array> {
+async function compressDeflate(content: Uint8Array, isDense: boolean): Promise<Uint8Array> {
   return content.length <= DEFLATE_AT_ONCE_BYTES_MAX
-    ? deflateRawSync(content, DEFLATE_SMALL)
+    ? deflateRawSync(content, isDense ? DEFLATE_DENSE : DEFLATE_SMALL)
     : deflate(content, DEFLATE);
 }
 

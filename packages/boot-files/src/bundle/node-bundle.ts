@@ -12,18 +12,21 @@ import type { ManifestItem } from './item.ts';
 import { itemsOf, joinedItem, manifestOf, omittedItems, type ManifestRules } from './manifest.ts';
 import { type NodeBundlePlan, ownSlice, type BundleRest } from './own-part.ts';
 import { contentPart, largestOf, PackedManifest, type PartAccess, type BundlePart } from './parts.ts';
+import type { PartPatch } from './patcher.ts';
 import { sysctlItems } from './system-items.ts';
 import { planBoot } from '../plan.ts';
 
-export interface PartName {
-  /** The SHA-256 of the tar. */
-  readonly hash: string;
-  readonly access: PartAccess;
+/** What a node can get elsewhere. The keys are hashes of parts. */
+interface Receiver {
+  readonly known?: ReadonlySet<string>;
+  readonly hasCache?: boolean;
+  readonly patches?: ReadonlyMap<string, PartPatch | undefined> | undefined;
 }
 
 export interface BootBundle {
-  /** The header of the bundle names all parts. It contains those that `isLeftOut` does not select. */
-  plan(isLeftOut?: (part: PartName) => boolean): Promise<NodeBundlePlan>;
+  readonly parts: readonly BundlePart[];
+  /** The header of the bundle names all parts, also those that it does not contain. */
+  plan(receiver?: Receiver): Promise<NodeBundlePlan>;
   /** Returns a public part of this bundle as a tar.gz, or undefined if none has this hash. */
   publicPart(hash: string): Promise<readonly Uint8Array[]> | undefined;
 }
@@ -97,15 +100,21 @@ export function bundleOf(
   });
   const parts = [...new Set(shared.parts)];
   return {
-    plan: async (isLeftOut) => {
+    parts,
+    plan: async ({ known, hasCache = false, patches } = {}) => {
       const names = parts.map((part) => `part ${part.hash} ${String(part.body.tar.length)} ${part.access}\n`);
-      const included = parts
-        .filter((part) => isLeftOut?.(part) !== true)
-        .flatMap(({ head, body }) => [head, body]);
+      const small: SystemFile[] = [];
+      const included = parts.flatMap(({ hash, access, head, body }) => {
+        if (known?.has(hash) === true) return [];
+        const patch = patches?.get(hash);
+        if (patch !== undefined && patch.part === undefined) small.push(patch.file);
+        else if (!hasCache || access !== 'public') return patch?.part ?? [head, body];
+        return [];
+      });
       const packed = await Promise.all(included.map((part) => part.portable('tar.gz')));
       return {
         shared: { ...shared, parts: packed, declaredPaths: [declaredPaths] },
-        own: { ...own, onlyPublic, partNames: names.join('') },
+        own: { ...own, onlyPublic, partNames: names.join(''), ...(small.length > 0 && { patches: small }) },
       };
     },
     publicPart: (wanted) => {

@@ -5,7 +5,7 @@ import { deliveredRecord } from '../delivered.ts';
 import { share } from '../joined.ts';
 import { NO_FILES } from '../kinds/files.ts';
 import { fillSysctls, type SysctlTemplate } from '../kinds/kernel.ts';
-import type { ItemsByKey } from '../system-file.ts';
+import type { ItemsByKey, SystemFile } from '../system-file.ts';
 import type { PartialConfig } from '../translate.ts';
 import { fileItems, generatedItem } from './file-items.ts';
 import type { ManifestItem } from './item.ts';
@@ -17,6 +17,7 @@ import {
   omittedItems,
   type ManifestRules,
 } from './manifest.ts';
+import { makeOwnPatch } from './own-patch.ts';
 import { sysctlItems } from './system-items.ts';
 import { restsOf, type SlicedPlan } from '../plan.ts';
 
@@ -32,7 +33,13 @@ export interface BundleRest {
 export type NodeBundlePlan = SlicedPlan<PackedPart, BundleRest> & {
   readonly shared: { readonly declaredPaths: readonly [ReadonlySet<string>] };
   /** `partNames`: the lines of the header that name all parts, also those that are left out. */
-  readonly own: { readonly partNames: string; readonly onlyPublic: boolean };
+  readonly own: {
+    readonly partNames: string;
+    readonly onlyPublic: boolean;
+    readonly patches?: readonly SystemFile[];
+    /** The checksums of the pieces of the node's stored bundle. */
+    readonly pieces?: string;
+  };
 };
 
 export function ownSlice(config: PartialConfig, rules: ManifestRules): BundleRest {
@@ -47,7 +54,7 @@ export interface BuiltBundle {
 }
 
 export function buildBundle(plan: NodeBundlePlan): BuiltBundle {
-  const { partNames } = plan.own;
+  const { partNames, patches = [], pieces } = plan.own;
   const { lists, contents } = manifestOf(ownItems(plan), 'node');
   // The lists contain the hashes of the contents.
   const listed = Buffer.concat([
@@ -62,13 +69,18 @@ export function buildBundle(plan: NodeBundlePlan): BuiltBundle {
         ...lists,
         ...contents.map(contentFile),
       ];
-      return joinParts(
-        [...plan.shared.parts, new ArchivePart((tar) => [...tar.entries(files), tar.end])],
-        'tar.gz',
+      const content = pieces === undefined ? undefined : makeOwnPatch(lastPart(files).tar, pieces);
+      const last = lastPart(
+        [...patches, ...(content ? [{ path: '/patches/own', content }] : files)],
+        content !== undefined,
       );
+      return joinParts([...plan.shared.parts, last], 'tar.gz');
     },
   };
 }
+
+const lastPart = (files: readonly SystemFile[], isDense = false): ArchivePart =>
+  new ArchivePart((tar) => [...tar.entries(files), tar.end], isDense);
 
 function ownItems({ shared, own }: NodeBundlePlan): readonly ManifestItem[] {
   const isDeclared = (path: string): boolean => shared.declaredPaths[0].has(path);

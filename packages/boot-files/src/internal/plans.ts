@@ -2,3 +2,4 @@
 export { buildArchive, type ArchivePlan } from '../archive/own-parts.ts';
 export { buildBundle, type NodeBundlePlan } from '../bundle/own-part.ts';
 export { cloudInit, type CloudInitInput } from '../cloud-init.ts';
+export { Patcher, type PartHolder } from '../bundle/patcher.ts';

@@ -34,3 +34,4 @@ export { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '../kinds/packages.
 export { columnsOf, problemOfSysusers, SYSUSERS_PATH, sysusersIn } from '../kinds/sysusers.ts';
 export { LOADED_PATHS } from '../kinds/loaded-paths.ts';
 export { renderRemotely, type RemoteRenderer } from '../templates/remote.ts';
+export { applyOwnPatch, checksumsOfPieces } from '../bundle/own-patch.ts';

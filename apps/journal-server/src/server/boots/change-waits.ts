@@ -254,6 +254,7 @@ export class ChangeWaits {
       const stamp = view.stamp(nodeId);
       if (outputsIn(stamp) !== outputsIn(waiting.stamp)) waiting.rendered = view.sequence;
       if (stamp !== waiting.stamp) return exchange.respond(412, {}, []);
+      view.confirm(nodeId, waiting.applied);
       Object.assign(waiting, { compared: this.#changes, current: view.sequence });
     } catch (error) {
       respondStatus(

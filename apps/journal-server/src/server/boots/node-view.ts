@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import { isBootFilesError, type ArchiveOptions } from '@pact-journal/boot-files';
+import { Patcher, type PartHolder } from '@pact-journal/boot-files/internal/plans';
 import { journalOfWave, type EnforcementMode, type JournalState } from '@pact-journal/journal-state';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import type { WaveFiles } from './wave-files.ts';
@@ -33,6 +34,7 @@ export class NodeView {
   /** A capture has hundreds of packages, so nodes with the same scopes share the result of `#compared`. */
   readonly #newestPackages = new WeakMap<JournalState, { revision: string; byScopes: Map<string, number> }>();
   #openedMs: number | undefined;
+  #patches = { erasedCount: 0, patcher: new Patcher() };
 
   constructor(options: NodeViewOptions) {
     this.#options = options;
@@ -112,15 +114,22 @@ export class NodeView {
     const ifNoneMatch = appliedBy(exchange) <= this.sequence ? exchange.header('if-none-match') : undefined;
     const known = new Set(exchange.header('pact-parts')?.split(' '));
     const hasCache = exchange.header('pact-cache') === 'yes';
-    const { shared, own } = await bundle.plan(
-      ({ hash, access }) => known.has(hash) || (hasCache && access === 'public'),
-    );
+    const pieces = exchange.header('pact-pieces');
+    const compared = this.#compared(nodeId);
+    // Old parts can have secrets, and files that were public then.
+    const patcher = options.onlyPublic === true ? undefined : this.#patcher();
+    const holder = this.#holder(nodeId);
+    const patches =
+      exchange.header('pact-patches') === 'zstd' ? patcher?.patches(holder, bundle.parts, known) : undefined;
+    patcher?.remember(holder, bundle.parts);
+    const { shared, own } = await bundle.plan({ known, hasCache, patches: patches && (await patches) });
     const uptimeS =
       this.#openedMs === undefined ? 0 : Math.floor((performance.now() - this.#openedMs) / 1000);
     return {
       shared,
       own: {
         ...own,
+        ...(pieces !== undefined && { pieces }),
         ifNoneMatch,
         uptimeS,
         fields: {
@@ -130,10 +139,30 @@ export class NodeView {
           ...wave,
           ...(reboot && { reboot }),
           ...gpus,
-          ...this.#compared(nodeId),
+          ...compared,
         },
       },
     };
+  }
+
+  /** Call this if a node has its present bundle. It then gets patches, also if another member has sent that bundle. */
+  confirm(nodeId: string, applied: number): void {
+    const patcher = this.#patcher();
+    if (!patcher.knows(nodeId, Math.min(applied, this.sequence)))
+      patcher.remember(this.#holder(nodeId), this.#options.files.of(nodeId).bundle(nodeId).parts);
+  }
+
+  /** Any old part can have an erased content, so an erasure drops them all. */
+  #patcher(): Patcher {
+    const { erasedCount } = this.#options.journal().secrets;
+    if (erasedCount !== this.#patches.erasedCount) this.#patches = { erasedCount, patcher: new Patcher() };
+    return this.#patches.patcher;
+  }
+
+  #holder(nodeId: string): PartHolder {
+    const journal = this.#options.journal();
+    const rights = JSON.stringify([journal.assignment(nodeId), journal.inventory.groupsOf(nodeId)]);
+    return { nodeId, rights, sequence: this.sequence };
   }
 
   /** Returns a public part of the node's present bundle, or undefined. Call `prepare` first. */
