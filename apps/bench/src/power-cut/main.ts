@@ -72,6 +72,8 @@ const PRESETS: Readonly<Record<string, Partial<typeof DEFAULTS>>> = {
 
 /** This file marks a kept cluster whose site is complete. */
 const DECLARED = 'declared';
+/** This one says that its nodes have had their first certificates. */
+const ENROLLED = 'enrolled';
 
 interface Bench {
   readonly options: Readonly<typeof DEFAULTS>;
@@ -158,10 +160,11 @@ async function measureAll(bench: Bench): Promise<BenchReport> {
   for (const [name, boot] of chosen) {
     print(name);
     if (name === 'large') await enlargeArchive(bench);
-    if (enrolls(boot) && !('first_enrollment' in ours)) {
+    if (enrolls(boot) && !existsSync(join(bench.folder, ENROLLED))) {
       const first = await measureRound(bench, 'enroll');
       printFigures('first enrollment', first);
       ours['first_enrollment'] = summarize([first]);
+      if (Object.keys(first.failures).length === 0) writeFileSync(join(bench.folder, ENROLLED), '');
     }
     const { journal, nginx, elections, rates } = await measureRounds(bench, boot, name === 'cold');
     const commit_p99_to_idle = round(journal.commit_p99_ms / idle.p99Ms);

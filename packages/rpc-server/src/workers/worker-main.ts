@@ -25,6 +25,8 @@ function serve(program: TaskProgram): void {
     relay = new Relay(control.settings, new Socket({ fd: CHANNEL_FD }), new Tasks(program));
     // Most code runs once per connection. V8's best compiler costs it more time than it saves.
     setFlagsFromString('--invocation-count-for-turbofan=60000');
+    // Node creates errors for the usual end of a connection. One frame still locates a bug.
+    Error.stackTraceLimit = 1;
     lowerPriority(Math.min(NICENESS_MAX, getPriority() + NICER_BY));
   });
 }

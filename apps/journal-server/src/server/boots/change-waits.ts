@@ -86,6 +86,7 @@ export class ChangeWaits {
   readonly #nodes = new Map<string, Waiting>();
   #open = 0;
   #changes = 0;
+  #forgetsAtMs = 0;
   #isComparing = false;
   #isClosed = false;
 
@@ -219,7 +220,10 @@ export class ChangeWaits {
     return reason === undefined ? undefined : new RpcError(status.UNAVAILABLE, reason);
   }
 
+  /** Each new iterator must skip all deleted entries, so this does not run for each request. */
   #forgetSilent(): void {
+    if (performance.now() < this.#forgetsAtMs) return;
+    this.#forgetsAtMs = performance.now() + REST_MS_MAX;
     for (const [nodeId, { connectedUntilMs }] of this.#nodes) {
       if (connectedUntilMs >= performance.now()) return;
       this.#nodes.delete(nodeId);
