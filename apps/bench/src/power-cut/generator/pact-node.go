@@ -94,6 +94,8 @@ func bundleRequest(stored map[string]string, headers http.Header) request {
 	if stored != nil {
 		headers.Set("Pact-Applied", stored["sequence"])
 		headers.Set("Pact-Parts", stored["part"])
+		// Without Pact-Pieces, the header stays readable.
+		headers.Set("Pact-Patches", "zstd")
 	}
 	return request{path: bundlePath, headers: headers, keepsBody: true}
 }
