@@ -119,6 +119,34 @@ describe('StreamBootConfig', () => {
       expect(parts(shared).overlay.kernel).toMatchObject([{ value: '0' }, { value: '0' }]);
   });
 
+  it('boots a moved Rust agent with its assignment, and with options that a file system takes', async () => {
+    const { replica, client } = await start();
+    const agent = new stream.BootConfigServiceClient(replica.address, credentials.createInsecure(), {
+      'grpc.primary_user_agent': 'tonic/0.12.3',
+    });
+    const mount = (options: string) => ({
+      value: 'none',
+      spec: { fs_type: 'tmpfs', source: 'none', options, read_only: false },
+    });
+    const mounts = {
+      '/a': mount('size=1m,nofail'),
+      '/b': mount('noauto'),
+      '/c': mount('nosuid,_netdev'),
+      '/d': mount('size=2m,nofail'),
+    };
+    replica.append(aCommit(vcluster('ml'), { kernel: { a: '0' } }), aCommit(vcluster('other'), { mounts }));
+    replica.append(aCommit(node('n1'), { mounts: { '/d': mount('defaults,noauto,x-systemd.automount') } }));
+    replica.assign('n1', 'other');
+    const { overlay } = parts(await collect(agent, { vclusterId: 'ml' }).finally(() => agent.close()));
+    expect(overlay['mounts']).toMatchObject([
+      { key: '/a', value: 'tmpfs:none (size=1m)' },
+      { key: '/c', value: 'tmpfs:none (nosuid)' },
+      { key: '/d', value: 'tmpfs:none' },
+    ]);
+    expect(parts(await collect(client, { vclusterId: 'ml' })).overlay.kernel).toHaveLength(1);
+    expect(parts(await collect(client, { vclusterId: 'other' })).overlay['mounts']).toHaveLength(4);
+  });
+
   it('omits the overlay for a client that sends its checksum', async () => {
     const { replica, client } = await start();
     replica.append(aCommit(vcluster('ml'), { kernel: { a: '0' } }), aCommit(vcluster('cpu'), {}));

@@ -124,6 +124,34 @@ describe('SubscribeConfigUpdates', () => {
     expect(payload(follower.updates[4])).toEqual([...DEFAULT_BLACKLIST, '/opt/cache/**']);
   });
 
+  it('sends a Rust agent the present rules and new changes, and other clients the history', async () => {
+    const { replica, client } = await start();
+    const agents = new stream.BootConfigServiceClient(replica.address, credentials.createInsecure(), {
+      'grpc.primary_user_agent': 'tonic/0.12.3',
+    });
+    cleanups.push(() => agents.close());
+    for (const regulated of [false, true]) {
+      replica.fixture.setPolicy(aPolicy('ml', { regulated }));
+      replica.append(blacklist(`add:/${String(regulated)}`));
+      for (let count = 0; count < 100; count += 1) replica.append(change(vcluster('ml'), String(count)));
+    }
+    const agent = new Follower(agents, {});
+    await expect.poll(() => agent.sequences).toEqual([102, 203]);
+    expect(agent.updates.map(payload)).toMatchObject([
+      { regulated: true },
+      [...DEFAULT_BLACKLIST, '/false', '/true'],
+    ]);
+    replica.append(change('Global'));
+    await expect.poll(() => agent.sequences).toEqual([102, 203, 204]);
+    const others = [
+      new Follower(client, {}),
+      new Follower(agents, { nodeId: '' }),
+      new Follower(agents, { fromSequence: 1 }),
+      new Follower(agents, { fromSequence: 204 }, agent.updates[1]?.hash),
+    ];
+    await expect.poll(() => others.map(({ updates }) => updates.length)).toEqual([205, 205, 204, 1]);
+  });
+
   it('sends all patterns of the blacklist, also to a node that subscribes later', async () => {
     const { replica, client } = await start();
     replica.append(

@@ -3,6 +3,7 @@ import type { ResponseStream, RpcMethods, ServerStreamMethod, StreamEnd } from '
 import { FOLLOWS_KEY, stream as wire } from '@pact-journal/journal-proto';
 import { REQUEST_SIZE_BYTES_MAX } from '../limits.ts';
 import type { BootServer } from './boot-server.ts';
+import { isRustAgent } from './rust-agent.ts';
 import { statusOf } from './status.ts';
 import type { Interest } from './interest.ts';
 import { parseConditions } from './validate.ts';
@@ -63,11 +64,13 @@ export function bootMethods<Identity = unknown>(options: BootMethodsOptions<Iden
     open: (message, call, response) => {
       try {
         const sent = decode(message);
-        const request = bootServer.ofAssignedNode(sent);
+        const isAgent = isRustAgent(call.header('user-agent'));
+        const resolve = (): Request => (isAgent ? bootServer.ofAgent(sent) : bootServer.ofAssignedNode(sent));
+        const request = resolve();
         const held = hold?.({ method: name, ...request, identity: call.identity, address: call.address });
         if (held === undefined) return serve(request, call, response);
         held
-          .then(() => (response.closed ? undefined : serve(bootServer.ofAssignedNode(sent), call, response)))
+          .then(() => (response.closed ? undefined : serve(resolve(), call, response)))
           .catch((error: unknown) => response.end(statusOf(error)));
       } catch (error) {
         response.end(statusOf(error));
@@ -89,7 +92,13 @@ export function bootMethods<Identity = unknown>(options: BootMethodsOptions<Iden
     const { address, identity } = call;
     onSubscribe?.({ method: 'SubscribeConfigUpdates', ...request, identity, address }, response);
     const follows = call.header(FOLLOWS_KEY);
-    bootServer.subscribe(response, request, { follows, authorize: (interest) => mayHave(interest) });
+    const skipsHistory =
+      fromSequence === 0 && request.nodeId !== '' && isRustAgent(call.header('user-agent'));
+    bootServer.subscribe(response, request, {
+      follows,
+      skipsHistory,
+      authorize: (interest) => mayHave(interest),
+    });
   };
   /** This is a separate function, so that a subscription does not keep the headers of its call in memory. */
   const authorizer =

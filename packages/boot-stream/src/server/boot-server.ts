@@ -59,6 +59,12 @@ export class BootServer {
     return isPlaceholder && isKnown ? { ...request, vclusterId: '' } : request;
   }
 
+  /** The file of a Rust agent still names the old virtual cluster after a move, so the assignment wins. @internal */
+  ofAgent<Request extends Interest>(request: Request): Request {
+    const isAssigned = this.#source.view().assignment(request.nodeId) !== undefined;
+    return isAssigned ? { ...request, vclusterId: '' } : this.ofAssignedNode(request);
+  }
+
   /** @deprecated Pass a `ResponseStream`. Unless you pass conditions, call `admitBoot` first. */
   boot(
     call: ServerCall,

@@ -12,6 +12,7 @@ import { plannedEnd, plannedOverlay, type BootPlan } from '../wire/boot-plan.ts'
 import { isEmpty } from '../wire/frames.ts';
 import { DividedOverlays } from './divided-overlays.ts';
 import type { BootResponse } from './response.ts';
+import { withAgentMounts } from './rust-agent.ts';
 import { statusOf } from './status.ts';
 import { checkId } from './validate.ts';
 import type { BootConditions } from './validate.ts';
@@ -120,7 +121,7 @@ export class Boots {
   }
 
   /** Reads everything in one turn of the event loop, so that the overlay and the delta belong to the same state. */
-  #content(request: stream.BootConfigRequest, { appliesDelta }: BootConditions): BootContent {
+  #content(request: stream.BootConfigRequest, { appliesDelta, isAgent }: BootConditions): BootContent {
     const view = this.#source.view();
     const vclusterId =
       request.vclusterId === ''
@@ -133,7 +134,9 @@ export class Boots {
       );
     }
     const committed = view.nodeDelta(request.nodeId);
-    const nodeDelta = view.rollouts?.withWave(committed, vclusterId) ?? committed;
+    const staged = view.rollouts?.withWave(committed, vclusterId) ?? committed;
+    const nodeDelta =
+      isAgent === true ? { ...staged, delta: withAgentMounts(staged.delta, view, vclusterId) } : staged;
     const overlay = this.#source.currentOverlay(vclusterId);
     if (appliesDelta || isEmpty(nodeDelta.delta)) return { nodeDelta, overlay };
     return { nodeDelta, overlay, divided: this.#divided.get(view, vclusterId) };

@@ -7,7 +7,8 @@ import { BootStreamError } from '../errors.ts';
 import type { BootLimits } from '../limits.ts';
 import { checkSource } from '../source.ts';
 import type { BootSource } from '../source.ts';
-import { effectFrame, UpdateFrames } from '../wire/updates.ts';
+import { newestRules } from '../wire/blacklist.ts';
+import { effectFrame, updateFrame, UpdateFrames } from '../wire/updates.ts';
 import { changeFor, entriesOf, needsEffect, vclustersOfMove } from './interest.ts';
 import type { Interest } from './interest.ts';
 import type { BootResponse } from './response.ts';
@@ -20,6 +21,8 @@ export interface SubscriptionTerms {
   readonly follows?: string | undefined;
   /** Throws a BootStreamError if the caller may no longer get these updates. */
   readonly authorize?: (interest: Interest) => void;
+  /** Sends the present policy and blacklist in place of the earlier entries. @internal */
+  readonly skipsHistory?: boolean;
 }
 
 /**
@@ -35,6 +38,7 @@ interface Subscriber {
   listedUnder: string | undefined;
   /** The first sequence that the server has not processed for this subscriber. */
   cursor: number;
+  skipsHistory: boolean;
   /** True while the connection has no room. The subscriber continues when it has. */
   blocked: boolean;
   /** True while the subscriber waits for its turn. */
@@ -152,13 +156,18 @@ export class Subscriptions {
     return sequence === view.entryCount ? view.headHash : view.entry((sequence - 1) as EntrySeq)?.hash;
   }
 
-  #begin(call: BootResponse, request: stream.SubscribeRequest, { authorize }: SubscriptionTerms): void {
+  #begin(
+    call: BootResponse,
+    request: stream.SubscribeRequest,
+    { authorize, skipsHistory = false }: SubscriptionTerms,
+  ): void {
     const subscriber: Subscriber = {
       call,
       interest: this.#interestOf(request),
       authorize,
       listedUnder: undefined,
       cursor: request.fromSequence,
+      skipsHistory,
       blocked: false,
       queued: false,
       liveFrom: Infinity,
@@ -266,8 +275,21 @@ export class Subscriptions {
     });
   }
 
+  /** Returns false if it needs another turn. The last update has the newest sequence, so that the client resumes from there. */
+  #skipHistory(subscriber: Subscriber, view: JournalView): boolean {
+    const { call, listedUnder } = subscriber;
+    const rules = listedUnder === undefined ? [] : newestRules(listedUnder, view, ENTRIES_A_TURN);
+    if (rules === undefined) return false;
+    const head = { sequence: (view.entryCount - 1) as EntrySeq, hash: view.headHash };
+    for (const entry of rules) call.write([updateFrame(entry, view, entry === rules.at(-1) ? head : {})]);
+    this.#updatesSent += rules.length;
+    [subscriber.cursor, subscriber.skipsHistory] = [view.entryCount, false];
+    return true;
+  }
+
   #deliver(subscriber: Subscriber): void {
     const view = this.#source.view();
+    if (subscriber.skipsHistory && !this.#skipHistory(subscriber, view)) return this.#wake(subscriber);
     let count = 0;
     for (const entry of entriesOf(subscriber.interest, subscriber.cursor, view)) {
       if (count++ === ENTRIES_A_TURN) return this.#wake(subscriber);

@@ -1,6 +1,7 @@
 import { ID_SIZE_BYTES_MAX } from '@pact-journal/journal-state';
 import { BootStreamError } from '../errors.ts';
 import { KNOWN_OVERLAY_KEY, MIN_SEQUENCE_KEY, NODE_DELTA_KEY } from '../metadata.ts';
+import { isRustAgent } from './rust-agent.ts';
 
 /** Throws `invalidRequest` if an ID is too long or contains control characters. An empty ID is valid. */
 export function checkId(id: string, field: string): void {
@@ -23,6 +24,8 @@ export function checkId(id: string, field: string): void {
 
 /** The metadata of a boot request. */
 export interface BootConditions {
+  /** The client is the Rust agent. @internal */
+  readonly isAgent?: boolean;
   /** The state must contain this sequence. Undefined if any state is enough. */
   readonly minSequence: number | undefined;
   /** The checksum of the overlay that the client already has. Undefined if it has none. */
@@ -37,6 +40,7 @@ export function parseConditions(header: (name: string) => string | undefined): B
     minSequence: parseMinSequence(header(MIN_SEQUENCE_KEY)),
     knownOverlay: header(KNOWN_OVERLAY_KEY),
     appliesDelta: header(NODE_DELTA_KEY) === 'separate',
+    isAgent: isRustAgent(header('user-agent')),
   };
 }
 

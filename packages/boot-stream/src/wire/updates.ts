@@ -75,10 +75,14 @@ export function effectFrame(entry: ConfigEntry): Buffer {
   );
 }
 
-/** Returns a ConfigUpdate with its gRPC prefix, in one piece. */
-export function updateFrame(entry: ConfigEntry, view: JournalView): Buffer {
+/** Returns a ConfigUpdate with its gRPC prefix, in one piece. It has the sequence and the hash of `position`. */
+export function updateFrame(
+  entry: ConfigEntry,
+  view: JournalView,
+  position: Partial<Pick<ConfigEntry, 'sequence' | 'hash'>> = {},
+): Buffer {
   const kind = updateKind(entry);
-  return frameOf(entry, kind, payloadOf(entry, kind, view));
+  return frameOf({ ...entry, ...position }, kind, payloadOf(entry, kind, view));
 }
 
 function frameOf(entry: ConfigEntry, kind: UpdateKind, payload: unknown): Buffer {

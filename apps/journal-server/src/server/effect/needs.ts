@@ -3,9 +3,21 @@ import { accountAt, fileSpecOf, LOADED_PATHS } from '@pact-journal/boot-files/in
 import type { journal } from '@pact-journal/journal-proto';
 import { RULES_FOR_MANAGED_NODES, type ItemEffect } from '@pact-journal/journal-state';
 
-export type Need = 'check' | 'edit' | 'group' | 'load' | 'package' | 'purge' | 'reboot' | 'run' | 'user';
+export type Need =
+  'check' | 'edit' | 'group' | 'load' | 'mount' | 'package' | 'purge' | 'reboot' | 'run' | 'user';
+
+/** Options that are flags of mount(2). The Rust agent gives them to the file system, which refuses the mount. */
+const MOUNT_FLAG =
+  /(?:^|,)(?:no(?:suid|dev|exec|atime|diratime|symfollow)|strictatime|users?|owner|group|r?(?:bind|shared|slave|private))(?:,|$)/u;
 
 export function needsOf(item: ItemEffect): readonly Need[] {
+  if (
+    item.action !== 'Remove' &&
+    item.spec !== undefined &&
+    'options' in item.spec &&
+    MOUNT_FLAG.test(item.spec.options)
+  )
+    return ['mount'];
   if (item.kind !== 'files') return item.kind === 'packages' ? ['package'] : [];
   const [account, spec] = [accountAt(item.key), fileSpecOf(item)];
   const fields = (['check', 'edit', 'purge', 'run'] as const).filter((name) => spec[name] !== undefined);

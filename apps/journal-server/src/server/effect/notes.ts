@@ -24,6 +24,7 @@ const CANNOT: Readonly<Record<Need, string>> = {
   edit: 'edit',
   group: 'manage the Unix group in',
   load: 'put into effect',
+  mount: 'use options such as nosuid or noatime, and fails at',
   package: 'compare or manage',
   purge: 'purge',
   reboot: 'reboot',
@@ -107,7 +108,8 @@ export function unsupportedNotes(needs: Findings['needs'], contacts: NodeContact
     (names.size > NAMES_MAX ? ` and ${String(names.size - NAMES_MAX)} more` : '');
   const lists = new Map(Array.from(needs, ([need, { names }]) => [need, listed(names)]));
   return notesBy('unsupported', needs, (need, id) => {
-    const client = lesserClient(contacts.get(id)?.contact);
+    const contact = contacts.get(id)?.contact;
+    const client = need === 'mount' && contact?.subscribes !== true ? undefined : lesserClient(contact);
     return client && `${client} cannot ${CANNOT[need]} ${lists.get(need) ?? ''}`;
   });
 }

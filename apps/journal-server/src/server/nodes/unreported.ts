@@ -22,7 +22,9 @@ export function unreportedIn(state: JournalState, sequences: readonly number[]):
       isNodeList(entry.scope) ? { Node: entry.scope.Nodes[0] ?? '' } : entry.scope,
     );
   });
-  const all = deltas.flatMap(itemsOfDelta).filter((item) => item.kind === 'gpu' || needsOf(item).length > 0);
+  const all = deltas
+    .flatMap(itemsOfDelta)
+    .filter((item) => item.kind === 'gpu' || needsOf(item).some((need) => need !== 'mount'));
   if (all.length === 0) return undefined;
   const none = [...new Map(all.map((item) => [`${item.kind} ${item.key}`, item])).values()];
   const ignored = {

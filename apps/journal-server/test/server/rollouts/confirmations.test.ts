@@ -168,6 +168,9 @@ it('a subscriber has a change only after a boot, and cannot take part in a rollo
     'd1: needs reboot',
   );
   await shows('node show d1', 'changed since its boot');
+  const mount = 'set mounts /a tmpfs --type tmpfs --vcluster d --plan --options';
+  await shows(`${mount} nosuid`, 'd1: the Rust agent cannot use options such as nosuid');
+  expect(await pact(`${mount} nofail`)).not.toContain('Rust agent');
 
   const rollout = 'set kernel vm.swappiness 3 --vcluster d --rollout 1 --silent-after 10m';
   expect((await attempt(`${rollout} --wait`)).stderr).toContain('no node can try the change');
