@@ -214,14 +214,6 @@ export function Filters({
   );
 }
 
-/** Returns the attributes of a mount or file that are set, such as `type=nfs options=ro`. */
-export function attributes(spec: object): string {
-  return Object.entries(spec)
-    .filter(([, value]) => value !== '' && value !== false && value !== null && value !== undefined)
-    .map(([name, value]) => `${name}=${typeof value === 'object' ? JSON.stringify(value) : String(value)}`)
-    .join(' ');
-}
-
 export function Author({ author }: { readonly author: ConfigEntry['author'] }): JSX.Element {
   return (
     <span title={`${author.principal}, ${author.role}`}>

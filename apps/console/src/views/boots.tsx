@@ -50,15 +50,15 @@ function Charts({ boots }: { readonly boots: BootsAnswer }): JSX.Element {
           <dd>{count(sum('active'))}</dd>
         </div>
         <div>
-          <dt>Boots per second</dt>
+          <dt>Boots per second, last {boots.period_ms / 1_000} s</dt>
           <dd>{isRecent ? count(Math.round(last.perSecond)) : '0'}</dd>
         </div>
         <div>
-          <dt>p99</dt>
+          <dt>p99, last {boots.period_ms / 1_000} s</dt>
           <dd>{isRecent && last.p99Ms !== null ? duration(last.p99Ms) : '–'}</dd>
         </div>
         <div>
-          <dt>Refused</dt>
+          <dt>Refused since the start</dt>
           <dd>{count(sum('refused'))}</dd>
         </div>
         <div>

@@ -4,9 +4,10 @@ import type { ChangesAnswer, ConfigAnswer } from '../answers.ts';
 import { pathWith, useApi } from '../api.ts';
 import { clock, count, counted, scopeName } from '../format.ts';
 import { useNames } from '../names.tsx';
-import { attributes, Author, Badge, Filters, Loaded, Table, Time, type Field } from '../parts.tsx';
+import { Author, Badge, Filters, Loaded, Table, Time, type Field } from '../parts.tsx';
 import { linkTo, setFilters } from '../route.ts';
 import { NodeFacts } from './node.tsx';
+import { Value } from './values.tsx';
 
 const EVERY_MS = 5_000;
 const PAGE = 200;
@@ -100,12 +101,7 @@ function ScopePage({ parameters }: { readonly parameters: URLSearchParams }): JS
                     <td class="quiet">{kind}</td>
                     <th scope="row">{key}</th>
                     <td class="value">
-                      <span title={value ?? undefined}>
-                        {kind === 'files'
-                          ? value?.replace(/^(sha256:[\da-f]{12})[\da-f]{52}$/u, '$1…')
-                          : value}
-                      </span>{' '}
-                      {spec !== undefined && <span class="quiet">{attributes(spec)}</span>}
+                      <Value kind={kind} value={value} spec={spec} />
                     </td>
                     {asOf === undefined && (
                       <>

@@ -31,8 +31,23 @@ export function EntryEffect({ entry }: { readonly entry: ConfigEntry }): JSX.Ele
   return hasEffect(entry) ? <Described entry={entry} /> : <Stored entry={entry} />;
 }
 
-function Stored({ entry: { state_delta: delta } }: { readonly entry: ConfigEntry }): JSX.Element | false {
-  return delta !== null && <Sections sections={[{ lines: itemsWords(itemsOfDelta(delta)) }]} />;
+function Stored({
+  entry: { entry_type: type, state_delta: delta },
+}: {
+  readonly entry: ConfigEntry;
+}): JSX.Element | false {
+  if (delta === null) return false;
+  const items = itemsOfDelta(delta);
+  // The report of a node has only keys.
+  const isReport =
+    type === 'DriftDetected' && items.every(({ value, previous }) => (value ?? previous) === null);
+  const lines = isReport
+    ? items.map(
+        ({ kind, key }) =>
+          ({ style: 'changed', depth: 0, text: `${kind} ${key} differs from its declaration` }) as const,
+      )
+    : itemsWords(items);
+  return <Sections sections={[{ lines }]} />;
 }
 
 function Described({ entry }: { readonly entry: ConfigEntry }): JSX.Element {

@@ -91,6 +91,7 @@ function Entry({
   const [isOpen, setOpen] = useState(isLinked);
   const nameOf = useNames();
   const { sequence, timestamp, entry_type: type, scope, author } = entry;
+  const words = entryWords(entry, { nameOf });
   return (
     <li>
       <details
@@ -102,8 +103,15 @@ function Entry({
         <summary>
           <span class="sequence">{count(sequence)}</span>
           <Time at={timestamp} full />
-          <Badge level={LEVELS[type] ?? 'neutral'}>{type}</Badge>
-          <span class="what">{entryWords(entry, { nameOf }) || entryKeys(entry)}</span>
+          <Badge level={LEVELS[type] ?? 'neutral'}>
+            {type === 'PolicyUpdate' && entry.rollout !== undefined ? 'Rollout' : type}
+          </Badge>
+          <span class="what">
+            {type === 'DriftDetected'
+              ? [words, entryKeys(entry)].filter(Boolean).join(': ')
+              : words || entryKeys(entry)}
+            {type === 'PolicyUpdate' && words === '' && 'sets the policy'}
+          </span>
         </summary>
         {isOpen && <EntryDetails entry={entry} />}
       </details>

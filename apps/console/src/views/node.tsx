@@ -72,11 +72,11 @@ function Facts({ node }: { readonly node: NodeAnswer }): JSX.Element {
           <dd>{node.config_state}</dd>
         </div>
         <div>
-          <dt>Booted with entry</dt>
+          <dt>Applied entry</dt>
           <dd>{booted === undefined ? 'not reported' : count(booted)}</dd>
         </div>
         <div>
-          <dt>Deviations</dt>
+          <dt>Own values</dt>
           <dd>
             {counted(node.deviations, 'keys')}, <a href={linkTo('log', { node: id })}>log</a>
           </dd>

@@ -21,7 +21,7 @@ const FIELDS: readonly Field[] = [
   },
   WITHIN_FIELD,
 ];
-const NUMBERS = ['Deviations', 'Booted with entry'];
+const NUMBERS = ['Own values', 'Applied entry'];
 const COLUMNS = ['Node', 'Condition', 'Why', 'Last contact', 'Virtual cluster', 'Recorded state', ...NUMBERS];
 const ARRANGEMENTS: Readonly<Record<string, string>> = { vcluster: 'virtual cluster', groups: 'all groups' };
 

@@ -9,7 +9,7 @@ import { linkTo } from '../route.ts';
 const EVERY_MS = 5_000;
 const PAGE = 50;
 const FIELDS: readonly Field[] = [{ name: 'search', label: 'Search', placeholder: 'part of the name' }];
-const COLUMNS = ['Virtual cluster', 'Nodes', 'Overlay', 'Uncompressed', 'Entry', 'State', 'Policy'];
+const COLUMNS = ['Virtual cluster', 'Nodes', 'Overlay', 'Uncompressed', 'Entry', 'Stored overlay', 'Policy'];
 
 export function VClusters({ parameters }: { readonly parameters: URLSearchParams }): JSX.Element {
   const search = parameters.get('search') ?? undefined;
@@ -71,7 +71,7 @@ function Row({ vcluster }: { readonly vcluster: VClusterAnswer }): JSX.Element {
       <td class="number">{version === null ? '–' : bytes(size)}</td>
       <td class="number">{version === null ? '–' : bytes(rawSize)}</td>
       <td class="number">{version === null ? '–' : count(version)}</td>
-      <td>{stale ? <Badge level="warning">outdated</Badge> : <Badge level="good">current</Badge>}</td>
+      <td>{stale ? <Badge level="warning">outdated</Badge> : <Badge>up to date</Badge>}</td>
       <td>
         <Policy policy={policy} />
       </td>

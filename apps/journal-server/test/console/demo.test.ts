@@ -121,6 +121,33 @@ it('the page of a node loads in a hidden tab, and follows a commit when the tab 
   await page.close();
 }, 300_000);
 
+it('shows values and events in plain words, and keeps secrets', async () => {
+  const page = await open('config?node=gpu002&search=munge');
+  const visit = (view: string): Promise<unknown> => page.goto(page.url().replace(/#.*/u, `#/${view}`));
+  await page
+    .getByRole('row', { name: /munge.key/u })
+    .getByText(/ 0400/u)
+    .click();
+  await page.getByText('The content is secret.').waitFor();
+  await pact('set', 'files', '/etc/note', '--content', '<b>one</b>\ntwo\u202E', '--group', 'gpu');
+  await visit('config?node=gpu002');
+  await page.getByRole('row', { name: '/etc/note' }).locator('summary').click();
+  expect(await page.locator('pre').innerText()).toBe('<b>one</b>\ntwo\\u202e\n');
+  expect(await findBarriers(page)).toEqual([]);
+  await visit('log?type=DriftDetected');
+  await page
+    .getByText(/reported by the nodes?: network ib0/u)
+    .first()
+    .click();
+  await page.getByText('network ib0 differs from its declaration').waitFor();
+  await visit('log?type=PolicyUpdate');
+  for (const text of ['Rollout', 'sets the policy'])
+    await page.getByText(text, { exact: true }).first().waitFor();
+  await visit('boots');
+  await page.getByText(/p99, last \d+ s/u).waitFor();
+  await page.close();
+}, 300_000);
+
 it('no text is lost or reversed', async () => {
   const page = await open('log');
   const author = 'operations-team@example.org';

@@ -18,15 +18,15 @@ export interface HttpBootsOptions {
   readonly bootServer: BootServer;
   readonly files: Pick<WaveFiles, 'of'>;
   readonly view: NodeView;
-  readonly waits: Pick<ChangeWaits, 'fetched'>;
+  readonly waits: Pick<ChangeWaits, 'fetched' | 'follower'>;
   /** Returns why this member must not serve boots, or undefined. */
   readonly refusal: () => string | undefined;
   readonly onBooted: (nodeId: string) => void;
   /** Returns true if a node was decommissioned. */
   readonly isRevoked: (nodeId: string) => boolean;
   readonly isInEmergency: (nodeId: string) => boolean;
-  /** Called for every request that has ended. Must not throw. */
-  readonly onEnd: (end: BootCallEnd) => void;
+  /** Called for every request that has ended. `isUpdate`: the node was already running. Must not throw. */
+  readonly onEnd: (end: BootCallEnd, isUpdate?: boolean) => void;
 }
 
 /** A request, and who sent it. */
@@ -67,8 +67,9 @@ export class HttpBoots {
     const { bootServer, isRevoked, onEnd } = this.#options;
     const startedMs = performance.now();
     let end: Pick<BootCallEnd, 'statusCode' | 'defect'> = { statusCode: status.CANCELLED, defect: undefined };
+    let isUpdate = false;
     exchange.onceClosed(() => {
-      onEnd({ method: 'StreamBootConfig', durationMs: performance.now() - startedMs, ...end });
+      onEnd({ method: 'StreamBootConfig', durationMs: performance.now() - startedMs, ...end }, isUpdate);
     });
     const fail = (error: unknown): void => {
       end = respondError(exchange, error);
@@ -80,6 +81,7 @@ export class HttpBoots {
         if (isRevoked(target.nodeId)) throw revokedNode(target.nodeId);
       };
       check();
+      isUpdate = target.isBundle && this.#options.waits.follower(target.nodeId) !== undefined;
       const onBuilt: TaskListener['onBuilt'] = (code) => {
         end = { statusCode: OK.code, defect: undefined };
         if (target.isBundle && code === 200) this.#options.waits.fetched(target.nodeId);

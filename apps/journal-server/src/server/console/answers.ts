@@ -175,6 +175,12 @@ export interface ConfigItem extends BlamedItem {
   readonly expires_at?: string | undefined;
 }
 
+export interface ContentAnswer {
+  readonly lines: readonly string[];
+  /** Why the lines are not the whole content. */
+  readonly note?: string;
+}
+
 export interface ConfigAnswer {
   readonly items: readonly ConfigItem[];
   readonly total: number;

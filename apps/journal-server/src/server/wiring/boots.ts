@@ -100,8 +100,8 @@ export function createBoots(
     });
   const load = new BootLoad(() => bootServer.stats().bootsActive);
   const isRevoked = (nodeId: string): boolean => machine.state.registry.get(nodeId)?.state === 'Revoked';
-  const onBootEnd = (end: BootCallEnd): void => {
-    bootEnded(metrics, tracing, load, end);
+  const onBootEnd = (end: BootCallEnd, isUpdate = false): void => {
+    bootEnded(metrics, tracing, isUpdate ? undefined : load, end);
     failures.call(end);
   };
   const contacts = new Contacts(() => machine.state, waits);
@@ -197,13 +197,13 @@ function renderEarly(
 function bootEnded(
   metrics: ServerMetrics,
   tracing: Tracing | undefined,
-  load: BootLoad,
+  load: BootLoad | undefined,
   { method, statusCode, durationMs }: BootCallEnd,
 ): void {
   if (method === 'StreamBootConfig') {
     const code = status[statusCode] ?? String(statusCode);
     metrics.boot(code, durationMs);
-    load.ended(durationMs, code !== 'OK');
+    load?.ended(durationMs, code !== 'OK');
     tracing?.ended('boot', durationMs, undefined, { code });
   }
   metrics.call(`/pact.stream.BootConfigService/${method}`, statusCode, durationMs);

@@ -1,0 +1,26 @@
+/** The contents of files. */
+import { isUtf8 } from 'node:buffer';
+import { journal } from '@pact-journal/journal-proto';
+import type { ContentAnswer } from './answers.ts';
+import type { ServiceCalls } from './calls.ts';
+
+const SHOWN_BYTES_MAX = 64 * 1024;
+
+/** Returns no secret, whatever the caller's role is. */
+export async function contentAnswer(
+  calls: ServiceCalls,
+  parameters: URLSearchParams,
+): Promise<ContentAnswer> {
+  const request = { hashes: [parameters.get('hash') ?? ''], withPublic: true, withSecrets: false };
+  const [found] = await calls.list(journal.FileServiceDefinition.getContents, request);
+  if (found?.content === undefined)
+    return {
+      lines: [],
+      note: found?.secret === true ? 'The content is secret.' : 'The content is not available.',
+    };
+  if (!isUtf8(found.content)) return { lines: [], note: 'The content is not text.' };
+  return {
+    lines: Buffer.from(found.content.subarray(0, SHOWN_BYTES_MAX)).toString().split('\n'),
+    ...(found.content.length > SHOWN_BYTES_MAX && { note: 'These are the first 64 KiB.' }),
+  };
+}
