@@ -1,3 +1,5 @@
+import { encodeUtf8Into } from './canonical.ts';
+
 /**
  * The digest of a table: the sum of the digests of its records. So a record can be added or removed without reading the
  * others, and the order of the changes does not matter.
@@ -28,12 +30,17 @@ export interface RecordDigest {
   readonly low: number;
 }
 
+const scratch = new Uint8Array(16 * 1024);
+
 /** Mixes the text into two numbers with different odd multipliers. */
 export function recordDigest(text: string, seed: RecordDigest = NO_SEED): RecordDigest {
   let high = seed.high ^ 0x9e37_79b9;
   let low = seed.low ^ 0x85eb_ca6b;
-  for (let i = 0; i < text.length; i += 1) {
-    const code = text.charCodeAt(i);
+  const { length } = text;
+  // Reading a slice of a longer text is slower than copying it. Only ASCII has one byte per character.
+  const isCopied = length > 128 && 3 * length <= scratch.length && encodeUtf8Into(text, scratch) === length;
+  for (let i = 0; i < length; i += 1) {
+    const code = isCopied ? (scratch[i] ?? 0) : text.charCodeAt(i);
     high = Math.imul(high ^ code, 0x85eb_ca77);
     low = Math.imul(low ^ code, 0xc2b2_ae3d);
   }

@@ -3,7 +3,8 @@ import { crc32c } from './crc32c.ts';
 
 /** Returns eight lower-case hex digits. */
 export function hex32(value: number): string {
-  return value.toString(16).padStart(8, '0');
+  // V8 formats a number above 2^31 as a floating-point number, which is slow.
+  return (value >>> 16).toString(16).padStart(4, '0') + (value & 0xffff).toString(16).padStart(4, '0');
 }
 
 /** Writes eight lower-case hex digits. */

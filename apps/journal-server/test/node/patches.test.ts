@@ -112,7 +112,7 @@ async function watching(name: string, { caches = '', isInWave = false } = {}) {
     return (await vi.waitUntil(find, 60_000))[1];
   };
   const received = (): number => sockets.reduce((sum, { bytesRead }) => sum + bytesRead, 0);
-  /** `change` returns a test of whether it has arrived. All bytes count, also those of TLS and HTTP. */
+  /** `change` returns a test of whether it has arrived. All bytes count, with TLS and HTTP. */
   const expectSmall = async (change: () => Promise<() => boolean | undefined>): Promise<void> => {
     const entry = await waitsAfter(-1);
     const connections = sockets.length;

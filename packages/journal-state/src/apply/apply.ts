@@ -12,6 +12,7 @@ import {
   addedInVersion7,
   addedInVersion10,
 } from '../parse/features.ts';
+import { commandTextIn } from '../parse/command-text.ts';
 import { refuseManagedPolicy } from '../parse/policy.ts';
 import { isRecord, refuse, timestamp } from '../parse/fields.ts';
 import { HistoryReadError } from '../past/cold-store.ts';
@@ -90,9 +91,14 @@ const REASON_LENGTH_MAX = 512;
 
 /**
  * Applies a command. Throws only a HistoryReadError: a malformed command gets an answer too. `rules`: the version of the rules for an
- * envelope that contains none.
+ * envelope that contains none. `text`: what `json` was parsed from.
  */
-export function applyEnvelope(tables: Tables, json: unknown, rules: number | undefined): ApplyOutcome {
+export function applyEnvelope(
+  tables: Tables,
+  json: unknown,
+  rules: number | undefined,
+  text?: string,
+): ApplyOutcome {
   if (tables.failure !== undefined) throw tables.failure;
   tables.past.command += 1;
   let request: Request | undefined;
@@ -105,7 +111,12 @@ export function applyEnvelope(tables: Tables, json: unknown, rules: number | und
     if (json['rules'] === undefined && rules === undefined && parsed !== undefined)
       tables.rules = rulesFor(parsed);
     hasNoOverlays = raiseLevel(tables);
-    const asked = requestOf(json, parsed);
+    const isPlain = text !== undefined && parsed?.type === 'AppendEntry' && parsed.rollout === undefined;
+    const known = isPlain ? commandTextIn(text, json, parsed) : undefined;
+    // The entry is the only object in such a command.
+    if (isPlain && known !== undefined)
+      tables.entries.expect(parsed.entry, known.slice(known.indexOf('{', 1), known.lastIndexOf('},') + 1));
+    const asked = requestOf(json, parsed, known);
     const first = asked === undefined ? undefined : findRequest(tables, asked, parsed);
     if (asked !== undefined && first !== undefined) {
       checkRepeat(asked, first);
@@ -137,13 +148,13 @@ function nameAuthor({ names }: Tables, command: JournalCommand, name: string): v
 
 /** Applies the bytes of `encodeCommand`. Without a version of the rules in them, they are from version 0. */
 export function applyEncoded(tables: Tables, bytes: Uint8Array): ApplyOutcome {
-  let json: unknown;
+  let read: ReturnType<typeof readCommand>;
   try {
-    json = readCommand(bytes);
+    read = readCommand(bytes);
   } catch (error) {
     return { result: validationError(error), changes: NO_CHANGES, repeated: false };
   }
-  return applyEnvelope(tables, json, 0);
+  return applyEnvelope(tables, read.json, 0, read.text);
 }
 
 /** Older members refuse a command that changes several nodes. So its version must be newer. */
@@ -154,9 +165,8 @@ function commandOf(json: unknown, rules: number): JournalCommand {
   if (rules < RULES_FOR_LONG_HISTORIES) refuseLongLists(command, rules);
   if (rules < RULES_FOR_SEVERAL_NODES && isForSeveralNodes(command))
     refuse('rules', `at least ${String(RULES_FOR_SEVERAL_NODES)} for a change of several nodes`, rules);
-  const other = addedInVersion3(command);
-  if (rules < RULES_FOR_SEVERAL_NODES && other !== undefined)
-    refuse('rules', `at least ${String(RULES_FOR_SEVERAL_NODES)} to ${other}`, rules);
+  const other = rules < RULES_FOR_SEVERAL_NODES ? addedInVersion3(command) : undefined;
+  if (other !== undefined) refuse('rules', `at least ${String(RULES_FOR_SEVERAL_NODES)} to ${other}`, rules);
   const newer = rules < RULES_FOR_SITES ? addedInVersion5(command) : undefined;
   if (newer !== undefined) refuse('rules', `at least ${String(RULES_FOR_SITES)} to ${newer}`, rules);
   if (rules < RULES_FOR_LARGE_SITES && command.type === 'EnrollNode' && command.proof !== undefined)

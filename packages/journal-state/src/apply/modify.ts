@@ -32,7 +32,7 @@ export function wholeEntry(tables: Tables, entry: NewConfigEntry): NewConfigEntr
   let filled: { -readonly [Kind in DeltaKind]: readonly DeltaItem[] } | undefined;
   for (const kind of DELTA_KINDS) {
     const items = state_delta[kind];
-    if (items.every((item) => isWhole(kind, item))) continue;
+    if (items.length === 0 || items.every((item) => isWhole(kind, item))) continue;
     const scopes = scopesIn(scope).map((one) => ({ scope: one, layers: layersOf(tables, one) }));
     const whole = items.map((item, at) => {
       if (isWhole(kind, item)) return item;

@@ -14,15 +14,19 @@ import { RULES_WITH_LEVELS } from '../parse/rules.ts';
 
 /**
  * Returns the request ID of an envelope with the data that identifies a repeat, or undefined if it has none. `command`
- * is missing for commands of old logs, whose IDs belong to no caller.
+ * is missing for commands of old logs, whose IDs belong to no caller. `json`: its canonical JSON, if that is known.
  */
-export function requestOf(envelope: JsonRecord, command: JournalCommand | undefined): Request | undefined {
+export function requestOf(
+  envelope: JsonRecord,
+  command: JournalCommand | undefined,
+  json?: string,
+): Request | undefined {
   const request_id = parseRequestId(envelope['request_id']);
   if (request_id === undefined) return undefined;
   if (command === undefined) return { caller: '', command: undefined, request_id };
   const author = authorOf(command);
   const caller = parseCaller(envelope['caller']) ?? (author === undefined ? '' : payerOf(author));
-  return { caller, command: recordDigest(canonicalJson(command)), request_id };
+  return { caller, command: recordDigest(json ?? canonicalJson(command)), request_id };
 }
 
 /** Returns the first request with this ID, or undefined if the command is no repeat. */

@@ -31,7 +31,7 @@ export function withStoredSpellings(tables: Tables, entry: NewConfigEntry): NewC
   let delta: StateDelta = state_delta;
   for (const kind of DELTA_KINDS) {
     const items = state_delta[kind];
-    if (!items.some(({ key }) => keys.otherSpellings(kind, key).length > 0)) continue;
+    if (items.length === 0 || !items.some(({ key }) => keys.otherSpellings(kind, key).length > 0)) continue;
     delta = { ...delta, [kind]: respelled(tables, entry, kind, items) };
   }
   return delta === state_delta ? entry : { ...entry, state_delta: delta };

@@ -72,6 +72,7 @@ export class EntryLog {
 
   readonly #changeBytesMax: () => number;
   #foldsLists = false;
+  #expected: { readonly entry: NewConfigEntry; readonly json: string } | undefined;
 
   /** `changeBytesMax`: returns the present limit for an entry with a `change`. */
   constructor(
@@ -107,6 +108,11 @@ export class EntryLog {
     this.#foldsLists = true;
   }
 
+  /** Lets the next `append` reuse this JSON, if it gets the same entry in its normal form. @internal */
+  expect(entry: NewConfigEntry, json: string): void {
+    this.#expected = { entry, json };
+  }
+
   /** Appends an entry in its normal form. @throws JournalStateError `tooLarge`. Then nothing is appended */
   append(
     entry: NewConfigEntry,
@@ -117,8 +123,14 @@ export class EntryLog {
     _text?: unknown,
   ): ConfigEntry {
     const sequence = entrySeq(this.length);
-    const unhashed = unhashedEntry({ ...entry, ...extras, sequence, timestamp });
-    const json = JSON.stringify(unhashed);
+    const unhashed = unhashedEntry(
+      extras === undefined ? entry : { ...entry, ...extras },
+      sequence,
+      timestamp,
+    );
+    const known = extras === undefined && this.#expected?.entry === entry ? this.#expected.json : undefined;
+    this.#expected = undefined;
+    const json = known === undefined ? JSON.stringify(unhashed) : withPosition(known, sequence, timestamp);
     const next = `,"${fieldAfterHash(unhashed)}":`;
     const stored = this.#foldsLists ? foldLists(json) : json;
     const isFolded = stored.length < json.length;
@@ -269,6 +281,12 @@ export class EntryLog {
     this.changes.restore(changes);
     types.forEach((state, type) => this.#byType[type]?.restore(state));
   }
+}
+
+/** Adds two fields to the JSON of a new entry. A quote inside a string is always escaped, so the searches find only fields. */
+function withPosition(json: string, sequence: EntrySeq, timestamp: Timestamp): string {
+  const [delta, ttl] = [json.indexOf(',"state_delta":'), json.lastIndexOf(',"ttl_seconds":')];
+  return `${json.slice(0, delta)},"sequence":${String(sequence)}${json.slice(delta, ttl)},"timestamp":"${timestamp}"${json.slice(ttl)}`;
 }
 
 /** Changes the object itself, because a copy of each of a million entries would take most of the time. */

@@ -26,6 +26,7 @@ function normalPath(path: string): string {
 
 /** sysctl(8): the first separator decides which character separates, and the other one is part of a name. */
 function canonicalSysctl(key: string): string {
+  if (!key.includes('/')) return key;
   const separator = /[./]/.exec(key)?.[0];
   if (separator !== '/') return key;
   return key.replace(/[./]/g, (found) => (found === '/' ? '.' : '/'));

@@ -381,9 +381,10 @@ export function encodeCommand(envelope: CommandEnvelope): Uint8Array {
 }
 
 /** Decodes the JSON of `encodeCommand` without checking it. @throws JournalStateError `malformed` if it is not JSON */
-export function readCommand(bytes: Uint8Array): unknown {
+export function readCommand(bytes: Uint8Array): { readonly json: unknown; readonly text: string } {
   try {
-    return JSON.parse(unfoldLists(decodeUtf8(bytes)));
+    const text = unfoldLists(decodeUtf8(bytes));
+    return { json: JSON.parse(text), text };
   } catch (cause) {
     throw new JournalStateError('malformed', 'command: must be JSON in UTF-8', { cause });
   }
@@ -391,6 +392,6 @@ export function readCommand(bytes: Uint8Array): unknown {
 
 /** Decodes and checks the bytes of `encodeCommand`. @throws JournalStateError like `parseEnvelope` */
 export function decodeCommand(bytes: Uint8Array): CommandEnvelope {
-  const command = parseEnvelope(readCommand(bytes));
+  const command = parseEnvelope(readCommand(bytes).json);
   return { ...command, rules: command.rules ?? 0 };
 }

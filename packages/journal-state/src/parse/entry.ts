@@ -136,10 +136,16 @@ const AFTER_HASH = NAMES.slice(NAMES.indexOf('hash') + 1);
 export type UnhashedEntry = Omit<ConfigEntry, 'hash'> & { hash?: string | undefined };
 
 /** Returns the entry with its fields in canonical order. */
-export function unhashedEntry(fields: Omit<ConfigEntry, 'hash'>): UnhashedEntry {
+export function unhashedEntry(
+  fields: Omit<ConfigEntry, 'hash' | 'sequence' | 'timestamp'>,
+  sequence: number,
+  timestamp: string,
+): UnhashedEntry {
   const entry: Record<string, unknown> = {};
   for (const name of NAMES) {
     if (name === 'hash') entry[name] = undefined;
+    else if (name === 'sequence') entry[name] = sequence;
+    else if (name === 'timestamp') entry[name] = timestamp;
     else if (fields[name] !== undefined) entry[name] = fields[name];
   }
   return entry as unknown as UnhashedEntry;

@@ -127,9 +127,13 @@ const CANONICAL_TIMESTAMP_LENGTH = 24;
 
 /** Parses a time in RFC 3339, and returns it in UTC with milliseconds. */
 export function timestamp(value: unknown, path: string): Timestamp {
+  if (value === lastTimestamp) return lastTimestamp;
   const text = typeof value === 'string' ? value : '';
   const ms = timestampToMs(text);
   if (ms === undefined) refuse(path, 'a time such as 2026-11-24T08:00:00.000Z', value);
   const isCanonical = text.length === CANONICAL_TIMESTAMP_LENGTH && text[10] === 'T' && text.endsWith('Z');
-  return isCanonical ? text : msToTimestamp(ms);
+  return (lastTimestamp = isCanonical ? text : msToTimestamp(ms));
 }
+
+/** The commands of a batch mostly have the same time. */
+let lastTimestamp: Timestamp = '1970-01-01T00:00:00.000Z';

@@ -25,6 +25,7 @@ const FOLDED = /\{"host_list":"([^"]*)"\}/g;
 
 /** Returns the stored form of a JSON object without white space. It is the same text if nothing can be folded. */
 export function foldLists(json: string): string {
+  if (!json.includes('["')) return json;
   const folded = json.replace(ARRAY, (array, field: string, inner: string) => {
     const names = inner.split('","');
     if (names.length < FOLDED_NODES_MIN || names.length > SIZE_LIMITS.listedNodes) return array;

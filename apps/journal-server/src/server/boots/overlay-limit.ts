@@ -50,7 +50,11 @@ export class OverlayLimit {
    * does not fit.
    */
   check(command: JournalCommand): Promise<void> | undefined {
-    const checks = entriesOf(this.#journal(), command).flatMap((entry) => this.#checkEntry(entry) ?? []);
+    if (command.type !== 'CommitChange') {
+      const entry = entryOf(this.#journal(), command);
+      return entry && this.#checkEntry(entry);
+    }
+    const checks = entriesOf(command).flatMap((entry) => this.#checkEntry(entry) ?? []);
     return checks.length === 0 ? undefined : Promise.all(checks).then(() => undefined);
   }
 
@@ -125,9 +129,8 @@ function roughSize(delta: StateDelta | null): number {
 const effectOf = (journal: JournalState, entry: NewConfigEntry, scope: Scope): StateDelta | undefined =>
   journal.check({ type: 'AppendEntry', entry }) === undefined ? changeBy(journal, entry, scope) : undefined;
 
-/** Returns the commit of a command, or one commit per scope of a change. Nodes and groups are not a part of any overlay. */
-function entriesOf(journal: JournalState, command: JournalCommand): readonly NewConfigEntry[] {
-  if (command.type !== 'CommitChange') return [entryOf(journal, command) ?? []].flat();
+/** Returns one commit per scope of a change. Nodes and groups are not a part of any overlay. */
+function entriesOf(command: Extract<JournalCommand, { type: 'CommitChange' }>): readonly NewConfigEntry[] {
   const rest = {
     author: command.author,
     emergency_reason: null,

@@ -161,7 +161,7 @@ export class HistoryIndex {
       let next = Math.max(index.start, index.end);
       while (segments.length < SEGMENTS_PER_WRITE && next >= sealed().start && next < sealed().end) {
         const { first, bytes, ends } = sealed().segmentAt(next);
-        segments.push({ first, bytes, ends });
+        segments.push({ first, bytes: new Uint8Array(bytes), ends });
         next += ends.length;
         await nextTurn();
       }

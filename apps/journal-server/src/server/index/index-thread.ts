@@ -26,12 +26,14 @@ export class IndexThread {
     this.#worker.on('exit', () => fail(new Error('the thread of the index has ended')));
   }
 
-  /** Resolves with what the index covers afterward. If it rejects, the thread has ended. */
+  /** Resolves with what the index covers afterward. If it rejects, the thread has ended. The bytes of segments move to it. */
   ask(request: IndexRequest): Promise<Coverage | undefined> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
     return new Promise((resolve, reject) => {
       this.#waiting = { resolve, reject };
-      this.#worker.postMessage(request);
+      const moved =
+        request.type === 'add' ? request.segments.map(({ bytes }) => bytes.buffer as ArrayBuffer) : [];
+      this.#worker.postMessage(request, moved);
     });
   }
 

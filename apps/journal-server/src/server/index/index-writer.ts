@@ -25,6 +25,11 @@ const MODULUS = 1_000_003;
 const SUM_OF_TERMS = `SELECT total((term + 31 * position + 961 * block) % ${String(MODULUS)} + 1) FROM terms`;
 const SUM_OF_SEGMENTS = `SELECT total(checksum - (start + stop + block + earliest + latest) % ${String(MODULUS)}) FROM segments`;
 
+/** A segment has far fewer records than these bits can count. */
+const OFFSET_BITS = 20;
+const INSERT_ROWS = `INSERT OR IGNORE INTO terms
+  SELECT ?, value >> ${String(OFFSET_BITS)}, ? + (value & ${String(2 ** OFFSET_BITS - 1)}) FROM json_each(?)`;
+
 export class IndexWriter {
   readonly #log: LogName;
   readonly #path: string;
@@ -72,14 +77,12 @@ export class IndexWriter {
   }
 
   #add({ first, bytes, ends }: FullSegment): void {
-    const insert = this.#database.prepare('INSERT OR IGNORE INTO terms VALUES (?, ?, ?)');
     const text = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
     const [block, stop] = [blockOf(first), first + ends.length];
     let [earliest, latest, hash, checksum] = [Infinity, -Infinity, '', 0];
+    const positions = new Map<string, number[]>();
     const file = (name: string, position: number): void => {
-      const term = numberOf(name);
-      if (insert.run(block, term, position).changes === 1)
-        checksum += ((term + 31 * position + 961 * block) % MODULUS) + 1;
+      if (positions.get(name)?.push(position) === undefined) positions.set(name, [position]);
     };
     const shared = new Set<string>();
     ends.forEach((end, at) => {
@@ -91,6 +94,15 @@ export class IndexWriter {
       ({ hash } = record as { readonly hash: string });
     });
     for (const term of shared) file(term, first);
+    // One number per row and one statement for all, because a call of SQLite costs more than a row.
+    const rows = new Set<number>();
+    for (const [name, all] of positions) {
+      const term = numberOf(name);
+      for (const position of all)
+        if (rows.size < rows.add(term * 2 ** OFFSET_BITS + (position - first)).size)
+          checksum += ((term + 31 * position + 961 * block) % MODULUS) + 1;
+    }
+    this.#database.prepare(INSERT_ROWS).run(block, first, JSON.stringify([...rows]));
     checksum += (first + stop + block + earliest + latest) % MODULUS;
     this.#database
       .prepare('INSERT INTO segments VALUES (?, ?, ?, ?, ?, ?, ?)')

@@ -8,6 +8,7 @@ import { crc32 } from 'node:zlib';
 import type {
   AdminOperation,
   ConfigEntry,
+  DeltaKind,
   EntryScope,
   EntrySearch,
   OperationSearch,
@@ -58,11 +59,9 @@ export function termsOfOperation(operation: AdminOperation): Terms {
 
 export function termsOfEntry(entry: ConfigEntry): Terms {
   const { assignment, change, decision, group, rollout } = entry;
-  const kinds = [entry, ...(change?.values ?? [])].flatMap(({ state_delta }) =>
-    Object.entries(state_delta ?? {}).flatMap(([kind, items]: [string, readonly unknown[]]) =>
-      items.length === 0 ? [] : `kind ${kind}`,
-    ),
-  );
+  const kinds: string[] = [];
+  for (const { state_delta } of [entry, ...(change?.values ?? [])])
+    for (const kind in state_delta) if (state_delta[kind as DeltaKind].length > 0) kinds.push(`kind ${kind}`);
   const isWide = (assignment ?? change ?? decision ?? group ?? rollout) !== undefined;
   return {
     ofRecord: [isWide ? WIDE : placeTerm(entry.scope), ...kinds],

@@ -144,12 +144,11 @@ export class JournalWriter {
   }
 
   #envelopeOf(command: JournalCommand, requestId: string | undefined, caller?: string): CommandEnvelope {
-    return {
-      ...(caller === undefined || requestId === undefined ? {} : { caller }),
-      command,
-      ...(requestId === undefined ? {} : { request_id: requestId }),
-      time: this.#now(),
-    };
+    const time = this.#now();
+    if (requestId === undefined) return { command, time };
+    return caller === undefined
+      ? { command, request_id: requestId, time }
+      : { caller, command, request_id: requestId, time };
   }
 
   #proposeIfValid(envelope: CommandEnvelope, encoded: Uint8Array): ReturnType<Proposer['propose']> {

@@ -79,14 +79,11 @@ export function createWrites(options: PartsOptions, metrics: ServerMetrics): Wri
       },
     },
     (envelope) => {
-      const { command, rules = 0, ...rest } = group.level.writable(envelope, group.whoLeads());
+      const writable = group.level.writable(envelope, group.whoLeads());
+      const { command, rules = 0 } = writable;
       // An older leader would record a repeated request differently, and refuse it.
-      return encodeCommand({
-        ...rest,
-        ...(rules < RULES_FOR_LONG_HISTORIES ? {} : newName(command)),
-        rules,
-        command: rules < RULES_FOR_LONG_HISTORIES ? command : withoutPasswords(command),
-      });
+      if (rules < RULES_FOR_LONG_HISTORIES) return encodeCommand({ ...writable, rules });
+      return encodeCommand({ ...writable, command: withoutPasswords(command), ...newName(command) });
     },
     () => clock.timestamp(),
     { log, tracing },
