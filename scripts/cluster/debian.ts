@@ -31,10 +31,10 @@ export function installPackages(packages: readonly string[]): void {
   command('apt-get', ['install', '--yes', '-qq', '--no-install-recommends', ...packages], { env });
 }
 
-/** Returns the folder with the guide's Debian and two more packages, before it gets pact-node. */
+/** Returns the folder with the guide's Debian and some more packages, before it gets pact-node. */
 export function baseImage(): string {
   return cachedImage(
-    guideBlock(BASE_IMAGE).replace('--include=', '--include=nftables,ca-certificates,rsync,'),
+    guideBlock(BASE_IMAGE).replace('--include=', '--include=nftables,ca-certificates,rsync,zsh,tcsh,'),
   );
 }
 

@@ -7,7 +7,7 @@ import { eventually } from './processes.ts';
 
 const NODE = 'cpu003';
 const LIMITS = '/etc/security/limits.d/90-hpc.conf';
-const CALLERS = 'etc/bash.bashrc etc/pam.d/sudo etc/pam.d/sudo-i';
+const CALLERS = 'etc/bash.bashrc etc/zsh/zshenv etc/csh.cshrc etc/pam.d/sudo etc/pam.d/sudo-i';
 
 /** Returns an ssh command that offers only this key. */
 const sshWith = (key: string, account = 'root'): string =>
@@ -93,6 +93,55 @@ EOF
         /^.* cpu\[001-003\] .*exit 1 on cpu002.*$/u,
       ),
     );
+  },
+
+  async 'sessions: bash, zsh and tcsh record commands, signals and hangups, and behave as without recording'(
+    cluster,
+  ) {
+    const { admin } = cluster;
+    const shells = ['bash', 'zsh', 'tcsh'];
+    await admin.on(
+      NODE,
+      `for shell in ${shells.join(' ')} dash; do useradd -m -s /bin/$shell -p '*' -G staff $shell; cp /etc/ssh/authorized_keys/{dave,$shell}; done
+      echo 'exec setsid false' >/tmp/detach`,
+    );
+    const ssh = `${sshWith('alice', '$shell')} -q -S shell-$shell`;
+    const behavior = String.raw`exec 2>&1; for shell in ${shells.join(' ')}; do
+      ${ssh} -fNM >/dev/null 2>&1
+      for command in 'exit 143' 'kill -KILL $$' "exec sh -c 'kill -INT \$\$'" 'exec sh /tmp/detach' missing \
+        'echo $0 $# $SHLVL; env | grep -v -e ^SSH_ -e ^XDG_SESSION | sort; ls /proc/self/fd; grep "^Sig[IB]" /proc/self/status' \
+        $'echo "a  \xff é" \\! \'*\' b\\\nc\nsha256sum /proc/$$/cmdline | cut -c-64'; do
+        ${ssh} -n "$command" || echo "$command: $?"
+      done
+      ${ssh} -n "echo $(printf '%0100000d' 0) | wc -c"
+      ${ssh} -ntt 'echo terminal >/dev/tty; grep ^SigIgn /proc/self/status; ps -o pid=,sid=,tpgid= $$ | xargs -n 1 | uniq | wc -l'
+      echo input | ${ssh} cat
+      for copy in scp 'scp -O'; do $copy -F .ssh/plain -o ControlPath=shell-$shell /bin/sh $shell@${NODE}:copy; done
+      ${ssh} -n sha256sum copy; ${ssh} -O exit
+      ${sshWith('backup', '$shell')} -n anything
+    done`;
+    const recorded = await admin.run(behavior);
+    assert.match(recorded, /^exit 143: 143\nkill -KILL \$\$: 255$/mu);
+    await admin.run(`${sshWith('alice', 'dash')} -n true; for shell in ${shells.join(' ')}; do
+      read -r < <(exec ${ssh} -ntt 'exec sh -c "echo; exec sleep 1d"'); kill $!
+    done`);
+    await awaitTimeline(
+      cluster,
+      /Gap .* ssh commands of dash are not recorded/u,
+      ...shells.flatMap((shell) =>
+        ['exit 143 .*exit 143', 'kill -KILL .*exit 137', 'sleep 1d.*exit 129', 'forced instead of'].map(
+          (text) => new RegExp(` ${shell} .*${text}`, 'u'),
+        ),
+      ),
+    );
+    await admin.on(NODE, 'chmod -x /usr/bin/perl');
+    await admin.run(`for shell in ${shells.join(' ')}; do ${ssh} -n exit 9 || test $? = 9; done`);
+    await admin.on(NODE, 'chmod +x /usr/bin/perl');
+    const text = await awaitTimeline(cluster, / bash .*\(exit 9\)[^]* zsh .*exit 9[^]* tcsh .*exit 9/u);
+    assert.doesNotMatch(text, /commands of (?:bash|zsh|tcsh)/u);
+    await setRecording(cluster, []);
+    assert.equal(recorded, await admin.run(behavior));
+    await setRecording(cluster, ['staff']);
   },
 
   async 'sessions: with all members down and pact-node killed twice, 1,000 commands arrive once'(cluster) {

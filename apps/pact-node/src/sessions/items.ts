@@ -16,22 +16,17 @@ import { unless, type ItemKind, type Scene } from '../kinds/kind.ts';
 import { replacePath } from '../kinds/paths/places.ts';
 import type { NodeRecords } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
+import { CALLER_LINES, startupFilesOf } from './callers.ts';
 import { SCRIPT_PATH, scriptFor } from './script.ts';
 
 const NAME = 'services pact-node.service: recording';
-const SHELL_FILES = ['/etc/bash.bashrc', '/etc/bashrc'];
-const SUDO_FILES = ['/etc/pam.d/sudo', '/etc/pam.d/sudo-i'];
-/** Both lines do no harm without the script. */
-const SHELL_LINE = `if [ -n "\${BASH_EXECUTION_STRING-}" ] && [ -r ${SCRIPT_PATH} ]; then . ${SCRIPT_PATH} ssh; fi\n`;
-const SUDO_LINE = `-session [default=ignore] pam_exec.so quiet seteuid /bin/bash -p ${SCRIPT_PATH} sudo\n`;
 
-const lineFor = (path: string): string => (SHELL_FILES.includes(path) ? SHELL_LINE : SUDO_LINE);
 const bytesOf = ({ root }: Host, path: string): string | undefined =>
   ifReadable(() => readFileSync(root + path, 'latin1'));
 
 /** The line comes first, before any `return` or jump. On RHEL, `sudo-i` includes `sudo`, and needs none. */
 function edited(path: string, text: string, isWanted: boolean): string {
-  const line = lineFor(path);
+  const line = CALLER_LINES.get(path) ?? '';
   if (!isWanted || /^session\s+include\s+sudo\s*$/mu.test(text)) return text.replaceAll(line, '');
   return `\n${text}`.includes(`\n${line}`) ? text : line + text;
 }
@@ -76,9 +71,11 @@ function missingOn({ hasSystemd }: Host): readonly string[] {
   const needs = {
     journald: hasSystemd && !/^Storage=none/mu.test(withDropIns('/etc/systemd/journald.conf')),
     '/usr/bin/logger': existsSync('/usr/bin/logger'),
-    'bash as the shell of root': shell.endsWith('/bash'),
+    'bash, zsh or tcsh as the shell of root': startupFilesOf(shell).length > 0,
     'a bashrc in /etc that root reads':
-      existsSync('/etc/bash.bashrc') || readText(`${home}/.bashrc`)?.includes('/etc/bashrc') === true,
+      !shell.endsWith('/bash') ||
+      existsSync('/etc/bash.bashrc') ||
+      readText(`${home}/.bashrc`)?.includes('/etc/bashrc') === true,
     'the LogLevel INFO of sshd': !/^\s*LogLevel[\s=]+(?:quiet|fatal|error)/imu.test(
       withDropIns('/etc/ssh/sshd_config'),
     ),
@@ -112,7 +109,7 @@ function sparingLine({ line, args: [, , , , , json = ''] }: BundleItem): BundleI
 /** Adds these items to the bundle if its policy records sessions. A declared content of one of the files gets the line too. */
 export function withRecording(host: Host, bundle: Bundle, { originals }: NodeRecords): Bundle {
   const { recordedGroups } = bundle.header;
-  const paths = [...SHELL_FILES, ...SUDO_FILES];
+  const paths = [...CALLER_LINES.keys()];
   if (recordedGroups === undefined) {
     // The undo of a declaration can bring back a file with the line.
     const left = paths.filter(

@@ -2,6 +2,7 @@
 import { hash } from 'node:crypto';
 import type { Bundle } from '../bundle/bundle.ts';
 import { runProgram } from '../system/programs.ts';
+import { recordsCommands } from './callers.ts';
 
 const KEY = /^(?!\s*#)(?:.*?\s)??(?:ssh|ecdsa|sk)-\S+\s+(AAAA[\w+/=]+)(.*)/u;
 const CACHE_SECONDS = 10;
@@ -70,7 +71,7 @@ export class People {
   async silentShellOf(account: string): Promise<string | undefined> {
     if (account === 'root') return undefined;
     const shell = (await runProgram('getent', ['passwd', '--', account])).stdout.trim().split(':')[6];
-    return shell?.endsWith('/bash') === false ? shell : undefined;
+    return shell === undefined || recordsCommands(shell) ? undefined : shell || '/bin/sh';
   }
 
   /** `proof` is what sshd logs about the key. Other users than root can trust their own authority, so their account stays visible. */

@@ -1,27 +1,35 @@
 /**
- * The script that writes commands to journald. sshd logs neither a command nor its exit status, and a ForceCommand would
+ * The script that writes commands to journald. sshd gives a command neither to its log nor to sshrc, and a ForceCommand would
  * override the forced commands of keys. The log of sudo has its caller's user ID, so anyone could forge it.
  */
 import { existsSync } from 'node:fs';
 import { runProgram } from '../system/programs.ts';
+import { parentProgram } from './parent.ts';
 
 export const SCRIPT_PATH = '/etc/pact/record-session';
 export const IDENTIFIER = 'pact-session';
 /** Separates the arguments of sudo. */
 export const ARGUMENT_END = '\u001F';
+const FORCED = `\${SSH_ORIGINAL_COMMAND+ # forced instead of: $SSH_ORIGINAL_COMMAND}`;
 
 /**
  * A note is the field `PACT_NOTE=KIND PID CLIENT VALUE BYTES TEXT.`, with at most 4 KiB. It has no `MESSAGE`, so syslog does not get it.
  *
  * sshd's own shell is the leader of a session. It becomes a small parent, whose arguments `pkill -f` does not match. The child
  * starts as the shell would have. With `hidepid`, a user cannot read the name of sshd.
- * Only a command that needs its own process group gets one, because sshd sends a client's signals to the group of the parent.
+ * zsh and tcsh evaluate what the script prints. Without Perl, sh is the parent, and only for bash.
+ * Then only a command that needs its own process group gets one, because sshd sends a client's signals to the group of the parent.
  */
 export const scriptFor = (
   groups: readonly string[],
 ): string => `# Written by pact-node, because the policy has record_sessions.
 # sh runs only this block. The rest is for bash.
 if [ "$1" = run ]; then
+  if [ $# -gt 2 ]; then
+    PACT_COMMAND=$(shift 2; printf %s "$@" | /usr/bin/base64 -d) || exit 254
+    export PACT_COMMAND="\${PACT_COMMAND%.}"
+  fi
+  [ -x /usr/bin/perl ] && SHLVL=0 PERL_BADLANG=0 exec /usr/bin/perl -C0 -ftX -x ${SCRIPT_PATH} "$2" "\${2##*/}"
   set -- "$2" "$PACT_COMMAND"
   unset PACT_COMMAND
   exec 3>&2 2>/dev/null
@@ -32,6 +40,10 @@ if [ "$1" = run ]; then
   printf 'SYSLOG_IDENTIFIER=${IDENTIFIER}\\nPACT_NOTE=exit %s 0 %s 0 .\\n' $$ $status | /usr/bin/logger --journald
   exit $status
 fi
+
+: '
+${parentProgram(IDENTIFIER)}
+'
 
 pact_note() {
   local LC_ALL=C text client
@@ -44,9 +56,9 @@ pact_note() {
 
 pact_is_recorded() {
   local IFS=' ' stat parent=sshd group
-  read -ra stat </proc/$$/stat
-  read -r parent </proc/$PPID/comm
-  [[ $0 == bash && \${stat[5]} == "$$" && $parent == sshd* ]] || return
+  read -ra stat <"/proc/$1/stat"
+  read -r parent <"/proc/\${stat[3]}/comm"
+  [[ \${stat[5]} == "$1" && $parent == sshd* ]] || return
   [[ $EUID == 0 ]] && return
   while read -rd '' group; do
     case $group in ${groups.map((group) => `'${group}'`).join(' | ')}) return 0 ;; esac
@@ -66,9 +78,21 @@ case \${1-} in
     exit 0
     ;;
   note) pact_note "$2" 0 "$3" "$4" ;;
+  zsh | tcsh)
+    pact_is_recorded "$2" && mapfile -d '' words <"/proc/$2/cmdline" || exit 0
+    # Only a command has these arguments. On a terminal, tcsh overwrites its own name.
+    [[ \${#words[@]} == 3 && /proc/$2/exe -ef $SHELL && \${words[1]} == -c ]] || exit 0
+    pact_note command "$2" 0 "\${words[2]}${FORCED}"
+    # The parent in sh is only for bash.
+    [[ -x /usr/bin/perl ]] || exit 0
+    run='exec /bin/sh ${SCRIPT_PATH} run "$SHELL"'
+    [[ $1 == zsh ]] && echo 'export PACT_COMMAND="$ZSH_EXECUTION_STRING";' "$run" && exit 0
+    # tcsh sets $command only after its startup files.
+    encoded=$(printf %s. "\${words[2]}" | /usr/bin/base64 -w 1000) && echo "$run" $encoded
+    ;;
   ssh)
-    if pact_is_recorded; then
-      pact_note command $$ 0 "$BASH_EXECUTION_STRING\${SSH_ORIGINAL_COMMAND+ # forced instead of: $SSH_ORIGINAL_COMMAND}"
+    if [[ $0 == bash ]] && pact_is_recorded $$; then
+      pact_note command $$ 0 "$BASH_EXECUTION_STRING${FORCED}"
       shopt -s execfail
       PACT_COMMAND=$BASH_EXECUTION_STRING exec /bin/sh ${SCRIPT_PATH} run "$BASH"
     fi

@@ -183,7 +183,7 @@ export class Tracker {
       this.#add({
         type: 'gap',
         at: timeOf(timeMs),
-        detail: `ssh commands of ${account} are not recorded: its shell is ${shell}, not bash`,
+        detail: `ssh commands of ${account} are not recorded: its shell ${shell} does not call the recording`,
       });
     return true;
   }

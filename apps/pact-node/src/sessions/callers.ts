@@ -1,0 +1,44 @@
+/** The files that call the script, each with its line. No line does harm without the script, or with an older one. */
+import { realpathSync } from 'node:fs';
+import { basename } from 'node:path';
+import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
+import { SCRIPT_PATH } from './script.ts';
+
+const CALL = `/bin/bash -p ${SCRIPT_PATH}`;
+
+/** Debian's path comes before RHEL's. dash and ksh read no file before a command. */
+const CALLERS = [
+  {
+    program: 'bash',
+    paths: ['/etc/bash.bashrc', '/etc/bashrc'],
+    line: `if [ -n "\${BASH_EXECUTION_STRING-}" ] && [ -r ${SCRIPT_PATH} ]; then . ${SCRIPT_PATH} ssh; fi`,
+  },
+  {
+    program: 'zsh',
+    paths: ['/etc/zsh/zshenv', '/etc/zshenv'],
+    line: `if [[ -n \${ZSH_EXECUTION_STRING-} && -n \${SSH_CLIENT-} && -r ${SCRIPT_PATH} ]]; then eval "$(LC_ALL=C ${CALL} zsh $$)"; fi`,
+  },
+  {
+    program: 'tcsh',
+    paths: ['/etc/csh.cshrc'],
+    line: `if ($?shlvl && ! $?loginsh && $?SSH_CLIENT && -r ${SCRIPT_PATH}) eval 'if ($shlvl == 1) eval "\`/usr/bin/env LC_ALL=C ${CALL} tcsh $$\`"'`,
+  },
+  {
+    program: 'sudo',
+    paths: ['/etc/pam.d/sudo', '/etc/pam.d/sudo-i'],
+    line: `-session [default=ignore] pam_exec.so quiet seteuid ${CALL} sudo`,
+  },
+] as const;
+
+export const CALLER_LINES: ReadonlyMap<string, string> = new Map(
+  CALLERS.flatMap(({ paths, line }) => paths.map((path) => [path, `${line}\n`] as const)),
+);
+
+/** Returns the files of which this login shell reads one before a command. `csh` can be a link to tcsh. */
+export function startupFilesOf(shell: string): readonly string[] {
+  const name = basename(shell.endsWith('/csh') ? (ifReadable(() => realpathSync(shell)) ?? '') : shell);
+  return CALLERS.find(({ program }) => program === name)?.paths ?? [];
+}
+
+export const recordsCommands = (shell: string): boolean =>
+  startupFilesOf(shell).some((path) => readText(path)?.includes(SCRIPT_PATH) === true);
