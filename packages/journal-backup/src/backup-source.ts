@@ -11,7 +11,7 @@ import { checkSuccession, noSuchPoint } from './timeline.ts';
 
 /** Throws `damaged` with the name of the object, `noSuchPoint`, or an error of the store. */
 export function backupSource(repository: Repository, plan: RestorePlan): RestoreSource {
-  const { snapshot, target, clusterId } = plan;
+  const { snapshot, target, clusterId, fallback } = plan;
   return {
     clusterId,
     bringForward: async (snapshots, onProgress) => {
@@ -28,6 +28,14 @@ export function backupSource(repository: Repository, plan: RestorePlan): Restore
         advance(share * (plan.readBytes - plan.sizeBytes));
       };
       const replay = await Replay.from(snapshots, stored, snapshot, { onEntries: loaded });
+      const afterGap = async (): Promise<Replay> => {
+        if (fallback === undefined) throw inGap(replay, target);
+        return Replay.from(
+          snapshots,
+          await fetchSnapshot(repository, fallback, snapshots, () => undefined),
+          fallback,
+        );
+      };
       let before: LogBatch | undefined;
       let reached = replay.reached(target);
       const batches = fetchBatches(repository, reached ? [] : plan.batches, clusterId);
@@ -35,14 +43,14 @@ export function backupSource(repository: Repository, plan: RestorePlan): Restore
         const read = await batch;
         const startsRun = checkSuccession(listed.key, read, before);
         // Part of the log was never exported here, and a later snapshot replaces it.
-        if (startsRun && read.firstIndex > replay.index + 1) throw inGap(replay, target);
+        if (startsRun && read.firstIndex > replay.index + 1) return afterGap();
         before = read;
         reached = replay.apply(listed.key, read, target);
         progress.entries = replay.state.entryCount;
         advance(listed.sizeBytes);
         if (reached) break;
       }
-      if (!reached && replay.index < plan.reach.index) throw inGap(replay, target);
+      if (!reached && replay.index < plan.reach.index) return afterGap();
       if (target.kind === 'sequence' && !reached) throw noSuchSequence('the backup', target.sequence, replay);
       return replay;
     },

@@ -23,6 +23,8 @@ export interface RestorePlan {
   /** Number of bytes to read in total. The snapshot counts twice: when it is copied, and when it is loaded. */
   readonly readBytes: number;
   readonly reach: Reach;
+  /** The restore point that ends with the requested entry. It serves if the log before it has a gap. */
+  readonly fallback?: BackupSnapshotRecord | undefined;
 }
 
 /** The end of a backup. */
@@ -53,11 +55,20 @@ export async function planRestore(repository: Repository, target: Target): Promi
         : `there is no sequence ${String(target.sequence)} in the backup: the last one is ${String(reach.entries - 1)}`,
     );
   }
-  const snapshot = await chooseSnapshot(repository, timeline, target);
+  const { snapshot, fallback } = await chooseSnapshot(repository, timeline, target);
   const batches = batchesAfter(timeline, snapshot.index);
   const piecesBytes = piecesOf(snapshot).reduce((sum, piece) => sum + piece.sizeBytes, 0);
   const sizeBytes = piecesBytes + batches.reduce((sum, batch) => sum + batch.sizeBytes, 0);
-  return { clusterId, target, snapshot, batches, sizeBytes, readBytes: sizeBytes + piecesBytes, reach };
+  return {
+    clusterId,
+    target,
+    snapshot,
+    batches,
+    sizeBytes,
+    readBytes: sizeBytes + piecesBytes,
+    reach,
+    fallback,
+  };
 }
 
 /** Rejects with `damaged`, or with an error of the store. */
@@ -83,15 +94,17 @@ async function chooseSnapshot(
   repository: Repository,
   timeline: Timeline,
   target: Target,
-): Promise<BackupSnapshotRecord> {
+): Promise<Pick<RestorePlan, 'snapshot' | 'fallback'>> {
   const { snapshots, identity } = timeline;
   let oldest: BackupSnapshotRecord | undefined;
+  let fallback: BackupSnapshotRecord | undefined;
   for (const { key } of snapshots.toReversed()) {
     const record = await repository.snapshot(key, identity.clusterId);
-    if (isBefore(record, target)) return record;
+    if (isBefore(record, target)) return { snapshot: record, fallback };
+    if (isRightAt(record, target)) fallback = record;
     oldest = record;
   }
-  if (oldest !== undefined && isRightAt(oldest, target)) return oldest;
+  if (fallback !== undefined) return { snapshot: fallback };
   throw tooEarly('the backup', target, oldest);
 }
 

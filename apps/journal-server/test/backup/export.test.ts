@@ -150,6 +150,16 @@ test('if the log was compacted while the store was down, a snapshot replaces the
   }
   const { snapshots } = await readTimeline(new Repository(await openStore(place)));
   const afterGap = await new Repository(await openStore(place)).snapshot(snapshots.at(-1)?.key ?? '');
+  const atPoint = await runHere([
+    'restore',
+    '--json',
+    `--from=${place}`,
+    `--data-dir=${target}-point`,
+    `--to-sequence=${String(afterGap.entries - 1)}`,
+  ]);
+  expect(atPoint.code, atPoint.stderr).toBe(0);
+  expect(JSON.parse(atPoint.stdout)).toMatchObject({ entries: afterGap.entries, digest: afterGap.digest });
+  expect((await runHere(['verify', `${target}-point`])).code).toBe(0);
   const justBefore = new Date(Date.parse(afterGap.clock) - 1).toISOString();
   const timeInGap = await runHere([
     'restore',
