@@ -64,7 +64,13 @@ export async function isUnused(dataDir: string): Promise<boolean> {
 async function readState(dataDir: string, remains: DirectoryRemains): Promise<DirectoryVerification> {
   const { clusterId, nodeId, commitIndex, lastIndex } = remains;
   const { state, index } = await replay(dataDir, remains, commitIndex);
-  const findings = [...checkOverlays(state)];
+  // The state is complete without these snapshots, but the member cannot fall back on them.
+  const spare = remains.findings.flatMap(({ code, message, path }) =>
+    code === 'snapshotIgnored'
+      ? `${message}. No data is lost: check the disk, and delete ${path ?? 'the snapshot'}`
+      : [],
+  );
+  const findings = [...checkOverlays(state), ...spare];
   return {
     findings,
     clusterId: clusterId ?? '',

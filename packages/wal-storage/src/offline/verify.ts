@@ -135,6 +135,8 @@ export async function checkDirectory(fileSystem: FileSystem, layout: Layout): Pr
   const newestSnapshot = catalog.newest?.stored.meta;
   const damagedChunks = await checkColdChunks(fileSystem, layout, catalog, findings);
 
+  await checkOlderChunks(fileSystem, layout, catalog, findings);
+
   const files = await reportOnFiles(fileSystem, layout, bounds, findings);
   const { missing, suspects, first, last } = checkLog(layout, files, bounds, findings);
   const commitHint = typeof hint === 'number' ? hint : 0;
@@ -191,6 +193,23 @@ async function checkColdChunks(
     }
   }
   return damaged;
+}
+
+/** Checks the cold chunks that only older snapshots have. The member starts without them. */
+async function checkOlderChunks(
+  fileSystem: FileSystem,
+  layout: Layout,
+  catalog: SnapshotCatalog,
+  findings: WalFinding[],
+): Promise<void> {
+  const checked = new Set(catalog.newest?.stored.chunks.map(({ sha256 }) => sha256));
+  for (const { path, sections } of catalog.usable.slice(1))
+    for (const chunk of sections.filter(isCold).flatMap((section) => coldChunksOf(layout.chunks, section))) {
+      if (checked.has(chunk.sha256) || (await isColdChunkIntact(fileSystem, chunk))) continue;
+      const message = `${path} cannot be used: its chunk ${chunk.path} is missing or damaged`;
+      findings.push({ severity: 'note', code: 'snapshotIgnored', message, path });
+      break;
+    }
 }
 
 async function requireDirectory<Result>(path: string, read: () => Promise<Result>): Promise<Result> {
