@@ -95,6 +95,22 @@ it('links, directories and absent files end like files', async () => {
   expect([modeOf('/opt/shared'), existsSync(image.at('/var'))]).toEqual([0o2775, false]);
 });
 
+it('a new file or link arrives in the same run in which the last file of its folder goes', async () => {
+  await set('files', '/etc/app/conf.d/old', '--content', 'old');
+  await set('files', '/etc/links/old', '--content', 'old');
+  await applies();
+  for (const path of ['/etc/app/conf.d/old', '/etc/links/old'])
+    await pact('unset', 'files', path, '--vcluster', name);
+  await set('files', '/etc/app/conf.d/new', '--content', 'new');
+  await set('files', '/etc/links/new', '--link', '../app/conf.d/new');
+  await applies();
+  expect(image.read('/etc/links/new')).toBe('new');
+  for (const path of ['/etc/app/conf.d/new', '/etc/links/new'])
+    await pact('unset', 'files', path, '--vcluster', name);
+  await applies();
+  expect(['/etc/app', '/etc/links'].filter((path) => existsSync(image.at(path)))).toEqual([]);
+});
+
 it('no copy of a secret stays on a node that has left its virtual cluster', async () => {
   await set('files', '/etc/munge/munge.key', '--content', 'the key of the old cluster', '--secret');
   await applies();

@@ -63,7 +63,8 @@ interface Folder {
 }
 
 const knownFolders = cached<Scene, Map<string, Folder>>(() => new Map());
-const readyFolders = cached<Scene, Set<string>>(() => new Set());
+const noFolders = () => cached<Scene, Set<string>>(() => new Set());
+let readyFolders = noFolders();
 
 function readFolder(root: string, path: string): Folder {
   if (path === '/') return { missing: [], isOutside: false };
@@ -161,5 +162,6 @@ export function removeEmptyFolders(scene: Scene, below = ''): void {
   for (const folder of [...state.folders].sort().reverse())
     if (folder.startsWith(below) && !declared.has(folder) && !readFolder(host.root, folder).isOutside)
       removeIfEmpty(host.root + folder);
-  readyFolders(scene).clear();
+  // Each observation has its own scene, and the steps that are still to come use these.
+  readyFolders = noFolders();
 }
