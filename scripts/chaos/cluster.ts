@@ -21,6 +21,7 @@ export interface Program {
   readonly bundle: string;
   readonly preload: string;
   readonly tickMs: number;
+  readonly nodeFlags?: readonly string[];
 }
 
 export class Cluster {
@@ -54,10 +55,10 @@ export class Cluster {
 
   start(id: number, isNew = false): void {
     const { hostOf } = this.network;
-    const { bundle, preload, tickMs } = this.#program;
+    const { bundle, preload, tickMs, nodeFlags = [] } = this.#program;
     const args = this.#target.args({
       id,
-      directory: this.#dataOf(id),
+      directory: this.dataOf(id),
       members: this.ids,
       isNew,
       hostOf,
@@ -66,10 +67,14 @@ export class Cluster {
     const logFile = join(this.#folder, `member-${id}.log`);
     appendFileSync(logFile, `started at ${new Date().toISOString()}\n`);
     const log = openSync(logFile, 'a');
-    const child = spawn(process.execPath, ['--v8-pool-size=1', '--require', preload, bundle, ...args], {
-      stdio: ['ignore', log, log, this.#target.usesIpc ? 'ipc' : 'ignore'],
-      env: { ...process.env, CHAOS_HOST: hostOf(id) },
-    });
+    const child = spawn(
+      process.execPath,
+      ['--v8-pool-size=1', ...nodeFlags, '--require', preload, bundle, ...args],
+      {
+        stdio: ['ignore', log, log, this.#target.usesIpc ? 'ipc' : 'ignore'],
+        env: { ...process.env, CHAOS_HOST: hostOf(id) },
+      },
+    );
     closeSync(log);
     const client = this.#target.connect(child, hostOf(id));
     const exited = new Promise<void>((resolve) => {
@@ -98,7 +103,7 @@ export class Cluster {
 
   /** Deletes the data of a member that does not run. */
   empty(id: number): void {
-    rmSync(this.#dataOf(id), { recursive: true, force: true });
+    rmSync(this.dataOf(id), { recursive: true, force: true });
   }
 
   /** Ends a member for good. */
@@ -167,7 +172,7 @@ export class Cluster {
         lastError = `; last error: ${String(error)}`;
       }
       if (performance.now() > deadline) throw new Error(`waited ${HANG_MS / 1000} s for ${what}${lastError}`);
-      await sleep(POLL_MS);
+      await sleep(Math.max(POLL_MS, this.#program.tickMs / 4));
     }
   }
 
@@ -176,7 +181,7 @@ export class Cluster {
     this.network.close();
   }
 
-  #dataOf(id: number): string {
+  dataOf(id: number): string {
     return join(this.#folder, `data-${id}`);
   }
 }

@@ -1,6 +1,7 @@
 /**
  * `bundle-program.ts FILE [ENTRY]`: bundles the sources of `pact-journal` with their dependencies, for the tests that start it.
  * Otherwise, loading single modules takes most of the processor time of such a test. The absolute path ENTRY selects another program.
+ * `PACT_BUNDLE_SOURCES` can name a JSON file that maps absolute paths to the sources that replace them.
  */
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
@@ -11,6 +12,12 @@ import { fail, root } from './workspace.mjs';
 /** These packages load files by computed names, or are large and rarely used. */
 const LEFT_OUTSIDE = /^(?:@node-rs\/crc32|jsonc-parser|@aws-sdk\/.*)$/;
 
+const replacements = process.env['PACT_BUNDLE_SOURCES'];
+const replaced = JSON.parse(replacements === undefined ? '{}' : readFileSync(replacements, 'utf8')) as Record<
+  string,
+  string
+>;
+
 /** Each module finds its threads, protos and other files where it would without the bundle. */
 const keepLocations: Plugin = {
   name: 'keep-locations',
@@ -19,7 +26,7 @@ const keepLocations: Plugin = {
       const url = JSON.stringify(pathToFileURL(path).href);
       const folder = JSON.stringify(dirname(path));
       const source = readFileSync(path, 'utf8');
-      const contents = source
+      const contents = (replaced[path] ?? source)
         .replace(/\bimport\((?=\w+\.href\))/gu, 'importUrl(')
         .replace(/\bimport\.meta\.url\b/gu, () => url)
         .replace(/\bimport\.meta\.dirname\b|\b__dirname\b/gu, () => folder);

@@ -1,0 +1,166 @@
+/** What the manual says about scopes, moves, groups and policies, computed from the output of `log --json`. It imports nothing. */
+
+type Scope =
+  | 'Global'
+  | {
+      readonly VCluster?: string;
+      readonly Group?: string;
+      readonly Node?: string;
+      readonly Nodes?: readonly string[];
+    };
+type Delta = Readonly<
+  Record<string, readonly { readonly action: string; readonly key: string; readonly value: string | null }[]>
+>;
+
+interface Group {
+  readonly name: string;
+  /** `null` removes the group. */
+  readonly nodes: readonly string[] | null;
+  readonly order?: number;
+}
+
+export interface Policy {
+  readonly two_person_approval?: boolean;
+  readonly required_rollout?: string | null;
+}
+
+export interface Entry {
+  readonly sequence: number;
+  readonly hash: string;
+  readonly entry_type: string;
+  readonly scope: Scope;
+  readonly state_delta: Delta | null;
+  readonly author: { readonly principal: string };
+  readonly timestamp: string;
+  readonly ttl_seconds: number | null;
+  readonly message?: string;
+  /** Commits from a node have their message here. */
+  readonly policy_ref: string | null;
+  readonly expires?: number;
+  readonly policy?: Policy;
+  readonly group?: Group;
+  readonly assignment?: { readonly to: string | null; readonly removed?: true };
+  readonly decision?: {
+    readonly outcome: string;
+    readonly pending: number;
+    readonly by: { readonly principal: string };
+  };
+  readonly rollout?: { readonly step: string; readonly id?: number };
+  readonly change?: {
+    readonly undoes?: number;
+    readonly groups: readonly Group[];
+    readonly moves: readonly { readonly nodes: readonly string[]; readonly to: string | null }[];
+    readonly values: readonly {
+      readonly scope: Scope;
+      readonly state_delta: Delta;
+      readonly node_values?: unknown;
+    }[];
+  };
+}
+
+/** The model does not follow `rollback --to` and the end of a TTL. Their scopes have this value for each key, until a commit sets or unsets it. */
+export const UNKNOWN = Symbol('unknown');
+/** `null` declares that there is no such item. */
+type Value = string | null | undefined | typeof UNKNOWN;
+
+const nodesOf = (scope: Scope): readonly string[] =>
+  scope === 'Global' ? [] : (scope.Nodes ?? (scope.Node === undefined ? [] : [scope.Node]));
+
+/** Returns scopes as the flags that name them. */
+function flagsOf(scope: Scope): readonly string[] {
+  if (scope === 'Global') return ['--global'];
+  if (scope.VCluster !== undefined) return [`--vcluster=${scope.VCluster}`];
+  return scope.Group === undefined
+    ? nodesOf(scope).map((node) => `--node=${node}`)
+    : [`--group=${scope.Group}`];
+}
+
+export class Model {
+  readonly entries: Entry[] = [];
+  /** The entries that wait for a second person. */
+  readonly requests = new Set<number>();
+  /** The rollouts that have not ended, with the nodes of their waves. */
+  readonly rollouts = new Map<number, readonly string[]>();
+  readonly emergencies = new Set<string>();
+  readonly #policies = new Map<string, Policy>();
+  readonly #vclusters = new Map<string, string | null>();
+  readonly #groups = new Map<string, Group>();
+  readonly #layers = new Map<string, Map<string, Value>>();
+
+  follow(entry: Entry): void {
+    const { decision, entry_type: type, rollout, scope, sequence } = entry;
+    this.entries.push(entry);
+    if (decision !== undefined) this.requests.delete(decision.pending);
+    if (type === 'PendingApproval') {
+      if (decision === undefined) this.requests.add(sequence);
+    } else if (type === 'EmergencyStart') for (const flag of flagsOf(scope)) this.emergencies.add(flag);
+    else if (type === 'EmergencyEnd') for (const flag of flagsOf(scope)) this.emergencies.delete(flag);
+    else if (rollout !== undefined) this.#followRollout(entry, rollout.step, rollout.id ?? sequence);
+    else if (type === 'Rollback' && entry.change === undefined)
+      for (const flag of flagsOf(scope)) this.#layers.set(flag, new Map([['*', UNKNOWN]]));
+    else if (['Commit', 'BootConfig', 'Rollback', 'PolicyUpdate'].includes(type)) this.#commit(entry);
+  }
+
+  policyOf(node: string): Policy {
+    return this.#policies.get(`--vcluster=${this.#vclusters.get(node) ?? ''}`) ?? {};
+  }
+
+  /** Returns the scopes of a node, the narrowest first. */
+  scopesOf(node: string): readonly string[] {
+    const groups = [...this.#groups.values()]
+      .filter(({ nodes }) => nodes?.includes(node))
+      .sort((a, b) => (b.order ?? 0) - (a.order ?? 0) || b.name.localeCompare(a.name));
+    return [
+      `--node=${node}`,
+      ...groups.map(({ name }) => `--group=${name}`),
+      `--vcluster=${this.#vclusters.get(node) ?? ''}`,
+      '--global',
+    ];
+  }
+
+  /** Returns the value of `KIND KEY` in the first of these scopes that declares it. */
+  valueIn(scopes: readonly string[], key: string): Value {
+    return scopes
+      .map((flag) => this.#layers.get(flag))
+      .map((layer) => layer?.get(layer.has(key) ? key : '*'))
+      .find((value) => value !== undefined);
+  }
+
+  #followRollout(entry: Entry, step: string, id: number): void {
+    if (step === 'start' || step === 'wave')
+      this.rollouts.set(id, [...(this.rollouts.get(id) ?? []), ...nodesOf(entry.scope)]);
+    if (step === 'undo' || step === 'complete') this.rollouts.delete(id);
+    if (step === 'complete') this.#commit(this.entries[id] ?? entry);
+  }
+
+  #commit({ assignment, change, group, policy, scope, state_delta }: Entry): void {
+    if (policy !== undefined) this.#policies.set(flagsOf(scope).join(), policy);
+    const moves =
+      assignment === undefined ? (change?.moves ?? []) : [{ nodes: nodesOf(scope), to: assignment.to }];
+    for (const { nodes, to } of moves) for (const node of nodes) this.#vclusters.set(node, to);
+    for (const each of group === undefined ? (change?.groups ?? []) : [group]) this.#setGroup(each);
+    for (const part of change?.values ?? [{ scope, state_delta }])
+      for (const flag of flagsOf(part.scope))
+        this.#declare(flag, part.state_delta ?? {}, 'node_values' in part);
+    if (assignment?.removed) for (const node of nodesOf(scope)) this.#remove(node);
+  }
+
+  #setGroup(group: Group): void {
+    if (group.nodes === null) this.#groups.delete(group.name);
+    else this.#groups.set(group.name, { ...this.#groups.get(group.name), ...group });
+  }
+
+  #remove(node: string): void {
+    this.#layers.delete(`--node=${node}`);
+    for (const group of this.#groups.values())
+      this.#setGroup({ ...group, nodes: (group.nodes ?? []).filter((each) => each !== node) });
+  }
+
+  #declare(flag: string, delta: Delta, differsPerNode: boolean): void {
+    const layer = this.#layers.get(flag) ?? new Map<string, Value>();
+    this.#layers.set(flag, layer);
+    for (const [kind, items] of Object.entries(delta))
+      for (const { action, key, value } of items)
+        layer.set(`${kind} ${key}`, differsPerNode ? UNKNOWN : action === 'Unset' ? undefined : value);
+  }
+}

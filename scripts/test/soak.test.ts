@@ -1,0 +1,74 @@
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gzipSync, zstdCompressSync } from 'node:zlib';
+import { expect, test } from 'vitest';
+import { ROLES } from '../../packages/journal-auth/src/roles.ts';
+import { root } from '../lib/workspace.mjs';
+import { FEATURES, scriptOf } from '../soak/generators/seed.ts';
+import { plantedSources, PLANTS } from '../soak/plants.ts';
+import { hiddenMarkers } from '../soak/promises/secrecy.ts';
+import { shorten } from '../soak/script.ts';
+
+/** A method with any other name counts as one that changes state. */
+const READING =
+  /\/(?:(?:Get|List|Search|Preview|Describe|Explain|Inspect|Find)[A-Z]\w*|Diff|Evaluate|WhoAmI|StreamBootConfig|SubscribeConfigUpdates)$/u;
+/** Members call these among themselves, when they get the other request. */
+const CAUSED_BY: Readonly<Record<string, string>> = {
+  'MemberService/ChangeRegistry': 'POST enroll',
+  'HardwareService/ShareFacts': 'POST report',
+};
+
+const textsIn = (folder: string, ending: string): string =>
+  readdirSync(join(root, folder), { recursive: true, encoding: 'utf8' })
+    .flatMap((name) => (name.endsWith(ending) ? readFileSync(join(root, folder, name), 'utf8') : []))
+    .join('\n');
+
+test('each method and route that changes state has a generator', () => {
+  // The server refuses a method without a row.
+  const methods = ROLES.flatMap(({ path }) =>
+    path.startsWith('/pact.') && !READING.test(path) ? path.replace(/.*\./u, '') : [],
+  );
+  const texts = textsIn('surface', '.txt') + textsIn('apps/journal-server/src/server', '.ts');
+  const routes = [...texts.matchAll(/POST \/boot\/(?:NODE\/)?([a-z-]+)/gu)].map(
+    ([, name = '']) => `POST ${name}`,
+  );
+  const generated = Object.values(FEATURES).flatMap((feature) => feature.methods ?? []);
+  expect(new Set(generated)).toEqual(new Set([...methods, ...routes].map((name) => CAUSED_BY[name] ?? name)));
+});
+
+test('a seed always gives the same script, and another seed gives another one', () => {
+  expect(scriptOf(7, 100)).toEqual(scriptOf(7, 100));
+  expect(scriptOf(7, 100)).not.toEqual(scriptOf(8, 100));
+});
+
+test('the checks import nothing from the product', () => {
+  expect(textsIn('scripts/soak/promises', '.ts')).not.toMatch(
+    /from '(?:@pact-journal|[./]*(?:apps|packages))\//u,
+  );
+});
+
+test.each(Object.keys(PLANTS))('the plant %s fits the sources', (name) => {
+  expect(plantedSources(name)).not.toEqual({});
+});
+
+test('the search finds a marker that is compressed and encoded', () => {
+  const text = Buffer.from('password = meadow1234stone\n'.repeat(50));
+  const json = (bytes: Buffer, encoding: BufferEncoding): Buffer =>
+    Buffer.from(JSON.stringify({ data: bytes.toString(encoding) }));
+  for (const packed of [
+    json(text, 'hex'),
+    gzipSync(text),
+    zstdCompressSync(json(zstdCompressSync(text), 'base64')),
+  ])
+    expect(hiddenMarkers(Buffer.concat([Buffer.from('header\n'), packed, Buffer.from('\nrest')]))).toContain(
+      'meadow1234stone',
+    );
+});
+
+test('a script is shortened to the steps that its failure needs', async () => {
+  const needed = ['ann@0 set kernel a 1 --global', 'pass 7'] as const;
+  const script = scriptOf(3, 100).toSpliced(20, 0, needed[0]).toSpliced(70, 0, needed[1]);
+  const attempt = (lines: readonly string[]) =>
+    Promise.resolve(needed.every((line) => lines.includes(line)) ? lines : undefined);
+  expect((await shorten(script, attempt, () => true)).slice(1)).toEqual([...needed, 'settle']);
+});
