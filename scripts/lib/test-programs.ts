@@ -13,6 +13,7 @@ export const PACKAGES = {
   'dpkg-query': 'dpkg',
   faketime: 'faketime',
   findmnt: 'util-linux',
+  go: 'golang-go',
   haproxy: 'haproxy',
   nginx: 'nginx-light',
   wget: 'wget',

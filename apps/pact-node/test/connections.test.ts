@@ -108,17 +108,20 @@ it('replaces a connection that has died silently', async () => {
   expect(statuses).toEqual([]);
 });
 
-it('a probe notices that only the established connection still works', async () => {
-  const port = await listen(member());
-  const relay = createServer((socket) =>
-    socket.pipe(connect(port, '127.0.0.1').on('error', () => undefined)).pipe(socket),
-  );
-  const journal = journalAt(await listen(relay));
-  statuses = [200, 200];
-  await journal.report('');
-  relay.close();
-  expect(await journal.probe()).toBe('unreached');
-});
+it.for([false, true])(
+  'a probe notices that only the established connection still works (light: %s)',
+  async (isLight) => {
+    const port = await listen(member());
+    const relay = createServer((socket) =>
+      socket.pipe(connect(port, '127.0.0.1').on('error', () => undefined)).pipe(socket),
+    );
+    const journal = journalAt(await listen(relay));
+    statuses = [200, 200];
+    await journal.report('');
+    relay.close();
+    expect(await journal.probe(5, isLight)).toBe('unreached');
+  },
+);
 
 it('a probe tells a busy member from one that answers, and from one of another authority', async () => {
   const [silent, other] = [await listen(createServer()), await listen(member())];

@@ -73,7 +73,7 @@ async function startRecorder(cluster: SecuredCluster) {
           ...times,
         };
         stream.respond({ 'pact-bound': 'yes' });
-        return stream.end(issueNodeCertificate(issuer, subject) + issuer.cert);
+        return void stream.end(issueNodeCertificate(issuer, subject) + issuer.cert);
       }
       const passed = member.request(headers, { endStream: false }).end(sent);
       stream.respond((await once(passed, 'response'))[0]);

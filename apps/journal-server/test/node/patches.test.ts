@@ -88,7 +88,7 @@ const wave = () =>
     }),
   );
 
-/** Starts `pact-node watch` behind a proxy. Without `CONFIRM_SECONDS=0`, it would test a new connection after each change. */
+/** Starts `pact-node watch` behind a proxy. */
 async function watching(name: string, { caches = '', isInWave = false } = {}) {
   const sockets: Socket[] = [];
   const proxy = createServer((node) => {
@@ -104,7 +104,7 @@ async function watching(name: string, { caches = '', isInWave = false } = {}) {
   onTestFinished(() => void proxy.close());
   const image = new Image(cluster, name);
   const members = `127.0.0.1:${String((proxy.address() as AddressInfo).port)}`;
-  image.put('/etc/pact/node.conf', `MEMBERS="${members}"\nCACHES="${caches}"\nCONFIRM_SECONDS=0\n`);
+  image.put('/etc/pact/node.conf', `MEMBERS="${members}"\nCACHES="${caches}"\n`);
   image.watch();
   /** Resolves with the node's entry when it has applied a later one than this, has reported, and waits again. */
   const waitsAfter = async (entry: number): Promise<number> => {
@@ -115,18 +115,18 @@ async function watching(name: string, { caches = '', isInWave = false } = {}) {
   /** `change` returns a test of whether it has arrived. All bytes count, with TLS and HTTP. */
   const expectSmall = async (change: () => Promise<() => boolean | undefined>): Promise<void> => {
     const entry = await waitsAfter(-1);
-    const connections = sockets.length;
-    let bytes = received();
+    const used = () => sockets.filter(({ bytesRead }) => bytesRead > 0);
+    let [bytes, connections] = [received(), used().length];
     // Without its programs, the node retries some items now and then. So the count begins at its last wait before the change.
     waits.mockImplementation(function (this: NodeView, node, applied) {
-      if (applied === entry) bytes = received();
+      if (applied === entry) [bytes, connections] = [received(), used().length];
       confirm.call(this, node, applied);
     });
     const hasArrived = await change();
     await waitsAfter(entry);
     expect(hasArrived()).toBe(true);
     expect(received() - bytes).toBeLessThan(CHANGE_BYTES_MAX);
-    expect(sockets).toHaveLength(connections);
+    expect(used()).toHaveLength(connections);
   };
   return {
     getsNode: () =>

@@ -150,10 +150,11 @@ it('a busy member counts as reached', async () => {
   const { state } = await gate();
   const { log } = await watching();
   Object.assign(state, { mode: 'busy', arrivals: 0 });
-  await set('/etc/motd', 'kept');
+  // After a change of files alone, the present connection would be enough.
+  await admin(cluster, 'set', 'kernel', 'vm.swappiness', '7', '--vcluster', name);
   await expect.poll(() => state.arrivals, SLOW).toBeGreaterThan(2);
   expect(log()).not.toContain('going back');
-  expect(image.read('/etc/motd')).toBe('kept');
+  expect(image.read('/etc/sysctl.d/90-pact.conf')).toContain('vm.swappiness');
 });
 
 it('an abort ends an idle hook that ignores signals, and the node follows commits again', async () => {

@@ -68,9 +68,9 @@ export class JournalContact {
   }
 
   /** Tries what a new process would try. */
-  async probe(seconds: number): Promise<Reachability> {
+  async probe(seconds: number, isLight = false): Promise<Reachability> {
     try {
-      return await (await this.#readSettings()).journal.probe(seconds);
+      return await (await this.#readSettings()).journal.probe(seconds, isLight);
     } catch (error) {
       if (error instanceof ExitError) return 'unreached';
       throw error;

@@ -21,11 +21,13 @@ const PROMPT_SECONDS = 10;
 /** A busy member gets more time with each attempt. */
 const [PROBE_SECONDS, PROBE_SECONDS_MAX] = [5, 40];
 
-async function reaches(contact: JournalContact, seconds: number): Promise<boolean> {
+async function reaches(contact: JournalContact, { seconds, items }: TriedChange): Promise<boolean> {
+  // A new node changes /etc/hosts on all others, and that must not cost the members a handshake for each.
+  const isLight = items.every(({ name }) => name === '' || name.startsWith('files '));
   const began = process.uptime();
   for (let deadline = began + seconds, patience = PROBE_SECONDS; ;) {
     const isLast = process.uptime() >= deadline;
-    const reach = await contact.probe(patience);
+    const reach = await contact.probe(patience, isLight);
     patience = reach === 'busy' ? Math.min(2 * patience, PROBE_SECONDS_MAX) : PROBE_SECONDS;
     if (reach === 'reached') return true;
     if (reach === 'busy' && process.uptime() < began + BUSY_SECONDS_MAX)
@@ -93,7 +95,7 @@ export async function settleTrial(
   if (open.phase === 'back' && (await contact.probe(PROBE_SECONDS)) !== 'reached')
     await restoreNetwork(host, open.origin.since);
   const applied = process.uptime();
-  const isReached = await reaches(contact, open.seconds);
+  const isReached = await reaches(contact, open);
   const turn = async (message: string, next: TriedChange): Promise<void> => {
     say(message);
     await update(host, open, (trials) => ({ ...trials, open: next }));

@@ -4,6 +4,7 @@ import { connect, constants, type ClientHttp2Session } from 'node:http2';
 import type { Socket } from 'node:net';
 import type { Readable } from 'node:stream';
 import { TLSSocket } from 'node:tls';
+import { listFolder, readText } from '@pact-journal/host-capture/internal/readers';
 import { openSocket, type SocketOptions } from './sockets.ts';
 
 export interface WebRequest {
@@ -41,10 +42,20 @@ const UPLOAD_BYTES_PER_MS = 50;
 
 const closedEarly = (): Error => new Error('the connection has ended before the answer');
 
+function mtuOf(link: string): string | undefined {
+  try {
+    return readText(`/sys/class/net/${link}/mtu`);
+  } catch {
+    // The link is being removed.
+    return undefined;
+  }
+}
+
 export class WebConnection {
   readonly #url: URL;
   readonly #socket: Socket;
   readonly #session: ClientHttp2Session | undefined;
+  readonly #mtus = listFolder('/sys/class/net').map((link) => ({ link, mtu: mtuOf(link) }));
   #agent: Agent | undefined;
   #requests = 0;
   #isRetired = false;
@@ -77,15 +88,38 @@ export class WebConnection {
   }
 
   /** Ends the connection soon if it is dead. Returns false if the protocol cannot test this. */
-  check(): boolean {
+  check(onResult?: (isAlive: boolean) => void): boolean {
     if (this.#session === undefined) return false;
     // After long synchronous work, timers run before the answer is read.
     let isAlive = false;
-    const timer = setTimeout(() => setImmediate(() => isAlive || this.destroy()), PING_MS);
-    return this.#session.ping(() => {
+    const giveUp = (): void => {
+      onResult?.(false);
+      this.destroy();
+    };
+    const timer = setTimeout(() => setImmediate(() => isAlive || giveUp()), PING_MS);
+    return this.#session.ping((error) => {
+      onResult?.(error === null);
       isAlive = true;
       clearTimeout(timer);
     });
+  }
+
+  /**
+   * Returns true if this connection works, and TCP still reaches the same address by its name. That needs no handshake. Only a
+   * handshake shows whether another MTU works.
+   */
+  async isRepeatable(): Promise<boolean> {
+    if (this.#session === undefined || !this.isUsable) return false;
+    if (this.#mtus.some(({ link, mtu }) => (mtuOf(link) ?? mtu) !== mtu)) return false;
+    try {
+      const url = new URL(`http://${this.#url.hostname}:${String(this.#socket.remotePort)}`);
+      const socket = await openSocket(url, { connectSeconds: 2 });
+      const isSame = socket.remoteAddress === this.#socket.remoteAddress;
+      socket.destroy();
+      return isSame && (await new Promise((resolve) => this.check(resolve) || resolve(false)));
+    } catch {
+      return false;
+    }
   }
 
   /** Closes the connection after its open requests. */

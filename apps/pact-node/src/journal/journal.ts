@@ -96,9 +96,9 @@ export class Journal {
     }
   }
 
-  /** Tries new connections for at most these seconds. Any answer of a verified member counts. */
-  async probe(seconds = 5): Promise<Reachability> {
-    return this.#members.probe((await this.#loadIdentity()).current(), seconds);
+  /** Tries new connections for at most these seconds. Any answer of a verified member counts. `isLight`: see `isRepeatable`. */
+  async probe(seconds = 5, isLight = false): Promise<Reachability> {
+    return this.#members.probe((await this.#loadIdentity()).current(), seconds, isLight);
   }
 
   close(): void {

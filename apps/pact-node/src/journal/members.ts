@@ -139,7 +139,9 @@ export class MemberList {
     if (this.#kept?.enrolled === answer) this.#kept = { ...this.#kept, pair, source: undefined };
   }
 
-  async probe(pair: KeyPair | undefined, seconds: number): Promise<Reachability> {
+  async probe(pair: KeyPair | undefined, seconds: number, isLight: boolean): Promise<Reachability> {
+    const kept = isLight && this.#kept?.pair?.cert === pair?.cert ? this.#kept : undefined;
+    if ((await kept?.connection.isRepeatable()) === true) return 'reached';
     this.#keep(undefined);
     const { probeMembers } = await import('./probe.ts');
     const found = await probeMembers(this.#urls, { ca: this.#ca, pair }, seconds);
