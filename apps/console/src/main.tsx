@@ -14,6 +14,7 @@ import { Audit } from './views/audit.tsx';
 import { Boots } from './views/boots.tsx';
 import { Cluster } from './views/cluster.tsx';
 import { Config } from './views/config.tsx';
+import { Group } from './views/group.tsx';
 import { Log } from './views/log.tsx';
 import { Nodes } from './views/nodes.tsx';
 import { RunbookPage } from './views/runbook.tsx';
@@ -35,6 +36,7 @@ const VIEWS: Readonly<Record<string, View>> = {
   timeline: { label: 'Timeline', Page: Timeline },
   audit: { label: 'Audit', Page: Audit },
   config: { Page: Config },
+  group: { Page: Group },
   runbook: { Page: RunbookPage },
 };
 

@@ -9,6 +9,7 @@ import { Author, Badge, Filters, Loaded, ScopeLink, Time, type Field } from '../
 import { PERIOD_FIELDS, periodIn, PeriodProblem } from '../period.tsx';
 import { linkTo } from '../route.ts';
 import { EntryEffect, entryKeys, entryWords, formatChange, requestedBy, rolloutWords } from './effect.tsx';
+import { PresentCondition } from './node.tsx';
 
 const EVERY_MS = 2_000;
 const TYPES: readonly EntryType[] = [
@@ -127,10 +128,13 @@ function Entry({
 }
 
 function EntryDetails({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
-  const { parent, proposal, sequence, ttl_seconds: ttl, hash } = entry;
+  const { parent, proposal, scope, sequence, ttl_seconds: ttl, hash } = entry;
+  const [node] =
+    scope === 'Global' ? [] : 'Nodes' in scope ? scope.Nodes : 'Node' in scope ? [scope.Node] : [];
   return (
     <div class="details">
       <EntryEffect entry={entry} />
+      {entry.entry_type === 'DriftDetected' && node !== undefined && <PresentCondition node={node} />}
       <dl class="facts">
         {proposal !== undefined && (
           <>

@@ -21,6 +21,20 @@ export function NodeFacts({ node }: { readonly node: string }): JSX.Element {
   );
 }
 
+/** The log has only the keys of a report. The members know the reason for as long as the node gives it. */
+export function PresentCondition({ node }: { readonly node: string }): JSX.Element {
+  return (
+    <Loaded reading={useApi<NodeAnswer>(pathWith('/api/node', { node }))}>
+      {({ condition, reason }) => (
+        <p>
+          <a href={linkTo('config', { node })}>{node}</a> is now {condition}
+          {reason !== '' && `: ${reason}`}
+        </p>
+      )}
+    </Loaded>
+  );
+}
+
 export const lastContact = ({ heard_ago_ms: ms }: NodeRow): string =>
   ms === undefined ? 'none' : ms === 0 ? 'connected' : ms < 1_000 ? 'now' : `${duration(ms)} ago`;
 
@@ -56,7 +70,7 @@ function Facts({ node }: { readonly node: NodeAnswer }): JSX.Element {
             {groups.map((group, at) => (
               <span key={group}>
                 {at > 0 && ', '}
-                <a href={linkTo('nodes', { search: `@${group}` })}>{group}</a>
+                <a href={linkTo('group', { name: group })}>{group}</a>
               </span>
             ))}
           </dd>

@@ -134,12 +134,16 @@ it('shows values and events in plain words, and keeps secrets', async () => {
   await page.getByRole('row', { name: '/etc/note' }).locator('summary').click();
   expect(await page.locator('pre').innerText()).toBe('<b>one</b>\ntwo\\u202e\n');
   expect(await findBarriers(page)).toEqual([]);
+  await page.getByRole('link', { name: 'gpu', exact: true }).click();
+  await page.getByRole('heading', { name: 'gpu group' }).waitFor();
+  await page.getByRole('row', { name: '/etc/note' }).waitFor();
   await visit('log?type=DriftDetected');
   await page
     .getByText(/reported by the nodes?: network ib0/u)
     .first()
     .click();
   await page.getByText('network ib0 differs from its declaration').waitFor();
+  await page.getByText(/ is now \w+: /u).waitFor();
   await visit('log?type=PolicyUpdate');
   for (const text of ['Rollout', 'sets the policy'])
     await page.getByText(text, { exact: true }).first().waitFor();

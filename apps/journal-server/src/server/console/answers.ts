@@ -3,6 +3,7 @@ import type { BlamedItem, OverlayInfo } from '@pact-journal/journal-proto';
 import type {
   AdminOperation,
   ConfigEntry,
+  Declaration,
   Effect,
   EmergencyStatus,
   NodeSummary,
@@ -173,6 +174,12 @@ export interface ConfigItem extends BlamedItem {
   /** `global`, `vcluster NAME`, `group NAME` or `node`. */
   readonly origin?: string | undefined;
   readonly expires_at?: string | undefined;
+}
+
+export interface GroupAnswer {
+  /** The first 200. */
+  readonly values: readonly Declaration[];
+  readonly total: number;
 }
 
 export interface ContentAnswer {

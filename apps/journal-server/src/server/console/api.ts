@@ -32,7 +32,7 @@ import type { ServiceCalls } from './calls.ts';
 import { SIMULATED_GROUP } from './demo.ts';
 import { fleetAnswer, nodeAnswer, nodesAnswer, rolloutsAnswer } from './fleet-api.ts';
 import { findEntries, timelineAnswer } from './timeline-api.ts';
-import { contentAnswer } from './values-api.ts';
+import { contentAnswer, groupAnswer } from './values-api.ts';
 
 const cluster = journal.ClusterServiceDefinition;
 const nodes = journal.NodeServiceDefinition;
@@ -67,6 +67,7 @@ export const API_ROUTES: ReadonlyMap<string, Route> = new Map<string, Route>([
   ['/api/rollouts', rolloutsAnswer],
   ['/api/config', configAnswer],
   ['/api/content', contentAnswer],
+  ['/api/group', groupAnswer],
   ['/api/changes', changesAnswer],
   ['/api/boots', bootsAnswer],
   ['/api/operations', operationsAnswer],
