@@ -41,6 +41,20 @@ test('a seed always gives the same script, and another seed gives another one', 
   expect(scriptOf(7, 100)).not.toEqual(scriptOf(8, 100));
 });
 
+test.each([
+  ['a kill of all three members after commits', /^start 3.*\nburst .*\nstop all SIGKILL/su],
+  ['reports to a lagging member', /\nlag \d\n(?:(?!heal).*\n)*report /u],
+  ['a rollout that fails on a real node with a secret', /--secret.*\nfollow n1 failing/su],
+  ['a restore point in a damaged store', /\ndamage-backup chunks all.*\nbackup/su],
+  ['a restore', /\nrestore /u],
+])('the seeds of CI contain %s', (_what, steps) => {
+  const [, seeds = '', length] =
+    /soak -- --seed (\S+) --steps (\d+)/u.exec(textsIn('.ci', 'suites.sh')) ?? [];
+  expect(seeds.split(',').some((seed) => steps.test(scriptOf(Number(seed), Number(length)).join('\n')))).toBe(
+    true,
+  );
+});
+
 test('the checks import nothing from the product', () => {
   expect(textsIn('scripts/soak/promises', '.ts')).not.toMatch(
     /from '(?:@pact-journal|[./]*(?:apps|packages))\//u,

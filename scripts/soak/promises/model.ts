@@ -37,6 +37,7 @@ export interface Entry {
   /** Commits from a node have their message here. */
   readonly policy_ref: string | null;
   readonly expires?: number;
+  readonly proposal?: object;
   readonly policy?: Policy;
   readonly group?: Group;
   readonly assignment?: { readonly to: string | null; readonly removed?: true };
@@ -92,7 +93,7 @@ export class Model {
     this.entries.push(entry);
     if (decision !== undefined) this.requests.delete(decision.pending);
     if (type === 'PendingApproval') {
-      if (decision === undefined) this.requests.add(sequence);
+      if (entry.proposal !== undefined) this.requests.add(sequence);
     } else if (type === 'EmergencyStart') for (const flag of flagsOf(scope)) this.emergencies.add(flag);
     else if (type === 'EmergencyEnd') for (const flag of flagsOf(scope)) this.emergencies.delete(flag);
     else if (rollout !== undefined) this.#followRollout(entry, rollout.step, rollout.id ?? sequence);

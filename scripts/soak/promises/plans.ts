@@ -9,7 +9,8 @@ interface Item {
   readonly value: string | null;
   readonly previous: string | null;
   readonly diff?: readonly string[];
-  readonly note?: string;
+  /** The declaration changes, and the value in effect stays. */
+  readonly same_value?: boolean;
 }
 
 export interface Effect {
@@ -25,10 +26,11 @@ const isCompared = (key: string): boolean =>
   ['kernel ', 'network ', `files ${FILES}/`].some((start) => key.startsWith(start));
 
 function isTrue(
-  { diff, kind, previous, value }: Item,
+  { diff, kind, previous, same_value, value }: Item,
   before: string | undefined,
   after: string | undefined,
 ): boolean {
+  if (same_value === true && diff === undefined && kind !== 'files') return before === after;
   if (kind === 'kernel') return previous === (before ?? null) && value === (after ?? null);
   // A template can have the same output as the one that it replaces, and a secret shows no lines.
   if (diff === undefined) return before !== after || kind === 'files' || value === previous;

@@ -9,7 +9,10 @@ function isApproved(model: Model, entry: Entry | undefined, node: string): boole
   const hasRole =
     ADMINISTRATORS.includes(by.principal) ||
     (by.principal === 'olga' && model.scopesOf(node).includes('--vcluster=v'));
-  return hasRole && by.principal in ROLES && by.principal !== model.entries[pending]?.author.principal;
+  // Root and certificates are no people, so their requests need two approvals.
+  const request = model.entries[pending];
+  const first = (request?.decision?.by ?? request?.author)?.principal ?? '';
+  return hasRole && by.principal in ROLES && first in ROLES && by.principal !== first;
 }
 
 function satisfiesApproval({ model, neededApproval }: Ledger, entry: Entry, node: string): boolean {

@@ -55,6 +55,7 @@ export class Site {
   store: string | undefined;
   /** This follower gets the messages of the others only when a step waits for it. */
   lagging: number | undefined;
+  onLaggingCall: (() => void) | undefined;
   /** The kill that runs at the same time as the present step. */
   crash: Promise<void> | undefined;
   readonly #tokens = new Map<string, string>();
@@ -142,9 +143,12 @@ export class Site {
     return this.machine.sleeps.reduce((sum, { ms }) => sum + ms, 0);
   }
 
-  /** Scripts name a member by its position among the running ones. */
+  /** Scripts name a member by its position among the running ones. If one lags, it has the even positions. */
   memberAt(position: string | number = 0): number {
-    return this.running[Number(position) % this.running.length] ?? 1;
+    if (this.lagging === undefined) return this.running[Number(position) % this.running.length] ?? 1;
+    if (Number(position) % 2 === 1) return this.witness;
+    this.onLaggingCall?.();
+    return this.lagging;
   }
 
   /** Returns the client on the local socket of a member. */

@@ -77,16 +77,26 @@ export const lag: Step = async (run, [position]) => {
   return 'done';
 };
 
-/** Holds back the messages to the lagging member, and keeps the disks full, until `work` seems to wait for them. */
+/**
+ * Holds back the messages to the lagging member, and keeps the disks full, until `work` seems to wait for them. That member
+ * catches up after each step that has called it.
+ */
 export async function underFaults<Result>(site: Site, work: () => Promise<Result>): Promise<Result> {
   const { cluster, lagging, machine } = site;
-  const timers: NodeJS.Timeout[] = [];
-  if (lagging !== undefined) {
-    for (const id of site.running) if (id !== lagging) cluster.network.cut(id, lagging);
-    timers.push(setTimeout(() => cluster.network.heal('late'), 1000));
-  }
+  const deliver = (): void => cluster.network.heal('late');
+  const calls: NodeJS.Timeout[] = [];
+  const timers = [setTimeout(deliver, 5000)];
   if (machine.full.length > 0) timers.push(setTimeout(() => site.fill([]), 3000));
-  return work().finally(() => timers.forEach(clearTimeout));
+  site.onLaggingCall = () => calls.push(setTimeout(deliver, 500));
+  for (const id of site.running)
+    if (lagging !== undefined && id !== lagging) cluster.network.cut(id, lagging);
+  const result = await work().finally(() => [...timers, ...calls].forEach(clearTimeout));
+  if (lagging === undefined || calls.length === 0) return result;
+  deliver();
+  await cluster.until(`member ${lagging} to catch up`, async () =>
+    Boolean(await cluster.client(lagging).read('unused', false)),
+  );
+  return result;
 }
 
 /** `fill-disk MEMBER|all`: until `heal`, or until a step waits for space. */

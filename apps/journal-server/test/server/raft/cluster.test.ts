@@ -234,17 +234,6 @@ describe('a cluster of three voters and a learner', () => {
     expect(log.filter((line) => line.includes('that-hangs'))).toHaveLength(1);
   });
 
-  test('keeps every acknowledged entry after kill -9 of all members', async () => {
-    const acknowledged = await Promise.all(
-      Array.from({ length: 40 }, (_, index) => appendSomewhere(`kept-${String(index)}`)),
-    );
-    await cluster.stopAll('SIGKILL');
-    await cluster.startAll();
-    const log = await sameLogEverywhere(Math.max(...acknowledged) + 1);
-    for (const [index, sequence] of acknowledged.entries())
-      expect(log[sequence]).toBe(`${String(sequence)} kept-${String(index)}`);
-  });
-
   test('refuses writes with UNAVAILABLE without a leader, and still answers reads', async () => {
     const survivor = await followerId();
     const others = [1, 2, 3].filter((id) => id !== survivor);
