@@ -76,7 +76,7 @@ suite chaos run='npm run --silent chaos -- --faults 9 --tick-ms 160' uses=worksp
   inputs="scripts/chaos/ packages/raft/src/ $raft $parts/raft/"
 # Six of these seeds each find one of the plants. scripts/test/soak.test.ts names what else they must contain.
 suite soak run="in_checkout 'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253 --steps 40 --shorten 60'" uses=user after=first-start \
-  inputs="scripts/soak/ scripts/chaos/ apps/pact-node/ $src/ packages/*/src/"
+  inputs="scripts/soak/ scripts/chaos/ apps/pact-node/src/ packages/journal-backup/src/export/ packages/journal-state/src/ $parts/secrets/ $parts/rollouts/ $parts/effect/"
 suite cluster run='npm run --silent test:cluster' uses='debian workspace' host='clustershell dnsmasq-base iproute2 rsync' \
   inputs="apps/pact-node/ scripts/cluster/ scripts/packaging/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"
 suite undo run='npm run --silent test:undo -- --changes 40' uses='debian workspace' host=iproute2 \

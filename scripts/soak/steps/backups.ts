@@ -146,6 +146,16 @@ function checkWarnings(ledger: Ledger, { entries: length, warnings = [] }: Resto
   }
 }
 
+/** Copies what the restored cluster has archived. Later objects belong to the history that the restore has taken back. */
+async function copyArchive({ site }: Run, from: string, to: string): Promise<void> {
+  const oldest = await site.ask(['op', 'list', '--from=0', '--limit=1']);
+  const end =
+    rowsOf<{ audit_sequence: number }>(oldest)[0]?.audit_sequence ??
+    (oldest.output.includes('archived') ? Infinity : 0);
+  for (const path of filesIn(`${from}/archive`))
+    if (parseInt(basename(path)) < end) cpSync(path, `${to}/archive/${basename(path)}`, { force: false });
+}
+
 /** `restore newest|directory|POINT`: all members are lost, and the site continues with a restored cluster and a new store. */
 export const restore: Step = async (run, [source]) => {
   const { ledger, site } = run;
@@ -184,8 +194,7 @@ export const restore: Step = async (run, [source]) => {
     for (const name of readdirSync(site.folder))
       if (name.endsWith('.key')) await site.ask(['secret', 'add-key', site.path(name)]);
   await createPoint(run);
-  if (existsSync(`${store}/archive`))
-    cpSync(`${store}/archive`, `${fresh}/archive`, { recursive: true, force: false });
+  await copyArchive(run, store, fresh);
   await observe(run, witness);
   return 'done';
 };
