@@ -6,6 +6,7 @@ import type { Entry } from '../promises/model.ts';
 import { observe, tagOf } from '../promises/observe.ts';
 import { checkPlan, type Effect } from '../promises/plans.ts';
 import { checkPublic } from '../promises/secrecy.ts';
+import type { Views } from '../promises/views.ts';
 import { rowsOf, type Result } from '../site/site.ts';
 import { follow } from './rollouts.ts';
 import { itemAt, type Outcome, type Run } from './step.ts';
@@ -15,9 +16,22 @@ const WITH_MESSAGE = /^(?:policy set|node remove) /u;
 const READING =
   /^(?:log|show|diff|history|blame|get|file|export|boot|timeline|status|\w+ (?:list|status|show))\b/u;
 
+/** Returns the hashes of the contents that a node has had, and that none receives now. Without such a content, it returns all. */
+function unusedContents({ contents, present, views }: Ledger): readonly string[] {
+  const markersOf = (all: Views): readonly string[] =>
+    [...all.values()].flatMap((view) =>
+      [...view.values()].flatMap(({ text }) => markersIn(text.slice(0, 100))),
+    );
+  const [ever, now] = [new Set([...views.values()].flatMap(markersOf)), markersOf(present)];
+  const unused = [...contents].filter(([, text]) =>
+    markersIn(text).some((each) => ever.has(each) && !now.includes(each)),
+  );
+  return (unused.length > 0 ? unused : [...contents]).map(([hash]) => hash);
+}
+
 /** Replaces the variables of a script. `$entry3` is the third entry before the newest. Returns undefined if one has no value. */
 function expand({ ledger, site }: Run, word: string): string | undefined {
-  const { contents, model } = ledger;
+  const { model } = ledger;
   const [variable, name = '', position = ''] = /\$([a-z]+)(\d*)/u.exec(word) ?? [];
   if (variable === undefined) return word;
   const values: Record<string, Iterable<string | number>> = {
@@ -26,7 +40,7 @@ function expand({ ledger, site }: Run, word: string): string | undefined {
     request: [...model.requests].reverse(),
     rollout: [...model.rollouts.keys()].map((id) => `rollout-${id}`),
     emergency: model.emergencies,
-    content: contents.keys(),
+    content: name === 'content' ? unusedContents(ledger) : [],
     member: site.running,
   };
   const value = itemAt([...(values[name] ?? [])], position);
