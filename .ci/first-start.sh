@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # The README's first five minutes, as printed, in a folder that was just cloned: a terminal for the journal and one for
-# the commands. Then the journal is stopped and started again, gets the example site, and a node boots from it.
+# the commands. Then the journal is stopped and started again, and still has the site.
 set -euo pipefail
 cd "$1"
 
@@ -31,18 +31,15 @@ stop() {
 
 start
 echo "ready after $(since) s"
-node scripts/readme-commands.mjs README.md 'Try it' >/tmp/tour
-bash /tmp/tour
+node_modules/.bin/node scripts/readme-tour.ts
 echo "the README's tour ended after $(since) s"
 stop
 
 started=$EPOCHREALTIME
 start
 echo "ready again after $(since) s"
-[ "$(./pact-journal log --json | wc -l)" = 2 ] || { echo 'The entries are gone.'; exit 1; }
-site=$(mktemp -d)/site
-./pact-journal init "$site"
-./pact-journal apply "$site" -m 'the example site' | tail -n 3
+[ "$(./pact-journal apply site --plan)" = 'nothing to change' ] || { echo 'The entries are gone.'; exit 1; }
+rm -r site
 ./pact-journal boot login1 --full | grep /etc/slurm/slurm.conf
 stop
 

@@ -30,7 +30,7 @@ suite verify run='npm run --silent verify' uses=workspace host=shellcheck inputs
 suite prerequisites run='missing_before_installation new' uses='debian user' \
   inputs='scripts/start.mjs scripts/require-node.cjs'
 suite first-start run='machine_run new user pact-journal/.ci/first-start.sh pact-journal' uses=user \
-  inputs="README.md pact-journal scripts/start.mjs scripts/lib/launch.mjs scripts/readme-commands.mjs $src/dev/ apps/examples/slurm-site/"
+  inputs="README.md pact-journal scripts/start.mjs scripts/lib/launch.mjs scripts/readme-tour.ts scripts/lib/tour.ts apps/pact-node/ packages/journal-cli/src/ $src/dev/ apps/examples/slurm-site/"
 suite failed-starts run='missing_after_installation new' uses='debian user' after=first-start \
   inputs="scripts/start.mjs $src/dev/"
 suite quick run="tests_there 'npm test'" uses=user tests='apps/ packages/ scripts/' \

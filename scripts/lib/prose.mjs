@@ -22,7 +22,7 @@ const WORDINGS = [
   [/\b(go|goes|went|going) on\b/i, '"continue"'],
   [/\bmay not\b/i, '"must not", "cannot" or "might not"'],
   [/\bmend(s|ed)?\b/i, '"fix" or "repair"'],
-  [/\bbeside\b/i, '"next to", "with" or "in addition to"'],
+  [/\bbeside\b(?! Warewulf)/i, '"next to", "with" or "in addition to"'],
   [/\b(anew|altogether|hitherto|thereby|thereof|whereby|wherein)\b/i, 'a simpler word'],
   [/\bhas (it|itself|them) \w+ed\b/i, 'the verb alone'],
 ];

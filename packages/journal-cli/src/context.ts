@@ -32,6 +32,8 @@ export interface GlobalOptions {
   readonly json: boolean;
   /** If true, reads fail without a majority. */
   readonly linearizable?: boolean;
+  /** If true, warnings list each item that a node would not get. */
+  readonly leftOut?: boolean;
 }
 
 export interface CliContext {
@@ -64,6 +66,7 @@ export interface RawGlobalOptions {
   readonly json?: boolean;
   readonly jsonLines?: boolean;
   readonly linearizable?: boolean;
+  readonly leftOut?: boolean;
 }
 
 export class Context implements CliContext {
@@ -116,6 +119,7 @@ export class Context implements CliContext {
       tls: this.#tlsFlags(options, saved),
       json: options.json === true,
       linearizable: options.linearizable === true,
+      leftOut: options.leftOut === true,
     };
     this.out.unwrapsLists = options.jsonLines === true;
   }

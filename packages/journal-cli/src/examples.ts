@@ -4,6 +4,7 @@ import type { Command } from 'commander';
 /** Command lines without `pact-journal`, by the name of the command. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   serve: ['serve --config /etc/pact/journal.toml'],
+  'dev-node': ['dev-node cpu001'],
   dev: ['dev', 'dev --demo', 'dev --nodes 3 --data-dir /tmp/pact'],
   'config check': ['config check --config /etc/pact/journal.toml'],
   'config reference': ['config reference'],

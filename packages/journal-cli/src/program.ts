@@ -100,6 +100,7 @@ export async function createProgram(
     .option('--cert <file>', 'client certificate of a user or a compute node, PEM (PACT_CERT)')
     .option('--key <file>', 'private key of the certificate, PEM (PACT_KEY)')
     .option('--linearizable', 'fail if no majority confirms a read (default: answer with a warning)')
+    .option('--left-out', 'list each item that a node would not get, with the reason')
     .option('--json', 'print only JSON on stdout')
     .addOption(
       new Option('--json-lines', 'like --json, but every list has one item per line').implies({ json: true }),

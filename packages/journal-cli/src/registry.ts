@@ -43,6 +43,7 @@ const GROUPS: Readonly<Record<string, readonly Row[]>> = {
   'Run a journal:': [
     ['serve', 'run one journal server'],
     ['dev', 'run a local cluster in the foreground'],
+    ['dev-node', 'let a folder follow a local cluster as a compute node'],
     ['config', 'check a server configuration'],
     ['certs', 'set up a secured cluster, issue and revoke certificates'],
   ],

@@ -270,7 +270,7 @@ describe('an import', () => {
     expect((await load('--create')).stderr).toContain('no terminal to ask: pass --yes, or --plan');
     expect((await run(['node', 'list', '--json'])).stdout).toBe('');
 
-    const done = await load('--create', '--yes', '--author', 'ann');
+    const done = await load('--create', '--yes', '--author', 'ann', '--left-out');
     expect(done.code).toBe(0);
     expect(done.stderr).toContain('network eno1: not in the boot archive of g2,login1');
     expect(done.stdout).toContain('assigned nodes: 3; scopes with new values: 5\n');

@@ -272,6 +272,19 @@ describe('a value that a node would not get', () => {
     await done('boot n21');
   });
 
+  test('is summed up in one line with others, and --left-out lists them', async () => {
+    const items = 'services.a = "running"\npackages.b = "1"\nfiles."/etc/c" = { content = "{{variables.c}}", template = true }\n';
+    const line = `commit --node n20 --plan -f ${file('left-out.toml', items)}`;
+    expect((await run(line)).stderr).toMatch(/^warning: nodes do not get 2 items .*--left-out.*\n$/u);
+    const { stderr } = await run(`${line} --left-out`);
+    for (const item of ['services a.service', 'packages b', 'files /etc/c'])
+      expect(stderr).toContain(`${item}: not in the boot archive of n20`);
+  });
+
+  test('causes no warning if it is a package, which pact-node handles', async () => {
+    expect(await run('set packages htop 3 --node n20 --plan')).toMatchObject({ code: 0, stderr: '' });
+  });
+
   test('is refused if a hash would hide the content that the node gets now', async () => {
     await done('set files /etc/issue --content hello --vcluster compute');
     const captured = file(

@@ -4,6 +4,7 @@ import type { ServerCommands } from '@pact-journal/journal-cli/internal/program'
 export const SERVER_COMMANDS: ServerCommands = {
   serve: () => import('./commands/server/serve.ts'),
   dev: () => import('./commands/server/dev.ts'),
+  'dev-node': () => import('./commands/server/dev-node.ts'),
   config: () => import('./commands/server/config.ts'),
   certs: () => import('./commands/server/certs.ts'),
   doctor: () => import('./commands/cluster/doctor.ts'),

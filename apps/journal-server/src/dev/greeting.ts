@@ -9,11 +9,7 @@ interface Colors {
   readonly green: (text: string) => string;
 }
 
-const EXAMPLES = [
-  'capture > capture.json',
-  'commit --vcluster ml-training -f capture.json -m "baseline"',
-  'boot node-001 --vcluster ml-training',
-];
+const EXAMPLES = ['init site', 'apply site -m "first site"', 'dev-node cpu001'];
 const DEMO_EXAMPLES = [
   'node status @rack7',
   'node show gpu001',

@@ -154,9 +154,16 @@ describe('a local cluster', () => {
     child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
     await expect.poll(() => out, { timeout: 15_000 }).toContain('Ctrl-C');
     expect(out).toContain(`127.0.0.1:${base}`);
-    for (const command of ['capture > capture.json', 'commit --vcluster', 'boot node-001'])
+    for (const command of ['init site', 'apply site', 'dev-node cpu001'])
       expect(out).toContain(command);
     child.kill('SIGINT');
     expect(await new Promise((resolve) => child.once('close', resolve))).toBe(0);
   });
+});
+
+test.each([
+  [['../n1'], 'pass one node'],
+  [['n1', '--tls'], 'needs the local journal'],
+])('dev-node refuses %j', async (args, message) => {
+  expect(failureLine(await runCli(['dev-node', ...args]))).toContain(message);
 });

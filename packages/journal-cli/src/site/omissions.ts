@@ -15,7 +15,7 @@ import { markSpaces } from '@pact-journal/site-config/internal/text';
 import { isUnimplemented } from '../connection/endpoint-errors.ts';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
-import { formatCount, shorten } from '../output/tables.ts';
+import { counted, formatCount, shorten } from '../output/tables.ts';
 import { readContents, readPresent } from './present.ts';
 
 const KEYS_SHOWN = 5;
@@ -58,7 +58,7 @@ export function checkRehearsal(
   if (first !== undefined && force !== true) throw new CliError('refused', `${first}; --force accepts this`);
 }
 
-/** Prints the objections and the omissions. No archive ever has packages and GPUs, so only a preview names them. */
+/** Prints the objections and the omissions. */
 export function reportRehearsal(
   context: CliContext,
   { objections, omissions }: Pick<Rehearsal, 'objections' | 'omissions'>,
@@ -67,18 +67,19 @@ export function reportRehearsal(
   const isPreview = plan === true || dryRun === true;
   for (const objection of objections) context.out.warn(objection);
   // Programs that pass --json can treat any text on stderr as a failure.
-  if (context.globals.json && !isPreview) return;
-  warnOfOmissions(context, isPreview ? omissions : omissions.filter(isUnexpected), isPreview);
+  if (isPreview || !context.globals.json) warnOfOmissions(context, omissions);
 }
 
-export const isUnexpected = ({ kind }: Omission): boolean => kind !== 'packages' && kind !== 'gpu';
+/** No archive ever has packages and GPUs. */
+const isUnexpected = ({ kind }: Omission): boolean => kind !== 'packages' && kind !== 'gpu';
 
-/** Prints one warning per reason and set of nodes. Without `isComplete`, it names only the first keys. */
+/** Prints at most one line, or with `isComplete` one per reason and set of nodes. */
 export function warnOfOmissions(
-  { out }: CliContext,
-  omissions: readonly Omission[],
-  isComplete: boolean,
+  { out, globals }: CliContext,
+  all: readonly Omission[],
+  isComplete = globals.leftOut === true,
 ): void {
+  const omissions = isComplete ? all : all.filter(isUnexpected);
   const alike = new Map<string, { readonly kind: string; readonly keys: string[]; readonly end: string }>();
   const folded = new Map<string, string>();
   for (const { kind, key, reason, nodes } of omissions) {
@@ -90,6 +91,11 @@ export function warnOfOmissions(
     const known = alike.get(`${kind} ${end}`) ?? { kind, keys: [], end };
     known.keys.push(markSpaces(key));
     alike.set(`${kind} ${end}`, known);
+  }
+  if (alike.size > 1 && !isComplete) {
+    const items = counted(new Set(omissions.map(({ kind, key }) => `${kind} ${key}`)).size, 'items');
+    const kinds = [...new Set(omissions.map(({ kind }) => kind))].join(', ');
+    return out.warn(`nodes do not get ${items} (${kinds}): add --left-out to a plan or to "boot NODE" for the list`);
   }
   for (const { kind, keys, end } of alike.values()) {
     const more = isComplete ? 0 : keys.length - KEYS_SHOWN;
@@ -104,7 +110,7 @@ export async function warnAboutNode(
   context: CliContext,
   journal: JournalClient,
   node: ComputeNodeId,
-  isComplete = false,
+  isComplete?: boolean,
 ): Promise<void> {
   // A compute node cannot read groups, and the server would log the refusal.
   if (context.globals.tls?.cert !== undefined) return;
@@ -116,7 +122,7 @@ export async function warnAboutNode(
   if (draft !== undefined)
     warnOfOmissions(
       context,
-      omissionsOf(draft, [node], []).filter((omission) => isComplete || isUnexpected(omission)),
+      omissionsOf(draft, [node], []),
       isComplete,
     );
 }

@@ -91,7 +91,8 @@ export async function apply(
   const missing = contents.filter(({ secret, isPublic }) => (secret === true) === isPublic);
   const effect =
     flags.dryRun === true ? await effectOfPlan(journal, rehearsal.plan, contents, flags) : undefined;
-  const shown = new Set(effect?.parts.flatMap(({ items }) => items.map(({ key }) => key)));
+  const items = effect?.parts.flatMap((part) => part.items) ?? [];
+  const shown = new Set([...items, ...rehearsal.shown.flatMap(({ delta }) => delta.files)].map(({ key }) => key));
   const policies = await changedPolicies(journal, site);
   const notes = [
     ...policies.map(({ note }) => note),

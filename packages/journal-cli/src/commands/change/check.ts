@@ -5,7 +5,7 @@ import { NOTHING_PRESENT, planSite, rehearse } from '@pact-journal/site-config/i
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
 import { formatCount } from '../../output/tables.ts';
-import { checkRehearsal, isUnexpected, located, reportRehearsal } from '../../site/omissions.ts';
+import { checkRehearsal, located, warnOfOmissions } from '../../site/omissions.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 
 interface CheckFlags extends SiteFlags {
@@ -17,7 +17,7 @@ export function register(program: Command, context: CliContext): void {
   const command = program
     .command('check')
     .description(
-      'Check a site without a server, for example in a pull request. It applies the site to an empty journal in memory, and names each item that a node would not get.',
+      'Check a site without a server, for example in a pull request. It applies the site to an empty journal in memory, and warns of items that a node would not get.',
     )
     .argument('<site>', 'site file, or a folder with site.toml; - reads standard input')
     .option('--strict', 'fail if a node with pact-node would not get an item')
@@ -29,7 +29,9 @@ export function register(program: Command, context: CliContext): void {
     const plan = planSite(site, NOTHING_PRESENT, { prune: false, hasSites: true });
     const rehearsal = await located(rehearse(NOTHING_PRESENT, plan, files.contents), files);
     checkRehearsal(rehearsal, flags);
-    reportRehearsal(context, rehearsal, { ...flags, plan: true });
+    for (const objection of rehearsal.objections) context.out.warn(objection);
+    const lost = rehearsal.omissions.filter(({ kind }) => kind !== 'packages');
+    warnOfOmissions(context, flags.strict === true ? lost : rehearsal.omissions, flags.strict);
     const onlyCompares =
       flags.managePackages !== true && plan.parts.some(({ delta }) => delta.packages.length > 0);
     if (onlyCompares)
@@ -44,7 +46,7 @@ export function register(program: Command, context: CliContext): void {
     if (context.globals.json) context.out.json({ ...counts, left_out: rehearsal.omissions });
     if (
       flags.strict === true &&
-      (onlyCompares || rehearsal.omissions.some((each) => each.kind === 'gpu' || isUnexpected(each)))
+      (onlyCompares || lost.length > 0)
     )
       throw new CliError('refused', `${path}: some items would not reach their nodes: see the warnings`);
     if (!context.globals.json)

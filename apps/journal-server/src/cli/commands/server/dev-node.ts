@@ -1,0 +1,52 @@
+/** `pact-journal dev-node`: lets a folder follow a local journal as a compute node. */
+import { spawn } from 'node:child_process';
+import { hash } from 'node:crypto';
+import { once } from 'node:events';
+import { createServer } from 'node:net';
+import { join, resolve } from 'node:path';
+import type { Command } from 'commander';
+import { type CliContext, CliError, withJournal } from '@pact-journal/journal-cli/internal/commands';
+import { runFolderNode } from '../../../dev/folder-node.ts';
+
+/** The command starts itself again with this variable, as the process that stays. */
+const IN_BACKGROUND = 'PACT_DEV_NODE';
+
+export function register(program: Command, context: CliContext): void {
+  program
+    .command('dev-node')
+    .description(
+      'Run pact-node on the folder .pact-journal/nodes/NODE, in the background, until the journal of "dev" stops. ' +
+        'It starts no services, but runs checks and hooks on this machine, with your rights.',
+    )
+    .argument('<node>', 'a compute node of the journal')
+    .action(async (node: string) => {
+      const { endpoints, tls, json } = context.globals;
+      const [endpoint = ''] = endpoints;
+      if (tls !== undefined || !/^(?:127\.0\.0\.1|localhost):/u.test(endpoint))
+        throw new CliError('usage', 'dev-node needs the local journal of "pact-journal dev"');
+      if (!/^\w[\w.-]*$/u.test(node)) throw new CliError('usage', 'pass one node, such as cpu001');
+      const folder = join('.pact-journal/nodes', node);
+      if (context.env[IN_BACKGROUND] === '1') return follow(node, resolve(folder), endpoint);
+      await withJournal(context, (journal) => journal.node(node));
+      const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
+        detached: true,
+        stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
+        env: { ...process.env, [IN_BACKGROUND]: '1' },
+      });
+      child.stderr?.pipe(process.stderr);
+      const events: unknown[] = await Promise.race([once(child, 'message'), once(child, 'close')]);
+      if (events[0] !== 'applied') throw new CliError('failed', `pact-node has ended: see ${folder}.log`);
+      child.stderr?.destroy();
+      child.channel?.unref();
+      child.unref();
+      if (json) context.out.json({ node, folder });
+      else context.out.line(`${node} follows the journal in ${folder}`);
+    });
+}
+
+async function follow(node: string, root: string, endpoint: string): Promise<void> {
+  const announce = (): void => void process.send?.('applied', () => undefined);
+  // One process per folder. The kernel frees this name when the process ends.
+  const lock = createServer().listen(`\0pact-${hash('sha256', root)}`);
+  await once(lock.unref(), 'listening').then(() => runFolderNode(node, root, endpoint, announce), announce);
+}

@@ -1,0 +1,59 @@
+/** Runs the real `pact-node` on a folder, for a journal without TLS. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
+import { createServer, request } from 'node:http';
+import type { AddressInfo } from 'node:net';
+import { join } from 'node:path';
+import { initCerts } from '@pact-journal/journal-auth';
+import { findPackage } from '../package-folder.ts';
+
+/**
+ * Resolves when the member or `pact-node` has ended. Calls `onApplied` whenever the node waits for a commit.
+ * Such a journal cannot identify a node, so a local proxy puts the name into each request.
+ */
+export async function runFolderNode(
+  name: string,
+  root: string,
+  endpoint: string,
+  onApplied: () => void,
+): Promise<void> {
+  const ended = new AbortController();
+  const proxy = createServer((incoming, outgoing) => {
+    const { url = '', method, headers } = incoming;
+    const path = url.replace('/self/', `/${encodeURIComponent(name)}/`);
+    const passed = request(`http://${endpoint}`, { path, method, headers }, (answer) => {
+      answer.on('error', () => outgoing.destroy());
+      answer.pipe(outgoing.writeHead(answer.statusCode ?? 502, answer.headers));
+    });
+    incoming.pipe(passed).on('error', ({ code }: NodeJS.ErrnoException) => {
+      if (code === 'ECONNREFUSED') ended.abort();
+      outgoing.destroy();
+    });
+    outgoing.on('close', () => passed.destroy());
+    if (url.endsWith('/changes')) passed.on('finish', onApplied);
+  });
+  await once(proxy.listen(0, '127.0.0.1').unref(), 'listening');
+  await prepare(join(root, 'etc/pact'), (proxy.address() as AddressInfo).port);
+  const log = await open(`${root}.log`, 'w');
+  const launcher = join(findPackage()?.path ?? '.', 'deploy/pact-node/pact-node');
+  const PATH = `${join(process.execPath, '..')}:${process.env['PATH'] ?? ''}`;
+  const child = spawn('sh', [launcher, 'watch', '--root', root], {
+    stdio: ['ignore', log.fd, log.fd],
+    env: { ...process.env, PATH },
+  });
+  ended.signal.addEventListener('abort', () => child.kill());
+  process.on('SIGTERM', () => child.kill());
+  await once(child, 'exit').finally(() => log.close());
+}
+
+/** With any certificate, `pact-node` does not try to enroll. */
+async function prepare(settings: string, port: number): Promise<void> {
+  const folder = join(settings, 'certs');
+  await mkdir(folder, { recursive: true });
+  await initCerts({ folder, clusterId: 'dev', members: [], hosts: [], nodes: ['dev'], days: 365 });
+  for (const type of ['pem', 'key'])
+    await rename(join(folder, `node-dev/client.${type}`), join(settings, `node.${type}`));
+  await rm(folder, { recursive: true });
+  await writeFile(join(settings, 'node.conf'), `MEMBERS=http://127.0.0.1:${String(port)}\nCA=/dev/null\n`);
+}
