@@ -4,12 +4,12 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { root } from './workspace.mjs';
 
-/** Hides times. Reports of the node are entries too, so the numbers of a rollout vary. */
+/** Hides times. Reports of the node are entries too, so the numbers of later entries vary. */
 const steady = (text: string): string =>
   text
     .replaceAll(/ +/gu, ' ')
     .replaceAll(/\d{4}-\d\d-\d\d [\d:]+/gu, 'TIME')
-    .replaceAll(/(?<=rollout-|by entry )\d+/gu, 'N');
+    .replaceAll(/(?<=rollout-|by entry )\d+|\d+(?= TIME| to node)/gu, 'N');
 
 /** A line `...` stands for any number of lines, but never for a warning. */
 export function isAsPrinted(printed: string, output: string, user: string): boolean {

@@ -14,6 +14,7 @@ const LAYOUT = {
   [`${SOURCES}/dracut`]: 'usr/lib/dracut/modules.d/95pact-node',
   [`${SOURCES}/node.conf`]: 'etc/pact/node.conf',
   'docs/guides/pact-node.md': 'usr/share/doc/pact-node/pact-node.md',
+  'docs/reference/pact-node.md': 'usr/share/doc/pact-node/reference.md',
   LICENSE: 'usr/share/doc/pact-node/copyright',
 };
 

@@ -273,7 +273,8 @@ describe('a value that a node would not get', () => {
   });
 
   test('is summed up in one line with others, and --left-out lists them', async () => {
-    const items = 'services.a = "running"\npackages.b = "1"\nfiles."/etc/c" = { content = "{{variables.c}}", template = true }\n';
+    const items =
+      'services.a = "running"\npackages.b = "1"\nfiles."/etc/c" = { content = "{{variables.c}}", template = true }\n';
     const line = `commit --node n20 --plan -f ${file('left-out.toml', items)}`;
     expect((await run(line)).stderr).toMatch(/^warning: nodes do not get 2 items .*--left-out.*\n$/u);
     const { stderr } = await run(`${line} --left-out`);

@@ -66,6 +66,11 @@ it('the examples of the README work as printed', async () => {
     runThree('counter.mjs', counter, [/member 1 counted/, /member 2 counted/, /member 3 counted/]),
   ]);
 
+  const [, short = ''] =
+    /```js\n(.*?)```/s.exec(readFileSync(join(packageRoot, '../../README.md'), 'utf8')) ?? [];
+  const machine = counter.slice(counter.indexOf('let total'), counter.indexOf('const id'));
+  await runThree('short.mjs', `${machine}${short.replace('data-', 'short-')}`, [/^3$/m]);
+
   writeFileSync(join(directory, 'simulation.mjs'), simulation);
   const options = { cwd: directory };
   const { stdout } = await promisify(execFile)(process.execPath, [conditions, 'simulation.mjs'], options);

@@ -31,7 +31,7 @@ export async function runFolderNode(
       outgoing.destroy();
     });
     outgoing.on('close', () => passed.destroy());
-    if (url.endsWith('/changes')) passed.on('finish', onApplied);
+    if ('pact-applied' in headers) passed.on('finish', onApplied);
   });
   await once(proxy.listen(0, '127.0.0.1').unref(), 'listening');
   await prepare(join(root, 'etc/pact'), (proxy.address() as AddressInfo).port);

@@ -154,8 +154,7 @@ describe('a local cluster', () => {
     child.stdout.setEncoding('utf8').on('data', (text: string) => (out += text));
     await expect.poll(() => out, { timeout: 15_000 }).toContain('Ctrl-C');
     expect(out).toContain(`127.0.0.1:${base}`);
-    for (const command of ['init site', 'apply site', 'dev-node cpu001'])
-      expect(out).toContain(command);
+    for (const command of ['init site', 'apply site', 'dev-node cpu001']) expect(out).toContain(command);
     child.kill('SIGINT');
     expect(await new Promise((resolve) => child.once('close', resolve))).toBe(0);
   });

@@ -95,7 +95,9 @@ export function warnOfOmissions(
   if (alike.size > 1 && !isComplete) {
     const items = counted(new Set(omissions.map(({ kind, key }) => `${kind} ${key}`)).size, 'items');
     const kinds = [...new Set(omissions.map(({ kind }) => kind))].join(', ');
-    return out.warn(`nodes do not get ${items} (${kinds}): add --left-out to a plan or to "boot NODE" for the list`);
+    return out.warn(
+      `nodes do not get ${items} (${kinds}): add --left-out to a plan or to "boot NODE" for the list`,
+    );
   }
   for (const { kind, keys, end } of alike.values()) {
     const more = isComplete ? 0 : keys.length - KEYS_SHOWN;
@@ -119,10 +121,5 @@ export async function warnAboutNode(
     return new Draft(present, await readContents(journal, present, { parts: [] }));
   };
   const draft = await read().catch(() => undefined);
-  if (draft !== undefined)
-    warnOfOmissions(
-      context,
-      omissionsOf(draft, [node], []),
-      isComplete,
-    );
+  if (draft !== undefined) warnOfOmissions(context, omissionsOf(draft, [node], []), isComplete);
 }

@@ -92,7 +92,9 @@ export async function apply(
   const effect =
     flags.dryRun === true ? await effectOfPlan(journal, rehearsal.plan, contents, flags) : undefined;
   const items = effect?.parts.flatMap((part) => part.items) ?? [];
-  const shown = new Set([...items, ...rehearsal.shown.flatMap(({ delta }) => delta.files)].map(({ key }) => key));
+  const shown = new Set(
+    [...items, ...rehearsal.shown.flatMap(({ delta }) => delta.files)].map(({ key }) => key),
+  );
   const policies = await changedPolicies(journal, site);
   const notes = [
     ...policies.map(({ note }) => note),

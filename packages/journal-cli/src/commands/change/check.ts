@@ -44,10 +44,7 @@ export function register(program: Command, context: CliContext): void {
       contents: files.contents.size,
     };
     if (context.globals.json) context.out.json({ ...counts, left_out: rehearsal.omissions });
-    if (
-      flags.strict === true &&
-      (onlyCompares || lost.length > 0)
-    )
+    if (flags.strict === true && (onlyCompares || lost.length > 0))
       throw new CliError('refused', `${path}: some items would not reach their nodes: see the warnings`);
     if (!context.globals.json)
       context.out.line(

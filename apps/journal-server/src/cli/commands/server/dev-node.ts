@@ -31,7 +31,8 @@ export function register(program: Command, context: CliContext): void {
       const child = spawn(process.execPath, [...process.execArgv, ...process.argv.slice(1)], {
         detached: true,
         stdio: ['ignore', 'ignore', 'pipe', 'ipc'],
-        env: { ...process.env, [IN_BACKGROUND]: '1' },
+        // A launched process would end with its parent.
+        env: { ...process.env, PACT_JOURNAL_LAUNCHED: undefined, [IN_BACKGROUND]: '1' },
       });
       child.stderr?.pipe(process.stderr);
       const events: unknown[] = await Promise.race([once(child, 'message'), once(child, 'close')]);
