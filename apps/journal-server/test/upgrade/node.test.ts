@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { localSocketPath } from '@pact-journal/utilities';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
-import { admin, Image, run, type Result } from '../node/image.ts';
+import { admin, Image, PACT_NODE, run, type Result } from '../node/image.ts';
 import { needs } from '../support/programs.ts';
 import { CLUSTER_ID, protection, SecuredCluster } from '../support/secured-cluster.ts';
 import { TestCluster } from '../support/test-cluster.ts';
@@ -15,6 +15,7 @@ const VERSION_0_6 = 'dcf1aca5';
 const PROJECT = join(import.meta.dirname, '../../../..');
 const DEPLOY = 'apps/journal-server/deploy';
 const RELEASE = process.env['PACT_RELEASE_DIRECTORY'] ?? '';
+const MAC = '02:00:00:00:00:01';
 const WANTS = '/etc/systemd/system/multi-user.target.wants';
 
 let cluster: SecuredCluster;
@@ -135,7 +136,30 @@ it.each(CASES)('the former state returns after $title', async ({ order: [first, 
   expect(treeOf(image)).toEqual(before);
 });
 
-it('pact-node follows a member of the release', async () => {
+/** Returns an image without a certificate. */
+function disklessImage(): Image {
+  const image = newImage('n0');
+  rmSync(image.at('/etc/pact/node.pem'));
+  image.put('/sys/class/net/eth0/address', `${MAC}\n`);
+  image.put('/sys/class/net/eth0/device', '');
+  return image;
+}
+
+it('the released pact-node enrolls, and takes turns with the present one', async () => {
+  await admin(cluster, 'node', 'register', 'turns', '--mac', MAC);
+  await admin(cluster, 'node', 'assign', 'turns', 'turns', '--create');
+  const image = disklessImage();
+  const released = join(RELEASE, DEPLOY, 'pact-node/pact-node');
+  for (const [at, program] of [released, PACT_NODE, released, PACT_NODE].entries()) {
+    const text = 'line\n'.repeat(5_000) + String(at);
+    await admin(cluster, 'set', 'files', '/etc/motd', '--content', text, '--vcluster', 'turns');
+    const { code, output } = await run('sh', [program, 'apply', '--root', image.root]);
+    expect([code, output.includes('enrolled'), output.includes('patch')], output).toEqual([0, at === 0, false]);
+    expect(image.read('/etc/motd')).toBe(text);
+  }
+});
+
+it('pact-node enrolls at a member of the release, and follows it', async () => {
   const [release, old] = [await loadRelease(), await TestCluster.prepare()];
   onTestFinished(() => old.stop());
   const settings = {
@@ -151,8 +175,9 @@ it('pact-node follows a member of the release', async () => {
     const { code, stderr } = await release.run(command.split(' '), { env });
     expect(code, stderr).toBe(0);
   };
+  await pact(`node register n0 --mac ${MAC}`);
   await pact('node assign n0 a --create');
-  const image = newImage('n0');
+  const image = disklessImage();
   image.put('/etc/pact/node.conf', `MEMBERS=${member.place.grpc}\n`);
   image.watch();
   for (const version of ['1', '2']) {
