@@ -102,6 +102,7 @@ it('a diskless node needs two connections, and the load generator sends the same
   onTestFinished(() => cluster.stop());
   await admin(cluster, 'node', 'assign', NODE, 'cpu', '--create');
   await admin(cluster, 'set', 'files', '/etc/motd', '--content', 'hello', '--vcluster', 'cpu');
+  await admin(cluster, 'policy', 'set', 'cpu', '--set', 'enforcement_mode=enforce');
   const { connections, port } = await startRecorder(cluster);
   const image = new Image(cluster, NODE);
   rmSync(image.at('/etc/pact/node.pem'));

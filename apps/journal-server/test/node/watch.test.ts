@@ -13,7 +13,7 @@ beforeEach((context) => {
 });
 
 beforeAll(async () => {
-  const computeNodes = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1', 'd1', 'e1'];
+  const computeNodes = ['a1', 'a2', 'a3', 'b1', 'b2', 'c1', 'd1', 'e1', 'f1', 'g1'];
   cluster = await SecuredCluster.start({ nodes: 3, computeNodes });
 }, 90_000);
 
@@ -120,6 +120,35 @@ it('manual changes stay until the policy enforces, and an emergency holds commit
     () => expect([image.read('/etc/a'), image.read('/etc/c')]).toEqual(['declared', 'declared']),
     30_000,
   );
+}, 90_000);
+
+it('an emergency that begins right after a boot protects a repair', async () => {
+  await pact('node', 'assign', 'f1', 'f', '--create');
+  await pact('set', 'files', '/etc/a', '--content', 'declared', '--vcluster', 'f');
+  await pact('policy', 'set', 'f', '--set', 'enforcement_mode=enforce');
+  const image = new Image(cluster, 'f1', [cluster.node(1)]);
+  await image.run('boot');
+  const booted = image.read('/etc/pact/state/bundle');
+  await pact('emergency', 'start', '--node', 'f1', '-m', 'a repair');
+  image.put('/etc/a', 'manual');
+  image.watch();
+  await vi.waitUntil(() => image.read('/etc/pact/state/bundle') !== booted, 30_000);
+  expect(image.read('/etc/a')).toBe('manual');
+}, 90_000);
+
+it('a value that reaches no other node arrives, and so do its rollback and its end', async () => {
+  const [image, path] = [await watching('g1'), '/proc/sys/vm/swappiness'];
+  image.put(path, '60\n');
+  const change = async (command: string, value: string): Promise<string> => {
+    const output = await pact(...command.split(' '), '--node', 'g1', '--wait');
+    expect(image.read(path)).toBe(value);
+    return /\d+/u.exec(output)?.[0] ?? '';
+  };
+  const first = await change('set kernel vm.swappiness 1', '1');
+  await change('set kernel vm.swappiness 2', '2');
+  await change(`rollback --to ${first}`, '1');
+  await change('set kernel vm.swappiness 3 --ttl 1h', '3');
+  await change('unset kernel vm.swappiness', '60');
 }, 90_000);
 
 it('a node moves to another member when its own one stops', async () => {

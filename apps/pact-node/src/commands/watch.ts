@@ -66,9 +66,14 @@ const driftOf = ({ differences }: RunOutcome): string =>
     .flatMap(({ name, origin }) => (origin === undefined && name.startsWith('files ') ? name : []))
     .join();
 
-/** A node must not drain or reboot for a rollout that has ended. */
-const isSettled = (header: BundleHeader | undefined): boolean =>
-  header?.rollout === undefined && header?.reboot === undefined;
+/** An outdated bundle must not reboot a node for a rollout that has ended, or undo a repair in an emergency that has begun. */
+async function isHarmless(host: Host, bundle: Bundle): Promise<boolean> {
+  const { mode, reboot, rollout } = bundle.header;
+  if (rollout !== undefined || reboot !== undefined) return false;
+  if (mode !== 'enforce') return true;
+  const { differences } = await withLock(host, 'lock', () => runBundle(host, bundle, { task: 'look' }));
+  return differences.every(({ isOnlyCompared, origin }) => isOnlyCompared === true || origin !== undefined);
+}
 
 class Watcher {
   readonly #contact: JournalContact;
@@ -154,7 +159,8 @@ class Watcher {
     const { journal, settings } = await this.#contact.open();
     const stored = loadStored(host);
     const patience = !this.#isEmergency && loadTrials(host).open?.phase === 'reached' ? 1 : Infinity;
-    const current = takeFetched(host) && isSettled(stored?.bundle.header) ? stored : undefined;
+    const current =
+      takeFetched(host) && stored && (await isHarmless(host, stored.bundle)) ? stored : undefined;
     const download = await patiently(patience, async () => current ?? journal.fetchBundle(stored)).catch(
       (error: unknown) => {
         if (!(error instanceof JournalError)) throw error;
