@@ -61,8 +61,9 @@ async function declare(path: string, line: string, ...flags: string[]): Promise<
 }
 
 beforeAll(async () => {
-  const computeNodes = ['cpu001', 'cpu002', 'cpu003', 'gpu001', 'a1', 'a2'];
-  cluster = await SecuredCluster.start({ days: 3, computeNodes, flags: { 'max-workers': '1' } });
+  const computeNodes = ['cpu001', 'cpu002', 'cpu003', 'gpu001', 'a1', 'a2', 'c1'];
+  const flags = { 'max-workers': '1', 'max-header-size': '4KiB' };
+  cluster = await SecuredCluster.start({ days: 3, computeNodes, flags });
   await pact('apply', EXAMPLE);
   await addNodes(`n[00001-${String(RACKS * 250).padStart(5, '0')}]`, `[1-${String(RACKS)}].[1-250]`);
   await declare('/etc/large', 'first', '--vcluster', 'compute');
@@ -111,11 +112,11 @@ async function watching(name: string, { caches = '', isInWave = false } = {}) {
     const find = () => waits.mock.calls.findLast(([node, applied]) => node === name && applied > entry);
     return (await vi.waitUntil(find, 60_000))[1];
   };
+  const used = () => sockets.filter(({ bytesRead }) => bytesRead > 0);
   const received = (): number => sockets.reduce((sum, { bytesRead }) => sum + bytesRead, 0);
   /** `change` returns a test of whether it has arrived. All bytes count, with TLS and HTTP. */
   const expectSmall = async (change: () => Promise<() => boolean | undefined>): Promise<void> => {
     const entry = await waitsAfter(-1);
-    const used = () => sockets.filter(({ bytesRead }) => bytesRead > 0);
     let [bytes, connections] = [received(), used().length];
     // Without its programs, the node retries some items now and then. So the count begins at its last wait before the change.
     waits.mockImplementation(function (this: NodeView, node, applied) {
@@ -129,6 +130,8 @@ async function watching(name: string, { caches = '', isInWave = false } = {}) {
     expect(used()).toHaveLength(connections);
   };
   return {
+    used,
+    waitsAfter,
     getsNode: () =>
       expectSmall(async () => {
         const node = `extra-${(added + 9).toString(36)}`;
@@ -210,6 +213,24 @@ it('a patch starts only from parts that the same node has had, and ends with a m
   expect((await ask('a1', old.parts)).isPatched).toBe(true);
   await pact('secret', 'erase', `sha256:${hash('sha256', first)}`, '-m', 'leaked', '--yes');
   expect((await ask('a1', old.parts)).isPatched).toBe(false);
+});
+
+it('the request of a node with many own values fits the lowest limit for headers', async () => {
+  const files = Array.from(
+    { length: 400 },
+    (_, at) => `files."/etc/own/${at}" = { content = "{{node.name}} ${at}", template = true }`,
+  );
+  writeFileSync(
+    join(folder, 'own.toml'),
+    ['name = "own"', '[vclusters.c]', 'nodes = "c1"', ...files].join('\n'),
+  );
+  await pact('apply', join(folder, 'own.toml'));
+  const node = await watching('c1');
+  const entry = await node.waitsAfter(-1);
+  const connections = node.used().length;
+  await pact('set', 'files', '/etc/motd', '--content', 'new', '--vcluster', 'c');
+  await node.waitsAfter(entry);
+  expect(node.used()).toHaveLength(connections);
 });
 
 it('a worker sends patches too', async () => {

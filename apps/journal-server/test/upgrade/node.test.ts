@@ -154,7 +154,11 @@ it('the released pact-node enrolls, and takes turns with the present one', async
     const text = 'line\n'.repeat(5_000) + String(at);
     await admin(cluster, 'set', 'files', '/etc/motd', '--content', text, '--vcluster', 'turns');
     const { code, output } = await run('sh', [program, 'apply', '--root', image.root]);
-    expect([code, output.includes('enrolled'), output.includes('patch')], output).toEqual([0, at === 0, false]);
+    expect([code, output.includes('enrolled'), output.includes('patch')], output).toEqual([
+      0,
+      at === 0,
+      false,
+    ]);
     expect(image.read('/etc/motd')).toBe(text);
   }
 });

@@ -34,13 +34,14 @@ export async function download(
   let reason = '';
   // The second answer has all that the caches and the stored bundle have failed to deliver.
   for (const sources of [caches, []]) {
+    const parts = [...known.keys()].slice(-NAMED_PARTS_MAX).join(' ');
     const headers = {
       'if-none-match': `"${tag}"`,
       'pact-level': NODE_LEVEL,
       'pact-applied': sequence,
-      'pact-parts': [...known.keys()].slice(-NAMED_PARTS_MAX).join(' '),
+      'pact-parts': parts,
       'pact-cache': sources.length > 0 ? 'yes' : '',
-      ...(wantsPatches && old && patchHeaders(old)),
+      ...(wantsPatches && old && patchHeaders(old, parts)),
     };
     const { status, body } = await ask({ path: '/boot/self/bundle', headers });
     if (status === 304 && stored !== undefined) return stored;

@@ -7,10 +7,9 @@ import { crc32 } from 'node:zlib';
 
 const BLOCK_BYTES = 512;
 const SIZE_AT = 124;
-/** Their checksums take 4 KiB of the request's headers. */
-const PIECES_MAX = 768;
 const PIECE_BYTES_MIN = 24;
 const PIECES_PER_CONTENT = 16;
+const LONG_BYTES_MIN = 4 * 1024;
 const DIGEST_LENGTH = 22;
 /** Comparing more would hold up other requests. */
 const TAR_BYTES_MAX = 4 * 1024 * 1024;
@@ -20,6 +19,17 @@ const NEW_BYTES_MAX = 256 * 1024;
 type Step = string | [start: number, end: number];
 
 const digestOf = (tar: Uint8Array): string => hash('sha256', tar, 'base64url').slice(0, DIGEST_LENGTH);
+
+const cutByWidth = (body: Buffer, from: number, width: number): number => body.indexOf(10, from + width) + 1;
+
+/** The checksum of a line decides whether it ends a piece, so a new line does not move the later cuts. Returns 0 at the end. */
+function cutByText(body: Buffer, from: number, width: number): number {
+  for (let start = cutByWidth(body, from, width / 4), end; start > 0; start = end) {
+    end = body.indexOf(10, start) + 1;
+    if (crc32(body.subarray(start, end)) % (width / 2) < end - start) return end;
+  }
+  return 0;
+}
 
 /** Cuts a tar at its entries and lines. A long content has several lines per piece, and a short one is a single piece. */
 function piecesOf(tar: Buffer): readonly Buffer[] {
@@ -33,14 +43,15 @@ function piecesOf(tar: Buffer): readonly Buffer[] {
     const width = isContent ? 2 ** Math.floor(Math.log2(size)) / PIECES_PER_CONTENT : PIECE_BYTES_MIN;
     const body = tar.subarray(start, start + size);
     cuts.push(start);
-    for (let end = 0; (end = body.indexOf(10, end + width) + 1) > 0;) cuts.push(start + end);
+    const next = isContent && size >= LONG_BYTES_MIN ? cutByText : cutByWidth;
+    for (let end = 0; (end = next(body, end, width)) > 0;) cuts.push(start + end);
   }
   return cuts.map((cut, at) => tar.subarray(cut, cuts[at + 1]));
 }
 
-/** Returns the value of the HTTP header `pact-pieces`. */
+/** Returns the value of the HTTP header `pact-pieces`. Any beginning of it is valid too. */
 export function checksumsOfPieces(old: Buffer): string {
-  const pieces = piecesOf(old).slice(0, PIECES_MAX);
+  const pieces = piecesOf(old);
   const sums = Buffer.alloc(4 * pieces.length);
   pieces.forEach((piece, at) => sums.writeUInt32BE(crc32(piece), 4 * at));
   return sums.toString('base64url');

@@ -57,6 +57,23 @@ it('begins again if a commit comes between', async () => {
   expect(await read('n2')).toContain('n2 of n[1-1101]');
 });
 
+it.each([
+  '{{ nodes.first | json }} {{ groups | json }} {{ node.interfaces | json }}',
+  '{{ nodes | where: "variables.hall", "west" | hostlist }}',
+  '{% for n in nodes %}{{ n.variables.lacking }}{% endfor %}',
+  '{{ nodes.size }} {{ variables.lacking }}',
+  '{{ nodes.size }} {{ variables.key }}',
+])('has the same output or problem as the thread of Raft: %s', async (template) => {
+  const [remote, local] = [siteWith(template), siteWith(template)];
+  for (const { site } of [remote, local]) {
+    site.try({ type: 'StoreContent', author: anIdentity(), data: btoa('hush'), secret: true });
+    site.append(aCommit({ Node: 'n1' }, { files: { '/etc/pact/variables/key': valueOf('hush') } }));
+  }
+  const archive = new BootFiles({ view: () => local.site.journal }).archive('n1');
+  expect(await remote.read('n1')).toBe(String(Buffer.concat(await archive.read('tar'))));
+  expect(remote.renderer).toHaveBeenCalledOnce();
+});
+
 it('keeps no result of a run that could not read a content', async () => {
   const { read, site } = siteWith('{% for n in nodes limit: 7 %}{{ n.variables.hall }}{% endfor %}');
   const original = site.journal.fileContent.bind(site.journal);
