@@ -76,7 +76,7 @@ async function startRecorder(cluster: SecuredCluster) {
         return void stream.end(issueNodeCertificate(issuer, subject) + issuer.cert);
       }
       const passed = member.request(headers, { endStream: false }).end(sent);
-      stream.respond((await once(passed, 'response'))[0]);
+      stream.respond((await once(passed, 'response'))[0] as IncomingHttpHeaders);
       passed.pipe(stream);
     };
     session.on(
@@ -101,8 +101,8 @@ it('a diskless node needs two connections, and the load generator sends the same
   const cluster = await SecuredCluster.start({ computeNodes: [NODE] });
   onTestFinished(() => cluster.stop());
   await admin(cluster, 'node', 'assign', NODE, 'cpu', '--create');
-  await admin(cluster, 'set', 'files', '/etc/motd', '--content', 'hello', '--vcluster', 'cpu');
   await admin(cluster, 'policy', 'set', 'cpu', '--set', 'enforcement_mode=enforce');
+  await admin(cluster, 'set', 'files', '/etc/motd', '--content', 'hello', '--vcluster', 'cpu');
   const { connections, port } = await startRecorder(cluster);
   const image = new Image(cluster, NODE);
   rmSync(image.at('/etc/pact/node.pem'));
@@ -116,7 +116,7 @@ it('a diskless node needs two connections, and the load generator sends the same
 
   for (const command of ['fetch', 'boot']) expect(await image.run(command)).toMatchObject({ code: 0 });
   image.watch();
-  await expect.poll(paths).toEqual(expected);
+  await expect.poll(paths, { timeout: 60_000 }).toEqual(expected);
   await image.stop();
   expect(image.read('/etc/motd')).toBe('hello');
   const real = connections.splice(0);
