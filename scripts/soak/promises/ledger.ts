@@ -16,6 +16,8 @@ export class Ledger {
   model = new Model();
   /** What the nodes have received, by the length of the log. */
   readonly views = new Map<number, Views>();
+  /** At these lengths, the nodes have changed without an entry. A restore can have either state. */
+  readonly ambiguous = new Set<number>();
   /** The generated contents by their hashes. */
   readonly contents = new Map<string, string>();
   /** The markers of secrets. */
@@ -66,7 +68,7 @@ export class Ledger {
     const kept = this.model.entries.slice(0, length);
     this.model = new Model();
     for (const entry of kept) this.model.follow(entry);
-    for (const at of this.views.keys()) if (at > length) this.views.delete(at);
+    for (const at of this.views.keys()) if (at > length || this.ambiguous.has(at)) this.views.delete(at);
     for (const dated of [this.keys, this.erased, this.revoked, this.decommissioned, this.records])
       for (const [name, at] of dated) if (at >= length) dated.delete(name);
     for (const each of this.neededApproval) if (parseInt(each) >= length) this.neededApproval.delete(each);

@@ -36,7 +36,7 @@ async function viewsAt({ site }: Run, member: number): Promise<Views> {
 }
 
 /** With `member`, it boots the nodes from there even if the log has not grown. */
-export async function observe(run: Run, member?: number): Promise<void> {
+export async function observe(run: Run, member?: number, exempt: readonly string[] = []): Promise<void> {
   const { ledger, site } = run;
   const before = ledger.views.get(ledger.length);
   let entries: readonly Entry[] = [];
@@ -56,7 +56,7 @@ export async function observe(run: Run, member?: number): Promise<void> {
   const text = entries.map((entry) => `  entry ${JSON.stringify(entry)}`).join('\n');
   site.note(text);
   checkPublic(ledger, 'an entry', text);
-  const open = new Set<string>();
+  const open = new Set(exempt);
   for (const entry of entries) {
     checkEntry(ledger, entry);
     for (const node of nodesOpenTo(ledger, entry)) open.add(node);
@@ -74,6 +74,17 @@ export async function observe(run: Run, member?: number): Promise<void> {
     );
     ledger.count('nodes that must not change');
   }
+}
+
+/** Registering and decommissioning write no entry, but templates list the node. Only decommissioning is exempt from approvals. */
+export async function observeRegistry(run: Run, isDecommission: boolean): Promise<void> {
+  const { ledger, site } = run;
+  ledger.ambiguous.add(ledger.length);
+  await observe(
+    run,
+    site.witness,
+    NODES.filter((node) => isDecommission || ledger.model.policyOf(node).two_person_approval !== true),
+  );
 }
 
 /** Returns the message of the step that has written this entry itself. */

@@ -3,7 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { ADMINISTRATORS, markersIn, ROLES } from '../names.ts';
 import { demand, type Ledger } from '../promises/ledger.ts';
 import type { Entry } from '../promises/model.ts';
-import { observe, tagOf } from '../promises/observe.ts';
+import { observe, observeRegistry, tagOf } from '../promises/observe.ts';
 import { checkPlan, type Effect } from '../promises/plans.ts';
 import { checkPublic } from '../promises/secrecy.ts';
 import type { Views } from '../promises/views.ts';
@@ -139,6 +139,11 @@ function checkAnswer({ ledger, site }: Run, person: string, { code, output }: Re
   );
 }
 
+const observeAfter = (run: Run, verb: string | undefined): Promise<void> =>
+  verb === 'register' || verb === 'decommission'
+    ? observeRegistry(run, verb === 'decommission')
+    : observe(run);
+
 /** The word `planned` before a change compares its plan with the result. */
 export async function command(run: Run, [who = '', ...words]: readonly string[]): Promise<Outcome> {
   const { ledger, site } = run;
@@ -162,7 +167,7 @@ export async function command(run: Run, [who = '', ...words]: readonly string[])
   if (isRefused || isRead) ledger.refused.add(tag);
   if (isRead) return 'checked';
   if (isRefused) return 'refused';
-  await observe(run);
+  await observeAfter(run, args[1]);
   if (result.code !== 0) return 'unknown';
   if (isTagged) checkReceipt(ledger, result, tag, value);
   acknowledge(ledger, args, length);

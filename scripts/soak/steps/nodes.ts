@@ -4,7 +4,7 @@ import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { signingRequest } from '../../../apps/pact-node/src/identity/signing-request.ts';
 import { NODES } from '../names.ts';
 import { demand } from '../promises/ledger.ts';
-import { observe } from '../promises/observe.ts';
+import { observe, observeRegistry } from '../promises/observe.ts';
 import { checkPublic } from '../promises/secrecy.ts';
 import type { Request } from '../site/https.ts';
 import type { Outcome, Run, Step } from './step.ts';
@@ -115,7 +115,7 @@ export const call: Step = async (run, [person = '', method = '', json = '']) => 
     headers: { authorization: `Bearer ${run.site.token(person)}` },
   });
   if (method.includes('Register')) run.ledger.decommissioned.clear();
-  await observe(run);
+  await (method.includes('Register') ? observeRegistry(run, false) : observe(run));
   return outcome;
 };
 

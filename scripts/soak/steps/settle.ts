@@ -1,10 +1,12 @@
 /** The checks that read everything: during a run, and after its faults have ended. */
 import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { NODES } from '../names.ts';
 import { demand } from '../promises/ledger.ts';
 import { entriesOf, observe } from '../promises/observe.ts';
 import { bytesOf, checkFiles, checkPublic, filesIn } from '../promises/secrecy.ts';
 import { checkAllPoints, createPoint, putBack } from './backups.ts';
+import { command } from './command.ts';
 import { alarmsOf, checkVerify, heal, pass, stopAll } from './members.ts';
 import { follow, withNodes } from './rollouts.ts';
 import type { Run, Step } from './step.ts';
@@ -46,6 +48,17 @@ async function endRollouts(run: Run): Promise<void> {
   }
 }
 
+/** A node without a virtual cluster cannot confirm an undo, so the runbook removes it. */
+async function removeUnassigned(run: Run): Promise<void> {
+  const { model } = run.ledger;
+  for (const node of NODES.filter((each) => model.scopesOf(each).includes('--vcluster='))) {
+    const { size } = model.requests;
+    await command(run, ['ann@0', 'node', 'remove', node]);
+    if (model.requests.size > size) await command(run, ['bob@0', 'policy', 'approve', '$request']);
+    run.line += 1;
+  }
+}
+
 /** The runbooks: connect the nodes, wait for an hour, create a restore point. */
 async function endAlarms(run: Run): Promise<void> {
   const { ledger, site } = run;
@@ -62,6 +75,7 @@ async function endAlarms(run: Run): Promise<void> {
         if (site.store !== undefined) await createPoint(run);
         await pass(run, ['70']);
       }
+      if (round === 3 && alarms.join().includes('undoUnconfirmed')) await removeUnassigned(run);
       await sleep(1000);
     }
   });
