@@ -91,7 +91,7 @@ const SERVER = `${APP}server/`;
 /** The folders of the server, from top to bottom. All of them can import `facts.ts`. */
 const SERVER_FOLDERS = [
   'wiring console loki-export metrics',
-  'nodes hardware rollouts fleet boots queries entries effect audit access enrollment secrets members data-protection',
+  'nodes hardware rollouts fleet boots queries entries effect audit access enrollment threads secrets members data-protection',
   'services history index raft levels clock health traces rpc alarms lifecycle',
 ].flatMap((row) => row.split(' '));
 

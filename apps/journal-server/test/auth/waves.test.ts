@@ -141,7 +141,7 @@ it('an enrollment identifies only the connection whose binding the new key has s
     );
     return (await newKeyRequest(binding.toString('hex'))).csr;
   };
-  const enroll = async (session: ClientHttp2Session, csr: Buffer) => {
+  const enroll = async (session: ClientHttp2Session, csr: Buffer): Promise<unknown> => {
     const sent = session.request({ ':method': 'POST', ':path': '/boot/enroll', 'mac-address': mac });
     const [headers] = await once(sent.end(csr).resume(), 'response');
     return [headers[':status'], headers['pact-bound'], (await get(session, '/boot/self/bundle'))[0]];
