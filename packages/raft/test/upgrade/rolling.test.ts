@@ -92,7 +92,8 @@ it('members and clients of both versions have the same state during and after a 
 
 it('a state machine gets its version after a rolling upgrade, and the release is then refused', async () => {
   const [{ start, states, warnings }, release] = [await ownGroup(), await loadRelease()];
-  await Promise.all([1, 2, 3].map(async (id) => (await start(id, new Versions(), release)).propose('x')));
+  const founders = await Promise.all([1, 2, 3].map((id) => start(id, new Versions(), release)));
+  await Promise.all(founders.map((member) => member.propose('x')));
   for (const id of [1, 2]) await (await start(id, new Versions(1))).propose('x');
   expect(await states()).toEqual(['00000', '00000', '00000']);
   const last = await start(3, new Versions(1));
@@ -100,6 +101,14 @@ it('a state machine gets its version after a rolling upgrade, and the release is
   await last.propose('x');
   expect(await states()).toEqual(['000001', '000001', '000001']);
   expect(warnings()).not.toContain('differs');
+  // From 0.9.0 on, a member refuses itself.
+  if (founders.every((member) => 'machineVersion' in member)) {
+    await last.node.snapshot();
+    await expect(start(3, new Versions(), release)).rejects.toThrow(
+      'uses machineVersion 1, but this member has 0',
+    );
+    return;
+  }
   await start(3, new Versions(), release);
   await expect.poll(warnings, { timeout: 30_000 }).toContain('uses machineVersion 1, but member 3 has 0');
 });
