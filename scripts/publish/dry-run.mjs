@@ -26,7 +26,7 @@ import { PUBLISHED, manifestIn, publishPackages, stagePackages } from './stage.m
 
 /** The largest download of each package, in KiB. Raise a limit only if the package gets better by it. */
 const SIZE_KIB_MAX = {
-  'boot-files': 330,
+  'boot-files': 310,
   'boot-stream': 150,
   'host-capture': 115,
   'journal-auth': 400,
@@ -41,7 +41,7 @@ const SIZE_KIB_MAX = {
   raft: 260,
   'raft-core': 700,
   'raft-grpc': 250,
-  'rpc-server': 220,
+  'rpc-server': 200,
   'site-config': 330,
   utilities: 30,
   'wal-storage': 400,
