@@ -1,6 +1,7 @@
 /** Makes patches: a new part, compressed by zstd with a node's old parts as the dictionary. */
 import { promisify } from 'node:util';
-import { constants, zstdCompress } from 'node:zlib';
+// A named import of zstdCompress would keep Node 20 from loading this package.
+import zlib, { constants } from 'node:zlib';
 import { ArchivePart } from '../archive/part.ts';
 import { Cache, type Sized } from '../cache.ts';
 import type { SystemFile } from '../system-file.ts';
@@ -154,7 +155,7 @@ async function encodeAfter(
     [constants.ZSTD_c_chainLog]: tableLog,
   };
   const options = { dictionary, params, pledgedSrcSize: tar.length, maxOutputLength: PATCH_BYTES_MAX };
-  const content = await promisify(zstdCompress)(tar, options).catch(() => undefined);
+  const content = await promisify(zlib.zstdCompress)(tar, options).catch(() => undefined);
   if (content === undefined) return undefined;
   // It is in memory as itself, as a tar, and compressed.
   made.sizeBytes = content.buffer.byteLength + 2 * content.length;
