@@ -1,7 +1,13 @@
 /** Hides the usual forms of passwords in command lines. */
 
+/** A single quote within single quotes. */
+const QUOTE = String.raw`(?:'\\''|'"'"')`;
 /** A quoted text, or one word of a shell. Every repetition has a limit, because a record can have 1 MiB. */
-const VALUE = String.raw`(?:\\?"[^"\n]{1,1024}"|'[^'\n]{1,1024}'|[^\s"';|&]{1,4096})`;
+const VALUE = `(?:${[
+  String.raw`"(?:\\.|[^"\\\n]){1,1024}"|\\?"[^"\n]{1,1024}"`,
+  String.raw`${QUOTE}[^'\n]{1,1024}${QUOTE}|'(?:${QUOTE}|[^'\n]){1,1024}'|\$'(?:\\.|[^'\\\n]){1,1024}'`,
+  String.raw`(?:\\[^"\n]|[^\s"';|&]){1,4096}`,
+].join('|')})`;
 const NAME = '(?:password|passwd|passphrase|secret|token|(?:api|secret|access)[-_]?key)';
 /** The arguments between a program and one of its options. */
 const ARGUMENTS = String.raw`(?: [^\n;|&]{0,256}?)? `;
@@ -13,7 +19,7 @@ const PRINTED = String.raw`(?:(?!; |&& |echo |printf )[^\n|]){1,256}?`;
 /** The first group stays, and the rest of a match is hidden. */
 const FORMS: readonly RegExp[] = [
   new RegExp(`((?:${NAME}|(?:_|ssh|storage)pass|_pwd)=)${VALUE}`, 'giu'),
-  new RegExp(String.raw`(\s--?[a-z-]{0,32}${NAME} )(?!-)${VALUE}`, 'giu'),
+  new RegExp(String.raw`(\s--?[a-z-]{0,32}${NAME}[ \t]{1,16})(?!-)${VALUE}`, 'giu'),
   /(:\/\/[^\s:/@]{0,256}:)[^\s/@]{1,256}(?=@)/gu,
   /(authorization: ?(?:bearer|basic) )[^\s"']{1,8192}/giu,
   new RegExp(String.raw`(\bsshpass -p ?)${VALUE}`, 'gu'),

@@ -30,6 +30,20 @@ test('hides a password in escaped quotes', () => {
   expect(maskPasswords(String.raw`sh -c "tool --password=\"a b\""`)).toBe('sh -c "tool --password=***"');
 });
 
+test.each([
+  String.raw`a\&b\;c\ d\'e`,
+  String.raw`"a\"b c"`,
+  String.raw`$'a \'b'`,
+  String.raw`'a'\''b c'`,
+  `'a'"'"'b c'`,
+  String.raw`'\''a b'\''`,
+  `'"'"'a b'"'"'`,
+])('hides all of the escaped password %s', (value) => {
+  expect(maskPasswords(`tool --password=${value} --token  ${value} 'next'`)).toBe(
+    "tool --password=*** --token  *** 'next'",
+  );
+});
+
 test('keeps command lines without a password', () => {
   const line = 'mkdir -p /a; mysql -p db; passwd ann; grep token /etc/passwd; tool --password-file /k';
   expect(maskPasswords(line)).toBe(line);
