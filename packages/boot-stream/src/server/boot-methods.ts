@@ -37,6 +37,11 @@ export interface BootMethodsOptions<Identity = unknown> {
   readonly authorize?: (call: BootCall<Identity>) => void;
   /** Returns a promise if the call must wait before it is authorized. A rejection ends the call. @internal */
   readonly hold?: (call: BootCall<Identity>) => Promise<void> | undefined;
+  /** Called for every boot that has ended with an error. Must not throw. @internal */
+  readonly onBootRefused?: (
+    call: Pick<BootCall<Identity>, 'nodeId' | 'identity'>,
+    statusCode: number,
+  ) => void;
   /** Called for every new subscription. Must not throw. */
   readonly onSubscribe?: (call: BootCall<Identity>, response: Pick<ResponseStream, 'onceClosed'>) => void;
   /** Called for every boot and subscription that has ended. Must not throw. */
@@ -52,7 +57,7 @@ type Serve<Identity, Request> = (
 
 /** Returns `pact.stream.BootConfigService` as methods for an `RpcServer`. */
 export function bootMethods<Identity = unknown>(options: BootMethodsOptions<Identity>): RpcMethods<Identity> {
-  const { bootServer, authorize, hold, onSubscribe, onCallEnd } = options;
+  const { bootServer, authorize, hold, onBootRefused, onSubscribe, onCallEnd } = options;
   const method = <Request extends Interest>(
     name: BootCall['method'],
     decode: (message: Buffer) => Request,
@@ -67,6 +72,8 @@ export function bootMethods<Identity = unknown>(options: BootMethodsOptions<Iden
         const isAgent = isRustAgent(call.header('user-agent'));
         const resolve = (): Request => (isAgent ? bootServer.ofAgent(sent) : bootServer.ofAssignedNode(sent));
         const request = resolve();
+        if (name === 'StreamBootConfig')
+          watchBoot({ nodeId: sent.nodeId, identity: call.identity }, response);
         const held = hold?.({ method: name, ...request, identity: call.identity, address: call.address });
         if (held === undefined) return serve(request, call, response);
         held
@@ -78,6 +85,11 @@ export function bootMethods<Identity = unknown>(options: BootMethodsOptions<Iden
     },
     onEnd: (end) => onCallEnd?.({ method: name, ...end }),
   });
+  const watchBoot = (call: Pick<BootCall<Identity>, 'nodeId' | 'identity'>, response: ResponseStream): void =>
+    response.onceClosed(() => {
+      const { statusCode = 0 } = response;
+      if (statusCode !== 0) onBootRefused?.(call, statusCode);
+    });
   const boot: Serve<Identity, wire.BootConfigRequest> = (request, call, response) => {
     const { nodeId, vclusterId } = request;
     const { address, identity } = call;

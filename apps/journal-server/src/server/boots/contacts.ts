@@ -7,6 +7,8 @@ import type { ChangeWaits, Follower } from './change-waits.ts';
 const NODES_PER_PAGE = 2_000;
 /** A subscriber needs some time to connect again. */
 const RETURN_MS = 15_000;
+/** The `agoMs` of a node that was only refused. */
+export const NEVER_MS = Number.MAX_SAFE_INTEGER;
 
 interface Contact {
   readonly nodeId: string;
@@ -14,6 +16,9 @@ interface Contact {
   heardMs: number;
   /** The number of entries at its last boot. */
   entryCount: number | undefined;
+  /** When its last boot was served or refused, and the status code of a refusal. */
+  bootMs?: number;
+  bootRefusal?: number | undefined;
   subscriptions: number;
   /** The state at the end of its last long poll. */
   lastPoll?: Follower | undefined;
@@ -36,7 +41,13 @@ export class Contacts {
   /** Call this when a node has got its configuration. */
   booted(nodeId: string): void {
     this.forgetPoll(nodeId);
-    this.#heard(nodeId, { isLasting: this.#follows(nodeId), entryCount: this.#journal().entryCount });
+    const [{ entryCount }, bootMs] = [this.#journal(), performance.now()];
+    this.#heard(nodeId, { isLasting: this.#follows(nodeId), entryCount, bootMs, bootRefusal: undefined });
+  }
+
+  /** Call this only for a caller that has proved to be the node. A refusal is no contact, so rollouts ignore it. */
+  refused(nodeId: string, statusCode: number): void {
+    Object.assign(this.#contactOf(nodeId) ?? {}, { bootMs: performance.now(), bootRefusal: statusCode });
   }
 
   reported(nodeId: string): void {
@@ -45,7 +56,7 @@ export class Contacts {
 
   /** Call this when a long poll of `pact-node` begins, and when it ends. */
   polled(nodeId: string): void {
-    this.#heard(nodeId, { isLasting: true, lastPoll: this.#waits.follower(nodeId) });
+    this.#heard(nodeId, { isLasting: true, lastPoll: this.#waits.follower(nodeId), bootRefusal: undefined });
   }
 
   /** Call this when the last long poll can be outdated, because the node has booted or follows another member. */
@@ -88,13 +99,15 @@ export class Contacts {
   }
 
   #describe(contact: Contact, nowMs: number): journal.NodeContact {
-    const { nodeId, entryCount, heardMs, subscriptions, isLasting } = contact;
+    const { nodeId, entryCount, heardMs, subscriptions, isLasting, bootMs, bootRefusal } = contact;
     const follower = this.#waits.follower(nodeId);
     const isConnected = follower !== undefined || subscriptions > 0;
     const poll = follower ?? contact.lastPoll;
     return {
       nodeId,
-      agoMs: isConnected ? 0 : Math.max(1, Math.round(nowMs - heardMs)),
+      agoMs: isConnected ? 0 : Math.min(Math.max(1, Math.round(nowMs - heardMs)), NEVER_MS),
+      bootAgoMs: bootMs && Math.round(nowMs - bootMs),
+      bootRefusal,
       hasLeft: isLasting && !isConnected && nowMs - heardMs > RETURN_MS,
       follows: follower !== undefined,
       entryCount: follower === undefined ? entryCount : follower.current + 1,
@@ -111,16 +124,21 @@ export class Contacts {
     };
   }
 
-  /** Ignores unknown names, so that callers cannot fill the memory. */
   #heard(nodeId: string, facts: Partial<Contact>): Contact | undefined {
+    const contact = this.#contactOf(nodeId);
+    if (contact !== undefined) contact.heardMs = performance.now();
+    return contact && Object.assign(contact, facts);
+  }
+
+  /** Ignores unknown names, so that callers cannot fill the memory. */
+  #contactOf(nodeId: string): Contact | undefined {
     let contact = this.#byName.get(nodeId);
     if (contact === undefined) {
       if (this.#journal().nodeState(nodeId) === undefined) return undefined;
-      contact = { nodeId, heardMs: 0, entryCount: undefined, subscriptions: 0, isLasting: false };
+      contact = { nodeId, heardMs: -Infinity, entryCount: undefined, subscriptions: 0, isLasting: true };
       this.#byName.set(nodeId, contact);
       this.#nodes.push(contact);
     }
-    contact.heardMs = performance.now();
-    return Object.assign(contact, facts);
+    return contact;
   }
 }

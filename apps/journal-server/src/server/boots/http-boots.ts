@@ -22,6 +22,7 @@ export interface HttpBootsOptions {
   /** Returns why this member must not serve boots, or undefined. */
   readonly refusal: () => string | undefined;
   readonly onBooted: (nodeId: string) => void;
+  readonly onRefused: (nodeId: string, statusCode: number) => void;
   /** Returns true if a node was decommissioned. */
   readonly isRevoked: (nodeId: string) => boolean;
   readonly isInEmergency: (nodeId: string) => boolean;
@@ -71,16 +72,21 @@ export class HttpBoots {
     exchange.onceClosed(() => {
       onEnd({ method: 'StreamBootConfig', durationMs: performance.now() - startedMs, ...end }, isUpdate);
     });
+    let caller: string | undefined;
     const fail = (error: unknown): void => {
       end = respondError(exchange, error);
+      if (caller !== undefined && isPerson !== true && end.statusCode !== undefined)
+        this.#options.onRefused(caller, end.statusCode);
     };
     try {
       const target = parsePath(exchange.path, ownNode);
+      caller = ownNode;
       const check = (): void => {
         authorize(target.nodeId);
         if (isRevoked(target.nodeId)) throw revokedNode(target.nodeId);
       };
       check();
+      caller = target.nodeId;
       isUpdate = target.isBundle && this.#options.waits.follower(target.nodeId) !== undefined;
       const onBuilt: TaskListener['onBuilt'] = (code) => {
         end = { statusCode: OK.code, defect: undefined };

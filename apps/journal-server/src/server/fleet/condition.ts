@@ -1,4 +1,5 @@
 /** Decides how a compute node is doing. It is `current` only if a member has recently heard from it. */
+import { status } from '@grpc/grpc-js';
 import type { journal } from '@pact-journal/journal-proto';
 import {
   rolloutName,
@@ -21,6 +22,8 @@ export interface NodeFacts {
   readonly isDecommissioned: boolean;
   /** The newest contact with any member. */
   readonly contact: journal.NodeContact | undefined;
+  /** The status code with which its last boot was refused. */
+  readonly bootRefusal?: number | undefined;
   /** The rollout whose wave contains it. */
   readonly rollout?: number | undefined;
 }
@@ -31,6 +34,16 @@ export interface NodeCondition {
   readonly reason: string;
 }
 
+const REFUSALS: Readonly<Record<number, string>> = {
+  [status.PERMISSION_DENIED]: 'it asked for another node or virtual cluster',
+  [status.NOT_FOUND]: 'it has no virtual cluster, or asked for an unknown one',
+  [status.RESOURCE_EXHAUSTED]: 'the member was overloaded',
+  [status.FAILED_PRECONDITION]: 'its configuration is too large',
+  [status.UNAVAILABLE]: 'the member could not serve it',
+};
+/** The members answer at different moments, so a refusal must be this much newer than a boot at another member. */
+const REFUSAL_LEAD_MS = 1_500;
+
 /** Problems of `pact-node` that only postpone a change. */
 const POSTPONED = /needs reboot$|has an emergency$/u;
 
@@ -40,8 +53,10 @@ export function conditionOf(
   withinMs = WITHIN_MS,
   filter: OutputFilter = (_, text) => summaryOf(text),
 ): NodeCondition {
-  const { summary, version, contact } = facts;
+  const { summary, version, contact, bootRefusal: code } = facts;
   if (facts.isDecommissioned) return { condition: 'silent', reason: 'decommissioned' };
+  if (code !== undefined)
+    return { condition: 'silent', reason: `boot refused: ${REFUSALS[code] ?? status[code] ?? code}` };
   if (contact === undefined) return { condition: 'silent', reason: 'no contact since the members started' };
   if (contact.hasLeft) return { condition: 'silent', reason: 'its connection has ended' };
   if (contact.agoMs > withinMs) return { condition: 'silent', reason: 'no recent boot or report' };
@@ -96,8 +111,12 @@ export function newerContact(
   const [newer, older] = isNewer ? [one, other] : [other, one];
   // An agent can boot from one member and subscribe at another.
   const hasLaterBoot = !newer.follows && (older.entryCount ?? 0) > (newer.entryCount ?? 0);
-  return hasLaterBoot ? { ...newer, entryCount: older.entryCount } : newer;
+  const { bootAgoMs, bootRefusal } = bootAge(older) < bootAge(newer) ? older : newer;
+  return { ...newer, entryCount: (hasLaterBoot ? older : newer).entryCount, bootAgoMs, bootRefusal };
 }
+
+const bootAge = ({ bootAgoMs = Infinity, bootRefusal }: journal.NodeContact): number =>
+  bootAgoMs + (bootRefusal === undefined ? 0 : REFUSAL_LEAD_MS);
 
 /** Parses the header `pact-rollout`: the ID of the rollout, a state, and an output in base64. */
 export function parseCheck(header: string): NodeCheck | undefined {

@@ -4,7 +4,7 @@ import type { JournalState, NodeSummary } from '@pact-journal/journal-state';
 import type { OtherMembersOptions } from '../rpc/other-members.ts';
 import { READ_TURNS, runWithPauses } from '../rpc/pages.ts';
 import { newerContact, type NodeFacts } from './condition.ts';
-import type { Contacts } from '../boots/contacts.ts';
+import { NEVER_MS, type Contacts } from '../boots/contacts.ts';
 import { naturalKey, naturalOrder } from './natural-order.ts';
 
 export interface FleetOptions extends OtherMembersOptions {
@@ -148,11 +148,13 @@ function factsOf(
   contacts: ReadonlyMap<string, journal.NodeContact>,
 ): NodeFacts {
   const { node_id: id } = summary;
+  const contact = contacts.get(id);
   return {
     summary,
     version: state.reports.configVersion(id) ?? -1,
     isDecommissioned: state.registry.get(id)?.state === 'Revoked',
-    contact: contacts.get(id),
+    contact: contact?.agoMs === NEVER_MS ? undefined : contact,
+    bootRefusal: contact?.follows === true ? undefined : contact?.bootRefusal,
     rollout: state.rollouts.of(id)?.id,
   };
 }

@@ -114,6 +114,7 @@ export function createBoots(
     isRevoked,
     isInEmergency: (nodeId) => machine.state.nodeState(nodeId) === 'Emergency',
     onBooted: (nodeId) => contacts.booted(nodeId),
+    onRefused: (nodeId, statusCode) => contacts.refused(nodeId, statusCode),
     onEnd: onBootEnd,
   });
   const asking = { journal, contacts, leaderClient, facts: () => group.facts() };

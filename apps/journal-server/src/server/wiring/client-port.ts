@@ -207,6 +207,10 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
         if (call.method === 'StreamBootConfig' && call.identity?.kind !== 'user')
           contacts.booted(call.nodeId);
       },
+      onBootRefused: ({ identity, nodeId }, statusCode) => {
+        if (identity?.kind !== 'user')
+          contacts.refused(identity?.kind === 'node' ? identity.nodeId : nodeId, statusCode);
+      },
       onSubscribe: ({ identity, nodeId }, response) => {
         // Users can watch a node too.
         if (nodeId === '' || (identity !== undefined && identity.kind !== 'node')) return;

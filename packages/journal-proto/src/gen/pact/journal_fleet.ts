@@ -123,7 +123,7 @@ export interface ListContactsResponse {
 export interface NodeContact {
   /** The name of the node. */
   nodeId: string;
-  /** The time since its last request. 0 while it is connected. */
+  /** The time since its last request. 0 while it is connected, and 2^53 - 1 if it was only refused. */
   agoMs: number;
   /** Its lasting connection has ended, and it has not come back. */
   hasLeft: boolean;
@@ -146,7 +146,15 @@ export interface NodeContact {
     | boolean
     | undefined;
   /** Its last long poll, also after it has left. Missing if it has booted since then. */
-  lastPoll?: NodePoll | undefined;
+  lastPoll?:
+    | NodePoll
+    | undefined;
+  /** The time since this member has last served or refused a boot of it. */
+  bootAgoMs?:
+    | number
+    | undefined;
+  /** The gRPC status code with which that boot was refused. */
+  bootRefusal?: number | undefined;
 }
 
 /** What `pact-node` has sent with a long poll. */
@@ -1010,6 +1018,8 @@ function createBaseNodeContact(): NodeContact {
     rolloutCheck: undefined,
     subscribes: undefined,
     lastPoll: undefined,
+    bootAgoMs: undefined,
+    bootRefusal: undefined,
   };
 }
 
@@ -1044,6 +1054,12 @@ export const NodeContact: MessageFns<NodeContact> = {
     }
     if (message.lastPoll !== undefined) {
       NodePoll.encode(message.lastPoll, writer.uint32(82).fork()).join();
+    }
+    if (message.bootAgoMs !== undefined) {
+      writeUint64(writer.uint32(88), message.bootAgoMs);
+    }
+    if (message.bootRefusal !== undefined) {
+      writer.uint32(96).uint32(message.bootRefusal);
     }
     return writer;
   },
@@ -1141,6 +1157,22 @@ export const NodeContact: MessageFns<NodeContact> = {
             message.lastPoll = NodePoll.decode(reader, reader.uint32());
             continue;
           }
+          case 11: {
+            if (tag !== 88) {
+              break;
+            }
+
+            message.bootAgoMs = readUint64(reader);
+            continue;
+          }
+          case 12: {
+            if (tag !== 96) {
+              break;
+            }
+
+            message.bootRefusal = reader.uint32();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1170,6 +1202,8 @@ export const NodeContact: MessageFns<NodeContact> = {
     message.lastPoll = (object.lastPoll !== undefined && object.lastPoll !== null)
       ? NodePoll.fromPartial(object.lastPoll)
       : undefined;
+    message.bootAgoMs = object.bootAgoMs ?? undefined;
+    message.bootRefusal = object.bootRefusal ?? undefined;
     return message;
   },
 };
