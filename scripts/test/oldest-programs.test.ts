@@ -24,7 +24,7 @@ const TEXTS = [
 ].filter(([path]) => !path.includes('/gen/'));
 
 test('the manual states the oldest versions', () => {
-  const page = read('docs/getting-started/installing.md').replaceAll(/ +/gu, ' ');
+  const page = read('docs/reference/systems.md').replaceAll(/ +/gu, ' ');
   for (const [program, version] of Object.entries(OLDEST))
     expect(page).toContain(`| ${program} | ${version} |`);
 });
