@@ -22,9 +22,14 @@ async function recordsOf(...lines: readonly object[]): Promise<readonly string[]
   const records: NodeActivity[] = [];
   const people = new People();
   people.recordedId = (account) => Promise.resolve({ root: '0', dave: '1000', daemon: '1' }[account]);
-  const tracker = new Tracker([], people, (record) => records.push(record));
-  for (const line of lines)
-    await tracker.read(parseLine(JSON.stringify({ __REALTIME_TIMESTAMP: '1000000', ...line })));
+  const log = lines.map((line) => parseLine(JSON.stringify({ __REALTIME_TIMESTAMP: '1000000', ...line })));
+  const tracker = new Tracker(
+    [],
+    people,
+    (record) => records.push(record),
+    (line) => Promise.resolve(log.slice(log.indexOf(line)).filter(({ source }) => source === 'sshd')),
+  );
+  for (const line of log) await tracker.read(line);
   tracker.release(Infinity);
   return records.map(({ type, person, detail, exit_code }) =>
     [type, person, type === 'login' ? '' : detail, exit_code].filter(Boolean).join(' '),
@@ -46,6 +51,19 @@ it('lets a recorded user write only under the own name', async () => {
       note('1000', 'command 14 ::1_2 0 3 own.'),
     ),
   ).toEqual(['login zoë', 'login dave (alice)', 'command zoë id', 'command dave (alice) own']);
+});
+
+it('names the person of a command that journald has stored before its login', async () => {
+  const proof = 'ED25519-CERT SHA256:a ID alice (serial 1) CA ED25519 SHA256:b';
+  expect(
+    await recordsOf(
+      note('0', 'sudo 10 ::1_1 root 4 sudo.'),
+      note('1000', 'command 11 ::1_2 0 2 id.'),
+      note('1000', 'exit 11 0 3 0 .'),
+      login('root', 1, proof),
+      login('dave', 2, proof),
+    ),
+  ).toEqual(['login alice', 'sudo alice sudo', 'login dave (alice)', 'command dave (alice) id 3']);
 });
 
 it('shows a gap for an account whose shell records no commands', async () => {

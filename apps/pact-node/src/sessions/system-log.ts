@@ -97,3 +97,20 @@ export async function* followLog(
     child.kill();
   }
 }
+
+/**
+ * Returns a function that lists the logins after a line. A busy journald takes turns between its sockets, so a note can overtake
+ * its login. One search serves all lines that were written before it.
+ */
+export function loginsAhead(): (line: LogLine) => Promise<readonly LogLine[]> {
+  let searchedMs = 0;
+  let logins: LogLine[] = [];
+  return async ({ cursor, timeMs }) => {
+    if (timeMs < searchedMs) return logins;
+    [searchedMs, logins] = [Date.now(), []];
+    await runProgram('journalctl', ['--sync'], { timeoutMs: 10_000 });
+    for await (const line of followLog(cursor, timeMs))
+      if (line.source === 'sshd' && line.bytes.startsWith('Accepted ')) logins.push(line);
+    return logins;
+  };
+}

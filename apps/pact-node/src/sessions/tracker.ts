@@ -3,7 +3,7 @@ import type { NodeActivity } from '@pact-journal/journal-state';
 import { maskPasswords } from '@pact-journal/utilities';
 import type { People } from './people.ts';
 import { ARGUMENT_END } from './script.ts';
-import { textOf, type LogLine } from './system-log.ts';
+import { loginsAhead, textOf, type LogLine } from './system-log.ts';
 
 /** An SSH connection, one of its commands, or a run of sudo. */
 export interface SessionSpan {
@@ -55,17 +55,22 @@ export class Tracker {
   readonly #spans: SessionSpan[];
   readonly #people: Pick<People, 'recordedId' | 'personOf' | 'silentShellOf'>;
   readonly #add: (record: NodeActivity) => void;
+  readonly #loginsAfter: ReturnType<typeof loginsAhead>;
   #stop: LogLine | undefined;
+  /** The time of the last line of sshd. Earlier logins are read. */
+  #sshdMs = 0;
 
   /** Changes `spans`. The caller stores them together with the records and the cursor. */
   constructor(
     spans: SessionSpan[],
     people: Pick<People, 'recordedId' | 'personOf' | 'silentShellOf'>,
     add: (record: NodeActivity) => void,
+    loginsAfter = loginsAhead(),
   ) {
     this.#spans = spans;
     this.#people = people;
     this.#add = add;
+    this.#loginsAfter = loginsAfter;
   }
 
   get open(): readonly SessionSpan[] {
@@ -76,6 +81,7 @@ export class Tracker {
   async read(line: LogLine): Promise<boolean> {
     const { source, bytes, timeMs } = line;
     if (source === 'note') return this.#readNote(line);
+    if (source === 'sshd') this.#sshdMs = timeMs;
     if (source === 'sshd')
       return bytes.startsWith('pam_unix(sshd:session): session closed ')
         ? this.#end(this.#find('login', line), timeMs)
@@ -153,6 +159,9 @@ export class Tracker {
   }
 
   async #readLogin({ bytes, boot, pid, timeMs }: LogLine): Promise<boolean> {
+    // A note can have fetched this line already.
+    if (this.#spans.some((span) => span.kind === 'login' && span.pid === pid && span.startMs === timeMs))
+      return false;
     const unescaped = bytes.replaceAll(/\\([23][0-7]{2})/gu, (_, code: string) =>
       String.fromCodePoint(Number.parseInt(code, 8)),
     );
@@ -189,7 +198,8 @@ export class Tracker {
   }
 
   /** Other users than root can only add commands to their own recorded connections. */
-  #readNote({ bytes, boot, uid, timeMs }: LogLine): boolean {
+  async #readNote(line: LogLine): Promise<boolean> {
+    const { bytes, boot, uid, timeMs } = line;
     const [, kind = '', pid = '', client = '', value = '', size, escaped = ''] = NOTE.exec(bytes) ?? [];
     const result = { exit_code: Number(value) & 255 };
     if (kind === 'exit') {
@@ -197,14 +207,19 @@ export class Tracker {
       return command?.uid === uid && this.#end(command, timeMs, result);
     }
     // A command can start after its client has left.
-    const login = this.#spans.findLast(
-      (span) =>
-        span.kind === 'login' &&
-        span.client === client &&
-        span.uid === uid &&
-        span.boot === boot &&
-        timeMs - (span.endMs ?? timeMs) < 5_000,
-    );
+    const isItsLogin = (span: SessionSpan): boolean =>
+      span.kind === 'login' &&
+      span.client === client &&
+      span.uid === uid &&
+      span.boot === boot &&
+      timeMs - (span.endMs ?? timeMs) < 5_000;
+    if (client !== '0' && (kind === 'command' || value === 'root') && !this.#spans.some(isItsLogin)) {
+      const from = ` from ${client.replace(/_(?=\d+$)/u, ' port ')} `;
+      for (const late of await this.#loginsAfter(line))
+        if (late.timeMs >= this.#sshdMs && late.timeMs <= timeMs && late.bytes.includes(from))
+          await this.#readLogin(late);
+    }
+    const login = this.#spans.findLast(isItsLogin);
     if (uid !== '0' && (kind !== 'command' || login === undefined)) return false;
     const [at, detail] = [timeOf(timeMs), detailOf(kind, escaped, Number(size))];
     const span = {
