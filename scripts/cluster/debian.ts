@@ -34,7 +34,7 @@ export function installPackages(packages: readonly string[]): void {
 /** Returns the folder with the guide's Debian and some more packages, before it gets pact-node. */
 export function baseImage(): string {
   return cachedImage(
-    guideBlock(BASE_IMAGE).replace('--include=', '--include=nftables,ca-certificates,rsync,zsh,tcsh,'),
+    guideBlock(BASE_IMAGE).replace('--include=', '--include=nftables,ca-certificates,rsync,zsh,tcsh,fish,'),
   );
 }
 

@@ -7,7 +7,8 @@ import { eventually } from './processes.ts';
 
 const NODE = 'cpu003';
 const LIMITS = '/etc/security/limits.d/90-hpc.conf';
-const CALLERS = 'etc/bash.bashrc etc/zsh/zshenv etc/csh.cshrc etc/pam.d/sudo etc/pam.d/sudo-i';
+const CALLERS =
+  'etc/bash.bashrc etc/zsh/zshenv etc/csh.cshrc etc/fish/config.fish etc/pam.d/sudo etc/pam.d/sudo-i';
 
 /** Returns an ssh command that offers only this key. */
 const sshWith = (key: string, account = 'root'): string =>
@@ -142,6 +143,54 @@ EOF
     await setRecording(cluster, []);
     assert.equal(recorded, await admin.run(behavior));
     await setRecording(cluster, ['staff']);
+  },
+
+  async 'sessions: fish records commands, and behaves as without recording'(cluster) {
+    const { admin } = cluster;
+    await admin.on(
+      NODE,
+      `useradd -m -s /bin/fish -p '*' -G staff fish; cp /etc/ssh/authorized_keys/{dave,fish}
+      echo 'set -gx FROM_SITE "$FROM_SITE+"' >/etc/fish/conf.d/site.fish`,
+    );
+    const ssh = `${sshWith('alice', 'fish')} -q`;
+    const behavior = String.raw`exec 2>&1
+      for command in 'exit 143' 'fish -c "exit 3"' 'kill -KILL $fish_pid' missing 'echo $status; env | grep -v -e ^SSH_ -e ^XDG_SESSION | sort'; do
+        ${ssh} -n "$command" || echo "$command: $?"
+      done
+      ${ssh} -ntt 'echo terminal >/dev/tty'; echo input | ${ssh} cat
+      for copy in scp 'scp -O'; do $copy -F .ssh/config /bin/sh fish@${NODE}:copy; done
+      ${sshWith('backup', 'fish')} -n anything`;
+    const recorded = await admin.run(behavior);
+    const text = await awaitTimeline(
+      cluster,
+      / fish .*exit 143 +\(exit 143\)\n.* fish -c "exit 3" +\(exit 3\)\n/u,
+      / fish .*kill -KILL/u,
+      / fish .*forced instead of/u,
+    );
+    assert.doesNotMatch(text, /commands of fish/u);
+    await setRecording(cluster, []);
+    assert.equal(recorded, await admin.run(behavior));
+    await setRecording(cluster, ['staff']);
+  },
+
+  async 'sessions: commands keep their person while journald is behind'(cluster) {
+    const signal = (name: string): string => `systemctl kill -s ${name} systemd-journald`;
+    await cluster.admin.run(`ssh ${NODE} '${signal('STOP')}; seq 100 | logger'
+      ${sshWith('alice', 'dave')} -n : overtaking; ${sshWith('bob')} -n : overtaking
+      ssh ${NODE} ${signal('CONT')}`);
+    await awaitTimeline(cluster, / dave .*: overtaking +\(exit 0\)\n.* bob .*: overtaking +\(exit 0\)/u);
+  },
+
+  async 'sessions: a command runs while the queue of journald is full'(cluster) {
+    const fill =
+      'socket S, 1, 2, 0; connect S, pack "S Z108", 1, "/run/systemd/journal/socket"; 1 while send S, "MESSAGE=x\\n", 64';
+    await cluster.admin.run(`ssh -fNM -S queue ${NODE} >/dev/null 2>&1
+      ssh -S queue ${NODE} 'kill -STOP $(pidof systemd-journald); bash -s' <<'EOF'
+        for _ in {1..9}; do perl -e '${fill}'; done
+EOF
+      ssh -S queue ${NODE} 'kill -CONT $(pidof systemd-journald); : queued'`);
+    await awaitTimeline(cluster, /: queued/u);
+    await cluster.admin.run(`ssh -S queue -O exit ${NODE}`);
   },
 
   async 'sessions: with all members down and pact-node killed twice, 1,000 commands arrive once'(cluster) {

@@ -24,6 +24,11 @@ const CALLERS = [
     line: `if ($?shlvl && ! $?loginsh && $?SSH_CLIENT && -r ${SCRIPT_PATH}) eval 'if ($shlvl == 1) eval "\`/usr/bin/env LC_ALL=C ${CALL} tcsh $$\`"'`,
   },
   {
+    program: 'fish',
+    paths: ['/etc/fish/config.fish'],
+    line: `if set -q SSH_CLIENT; and not status is-interactive; and test -r ${SCRIPT_PATH}; LC_ALL=C ${CALL} fish $fish_pid | source; end`,
+  },
+  {
     program: 'sudo',
     paths: ['/etc/pam.d/sudo', '/etc/pam.d/sudo-i'],
     line: `-session [default=ignore] pam_exec.so quiet seteuid ${CALL} sudo`,

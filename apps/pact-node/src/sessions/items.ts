@@ -71,7 +71,7 @@ function missingOn({ hasSystemd }: Host): readonly string[] {
   const needs = {
     journald: hasSystemd && !/^Storage=none/mu.test(withDropIns('/etc/systemd/journald.conf')),
     '/usr/bin/logger': existsSync('/usr/bin/logger'),
-    'bash, zsh or tcsh as the shell of root': startupFilesOf(shell).length > 0,
+    'bash, zsh, tcsh or fish as the shell of root': startupFilesOf(shell).length > 0,
     'a bashrc in /etc that root reads':
       !shell.endsWith('/bash') ||
       existsSync('/etc/bash.bashrc') ||

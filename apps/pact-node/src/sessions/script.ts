@@ -17,7 +17,7 @@ const FORCED = `\${SSH_ORIGINAL_COMMAND+ # forced instead of: $SSH_ORIGINAL_COMM
  *
  * sshd's own shell is the leader of a session. It becomes a small parent, whose arguments `pkill -f` does not match. The child
  * starts as the shell would have. With `hidepid`, a user cannot read the name of sshd.
- * zsh and tcsh evaluate what the script prints. Without Perl, sh is the parent, and only for bash.
+ * zsh, tcsh and fish evaluate what the script prints. Without Perl, sh is the parent, and only for bash.
  * Then only a command that needs its own process group gets one, because sshd sends a client's signals to the group of the parent.
  */
 export const scriptFor = (
@@ -50,8 +50,10 @@ pact_note() {
   text=\${4:0:3800} client=\${SSH_CLIENT-}
   text=\${text//'%'/%25} client=\${client% *}
   text=\${text//$'\\n'/%0A} client=\${client:0:80} client=\${client:-0}
-  /usr/bin/logger --journald < <(printf 'SYSLOG_IDENTIFIER=${IDENTIFIER}\\nPACT_NOTE=%s %s %s %s %s %s.\\n' \\
-    "$1" "$2" "\${client//[!0-9a-z.:%]/_}" "\${3// /%20}" "\${#4}" "\${text:0:3800}")
+  # logger blocks while the queue of journald is full.
+  read -rt 3 text < <(exec /usr/bin/logger --journald < <(printf 'SYSLOG_IDENTIFIER=${IDENTIFIER}\\nPACT_NOTE=%s %s %s %s %s %s.\\n' \\
+    "$1" "$2" "\${client//[!0-9a-z.:%]/_}" "\${3// /%20}" "\${#4}" "\${text:0:3800}"))
+  return 0
 } >/dev/null 2>&1
 
 pact_is_recorded() {
@@ -78,11 +80,14 @@ case \${1-} in
     exit 0
     ;;
   note) pact_note "$2" 0 "$3" "$4" ;;
-  zsh | tcsh)
+  exit) pact_note exit "$2" "$3" '' ;;
+  zsh | tcsh | fish)
     pact_is_recorded "$2" && mapfile -d '' words <"/proc/$2/cmdline" || exit 0
     # Only a command has these arguments. On a terminal, tcsh overwrites its own name.
     [[ \${#words[@]} == 3 && /proc/$2/exe -ef $SHELL && \${words[1]} == -c ]] || exit 0
     pact_note command "$2" 0 "\${words[2]}${FORCED}"
+    # fish has already run the files in conf.d, so it must not start again.
+    [[ $1 == fish ]] && echo "function __pact_exit -e fish_exit; LC_ALL=C /bin/bash -p ${SCRIPT_PATH} exit $2 \\$argv; end" && exit 0
     # The parent in sh is only for bash.
     [[ -x /usr/bin/perl ]] || exit 0
     run='exec /bin/sh ${SCRIPT_PATH} run "$SHELL"'
@@ -92,7 +97,7 @@ case \${1-} in
     ;;
   ssh)
     if [[ $0 == bash ]] && pact_is_recorded $$; then
-      pact_note command $$ 0 "$BASH_EXECUTION_STRING${FORCED}"
+      pact_note command $$ 0 "$BASH_EXECUTION_STRING${FORCED}" 2>/dev/null
       shopt -s execfail
       PACT_COMMAND=$BASH_EXECUTION_STRING exec /bin/sh ${SCRIPT_PATH} run "$BASH"
     fi
