@@ -123,6 +123,14 @@ it('an approver sees the commands of a secret file, whichever part changes', asy
   expect(await pact('policy approvals')).toContain('with commands');
 });
 
+it('names the shells that recording needs, if a plan or a policy names a group', async () => {
+  const limit = 'sh and ksh leave a gap';
+  const site = 'name = "east"\n[vclusters.east]\npolicy.record_sessions = ["wheel"]';
+  expect(await refusal('apply -f - --format toml --plan', [], site)).toContain(limit);
+  expect(await pact('policy set east --create --dry-run --set record_sessions=["wheel"]')).toContain(limit);
+  expect(await pact('policy set east --create --dry-run --set record_sessions=true')).not.toContain(limit);
+});
+
 it('says what the policy makes of packages, and sends the policy to the nodes', async () => {
   const node = new ScriptedNode('e1', cluster.node(1).place.grpc);
   expect(await pact('set packages ncdu --vcluster east')).toContain('e[1-2]: packages are only compared');

@@ -3,17 +3,24 @@ import type { JournalClient } from '@pact-journal/journal-client';
 import { parsePolicy, policyChanges, policyWords, type VClusterPolicy } from '@pact-journal/journal-state';
 import type { Site } from '@pact-journal/site-config/internal/files';
 
-/** Returns the policies that the site changes, each with a line for people. */
+/** Returns the limit of recording, if the policy names a group. The nodes check the shell of root themselves. */
+export const recordingNotes = ({ record_sessions }: VClusterPolicy): readonly string[] =>
+  record_sessions?.some((group) => group !== 'root') === true
+    ? ['ssh commands are recorded only for the login shells bash, zsh, tcsh and fish: sh and ksh leave a gap']
+    : [];
+
+/** Returns the policies that the site changes, each with lines for people. */
 export async function changedPolicies(
   journal: JournalClient,
   { policies }: Site,
-): Promise<readonly { readonly policy: VClusterPolicy; readonly note: string }[]> {
+): Promise<readonly { readonly policy: VClusterPolicy; readonly notes: readonly string[] }[]> {
   const changed = [];
   for (const [vcluster, fields] of policies ?? []) {
     const present = await journal.policy(vcluster);
     const words = policyChanges(present, parsePolicy({ ...present, ...fields })).map(policyWords);
     const policy = parsePolicy(withoutGivenId({ ...present, ...fields }, vcluster));
-    if (words.length > 0) changed.push({ policy, note: `policy of ${vcluster}: ${words.join(', ')}` });
+    const notes = [`policy of ${vcluster}: ${words.join(', ')}`, ...recordingNotes(policy)];
+    if (words.length > 0) changed.push({ policy, notes });
   }
   return changed;
 }

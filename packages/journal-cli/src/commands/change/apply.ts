@@ -97,7 +97,7 @@ export async function apply(
   );
   const policies = await changedPolicies(journal, site);
   const notes = [
-    ...policies.map(({ note }) => note),
+    ...new Set(policies.flatMap((each) => each.notes)),
     ...missing.flatMap(({ path, isPublic }) => {
       if (isPublic) return [`the content of ${path} becomes secret`];
       return shown.has(path) ? [] : [`new content of ${path}`];

@@ -27,7 +27,7 @@ import {
   type PreviewFlags,
 } from '../../output/preview.ts';
 import { printFields } from '../../output/tables.ts';
-import { withoutGivenId } from '../../site/policies.ts';
+import { recordingNotes, withoutGivenId } from '../../site/policies.ts';
 
 interface SetFlags extends AuthorFlags, CreateFlags, PreviewFlags {
   readonly file?: string;
@@ -84,6 +84,8 @@ export function register(program: Command, context: CliContext): void {
       await checkNewNames(journal, [{ VCluster: vcluster }], flags);
       const base = withoutGivenId(given ?? { ...(await journal.policy(vcluster)) }, vcluster);
       const wanted = checked({ ...base, ...changes }, vcluster, '--set');
+      if (!context.globals.json && 'record_sessions' in (given ?? changes))
+        for (const note of recordingNotes(wanted)) context.out.note(note);
       if (flags.dryRun === true) return previewPolicy(context, journal, wanted, flags);
       if (wanted.manage_packages) await notePackagePolicy(context, journal, { policy: wanted });
       const outcome = await journal.setPolicy(vcluster, wanted, authorOf(flags), flags.message ?? '');
