@@ -9,6 +9,8 @@ interface Numbers extends Loaded {
 }
 
 const FIRST_CAPACITY = 16;
+/** 32 GiB of numbers. A damaged snapshot cannot make this process allocate more pages. */
+const PAGES_MAX = 2 ** 18;
 
 const encode = (numbers: Uint32Array): readonly Uint8Array[] => [
   encodeUtf8(`{"numbers":[${numbers.join()}]}`),
@@ -97,6 +99,7 @@ export class Column implements Sealing {
 
   restoreShape([pages = 0, used = 0]: readonly number[]): void {
     assert(this.length === 0, 'a column is restored once');
+    if (pages > PAGES_MAX) throw new Error(`it has more than ${String(PAGES_MAX)} pages`);
     for (let number = 0; number < pages; number += 1) this.#pages.push(new Page(this.name, number));
     this.#used = used;
   }

@@ -171,7 +171,10 @@ export class PresentRestorer {
     for (const [name, table] of Object.entries(presentTables(tables)))
       this.#missing.set(`tables/${name}`, (row) => table.restorePresent(row));
     for (const log of tables.past.all)
-      this.#missing.set(`shapes/${log.name}`, (row) => log.restoreShape(row));
+      this.#missing.set(`shapes/${log.name}`, (row: readonly number[]) => {
+        assert(Array.isArray(row) && row.every(Number.isSafeInteger), 'a shape is a list of integers');
+        log.restoreShape(row);
+      });
   }
 
   /** Begins a section, and returns the function for its rows. */
