@@ -209,6 +209,25 @@ test('a damaged snapshot is replaced by an older one and the log, or used as far
   );
 });
 
+test.each([
+  ['a huge sequence', '"1": {', '"1000000000000": {', 'the sequence 1000000000000 of an entry is damaged'],
+  ['an object for a text', '"entry_type": "Commit"', '"entry_type": {"toString": 0}', ''],
+  ['nested arrays', '"operation_type": "Exec"', `"operation_type": ${'['.repeat(1e5)}${']'.repeat(1e5)}`, ''],
+])('a snapshot with %s is imported, and later entries keep their sequences', async (_, from, to, lost) => {
+  const site = newSite(4);
+  const snapshot = site.snapshot();
+  writeFileSync(snapshot, readFileSync(snapshot, 'utf8').replace(from, to));
+  const { json, state } = await imported(site, '--incomplete');
+  expect(json.lost.join()).toContain(lost);
+  expect([...state.entries()][3]?.policy_ref).toBe('change 3');
+});
+
+test('a log file with null is a gap', async () => {
+  const site = newSite(4);
+  writeFileSync(site.file(23), 'null');
+  expect((await imported(site, '--incomplete')).json.lost.join()).toContain('23.json is damaged');
+});
+
 test('a log without its snapshot is refused at first, and the message tells where it can be', async () => {
   const site = newSite();
   rmSync(site.snapshot());

@@ -10,7 +10,15 @@ import {
   type JournalState,
 } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
-import { enrollmentOf, entryOf, operationOf, placeholderOf, timeOf, type RustRecord } from './entries.ts';
+import {
+  enrollmentOf,
+  entryOf,
+  operationOf,
+  placeholderOf,
+  textOf,
+  timeOf,
+  type RustRecord,
+} from './entries.ts';
 import { membersOf, readJson, type JsonMember } from './json-members.ts';
 import { isJsonObject } from '../format/document.ts';
 
@@ -26,6 +34,9 @@ const TABLES = [
   'hw_index',
 ] as const;
 type Table = (typeof TABLES)[number];
+
+/** A snapshot contains all entries from the first one, so its size limits their sequences. */
+const ENTRY_BYTES_MIN = 50;
 
 export class RustJournalBuilder {
   readonly #journal = new ImportBuilder({ sha256: nativeSha256 });
@@ -74,6 +85,10 @@ export class RustJournalBuilder {
     for (const member of members) {
       const { key } = member;
       if (table === 'entries' && Number(key) < this.nextSequence) continue;
+      if (table === 'entries' && Number(key) > json.length / ENTRY_BYTES_MIN) {
+        this.lost.push(`${name}: the sequence ${key.slice(0, 20)} of an entry is damaged`);
+        continue;
+      }
       const value = readJson(json, member);
       if (value === undefined && table !== 'entries') this.lost.push(`${name}: ${table} ${key} is damaged`);
       if (isDamaged && isJsonObject(value)) this.#known.add(identityOf(value));
@@ -120,7 +135,7 @@ export class RustJournalBuilder {
     const [[type = '', content] = []] = Object.entries(command);
     if (!isJsonObject(content)) return;
     const { approval_id, node_id, policy, state, timestamp, to_vcluster_id, vcluster_id } = content;
-    const node = String(node_id);
+    const node = textOf(node_id);
     switch (type) {
       case 'AppendEntry':
         if (this.#accepts(content) && !this.#known.has(identityOf(content))) this.#addEntry(content);
@@ -129,25 +144,25 @@ export class RustJournalBuilder {
         this.#setNodeState(node, state);
         break;
       case 'SetPolicy':
-        this.#policies.set(String(vcluster_id), policy);
+        this.#policies.set(textOf(vcluster_id), policy);
         break;
       case 'RecordOperation':
         if (!this.#known.has(identityOf(content))) this.#operations.push(content);
         break;
       case 'AssignNode':
-        this.#assign(node, String(vcluster_id));
+        this.#assign(node, textOf(vcluster_id));
         break;
       case 'AssignNodeToVCluster':
-        if (this.#enrollments.has(node)) this.#assign(node, String(vcluster_id));
+        if (this.#enrollments.has(node)) this.#assign(node, textOf(vcluster_id));
         break;
       case 'MoveNodeVCluster':
-        if (this.#enrollments.has(node)) this.#assign(node, String(to_vcluster_id));
+        if (this.#enrollments.has(node)) this.#assign(node, textOf(to_vcluster_id));
         break;
       case 'UnassignNode':
         if (this.#enrollments.has(node)) this.#assign(node, null);
         break;
       case 'ActivateNode':
-        if (!['Active', 'Revoked'].includes(String(this.#enrollments.get(node)?.['state'])))
+        if (!['Active', 'Revoked'].includes(textOf(this.#enrollments.get(node)?.['state'])))
           this.#changeEnrollment(node, { ...certificateOf(content), state: 'Active' });
         break;
       case 'DeactivateNode':
@@ -163,10 +178,10 @@ export class RustJournalBuilder {
         this.#changeEnrollment(node, { last_seen: timestamp });
         break;
       case 'CreateApproval':
-        this.#approvals.set(String(approval_id), content);
+        this.#approvals.set(textOf(approval_id), content);
         break;
       case 'DecideApproval':
-        this.#decide(String(approval_id), content);
+        this.#decide(textOf(approval_id), content);
         break;
       case 'RegisterNode':
         this.#register(content['enrollment']);
@@ -206,9 +221,9 @@ export class RustJournalBuilder {
       (typeof text === 'string' ? text : '').toLowerCase(),
     );
     const hardware = bmc === '' ? `mac:${String(mac)}` : `mac:${String(mac)}:bmc:${String(bmc)}`;
-    if (this.#enrollments.has(String(node_id)) || this.#hardware.has(hardware)) return;
+    if (this.#enrollments.has(textOf(node_id)) || this.#hardware.has(hardware)) return;
     this.#hardware.add(hardware);
-    this.#enrollments.set(String(node_id), enrollment);
+    this.#enrollments.set(textOf(node_id), enrollment);
   }
 
   #changeEnrollment(node: string, fields: RustRecord): void {
@@ -222,7 +237,7 @@ export class RustJournalBuilder {
     const time = timeOf(json['timestamp']);
     const refusal = this.#refusalOf(() => this.#journal.entry(entryOf(json), time));
     if (refusal === undefined) return;
-    const what = `${String(json['entry_type'])} of the Rust journal without its changes, because they cannot be stored: ${refusal}`;
+    const what = `${textOf(json['entry_type'])} of the Rust journal without its changes, because they cannot be stored: ${refusal}`;
     this.notes.push(`entry ${String(this.nextSequence)}: ${refusal}`);
     this.#journal.entry(placeholderOf(json, what), time);
   }
@@ -304,14 +319,14 @@ export class RustJournalBuilder {
   /** An approval of the Rust journal contains no changes, so approving it only adds a record. */
   #addApproval(id: string, json: RustRecord): void {
     const { action, approver, created_at, expires_at, original_request, requester, scope, status } = json;
-    const detail = `${String(action)}: ${String(original_request)}`;
+    const detail = `${textOf(action)}: ${textOf(original_request)}`;
     if (status === 'Pending') {
       const entry = placeholderOf({ author: requester, scope }, detail);
       const proposal = { entry_type: 'Commit', expires_at: timeOf(expires_at) } as const;
       this.#journal.entry({ ...entry, entry_type: 'PendingApproval' }, timeOf(created_at), { proposal });
       return;
     }
-    const operation_type = `Approval ${String(status)}`;
+    const operation_type = `Approval ${textOf(status)}`;
     this.#operations.push({
       ...{ actor: approver, detail, operation_id: id, operation_type, scope, timestamp: created_at },
     });
@@ -319,8 +334,8 @@ export class RustJournalBuilder {
 }
 
 /** Entries and operations have times with nanoseconds. */
-const identityOf = ({ author, actor, timestamp }: RustRecord): string =>
-  `${String(timestamp)} ${JSON.stringify(author ?? actor)}`;
+const identityOf = ({ author, actor = author, timestamp }: RustRecord): string =>
+  `${textOf(timestamp)} ${textOf(isJsonObject(actor) && actor['principal'])}`;
 
 const certificateOf = ({ cert_expires_at, cert_serial }: RustRecord): RustRecord => ({
   cert_expires_at,

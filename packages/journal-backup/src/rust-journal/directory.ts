@@ -84,7 +84,7 @@ async function snapshotsIn(folder: string): Promise<readonly SnapshotFile[]> {
 
 /** Parses `{"leader_id":{"term":1,"node_id":1},"index":7}`. */
 function positionOf(text: string | undefined): RustLogId | undefined {
-  const [, term, index] = /"term":\s*(\d+)[^}]*\},\s*"index":\s*(\d+)/u.exec(text ?? '') ?? [];
+  const [, term, index] = /"term":\s*(\d{1,15})\b[^}]*\},\s*"index":\s*(\d{1,15})\b/u.exec(text ?? '') ?? [];
   return index === undefined ? undefined : { term: Number(term), index: Number(index) };
 }
 

@@ -19,6 +19,10 @@ import { isJsonObject } from '../format/document.ts';
 
 export type RustRecord = Readonly<Record<string, unknown>>;
 
+/** Converts a field that should be a text. `String` can throw for a damaged one that is an object or an array. */
+export const textOf = (json: unknown): string =>
+  typeof json === 'object' && json !== null ? '(no text)' : String(json);
+
 /** Returns a time with milliseconds, or an empty text if it is not one. The Rust journal stores nanoseconds. */
 export function timeOf(text: unknown): Timestamp {
   const ms = typeof text === 'string' ? timestampToMs(text) : undefined;
@@ -77,11 +81,11 @@ const OPERATION_TYPES: Readonly<Record<string, string>> = {
  */
 export function operationOf(json: RustRecord): NewAdminOperation {
   const { actor, detail, operation_id, operation_type, scope, timestamp } = json;
-  const type = String(operation_type);
+  const type = textOf(operation_type);
   const known = OPERATION_TYPES[type];
   return parseNewOperation({
     author: actor,
-    detail: known === undefined ? `${type}: ${String(detail)}` : detail,
+    detail: known === undefined ? `${type}: ${textOf(detail)}` : detail,
     exit_code: null,
     occurred_at: timestamp,
     operation_id,

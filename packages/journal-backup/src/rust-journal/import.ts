@@ -119,7 +119,9 @@ class RustJournalReader {
   /** Returns false if the text does not even tell what kind of entry it was. Then the sequences after it are unknown. */
   #apply(text: string, index: number): boolean {
     try {
-      const { payload } = JSON.parse(text) as { readonly payload: unknown };
+      const json: unknown = JSON.parse(text);
+      if (!isJsonObject(json)) return false;
+      const { payload } = json;
       // The others change the members, or are empty.
       const command = isJsonObject(payload) ? payload['Normal'] : undefined;
       if (isJsonObject(command)) this.#builder.apply(command);
