@@ -1,5 +1,6 @@
 import { RULES_NEWEST, type ApplyOutcome, type JournalState } from '@pact-journal/journal-state';
 import type { Entry } from '@pact-journal/raft-core';
+import { BackupError } from './errors.ts';
 
 /** Applies one command. A running member and a restore both use it, so they compute the same state. */
 export function applyLogEntry(state: JournalState, entry: Entry): ApplyOutcome {
@@ -13,7 +14,8 @@ function checkLevel({ data, index }: Entry): void {
   const end = Buffer.from(data.subarray(-64)).toString('latin1');
   const level = Number(/"rules":(\d+),"time":"[^"]*"\}$/u.exec(end)?.[1] ?? 0);
   if (level <= RULES_NEWEST) return;
-  throw new Error(
+  throw new BackupError(
+    'newerBackup',
     `log entry ${String(index)} has feature level ${String(level)}, but this version reads levels up to ${String(RULES_NEWEST)}: start a newer version`,
   );
 }

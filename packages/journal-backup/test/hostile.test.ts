@@ -4,7 +4,7 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
-import { toNodeId } from '@pact-journal/raft-core';
+import { toLogIndex, toNodeId, toTerm } from '@pact-journal/raft-core';
 import { afterAll, expect, test } from 'vitest';
 import { sealObject } from '../src/format/document.ts';
 import { decodeBatch } from '../src/format/log-batch.ts';
@@ -12,6 +12,7 @@ import { Repository } from '../src/format/repository.ts';
 import { decodeSnapshotRecord } from '../src/format/snapshot-record.ts';
 import { planRestore } from '../src/plan.ts';
 import { backupSource } from '../src/backup-source.ts';
+import { Replay } from '../src/replay.ts';
 import { restore } from '../src/restore.ts';
 import { openStore } from '../src/store/open-store.ts';
 
@@ -99,4 +100,23 @@ test('an object of another cluster is refused', async () => {
   const { bytes } = sealObject('snapshot', { ...SNAPSHOT, manifest, chunks: [] });
   await repository.store.create(SNAPSHOT_KEY, bytes);
   await expect(planRestore(repository, { kind: 'end' })).rejects.toMatchObject({ code: 'foreignCluster' });
+});
+
+test.each(['"index":-1,"term":1', '"index":6,"term":0.5'])('a log entry with %s is damage', (position) => {
+  const raw = Buffer.from(`{${position},"type":"normal"}\n`);
+  const { bytes } = sealObject('log', { ...LOG, raw_size_bytes: raw.length }, zstdCompressSync(raw));
+  expect(() => decodeBatch(LOG_KEY, bytes)).toThrow(expect.objectContaining({ code: 'damaged' }));
+});
+
+test('an object with deeply nested arrays is damage', () => {
+  const bytes = Buffer.from(`{"kind":${'['.repeat(1e5)}${']'.repeat(1e5)},"sha256":""}\n`);
+  expect(() => decodeBatch(LOG_KEY, bytes)).toThrow(expect.objectContaining({ code: 'damaged' }));
+});
+
+test('a command of a later feature level needs a newer version', () => {
+  const data = Buffer.from('{"command":{},"rules":999,"time":"2026-01-01T00:00:00.000Z"}');
+  const entry = { index: toLogIndex(2), term: toTerm(1), type: 'normal', data } as const;
+  expect(() => Replay.fromNothing().advance(entry, { kind: 'end' })).toThrow(
+    expect.objectContaining({ code: 'newerBackup' }),
+  );
 });

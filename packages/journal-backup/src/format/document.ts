@@ -47,6 +47,7 @@ export function openObject(key: string, kind: string, bytes: Uint8Array): Sealed
   if (end < 0) throw damagedObject(key, 'has no complete first line');
   const line = Buffer.from(bytes.buffer, bytes.byteOffset, end).toString('utf8');
   const document = parseLine(key, line, 'its first line', 'a JSON object');
+  if (isDeeper(document, LEVELS_MAX)) throw damagedObject(key, 'its first line is nested too deeply');
   const { sha256, ...rest } = document;
   if (typeof sha256 !== 'string' || sha256Hex(canonicalJson(rest)) !== sha256)
     throw damagedObject(key, 'its first line has a wrong hash');
@@ -73,6 +74,14 @@ export function openObject(key: string, kind: string, bytes: Uint8Array): Sealed
   if (document['body_sha256'] !== sha256Hex(body)) throw damagedObject(key, 'its content has a wrong hash');
   return { document, body, sha256 };
 }
+
+/** More than any document has. Writing JSON needs stack space per level. */
+const LEVELS_MAX = 32;
+
+const isDeeper = (json: unknown, levels: number): boolean =>
+  typeof json === 'object' &&
+  json !== null &&
+  (levels === 0 || Object.values(json).some((inner) => isDeeper(inner, levels - 1)));
 
 /** Compares the bytes, because invalid UTF-8 turns into the replacement character. */
 function isSameText(line: string, bytes: Uint8Array, end: number): boolean {

@@ -178,14 +178,14 @@ function decodeEntry(key: string, line: string): Entry {
   const at = line.indexOf(COMMAND_FIELD);
   const head = at < 0 ? line : `${line.slice(0, at)}}`;
   const json = parseLine(key, head, 'has a line that', 'a log entry');
-  const [index, term, type, data] = [json['index'], json['term'], json['type'], json['data']];
-  if (typeof index !== 'number' || typeof term !== 'number' || !isEntryType(type))
-    throw damagedObject(key, 'has a line that is not a log entry');
+  const { type, data } = json;
+  if (!isEntryType(type)) throw damagedObject(key, 'has a line that is not a log entry');
+  const fields = new Fields(key, json);
   const bytes =
     at < 0
       ? Buffer.from(typeof data === 'string' ? data : '', 'base64')
       : Buffer.from(line.slice(at + COMMAND_FIELD.length, -1));
-  return { index: toLogIndex(index), term: toTerm(term), type, data: bytes };
+  return { index: toLogIndex(fields.count('index')), term: toTerm(fields.count('term')), type, data: bytes };
 }
 
 function isEntryType(value: unknown): value is LogEntryType {
