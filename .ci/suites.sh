@@ -61,7 +61,7 @@ suite system-monitoring run=system_tests uses=user machine='faketime prometheus 
   inputs="$src/loki/ $parts/loki-export/ $parts/alarms/ $parts/health/ $parts/metrics/ $parts/traces/ $server/deploy/prometheus/ $server/deploy/grafana/ packages/outgoing-http/ docs/operations/"
 suite system-libraries run=system_tests uses='user user-zstd' machine='g++ git make openssl python3' \
   tests='apps/examples/ packages/raft/ packages/raft-core/ packages/rpc-server/test/ packages/wal-storage/ packages/zstd/ scripts/test/' \
-  inputs="$raft CONTRIBUTING.md apps/bench/ scripts/build-native.mjs scripts/fuzz.mjs scripts/prose.mjs"
+  inputs="$raft CONTRIBUTING.md apps/bench/ scripts/build-native.mjs scripts/fuzz.mjs scripts/prose.mjs scripts/readers/"
 
 suite upgrade run=upgrade_tests uses=user machine='curl faketime git openssl systemd' tests="$tests/upgrade/ packages/raft/test/upgrade/" \
   inputs="apps/pact-node/ $server/deploy/pact- proto/ packages/journal-state/src/ packages/journal-client/src/ packages/raft/src/ $raft $parts/levels/ scripts/lib/release-setup.ts scripts/lib/built-release.ts"

@@ -45,7 +45,7 @@ const SYSTEM_ELSEWHERE = [
   'packages/rpc-server/test/through-workers',
   'packages/site-config/test/random-sites',
   'packages/wal-storage/test/kill',
-  'scripts/test/contributing',
+  'scripts/test/{contributing,readers}',
 ].map(testFiles);
 
 /** These run an earlier release, which is built from the git history. */
