@@ -67,6 +67,24 @@ test('a restore from a directory copies the keys, so nodes with secrets boot at 
   expect(await (await fetch(`http://${cluster.address(1)}/boot/n1.tar`)).text()).toContain('riverstone');
 });
 
+test('verify reports a damaged key, also an earlier one, until add-key replaces it', async () => {
+  const dataDir = newPlace();
+  const cluster = await LocalCluster.start(1, '', { 'data-dir': dataDir });
+  await done(cluster, `secret encrypt ${dataDir}.first`, `secret encrypt ${dataDir}.second`);
+  await cluster.stop();
+  const keys = join(dataDir, 'secret-keys');
+  const paths = readdirSync(keys).map((name) => join(keys, name));
+  expect(paths).toHaveLength(2);
+  for (const path of paths) truncateSync(path, 20);
+  const { code, stdout } = await runHere(['verify', dataDir]);
+  expect(code).toBe(5);
+  for (const path of paths) expect(stdout).toContain(`${path} does not contain the key`);
+  await cluster.startMember(1, { 'data-dir': dataDir });
+  await done(cluster, `secret add-key ${dataDir}.second`, `secret add-key ${dataDir}.first`);
+  await cluster.stop();
+  expect((await runHere(['verify', dataDir])).code).toBe(0);
+});
+
 test('a restore lists the decisions that it takes back, with commands that repeat them', async () => {
   const [url, restored] = [newPlace(), newPlace()];
   const cluster = await LocalCluster.start(1, url, { 'backup-interval': '10ms' });
