@@ -7,7 +7,7 @@ import { root } from '../lib/workspace.mjs';
 import { FEATURES, scriptOf } from '../soak/generators/seed.ts';
 import { plantedSources, PLANTS } from '../soak/plants.ts';
 import { hiddenMarkers } from '../soak/promises/secrecy.ts';
-import { shorten } from '../soak/script.ts';
+import { kindOf, shorten } from '../soak/script.ts';
 
 /** A method with any other name counts as one that changes state. */
 const READING =
@@ -34,6 +34,34 @@ test('each method and route that changes state has a generator', () => {
   );
   const generated = Object.values(FEATURES).flatMap((feature) => feature.methods ?? []);
   expect(new Set(generated)).toEqual(new Set([...methods, ...routes].map((name) => CAUSED_BY[name] ?? name)));
+});
+
+// The test above trusts the list `methods` of each generator. This one reads the scripts.
+test('the scripts have each kind of step, and each feature that is only an option', () => {
+  const lines = Array.from({ length: 50 }, (_, at) => scriptOf(at + 1, 300)).flat();
+  const kinds = lines.map((line) => /^call \S+ \S+\.(\S+)/u.exec(line)?.[1] ?? kindOf(line));
+  const expected = `
+    start, write, burst, settle, pass, search, fetch, follow, certify, report, records, node-apply, node-commit,
+    crash, stop, lag, heal, fill-disk, damage-member, replace, upgrade, member rebuild, member transfer,
+    backup, restore, damage-backup, repair-backup, snapshot, overlay rebuild, loki resend, op record,
+    apply, rollback, promote, group set, group remove, policy set, policy approve, policy deny,
+    rollout pause, rollout resume, rollout abort, rollout status, emergency start, emergency end,
+    secret encrypt, secret erase, certs issue, certs revoke, boot, diff, export, file get, history files, show, timeline,
+    node adopt, node assign, node decommission, node register, node remove, node reset, node set-state, node show, node status,
+    AuditService/RecordOperation, ConfigService/AppendEntry, NodeService/AssignNode, NodeService/ReportNodes,
+    EnrollmentService/AssignNode, EnrollmentService/MoveNode, EnrollmentService/UnassignNode,
+    EnrollmentService/RegisterNode, EnrollmentService/BatchRegisterNodes`;
+  const items = ['files', 'kernel', 'mounts', 'network', 'packages', 'services', 'users'];
+  expect(new Set(kinds)).toEqual(
+    new Set([
+      ...expected.trim().split(/,\s+/u),
+      ...items.flatMap((item) => [`set ${item}`, `unset ${item}`]),
+    ]),
+  );
+  const options =
+    `planned --secret --template --ttl= --rollout= --group= $dir/large at-once stepwise last-release
+    two_person_approval= required_rollout= enforcement_mode= audit_retention_days=`.split(/\s+/u);
+  expect(options.filter((option) => !lines.some((line) => line.includes(option)))).toEqual([]);
 });
 
 test('a seed always gives the same script, and another seed gives another one', () => {
