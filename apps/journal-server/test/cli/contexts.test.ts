@@ -79,6 +79,20 @@ test('a context contains the paths of files, and never a token', async () => {
   expect(saved).not.toContain('secret-token');
 });
 
+test('a context keeps its credentials if a member is replaced, but not for another journal', async () => {
+  const token = join(folder, 'kept-token');
+  writeFileSync(token, 'secret-token\n');
+  const set = async (...args: string[]): Promise<string> => {
+    expect((await run(['context', 'set', 'room', '--endpoint', ...args], {})).code).toBe(0);
+    return readFileSync(join(folder, 'pact-journal', 'contexts.json'), 'utf8');
+  };
+  await set('127.0.0.1:1,127.0.0.1:3', '--token-file', token);
+  const replaced = await set('127.0.0.1:1,127.0.0.1:4');
+  expect(replaced).toContain(token);
+  expect(replaced).not.toContain('127.0.0.1:3');
+  expect(await set('127.0.0.1:5')).not.toContain(token);
+});
+
 test('doctor checks a running member, and leaves no file behind', async () => {
   const [host = '', port = ''] = (journal.endpoints[0] ?? '').split(':');
   const metrics = (

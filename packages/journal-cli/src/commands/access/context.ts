@@ -44,6 +44,7 @@ export function register(program: Command, context: CliContext): void {
     .command('set')
     .description(
       'Create or replace a context with the given --endpoint, --tls, --ca, --cert, --key and --token-file. ' +
+        'With only --endpoint, a context keeps its other settings if one of its servers stays. ' +
         'The first context becomes the current one.',
     )
     .argument('<name>', 'the context')
@@ -52,7 +53,9 @@ export function register(program: Command, context: CliContext): void {
       await tlsOptions(context.globals.tls);
       const saved = savedFrom(context, command.optsWithGlobals<RawGlobalOptions>());
       const contexts = new Contexts(context.env);
-      contexts.set(name, saved);
+      const former = new Map(contexts.all).get(name);
+      const isSameJournal = former?.endpoints.some((endpoint) => saved.endpoints.includes(endpoint)) === true;
+      contexts.set(name, isSameJournal && Object.keys(saved).length === 1 ? { ...former, ...saved } : saved);
       const hint = contexts.current === name ? 'commands now use it' : `pact-journal context use ${name}`;
       context.out.note(`saved ${name} in ${contexts.path}; ${hint}`);
     });
