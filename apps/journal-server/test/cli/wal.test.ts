@@ -88,6 +88,8 @@ test('commands that change nothing work on a read-only directory', async (contex
   if (undo === undefined) return context.skip('root cannot mount a read-only directory here');
   try {
     expect(() => writeFileSync(join(view, 'new'), '')).toThrow(/EROFS|EACCES/u);
+    const { stderr } = await runHere(['config', 'check', '--backup-url', view]);
+    expect(stderr).toMatch(/add it to ReadWritePaths=|permission denied \(EACCES\)/u);
     for (const command of [
       ['wal', 'inspect', view],
       ['wal', 'verify', view],

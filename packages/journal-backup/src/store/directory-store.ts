@@ -226,6 +226,8 @@ export class DirectoryStore implements ObjectStore {
 
 function describe(code: BackupErrorCode, system: string): string {
   if (code === 'full') return `the disk is full (${system})`;
+  if (system === 'EROFS')
+    return 'the directory is read-only (EROFS): for the service, add it to ReadWritePaths= in a drop-in';
   if (code === 'denied') return `permission denied (${system})`;
   if (code === 'notFound') return 'the object does not exist';
   if (code === 'exists') return 'the object already exists';
