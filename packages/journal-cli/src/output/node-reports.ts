@@ -17,7 +17,7 @@ export const COUNTED_MAX = 1_000;
 export const SHOWN_MAX = 10;
 
 /** Returns the columns for reports, after the columns of the caller. */
-export const REPORT_COLUMNS = ['BOOTED', 'SINCE', 'DIFFERS'] as const;
+export const REPORT_COLUMNS = ['APPLIED', 'SINCE', 'DIFFERS'] as const;
 
 export function reportCells({ booted_version, outdated, drift }: NodeSummary): readonly Cell[] {
   const version = booted_version === undefined ? '-' : String(booted_version);
@@ -33,7 +33,7 @@ export function reportFields(node: NodeSummary): readonly (readonly [string, str
   const { booted_version, drift } = node;
   const [version = ''] = reportCells(node);
   return [
-    ...(booted_version === undefined ? [] : [['booted with entry', String(version)] as const]),
+    ...(booted_version === undefined ? [] : [['applied entry', String(version)] as const]),
     ...(drift === undefined
       ? []
       : ([

@@ -91,7 +91,10 @@ export function printEntryLine(out: Output, entry: ConfigEntry): void {
     isSet ? { ...counts, added: 0, modified: counts.added + counts.modified } : counts,
   );
   const author = authorName(out, entry.author);
-  const words = entryWords(entry, { ...WHOLE, nameOf: out.names.of });
+  const drift = entry.entry_type === 'DriftDetected' && delta !== null ? itemsOfDelta(delta) : [];
+  const keys = drift.map(({ kind, key }) => `${kind} ${key}`).join(', ');
+  const text = [entryWords(entry, { ...WHOLE, nameOf: out.names.of }), keys].filter(Boolean).join(': ');
+  const words = text === '' && entry.entry_type === 'PolicyUpdate' ? 'sets the policy' : text;
   const columns = [
     colors.yellow(String(entry.sequence).padStart(6)),
     formatTime(entry.timestamp),

@@ -82,10 +82,18 @@ it('status shows drifted and outdated nodes', async () => {
   const endpoint = (await cluster.leader()).place.grpc;
   const { stdout } = await runHere(['--endpoint', endpoint, 'status']);
   expect(stdout).toMatch(
-    /DRIFTED NODE +BOOTED +SINCE +DIFFERS\nn0001 +1 +20\S+Z +files \/etc\/motd\n +kernel vm.swappiness\n/,
+    /DRIFTED NODE +APPLIED +SINCE +DIFFERS\nn0001 +1 +20\S+Z +files \/etc\/motd\n +kernel vm.swappiness\n/,
   );
   expect(stdout).toContain('drifted nodes: 11, see pact-journal node list --state Drifted\n');
   expect(stdout).toContain('outdated nodes: 1, see pact-journal node list --outdated\n');
+  const log = await runHere(['--endpoint', endpoint, 'log', '--type', 'DriftDetected', '--node', 'n0001']);
+  expect(log.stdout).toMatch(/reported by the nodes?: files \/etc\/motd/u);
+  await runHere(['--endpoint', endpoint, 'policy', 'set', 'quiet', '--create', '--set', 'regulated=true']);
+  expect((await runHere(['--endpoint', endpoint, 'log', '--type', 'PolicyUpdate'])).stdout).toContain(
+    'sets the policy',
+  );
+  const shown = await runHere(['--endpoint', endpoint, 'node', 'show', 'n0042']);
+  expect(shown.stdout).toMatch(/^own values +1\napplied entry +1, outdated$/mu);
   const json = JSON.parse((await runHere(['--endpoint', endpoint, '--json', 'status'])).stdout) as object;
   expect(json).toMatchObject({ nodes: { drifted: 11, outdated: 1 } });
 }, 60_000);

@@ -110,7 +110,7 @@ export function register(program: Command, context: CliContext): void {
             ? []
             : [['enrollment', detail.enrollment_state] as const]),
           ['own entries up to', detail.delta_version === null ? '-' : String(detail.delta_version)],
-          ['deviations', String(detail.deviations)],
+          ['own values', String(detail.deviations)],
           ...reportFields(detail),
         ]);
         context.out.line('');
@@ -263,7 +263,7 @@ function printNodes({ globals, out }: CliContext, rows: readonly NodeSummary[]):
   printTable(
     out,
     [
-      ...['NODE', 'VCLUSTER', 'STATE', 'DEVIATIONS'],
+      ...['NODE', 'VCLUSTER', 'STATE', 'OWN VALUES'],
       ...(hasEnrollments ? ['ENROLLMENT'] : []),
       ...(hasReports ? REPORT_COLUMNS : []),
     ],
