@@ -80,10 +80,11 @@ export class Replay {
   ): Promise<Replay> {
     const held = inMemory ? undefined : snapshots.hold(stored);
     try {
-      const sections =
-        held?.hasColdSections === true ? held.present() : counted(snapshots.load(stored), onEntries);
-      const state = await restoreJournal(sections, { history: held && { source: held }, replay });
-      if (held !== undefined) await check.run(state, held, onEntries);
+      // With `history`, only `check` verifies the hash chains.
+      const source = held?.hasColdSections === true ? held : undefined;
+      const sections = source?.present() ?? counted(snapshots.load(stored), onEntries);
+      const state = await restoreJournal(sections, { history: source && { source }, replay });
+      if (source !== undefined) await check.run(state, source, onEntries);
       return new Replay(state, stored.meta.index, stored.meta.term, held);
     } catch (error) {
       held?.release();

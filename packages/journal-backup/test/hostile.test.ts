@@ -4,6 +4,8 @@ import { mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { zstdCompressSync } from 'node:zlib';
+import { RULES_NEWEST } from '@pact-journal/journal-state';
+import { aCommit } from '@pact-journal/journal-state/testing';
 import { toLogIndex, toNodeId, toTerm } from '@pact-journal/raft-core';
 import { afterAll, expect, test } from 'vitest';
 import { sealObject } from '../src/format/document.ts';
@@ -14,6 +16,7 @@ import { planRestore } from '../src/plan.ts';
 import { backupSource } from '../src/backup-source.ts';
 import { Replay } from '../src/replay.ts';
 import { restore } from '../src/restore.ts';
+import { openSnapshots } from '../src/snapshots.ts';
 import { openStore } from '../src/store/open-store.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'pact-hostile-'));
@@ -119,4 +122,31 @@ test('a command of a later feature level needs a newer version', () => {
   expect(() => Replay.fromNothing().advance(entry, { kind: 'end' })).toThrow(
     expect.objectContaining({ code: 'newerBackup' }),
   );
+});
+
+test.each([
+  ['another value', '"11"', false],
+  ['another value', '"11"', true],
+  ['no JSON', '"\\x"', false],
+  ['no JSON', '"\\x"', true],
+])('a snapshot whose newest entry has %s (%s) is refused; cold sections: %s', async (_, text, hasCold) => {
+  const { state } = Replay.fromNothing();
+  const entry = aCommit('Global', { kernel: { a: '10' } });
+  for (const command of [{ type: 'RaiseFeatureLevel' }, { type: 'AppendEntry', entry }] as const)
+    state.apply({ command, rules: RULES_NEWEST, time: SNAPSHOT.clock });
+  const changed = (bytes: Uint8Array): Buffer =>
+    Buffer.from(String(Buffer.from(bytes)).replace('"10"', text));
+  const sections = state
+    .snapshot()
+    .sections.map((each) =>
+      each.key === 'entries/open' ? { ...each, records: () => Array.from(each.records(), changed) } : each,
+    );
+  if (hasCold)
+    sections.push({ key: 'index/links/0', sealed: true, cold: true, records: () => [Buffer.from('{}')] });
+  const store = await openSnapshots(mkdtempSync(join(directory, 'changed-')), 'evil', undefined);
+  const confState = { voters: [], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
+  const meta = { index: toLogIndex(5), term: toTerm(1), confState, members: [] };
+  const stored = await store.save(meta, { sections, release: () => undefined });
+  await expect(Replay.load(store, stored)).rejects.toMatchObject({ code: 'snapshotDamaged' });
+  await store.close();
 });

@@ -56,7 +56,6 @@ export class HistoryCheck {
    * of verified entries.
    */
   async run(state: JournalState, held: HeldSnapshot, onEntries?: (entries: number) => void): Promise<void> {
-    if (!held.hasColdSections) return;
     const entries = await this.#sealed('entries', CHAIN_START, held, onEntries);
     const newEntries = state.entries({ from_sequence: entries.end as EntrySeq });
     checkTail('entries', entries, newEntries, { end: state.entryCount, hash: state.headHash });
@@ -100,9 +99,14 @@ function checkTail(
   head: ChainEnd,
 ): void {
   let chain = sealed;
-  for (const { hash: claimed, ...record } of records) {
-    if (hashOf(chain.hash + canonicalJson(record)) !== claimed) throw brokenAt(`${log}/open`, chain.end);
-    chain = { end: chain.end + 1, hash: claimed };
+  try {
+    for (const { hash: claimed, ...record } of records) {
+      if (hashOf(chain.hash + canonicalJson(record)) !== claimed) throw new Error('wrong hash');
+      chain = { end: chain.end + 1, hash: claimed };
+    }
+  } catch {
+    // The records are in memory, so only their content can cause an error.
+    throw brokenAt(`${log}/open`, chain.end);
   }
   if (chain.end !== head.end || chain.hash !== head.hash) throw brokenAt(`${log}/open`, chain.end);
 }
