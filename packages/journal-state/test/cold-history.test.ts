@@ -349,6 +349,7 @@ describe('a damaged snapshot in format 5', () => {
     [/^index\/entries\/\d/, (text: string) => text.replace('[', '[1,'), /does not belong here/],
     [/^shapes\/index\/links/, (text: string) => text.replace('[[', '[[1e12,'), /does not belong here/],
     [/^shapes\/operations/, () => '{"rows":["text"]}', /does not belong here/],
+    [/^tables\/moves/, () => `{"rows":[["ml","${'x'.repeat(1e5)}"]]}`, /moves.*does not belong here/],
     [/^scopes/, (text: string) => text.replace('[0,0,8,8', '[0,0,7,8'), /promises digest/],
   ])('is refused: %s, case %#', (key, change, message) => {
     expect(() => damaged(key, change).restore({})).toThrow(message);
@@ -387,4 +388,15 @@ it('a list and a log with a replaced record return what was stored, after they w
   evict();
   expect(model.map((index) => list.at(index))).toEqual(model);
   expect(model.map((index) => log.record(index)[0])).toEqual(model.with(5, 200).with(98, 200));
+});
+
+it('a snapshot is refused if a request has no ID', () => {
+  const journal = journalAfter([]);
+  journal.apply({ command: commit('Global', 1), request_id: 'once', time: at(0) });
+  const disk = new Disk();
+  const sections = disk.save(journal.snapshot());
+  disk.sections = new Map(
+    Array.from(sections, ([key, records]) => [key, records.map((text) => text.replace('"once"', 'null'))]),
+  );
+  expect(() => disk.restore({})).toThrow(/section requests.*does not belong here/);
 });

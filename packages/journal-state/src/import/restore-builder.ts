@@ -101,6 +101,7 @@ export class RestoreBuilder {
     const order: readonly Table[] = this.#present === undefined ? OLD_ORDER : ORDER;
     const name = this.#present !== undefined && PAST_SECTIONS.includes(first) ? 'past' : first;
     const table = order.find((candidate) => candidate === name);
+    if (this.#table === 'requests' && table !== 'requests') this.#checked(() => this.#restoreRequests());
     this.#key = key;
     if (table === undefined)
       this.#damaged(
@@ -110,7 +111,6 @@ export class RestoreBuilder {
     if (this.#table !== undefined && order.indexOf(table) < order.indexOf(this.#table)) {
       this.#damaged(`comes after section ${this.#table}, must come before it`);
     }
-    if (this.#table === 'requests' && table !== 'requests') this.#restoreRequests();
     this.#table = table;
     if (table === 'nodes') this.#beginNodes(key);
     if (PRESENT_SECTIONS.some((each) => each === table))
@@ -183,12 +183,16 @@ export class RestoreBuilder {
 
   /** Returns the restored journal. */
   finish(): JournalState {
+    return this.#checked(() => this.#finish());
+  }
+
+  #finish(): JournalState {
     this.#endSection();
     if (this.#table === 'requests') this.#restoreRequests();
     const summary = this.#summary;
     if (summary === undefined) return this.#damaged('has no summary');
     this.#key = 'summary';
-    if (this.#present !== undefined) this.#checked(() => this.#finishPresent());
+    if (this.#present !== undefined) this.#finishPresent();
     else if (this.#verifyLater !== undefined) this.#tables.entries.allRestored(this.#verifyLater);
     this.#tables.clock = summary.clock;
     for (const cursor of summary.cursors ?? []) this.#tables.cursors.move(cursor);
@@ -203,7 +207,7 @@ export class RestoreBuilder {
         );
       }
     }
-    if (this.#present !== undefined && this.#replays) this.#checked(() => compareWithReplay(this.#tables));
+    if (this.#present !== undefined && this.#replays) compareWithReplay(this.#tables);
     return journalFrom(this.#tables);
   }
 

@@ -1,3 +1,4 @@
+import { assert } from '../errors.ts';
 import type { Indexed } from './sorted.ts';
 import type { Column } from './column.ts';
 import { BLOCK_NUMBERS } from './layout.ts';
@@ -5,6 +6,9 @@ import type { Changing, Moments } from './moments.ts';
 
 /** The newest numbers of a list, then the newest places of its blocks, and so on. */
 export type ListState = readonly (readonly number[])[];
+
+/** More than any list has. A damaged snapshot cannot make `restore` recurse further. */
+const LEVELS_MAX = 32;
 
 /** What all lists of a journal share. */
 export interface ListStorage {
@@ -60,6 +64,8 @@ export class StoredList implements Indexed, Changing<ListState> {
 
   /** Gives an empty list the result of `freeze`. */
   restore([newest = [], ...above]: ListState): this {
+    const isValid = above.length < LEVELS_MAX && newest.length < BLOCK_NUMBERS;
+    assert(isValid, 'a list has a few levels, and none of them is a full block');
     this.#newest = newest.slice();
     if (above.length > 0) this.#blocks = new StoredList(this.#storage).restore(above);
     this.#length = (this.#blocks?.length ?? 0) * BLOCK_NUMBERS + newest.length;
