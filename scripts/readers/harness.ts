@@ -1,6 +1,6 @@
 /** Runs inside the fuzzer. It keeps one input per kind of failure and continues, so one bug does not hide the others. */
 import { createHash } from 'node:crypto';
-import { rmSync, writeFileSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { accepts, type Target } from './target.ts';
 
 /** Processor time, because other programs can delay this one. The instrumented code is several times slower. */
@@ -16,6 +16,10 @@ export function harness(target: Target, seconds: number): (input: Buffer) => Pro
   process.on('exit', () => {
     process.stderr.write(`results: ${results} cpu: ${Math.round(cpuMs(process.cpuUsage()) / 1000)}s\n`);
   });
+  const exitWhenIdle = (before?: number): void => {
+    if (inputs === before && !existsSync(RUNNING)) process.exit();
+    setTimeout(exitWhenIdle, 3000, inputs).unref();
+  };
   return async (input) => {
     const keep = (kind: string, text: string): void => {
       if (seen.has(kind)) return;
@@ -37,8 +41,8 @@ export function harness(target: Target, seconds: number): (input: Buffer) => Pro
     if (Object.keys(Object.prototype).length > 0) throw new Error('the input has changed Object.prototype');
     const tookMs = cpuMs(process.cpuUsage(start));
     // The first input also prepares the target. A member that it starts would keep the process alive after the run.
-    if ((inputs += 1) === 1) setTimeout(() => process.exit(), seconds * 1000 + SLOW_MS).unref();
-    else if (tookMs > SLOW_MS)
+    if ((inputs += 1) === 1) setTimeout(exitWhenIdle, seconds * 1000).unref();
+    else if (tookMs > (target.slowMs ?? SLOW_MS))
       keep(`slow ${Math.floor(Math.log2(tookMs))}`, `slow: ${Math.round(tookMs)} ms`);
   };
 }

@@ -13,6 +13,8 @@ export interface Target {
   read(input: Buffer): unknown;
   /** The names of the typed errors that the reader may throw. */
   readonly errors: readonly string[];
+  /** Replaces the usual limit of processor time per input. */
+  readonly slowMs?: number;
 }
 
 /** Returns true for a result and false for a typed error. Throws every other error. */

@@ -14,6 +14,8 @@ import { NOTHING_PRESENT } from '../../packages/site-config/src/plan/present.ts'
 import { literalsOf, type Target } from './target.ts';
 
 const errors = ['SiteConfigError'];
+/** A short range can name 250,000 nodes. */
+const slowMs = 15_000;
 const IMPORTS = [
   'packages/site-config/test/imported-nodes.test.ts',
   'packages/journal-cli/test/import.test.ts',
@@ -22,6 +24,7 @@ const IMPORTS = [
 function importer(seeds: Target['seeds']): Target {
   return {
     errors,
+    slowMs,
     seeds,
     read(input) {
       const [name, omitted] = ['file', new Omissions()];
@@ -46,6 +49,7 @@ function importer(seeds: Target['seeds']): Target {
 export const TARGETS: Readonly<Record<string, Target>> = {
   'host-lists': {
     errors,
+    slowMs,
     seeds: () => [
       '@a!n[1-2]',
       ...literalsOf(
