@@ -79,6 +79,7 @@ async function startRecorder(cluster: SecuredCluster) {
       stream.respond((await once(passed, 'response'))[0] as IncomingHttpHeaders);
       passed.pipe(stream);
     };
+    session.on('ping', () => requests.push({ path: 'PING', headers: {}, body: '', certificates }));
     session.on(
       'stream',
       (stream, headers) =>
@@ -103,6 +104,9 @@ it('a diskless node needs two connections, and the load generator sends the same
   await admin(cluster, 'node', 'assign', NODE, 'cpu', '--create');
   await admin(cluster, 'policy', 'set', 'cpu', '--set', 'enforcement_mode=enforce');
   await admin(cluster, 'set', 'files', '/etc/motd', '--content', 'hello', '--vcluster', 'cpu');
+  // The node's version is then older than the sequence of its bundle.
+  await admin(cluster, 'node', 'assign', 'other', 'gpu', '--create');
+  await admin(cluster, 'set', 'files', '/etc/motd', '--content', 'hello', '--vcluster', 'gpu');
   const { connections, port } = await startRecorder(cluster);
   const image = new Image(cluster, NODE);
   rmSync(image.at('/etc/pact/node.pem'));
@@ -111,7 +115,7 @@ it('a diskless node needs two connections, and the load generator sends the same
   const paths = () => connections.map((requests) => requests.map(({ path }) => path));
   const expected = [
     ['/boot/enroll', '/boot/self/bundle'],
-    ['/boot/self/report', '/boot/self/changes'],
+    ['/boot/self/report', 'PING', '/boot/self/changes'],
   ];
 
   for (const command of ['fetch', 'boot']) expect(await image.run(command)).toMatchObject({ code: 0 });

@@ -11,6 +11,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 	"sync"
 	"time"
@@ -63,7 +64,7 @@ func (b *boot) runPactNode(bundleHeaders http.Header) error {
 	report, err := b.call(certificate, request{
 		path:    "/boot/self/report",
 		headers: http.Header{"Pact-Facts": {facts}},
-		body:    []byte("version " + header["sequence"] + "\n"),
+		body:    []byte("version " + header["version"]),
 	})
 	// With 202, a member keeps the report until there is a leader.
 	if err == nil && report.StatusCode != 202 {
@@ -76,6 +77,7 @@ func (b *boot) runPactNode(bundleHeaders http.Header) error {
 	go func() {
 		deadline, cancel := context.WithTimeout(context.Background(), firstWait)
 		defer cancel()
+		b.open.ping()
 		received, err := b.open.send(deadline, waitRequest(header))
 		if err == nil {
 			err = received.expect(204)
@@ -117,7 +119,8 @@ var endOfPiece = []byte{0, 0, 0xff, 0xff}
 
 const gzipHeaderBytes = 10
 
-// headerOf returns the fields in the file `header` of a bundle. The field `part` has the hashes of all parts.
+// headerOf returns the fields in the file `header` of a bundle. The field `part` has the hashes of all parts,
+// and `version` is the content of the node's file /etc/pact/version.
 // It unpacks only the last piece, because a real node uses its own CPU for the others.
 func headerOf(bundle []byte) (map[string]string, error) {
 	for end := bytes.LastIndex(bundle, endOfPiece); end >= 0; end = bytes.LastIndex(bundle[:end], endOfPiece) {
@@ -134,24 +137,43 @@ func headerIn(deflated []byte) (map[string]string, error) {
 	if err := unzipper.(flate.Resetter).Reset(bytes.NewReader(deflated), nil); err != nil {
 		return nil, err
 	}
+	fields := map[string]string{}
+	versionFile := ""
 	for files := tar.NewReader(unzipper); ; {
 		file, err := files.Next()
-		if err != nil {
+		if err == io.EOF && len(fields) > 0 {
+			return fields, nil
+		} else if err != nil {
 			return nil, fmt.Errorf("the bundle has no header: %w", err)
 		}
-		if file.Name != "header" {
+		if file.Name != "header" && file.Name != versionFile && !strings.HasPrefix(file.Name, "lists/") {
 			continue
 		}
 		text, err := io.ReadAll(files)
-		fields := map[string]string{}
-		for _, line := range strings.Split(string(text), "\n") {
-			name, value, _ := strings.Cut(line, " ")
-			if name == "part" {
-				hash, _, _ := strings.Cut(value, " ")
-				value = strings.TrimSpace(fields[name] + " " + hash)
-			}
-			fields[name] = value
+		if err != nil {
+			return nil, err
 		}
-		return fields, err
+		if file.Name == "header" {
+			fields = fieldsIn(string(text))
+		} else if file.Name == versionFile {
+			fields["version"] = string(text)
+		} else if found := versionItem.FindSubmatch(text); found != nil {
+			versionFile = "content/" + string(found[1])
+		}
 	}
+}
+
+var versionItem = regexp.MustCompile("\x1f/etc/pact/version\x1f.*?([0-9a-f]{64})")
+
+func fieldsIn(header string) map[string]string {
+	fields := map[string]string{}
+	for _, line := range strings.Split(header, "\n") {
+		name, value, _ := strings.Cut(line, " ")
+		if name == "part" {
+			hash, _, _ := strings.Cut(value, " ")
+			value = strings.TrimSpace(fields[name] + " " + hash)
+		}
+		fields[name] = value
+	}
+	return fields
 }
