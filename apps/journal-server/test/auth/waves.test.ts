@@ -129,18 +129,15 @@ it('a worker builds the same boots as the member', async () => {
   for (const each of [calm, session]) each.close();
 });
 
+const requestOn = async ({ socket }: ClientHttp2Session) => {
+  const binding = (socket as TLSSocket).exportKeyingMaterial(32, 'EXPORTER-Channel-Binding', Buffer.alloc(0));
+  return (await newKeyRequest(binding.toString('hex'))).csr;
+};
+
 it('an enrollment identifies only the connection whose binding the new key has signed', async () => {
   const mac = '02:00:00:00:00:07';
   await admin('node', 'register', 'node-7', '--mac', mac);
   const [own, other] = [await inWave({}), await inWave({})];
-  const requestOn = async ({ socket }: ClientHttp2Session) => {
-    const binding = (socket as TLSSocket).exportKeyingMaterial(
-      32,
-      'EXPORTER-Channel-Binding',
-      Buffer.alloc(0),
-    );
-    return (await newKeyRequest(binding.toString('hex'))).csr;
-  };
   const enroll = async (session: ClientHttp2Session, csr: Buffer): Promise<unknown> => {
     const sent = session.request({ ':method': 'POST', ':path': '/boot/enroll', 'mac-address': mac });
     const [headers] = await once(sent.end(csr).resume(), 'response');
@@ -156,6 +153,32 @@ it('an enrollment identifies only the connection whose binding the new key has s
   const closed = new Promise((resolve) => own.once('close', resolve));
   await admin('node', 'decommission', 'node-7', '--force');
   await closed;
+});
+
+it('a copy of an older enrollment does not replace the certificate, even from a privileged port', async () => {
+  const [mac, localAddress] = ['02:00:00:00:00:08', newAddress()];
+  await admin('node', 'register', 'node-8', '--mac', mac);
+  // A closed connection keeps its port for a minute, also into the next run.
+  let localPort = 600 + (Math.floor(Date.now() / 5_000) % 100) * 4;
+  const enroll = async (copy?: Buffer) => {
+    const from = process.getuid?.() === 0 ? { localAddress, localPort: (localPort += 1) } : {};
+    const session = connect(`https://${cluster.only.grpc}`, { ...cluster.tls({}), ...from });
+    await once(session, 'connect');
+    const csr = copy ?? (await requestOn(session));
+    const sent = session.request({ ':method': 'POST', ':path': '/boot/enroll', 'mac-address': mac });
+    const [headers] = await once(sent.end(csr).resume(), 'response');
+    return { session, csr, status: headers[':status'] };
+  };
+  const first = await enroll();
+  const second = await enroll();
+  // Only root can prove that it is the node, so a user's second key is refused.
+  const isRoot = process.getuid?.() === 0;
+  const [present, older] = isRoot ? [second, first] : [first, second];
+  const copy = await enroll(older.csr);
+  expect([present.status, copy.status]).toEqual([200, 409]);
+  expect((await get(copy.session, '/boot/self/bundle'))[0]).toBe(401);
+  expect((await get(present.session, '/boot/self/bundle'))[0]).toBe(200);
+  for (const { session } of [first, second, copy]) session.close();
 });
 
 it('a node gets each commit at once, and only its own configuration, until its worker dies', async () => {

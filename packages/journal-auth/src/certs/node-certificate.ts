@@ -126,9 +126,16 @@ function isSigned(data: Buffer, publicKey: Buffer, signature: Buffer): boolean {
   }
 }
 
-/** Returns true if the signed part of a request has the channel binding of a connection. Call `requestedKey` first. */
-export const isBoundTo = (request: Buffer, binding: string): boolean =>
-  parseRequest(request).info.includes(binding);
+/** Returns the channel binding in the signed part of a request, or undefined. It proves nothing until `requestedKey` has passed. */
+export function bindingIn(request: Buffer): string | undefined {
+  try {
+    const subject = childrenOf(childrenOf(readDer(request)[0])[0])[1];
+    // The name is the last value, and its length of 64 is the byte of `@`.
+    return /@([\da-f]{64})$/u.exec(subject?.content.toString('latin1') ?? '')?.[1];
+  } catch {
+    return undefined;
+  }
+}
 
 /** Returns the SHA-256 of a public key in DER (SPKI), in hexadecimal. */
 export const keyHashOf = (publicKey: Uint8Array): string =>

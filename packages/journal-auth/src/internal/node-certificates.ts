@@ -1,6 +1,6 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
 export {
-  isBoundTo,
+  bindingIn,
   issueNodeCertificate,
   keyHashOf,
   openIssuer,

@@ -3,7 +3,7 @@ import { status } from '@grpc/grpc-js';
 import { enrollment } from '@pact-journal/journal-proto';
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
 import { channelBindingOf } from '@pact-journal/rpc-server/internal/network';
-import { isBoundTo } from '@pact-journal/journal-auth/internal/node-certificates';
+import { bindingIn } from '@pact-journal/journal-auth/internal/node-certificates';
 import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import { ENROLL_PATH, RENEW_PATH } from '@pact-journal/journal-auth/internal/wire';
 import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
@@ -43,10 +43,13 @@ export class HttpCertificates {
   async #enroll(request: GetRequest<Caller>): Promise<HttpResponse> {
     const { certificates, security } = this.#options;
     const applicant = await applicantOf(request);
-    const enrolled = await certificates.enroll(applicant);
     const { connection } = request;
+    const binding = connection && (connection.binding ?? channelBindingOf(connection.socket));
+    const signed = bindingIn(Buffer.from(applicant.csr));
+    // A TPM signs the same request again, on any connection, and that signature counts only once.
+    const isCopy = signed !== undefined && signed !== binding && applicant.tpm === undefined;
+    const enrolled = await certificates.enroll({ ...applicant, isRoot: applicant.isRoot && !isCopy });
     if (connection?.destroyed !== false) return chainOf(enrolled);
-    const binding = connection.binding ?? channelBindingOf(connection.socket);
     const { nodeId, certSerial: serial, keyHash, certExpiresAt } = enrolled;
     const node = {
       kind: 'node',
@@ -54,10 +57,7 @@ export class HttpCertificates {
       expiresAtMs: Date.parse(certExpiresAt),
       issued: { serial, keyHash },
     } as const;
-    const isBound =
-      binding !== undefined &&
-      isBoundTo(Buffer.from(applicant.csr), binding) &&
-      security.bind(connection.socket, node);
+    const isBound = signed !== undefined && signed === binding && security.bind(connection.socket, node);
     return chainOf(enrolled, isBound ? { 'pact-bound': 'yes' } : {});
   }
 
