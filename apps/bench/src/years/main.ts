@@ -1,6 +1,6 @@
 /**
  * `pnpm bench years`: writes years of history to a real member, and measures it at several sizes, in turns with an empty
- * journal. docs/performance.md describes the method.
+ * journal. docs/internals/benchmarks.md describes the method.
  *
  * - `--records 1000000,10000000`: the numbers of audit records at which it measures, rounded up to whole days
  * - `--nodes 10000`, `--rounds 5`
