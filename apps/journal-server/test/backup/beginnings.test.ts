@@ -44,6 +44,20 @@ test('the first restore point is the first snapshot, and each later entry is one
   }
 }, 120_000);
 
+test('a leader without a backup raises the alarm while another member has one', async () => {
+  await withCluster(3, places.s3.url('uneven'), [], async ({ cluster, journal, exported }) => {
+    await exported();
+    await cluster.node(3).kill('SIGTERM');
+    await cluster.startNode(3, { flags: ['--backup-url='] }).ready();
+    const alarmsOf3 = async () =>
+      (await runHere(['status', '--json', '--endpoint', cluster.node(3).place.grpc])).stdout;
+    await vi.waitFor(() => journal.transferLeadership(3), WAIT);
+    await expect.poll(alarmsOf3, WAIT).toMatch(/backupFailing.*the leader has no backup.url/su);
+    await vi.waitFor(() => journal.transferLeadership(1), WAIT);
+    await expect.poll(alarmsOf3, WAIT).toMatch(/"alarms": ?\[\]/u);
+  });
+}, 120_000);
+
 test('an export continues after a snapshot whose last command was repeated', async () => {
   const url = places.s3.url('repeated');
   await withCluster(1, url, [], async ({ journal, commit, exported }) => {

@@ -188,6 +188,17 @@ export class BackupExport {
     else if (this.#leading) this.#failed('archive', error);
   }
 
+  /** Takes the other members that have a backup. A leader without one stops their export, and raises the alarm. */
+  configuredOn([other]: readonly number[]): void {
+    const { alarms, config, group } = this.#options;
+    if (config.backup.url !== '') return;
+    if (other === undefined || group.node.status().role !== 'leader') return alarms.clear(ALARM);
+    alarms.raise(
+      ALARM,
+      `nothing is exported, because the leader has no backup.url: copy [backup] from member ${String(other)}`,
+    );
+  }
+
   /** Exports the backlog without pauses. Call it when the server begins to stop. */
   hurry(): void {
     if (!this.#exporting) return;

@@ -53,6 +53,7 @@ export class DataProtection {
       removed: (index) => {
         membership.removed(index);
       },
+      onBackups: (memberIds) => this.backup.configuredOn(memberIds),
       intervalMs: config.storage.digestInterval,
     });
     this.backup = new BackupExport({

@@ -27,6 +27,8 @@ export interface ReplicaCheckOptions {
   readonly contradicting: () => readonly number[];
   /** Called if another member reports that this one was removed before a log index. */
   readonly removed: (index: number) => void;
+  /** Called after each round with the members that have a `backup.url`. */
+  readonly onBackups?: (memberIds: readonly number[]) => void;
   readonly intervalMs: number;
 }
 
@@ -119,9 +121,10 @@ export class ReplicaCheck {
     const others = members.filter(
       ({ id, grpc }) => id !== nodeId && grpc !== '' && !contradicting.includes(id),
     );
-    if (others.length === 0 || this.#stopped) return;
+    if (others.length === 0 || this.#stopped) return this.#options.onBackups?.([]);
     const after = Math.max(0, checkpoints.lastIndex - MARKED_BACK);
     const answers = await Promise.all(others.map((member) => this.#ask(member, after)));
+    this.#options.onBackups?.(answers.flatMap((answer) => (answer?.hasBackup === true ? answer.nodeId : [])));
     for (const mark of checkpoints.marksAfter(after)) this.#note(nodeId, mark);
     for (const answer of answers) {
       // A member with another journal under the same name has no fault. It can have the only copy of its entries.

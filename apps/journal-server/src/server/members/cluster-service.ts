@@ -39,6 +39,7 @@ export interface ClusterControl {
   hasFailed(): boolean;
   /** Returns the recorded digests after an index. */
   digestMarks(after: number): readonly DigestMark[];
+  hasBackup(): boolean;
   /** Copies the leader's state. The server restarts with it after the response. */
   rebuild(): Promise<{ readonly index: number; readonly fetchedBytes: number }>;
   boots(): journal.GetBootLoadResponse;
@@ -127,6 +128,7 @@ export function clusterService(
         operations: operationCount,
         marks: marksAfter === undefined ? [] : [...control.digestMarks(marksAfter)],
         removed: asker !== undefined && wasRemoved(asker, { appliedIndex, members }, state()),
+        hasBackup: control.hasBackup(),
       };
     }),
     rebuildReplica: atMember(methods.rebuildReplica, async () => ({

@@ -188,6 +188,7 @@ function createControl(
     snapshot: () => group.snapshot(),
     hasFailed: () => machine.hasFailed,
     digestMarks: (after) => dataProtection.checkpoints.marksAfter(after),
+    hasBackup: () => dataProtection.backup.status().url !== '',
     rebuild: async () => {
       const { stored, fetchedBytes } = await dataProtection.rebuild();
       return { index: stored.meta.index, fetchedBytes };

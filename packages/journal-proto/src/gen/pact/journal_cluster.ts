@@ -308,6 +308,8 @@ export interface GetDigestResponse {
   removed: boolean;
   /** A random ID that the cluster gets when it is created or restored. Empty before that. */
   groupId: string;
+  /** The member has a `backup.url`. Missing up to version 0.10. */
+  hasBackup?: boolean | undefined;
 }
 
 /** The digest right after a log entry. */
@@ -2271,6 +2273,7 @@ function createBaseGetDigestResponse(): GetDigestResponse {
     marks: [],
     removed: false,
     groupId: "",
+    hasBackup: undefined,
   };
 }
 
@@ -2302,6 +2305,9 @@ export const GetDigestResponse: MessageFns<GetDigestResponse> = {
     }
     if (message.groupId !== "") {
       writer.uint32(74).string(message.groupId);
+    }
+    if (message.hasBackup !== undefined) {
+      writer.uint32(80).bool(message.hasBackup);
     }
     return writer;
   },
@@ -2391,6 +2397,14 @@ export const GetDigestResponse: MessageFns<GetDigestResponse> = {
             message.groupId = reader.string();
             continue;
           }
+          case 10: {
+            if (tag !== 80) {
+              break;
+            }
+
+            message.hasBackup = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2417,6 +2431,7 @@ export const GetDigestResponse: MessageFns<GetDigestResponse> = {
     message.marks = object.marks?.map((e) => DigestMark.fromPartial(e)) || [];
     message.removed = object.removed ?? false;
     message.groupId = object.groupId ?? "";
+    message.hasBackup = object.hasBackup ?? undefined;
     return message;
   },
 };
