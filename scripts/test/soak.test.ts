@@ -40,21 +40,22 @@ test('each method and route that changes state has a generator', () => {
 test('the scripts have each kind of step, and each feature that is only an option', () => {
   const lines = Array.from({ length: 50 }, (_, at) => scriptOf(at + 1, 300)).flat();
   const kinds = lines.map((line) => /^call \S+ \S+\.(\S+)/u.exec(line)?.[1] ?? kindOf(line));
-  const expected = `
-    start, write, burst, settle, pass, search, fetch, follow, certify, report, records, node-apply, node-commit,
-    crash, stop, lag, heal, fill-disk, damage-member, replace, upgrade, member rebuild, member transfer,
-    backup, restore, damage-backup, repair-backup, snapshot, overlay rebuild, loki resend, op record,
-    apply, rollback, promote, group set, group remove, policy set, policy approve, policy deny,
-    rollout pause, rollout resume, rollout abort, rollout status, emergency start, emergency end,
-    secret encrypt, secret erase, certs issue, certs revoke, boot, diff, export, file get, history files, show, timeline,
-    node adopt, node assign, node decommission, node register, node remove, node reset, node set-state, node show, node status,
-    AuditService/RecordOperation, ConfigService/AppendEntry, NodeService/AssignNode, NodeService/ReportNodes,
-    EnrollmentService/AssignNode, EnrollmentService/MoveNode, EnrollmentService/UnassignNode,
-    EnrollmentService/RegisterNode, EnrollmentService/BatchRegisterNodes`;
+  const expected = [
+    'start, write, burst, settle, pass, search, fetch, follow, certify, report, records, node-apply, node-commit',
+    'crash, stop, lag, heal, fill-disk, damage-member, replace, upgrade, member rebuild, member transfer',
+    'backup, restore, damage-backup, repair-backup, snapshot, overlay rebuild, loki resend, op record',
+    'apply, rollback, promote, group set, group remove, policy set, policy approve, policy deny',
+    'rollout pause, rollout resume, rollout abort, rollout status, emergency start, emergency end',
+    'secret encrypt, secret erase, certs issue, certs revoke, boot, diff, export, file get, history files, show, timeline',
+    'node adopt, node assign, node decommission, node register, node remove, node reset, node set-state, node show, node status',
+    'AuditService/RecordOperation, ConfigService/AppendEntry, NodeService/AssignNode, NodeService/ReportNodes',
+    'EnrollmentService/AssignNode, EnrollmentService/MoveNode, EnrollmentService/UnassignNode',
+    'EnrollmentService/RegisterNode, EnrollmentService/BatchRegisterNodes',
+  ];
   const items = ['files', 'kernel', 'mounts', 'network', 'packages', 'services', 'users'];
   expect(new Set(kinds)).toEqual(
     new Set([
-      ...expected.trim().split(/,\s+/u),
+      ...expected.flatMap((row) => row.split(', ')),
       ...items.flatMap((item) => [`set ${item}`, `unset ${item}`]),
     ]),
   );
