@@ -350,6 +350,7 @@ describe('a damaged snapshot in format 5', () => {
     [/^shapes\/index\/links/, (text: string) => text.replace('[[', '[[1e12,'), /does not belong here/],
     [/^shapes\/operations/, () => '{"rows":["text"]}', /does not belong here/],
     [/^tables\/moves/, () => `{"rows":[["ml","${'x'.repeat(1e5)}"]]}`, /moves.*does not belong here/],
+    [/^tables\/contents/, () => `{"rows":[${'['.repeat(1e4)}${']'.repeat(1e4)}]}`, /nested too deeply/],
     [/^scopes/, (text: string) => text.replace('[0,0,8,8', '[0,0,7,8'), /promises digest/],
   ])('is refused: %s, case %#', (key, change, message) => {
     expect(() => damaged(key, change).restore({})).toThrow(message);

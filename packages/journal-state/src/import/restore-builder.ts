@@ -176,6 +176,7 @@ export class RestoreBuilder {
       case 'authors':
       case 'tables':
       case 'shapes':
+        if (isDeeper(json, LEVELS_MAX)) throw new Contradiction('is nested too deeply');
         for (const row of json['rows'] as readonly never[]) this.#restoreRow?.(row);
         break;
     }
@@ -309,4 +310,13 @@ function inSlots(listed: readonly RequestRecord[], total: number): readonly Requ
     .map((request) => ({ ...request, at: first + request.at }))
     .slice(-REQUEST_IDS_MAX)
     .sort((a, b) => (a.at % REQUEST_IDS_MAX) - (b.at % REQUEST_IDS_MAX));
+}
+
+/** Far more than any table has. Some tables keep their rows as they are, and the next snapshot needs stack space per level. */
+const LEVELS_MAX = 500;
+
+function isDeeper(json: unknown, levels: number): boolean {
+  if (typeof json !== 'object' || json === null) return false;
+  const values: readonly unknown[] = Array.isArray(json) ? json : Object.values(json);
+  return levels === 0 || values.some((inner) => isDeeper(inner, levels - 1));
 }
