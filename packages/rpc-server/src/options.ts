@@ -126,6 +126,8 @@ export interface WorkerOptions {
   readonly program?: string;
   /** How many connections at once are a wave. Default 64. */
   readonly waveSize?: number;
+  /** How long the server watches slow workers before it helps them, in ms. Default 1,000. @internal */
+  readonly patienceMs?: number;
   /** Called when a worker has ended unexpectedly, or cannot start. Must not throw. */
   readonly onFailure: (reason: string) => void;
 }

@@ -47,6 +47,19 @@ onLinux('connections beyond the limit wait for a worker, and a preferred address
   expect(server.stats().connectionsRefused).toBe(0);
 });
 
+onLinux('the server helps a worker that gets no processor time', async () => {
+  const { address, server } = await start({ workers: { ...IN_WORKER, maxWaiting: 1_000, patienceMs: 50 } });
+  await statusOf(address);
+  const [worker = 0] = children();
+  process.kill(worker, 'SIGSTOP');
+  const silent = Array.from({ length: 300 }, () => connect(Number(address.split(':')[1]), '127.0.0.1'));
+  cleanups.push(() => silent.forEach((socket) => socket.destroy()));
+  await Promise.all(silent.map((socket) => new Promise((resolve) => socket.once('connect', resolve))));
+  expect(await statusOf(address)).toBe('0');
+  expect(server.workerStats()).toEqual({ running: 1, waiting: 0 });
+  process.kill(worker, 'SIGCONT');
+});
+
 onLinux('a dead worker ends its calls, and is replaced', async () => {
   const failures: string[] = [];
   const served = await start({ workers: { ...IN_WORKER, onFailure: (why) => failures.push(why) } });

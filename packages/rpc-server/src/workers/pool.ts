@@ -18,6 +18,12 @@ const RETRY_MS = 10_000;
 /** How long the queue waits for a place in a full port, and how often it checks, in ms. Silent clients never free one. */
 const FULL = { patienceMs: 5_000, checkMs: 10 };
 
+/**
+ * Workers have a low priority, so other programs can starve them. If they take fewer connections than `takenMin` in this
+ * time, and the server is mostly idle, it serves up to `servedMax` itself.
+ */
+const STARVED = { patienceMs: 1_000, takenMin: 128, busyShareMax: 0.25, servedMax: 256 };
+
 interface Waiting {
   readonly socket: Socket;
   /** True if it already counts as open, because too many connections wait. */
@@ -34,6 +40,9 @@ export class WorkerPool implements Elsewhere {
   #acceptor: Arrival | undefined;
   #fullSinceMs: number | undefined;
   #willCheck = false;
+  #watchesProgress = false;
+  /** How many connections the workers have taken. */
+  #taken = 0;
   #waveEndMs = 0;
   #retryMs = 0;
   #isClosed = false;
@@ -77,6 +86,7 @@ export class WorkerPool implements Elsewhere {
     this.#room.add(address, waiting);
     if (isAdmitted) socket.once('close', () => this.#room.delete(address, waiting));
     this.#pass();
+    this.#watchProgress();
     return true;
   }
 
@@ -110,19 +120,37 @@ export class WorkerPool implements Elsewhere {
     return nowMs < this.#waveEndMs;
   }
 
-  /** A busy worker takes sockets slowly, so the others get more of them. */
-  #pass(): void {
+  #watchProgress(): void {
+    if (this.#watchesProgress || this.#room.size === 0) return;
+    this.#watchesProgress = true;
+    const [taken, before] = [this.#taken, performance.eventLoopUtilization()];
+    // A worker starts with the usual priority.
+    const hasStarted = [...this.#workers].some(({ isReady }) => isReady);
+    setTimeout(() => {
+      this.#watchesProgress = false;
+      const isIdle = performance.eventLoopUtilization(before).utilization < STARVED.busyShareMax;
+      if (hasStarted && isIdle && this.#taken - taken < STARVED.takenMin) this.#pass(STARVED.servedMax);
+      this.#watchProgress();
+    }, this.#options.patienceMs ?? STARVED.patienceMs).unref();
+  }
+
+  /** A busy worker takes sockets slowly, so the others get more of them. Up to `servedMax` do not wait for a worker. */
+  #pass(servedMax = 0): void {
     const acceptor = this.#acceptor;
+    let served = 0;
     while (acceptor !== undefined && this.#room.size > 0 && !this.#awaitsPlace(acceptor)) {
       const worker = this.#freest();
       if (worker === undefined) this.#startWorker();
-      if (worker === undefined && this.#workers.size > 0) return;
+      if (worker === undefined && this.#workers.size > 0 && (served += 1) > servedMax) return;
       const next = this.#room.next();
       if (next === undefined || next.socket.destroyed) continue;
       const { socket, isAdmitted } = next;
       if (!isAdmitted && !acceptor.admit(socket)) continue;
       if (worker === undefined) acceptor.serve(socket);
-      else worker.take(socket);
+      else {
+        this.#taken += 1;
+        worker.take(socket);
+      }
     }
   }
 

@@ -38,7 +38,13 @@ export function unary(
 }
 
 /** A worker gets every connection. */
-export const IN_WORKER = { maxWorkers: 1, maxWaiting: 0, waveSize: 0, onFailure: expect.unreachable };
+export const IN_WORKER = {
+  maxWorkers: 1,
+  maxWaiting: 0,
+  waveSize: 0,
+  patienceMs: 600_000,
+  onFailure: expect.unreachable,
+};
 
 /** Options for all servers of a test file. */
 export const defaults: { workers?: WorkerOptions } = {};
