@@ -33,5 +33,6 @@ export type { UnixGroup, UnixUser } from '../kinds/accounts.ts';
 export { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '../kinds/packages.ts';
 export { columnsOf, problemOfSysusers, SYSUSERS_PATH, sysusersIn } from '../kinds/sysusers.ts';
 export { LOADED_PATHS } from '../kinds/loaded-paths.ts';
-export { renderRemotely, type RemoteRenderer } from '../templates/remote.ts';
+export type { RemoteRenderer } from '../templates/remote.ts';
+export { renderRemotely } from '../templates/remote-site.ts';
 export { applyOwnPatch, checksumsOfPieces } from '../bundle/own-patch.ts';

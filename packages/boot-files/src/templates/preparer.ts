@@ -37,25 +37,31 @@ export class Preparer {
     for (let restarts = 0; isWanted();) {
       const templates = templatesOf(this.#view());
       const given = [...files()];
-      const work = workFor(templates, nodeId, given);
-      if (work === undefined) return;
       const isCurrent = (): boolean => templatesOf(this.#view()) === templates;
-      const isOwn = this.#running === undefined;
-      if (isOwn && restarts >= RESTARTS_MAX) {
-        restarts = 0;
-        if (endsWithin(work, LONG_SLICE_MS)) return;
-      }
       const goesOn = (): boolean => isWanted() && isCurrent();
-      const run = async (renderer: RemoteRenderer | undefined): Promise<void> => {
-        if (renderer === undefined) return inSlices(work, goesOn);
-        for (const [path, item] of given) {
-          const long = goesOn() ? templates.longPreparation(nodeId, path, item) : undefined;
-          if (long !== undefined) await long(renderer, goesOn);
+      const isOwn = this.#running === undefined;
+      const isOverdue = isOwn && restarts >= RESTARTS_MAX;
+      const renderer = isOverdue ? undefined : this.#renderer();
+      let run: () => Promise<void>;
+      if (renderer === undefined) {
+        const work = workFor(templates, nodeId, given);
+        if (work === undefined || (isOverdue && endsWithin(work, LONG_SLICE_MS))) return;
+        if (isOverdue) restarts = 0;
+        run = () => inSlices(work, goesOn);
+      } else {
+        const runs = given.flatMap(([path, item]) => templates.remoteRun(nodeId, path, item) ?? []);
+        if (runs.length === 0) return;
+        if (restarts < RESTARTS_MAX && runs.every(({ isPersonal }) => isPersonal)) {
+          await Promise.all(runs.map(({ start }) => start(renderer, goesOn)));
+          if (isCurrent() && hashesIn(given) === hashesIn([...files()])) return;
+          restarts += 1;
+          continue;
         }
-        const rest = goesOn() ? workFor(templates, nodeId, given) : undefined;
-        if (rest !== undefined) await inSlices(rest, goesOn);
-      };
-      this.#running ??= run(this.#renderer()).finally(() => {
+        run = async () => {
+          for (const { start } of runs) if (goesOn()) await start(renderer, goesOn);
+        };
+      }
+      this.#running ??= run().finally(() => {
         this.#running = undefined;
       });
       await this.#running;

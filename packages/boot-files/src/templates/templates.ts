@@ -4,11 +4,11 @@ import type { ComputeNodeId, FileResult } from '@pact-journal/journal-state';
 import type { Template } from 'liquidjs';
 import { LARGE_BYTES_MIN, share } from '../joined.ts';
 import { fileSpecOf, type Item } from '../system-file.ts';
-import { renderWith, type RemoteRenderer } from './remote.ts';
+import { RemoteRuns, type RemoteRenderer } from './remote.ts';
 import { declared, runTemplate, valueNamed, type RunResult, type RunTarget } from './run.ts';
 import { endsWithin } from '@pact-journal/utilities';
 import { parserOf } from './syntax.ts';
-import { Values, type ValueJournal, type TemplateInventory, type TemplateJournal } from './values.ts';
+import { Values, type TemplateInventory, type TemplateJournal } from './values.ts';
 
 /** Returns a text that is equal for two nodes if a value is. */
 type Question = (nodeId: ComputeNodeId) => string;
@@ -29,8 +29,16 @@ interface Source {
   readonly listsNodes: boolean;
   /** True if its last run was short. Then the next one does not wait for other templates. */
   isQuick: boolean;
-  /** True if a run probably takes longer than its way to another thread. */
-  isLong: boolean;
+  /** True if its last run had a small output that no other node gets. Then many nodes can render it at once. */
+  isPersonal: boolean;
+}
+
+/** The rendering of a template in another thread. */
+export interface RemoteRun {
+  /** False if other nodes should wait for it, because it is large or they can share its result. */
+  readonly isPersonal: boolean;
+  /** Gives up when `isCurrent` returns false. */
+  readonly start: (renderer: RemoteRenderer, isCurrent: () => boolean) => Promise<void>;
 }
 
 /** A Liquid template for one node. */
@@ -43,7 +51,7 @@ interface Job extends RunTarget {
 }
 
 const QUICK_STEPS_MAX = 500;
-const LONG_STEPS_MIN = 2_000;
+const PERSONAL_BYTES_MAX = 32 * 1024;
 /** Prepared results are kept for at least this many nodes, and for more while they are small. */
 const PREPARED_NODES = 8;
 const PREPARED_BYTES = 4 * 1024 * 1024;
@@ -84,6 +92,7 @@ export class Templates {
   readonly #steps = new Map<string, number>();
   /** Contents that the journal lacked when a template needed them. */
   readonly #missing = new Set<string>();
+  #remote: RemoteRuns | undefined;
   #sizeBytes = 0;
 
   constructor(journal: TemplateJournal, inventory: TemplateInventory | undefined) {
@@ -160,31 +169,26 @@ export class Templates {
     return job.source.isQuick && endsWithin(steps) ? undefined : steps;
   }
 
-  /** Like `preparation`, but returns only work that is worth another thread. The work gives up when `isCurrent` returns false. */
-  longPreparation(
-    nodeId: ComputeNodeId,
-    path: string,
-    item: Item,
-  ): ((renderer: RemoteRenderer, isCurrent: () => boolean) => Promise<void>) | undefined {
-    const [job, site, source] = [this.#jobOf(nodeId, path, item), this.#site, this.#journal];
-    if (site === undefined || job?.source.isLong !== true || this.#known(job) !== undefined) return undefined;
-    const target = {
-      nodeId,
-      hash: job.hash,
-      isGlobal: job.isGlobal,
-      isSecret: job.isSecret,
-      version: this.#version,
-    };
-    const journal: ValueJournal = {
-      assignment: (id) => source.assignment(id),
-      effectiveItem: (scope, kind, key) => source.effectiveItem(scope, kind, key),
-      fileContent: (hash) => source.fileContent(hash),
-      contentAccess: (value) => site.values.accessOf({ value }),
-    };
-    return async (renderer, isCurrent) => {
-      const result = await renderWith(renderer, target, { journal, inventory: site.inventory }, isCurrent);
+  /** Like `preparation`, but for another thread. */
+  remoteRun(nodeId: ComputeNodeId, path: string, item: Item): RemoteRun | undefined {
+    const [job, site, journal] = [this.#jobOf(nodeId, path, item), this.#site, this.#journal];
+    if (site === undefined || job === undefined || this.#known(job) !== undefined) return undefined;
+    const { hash, isGlobal, isSecret, source } = job;
+    const target = { nodeId, hash, isGlobal, isSecret, version: this.#version };
+    const remote = (this.#remote ??= new RemoteRuns(
+      {
+        assignment: (id) => journal.assignment(id),
+        effectiveItem: (scope, kind, key) => journal.effectiveItem(scope, kind, key),
+        fileContent: (value) => journal.fileContent(value),
+        contentAccess: (value) => site.values.accessOf({ value }),
+      },
+      site.inventory,
+    ));
+    const start: RemoteRun['start'] = async (renderer, isCurrent) => {
+      const result = await remote[source.isPersonal ? 'send' : 'converse'](renderer, target, isCurrent);
       if (result !== undefined) this.#keep(job, this.#learn(job, result));
     };
+    return { isPersonal: source.isPersonal, start };
   }
 
   #jobOf(nodeId: ComputeNodeId, path: string, item: Item): Job | undefined {
@@ -199,7 +203,7 @@ export class Templates {
       source = {
         parse: parserOf(read, this.#journal.isDraft === true),
         isQuick: false,
-        isLong: listsNodes,
+        isPersonal: false,
         listsNodes,
       };
       this.#sources.set(hash, source);
@@ -249,7 +253,10 @@ export class Templates {
 
   #learn({ hash, key, nodeId, source, values }: Job, { file, steps, read }: RunResult): FileResult {
     source.isQuick = steps <= QUICK_STEPS_MAX && !source.listsNodes;
-    source.isLong = steps >= LONG_STEPS_MIN;
+    source.isPersonal =
+      read === undefined &&
+      !source.listsNodes &&
+      ('problem' in file || file.content.length <= PERSONAL_BYTES_MAX);
     this.#steps.set(hash, (this.#steps.get(hash) ?? 0) + steps);
     const questions = read?.map((name): [string, Question] => [
       name,
@@ -287,7 +294,7 @@ export class Templates {
 
 /** A small buffer keeps the pool that it comes from. */
 const sizeOf = (result: FileResult): number =>
-  Buffer.poolSize + ('content' in result ? result.content.length : 0);
+  BRANCH_BYTES + ('content' in result ? result.content.buffer.byteLength : 0);
 
 function branchIn(branches: Map<string, Branch>, key: string): Branch {
   const branch = branches.get(key) ?? { answers: new Map<string, Branch>() };

@@ -67,6 +67,7 @@ const WAIT_MS = 45_000;
 const SILENT_MS_MAX = 15_000;
 const APPLYING_MS_MAX = 180_000;
 const TURN_MS = 5;
+const COMPARISONS_AT_ONCE = 16;
 const REST_MS_MAX = 1_000;
 const PROBLEMS_MAX = 6;
 const CHECK_LENGTH_MAX = 1_400;
@@ -238,12 +239,17 @@ export class ChangeWaits {
       done = this.#changes;
       const startedMs = performance.now();
       let turnMs = startedMs;
+      const underWay: Promise<void>[] = [];
       for (const [nodeId, waiting] of [...this.#nodes]) {
-        await this.#compare(nodeId, waiting);
+        underWay.push(this.#compare(nodeId, waiting));
+        // By then, the comparison has ended, unless it waits for a template.
+        await new Promise((resolve) => process.nextTick(resolve));
+        if (underWay.length >= COMPARISONS_AT_ONCE) await Promise.all(underWay.splice(0));
         if (performance.now() - turnMs < TURN_MS) continue;
         await nextTurn();
         turnMs = performance.now();
       }
+      await Promise.all(underWay);
       await sleep(Math.min(performance.now() - startedMs, REST_MS_MAX), undefined, { ref: false });
     }
     this.#isComparing = false;

@@ -7,8 +7,14 @@ import { SideThread } from './side-thread.ts';
 /** The templates of a smaller site are ready before a thread has started. */
 const NODES_MIN = 1_000;
 
-const thread = new SideThread<RenderingFunctions>('rendering-worker');
+const forLongJobs = new SideThread<RenderingFunctions>('rendering-worker');
+const forShortJobs = new SideThread<RenderingFunctions>('rendering-worker');
+
+const renderer: RemoteRenderer = (job) =>
+  job.line === undefined
+    ? forShortJobs.call('renderRemotely', job)
+    : forLongJobs.call('renderRemotely', job, [job.line.port]);
 
 export function rendererFor({ nodeCount }: JournalState): RemoteRenderer | undefined {
-  return nodeCount < NODES_MIN ? undefined : (job) => thread.call('renderRemotely', job, [job.port]);
+  return nodeCount < NODES_MIN ? undefined : renderer;
 }

@@ -1,4 +1,4 @@
-/** The thread that renders long templates. */
+/** A thread that renders templates. */
 import { renderRemotely } from '@pact-journal/boot-files/internal/translation';
 import { serveThread } from './side-thread.ts';
 

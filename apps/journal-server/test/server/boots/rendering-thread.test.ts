@@ -85,3 +85,48 @@ it('keeps no result of a run that could not read a content', async () => {
   broken.mockRestore();
   expect(await read('n1')).toContain(`${'east'.repeat(6)}west`);
 });
+
+it('renders the short template of each node with one message, for many nodes at once', async () => {
+  const { read, renderer } = siteWith('<{{ node.name }} {{ node.address }} {{ variables.hall }}>');
+  const some = NUMBERS.slice(0, 50);
+  const archives = await Promise.all(some.map((at) => read(`n${at}`)));
+  for (const at of some)
+    expect(archives[at - 1]).toContain(`<n${at} ${addressOf(at)} ${at === 7 ? 'west' : 'east'}>`);
+  const lines = renderer.mock.calls.map(([{ line }]) => line !== undefined);
+  expect(lines).toEqual(some.map((at) => at === 1));
+});
+
+it.each([
+  '{{ node.name }} {% if variables.hall == "west" %}{{ node.address }} {{ node.groups | json }}{% endif %}',
+  '{{ node.name }} {% if variables.hall == "west" %}{{ variables.key }}{% endif %}',
+  '{{ node.name }} {{ variables.lacking | default: variables.hall }} {{ node.interfaces.eth0.ip }}',
+  '{{ node.name }} {% if variables.hall == "west" %}{% for n in (1..20) %}{% assign v = "v" | append: n %}{{ variables[v] | default: n }}{% endfor %}{% endif %}',
+])(
+  'a node that reads other values than the ones before gets its own output or problem: %s',
+  async (template) => {
+    const [remote, local] = [siteWith(template), siteWith(template)];
+    for (const { site } of [remote, local]) {
+      site.try({ type: 'StoreContent', author: anIdentity(), data: btoa('hush'), secret: true });
+      site.append(aCommit({ Node: 'n7' }, { files: { '/etc/pact/variables/key': valueOf('hush') } }));
+    }
+    const files = new BootFiles({ view: () => local.site.journal });
+    for (const node of ['n1', 'n2', 'n7', 'n3'])
+      expect(await remote.read(node)).toBe(String(Buffer.concat(await files.archive(node).read('tar'))));
+    expect(new Set(remote.renderer.mock.calls.map(([{ nodeId }]) => nodeId)).size).toBe(4);
+  },
+);
+
+it('a short template gets the value of a commit that comes between, also beside many other versions', async () => {
+  const template = '<{{ node.name }} {{ variables.hall }}>';
+  const { read, renderer, site, thread } = siteWith(template);
+  await read('n1');
+  renderer.mockImplementationOnce((job) => {
+    site.append(aCommit({ Node: 'n2' }, { files: { '/etc/pact/variables/hall': valueOf('west') } }));
+    return thread(job);
+  });
+  expect(await read('n2')).toContain('<n2 west>');
+  expect(await read('n3')).toContain('<n3 east>');
+  const [job] = renderer.mock.lastCall ?? [];
+  for (let version = -20; version < 0; version += 1) await thread({ ...job!, version });
+  expect(await read('n4')).toContain('<n4 east>');
+});

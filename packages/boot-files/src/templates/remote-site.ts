@@ -1,0 +1,152 @@
+/** Renders a template in a thread that has no journal. See remote.ts for the other side. */
+import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
+import { toEnd, type DeltaKind, type EffectiveItem } from '@pact-journal/journal-state';
+import { runTemplate, type RunResult, type RunTarget } from './run.ts';
+import { parserOf, UnreadableContent } from './syntax.ts';
+import { Values, type ValueInventory, type ValueJournal } from './values.ts';
+
+export type Topic = 'nodes' | 'assignment' | 'groups' | 'items' | 'file' | 'content' | 'access';
+/** A subject is a node, a virtual cluster or a hash. The answers are in JSON, and can end before the subjects do. */
+export type Inquiry = readonly [topic: Topic, details: readonly string[], subjects: readonly string[]];
+export type Answer = readonly [key: string, subject: string, json: string];
+
+export const keyOf = (topic: Topic, details: readonly string[]): string => [topic, ...details].join(' ');
+
+export interface RemoteTarget extends RunTarget {
+  readonly hash: string;
+  /** Jobs with the same number get the same answers. */
+  readonly version: number;
+}
+
+export interface RemoteJob extends RemoteTarget {
+  /** What the template will probably read. */
+  readonly answers?: readonly Answer[];
+  /** The thread asks for other values here, and sleeps until `isAnswered` becomes 1. Without it, the job ends instead. */
+  readonly line?: { readonly port: MessagePort; readonly isAnswered: Int32Array };
+}
+
+export type RemoteResult = RunResult | { readonly lacks: Inquiry };
+
+const NODES_PER_INQUIRY = 500;
+/** The nodes in the waves of a rollout have their own version. */
+const OTHER_VERSIONS_MAX = 15;
+
+/** The answers so far, for one version of the journal. */
+class RemoteSite implements ValueJournal, ValueInventory {
+  job: RemoteJob;
+  readonly values: Values = new Values(this, this, new Set());
+  readonly #answers = new Map<string, Map<string, string>>();
+  readonly #parsers = new Map<string, ReturnType<typeof parserOf>>();
+  #lacks: Inquiry | undefined;
+  #listed: readonly string[] = [];
+  #places: ReadonlyMap<string, number> = new Map();
+
+  constructor(job: RemoteJob) {
+    this.job = job;
+  }
+
+  render(job: RemoteJob): RemoteResult {
+    const { answers = [], hash, line, nodeId } = (this.job = job);
+    this.#lacks = undefined;
+    for (const [key, subject, json] of answers) this.#known(key).set(subject, json);
+    const parse = this.#parsers.get(hash) ?? parserOf(() => this.fileContent(hash) ?? Buffer.alloc(0), false);
+    this.#parsers.set(hash, parse);
+    try {
+      const result = toEnd(runTemplate(parse, this, this.values, job));
+      // A small buffer would take its whole pool along.
+      const file = 'content' in result.file ? { content: new Uint8Array(result.file.content) } : result.file;
+      return this.#lacking() ?? { ...result, file };
+    } catch (error) {
+      const lacking = this.#lacking();
+      if (lacking === undefined) throw error;
+      return lacking;
+    } finally {
+      if (line === undefined) for (const [key] of answers) this.#known(key).delete(nodeId);
+    }
+  }
+
+  nodes(vcluster?: string): readonly string[] {
+    this.#listed = this.#ask('nodes', '', ...(vcluster === undefined ? [] : [vcluster])) as string[];
+    this.#places = new Map(this.#listed.map((name, at) => [name, at]));
+    return this.#listed;
+  }
+
+  assignment(node: string): string | undefined {
+    return this.#ask('assignment', node) as string | undefined;
+  }
+
+  groupsOf(node: string): readonly string[] {
+    return this.#ask('groups', node) as string[];
+  }
+
+  items(node: string, kind: DeltaKind, prefix = ''): ReadonlyMap<string, EffectiveItem> {
+    return new Map(this.#ask('items', node, kind, prefix) as [string, EffectiveItem][]);
+  }
+
+  effectiveItem({ Node }: { readonly Node: string }, _: 'files', path: string): EffectiveItem | undefined {
+    return this.#ask('file', Node, path) as EffectiveItem | undefined;
+  }
+
+  fileContent(hash: string): Uint8Array | undefined {
+    const text = this.#ask('content', hash) as string | undefined;
+    return text === undefined ? undefined : Buffer.from(text, 'base64');
+  }
+
+  contentAccess(hash: string): 'public' | 'secret' | undefined {
+    return this.#ask('access', hash) as 'public' | 'secret' | undefined;
+  }
+
+  #lacking(): RemoteResult | undefined {
+    return this.#lacks && { lacks: this.#lacks };
+  }
+
+  #known(key: string): Map<string, string> {
+    const known = this.#answers.get(key) ?? new Map<string, string>();
+    this.#answers.set(key, known);
+    return known;
+  }
+
+  #ask(topic: Topic, subject: string, ...details: readonly string[]): unknown {
+    const known = this.#known(keyOf(topic, details));
+    if (!known.has(subject)) {
+      // A loop will need the same of the neighbors.
+      const place = subject === this.job.nodeId ? undefined : this.#places.get(subject);
+      const first = Math.floor((place ?? 0) / NODES_PER_INQUIRY) * NODES_PER_INQUIRY;
+      const others = place === undefined ? [] : this.#listed.slice(first, first + NODES_PER_INQUIRY);
+      const subjects = [subject, ...others.filter((name) => !known.has(name))];
+      let last = '';
+      // Equal answers share their memory.
+      for (const [at, text] of this.#inquire([topic, details, subjects]).entries())
+        known.set(subjects[at] ?? '', text === last ? last : (last = text));
+    }
+    return (JSON.parse(known.get(subject) ?? '') as unknown) ?? undefined;
+  }
+
+  #inquire(inquiry: Inquiry): readonly string[] {
+    const answers = this.job.line && exchange(this.job.line, inquiry);
+    if (answers === undefined) this.#lacks ??= inquiry;
+    else if (answers.length > 0) return answers;
+    throw new UnreadableContent('no answer', { cause: new Error('the journal has not answered') });
+  }
+}
+
+function exchange({ port, isAnswered }: NonNullable<RemoteJob['line']>, inquiry: Inquiry): readonly string[] {
+  Atomics.store(isAnswered, 0, 0);
+  port.postMessage(inquiry);
+  // The notification for the previous answer can come late.
+  while (Atomics.load(isAnswered, 0) === 0) Atomics.wait(isAnswered, 0, 0);
+  return receiveMessageOnPort(port)?.message as readonly string[];
+}
+
+/** By version. The least recently used one comes first. */
+const sites = new Map<number, RemoteSite>();
+
+export function renderRemotely(job: RemoteJob): RemoteResult {
+  const site = sites.get(job.version) ?? new RemoteSite(job);
+  sites.delete(job.version);
+  // With a line, a site can collect the values of all nodes.
+  const othersMax = job.line === undefined ? OTHER_VERSIONS_MAX : 0;
+  for (const version of sites.keys()) if (sites.size > othersMax) sites.delete(version);
+  sites.set(job.version, site);
+  return site.render(job);
+}
