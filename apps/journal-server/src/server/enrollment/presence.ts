@@ -8,12 +8,14 @@ import {
   type SeenNode,
 } from '@pact-journal/journal-state';
 import type { Logger } from '../lifecycle/log.ts';
-import { NODES_PER_PAGE, RECENT_MS, type SessionCounts } from './sessions.ts';
+import { RECENT_MS, type SessionCounts } from './sessions.ts';
 
 /** A node without a subscription for this long becomes inactive, and can enroll again. */
 export const INACTIVE_AFTER_MS = RECENT_MS;
 const CHECK_INTERVAL_MS = 10_000;
 const NODES_PER_COMMAND = 250;
+/** A commit needs several turns of the event loop, and waits for one such step in each. */
+const NODES_PER_TURN = 100;
 
 type MarkNodes = Extract<JournalCommand, { readonly type: 'MarkNodes' }>;
 
@@ -75,7 +77,7 @@ export class Presence {
     const inactive: SeenNode[] = [];
     let checked = 0;
     for (const { last_seen, node_id, state } of this.#options.registry().all()) {
-      if ((checked += 1) % NODES_PER_PAGE === 0) await nextTurn();
+      if ((checked += 1) % NODES_PER_TURN === 0) await nextTurn();
       const count = connected.get(node_id);
       if (count !== undefined) {
         // A node without a subscription has sent a request at some time in this period.

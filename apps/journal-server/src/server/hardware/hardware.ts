@@ -31,6 +31,8 @@ export interface HardwareOptions extends OtherMembersOptions {
 const REST_MS_MIN = 500;
 const REST_MS_MAX = 10_000;
 const REST_FACTOR = 20;
+/** One line of the file is made per turn of the event loop, and commits wait for it. */
+const NODES_PER_LINE = 200;
 const SEND_TIMEOUT_MS = 2_000;
 
 /** Empties a set, one page at a time. If `work` rejects, its nodes stay. */
@@ -115,7 +117,7 @@ export class Hardware {
       this.#savedRevision = this.table.revision;
       let text = '';
       for (let at = 0; at < this.table.nodes.length; await nextTurn())
-        text += `${this.table.page(this.table.nodes.slice(at, (at += NODES_PER_PAGE)))}\n`;
+        text += `${this.table.page(this.table.nodes.slice(at, (at += NODES_PER_LINE)))}\n`;
       await replaceFileDurably(path, text).catch((error: unknown) =>
         log.warn(`cannot write ${path}: ${reasonOf(error)}`),
       );
