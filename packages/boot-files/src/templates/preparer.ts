@@ -15,13 +15,24 @@ const LONG_SLICE_MS = 300;
 /** How long the quick templates of a node can take together, before they wait like a large one. */
 const QUICK_MS = 5;
 
+interface Wanted {
+  readonly nodeId: ComputeNodeId;
+  readonly files: () => Iterable<readonly [string, Item]>;
+  readonly isWanted: () => boolean;
+}
+
+type Outcome = 'done' | 'interrupted' | 'needsTurn';
+
 export class Preparer {
   readonly #view: () => TemplateJournal;
   readonly #renderer: () => RemoteRenderer | undefined;
-  /** One node is served at a time, because the waiting nodes can usually share its results. */
-  #running: Promise<void> | undefined;
-  /** The waiting nodes continue one per turn of the event loop. Together, they would delay a heartbeat. */
-  #lastTurn: Promise<void> = Promise.resolve();
+  /**
+   * Nodes with long work take turns, because the waiting ones can usually share a result. They continue one per turn of the event
+   * loop. Together, they would delay a heartbeat.
+   */
+  #lastTurn: Promise<unknown> = Promise.resolve();
+  /** How many turns in a row commits have interrupted. */
+  #restarts = 0;
 
   constructor(view: () => TemplateJournal, renderer: () => RemoteRenderer | undefined = () => undefined) {
     this.#renderer = renderer;
@@ -31,45 +42,52 @@ export class Preparer {
   /** Resolves when the templates among the files are rendered. `files` returns the node's present items by path. */
   async prepare(
     nodeId: ComputeNodeId,
-    files: () => Iterable<readonly [string, Item]>,
-    isWanted: () => boolean = () => true,
+    files: Wanted['files'],
+    isWanted: Wanted['isWanted'] = () => true,
   ): Promise<void> {
-    for (let restarts = 0; isWanted();) {
-      const templates = templatesOf(this.#view());
-      const given = [...files()];
-      const isCurrent = (): boolean => templatesOf(this.#view()) === templates;
-      const goesOn = (): boolean => isWanted() && isCurrent();
-      const isOwn = this.#running === undefined;
-      const isOverdue = isOwn && restarts >= RESTARTS_MAX;
-      const renderer = isOverdue ? undefined : this.#renderer();
-      let run: () => Promise<void>;
-      if (renderer === undefined) {
-        const work = workFor(templates, nodeId, given);
-        if (work === undefined || (isOverdue && endsWithin(work, LONG_SLICE_MS))) return;
-        if (isOverdue) restarts = 0;
-        run = () => inSlices(work, goesOn);
-      } else {
-        const runs = given.flatMap(([path, item]) => templates.remoteRun(nodeId, path, item) ?? []);
-        if (runs.length === 0) return;
-        if (restarts < RESTARTS_MAX && runs.every(({ isPersonal }) => isPersonal)) {
-          await Promise.all(runs.map(({ start }) => start(renderer, goesOn)));
-          if (isCurrent() && hashesIn(given) === hashesIn([...files()])) return;
-          restarts += 1;
-          continue;
-        }
-        run = async () => {
-          for (const { start } of runs) if (goesOn()) await start(renderer, goesOn);
-        };
-      }
-      this.#running ??= run().finally(() => {
-        this.#running = undefined;
-      });
-      await this.#running;
-      // The results for other nodes could replace these before a later turn.
-      if (isOwn && isCurrent() && hashesIn(given) === hashesIn([...files()])) return;
-      await (this.#lastTurn = this.#lastTurn.then(() => setImmediate()));
-      if (!isCurrent()) restarts += 1;
+    const wanted = { nodeId, files, isWanted };
+    for (let restarts = 0; isWanted(); restarts += 1) {
+      const outcome = restarts < RESTARTS_MAX ? await this.#attempt(wanted, false) : 'needsTurn';
+      if ((outcome === 'needsTurn' ? await this.#inTurn(wanted) : outcome) === 'done') return;
     }
+  }
+
+  #inTurn(wanted: Wanted): Promise<Outcome> {
+    const turn = this.#lastTurn.then(async () => {
+      const outcome = await this.#attempt(wanted, true);
+      this.#restarts = outcome === 'done' ? 0 : this.#restarts + 1;
+      return outcome;
+    });
+    // The results for the next node could replace these, so this one reads them first.
+    this.#lastTurn = Promise.allSettled([turn]).then(() => setImmediate());
+    return turn;
+  }
+
+  async #attempt({ nodeId, files, isWanted }: Wanted, hasTurn: boolean): Promise<Outcome> {
+    if (!isWanted()) return 'done';
+    const templates = templatesOf(this.#view());
+    const given = [...files()];
+    const goesOn = (): boolean => isWanted() && templatesOf(this.#view()) === templates;
+    const isOverdue = hasTurn && this.#restarts >= RESTARTS_MAX;
+    const renderer = isOverdue ? undefined : this.#renderer();
+    if (isOverdue) this.#restarts = 0;
+    if (renderer === undefined) {
+      const work = workFor(templates, nodeId, given);
+      if (work === undefined || (isOverdue && endsWithin(work, LONG_SLICE_MS))) return 'done';
+      if (!hasTurn) return 'needsTurn';
+      await inSlices(work, goesOn);
+    } else {
+      const runs = given.flatMap(([path, item]) => templates.remoteRun(nodeId, path, item) ?? []);
+      if (runs.length === 0) return 'done';
+      const heavy = runs.filter(({ isLight }) => !isLight);
+      if (heavy.length > 0 && !hasTurn) return 'needsTurn';
+      const oneByOne = async (): Promise<void> => {
+        for (const { start } of heavy) if (goesOn()) await start(renderer, goesOn);
+      };
+      const light = runs.filter(({ isLight }) => isLight).map(({ start }) => start(renderer, goesOn));
+      await Promise.all([...light, oneByOne()]);
+    }
+    return goesOn() && hashesIn(given) === hashesIn([...files()]) ? 'done' : 'interrupted';
   }
 }
 

@@ -2,8 +2,8 @@
 import { MessageChannel } from 'node:worker_threads';
 import type { DeltaKind } from '@pact-journal/journal-state';
 import type { Item } from '../system-file.ts';
+import { habitsOf } from './habits.ts';
 import {
-  keyOf,
   type Answer,
   type Inquiry,
   type RemoteJob,
@@ -22,8 +22,6 @@ type Readers = Readonly<Record<Topic, (subject: string, ...details: readonly str
 const ANSWER_MS = 2;
 /** How often a job without a line is repeated with the value that it has lacked. */
 const REPEATS_MAX = 8;
-/** Each node could have variables with other names. */
-const HABITS_MAX = 256;
 
 function readersOf(journal: ValueJournal, inventory: ValueInventory): Readers {
   return {
@@ -44,8 +42,6 @@ function readersOf(journal: ValueJournal, inventory: ValueInventory): Readers {
 /** For one version of the journal. Its methods return undefined if `isCurrent` has become false. */
 export class RemoteRuns {
   readonly #readers: Readers;
-  /** By the hash of a template: what its runs have asked about their own nodes. */
-  readonly #habits = new Map<string, Map<string, Inquiry>>();
   /** The contents that the thread for short jobs has. */
   readonly #sent = new Set<string>();
 
@@ -53,8 +49,21 @@ export class RemoteRuns {
     this.#readers = readersOf(journal, inventory);
   }
 
+  async run(
+    renderer: RemoteRenderer,
+    target: RemoteTarget,
+    isCurrent: () => boolean,
+  ): Promise<RunResult | undefined> {
+    const habits = habitsOf(target.hash);
+    const result = await (habits.isShort
+      ? this.#send(renderer, target, isCurrent)
+      : this.#converse(renderer, target, isCurrent));
+    if (result !== undefined) habits.ran(result);
+    return result;
+  }
+
   /** Answers each question of the template when it comes. */
-  async converse(
+  async #converse(
     renderer: RemoteRenderer,
     target: RemoteTarget,
     isCurrent: () => boolean,
@@ -66,7 +75,7 @@ export class RemoteRuns {
       const [topic, details, subjects] = inquiry;
       const answers: string[] = [];
       const endMs = performance.now() + ANSWER_MS;
-      this.#note(target, inquiry);
+      habitsOf(target.hash).asked(target.nodeId, inquiry);
       try {
         for (const subject of isCurrent() ? subjects : []) {
           answers.push(JSON.stringify(this.#readers[topic](subject, ...details) ?? null));
@@ -92,7 +101,7 @@ export class RemoteRuns {
   }
 
   /** Sends the values that earlier runs have read with the job, so that a run usually needs one message each way. */
-  async send(
+  async #send(
     renderer: RemoteRenderer,
     target: RemoteTarget,
     isCurrent: () => boolean,
@@ -102,25 +111,18 @@ export class RemoteRuns {
       if (!isCurrent()) return undefined;
       if (!('lacks' in result)) return result;
       const [topic] = result.lacks;
+      habitsOf(target.hash).asked(target.nodeId, result.lacks);
       if (topic === 'nodes') break;
       // The thread has ended meanwhile, or has worked for another version.
       if (topic === 'content' || topic === 'access') this.#sent.clear();
-      else this.#note(target, result.lacks);
     }
-    return this.converse(renderer, target, isCurrent);
-  }
-
-  #note({ hash, nodeId }: RemoteTarget, inquiry: Inquiry): void {
-    const [topic, details, [subject]] = inquiry;
-    if (subject !== nodeId || topic === 'nodes') return;
-    const habits = this.#habits.get(hash) ?? new Map<string, Inquiry>();
-    if (habits.size < HABITS_MAX) this.#habits.set(hash, habits.set(keyOf(topic, details), inquiry));
+    return this.#converse(renderer, target, isCurrent);
   }
 
   #answersFor({ hash, nodeId }: RemoteTarget): readonly Answer[] {
     const answers: Answer[] = [];
     const hashes = [hash];
-    for (const [key, [topic, details]] of this.#habits.get(hash) ?? []) {
+    for (const [key, [topic, details]] of habitsOf(hash).inquiries) {
       const value = this.#readers[topic](nodeId, ...details);
       answers.push([key, nodeId, JSON.stringify(value ?? null)]);
       if (topic === 'file') hashes.push((value as Item | undefined)?.value ?? hash);
@@ -132,7 +134,7 @@ export class RemoteRuns {
         for (const topic of ['access', 'content'] as const)
           answers.push([topic, each, JSON.stringify(this.#readers[topic](each) ?? null)]);
       } catch {
-        // The error counts only if this run reads the content. Then it ends in `converse`.
+        // The error counts only if this run reads the content. Then it ends in `#converse`.
       }
     }
     return answers;

@@ -4,6 +4,7 @@ import type { ComputeNodeId, FileResult } from '@pact-journal/journal-state';
 import type { Template } from 'liquidjs';
 import { LARGE_BYTES_MIN, share } from '../joined.ts';
 import { fileSpecOf, type Item } from '../system-file.ts';
+import { habitsOf } from './habits.ts';
 import { RemoteRuns, type RemoteRenderer } from './remote.ts';
 import { declared, runTemplate, valueNamed, type RunResult, type RunTarget } from './run.ts';
 import { endsWithin } from '@pact-journal/utilities';
@@ -29,14 +30,12 @@ interface Source {
   readonly listsNodes: boolean;
   /** True if its last run was short. Then the next one does not wait for other templates. */
   isQuick: boolean;
-  /** True if its last run had a small output that no other node gets. Then many nodes can render it at once. */
-  isPersonal: boolean;
 }
 
 /** The rendering of a template in another thread. */
 export interface RemoteRun {
   /** False if other nodes should wait for it, because it is large or they can share its result. */
-  readonly isPersonal: boolean;
+  readonly isLight: boolean;
   /** Gives up when `isCurrent` returns false. */
   readonly start: (renderer: RemoteRenderer, isCurrent: () => boolean) => Promise<void>;
 }
@@ -51,7 +50,6 @@ interface Job extends RunTarget {
 }
 
 const QUICK_STEPS_MAX = 500;
-const PERSONAL_BYTES_MAX = 32 * 1024;
 /** Prepared results are kept for at least this many nodes, and for more while they are small. */
 const PREPARED_NODES = 8;
 const PREPARED_BYTES = 4 * 1024 * 1024;
@@ -173,7 +171,7 @@ export class Templates {
   remoteRun(nodeId: ComputeNodeId, path: string, item: Item): RemoteRun | undefined {
     const [job, site, journal] = [this.#jobOf(nodeId, path, item), this.#site, this.#journal];
     if (site === undefined || job === undefined || this.#known(job) !== undefined) return undefined;
-    const { hash, isGlobal, isSecret, source } = job;
+    const { hash, isGlobal, isSecret } = job;
     const target = { nodeId, hash, isGlobal, isSecret, version: this.#version };
     const remote = (this.#remote ??= new RemoteRuns(
       {
@@ -185,10 +183,10 @@ export class Templates {
       site.inventory,
     ));
     const start: RemoteRun['start'] = async (renderer, isCurrent) => {
-      const result = await remote[source.isPersonal ? 'send' : 'converse'](renderer, target, isCurrent);
+      const result = await remote.run(renderer, target, isCurrent);
       if (result !== undefined) this.#keep(job, this.#learn(job, result));
     };
-    return { isPersonal: source.isPersonal, start };
+    return { isLight: habitsOf(hash).isLight, start };
   }
 
   #jobOf(nodeId: ComputeNodeId, path: string, item: Item): Job | undefined {
@@ -203,7 +201,6 @@ export class Templates {
       source = {
         parse: parserOf(read, this.#journal.isDraft === true),
         isQuick: false,
-        isPersonal: false,
         listsNodes,
       };
       this.#sources.set(hash, source);
@@ -253,10 +250,6 @@ export class Templates {
 
   #learn({ hash, key, nodeId, source, values }: Job, { file, steps, read }: RunResult): FileResult {
     source.isQuick = steps <= QUICK_STEPS_MAX && !source.listsNodes;
-    source.isPersonal =
-      read === undefined &&
-      !source.listsNodes &&
-      ('problem' in file || file.content.length <= PERSONAL_BYTES_MAX);
     this.#steps.set(hash, (this.#steps.get(hash) ?? 0) + steps);
     const questions = read?.map((name): [string, Question] => [
       name,

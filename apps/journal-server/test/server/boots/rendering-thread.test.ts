@@ -116,7 +116,7 @@ it.each([
   },
 );
 
-it('a short template gets the value of a commit that comes between, also beside many other versions', async () => {
+it('a short template gets the value of a commit that comes between, also after many other versions', async () => {
   const template = '<{{ node.name }} {{ variables.hall }}>';
   const { read, renderer, site, thread } = siteWith(template);
   await read('n1');
@@ -126,7 +126,18 @@ it('a short template gets the value of a commit that comes between, also beside 
   });
   expect(await read('n2')).toContain('<n2 west>');
   expect(await read('n3')).toContain('<n3 east>');
-  const [job] = renderer.mock.lastCall ?? [];
-  for (let version = -20; version < 0; version += 1) await thread({ ...job!, version });
+  for (const [job] of renderer.mock.calls.slice(-1))
+    for (let version = -20; version < 0; version += 1) await thread({ ...job, version });
   expect(await read('n4')).toContain('<n4 east>');
+  expect(renderer.mock.calls.filter(([{ line }]) => line !== undefined)).toHaveLength(1);
+});
+
+it('nodes with large outputs are served in their order, also if others keep coming', async () => {
+  const { read, renderer } = siteWith(`{{ node.name }}${'.'.repeat(40_000)}`);
+  const chain = async (first: number) => {
+    for (let at = first; at <= 30; at += 3) await read(`n${at}`);
+  };
+  await Promise.all([1, 2, 3].map(chain));
+  const served = new Set(renderer.mock.calls.map(([{ nodeId }]) => nodeId));
+  expect([...served]).toEqual(NUMBERS.slice(0, 30).map((at) => `n${at}`));
 });

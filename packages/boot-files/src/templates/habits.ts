@@ -1,0 +1,53 @@
+/** What the runs of a template in other threads have shown. It outlives commits, and never affects an output. */
+import { keyOf, type Inquiry } from './remote-site.ts';
+import type { RunResult } from './run.ts';
+
+const TEMPLATES_MAX = 1_000;
+/** Each node could have variables with other names. */
+const INQUIRIES_MAX = 256;
+const SHORT_STEPS_MAX = 20_000;
+/** Several nodes may render the same output at once only if that costs little. */
+const REPEATABLE_STEPS_MAX = 500;
+/** The outputs of all nodes in one message must fit among the prepared results. */
+const LIGHT_BYTES_MAX = 32 * 1024;
+
+export class Habits {
+  /** What the runs have asked about their own nodes. */
+  readonly inquiries = new Map<string, Inquiry>();
+  #listsNodes = false;
+  #wasShort = false;
+  #wasLight = false;
+
+  /** True if a job can bring all values that the next run reads. */
+  get isShort(): boolean {
+    return this.#wasShort && !this.#listsNodes;
+  }
+
+  /** True if many nodes can render it at once. */
+  get isLight(): boolean {
+    return this.#wasLight && this.isShort;
+  }
+
+  asked(nodeId: string, inquiry: Inquiry): void {
+    const [topic, details, [subject]] = inquiry;
+    if (topic === 'nodes') this.#listsNodes = true;
+    else if (subject === nodeId && this.inquiries.size < INQUIRIES_MAX)
+      this.inquiries.set(keyOf(topic, details), inquiry);
+  }
+
+  ran({ file, read, steps }: RunResult): void {
+    const isSmall = 'problem' in file || file.content.length <= LIGHT_BYTES_MAX;
+    this.#wasShort = steps <= SHORT_STEPS_MAX;
+    this.#wasLight = isSmall && (read === undefined || steps <= REPEATABLE_STEPS_MAX);
+  }
+}
+
+/** By the hash of the template. The oldest comes first. */
+const known = new Map<string, Habits>();
+
+export function habitsOf(hash: string): Habits {
+  const habits = known.get(hash) ?? new Habits();
+  known.set(hash, habits);
+  for (const oldest of known.size > TEMPLATES_MAX ? known.keys() : []) if (known.delete(oldest)) break;
+  return habits;
+}
