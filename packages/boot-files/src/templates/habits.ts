@@ -9,7 +9,7 @@ const SHORT_STEPS_MAX = 20_000;
 /** Several nodes may render the same output at once only if that costs little. */
 const REPEATABLE_STEPS_MAX = 500;
 /** The outputs of all nodes in one message must fit among the prepared results. */
-const LIGHT_BYTES_MAX = 32 * 1024;
+const LIGHT_BYTES_MAX = 128 * 1024;
 
 export class Habits {
   /** What the runs have asked about their own nodes. */

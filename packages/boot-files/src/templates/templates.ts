@@ -52,7 +52,7 @@ interface Job extends RunTarget {
 const QUICK_STEPS_MAX = 500;
 /** Prepared results are kept for at least this many nodes, and for more while they are small. */
 const PREPARED_NODES = 8;
-const PREPARED_BYTES = 4 * 1024 * 1024;
+const PREPARED_BYTES = 16 * 1024 * 1024;
 const CACHE_BYTES_MAX = 128 * 1024 * 1024;
 /** About the memory of a branch. */
 const BRANCH_BYTES = 400;

@@ -133,7 +133,7 @@ it('a short template gets the value of a commit that comes between, also after m
 });
 
 it('nodes with large outputs are served in their order, also if others keep coming', async () => {
-  const { read, renderer } = siteWith(`{{ node.name }}${'.'.repeat(40_000)}`);
+  const { read, renderer } = siteWith(`{{ node.name }}${'.'.repeat(140_000)}`);
   const chain = async (first: number) => {
     for (let at = first; at <= 30; at += 3) await read(`n${at}`);
   };
