@@ -237,20 +237,22 @@ export class ChangeWaits {
     for (let done = -1; done !== this.#changes && !this.#isClosed;) {
       await nextTurn();
       done = this.#changes;
-      const startedMs = performance.now();
-      let turnMs = startedMs;
+      let turnMs = performance.now();
+      let busyMs = 0;
       const underWay: Promise<void>[] = [];
       for (const [nodeId, waiting] of [...this.#nodes]) {
+        const startedMs = performance.now();
         underWay.push(this.#compare(nodeId, waiting));
         // By then, the comparison has ended, unless it waits for a template.
         await new Promise((resolve) => process.nextTick(resolve));
+        busyMs += performance.now() - startedMs;
         if (underWay.length >= COMPARISONS_AT_ONCE) await Promise.all(underWay.splice(0));
         if (performance.now() - turnMs < TURN_MS) continue;
         await nextTurn();
         turnMs = performance.now();
       }
       await Promise.all(underWay);
-      await sleep(Math.min(performance.now() - startedMs, REST_MS_MAX), undefined, { ref: false });
+      await sleep(Math.min(busyMs, REST_MS_MAX), undefined, { ref: false });
     }
     this.#isComparing = false;
   }
