@@ -3,7 +3,6 @@ import { keyOf, type Inquiry } from './remote-site.ts';
 import type { RunResult } from './run.ts';
 
 const TEMPLATES_MAX = 1_000;
-/** Each node could have variables with other names. */
 const INQUIRIES_MAX = 256;
 const SHORT_STEPS_MAX = 20_000;
 /** Several nodes may render the same output at once only if that costs little. */
@@ -12,8 +11,10 @@ const REPEATABLE_STEPS_MAX = 500;
 const LIGHT_BYTES_MAX = 128 * 1024;
 
 export class Habits {
-  /** What the runs have asked about their own nodes. */
+  /** What the first run, or the runs of two nodes, have asked about their own node. */
   readonly inquiries = new Map<string, Inquiry>();
+  /** Who has asked the rest. Each node could have variables with other names. */
+  readonly #askers = new Map<string, string>();
   #listsNodes = false;
   #wasShort = false;
   #wasLight = false;
@@ -31,8 +32,11 @@ export class Habits {
   asked(nodeId: string, inquiry: Inquiry): void {
     const [topic, details, [subject]] = inquiry;
     if (topic === 'nodes') this.#listsNodes = true;
-    else if (subject === nodeId && this.inquiries.size < INQUIRIES_MAX)
-      this.inquiries.set(keyOf(topic, details), inquiry);
+    if (subject !== nodeId || this.inquiries.size >= INQUIRIES_MAX) return;
+    const key = keyOf(topic, details);
+    if (!this.#wasShort || (this.#askers.get(key) ?? nodeId) !== nodeId) this.inquiries.set(key, inquiry);
+    if (this.#askers.size >= INQUIRIES_MAX) this.#askers.clear();
+    this.#askers.set(key, nodeId);
   }
 
   ran({ file, read, steps }: RunResult): void {

@@ -4,6 +4,7 @@ import type { DeltaKind } from '@pact-journal/journal-state';
 import type { Item } from '../system-file.ts';
 import { habitsOf } from './habits.ts';
 import {
+  keyOf,
   type Answer,
   type Inquiry,
   type RemoteJob,
@@ -106,8 +107,9 @@ export class RemoteRuns {
     target: RemoteTarget,
     isCurrent: () => boolean,
   ): Promise<RunResult | undefined> {
+    const lacked: Inquiry[] = [];
     for (let repeats = 0; repeats <= REPEATS_MAX; repeats += 1) {
-      const result = await renderer({ ...target, answers: this.#answersFor(target) });
+      const result = await renderer({ ...target, answers: this.#answersFor(target, lacked) });
       if (!isCurrent()) return undefined;
       if (!('lacks' in result)) return result;
       const [topic] = result.lacks;
@@ -115,16 +117,17 @@ export class RemoteRuns {
       if (topic === 'nodes') break;
       // The thread has ended meanwhile, or has worked for another version.
       if (topic === 'content' || topic === 'access') this.#sent.clear();
+      else lacked.push(result.lacks);
     }
     return this.#converse(renderer, target, isCurrent);
   }
 
-  #answersFor({ hash, nodeId }: RemoteTarget): readonly Answer[] {
+  #answersFor({ hash, nodeId }: RemoteTarget, lacked: readonly Inquiry[]): readonly Answer[] {
     const answers: Answer[] = [];
     const hashes = [hash];
-    for (const [key, [topic, details]] of habitsOf(hash).inquiries) {
+    for (const [topic, details] of [...habitsOf(hash).inquiries.values(), ...lacked]) {
       const value = this.#readers[topic](nodeId, ...details);
-      answers.push([key, nodeId, JSON.stringify(value ?? null)]);
+      answers.push([keyOf(topic, details), nodeId, JSON.stringify(value ?? null)]);
       if (topic === 'file') hashes.push((value as Item | undefined)?.value ?? hash);
     }
     for (const each of hashes) {

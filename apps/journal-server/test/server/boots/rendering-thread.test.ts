@@ -141,3 +141,10 @@ it('nodes with large outputs are served in their order, also if others keep comi
   const served = new Set(renderer.mock.calls.map(([{ nodeId }]) => nodeId));
   expect([...served]).toEqual(NUMBERS.slice(0, 30).map((at) => `n${at}`));
 });
+
+it('jobs stay small if each node reads a variable with another name', async () => {
+  const { read, renderer } = siteWith('{% assign own = node.name %}<{{ variables[own] | default: own }}>');
+  for (const at of NUMBERS.slice(0, 20)) expect(await read(`n${at}`)).toContain(`<n${at}>`);
+  const jobs = renderer.mock.calls.map(([job]) => job).filter(({ nodeId }) => nodeId === 'n20');
+  expect(jobs.map(({ answers }) => answers?.length)).toEqual([2, 3]);
+});
