@@ -144,7 +144,13 @@ export class Replay {
   /** Applies the next entry, or returns true if the target is reached. */
   advance(entry: Entry, target: Target): boolean {
     if (this.reached(target) || isBeyond(target, entry)) return true;
-    if (entry.type === 'normal' && entry.data.length > 0) applyLogEntry(this.state, entry);
+    try {
+      if (entry.type === 'normal' && entry.data.length > 0) applyLogEntry(this.state, entry);
+    } catch (cause) {
+      // A restore does not check the type of every field in the snapshot.
+      if (!(cause instanceof TypeError || cause instanceof RangeError)) throw cause;
+      throw damagedObject(`log entry ${String(entry.index)}`, 'does not fit the snapshot before it', cause);
+    }
     this.#index = entry.index;
     this.#term = entry.term;
     return false;

@@ -351,6 +351,11 @@ describe('a damaged snapshot in format 5', () => {
     [/^shapes\/operations/, () => '{"rows":["text"]}', /does not belong here/],
     [/^tables\/moves/, () => `{"rows":[["ml","${'x'.repeat(1e5)}"]]}`, /moves.*does not belong here/],
     [/^tables\/contents/, () => `{"rows":[${'['.repeat(1e4)}${']'.repeat(1e4)}]}`, /nested too deeply/],
+    [
+      /^tables\/approvals/,
+      (text: string) => text.replace('"ended":[]', '"ended":""'),
+      /does not belong here/,
+    ],
     [/^scopes/, (text: string) => text.replace('[0,0,8,8', '[0,0,7,8'), /promises digest/],
   ])('is refused: %s, case %#', (key, change, message) => {
     expect(() => damaged(key, change).restore({})).toThrow(message);
@@ -391,13 +396,16 @@ it('a list and a log with a replaced record return what was stored, after they w
   expect(model.map((index) => log.record(index)[0])).toEqual(model.with(5, 200).with(98, 200));
 });
 
-it('a snapshot is refused if a request has no ID', () => {
+it.each([
+  ['no ID', 'null', /section requests.*does not belong here/],
+  ['deep lists', `${'['.repeat(1e4)}${']'.repeat(1e4)}`, /section requests.*nested too deeply/],
+])('a snapshot is refused if a request has %s', (_, id, message) => {
   const journal = journalAfter([]);
   journal.apply({ command: commit('Global', 1), request_id: 'once', time: at(0) });
   const disk = new Disk();
   const sections = disk.save(journal.snapshot());
   disk.sections = new Map(
-    Array.from(sections, ([key, records]) => [key, records.map((text) => text.replace('"once"', 'null'))]),
+    Array.from(sections, ([key, records]) => [key, records.map((text) => text.replace('"once"', id))]),
   );
-  expect(() => disk.restore({})).toThrow(/section requests.*does not belong here/);
+  expect(() => disk.restore({})).toThrow(message);
 });

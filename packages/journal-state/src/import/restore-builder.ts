@@ -157,7 +157,7 @@ export class RestoreBuilder {
         break;
       case 'requests':
         if (this.#present === undefined) this.#requests.push(parseRequestRecord(json, this.#requests.length));
-        else this.#requests.push(...requestsIn(json));
+        else this.#requests.push(...requestsIn(checkDepth(json)));
         break;
       case 'entries':
         replayEntry(this.#tables, { bytes, text, json }, this.#verifyLater);
@@ -176,7 +176,7 @@ export class RestoreBuilder {
       case 'authors':
       case 'tables':
       case 'shapes':
-        if (isDeeper(json, LEVELS_MAX)) throw new Contradiction('is nested too deeply');
+        checkDepth(json);
         for (const row of json['rows'] as readonly never[]) this.#restoreRow?.(row);
         break;
     }
@@ -314,6 +314,11 @@ function inSlots(listed: readonly RequestRecord[], total: number): readonly Requ
 
 /** Far more than any table has. Some tables keep their rows as they are, and the next snapshot needs stack space per level. */
 const LEVELS_MAX = 500;
+
+function checkDepth<Json>(json: Json): Json {
+  if (isDeeper(json, LEVELS_MAX)) throw new Contradiction('is nested too deeply');
+  return json;
+}
 
 function isDeeper(json: unknown, levels: number): boolean {
   if (typeof json !== 'object' || json === null) return false;

@@ -67,6 +67,8 @@ export class Endings {
   }
 
   restore({ begun, ended, oldBegun, oldEnded }: EndingsState): void {
+    const areNumbers = [begun, ended].every((list) => list.every(Number.isSafeInteger));
+    assert(areNumbers && begun.length === ended.length, 'each beginning has a place for its end');
     this.#begun = begun.slice();
     this.#ended = ended.slice();
     this.#oldBegun.restore(oldBegun);
