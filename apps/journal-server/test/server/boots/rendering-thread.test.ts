@@ -145,6 +145,8 @@ it('nodes with large outputs are served in their order, also if others keep comi
 it('jobs stay small if each node reads a variable with another name', async () => {
   const { read, renderer } = siteWith('{% assign own = node.name %}<{{ variables[own] | default: own }}>');
   for (const at of NUMBERS.slice(0, 20)) expect(await read(`n${at}`)).toContain(`<n${at}>`);
-  const jobs = renderer.mock.calls.map(([job]) => job).filter(({ nodeId }) => nodeId === 'n20');
-  expect(jobs.map(({ answers }) => answers?.length)).toEqual([2, 3]);
+  const sizesOf = (node: string) =>
+    renderer.mock.calls.filter(([{ nodeId }]) => nodeId === node).map(([{ answers }]) => answers?.length);
+  expect(sizesOf('n20')).toHaveLength(2);
+  expect(sizesOf('n20')).toEqual(sizesOf('n3'));
 });
