@@ -8,7 +8,7 @@ import { Values, type ValueInventory, type ValueJournal } from './values.ts';
 export type Topic = 'nodes' | 'assignment' | 'groups' | 'items' | 'file' | 'content' | 'access';
 /** A subject is a node, a virtual cluster or a hash. The answers are in JSON, and can end before the subjects do. */
 export type Inquiry = readonly [topic: Topic, details: readonly string[], subjects: readonly string[]];
-export type Answer = readonly [key: string, subject: string, json: string];
+export type SentValue = readonly [key: string, subject: string, json: string];
 
 export const keyOf = (topic: Topic, details: readonly string[]): string => [topic, ...details].join(' ');
 
@@ -20,7 +20,7 @@ export interface RemoteTarget extends RunTarget {
 
 export interface RemoteJob extends RemoteTarget {
   /** What the template will probably read. */
-  readonly answers?: readonly Answer[];
+  readonly answers?: readonly SentValue[];
   /** The thread asks for other values here, and sleeps until `isAnswered` becomes 1. Without it, the job ends instead. */
   readonly line?: { readonly port: MessagePort; readonly isAnswered: Int32Array };
 }

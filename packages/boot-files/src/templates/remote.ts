@@ -5,7 +5,7 @@ import type { Item } from '../system-file.ts';
 import { habitsOf } from './habits.ts';
 import {
   keyOf,
-  type Answer,
+  type SentValue,
   type Inquiry,
   type RemoteJob,
   type RemoteResult,
@@ -122,8 +122,8 @@ export class RemoteRuns {
     return this.#converse(renderer, target, isCurrent);
   }
 
-  #answersFor({ hash, nodeId }: RemoteTarget, lacked: readonly Inquiry[]): readonly Answer[] {
-    const answers: Answer[] = [];
+  #answersFor({ hash, nodeId }: RemoteTarget, lacked: readonly Inquiry[]): readonly SentValue[] {
+    const answers: SentValue[] = [];
     const hashes = [hash];
     for (const [topic, details] of [...habitsOf(hash).inquiries.values(), ...lacked]) {
       const value = this.#readers[topic](nodeId, ...details);

@@ -1,5 +1,6 @@
 /** Passes waves of connections to worker processes, so that their handshakes and responses use all cores. */
 import type { Socket } from 'node:net';
+import { performance } from 'node:perf_hooks';
 import { AddressRateLimiter } from '../connections/address-rate-limiter.ts';
 import type { Arrival, Elsewhere } from '../connections/connection-acceptor.ts';
 import type { FrontListener, FrontSettings } from '../connections/front.ts';
