@@ -72,7 +72,11 @@ export class Feed<Result> implements ClientHooks {
   async #serve(started: StartedMember<Result>, request: FeedRequest): Promise<Uint8Array> {
     const { node } = started.member;
     const { client } = request;
-    if (node.status().leaderId === 0) throw new RaftError('notLeader', started.explain());
+    const { fatal, leaderId, lifecycle } = node.status();
+    // A connection can outlive the node, which still names its last leader. The client would wait here forever.
+    if (lifecycle === 'stopped' || fatal !== undefined)
+      throw new RaftError('notLeader', 'the member has stopped');
+    if (leaderId === 0) throw new RaftError('notLeader', started.explain());
     if (request.type === 'entries') return await this.#entries(started, request);
     if (request.type === 'more') return this.#page(client);
     const index = await node.linearizableRead();
