@@ -346,7 +346,8 @@ describe('a connection', () => {
     const mebibyte = 1024 * 1024;
     const answer = Buffer.alloc(mebibyte);
     const { address } = await start({
-      maxSessionMemoryBytes: 8 * mebibyte,
+      // Eight responses fit, also while the other requests still wait.
+      maxSessionMemoryBytes: 8 * mebibyte + 1024,
       methods: { '/test/Large': unary(() => answer, 4 * mebibyte) },
     });
     const statusOf = (request: ClientHttp2Stream): Promise<unknown> =>
