@@ -43,11 +43,7 @@ test('many clients share HAProxy, which follows the members and serves reads wit
   await expect.poll(() => set('1')).toMatchObject({ sequence: 0 });
 
   const answers = await Promise.all(Array.from({ length: 60 }, () => connect().status()));
-  const serving = new Set(answers.map(({ node_id }) => Number(node_id)));
-  expect(serving.size, log).toBeGreaterThan(1);
-  // On a busy machine, a member can be behind for a moment. HAProxy must then leave it out.
-  for (const id of [1, 2, 3])
-    if (!serving.has(id)) expect(log).toContain(`ready/member${String(id)} is DOWN`);
+  expect(new Set(answers.map(({ node_id }) => node_id)).size, log).toBe(3);
   expect(await cluster.failures()).toMatchObject({ tooManyConnections: 0 });
 
   await cluster.node(1).server.stop();
