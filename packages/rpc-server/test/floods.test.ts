@@ -346,8 +346,7 @@ describe('a connection', () => {
     const mebibyte = 1024 * 1024;
     const answer = Buffer.alloc(mebibyte);
     const { address } = await start({
-      // Eight responses fit, also while the other requests still wait.
-      maxSessionMemoryBytes: 8 * mebibyte + 1024,
+      maxSessionMemoryBytes: 8 * mebibyte,
       methods: { '/test/Large': unary(() => answer, 4 * mebibyte) },
     });
     const statusOf = (request: ClientHttp2Stream): Promise<unknown> =>
@@ -363,11 +362,12 @@ describe('a connection', () => {
     const reader = session(address, { settings: { initialWindowSize: 0 } });
     await once(reader, 'localSettings');
     const before = process.memoryUsage().arrayBuffers;
-    const answers = Array.from({ length: 40 }, () => {
-      const request = reader.request(calling);
-      request.end(framed(Buffer.alloc(1)));
-      return statusOf(request);
-    });
+    const ask = () => reader.request(calling).end(framed(Buffer.alloc(1)));
+    // Waiting requests count too, so eight responses fit only before the others arrive.
+    const fitting = Array.from({ length: 8 }, ask);
+    const answers = fitting.map(statusOf);
+    await Promise.all(fitting.map((request) => once(request, 'response')));
+    answers.push(...Array.from({ length: 32 }, ask).map(statusOf));
     const refused: unknown[] = [];
     for (const answer of answers) void answer.then((code) => refused.push(code));
     await expect.poll(() => refused.length).toBe(32);
