@@ -1,8 +1,8 @@
 /** What the runs of a template in other threads have shown. It outlives commits, and never affects an output. */
+import { Cache } from '../cache.ts';
 import { keyOf, type Inquiry } from './remote-site.ts';
 import type { RunResult } from './run.ts';
 
-const TEMPLATES_MAX = 1_000;
 const INQUIRIES_MAX = 256;
 const SHORT_STEPS_MAX = 20_000;
 /** Several nodes may render the same output at once only if that costs little. */
@@ -10,7 +10,9 @@ const REPEATABLE_STEPS_MAX = 500;
 /** The outputs of all nodes in one message must fit among the prepared results. */
 const LIGHT_BYTES_MAX = 128 * 1024;
 
-export class Habits {
+class Habits {
+  /** The cache's allowance for an entry covers it. */
+  readonly sizeBytes = 0;
   /** What the first run, or the runs of two nodes, have asked about their own node. */
   readonly inquiries = new Map<string, Inquiry>();
   /** Who has asked the rest. Each node could have variables with other names. */
@@ -46,12 +48,6 @@ export class Habits {
   }
 }
 
-/** By the hash of the template. The oldest comes first. */
-const known = new Map<string, Habits>();
+const known = new Cache(8 * 1024 * 1024);
 
-export function habitsOf(hash: string): Habits {
-  const habits = known.get(hash) ?? new Habits();
-  known.set(hash, habits);
-  for (const oldest of known.size > TEMPLATES_MAX ? known.keys() : []) if (known.delete(oldest)) break;
-  return habits;
-}
+export const habitsOf = (hash: string): Habits => known.get(hash, () => new Habits());
