@@ -51,7 +51,7 @@ const SYSTEM_ELSEWHERE = [
 /** These run an earlier release, which is built from the git history. */
 const UPGRADE = testFiles('{apps,packages}/*/test/upgrade/*');
 
-/** These need root, because they change accounts and packages in images. */
+/** These need root, because they change accounts and packages in images, or create networks. */
 const IMAGES = testFiles(`${SERVER}/images/*`);
 
 /** These quick tests mock no module and change nothing global. They share processes, which saves a second per file. */

@@ -8,10 +8,17 @@ import { hasProgram, mustRun, runProgram, type ProgramResult } from '../system/p
 import { boardSerial, macAddresses } from './hardware.ts';
 import { closeTpmKey, hasTpm, openTpmKey, signWithTpm } from './tpm.ts';
 
-type Send = (fromAddress?: string) => Promise<KeyPair>;
+export interface Enrolled {
+  readonly pair: KeyPair;
+  /** Ends the use of a borrowed address. Until then, the connection of the enrollment works. */
+  readonly giveBack?: () => Promise<void>;
+}
+
+type Send = (fromAddress?: string) => Promise<Enrolled>;
 
 /** A borrowed address also ends if this program is killed. */
 const BORROWED = ['valid_lft', '60', 'preferred_lft', '60'];
+const EXTEND_MS = 20_000;
 const PROBE_LINK = 'pact-probe';
 
 const ip = (...args: readonly string[]): Promise<ProgramResult> => runProgram('ip', args);
@@ -21,7 +28,7 @@ const lastWord = (text: string): string => text.slice(text.lastIndexOf(' ') + 1)
 export async function enroll(
   host: Host,
   ask: (request: MemberRequest) => Promise<KeyPair>,
-): Promise<KeyPair> {
+): Promise<Enrolled> {
   const macs = macAddresses(host).join(' ');
   if (macs === '')
     throw new JournalError(`cannot enroll: ${host.root}/sys/class/net has no network interface`);
@@ -31,14 +38,15 @@ export async function enroll(
   } catch (error) {
     say(messageOf(error));
   }
-  const send: Send = (address) => {
+  const send: Send = async (address) => {
     // A privileged port shows the member that no user of this node is asking.
     const request = { path: '/boot/enroll', headers, source: { address, hasPrivilegedPort: host.isRoot } };
-    return ask(request).catch(async (error: unknown) => {
+    const pair = await ask(request).catch(async (error: unknown) => {
       if (!messageOf(error).includes(': TPM_CHALLENGE: ')) throw error;
       const signature = await signWithTpm(host, lastWord(messageOf(error)));
       return ask({ ...request, headers: { ...headers, 'tpm-signature': signature } });
     });
+    return { pair };
   };
   try {
     return await send();
@@ -57,7 +65,7 @@ const linkWith = async (address: string): Promise<string | undefined> =>
   /^\d+: (\S+)/u.exec((await ip('-o', 'address', 'show', 'to', address)).stdout)?.[1];
 
 /** DHCP can offer another address than the declared one, and the network is configured only after the enrollment. */
-async function sendFromDeclaredAddress(refusal: string, send: Send): Promise<KeyPair> {
+async function sendFromDeclaredAddress(refusal: string, send: Send): Promise<Enrolled> {
   const link = await linkWith(lastWord(refusal));
   let reason = refusal;
   for (const network of /.*declared address ([^,]+)/u.exec(refusal)?.[1]?.split(' or ') ?? []) {
@@ -94,21 +102,22 @@ async function isTaken(address: string, link: string): Promise<boolean> {
   return stdout.includes('lladdr');
 }
 
-async function withBorrowed(network: string, link: string, send: Send): Promise<KeyPair> {
-  await mustRun('ip', [
-    'address',
-    'add',
-    network,
-    'dev',
-    link,
-    ...BORROWED,
-    ...(network.includes(':') ? ['nodad'] : []),
-  ]);
-  try {
-    return await send();
-  } finally {
+async function withBorrowed(network: string, link: string, send: Send): Promise<Enrolled> {
+  const options = [network, 'dev', link, ...BORROWED, ...(network.includes(':') ? ['nodad'] : [])];
+  await mustRun('ip', ['address', 'add', ...options]);
+  let extension: Promise<unknown> | undefined;
+  const timer = setInterval(() => (extension = ip('address', 'change', ...options)), EXTEND_MS).unref();
+  const giveBack = async (): Promise<void> => {
+    clearInterval(timer);
+    await extension;
     await ip('address', 'del', network, 'dev', link);
     // The next request then corrects the neighbors, which have learned the MAC address of the probe.
     await ip('neighbour', 'flush', 'dev', link);
+  };
+  try {
+    return { ...(await send()), giveBack };
+  } catch (error) {
+    await giveBack();
+    throw error;
   }
 }

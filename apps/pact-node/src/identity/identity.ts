@@ -3,6 +3,7 @@ import { createPrivateKey, generateKeyPairSync, X509Certificate } from 'node:cry
 import { appendFileSync, existsSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readText } from '@pact-journal/host-capture/internal/readers';
+import type { WebAnswer } from '../journal/connection.ts';
 import { JournalError, type MemberRequest, type MemberList } from '../journal/members.ts';
 import type { KeyPair } from '../journal/sockets.ts';
 import { messageOf, say } from '../messages.ts';
@@ -30,6 +31,7 @@ export class OwnCertificate {
   #request = '';
   #renewAtUptime = 0;
   #hasOwnKey = false;
+  #giveBack: (() => Promise<void>) | undefined;
 
   constructor(host: Host, members: MemberList) {
     this.#host = host;
@@ -62,6 +64,18 @@ export class OwnCertificate {
   /** Enrolls again, unless another process has already replaced the pair. */
   replace(refused: KeyPair): Promise<KeyPair> {
     return this.#change(async ({ pair }) => (pair.cert === refused.cert ? this.#enroll() : pair));
+  }
+
+  /** Sends a request with a pair of `ensure` or `replace`. An address that the enrollment has borrowed lasts until the answer. */
+  async send(request: MemberRequest): Promise<WebAnswer> {
+    const giveBack = this.#giveBack;
+    this.#giveBack = undefined;
+    try {
+      return await this.#members.request(request);
+    } finally {
+      if (giveBack !== undefined) this.#members.close();
+      await giveBack?.();
+    }
   }
 
   #change(work: (found: Found) => Promise<KeyPair>): Promise<KeyPair> {
@@ -101,7 +115,8 @@ export class OwnCertificate {
     // A copy of this disk can have the key of an unfinished renewal.
     if (!this.#hasOwnKey) rmSync(this.#next.key, { force: true });
     this.#hasOwnKey = true;
-    const pair = await enroll(this.#host, (request) => this.#ask(request));
+    const { pair, giveBack } = await enroll(this.#host, (request) => this.#ask(request));
+    this.#giveBack = giveBack;
     say(`enrolled as ${new X509Certificate(pair.cert).subject.replace(/.*\//su, '').replace(/@.*/su, '')}`);
     return pair;
   }

@@ -132,10 +132,10 @@ export class Journal {
     const identity = await this.#loadIdentity();
     const pair = await identity.ensure();
     try {
-      return await this.#members.request({ ...request, pair });
+      return await identity.send({ ...request, pair });
     } catch (error) {
       if (!(error instanceof JournalError) || error.status !== 401) throw error;
-      return this.#members.request({ ...request, pair: await identity.replace(pair) });
+      return identity.send({ ...request, pair: await identity.replace(pair) });
     }
   }
 

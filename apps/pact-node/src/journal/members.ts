@@ -125,9 +125,7 @@ export class MemberList {
       });
       const opened = { url, pair, connection, source };
       const answer = exchange(opened, request);
-      // A borrowed address ends after the request.
-      if (source?.address === undefined) this.#keep(opened);
-      else connection.retire();
+      this.#keep(opened);
       return await answer;
     } catch (error) {
       throw new JournalError(`${url}: ${messageOf(error).replace(/\n.*/su, '')}`);
