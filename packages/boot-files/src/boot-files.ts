@@ -65,6 +65,13 @@ export class BootFiles {
     return this.#preparer.prepare(nodeId, () => this.#configOf(nodeId).unrendered, isWanted);
   }
 
+  /** Like `prepare`, but only for `stamp`. @internal */
+  prepareStamp(nodeId: ComputeNodeId): Promise<void> {
+    return this.#preparer.prepare(nodeId, () =>
+      [...this.#configOf(nodeId).unrendered].filter(([, item]) => fileSpecOf(item).syntax === 'liquid'),
+    );
+  }
+
   /** Returns the present configuration of a node. Throws `notAssigned` if the node has no virtual cluster and is not registered. */
   archive(nodeId: ComputeNodeId, { onlyPublic = false }: ArchiveOptions = {}): BootArchive {
     const config = this.#configOf(nodeId);
@@ -122,7 +129,7 @@ export class BootFiles {
   /**
    * Returns a text that changes with the configuration of a node, also if only another node has changed the output of a
    * template. The part after the dot is for these outputs, and is empty without Liquid templates. It costs much less than a bundle,
-   * and is equal on all members. Call `prepare` first.
+   * and is equal on all members. Call `prepareStamp` first.
    * @internal
    */
   stamp(nodeId: ComputeNodeId): string {

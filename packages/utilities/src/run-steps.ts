@@ -6,12 +6,12 @@ type Work<Result> = Iterator<unknown, Result, undefined>;
 /** A commit needs several turns of the event loop, and waits for one slice in each. */
 const SLICE_MS = 1;
 
-/** Runs steps for about `ms`, and returns the last one. */
+/** Runs steps for about `ms`, or until one yields a promise. Returns the last one. */
 export function runSlice<Result>(steps: Work<Result>, ms: number): IteratorResult<unknown, Result> {
   const endMs = performance.now() + ms;
   for (;;) {
     const step = steps.next();
-    if (step.done === true || performance.now() >= endMs) return step;
+    if (step.done === true || step.value instanceof Promise || performance.now() >= endMs) return step;
   }
 }
 

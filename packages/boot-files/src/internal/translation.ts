@@ -8,7 +8,7 @@ export { parseInterface } from '../network/interface.ts';
 export { isSystemFolder, problemOfDeclaredPath } from '../paths.ts';
 export { Preparer } from '../templates/preparer.ts';
 export { excessOfData, problemOfContent, problemSteps, syntaxOf } from '../templates/syntax.ts';
-export { templatesOf } from '../templates/templates.ts';
+export { renderedSteps, templatesOf } from '../templates/templates.ts';
 export { fileSpecOf, type OmittedItem } from '../system-file.ts';
 export { COMMAND_LINE_PATH, problemOfCommandLine } from '../command-line.ts';
 export { deviceOf } from '../mounts/names.ts';

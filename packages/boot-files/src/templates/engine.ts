@@ -65,10 +65,14 @@ export class Rendering extends Context {
     };
   }
 
+  get isExhausted(): boolean {
+    return this.steps > this.stepsMax || this.#work > WORK_PER_STEP * this.stepsMax;
+  }
+
   charge(steps: number, work = 0): void {
     this.steps += steps;
     this.#work += work;
-    if (this.steps > this.stepsMax || this.#work > WORK_PER_STEP * this.stepsMax)
+    if (this.isExhausted)
       throw new TemplateError(
         `the template needs more than ${String(this.stepsMax)} steps: replace loops in loops by groups or group_by`,
       );

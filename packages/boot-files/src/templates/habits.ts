@@ -4,7 +4,7 @@ import { keyOf, type Inquiry } from './remote-site.ts';
 import type { RunResult } from './run.ts';
 
 const INQUIRIES_MAX = 256;
-const SHORT_STEPS_MAX = 20_000;
+export const SHORT_STEPS_MAX = 20_000;
 /** Several nodes may render the same output at once only if that costs little. */
 const REPEATABLE_STEPS_MAX = 500;
 /** The outputs of all nodes in one message must fit among the prepared results. */

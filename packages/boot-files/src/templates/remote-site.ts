@@ -1,7 +1,7 @@
 /** Renders a template in a thread that has no journal. See remote.ts for the other side. */
 import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { toEnd, type DeltaKind, type EffectiveItem } from '@pact-journal/journal-state';
-import { runTemplate, type RunResult, type RunTarget } from './run.ts';
+import { runPlain, runTemplate, type RunResult, type RunTarget } from './run.ts';
 import { parserOf, UnreadableContent } from './syntax.ts';
 import { Values, type ValueInventory, type ValueJournal } from './values.ts';
 
@@ -14,8 +14,12 @@ export const keyOf = (topic: Topic, details: readonly string[]): string => [topi
 
 export interface RemoteTarget extends RunTarget {
   readonly hash: string;
+  /** It has placeholders, and is not Liquid. */
+  readonly isPlain: boolean;
   /** Jobs with the same number get the same answers. */
   readonly version: number;
+  /** See `TemplateJournal`. */
+  readonly isDraft: boolean;
 }
 
 export interface RemoteJob extends RemoteTarget {
@@ -28,8 +32,8 @@ export interface RemoteJob extends RemoteTarget {
 export type RemoteResult = RunResult | { readonly lacks: Inquiry };
 
 const NODES_PER_INQUIRY = 500;
-/** The nodes in the waves of a rollout have their own version. */
-const OTHER_VERSIONS_MAX = 15;
+/** Plans, and the nodes in the waves of a rollout, have their own versions. With a line, a site can collect the values of all nodes. */
+const OTHER_VERSIONS_MAX = { short: 15, withLine: 1 };
 
 /** The answers so far, for one version of the journal. */
 class RemoteSite implements ValueJournal, ValueInventory {
@@ -45,14 +49,16 @@ class RemoteSite implements ValueJournal, ValueInventory {
     this.job = job;
   }
 
+  get isDraft(): boolean {
+    return this.job.isDraft;
+  }
+
   render(job: RemoteJob): RemoteResult {
-    const { answers = [], hash, line, nodeId } = (this.job = job);
+    const { answers = [], line, nodeId } = (this.job = job);
     this.#lacks = undefined;
     for (const [key, subject, json] of answers) this.#known(key).set(subject, json);
-    const parse = this.#parsers.get(hash) ?? parserOf(() => this.fileContent(hash) ?? Buffer.alloc(0), false);
-    this.#parsers.set(hash, parse);
     try {
-      const result = toEnd(runTemplate(parse, this, this.values, job));
+      const result = this.#run(job);
       // A small buffer would take its whole pool along.
       const file = 'content' in result.file ? { content: new Uint8Array(result.file.content) } : result.file;
       return this.#lacking() ?? { ...result, file };
@@ -94,6 +100,15 @@ class RemoteSite implements ValueJournal, ValueInventory {
 
   contentAccess(hash: string): 'public' | 'secret' | undefined {
     return this.#ask('access', hash) as 'public' | 'secret' | undefined;
+  }
+
+  #run(job: RemoteJob): RunResult {
+    const { hash, isDraft, isPlain } = job;
+    if (isPlain) return runPlain(this, this.values, job.nodeId, hash);
+    const read = (): Uint8Array => this.fileContent(hash) ?? Buffer.alloc(0);
+    const parse = this.#parsers.get(hash) ?? parserOf(read, isDraft);
+    this.#parsers.set(hash, parse);
+    return toEnd(runTemplate(parse, this, this.values, job));
   }
 
   #lacking(): RemoteResult | undefined {
@@ -144,8 +159,7 @@ const sites = new Map<number, RemoteSite>();
 export function renderRemotely(job: RemoteJob): RemoteResult {
   const site = sites.get(job.version) ?? new RemoteSite(job);
   sites.delete(job.version);
-  // With a line, a site can collect the values of all nodes.
-  const othersMax = job.line === undefined ? OTHER_VERSIONS_MAX : 0;
+  const othersMax = job.line === undefined ? OTHER_VERSIONS_MAX.short : OTHER_VERSIONS_MAX.withLine;
   for (const version of sites.keys()) if (sites.size > othersMax) sites.delete(version);
   sites.set(job.version, site);
   return site.render(job);

@@ -2,7 +2,7 @@
 import { MessageChannel } from 'node:worker_threads';
 import type { DeltaKind } from '@pact-journal/journal-state';
 import type { Item } from '../system-file.ts';
-import { habitsOf } from './habits.ts';
+import { habitsOf, SHORT_STEPS_MAX } from './habits.ts';
 import {
   keyOf,
   type SentValue,
@@ -109,9 +109,13 @@ export class RemoteRuns {
   ): Promise<RunResult | undefined> {
     const lacked: Inquiry[] = [];
     for (let repeats = 0; repeats <= REPEATS_MAX; repeats += 1) {
-      const result = await renderer({ ...target, answers: this.#answersFor(target, lacked) });
+      const answers = this.#answersFor(target, lacked);
+      const result = await renderer({ ...target, answers, stepsMax: SHORT_STEPS_MAX });
       if (!isCurrent()) return undefined;
-      if (!('lacks' in result)) return result;
+      if (!('lacks' in result)) {
+        if (result.steps <= SHORT_STEPS_MAX) return result;
+        break;
+      }
       const [topic] = result.lacks;
       habitsOf(target.hash).asked(target.nodeId, result.lacks);
       if (topic === 'nodes') break;

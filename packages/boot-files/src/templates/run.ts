@@ -1,8 +1,11 @@
-/** One run of a Liquid template for one node. */
+/** One run of a template for one node. */
 import {
+  fileOfNode,
   toEnd,
   VARIABLES_FOLDER,
   type ComputeNodeId,
+  type EffectiveConfig,
+  type EffectiveItem,
   type FileResult,
   type Steps,
 } from '@pact-journal/journal-state';
@@ -17,6 +20,8 @@ export interface RunTarget {
   /** The template sees all nodes, not only those in the virtual cluster of its node. */
   readonly isGlobal: boolean;
   readonly isSecret: boolean;
+  /** Replaces the usual limit. A run that needs more has infinite `steps`. */
+  readonly stepsMax?: number;
 }
 
 export interface RunResult {
@@ -51,8 +56,46 @@ export function* runTemplate(
   const parsed = yield* parse();
   if (typeof parsed === 'string') return { file: { problem: parsed }, steps: 0, read: undefined };
   const run = new Run(journal, values, target);
+  const { rendering } = run;
+  rendering.stepsMax = target.stepsMax ?? rendering.stepsMax;
   const file = yield* run.render(parsed);
-  return { file, steps: run.rendering.steps, read: run.isPersonal ? undefined : [...run.read] };
+  const steps = target.stepsMax !== undefined && rendering.isExhausted ? Infinity : rendering.steps;
+  return { file, steps, read: run.isPersonal ? undefined : [...run.read] };
+}
+
+/** Finds every placeholder of a plain template that has another value on each node. */
+const PERSONAL = /\{\{\s*node\./u;
+/** Filling in so many bytes takes about as long as a step of Liquid. */
+const BYTES_PER_STEP = 1_024;
+
+/** Fills in the placeholders of a template that is not Liquid. */
+export function runPlain(
+  journal: ValueJournal,
+  values: Values,
+  nodeId: ComputeNodeId,
+  hash: string,
+): RunResult {
+  const read = new Set<string>();
+  const source = journal.fileContent(hash);
+  const watched: Parameters<typeof fileOfNode>[0] = {
+    assignment: () => {
+      read.add('vcluster');
+      return journal.assignment(nodeId);
+    },
+    effectiveItem: (_, __, path) => {
+      read.add(path);
+      const variable = journal.effectiveItem({ Node: nodeId }, 'files', path);
+      if (variable !== undefined) values.accessOf(variable);
+      return variable as EffectiveItem | undefined;
+    },
+    effectiveConfig: () => ({ network: values.network(nodeId) }) as EffectiveConfig,
+    fileContent: (value) => (value === hash ? source : journal.fileContent(value)),
+    contentAccess: (value) => journal.contentAccess(value),
+  };
+  const file = fileOfNode(watched, nodeId, { value: hash, spec: { template: true } });
+  const isShared = source !== undefined && !PERSONAL.test(Buffer.from(source).toString());
+  const steps = Math.floor((source?.length ?? 0) / BYTES_PER_STEP);
+  return { file, steps, read: isShared ? [...read] : undefined };
 }
 
 /** Renders a template for one node, and records which values of this node it reads. */

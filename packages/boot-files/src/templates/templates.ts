@@ -6,7 +6,7 @@ import { LARGE_BYTES_MIN, share } from '../joined.ts';
 import { fileSpecOf, type Item } from '../system-file.ts';
 import { habitsOf } from './habits.ts';
 import { RemoteRuns, type RemoteRenderer } from './remote.ts';
-import { declared, runTemplate, valueNamed, type RunResult, type RunTarget } from './run.ts';
+import { runPlain, runTemplate, valueNamed, type RunResult, type RunTarget } from './run.ts';
 import { endsWithin } from '@pact-journal/utilities';
 import { parserOf } from './syntax.ts';
 import { Values, type TemplateInventory, type TemplateJournal } from './values.ts';
@@ -28,6 +28,7 @@ interface Source {
   readonly parse: () => Steps<Template[] | string>;
   /** False if the template probably reads no other nodes. This only decides whether they are listed in steps. */
   readonly listsNodes: boolean;
+  readonly isSmall: boolean;
   /** True if its last run was short. Then the next one does not wait for other templates. */
   isQuick: boolean;
 }
@@ -40,16 +41,20 @@ export interface RemoteRun {
   readonly start: (renderer: RemoteRenderer, isCurrent: () => boolean) => Promise<void>;
 }
 
-/** A Liquid template for one node. */
+/** A template for one node. */
 interface Job extends RunTarget {
   readonly source: Source;
   readonly hash: string;
+  /** It has placeholders, and is not Liquid. */
+  readonly isPlain: boolean;
   /** Identifies the tree of results. */
   readonly key: string;
   readonly values: Values;
 }
 
 const QUICK_STEPS_MAX = 500;
+/** Filling in the placeholders of a shorter text takes less time than a message to another thread. */
+const SMALL_LENGTH_MAX = 4_096;
 /** Prepared results are kept for at least this many nodes, and for more while they are small. */
 const PREPARED_NODES = 8;
 const PREPARED_BYTES = 16 * 1024 * 1024;
@@ -60,8 +65,9 @@ const BRANCH_BYTES = 400;
 /** For each result that other nodes can get too: the paths of the node's variables that the template has read. */
 const variablesRead = new WeakMap<FileResult, readonly string[]>();
 
-/** Finds every placeholder of a plain template that has another value on each node. */
-const PERSONAL = /\{\{\s*node\./u;
+let stepsHere = 0;
+/** Returns the steps of all templates that this thread has rendered. */
+export const renderedSteps = (): number => stepsHere;
 
 let lastVersion = 0;
 const newest = new WeakMap<TemplateJournal, { readonly revision: string; readonly templates: Templates }>();
@@ -112,7 +118,7 @@ export class Templates {
   /** Returns a file as a node gets it. `item`: the item for this path in the node's configuration. */
   file(nodeId: ComputeNodeId, path: string, item: Item): FileResult {
     const job = this.#jobOf(nodeId, path, item);
-    if (job === undefined) return this.#plainFile(nodeId, item);
+    if (job === undefined) return this.#unrenderedFile(nodeId, item);
     return this.#known(job) ?? toEnd(this.#render(job));
   }
 
@@ -122,47 +128,24 @@ export class Templates {
     return variablesRead.get(this.file(nodeId, path, item))?.every((read) => !ownPaths.has(read)) === true;
   }
 
-  /** Returns a file that is not a Liquid template. */
-  #plainFile(nodeId: ComputeNodeId, item: Item): FileResult {
-    const journal = this.#journal;
+  /** Returns a file that needs no run of a template. */
+  #unrenderedFile(nodeId: ComputeNodeId, item: Item): FileResult {
     const { template, syntax } = fileSpecOf(item);
-    if (this.#site === undefined || syntax === 'liquid') return fileOfNode(journal, nodeId, item);
-    const key = `${template === true ? 'plain' : 'content'} ${String(item.value)}`;
+    if (this.#site === undefined || template === true || syntax === 'liquid')
+      return fileOfNode(this.#journal, nodeId, item);
+    const key = `content ${String(item.value)}`;
     const known = this.#known({ key, nodeId });
     if (known !== undefined) return known;
-    const { values } = this.#site;
-    const questions = new Map<string, Question>();
-    let source: Uint8Array | undefined;
-    const watched: TemplateJournal = {
-      assignment: (id) => {
-        questions.set('vcluster', (other) => JSON.stringify([journal.assignment(other)]));
-        return journal.assignment(id);
-      },
-      effectiveItem: (scope, kind, path) => {
-        questions.set(path, (Node) =>
-          JSON.stringify([declared(journal.effectiveItem({ Node }, kind, path))]),
-        );
-        const variable = journal.effectiveItem(scope, kind, path);
-        if (variable !== undefined) values.accessOf(variable);
-        return variable;
-      },
-      fileContent: (hash) =>
-        hash === item.value ? (source ??= journal.fileContent(hash)) : journal.fileContent(hash),
-      effectiveConfig: (scope) => journal.effectiveConfig(scope),
-      contentAccess: (hash) => journal.contentAccess(hash),
-    };
-    const result = fileOfNode(watched, nodeId, item);
-    const isWorthKeeping =
-      source !== undefined &&
-      (template === true ? !PERSONAL.test(Buffer.from(source).toString()) : source.length >= LARGE_BYTES_MIN);
-    if (isWorthKeeping) this.#remember(key, nodeId, questions, result);
-    return result;
+    const file = fileOfNode(this.#journal, nodeId, item);
+    if ('content' in file && file.content.length >= LARGE_BYTES_MIN)
+      this.#remember(key, nodeId, new Map(), file);
+    return file;
   }
 
   /** Returns the work after which `file` returns at once, or undefined if it is done. */
   preparation(nodeId: ComputeNodeId, path: string, item: Item): Steps<unknown> | undefined {
     const job = this.#jobOf(nodeId, path, item);
-    if (job === undefined || this.#known(job) !== undefined) return undefined;
+    if (job === undefined || job.isPlain || this.#known(job) !== undefined) return undefined;
     const steps = this.#prepare(job);
     return job.source.isQuick && endsWithin(steps) ? undefined : steps;
   }
@@ -170,9 +153,11 @@ export class Templates {
   /** Like `preparation`, but for another thread. */
   remoteRun(nodeId: ComputeNodeId, path: string, item: Item): RemoteRun | undefined {
     const [job, site, journal] = [this.#jobOf(nodeId, path, item), this.#site, this.#journal];
-    if (site === undefined || job === undefined || this.#known(job) !== undefined) return undefined;
-    const { hash, isGlobal, isSecret } = job;
-    const target = { nodeId, hash, isGlobal, isSecret, version: this.#version };
+    if (site === undefined || job === undefined) return undefined;
+    const { hash, isGlobal, isPlain, isSecret, source } = job;
+    if ((isPlain && source.isSmall) || this.#known(job) !== undefined) return undefined;
+    const isDraft = journal.isDraft === true;
+    const target = { nodeId, hash, isDraft, isGlobal, isPlain, isSecret, version: this.#version };
     const remote = (this.#remote ??= new RemoteRuns(
       {
         assignment: (id) => journal.assignment(id),
@@ -190,32 +175,40 @@ export class Templates {
   }
 
   #jobOf(nodeId: ComputeNodeId, path: string, item: Item): Job | undefined {
+    const { syntax, template } = fileSpecOf(item);
+    const isPlain = syntax !== 'liquid';
+    if (this.#site === undefined || (isPlain && template !== true)) return undefined;
     const hash = item.value ?? '';
     const access = this.#journal.contentAccess(hash);
-    if (fileSpecOf(item).syntax !== 'liquid' || this.#site === undefined || access === undefined)
-      return undefined;
-    let source = this.#sources.get(hash);
-    if (source === undefined) {
-      const read = (): Uint8Array => this.#journal.fileContent(hash) ?? Buffer.alloc(0);
-      const listsNodes = /(?<![.\w])(?:nodes|groups)\b/u.test(Buffer.from(read()).toString());
-      source = {
-        parse: parserOf(read, this.#journal.isDraft === true),
-        isQuick: false,
-        listsNodes,
-      };
-      this.#sources.set(hash, source);
-    }
+    if (access === undefined) return undefined;
     const { inventory, values } = this.#site;
-    const isGlobal = inventory.isGlobalFile(nodeId, path);
+    const isGlobal = !isPlain && inventory.isGlobalFile(nodeId, path);
+    const key = `${isPlain ? 'plain' : String(isGlobal)} ${hash}`;
     return {
-      source,
+      source: this.#sourceOf(hash),
       nodeId,
       hash,
       values,
+      isPlain,
       isGlobal,
       isSecret: access === 'secret',
-      key: `${String(isGlobal)} ${hash}`,
+      key,
     };
+  }
+
+  #sourceOf(hash: string): Source {
+    const known = this.#sources.get(hash);
+    if (known !== undefined) return known;
+    const read = (): Uint8Array => this.#journal.fileContent(hash) ?? Buffer.alloc(0);
+    const text = Buffer.from(read()).toString();
+    const source = {
+      parse: parserOf(read, this.#journal.isDraft === true),
+      isSmall: text.length < SMALL_LENGTH_MAX,
+      isQuick: false,
+      listsNodes: /(?<![.\w])(?:nodes|groups)\b/u.test(text),
+    };
+    this.#sources.set(hash, source);
+    return source;
   }
 
   #known({ key, nodeId }: Pick<Job, 'key' | 'nodeId'>): FileResult | undefined {
@@ -245,12 +238,17 @@ export class Templates {
   }
 
   *#render(job: Job): Steps<FileResult> {
-    return this.#learn(job, yield* runTemplate(job.source.parse, this.#journal, job.values, job));
+    const { hash, isPlain, nodeId, source, values } = job;
+    const result = isPlain
+      ? runPlain(this.#journal, values, nodeId, hash)
+      : yield* runTemplate(source.parse, this.#journal, values, job);
+    stepsHere += result.steps;
+    return this.#learn(job, result);
   }
 
-  #learn({ hash, key, nodeId, source, values }: Job, { file, steps, read }: RunResult): FileResult {
+  #learn({ hash, isPlain, key, nodeId, source, values }: Job, { file, steps, read }: RunResult): FileResult {
     source.isQuick = steps <= QUICK_STEPS_MAX && !source.listsNodes;
-    this.#steps.set(hash, (this.#steps.get(hash) ?? 0) + steps);
+    if (!isPlain) this.#steps.set(hash, (this.#steps.get(hash) ?? 0) + steps);
     const questions = read?.map((name): [string, Question] => [
       name,
       (other) => JSON.stringify([valueNamed(name, other, this.#journal, values)]),

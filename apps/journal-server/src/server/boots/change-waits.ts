@@ -262,7 +262,7 @@ export class ChangeWaits {
     const { exchange } = waiting;
     if (exchange === undefined || waiting.compared === this.#changes) return;
     try {
-      await view.prepare(nodeId, waiting.applied);
+      await view.prepareStamp(nodeId, waiting.applied);
       const stamp = view.stamp(nodeId);
       if (outputsIn(stamp) !== outputsIn(waiting.stamp)) waiting.rendered = view.sequence;
       if (stamp !== waiting.stamp) return exchange.respond(412, {}, []);

@@ -50,23 +50,32 @@ export class NodeView {
     return this.#options.journal().entryCount - 1;
   }
 
-  /**
-   * Call this before `stamp` and `bundle`. A member that is behind must not take a node back to an older configuration. A
-   * restored journal can, because it stays behind after it has caught up.
-   */
-  async prepare(nodeId: string, applied: number): Promise<void> {
-    const { catchUp, files } = this.#options;
-    if (applied > this.sequence)
-      await catchUp().catch(() => {
-        throw new RpcError(
-          status.UNAVAILABLE,
-          `this member lacks entry ${String(applied)}: try another member`,
-        );
-      });
-    await files.of(nodeId).prepare(nodeId);
+  /** Call this before `stamp`. */
+  async prepareStamp(nodeId: string, applied: number): Promise<void> {
+    if (applied > this.sequence) await this.#catchUp(applied);
+    await this.#options.files.of(nodeId).prepareStamp(nodeId);
   }
 
-  /** Like `prepare`. The bundle of a node in a wave also needs the committed outputs of its templates. */
+  /** Call this before `publicPart`. */
+  async prepare(nodeId: string, applied: number): Promise<void> {
+    if (applied > this.sequence) await this.#catchUp(applied);
+    await this.#options.files.of(nodeId).prepare(nodeId);
+  }
+
+  /**
+   * A member that is behind must not take a node back to an older configuration. A restored journal can, because it stays behind
+   * after it has caught up.
+   */
+  async #catchUp(applied: number): Promise<void> {
+    await this.#options.catchUp().catch(() => {
+      throw new RpcError(
+        status.UNAVAILABLE,
+        `this member lacks entry ${String(applied)}: try another member`,
+      );
+    });
+  }
+
+  /** Call this before `bundle`. The bundle of a node in a wave also needs the committed outputs of its templates. */
   async prepareBundle(nodeId: string, applied: number): Promise<void> {
     const { files } = this.#options;
     if (files.of(nodeId) !== files.committed) await files.committed.prepare(nodeId).catch(ignoreUnassigned);

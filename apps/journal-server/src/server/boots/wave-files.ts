@@ -87,7 +87,7 @@ export class WaveFiles {
 
   async #changesOutputs(rollout: ActiveRollout, nodeId: string): Promise<boolean> {
     const outputs = async (files: BootFiles): Promise<string | undefined> => {
-      await files.prepare(nodeId);
+      await files.prepareStamp(nodeId);
       return files.stamp(nodeId).split('.')[1];
     };
     try {

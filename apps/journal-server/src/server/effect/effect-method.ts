@@ -22,6 +22,7 @@ import type { ContentToStore, Rights } from './side.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { noEntry, invalid, notFound, type ServiceContext } from '../services/context.ts';
 import { runWithPauses } from '../rpc/pages.ts';
+import { rendererFor } from '../threads/renderer.ts';
 import { entryInSteps } from './preview.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 
@@ -68,6 +69,7 @@ export function effectMethod(
         }
         return true;
       },
+      renderer: () => rendererFor(state, 'questions'),
       isLate: () => isCancelled || performance.now() > endMs,
     };
     running += 1;

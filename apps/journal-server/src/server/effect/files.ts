@@ -16,6 +16,7 @@ import {
 import type { ComputeNodeId, ItemEffect, LayeredConfig, NodeAction } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state';
 import { lineDiff } from './line-diff.ts';
+import { prepareFile, type RenderingOptions } from './rendering.ts';
 import type { Side } from './side.ts';
 
 /** A configuration on one side. Without a node, templates are compared as they are written. */
@@ -49,12 +50,16 @@ export function fileItem(config: LayeredConfig, path: string): Item | undefined 
 }
 
 export class FileComparer {
+  /** Returns the nodes that are compared next. */
+  nextNodes = (): readonly ComputeNodeId[] => [];
   /** The nodes that the change names. */
   readonly #named: readonly ComputeNodeId[];
+  readonly #rendering: RenderingOptions;
   /** Many nodes share the contents, and a diff takes long. */
   readonly #diffs = new WeakMap<Uint8Array, WeakMap<Uint8Array, FileChange['details']>>();
 
-  constructor(named: readonly ComputeNodeId[]) {
+  constructor(named: readonly ComputeNodeId[], rendering: RenderingOptions) {
+    this.#rendering = rendering;
     this.#named = named;
   }
 
@@ -105,7 +110,7 @@ export class FileComparer {
     }
     if (node !== undefined && !isOpaque) {
       if (side.canReadOthers(item)) yield* side.listNodes(this.#named);
-      yield* side.templates.preparation(node, path, item) ?? [];
+      yield* prepareFile(side, { node, path, item, nextNodes: this.nextNodes }, this.#rendering);
     }
     const rules: FileRules = {
       read: () => {

@@ -13,6 +13,7 @@ import { RpcError } from '@pact-journal/rpc-server';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { versionAt } from '../effect/describe.ts';
+import { prepareFile, type RenderingOptions } from '../effect/rendering.ts';
 import { Side, type Rights } from '../effect/side.ts';
 import { checkHashCount, uploadMethods } from '../secrets/upload-methods.ts';
 import { notFound, notPossible, requiredId } from '../services/context.ts';
@@ -63,6 +64,11 @@ export function fileService(context: SecretsContext): ServiceMethods<typeof meth
     return hash;
   };
 
+  const rendering: RenderingOptions = {
+    renderer: () => rendererFor(state(), 'questions'),
+    isLate: () => false,
+  };
+
   function* pastFile(
     scope: Scope,
     path: string,
@@ -78,7 +84,7 @@ export function fileService(context: SecretsContext): ServiceMethods<typeof meth
     const hash = readableHash(item, path, caller);
     if (isNode(scope)) {
       if (side.canReadOthers(item)) yield* side.listNodes([]);
-      yield* side.templates.preparation(scope.Node, path, item) ?? [];
+      yield* prepareFile(side, { node: scope.Node, path, item }, rendering);
     }
     const file = isNode(scope)
       ? side.templates.file(scope.Node, path, item)

@@ -119,6 +119,12 @@ export async function runWithPauses<Result>(steps: Generator<void, Result, undef
   for (;;) {
     const step = runSlice(steps, TURN_MS);
     if (step.done === true) return step.value;
+    await step.value;
     await READ_TURNS.turn(undefined);
   }
+}
+
+/** Pauses until the work has ended, and throws if it has failed. Only `runWithPauses` can run this step. */
+export function* awaiting(work: Promise<unknown>): Generator<undefined, void, undefined> {
+  yield work as never;
 }

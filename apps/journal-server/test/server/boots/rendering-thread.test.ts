@@ -1,6 +1,6 @@
 import { hash } from 'node:crypto';
 import { BootFiles } from '@pact-journal/boot-files';
-import type { RemoteRenderer } from '@pact-journal/boot-files/internal/translation';
+import { renderedSteps, type RemoteRenderer } from '@pact-journal/boot-files/internal/translation';
 import { aCommit, anIdentity, JournalFixture } from '@pact-journal/journal-state/testing';
 import { expect, it, vi } from 'vitest';
 import { rendererFor } from '../../../src/server/threads/renderer.ts';
@@ -9,7 +9,7 @@ const NUMBERS = Array.from({ length: 1_100 }, (_, at) => at + 1);
 const addressOf = (number: number) => `10.0.${number >> 8}.${number & 255}`;
 const valueOf = (text: string) => `sha256:${hash('sha256', text)}`;
 
-function siteWith(template: string) {
+function siteWith(template: string, spec: object = { syntax: 'liquid' }) {
   const site = new JournalFixture();
   const store = (text: string) => site.try({ type: 'StoreContent', author: anIdentity(), data: btoa(text) });
   for (const text of [template, 'east', 'west']) store(text);
@@ -17,7 +17,7 @@ function siteWith(template: string) {
     site.assign(`n${number}`, 'all');
     site.append(aCommit({ Node: `n${number}` }, { network: { eth0: `ip=${addressOf(number)}/8` } }));
   }
-  const list = { value: valueOf(template), spec: { syntax: 'liquid', template: true } } as const;
+  const list = { value: valueOf(template), spec: { ...spec, template: true } } as const;
   site.append(
     aCommit(
       { VCluster: 'all' },
@@ -32,7 +32,7 @@ function siteWith(template: string) {
     await files.prepare(node);
     return String(Buffer.concat(await files.archive(node).read('tar')));
   };
-  return { site, thread, renderer, read };
+  return { site, thread, renderer, read, files };
 }
 
 it('renders a list once for the nodes with equal variables', async () => {
@@ -149,4 +149,45 @@ it('jobs stay small if each node reads a variable with another name', async () =
     renderer.mock.calls.filter(([{ nodeId }]) => nodeId === node).map(([{ answers }]) => answers?.length);
   expect(sizesOf('n20')).toHaveLength(2);
   expect(sizesOf('n20')).toEqual(sizesOf('n3'));
+});
+
+const FILLER = '.'.repeat(5_000);
+
+it.each([
+  ['{{node.name}} {{node.address}} {{vcluster.name}} {{variables.hall}}', 4],
+  ['{{vcluster.name}} {{variables.hall}}', 2],
+  ['{{variables.key}}', 2],
+])('fills in the placeholders of a large file that is not Liquid: %s', async (template, nodes) => {
+  const [remote, local] = [siteWith(template + FILLER, {}), siteWith(template + FILLER, {})];
+  for (const { site } of [remote, local]) {
+    site.try({ type: 'StoreContent', author: anIdentity(), data: btoa('hush'), secret: true });
+    site.append(aCommit({ Node: 'n7' }, { files: { '/etc/pact/variables/key': valueOf('hush') } }));
+  }
+  const files = new BootFiles({ view: () => local.site.journal });
+  for (const node of ['n1', 'n2', 'n7', 'n3']) {
+    const expected = String(Buffer.concat(await files.archive(node).read('tar')));
+    const before = renderedSteps();
+    expect(await remote.read(node)).toBe(expected);
+    expect(renderedSteps()).toBe(before);
+  }
+  expect(new Set(remote.renderer.mock.calls.map(([{ nodeId }]) => nodeId)).size).toBe(nodes);
+});
+
+it('sends no placeholders to the thread for a stamp, or for a small file', async () => {
+  const [large, small] = [siteWith(`{{node.name}}${FILLER}`, {}), siteWith('<{{node.address}}>', {})];
+  await large.files.prepareStamp('n1');
+  expect(await small.read('n2')).toContain('<10.0.0.2>');
+  expect([...large.renderer.mock.calls, ...small.renderer.mock.calls]).toEqual([]);
+});
+
+it.each([
+  '{% for n in (1..30000) %}{% assign last = n %}{% endfor %}',
+  '{% assign last = (1..30000) | concat: (1..30000) | concat: (1..30000) | last %}',
+])('a template that is long only for one node does not hold up the short ones: %s', async (long) => {
+  const { read, renderer } = siteWith(
+    `{% if variables.hall == "west" %}${long}{% endif %}<{{ node.name }} {{ last | default: 0 }}>`,
+  );
+  expect(await read('n1')).toContain('<n1 0>');
+  expect(await read('n7')).toContain('<n7 30000>');
+  expect(renderer.mock.calls.map(([{ line }]) => line !== undefined)).toEqual([true, false, true]);
 });
