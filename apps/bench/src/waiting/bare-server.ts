@@ -15,6 +15,7 @@ const server = createSecureServer({
   key: readFileSync(`${certs}/member-1/server.key`),
   ca: readFileSync(`${certs}/client-ca.pem`),
   requestCert: true,
+  maxDeflateDynamicTableSize: 0,
   minVersion: 'TLSv1.3',
   secureOptions: constants.SSL_OP_NO_TICKET,
 });

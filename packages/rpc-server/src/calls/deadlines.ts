@@ -18,6 +18,8 @@ export class Deadlines<Call> {
   readonly #expire: (call: Call) => void;
   readonly #sweepMs: number;
   #timer: NodeJS.Timeout | undefined;
+  /** No deadline is earlier. */
+  #earliestMs = Infinity;
 
   /** `sweepMs`: how late a deadline may end a call. */
   constructor(expire: (call: Call) => void, sweepMs: number = SWEEP_MS) {
@@ -29,6 +31,7 @@ export class Deadlines<Call> {
   set(call: Call, deadlineMs: number): void {
     if (deadlineMs === Infinity) return;
     this.#deadlines.set(call, deadlineMs);
+    this.#earliestMs = Math.min(this.#earliestMs, deadlineMs);
     this.#timer ??= setInterval(() => this.#sweep(), this.#sweepMs).unref();
   }
 
@@ -45,13 +48,21 @@ export class Deadlines<Call> {
 
   #sweep(): void {
     const nowMs = performance.now();
-    for (const [call, deadlineMs] of this.#deadlines) {
-      if (deadlineMs > nowMs) continue;
-      this.#deadlines.delete(call);
-      this.#expire(call);
-    }
+    if (this.#earliestMs <= nowMs) this.#expireUntil(nowMs);
     if (this.#deadlines.size > 0) return;
     clearInterval(this.#timer);
     this.#timer = undefined;
+  }
+
+  #expireUntil(nowMs: number): void {
+    this.#earliestMs = Infinity;
+    for (const [call, deadlineMs] of this.#deadlines) {
+      if (deadlineMs > nowMs) {
+        this.#earliestMs = Math.min(this.#earliestMs, deadlineMs);
+        continue;
+      }
+      this.#deadlines.delete(call);
+      this.#expire(call);
+    }
   }
 }

@@ -109,7 +109,7 @@ export class Dispatcher<Identity> {
     if (admission.type === 'refused') return this.#refuse(stream, headers, admission.status);
     const { release } = admission;
     if (stream.closed || stream.destroyed) return release?.();
-    if (release !== undefined) stream.once('close', release);
+    if (release !== undefined) stream.on('close', release);
     this.#serve(stream, headers, admission);
   }
 

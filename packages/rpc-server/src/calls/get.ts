@@ -69,7 +69,7 @@ export class GetRequest<Identity = unknown> implements HttpExchange {
     this.#headers = headers;
     this.identity = identity;
     this.share = share ?? stream.session;
-    stream.once('close', () => {
+    stream.on('close', () => {
       for (const listener of this.#closeListeners.splice(0)) listener();
     });
   }

@@ -59,7 +59,7 @@ export class ResponseStream {
 
   /** Calls back once when the call has ended for any reason. */
   onceClosed(listener: () => void): void {
-    this.#stream.once('close', listener);
+    this.#stream.on('close', listener);
   }
 
   /** Starts to count unsent messages as memory of the caller. */

@@ -27,6 +27,8 @@ export interface ConnectionAcceptorOptions {
   readonly isGateway?: ((address: string) => boolean) | undefined;
   /** Called with the address of each connection that is refused or replaced. Must not throw. */
   readonly onRefused?: ((address: string | undefined) => void) | undefined;
+  /** True if another process limits the number of connections. @internal */
+  readonly isCountedElsewhere?: boolean;
   /** Default 1. @internal */
   readonly handshakesPerTurn?: number;
   /** See `AddressLimits`. @internal */
@@ -198,7 +200,7 @@ export class ConnectionAcceptor {
     isFull: () => this.#limiter.isFull,
     admit: (socket) => {
       if (this.#limiter.has(socket)) return true;
-      const hasRoom = this.#limiter.admits(socket);
+      const hasRoom = this.#options.isCountedElsewhere === true || this.#limiter.admits(socket);
       if (hasRoom) this.#register(socket);
       else this.#refuse(socket);
       return hasRoom;
@@ -228,7 +230,7 @@ export class ConnectionAcceptor {
     const name = peerName(socket);
     const connection: OpenConnection = { socket, endHandshake: undefined, proven: false };
     this.#connections.set(name, connection);
-    socket.once('close', () => {
+    socket.on('close', () => {
       if (this.#connections.get(name) === connection) this.#connections.delete(name);
       connection.endHandshake?.();
     });

@@ -12,7 +12,8 @@ export interface ConnectionLimits {
 
 interface Address {
   open: number;
-  readonly unproven: Set<Socket>;
+  /** Undefined instead of an empty set, because each waiting node has its own address. */
+  unproven: Set<Socket> | undefined;
 }
 
 /**
@@ -59,25 +60,27 @@ export class ConnectionLimiter {
     const { maxConnections, maxConnectionsPerAddress, isGateway } = this.#limits;
     const known = this.#addresses.get(name);
     if (known !== undefined && known.open >= maxConnectionsPerAddress && isGateway?.(name) !== true) {
-      if (!this.#replaceOldest(known.unproven)) return false;
+      if (!this.#replaceOldest(known.unproven ?? [])) return false;
     } else if (this.#open.size >= maxConnections && !this.#replaceOldest(this.#unproven)) return false;
-    const address = this.#addresses.get(name) ?? { open: 0, unproven: new Set() };
+    const address = this.#addresses.get(name) ?? { open: 0, unproven: undefined };
     this.#addresses.set(name, address);
     address.open += 1;
-    address.unproven.add(socket);
+    (address.unproven ??= new Set()).add(socket);
     this.#unproven.add(socket);
     this.#open.set(socket, name);
-    socket.once('close', () => this.#forget(socket));
+    socket.on('close', () => this.#forget(socket));
     return true;
   }
 
   /** Marks the connection as proven, so that it is not replaced. */
   proven(socket: Socket): void {
     this.#unproven.delete(socket);
-    this.#addresses.get(this.#open.get(socket) ?? '')?.unproven.delete(socket);
+    const address = this.#addresses.get(this.#open.get(socket) ?? '');
+    address?.unproven?.delete(socket);
+    if (address?.unproven?.size === 0) address.unproven = undefined;
   }
 
-  #replaceOldest(candidates: ReadonlySet<Socket>): boolean {
+  #replaceOldest(candidates: Iterable<Socket>): boolean {
     this.#refused += 1;
     const [oldest] = candidates;
     if (oldest === undefined) return false;

@@ -26,6 +26,8 @@ export interface FrontSettings {
   readonly servesHttp1: boolean;
   /** Only HTTP/1.1 without TLS, and one request per connection. */
   readonly isPlain?: boolean;
+  /** Compresses the headers of a response without those of earlier ones. That saves memory for each connection. */
+  readonly forgetsHeaders?: boolean;
   readonly timings: KeepAliveTimings;
   readonly maxStreams: number;
   readonly maxSessionMemoryBytes: number;
@@ -122,6 +124,7 @@ export class Front {
       // `RapidResetGuard` counts resets per address. node:http2 would only end the connection.
       streamResetBurst: RESETS_UNCOUNTED,
       streamResetRate: RESETS_UNCOUNTED,
+      ...(settings.forgetsHeaders === true && { maxDeflateDynamicTableSize: 0 }),
       settings: { maxConcurrentStreams: maxStreams, maxHeaderListSize: settings.maxHeaderBytes },
     };
     if (tls === undefined) return createServer(options);
@@ -161,7 +164,7 @@ export class Front {
     this.#keepAlive.add(session);
     this.#rapidResetGuard.add(session);
     session.on('error', ignore);
-    session.once('close', () => {
+    session.on('close', () => {
       this.#keepAlive.delete(session);
       this.#rapidResetGuard.delete(session);
       this.#slowReaderGuard.delete(session);
@@ -174,14 +177,19 @@ export class Front {
     const session = stream.session as ServerHttp2Session | undefined;
     if (session === undefined) return;
     this.#rapidResetGuard.opened(session, stream, () => {
-      this.#keepAlive.opened(session);
-      this.#slowReaderGuard.opened(session, stream);
-      stream.once('close', () => {
-        this.#slowReaderGuard.closed(session, stream);
-        this.#keepAlive.closed(session);
-        this.#rapidResetGuard.closed(session, stream);
-      });
+      this.#guard(session, stream);
       this.#listener.onCall(stream, headers);
+    });
+  }
+
+  /** In `#onStream`, the listener would keep the headers in memory. */
+  #guard(session: ServerHttp2Session, stream: ServerHttp2Stream): void {
+    this.#keepAlive.opened(session);
+    this.#slowReaderGuard.opened(session, stream);
+    stream.on('close', () => {
+      this.#slowReaderGuard.closed(session, stream);
+      this.#keepAlive.closed(session);
+      this.#rapidResetGuard.closed(session, stream);
     });
   }
 }

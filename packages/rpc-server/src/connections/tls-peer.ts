@@ -56,18 +56,35 @@ export function factsOf(peer: TlsPeer, authorities: readonly X509Certificate[]):
   };
 }
 
-export function peerOf(facts: PeerFacts): TlsPeer {
-  const { subject, subjectAltName, serialNumber, verificationError, serverName, issuers } = facts;
-  // A piece of Node's pool would keep its whole block alive. In a storm, these blocks force full garbage collections.
-  const raw = Buffer.alloc(Buffer.byteLength(facts.der, 'base64'), facts.der, 'base64');
-  const [validFromDate, validToDate] = [new Date(facts.validFromMs), new Date(facts.validToMs)];
-  return {
-    certificate: { raw, subject, subjectAltName, serialNumber, validFromDate, validToDate },
-    verificationError,
-    serverName,
-    isIssuedBy: (authority) =>
-      issuers[authority.fingerprint256] ?? hasIssued(authority, new X509Certificate(raw)),
-  };
+/** Keeps only the facts, because a connection can stay open for days, and its certificate is needed once. */
+export class RelayedPeer implements TlsPeer {
+  readonly verificationError: string | undefined;
+  readonly serverName: string | undefined;
+  readonly #facts: PeerFacts;
+
+  constructor(facts: PeerFacts) {
+    this.#facts = facts;
+    this.verificationError = facts.verificationError;
+    this.serverName = facts.serverName;
+  }
+
+  get certificate(): TlsPeer['certificate'] {
+    const { der, subject, subjectAltName, serialNumber, validFromMs, validToMs } = this.#facts;
+    const [validFromDate, validToDate] = [new Date(validFromMs), new Date(validToMs)];
+    return {
+      raw: Buffer.from(der, 'base64'),
+      subject,
+      subjectAltName,
+      serialNumber,
+      validFromDate,
+      validToDate,
+    };
+  }
+
+  isIssuedBy(authority: X509Certificate): boolean {
+    const known = this.#facts.issuers[authority.fingerprint256];
+    return known ?? hasIssued(authority, new X509Certificate(this.certificate.raw));
+  }
 }
 
 function hasIssued(authority: X509Certificate, certificate: X509Certificate): boolean {

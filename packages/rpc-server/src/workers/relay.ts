@@ -59,10 +59,11 @@ export class Relay {
     // The server limits the connections of all workers together.
     const limits = {
       maxConnections: Infinity,
+      isCountedElsewhere: true,
       handshakeTimeoutMs: settings.timings.greetingMs,
       handshakesPerTurn: GATHERING.connectionsMax,
     };
-    this.#front = new Front(settings, new ConnectionAcceptor(limits), {
+    this.#front = new Front({ ...settings, forgetsHeaders: true }, new ConnectionAcceptor(limits), {
       onCall: (stream, headers) => this.#onCall(stream, headers),
       onFlood: (socket, reason) => channel.send({ type: 'flood', connection: idOf(socket), reason }),
       onHandshakeFailure: (error, socket) => {
@@ -99,7 +100,7 @@ export class Relay {
     this.#connections.set(id, { socket, session: undefined });
     Reflect.set(socket, ID, id);
     // The failure of a handshake is reported in the same turn, and must come first.
-    socket.once('close', () => setImmediate(gone));
+    socket.on('close', () => setImmediate(gone));
     socket.on('error', () => undefined); // `close` follows.
     this.#gathered.push(socket);
     if (this.#gathered.length >= GATHERING.connectionsMax) this.#serveGathered();
@@ -128,7 +129,7 @@ export class Relay {
     const streamId = (this.#lastStream += 1);
     this.#channel.send({ type: 'call', connection: id, stream: streamId, headers });
     this.#streams.set(streamId, { stream, served: new ServedStream(streamId, stream, this.#channel) });
-    stream.once('close', () => this.#streams.delete(streamId));
+    stream.on('close', () => this.#streams.delete(streamId));
   }
 
   #obey(order: Order, take: Take): void {

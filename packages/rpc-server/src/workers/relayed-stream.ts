@@ -13,6 +13,8 @@ import type { StoredValues } from './stored-values.ts';
 /** How much a stream writes before it waits for the client. Stored pieces need no memory, and have the larger limit. */
 const UNSENT_BYTES_MAX = { attached: 16 * 1024, all: 1024 * 1024 };
 
+const ignore = (): void => undefined;
+
 export class RelayedConnection implements CallConnection {
   readonly socket: Socket;
   readonly streams = new Set<RelayedStream>();
@@ -51,6 +53,8 @@ export class RelayedConnection implements CallConnection {
 export interface WorkerLink {
   readonly channel: Channel<Order, Notice>;
   readonly stored: StoredValues;
+  /** The open streams, by their numbers. */
+  readonly streams: Map<number, RelayedStream>;
   readonly hasProgram: boolean;
 }
 
@@ -61,7 +65,7 @@ export class RelayedStream extends Duplex implements CallStream {
   readonly #connection: RelayedConnection;
   readonly #channel: Channel<Order, Notice>;
   readonly #stored: StoredValues;
-  readonly #hasProgram: boolean;
+  readonly #link: WorkerLink;
   #task: TaskListener | undefined;
   #wantsTrailers = false;
   #trailers: OutgoingHttpHeaders | undefined;
@@ -70,15 +74,16 @@ export class RelayedStream extends Duplex implements CallStream {
   #owesRead = false;
   #sharesPieces = false;
 
-  constructor(id: number, connection: RelayedConnection, { channel, stored, hasProgram }: WorkerLink) {
+  constructor(id: number, connection: RelayedConnection, link: WorkerLink) {
     super({ autoDestroy: false, highWaterMark: UNSENT_BYTES_MAX.attached });
     this.#id = id;
     this.#connection = connection;
-    this.#channel = channel;
-    this.#stored = stored;
-    this.#hasProgram = hasProgram;
+    this.#channel = link.channel;
+    this.#stored = link.stored;
+    this.#link = link;
+    link.streams.set(id, this);
     connection.streams.add(this);
-    this.on('error', () => undefined); // A write after the end has no effect.
+    this.on('error', ignore); // A write after the end has no effect.
   }
 
   get session(): CallConnection | undefined {
@@ -97,7 +102,7 @@ export class RelayedStream extends Duplex implements CallStream {
   }
 
   delegate({ name, plan }: Task, ending: Ending, listener: TaskListener): boolean {
-    if (!this.#hasProgram) return false;
+    if (!this.#link.hasProgram) return false;
     if (this.destroyed) return true;
     const numberOf = (value: object): number => this.#stored.numberOfShared(value);
     const shared = Object.entries(plan.shared).map(([key, values]) => [key, values.map(numberOf)] as const);
@@ -162,6 +167,7 @@ export class RelayedStream extends Duplex implements CallStream {
 
   override _destroy(error: Error | null, done: (error: Error | null) => void): void {
     this.#connection.streams.delete(this);
+    this.#link.streams.delete(this.#id);
     done(error);
   }
 }

@@ -38,13 +38,13 @@ export class ServedStream {
       unreadBytes = 0;
       stream.pause();
     });
-    stream.once('end', () => {
+    stream.on('end', () => {
       // A client that has reset the stream gets no response.
       if (!stream.closed) channel.send({ type: 'ended', stream: id });
     });
     // A stream with unread data closes only after it is read.
-    stream.once('aborted', () => stream.removeAllListeners('data').resume());
-    stream.once('close', () => channel.sendLater({ type: 'closed', stream: id }));
+    stream.on('aborted', () => stream.removeAllListeners('data').resume());
+    stream.on('close', () => channel.sendLater({ type: 'closed', stream: id }));
   }
 
   /** `pieces`: those that a `write` names. */

@@ -3,7 +3,7 @@ import { fork, type ChildProcess } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { Duplex } from 'node:stream';
 import type { FrontListener, FrontSettings } from '../connections/front.ts';
-import { peerOf } from '../connections/tls-peer.ts';
+import { RelayedPeer } from '../connections/tls-peer.ts';
 import { Channel, type Take } from './channel.ts';
 import { CHANNEL_FD, type ConnectionNotice, type Control, type Notice, type Order } from './messages.ts';
 import { RelayedConnection, RelayedStream, type WorkerLink } from './relayed-stream.ts';
@@ -14,8 +14,6 @@ const WATCH = { intervalMs: 5_000, checksMax: 6 };
 /** Node passes one socket at a time, and holds back the next one until the worker has confirmed it. */
 const PASSING_MAX = 2;
 const STDERR_LENGTH_MAX = 1_000;
-/** A handshake allocates thousands of small blocks. By default, glibc keeps only seven of each size ready. */
-const MALLOC = 'glibc.malloc.tcache_count=4096';
 
 export interface WorkerListener extends FrontListener {
   /** The worker can take another connection. */
@@ -31,7 +29,6 @@ export class Worker {
   readonly #listener: WorkerListener;
   readonly #child: ChildProcess;
   readonly #link: WorkerLink;
-  readonly #streams = new Map<number, RelayedStream>();
   #silentChecks = 0;
   #lastConnection = 0;
   #passing = 0;
@@ -45,14 +42,14 @@ export class Worker {
     const conditions = isSource ? ['--conditions=@pact-journal/source'] : [];
     const child = fork(main, program === undefined ? [] : [program], {
       execArgv: ['--max-semi-space-size=16', '--v8-pool-size=1', ...conditions],
-      env: { GLIBC_TUNABLES: MALLOC, ...process.env },
       stdio: ['ignore', 'ignore', 'pipe', 'ipc', 'pipe'],
     });
     this.#child = child.on('error', () => undefined); // `close` follows.
     const pipe = (child.stdio as ChildProcess['stdio'] | undefined)?.[CHANNEL_FD];
     if (!(pipe instanceof Duplex)) throw new Error('no file descriptors are left');
     const channel = new Channel<Order, Notice>(pipe, (notice, take) => this.#receive(notice, take));
-    this.#link = { channel, stored: new StoredValues(channel), hasProgram: program !== undefined };
+    const stored = new StoredValues(channel);
+    this.#link = { channel, stored, streams: new Map(), hasProgram: program !== undefined };
     let stderr = '';
     child.stderr?.on('data', (data) => (stderr = `${stderr}${String(data)}`.slice(-STDERR_LENGTH_MAX)));
     const watchdog = setInterval(() => {
@@ -84,7 +81,7 @@ export class Worker {
     const id = (this.#lastConnection += 1);
     const connection = new RelayedConnection(id, socket, this.#link.channel);
     this.connections.set(id, connection);
-    socket.once('close', () => {
+    socket.on('close', () => {
       for (const stream of connection.streams) stream.destroy();
       if (this.connections.delete(id)) this.tell({ type: 'drop', connection: id });
     });
@@ -110,7 +107,7 @@ export class Worker {
       const connection = this.connections.get(notice.connection);
       if (connection?.destroyed === false) this.#ofConnection(connection, notice);
     } else {
-      const stream = this.#streams.get(notice.stream);
+      const stream = this.#link.streams.get(notice.stream);
       if (stream !== undefined) stream.receive(notice, take);
       else if (notice.type === 'data') take();
     }
@@ -122,15 +119,13 @@ export class Worker {
       case 'greeted':
         connection.isHttp1 = notice.isHttp1;
         connection.binding = notice.binding;
-        connection.peer = notice.peer && peerOf(notice.peer);
+        connection.peer = notice.peer && new RelayedPeer(notice.peer);
         return;
-      case 'call': {
-        const id = notice.stream;
-        const stream = new RelayedStream(id, connection, this.#link);
-        this.#streams.set(id, stream);
-        stream.once('close', () => this.#streams.delete(id));
-        return this.#listener.onCall(stream, notice.headers);
-      }
+      case 'call':
+        return this.#listener.onCall(
+          new RelayedStream(notice.stream, connection, this.#link),
+          notice.headers,
+        );
       case 'pong':
         return connection.pong(notice.failed);
       case 'flood':

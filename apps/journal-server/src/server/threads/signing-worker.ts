@@ -13,6 +13,9 @@ interface SigningJob extends Omit<NodeSubject, 'publicKey'> {
   readonly publicKey: string;
 }
 
+// Node creates several errors while it reads a key. One frame still locates a bug.
+Error.stackTraceLimit = 1;
+
 let issuer: NodeIssuer | undefined;
 
 const signing = {
