@@ -1,4 +1,5 @@
 import type { Duplex } from 'node:stream';
+import { endsWithin } from '@pact-journal/utilities';
 
 /** A batch begins with the size of its JSON and the size of its attachments. */
 const PREFIX_BYTES = 8;
@@ -24,9 +25,13 @@ export class Channel<Sent, Received> {
   #received: Buffer[] = [];
   #receivedBytes = 0;
   #neededBytes = PREFIX_BYTES;
+  readonly #sliceMs: number;
+  /** True while received messages wait for a later turn. */
+  #isBehind = false;
 
-  /** `onMessage` must take all attachments of its message. */
-  constructor(socket: Duplex, onMessage: (message: Received, take: Take) => void) {
+  /** `onMessage` must take all attachments of its message. After `sliceMs`, further messages wait for the next turn. */
+  constructor(socket: Duplex, onMessage: (message: Received, take: Take) => void, sliceMs = Infinity) {
+    this.#sliceMs = sliceMs;
     this.#socket = socket;
     this.#onMessage = onMessage;
     socket.on('data', (data: Buffer) => this.#receive(data));
@@ -40,13 +45,18 @@ export class Channel<Sent, Received> {
     this.#isDue = true;
     setImmediate(() => {
       this.#isDue = false;
-      this.#flush();
+      if (this.#isBehind) this.#flushLater();
+      else this.#flush();
     });
   }
 
   /** Sends a message with the next batch, or after a few milliseconds. */
   sendLater(message: Sent): void {
     this.#messages.push(message);
+    this.#flushLater();
+  }
+
+  #flushLater(): void {
     this.#later ??= setTimeout(() => this.#flush(), LATER_MS);
   }
 
@@ -74,24 +84,39 @@ export class Channel<Sent, Received> {
   #receive(data: Buffer): void {
     this.#received.push(data);
     this.#receivedBytes += data.length;
-    if (this.#receivedBytes < this.#neededBytes) return;
-    let rest = this.#received.length === 1 ? data : Buffer.concat(this.#received);
-    for (;;) {
-      const hasPrefix = rest.length >= PREFIX_BYTES;
-      this.#neededBytes = PREFIX_BYTES + (hasPrefix ? rest.readUInt32BE(0) + rest.readUInt32BE(4) : 0);
-      if (rest.length < this.#neededBytes) break;
-      this.#deliver(rest);
-      rest = rest.subarray(this.#neededBytes);
-    }
-    this.#received = rest.length === 0 ? [] : [rest];
-    this.#receivedBytes = rest.length;
+    // When a child process ends, Node resumes its pipes.
+    if (!this.#isBehind) this.#continue(this.#deliverAll());
   }
 
-  #deliver(batch: Buffer): void {
+  #continue(steps: Generator<void>): void {
+    this.#isBehind = !endsWithin(steps, this.#sliceMs);
+    if (!this.#isBehind) return void this.#socket.resume();
+    this.#socket.pause();
+    setImmediate(() => this.#continue(steps));
+  }
+
+  *#deliverAll(): Generator<void> {
+    while (this.#receivedBytes >= this.#neededBytes) {
+      const [first] = this.#received;
+      const bytes = first?.length === this.#receivedBytes ? first : Buffer.concat(this.#received);
+      const batchBytes = PREFIX_BYTES + bytes.readUInt32BE(0) + bytes.readUInt32BE(4);
+      const isComplete = bytes.length >= batchBytes;
+      const rest = isComplete ? bytes.subarray(batchBytes) : bytes;
+      this.#received = rest.length === 0 ? [] : [rest];
+      this.#receivedBytes = rest.length;
+      this.#neededBytes = isComplete ? PREFIX_BYTES : batchBytes;
+      if (isComplete) yield* this.#deliver(bytes);
+    }
+  }
+
+  *#deliver(batch: Buffer): Generator<void> {
     let at = PREFIX_BYTES + batch.readUInt32BE(0);
     const [messages, sizes] = JSON.parse(batch.toString('utf8', PREFIX_BYTES, at)) as Batch<Received>;
     const unread = sizes.values();
     const take = (): Buffer => batch.subarray(at, (at += unread.next().value ?? 0));
-    for (const message of messages) this.#onMessage(message, take);
+    for (const message of messages) {
+      this.#onMessage(message, take);
+      yield;
+    }
   }
 }

@@ -20,10 +20,11 @@ const RETRY_MS = 10_000;
 const FULL = { patienceMs: 5_000, checkMs: 10 };
 
 /**
- * Workers have a low priority, so other programs can starve them. If they take fewer connections than `takenMin` in this
- * time, and the server is mostly idle, it serves up to `servedMax` itself.
+ * Workers have a low priority, so other programs can starve them. If they take fewer connections and relay fewer calls than this
+ * within `patienceMs`, and the server is mostly idle, it serves up to `servedMax` itself. Workers that are only busy get no help,
+ * because it would delay commits.
  */
-const STARVED = { patienceMs: 1_000, takenMin: 128, busyShareMax: 0.25, servedMax: 256 };
+const STARVED = { patienceMs: 1_000, takenMin: 128, callsMin: 8, busyShareMax: 0.25, servedMax: 256 };
 
 interface Waiting {
   readonly socket: Socket;
@@ -44,6 +45,7 @@ export class WorkerPool implements Elsewhere {
   #watchesProgress = false;
   /** How many connections the workers have taken. */
   #taken = 0;
+  #calls = 0;
   #waveEndMs = 0;
   #retryMs = 0;
   #isClosed = false;
@@ -124,13 +126,14 @@ export class WorkerPool implements Elsewhere {
   #watchProgress(): void {
     if (this.#watchesProgress || this.#room.size === 0) return;
     this.#watchesProgress = true;
-    const [taken, before] = [this.#taken, performance.eventLoopUtilization()];
+    const [taken, calls, before] = [this.#taken, this.#calls, performance.eventLoopUtilization()];
     // A worker starts with the usual priority.
     const hasStarted = [...this.#workers].some(({ isReady }) => isReady);
     setTimeout(() => {
       this.#watchesProgress = false;
       const isIdle = performance.eventLoopUtilization(before).utilization < STARVED.busyShareMax;
-      if (hasStarted && isIdle && this.#taken - taken < STARVED.takenMin) this.#pass(STARVED.servedMax);
+      const isStarved = this.#taken - taken < STARVED.takenMin && this.#calls - calls < STARVED.callsMin;
+      if (hasStarted && isIdle && isStarved) this.#pass(STARVED.servedMax);
       this.#watchProgress();
     }, this.#options.patienceMs ?? STARVED.patienceMs).unref();
   }
@@ -195,6 +198,10 @@ export class WorkerPool implements Elsewhere {
     try {
       const worker: Worker = new Worker(this.#settings, this.#options.program, {
         ...this.#listener,
+        onCall: (stream, headers) => {
+          this.#calls += 1;
+          this.#listener.onCall(stream, headers);
+        },
         onRoom: () => this.#pass(),
         onExit: (reason) => {
           workers.delete(worker);

@@ -13,6 +13,8 @@ import { StoredValues } from './stored-values.ts';
 const WATCH = { intervalMs: 5_000, checksMax: 6 };
 /** Node passes one socket at a time, and holds back the next one until the worker has confirmed it. */
 const PASSING_MAX = 2;
+/** A batch can have the calls of many nodes, and a commit waits for one slice in each of its turns. */
+const SLICE_MS = 0.5;
 const STDERR_LENGTH_MAX = 1_000;
 
 export interface WorkerListener extends FrontListener {
@@ -47,7 +49,7 @@ export class Worker {
     this.#child = child.on('error', () => undefined); // `close` follows.
     const pipe = (child.stdio as ChildProcess['stdio'] | undefined)?.[CHANNEL_FD];
     if (!(pipe instanceof Duplex)) throw new Error('no file descriptors are left');
-    const channel = new Channel<Order, Notice>(pipe, (notice, take) => this.#receive(notice, take));
+    const channel = new Channel<Order, Notice>(pipe, (notice, take) => this.#receive(notice, take), SLICE_MS);
     const stored = new StoredValues(channel);
     this.#link = { channel, stored, streams: new Map(), hasProgram: program !== undefined };
     let stderr = '';
