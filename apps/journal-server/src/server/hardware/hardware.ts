@@ -31,19 +31,26 @@ export interface HardwareOptions extends OtherMembersOptions {
 const REST_MS_MIN = 500;
 const REST_MS_MAX = 10_000;
 const REST_FACTOR = 20;
-/** One line of the file is made per turn of the event loop, and commits wait for it. */
-const NODES_PER_LINE = 200;
+/** For one line of the file, or one message to another member. Commits wait for such a step. */
+const NODES_PER_STEP = 200;
+/** After a power cut, all members send their whole tables at the same time. */
+const STEP_REST_MS = 25;
 const SEND_TIMEOUT_MS = 2_000;
 
 /** Empties a set, one page at a time. If `work` rejects, its nodes stay. */
-async function drain(nodes: Set<string>, work: (page: readonly string[]) => Promise<unknown>): Promise<void> {
-  for (const all = [...nodes]; all.length > 0; await nextTurn()) {
-    const page = all.splice(-NODES_PER_PAGE);
+async function drain(
+  nodes: Set<string>,
+  pageSize: number,
+  work: (page: readonly string[]) => Promise<unknown>,
+): Promise<void> {
+  for (const all = [...nodes]; all.length > 0;) {
+    const page = all.splice(-pageSize);
     for (const nodeId of page) nodes.delete(nodeId);
     await work(page).catch((error: unknown) => {
       for (const nodeId of page) nodes.add(nodeId);
       throw error;
     });
+    if (all.length > 0) await sleep(STEP_REST_MS);
   }
 }
 
@@ -117,7 +124,7 @@ export class Hardware {
       this.#savedRevision = this.table.revision;
       let text = '';
       for (let at = 0; at < this.table.nodes.length; await nextTurn())
-        text += `${this.table.page(this.table.nodes.slice(at, (at += NODES_PER_LINE)))}\n`;
+        text += `${this.table.page(this.table.nodes.slice(at, (at += NODES_PER_STEP)))}\n`;
       await replaceFileDurably(path, text).catch((error: unknown) =>
         log.warn(`cannot write ${path}: ${reasonOf(error)}`),
       );
@@ -136,7 +143,7 @@ export class Hardware {
     const { shareFacts } = journal.HardwareServiceDefinition;
     await Promise.allSettled(
       others.map(({ member, unsent }) =>
-        drain(unsent, (nodes) =>
+        drain(unsent, NODES_PER_STEP, (nodes) =>
           leaderClient.ask(member, shareFacts, { page: this.table.page(nodes) }, SEND_TIMEOUT_MS),
         ),
       ),
@@ -154,7 +161,7 @@ export class Hardware {
       unchecked: new Set(this.table.nodes),
       settled: new Map<string, string>(),
     });
-    await drain(unchecked, async (nodes) => {
+    await drain(unchecked, NODES_PER_PAGE, async (nodes) => {
       const rows = new Map<string, FactRow>();
       for (const nodeId of nodes) {
         const row = this.table.get(nodeId);
