@@ -5,7 +5,7 @@ import { createSecureServer } from 'node:http2';
 import { createServer as createHttpsServer } from 'node:https';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { initCerts } from '@pact-journal/journal-auth';
-import { beforeEach, expect, it, onTestFinished } from 'vitest';
+import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Journal } from '../src/journal/journal.ts';
 import type { NodeSettings } from '../src/settings.ts';
 import { hostAt } from '../src/system/host.ts';
@@ -79,6 +79,24 @@ it('reports and waits share the connection of a probe, until the identity change
   expect([await journal.waitForChange(PROGRESS, Infinity), sockets.length]).toEqual(['changed', 1]);
   useIdentity('b');
   expect([await journal.waitForChange(PROGRESS, Infinity), sockets.length]).toEqual(['refused', 2]);
+});
+
+it('checks its connection before a report and after a pause, but not right after an answer', async () => {
+  const uptime = vi.spyOn(process, 'uptime').mockReturnValue(100);
+  onTestFinished(() => uptime.mockRestore());
+  const seen: string[] = [];
+  const server = member()
+    .on('session', (session: Server) => session.on('ping', () => seen.push('PING')))
+    .on('request', ({ url }: { url: string }) => seen.push(url.replace('/boot/self/', '')));
+  const journal = journalAt(await listen(server));
+  statuses = [204, 412, 200, 204, 412];
+  await journal.report('');
+  await journal.waitForChange(PROGRESS, Infinity);
+  await expect(journal.fetchBundle(undefined)).rejects.toThrow('the download is damaged');
+  await journal.report('');
+  uptime.mockReturnValue(102);
+  await journal.waitForChange(PROGRESS, Infinity);
+  expect(seen).toEqual(['report', 'changes', 'bundle', 'PING', 'report', 'PING', 'changes']);
 });
 
 it.each(['h2', 'http/1.1'])(

@@ -115,7 +115,7 @@ it('a diskless node needs two connections, and the load generator sends the same
   const paths = () => connections.map((requests) => requests.map(({ path }) => path));
   const expected = [
     ['/boot/enroll', '/boot/self/bundle'],
-    ['/boot/self/report', 'PING', '/boot/self/changes'],
+    ['/boot/self/report', '/boot/self/changes'],
   ];
 
   for (const command of ['fetch', 'boot']) expect(await image.run(command)).toMatchObject({ code: 0 });

@@ -6,7 +6,7 @@ import { messageOf } from '../messages.ts';
 import type { NodeSettings } from '../settings.ts';
 import { bootId, type Host } from '../system/host.ts';
 import type { WebAnswer, WebRequest } from './connection.ts';
-import { JournalError, MemberList, refusalOf, shuffled } from './members.ts';
+import { JournalError, MemberList, refusalOf, shuffled, type MemberRequest } from './members.ts';
 import { Pauses, sleep } from './patience.ts';
 import type { Reachability } from './probe.ts';
 
@@ -25,6 +25,8 @@ export type WaitResult = 'changed' | 'unchanged' | 'refused';
 /** A member answers 204 if nothing happens for 45 s. */
 const POLL_SECONDS = 55;
 const LONG_WAIT_SECONDS = 5;
+/** An answer shows for so long that its connection works, unless the node changes its network. */
+const FRESH_SECONDS = 1;
 
 export class Journal {
   /** From the last answer to a request for the bundle. Older members do not send it. */
@@ -33,6 +35,8 @@ export class Journal {
   readonly #members: MemberList;
   #caches: readonly string[];
   #identity: OwnCertificate | undefined;
+  /** The last request that is followed by another one, with no change of the node between them. */
+  #last: { readonly kind: 'report' | 'wait'; readonly uptime: number } | undefined;
 
   /** Throws ExitError if the settings lack the members or their authority. */
   constructor(host: Host, settings: NodeSettings) {
@@ -51,7 +55,7 @@ export class Journal {
   async fetchBundle(stored: Download | undefined): Promise<Download> {
     const { download } = await import('./download.ts');
     const ask = async (request: WebRequest): Promise<WebAnswer> => {
-      const answer = await this.#request(request);
+      const answer = await this.#request({ ...request, followsAnswer: this.#follows('wait') });
       const uptime = Number(answer.headers['pact-uptime']);
       this.memberUptimeSeconds = Number.isFinite(uptime) ? uptime : undefined;
       return answer;
@@ -63,6 +67,7 @@ export class Journal {
     await this.#request({ path: '/boot/self/report', body: text, headers: { 'pact-facts': facts } }).catch(
       throwJournalError,
     );
+    this.#last = { kind: 'report', uptime: process.uptime() };
   }
 
   async record(batch: string): Promise<void> {
@@ -117,10 +122,13 @@ export class Journal {
       'pact-boot': bootId(this.#host) ?? '0',
     };
     const request = { path: '/boot/self/changes', headers, silentSeconds: POLL_SECONDS, signal };
-    for (let followsAnswer = false; ; followsAnswer = true) {
+    for (let followsAnswer = this.#follows('report'); ; followsAnswer = true) {
       const began = process.uptime();
       const answer = await this.#members.send(url, { ...request, followsAnswer, pair: identity.current() });
-      if (answer.status === 412) return 'changed';
+      if (answer.status === 412) {
+        this.#last = { kind: 'wait', uptime: process.uptime() };
+        return 'changed';
+      }
       if (answer.status === 401) return 'refused';
       if (answer.status !== 204) throw refusalOf(url, answer);
       // A proxy that answers at once must not cause a busy loop.
@@ -128,7 +136,13 @@ export class Journal {
     }
   }
 
-  async #request(request: WebRequest): Promise<WebAnswer> {
+  #follows(kind: 'report' | 'wait'): boolean {
+    const last = this.#last;
+    this.#last = undefined;
+    return last?.kind === kind && process.uptime() - last.uptime < FRESH_SECONDS;
+  }
+
+  async #request(request: MemberRequest): Promise<WebAnswer> {
     const identity = await this.#loadIdentity();
     const pair = await identity.ensure();
     try {

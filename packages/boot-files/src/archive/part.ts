@@ -19,7 +19,8 @@ const DEFLATE_AT_ONCE_BYTES_MAX = 32 * 1024;
 const DEFLATE = { finishFlush: constants.Z_SYNC_FLUSH };
 /** For the small part of a node, setting up zlib costs more than compressing. */
 const DEFLATE_SMALL = { ...DEFLATE, level: 1, memLevel: 4, windowBits: 13, chunkSize: 4000 };
-const DEFLATE_DENSE = { ...DEFLATE_SMALL, level: 6, memLevel: 6 };
+/** With little memory, zlib makes short blocks. So compressed patches and text get different codes. */
+const DEFLATE_DENSE = { ...DEFLATE_SMALL, level: 9, memLevel: 3 };
 
 const deflate = promisify(deflateRaw);
 

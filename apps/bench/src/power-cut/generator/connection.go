@@ -106,11 +106,6 @@ func dial(deadline context.Context, from net.IP, address string, isPrivileged bo
 	}
 }
 
-// ping writes a PING frame, for which net/http has no function. Call it only between requests. If it fails, so does the next one.
-func (c *connection) ping() {
-	c.secure.Write([]byte{0, 0, 8, 6, 0, 0, 0, 0, 0, 1, 2, 3, 4, 5, 6, 7, 8})
-}
-
 // close returns the bytes that the server has sent above TCP.
 func (c *connection) close() int64 {
 	c.transport.CloseIdleConnections()

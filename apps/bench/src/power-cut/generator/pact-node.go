@@ -77,7 +77,6 @@ func (b *boot) runPactNode(bundleHeaders http.Header) error {
 	go func() {
 		deadline, cancel := context.WithTimeout(context.Background(), firstWait)
 		defer cancel()
-		b.open.ping()
 		received, err := b.open.send(deadline, waitRequest(header))
 		if err == nil {
 			err = received.expect(204)
