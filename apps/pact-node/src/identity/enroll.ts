@@ -106,7 +106,9 @@ async function withBorrowed(network: string, link: string, send: Send): Promise<
   const options = [network, 'dev', link, ...BORROWED, ...(network.includes(':') ? ['nodad'] : [])];
   await mustRun('ip', ['address', 'add', ...options]);
   let extension: Promise<unknown> | undefined;
-  const timer = setInterval(() => (extension = ip('address', 'change', ...options)), EXTEND_MS).unref();
+  const timer = setInterval(() => {
+    extension = ip('address', 'change', ...options);
+  }, EXTEND_MS).unref();
   const giveBack = async (): Promise<void> => {
     clearInterval(timer);
     await extension;

@@ -26,7 +26,7 @@ export interface FrontSettings {
   readonly servesHttp1: boolean;
   /** Only HTTP/1.1 without TLS, and one request per connection. */
   readonly isPlain?: boolean;
-  /** Compresses the headers of a response without those of earlier ones. That saves memory for each connection. */
+  /** Compresses the headers of each response separately. That saves memory for each connection. */
   readonly forgetsHeaders?: boolean;
   readonly timings: KeepAliveTimings;
   readonly maxStreams: number;
