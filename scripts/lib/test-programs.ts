@@ -15,7 +15,6 @@ export const PACKAGES = {
   findmnt: 'util-linux',
   go: 'golang-go',
   haproxy: 'haproxy',
-  ip: 'iproute2',
   nginx: 'nginx-light',
   wget: 'wget',
   nmcli: 'network-manager',

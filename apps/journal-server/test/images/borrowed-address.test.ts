@@ -3,11 +3,9 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
-import { needs } from '../support/programs.ts';
 import { PACT_NODE, run } from '../node/image.ts';
 
-it('a node fetches on the connection from its borrowed address, and then returns the address', async (context) => {
-  needs(context, 'ip', 'unshare');
+it('a node fetches on the connection from its borrowed address, and then returns the address', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'pact-borrow-'));
   onTestFinished(() => rmSync(folder, { recursive: true }));
   const namespaces = ['--net', '--mount-proc', '--pid', '--kill-child'];
