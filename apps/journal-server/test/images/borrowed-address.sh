@@ -6,6 +6,7 @@ folder=$1 pact_node=$3
 journal=("$2" "$(dirname "$0")/../../bin/pact-journal.js")
 pact() { "${journal[@]}" --endpoint "unix:$folder/data/local/socket" "$@" >&2; }
 accepted() { grep '^Tcp: [0-9]' /proc/net/snmp | cut -d ' ' -f 7; }
+addresses() { ip -n node -4 -brief address show dev eth0 | grep -o '10\..*[0-9]'; }
 
 mount -t tmpfs tmpfs /run
 mkdir "$folder/etc"
@@ -39,4 +40,16 @@ mount --bind "$folder/etc" /etc
 before=$(accepted)
 ip netns exec node sh "$pact_node" fetch 2>&1
 echo "connections: $(($(accepted) - before))"
-echo "addresses: $(ip -n node -4 -brief address show dev eth0 | grep -o '10\..*[0-9]')"
+echo "addresses: $(addresses)"
+
+# Plays a network manager that configures the declared address while the node has borrowed it.
+mkdir "$folder/bin"
+cat >"$folder/bin/ip" <<END
+#!/bin/sh
+$(command -v ip) "\$@" || exit
+[ "\$1 \$2" != 'address add' ] || $(command -v ip) address replace 10.99.9.5/24 dev eth0
+END
+chmod +x "$folder/bin/ip"
+rm /etc/pact/node.pem
+PATH=$folder/bin:$PATH ip netns exec node sh "$pact_node" fetch 2>&1
+echo "with a network manager: $(addresses)"

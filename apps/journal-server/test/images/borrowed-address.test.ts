@@ -21,4 +21,5 @@ it('a node fetches on the connection from its borrowed address, and then returns
   expect(code, output).toBe(0);
   expect(output).toContain('enrolled as n1');
   expect(output).toContain('connections: 2\naddresses: 10.99.9.200/24\n');
+  expect(output).toContain('with a network manager: 10.99.9.200/24 10.99.9.5/24\n');
 }, 240_000);

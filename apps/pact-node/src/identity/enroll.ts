@@ -17,7 +17,8 @@ export interface Enrolled {
 type Send = (fromAddress?: string) => Promise<Enrolled>;
 
 /** A borrowed address also ends if this program is killed. */
-const BORROWED = ['valid_lft', '60', 'preferred_lft', '60'];
+const BORROWED_SECONDS = 60;
+const BORROWED = ['valid_lft', String(BORROWED_SECONDS), 'preferred_lft', String(BORROWED_SECONDS)];
 const EXTEND_MS = 20_000;
 const PROBE_LINK = 'pact-probe';
 
@@ -105,14 +106,19 @@ async function isTaken(address: string, link: string): Promise<boolean> {
 async function withBorrowed(network: string, link: string, send: Send): Promise<Enrolled> {
   const options = [network, 'dev', link, ...BORROWED, ...(network.includes(':') ? ['nodad'] : [])];
   await mustRun('ip', ['address', 'add', ...options]);
+  // A network manager can configure the same address in the meantime.
+  const ifBorrowed = async (...command: readonly string[]): Promise<void> => {
+    const { stdout } = await ip('-o', 'address', 'show', 'dev', link, 'to', network.replace(/\/.*/u, ''));
+    if (Number(/valid_lft (\d+)/u.exec(stdout)?.[1]) <= BORROWED_SECONDS) await ip('address', ...command);
+  };
   let extension: Promise<unknown> | undefined;
   const timer = setInterval(() => {
-    extension = ip('address', 'change', ...options);
+    extension = ifBorrowed('change', ...options);
   }, EXTEND_MS).unref();
   const giveBack = async (): Promise<void> => {
     clearInterval(timer);
     await extension;
-    await ip('address', 'del', network, 'dev', link);
+    await ifBorrowed('del', network, 'dev', link);
     // The next request then corrects the neighbors, which have learned the MAC address of the probe.
     await ip('neighbour', 'flush', 'dev', link);
   };

@@ -16,12 +16,9 @@ import type {
 import { FileComparer } from './files.ts';
 import { Findings, type Cohort } from './findings.ts';
 import { compareKey, nameOf, sameValue, withRelated, type KeyDifference, type Places } from './keys.ts';
-import type { RenderingOptions } from './rendering.ts';
 import type { Side } from './side.ts';
 
 type Keys = Map<string, NamedKey>;
-
-const NEXT_NODES = 100;
 
 /** What a change names. */
 export interface Touched {
@@ -99,7 +96,6 @@ export class SideComparison {
   readonly #before: Side;
   readonly #after: Side;
   readonly #touched: Touched;
-  readonly #isLate: () => boolean;
   readonly #files: FileComparer;
   readonly #classes = new Map<string, NodeClass>();
   readonly #changed = new Map<MomentLayer, readonly NamedKey[]>();
@@ -108,17 +104,16 @@ export class SideComparison {
   /** True if templates can have another output, although they are unchanged. */
   #hasNewInputs: boolean;
 
-  constructor(before: Side, after: Side, touched: Touched, rendering: RenderingOptions) {
-    this.#isLate = rendering.isLate;
+  constructor(before: Side, after: Side, touched: Touched) {
     this.#before = before;
     this.#after = after;
     this.#touched = touched;
-    this.#files = new FileComparer(touched.nodes, rendering);
+    this.#files = new FileComparer(touched.nodes);
     this.#hasNewInputs = touched.rearranges;
   }
 
   /** Compares all nodes and scopes that the change can affect. Nodes after `isLate` are only listed. `only`: compares just these nodes. */
-  *ofChange(only?: readonly ComputeNodeId[]): Steps {
+  *ofChange(isLate: () => boolean, only?: readonly ComputeNodeId[]): Steps {
     const { mayChangeInputs, nodes, scopes } = this.#touched;
     const [before, after] = [this.#before.version, this.#after.version];
     for (const scope of scopes) this.#hasNewInputs ||= (yield* this.#changedIn(scope)).some(isTemplateInput);
@@ -129,18 +124,24 @@ export class SideComparison {
         (mayChangeInputs && changesInputs(before.layer({ Node }), after.layer({ Node })));
       yield;
     }
-    const reached = new Set<ComputeNodeId>();
+    const visit = (id: ComputeNodeId): Steps | readonly [] => {
+      if (!this.#before.isReadable(id) || !this.#after.isReadable(id)) return [];
+      if (!isLate()) return this.#ofNode(id);
+      this.findings.skip(id);
+      return [];
+    };
+    const named = new Set<ComputeNodeId>();
     for (const id of only ?? nodes) {
-      reached.add(id);
+      const { size } = named;
+      if (named.add(id).size > size) yield* visit(id);
       yield;
     }
-    if (only === undefined && (this.#hasNewInputs || scopes.length > 0))
+    if (only !== undefined) return;
+    if (this.#hasNewInputs || scopes.length > 0)
       for (const id of after.knownNodes()) {
-        if (after.hasNode(id) || before.hasNode(id)) reached.add(id);
+        if (!named.has(id) && (after.hasNode(id) || before.hasNode(id))) yield* visit(id);
         yield;
       }
-    yield* this.#ofNodes([...reached]);
-    if (only !== undefined) return;
     for (const scope of scopes) {
       const places = this.#placesOf(scope);
       for (const key of yield* this.#changedIn(scope)) {
@@ -170,19 +171,6 @@ export class SideComparison {
       ...(scope !== 'Global' && 'Node' in scope ? { node: scope.Node } : {}),
     });
     return [placeOf(this.#before, left), placeOf(this.#after, right)];
-  }
-
-  *#ofNodes(nodes: readonly ComputeNodeId[]): Steps {
-    let next = 0;
-    this.#files.nextNodes = () => nodes.slice(next, next + NEXT_NODES);
-    for (const id of nodes) {
-      next += 1;
-      if (this.#before.isReadable(id) && this.#after.isReadable(id)) {
-        if (this.#isLate()) this.findings.skip(id);
-        else yield* this.#ofNode(id);
-      }
-      yield;
-    }
   }
 
   *#ofNode(Node: ComputeNodeId): Steps {

@@ -17,17 +17,18 @@ import {
 import { SideComparison, type Touched } from './compare.ts';
 import { hostsOf, type Findings } from './findings.ts';
 import { notesOf } from './notes.ts';
-import type { RenderingOptions } from './rendering.ts';
 import { Side, type ContentToStore, type Rights } from './side.ts';
 
 /** Of moves, and of groups. */
 const LISTED_MAX = 100;
 
-export interface Reader extends RenderingOptions {
+export interface Reader {
   readonly state: JournalState;
   readonly rights: Rights;
   /** Returns false if the change restores values that the caller cannot read. */
   readonly readsRestored: (change: Proposed) => Steps<boolean>;
+  /** Returns true when the remaining nodes must only be listed. */
+  readonly isLate: () => boolean;
   /** The proposed change would be a rollout with reboots. */
   readonly reboots?: boolean | undefined;
   /** Gets what a change that is not committed needs from its nodes. */
@@ -121,26 +122,28 @@ function* outcomeOf({ state, rights }: Reader, id: number): Steps<Pick<Effect, '
 }
 
 /** A wave gives the change of a rollout to its nodes, and an undoing step takes it from them. */
-function* stepEffect(reader: Reader, entry: ConfigEntry, id: number): Steps<Effect> {
-  const { state, rights } = reader;
+function* stepEffect({ state, rights, isLate }: Reader, entry: ConfigEntry, id: number): Steps<Effect> {
   const [start, nodes] = [state.entry(id as EntrySeq), nodesIn(entry.scope)];
   if (start === undefined || nodes.length === 0 || entry.rollout?.step === 'reboot') return NO_EFFECT;
   const plain = new Side(state, yield* state.config.versionAfter(entry.sequence), rights);
   const staged = new Side(state, yield* state.config.versionAfter(entry.sequence), rights);
   yield* staged.version.propose(start);
   const [before, after] = entry.entry_type === 'Rollback' ? [staged, plain] : [plain, staged];
-  const comparison = new SideComparison(before, after, touchedBy([start]), reader);
-  yield* comparison.ofChange(nodes);
+  const comparison = new SideComparison(before, after, touchedBy([start]));
+  yield* comparison.ofChange(isLate, nodes);
   return { ...NO_EFFECT, ...(yield* comparison.findings.arrange()), ...restriction(rights) };
 }
 
 /** Describes the differences between two configurations. */
-export function* effectBetween(reader: Reader, left: Point, right: Point): Steps<Effect> {
-  const { state, rights } = reader;
+export function* effectBetween({ state, rights }: Reader, left: Point, right: Point): Steps<Effect> {
   const before = new Side(state, yield* versionAt(state, left), rights);
   const after = new Side(state, yield* versionAt(state, right), rights);
-  const touched = { scopes: [], nodes: [], rearranges: false, mayChangeInputs: false };
-  const comparison = new SideComparison(before, after, touched, reader);
+  const comparison = new SideComparison(before, after, {
+    scopes: [],
+    nodes: [],
+    rearranges: false,
+    mayChangeInputs: false,
+  });
   yield* comparison.ofScopes(left.scope, right.scope);
   const [from, to] = [vclusterOf(left.scope), vclusterOf(right.scope)];
   const policy =
@@ -164,14 +167,18 @@ const vclusterOf = (scope: Scope): string | undefined =>
 const restriction = ({ readsEverything }: Rights): Pick<Effect, 'restricted'> =>
   readsEverything ? {} : { restricted: true };
 
-function* effectOf(reader: Reader, before: Side, after: Side, changes: readonly Described[]): Steps<Effect> {
-  const { rights, onNeeds, reboots } = reader;
+function* effectOf(
+  { rights, isLate, onNeeds, reboots }: Reader,
+  before: Side,
+  after: Side,
+  changes: readonly Described[],
+): Steps<Effect> {
   const touched = touchedBy(changes);
   const scopes = touched.scopes.filter((scope) =>
     rights.readsScope(scope !== 'Global' && 'Group' in scope ? 'Global' : scope),
   );
-  const comparison = new SideComparison(before, after, { ...touched, scopes }, reader);
-  yield* comparison.ofChange();
+  const comparison = new SideComparison(before, after, { ...touched, scopes });
+  yield* comparison.ofChange(isLate);
   const found = yield* comparison.findings.arrange();
   const policy = changes.flatMap(({ policy: { vcluster_id: id } = { vcluster_id: undefined } }) =>
     id !== undefined && rights.readsScope({ VCluster: id })
