@@ -32,12 +32,15 @@ export interface RemoteJob extends RemoteTarget {
 export type RemoteResult = RunResult | { readonly lacks: Inquiry };
 
 const NODES_PER_INQUIRY = 500;
-/** Plans, and the nodes in the waves of a rollout, have their own versions. With a line, a site can collect the values of all nodes. */
-const OTHER_VERSIONS_MAX = { short: 15, withLine: 1 };
+/** Each side of a plan has its own version, and so have the nodes in the waves of a rollout. The last other one always stays. */
+const OTHER_VERSIONS = { countMax: 32, bytesMax: 64 * 1024 * 1024 };
+/** About the memory of an answer, without its text. */
+const ANSWER_BYTES = 100;
 
 /** The answers so far, for one version of the journal. */
 class RemoteSite implements ValueJournal, ValueInventory {
   job: RemoteJob;
+  sizeBytes = 0;
   readonly values: Values = new Values(this, this, new Set());
   readonly #answers = new Map<string, Map<string, string>>();
   readonly #parsers = new Map<string, ReturnType<typeof parserOf>>();
@@ -56,7 +59,10 @@ class RemoteSite implements ValueJournal, ValueInventory {
   render(job: RemoteJob): RemoteResult {
     const { answers = [], line, nodeId } = (this.job = job);
     this.#lacks = undefined;
-    for (const [key, subject, json] of answers) this.#known(key).set(subject, json);
+    for (const [key, subject, json] of answers) {
+      this.#known(key).set(subject, json);
+      if (subject !== nodeId) this.sizeBytes += ANSWER_BYTES + json.length;
+    }
     try {
       const result = this.#run(job);
       // A small buffer would take its whole pool along.
@@ -131,8 +137,10 @@ class RemoteSite implements ValueJournal, ValueInventory {
       const subjects = [subject, ...others.filter((name) => !known.has(name))];
       let last = '';
       // Equal answers share their memory.
-      for (const [at, text] of this.#inquire([topic, details, subjects]).entries())
+      for (const [at, text] of this.#inquire([topic, details, subjects]).entries()) {
+        this.sizeBytes += ANSWER_BYTES + (text === last ? 0 : text.length);
         known.set(subjects[at] ?? '', text === last ? last : (last = text));
+      }
     }
     return (JSON.parse(known.get(subject) ?? '') as unknown) ?? undefined;
   }
@@ -159,8 +167,12 @@ const sites = new Map<number, RemoteSite>();
 export function renderRemotely(job: RemoteJob): RemoteResult {
   const site = sites.get(job.version) ?? new RemoteSite(job);
   sites.delete(job.version);
-  const othersMax = job.line === undefined ? OTHER_VERSIONS_MAX.short : OTHER_VERSIONS_MAX.withLine;
-  for (const version of sites.keys()) if (sites.size > othersMax) sites.delete(version);
+  let sizeBytes = 0;
+  for (const [at, [version, other]] of [...sites].reverse().entries()) {
+    sizeBytes += other.sizeBytes;
+    if (at >= OTHER_VERSIONS.countMax || (at > 0 && sizeBytes > OTHER_VERSIONS.bytesMax))
+      sites.delete(version);
+  }
   sites.set(job.version, site);
   return site.render(job);
 }

@@ -29,8 +29,7 @@ interface Source {
   /** False if the template probably reads no other nodes. This only decides whether they are listed in steps. */
   readonly listsNodes: boolean;
   readonly isSmall: boolean;
-  /** True if its last run was short. Then the next one does not wait for other templates. */
-  isQuick: boolean;
+  lastSteps?: number;
 }
 
 /** The rendering of a template in another thread. */
@@ -52,6 +51,7 @@ interface Job extends RunTarget {
   readonly values: Values;
 }
 
+/** After such a short run, the next one does not wait for other templates. */
 const QUICK_STEPS_MAX = 500;
 /** Filling in the placeholders of a shorter text takes less time than a message to another thread. */
 const SMALL_LENGTH_MAX = 4_096;
@@ -115,6 +115,11 @@ export class Templates {
     return this.#steps.get(value ?? '') ?? 0;
   }
 
+  /** Returns undefined before the first run of a template. */
+  lastStepsOf({ value }: Item): number | undefined {
+    return this.#sources.get(value ?? '')?.lastSteps;
+  }
+
   /** Returns a file as a node gets it. `item`: the item for this path in the node's configuration. */
   file(nodeId: ComputeNodeId, path: string, item: Item): FileResult {
     const job = this.#jobOf(nodeId, path, item);
@@ -147,7 +152,8 @@ export class Templates {
     const job = this.#jobOf(nodeId, path, item);
     if (job === undefined || job.isPlain || this.#known(job) !== undefined) return undefined;
     const steps = this.#prepare(job);
-    return job.source.isQuick && endsWithin(steps) ? undefined : steps;
+    const { lastSteps = Infinity, listsNodes } = job.source;
+    return lastSteps <= QUICK_STEPS_MAX && !listsNodes && endsWithin(steps) ? undefined : steps;
   }
 
   /** Like `preparation`, but for another thread. */
@@ -204,7 +210,6 @@ export class Templates {
     const source = {
       parse: parserOf(read, this.#journal.isDraft === true),
       isSmall: text.length < SMALL_LENGTH_MAX,
-      isQuick: false,
       listsNodes: /(?<![.\w])(?:nodes|groups)\b/u.test(text),
     };
     this.#sources.set(hash, source);
@@ -247,7 +252,7 @@ export class Templates {
   }
 
   #learn({ hash, isPlain, key, nodeId, source, values }: Job, { file, steps, read }: RunResult): FileResult {
-    source.isQuick = steps <= QUICK_STEPS_MAX && !source.listsNodes;
+    source.lastSteps = steps;
     if (!isPlain) this.#steps.set(hash, (this.#steps.get(hash) ?? 0) + steps);
     const questions = read?.map((name): [string, Question] => [
       name,

@@ -16,6 +16,7 @@ import type {
 import { FileComparer } from './files.ts';
 import { Findings, type Cohort } from './findings.ts';
 import { compareKey, nameOf, sameValue, withRelated, type KeyDifference, type Places } from './keys.ts';
+import type { RendererSource } from './rendering.ts';
 import type { Side } from './side.ts';
 
 type Keys = Map<string, NamedKey>;
@@ -104,11 +105,11 @@ export class SideComparison {
   /** True if templates can have another output, although they are unchanged. */
   #hasNewInputs: boolean;
 
-  constructor(before: Side, after: Side, touched: Touched) {
+  constructor(before: Side, after: Side, touched: Touched, renderer: RendererSource | undefined) {
     this.#before = before;
     this.#after = after;
     this.#touched = touched;
-    this.#files = new FileComparer(touched.nodes);
+    this.#files = new FileComparer(touched.nodes, renderer);
     this.#hasNewInputs = touched.rearranges;
   }
 

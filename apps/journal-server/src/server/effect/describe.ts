@@ -17,6 +17,7 @@ import {
 import { SideComparison, type Touched } from './compare.ts';
 import { hostsOf, type Findings } from './findings.ts';
 import { notesOf } from './notes.ts';
+import type { RendererSource } from './rendering.ts';
 import { Side, type ContentToStore, type Rights } from './side.ts';
 
 /** Of moves, and of groups. */
@@ -29,6 +30,7 @@ export interface Reader {
   readonly readsRestored: (change: Proposed) => Steps<boolean>;
   /** Returns true when the remaining nodes must only be listed. */
   readonly isLate: () => boolean;
+  readonly renderer?: RendererSource;
   /** The proposed change would be a rollout with reboots. */
   readonly reboots?: boolean | undefined;
   /** Gets what a change that is not committed needs from its nodes. */
@@ -122,28 +124,32 @@ function* outcomeOf({ state, rights }: Reader, id: number): Steps<Pick<Effect, '
 }
 
 /** A wave gives the change of a rollout to its nodes, and an undoing step takes it from them. */
-function* stepEffect({ state, rights, isLate }: Reader, entry: ConfigEntry, id: number): Steps<Effect> {
+function* stepEffect(
+  { state, rights, isLate, renderer }: Reader,
+  entry: ConfigEntry,
+  id: number,
+): Steps<Effect> {
   const [start, nodes] = [state.entry(id as EntrySeq), nodesIn(entry.scope)];
   if (start === undefined || nodes.length === 0 || entry.rollout?.step === 'reboot') return NO_EFFECT;
   const plain = new Side(state, yield* state.config.versionAfter(entry.sequence), rights);
   const staged = new Side(state, yield* state.config.versionAfter(entry.sequence), rights);
   yield* staged.version.propose(start);
   const [before, after] = entry.entry_type === 'Rollback' ? [staged, plain] : [plain, staged];
-  const comparison = new SideComparison(before, after, touchedBy([start]));
+  const comparison = new SideComparison(before, after, touchedBy([start]), renderer);
   yield* comparison.ofChange(isLate, nodes);
   return { ...NO_EFFECT, ...(yield* comparison.findings.arrange()), ...restriction(rights) };
 }
 
 /** Describes the differences between two configurations. */
-export function* effectBetween({ state, rights }: Reader, left: Point, right: Point): Steps<Effect> {
+export function* effectBetween(
+  { state, rights, renderer }: Reader,
+  left: Point,
+  right: Point,
+): Steps<Effect> {
   const before = new Side(state, yield* versionAt(state, left), rights);
   const after = new Side(state, yield* versionAt(state, right), rights);
-  const comparison = new SideComparison(before, after, {
-    scopes: [],
-    nodes: [],
-    rearranges: false,
-    mayChangeInputs: false,
-  });
+  const touched = { scopes: [], nodes: [], rearranges: false, mayChangeInputs: false };
+  const comparison = new SideComparison(before, after, touched, renderer);
   yield* comparison.ofScopes(left.scope, right.scope);
   const [from, to] = [vclusterOf(left.scope), vclusterOf(right.scope)];
   const policy =
@@ -168,7 +174,7 @@ const restriction = ({ readsEverything }: Rights): Pick<Effect, 'restricted'> =>
   readsEverything ? {} : { restricted: true };
 
 function* effectOf(
-  { rights, isLate, onNeeds, reboots }: Reader,
+  { rights, isLate, onNeeds, reboots, renderer }: Reader,
   before: Side,
   after: Side,
   changes: readonly Described[],
@@ -177,7 +183,7 @@ function* effectOf(
   const scopes = touched.scopes.filter((scope) =>
     rights.readsScope(scope !== 'Global' && 'Group' in scope ? 'Global' : scope),
   );
-  const comparison = new SideComparison(before, after, { ...touched, scopes });
+  const comparison = new SideComparison(before, after, { ...touched, scopes }, renderer);
   yield* comparison.ofChange(isLate);
   const found = yield* comparison.findings.arrange();
   const policy = changes.flatMap(({ policy: { vcluster_id: id } = { vcluster_id: undefined } }) =>

@@ -16,7 +16,7 @@ import {
 import type { ComputeNodeId, ItemEffect, LayeredConfig, NodeAction } from '@pact-journal/journal-state';
 import type { Steps } from '@pact-journal/journal-state';
 import { lineDiff } from './line-diff.ts';
-import { prepareFile, type RenderingOptions } from './rendering.ts';
+import { prepareFile, type RendererSource } from './rendering.ts';
 import type { Side } from './side.ts';
 
 /** A configuration on one side. Without a node, templates are compared as they are written. */
@@ -50,16 +50,14 @@ export function fileItem(config: LayeredConfig, path: string): Item | undefined 
 }
 
 export class FileComparer {
-  /** Returns the nodes that are compared next. */
-  nextNodes = (): readonly ComputeNodeId[] => [];
   /** The nodes that the change names. */
   readonly #named: readonly ComputeNodeId[];
-  readonly #rendering: RenderingOptions;
+  readonly #renderer: RendererSource | undefined;
   /** Many nodes share the contents, and a diff takes long. */
   readonly #diffs = new WeakMap<Uint8Array, WeakMap<Uint8Array, FileChange['details']>>();
 
-  constructor(named: readonly ComputeNodeId[], rendering: RenderingOptions) {
-    this.#rendering = rendering;
+  constructor(named: readonly ComputeNodeId[], renderer: RendererSource | undefined) {
+    this.#renderer = renderer;
     this.#named = named;
   }
 
@@ -110,7 +108,7 @@ export class FileComparer {
     }
     if (node !== undefined && !isOpaque) {
       if (side.canReadOthers(item)) yield* side.listNodes(this.#named);
-      yield* prepareFile(side, { node, path, item, nextNodes: this.nextNodes }, this.#rendering);
+      yield* prepareFile(side, { node, path, item }, this.#renderer);
     }
     const rules: FileRules = {
       read: () => {

@@ -4,37 +4,19 @@ import type { ComputeNodeId, Steps } from '@pact-journal/journal-state';
 import { awaiting } from '../rpc/pages.ts';
 import type { Side } from './side.ts';
 
-export interface RenderingOptions {
-  /** Returns the threads for templates, if there are some. */
-  readonly renderer?: () => RemoteRenderer | undefined;
-  /** Returns true when the remaining nodes must only be listed. */
-  readonly isLate: () => boolean;
-}
+/** Returns the threads for templates, if there are some. */
+export type RendererSource = () => RemoteRenderer | undefined;
 
-export interface WantedFile {
-  readonly node: ComputeNodeId;
-  readonly path: string;
-  readonly item: Item;
-  /** Returns some nodes that will probably need the same file soon. They share one message to the thread. */
-  readonly nextNodes?: () => readonly ComputeNodeId[];
-}
+/** A plan visits one node at a time. For a shorter template, the messages would cost this thread more than the run. */
+const OWN_STEPS_MAX = 2_000;
 
 /** After these steps, `side.templates.file` returns at once. */
 export function* prepareFile(
-  side: Side,
-  { node, path, item, nextNodes }: WantedFile,
-  { renderer, isLate }: RenderingOptions,
+  { templates }: Side,
+  { node, path, item }: { readonly node: ComputeNodeId; readonly path: string; readonly item: Item },
+  renderer: RendererSource | undefined,
 ): Steps {
-  const { templates, journal } = side;
-  const threads = renderer?.();
-  if (threads === undefined) return void (yield* templates.preparation(node, path, item) ?? []);
-  const run = templates.remoteRun(node, path, item);
-  if (run === undefined) return;
-  const own = run.start(threads, () => true);
-  const others = (run.isLight ? (nextNodes?.() ?? []) : []).flatMap((Node) => {
-    const theirs = side.isReadable(Node) ? journal.effectiveItem({ Node }, 'files', path) : undefined;
-    const next = theirs?.value === item.value ? templates.remoteRun(Node, path, theirs) : undefined;
-    return next?.start(threads, () => !isLate()) ?? [];
-  });
-  yield* awaiting(Promise.all([own, Promise.allSettled(others)]));
+  const threads = (templates.lastStepsOf(item) ?? Infinity) > OWN_STEPS_MAX ? renderer?.() : undefined;
+  const run = threads && templates.remoteRun(node, path, item)?.start(threads, () => true);
+  yield* run === undefined ? (templates.preparation(node, path, item) ?? []) : awaiting(run);
 }

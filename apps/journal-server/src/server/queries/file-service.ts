@@ -13,7 +13,7 @@ import { RpcError } from '@pact-journal/rpc-server';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { versionAt } from '../effect/describe.ts';
-import { prepareFile, type RenderingOptions } from '../effect/rendering.ts';
+import { prepareFile } from '../effect/rendering.ts';
 import { Side, type Rights } from '../effect/side.ts';
 import { checkHashCount, uploadMethods } from '../secrets/upload-methods.ts';
 import { notFound, notPossible, requiredId } from '../services/context.ts';
@@ -64,11 +64,6 @@ export function fileService(context: SecretsContext): ServiceMethods<typeof meth
     return hash;
   };
 
-  const rendering: RenderingOptions = {
-    renderer: () => rendererFor(state(), 'questions'),
-    isLate: () => false,
-  };
-
   function* pastFile(
     scope: Scope,
     path: string,
@@ -84,7 +79,7 @@ export function fileService(context: SecretsContext): ServiceMethods<typeof meth
     const hash = readableHash(item, path, caller);
     if (isNode(scope)) {
       if (side.canReadOthers(item)) yield* side.listNodes([]);
-      yield* prepareFile(side, { node: scope.Node, path, item }, rendering);
+      yield* prepareFile(side, { node: scope.Node, path, item }, () => rendererFor(state(), 'questions'));
     }
     const file = isNode(scope)
       ? side.templates.file(scope.Node, path, item)

@@ -22,7 +22,7 @@ function newRenderer(): RemoteRenderer {
 const renderers = { nodes: newRenderer(), questions: newRenderer() };
 
 export function rendererFor(
-  { nodeCount }: JournalState,
+  { nodeCount }: Pick<JournalState, 'nodeCount'>,
   purpose: keyof typeof renderers = 'nodes',
 ): RemoteRenderer | undefined {
   return nodeCount < NODES_MIN && renderedSteps() < OWN_STEPS_MAX ? undefined : renderers[purpose];

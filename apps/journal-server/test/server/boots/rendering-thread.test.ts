@@ -127,7 +127,7 @@ it('a short template gets the value of a commit that comes between, also after m
   expect(await read('n2')).toContain('<n2 west>');
   expect(await read('n3')).toContain('<n3 east>');
   for (const [job] of renderer.mock.calls.slice(-1))
-    for (let version = -20; version < 0; version += 1) await thread({ ...job, version });
+    for (let version = -40; version < 0; version += 1) await thread({ ...job, version });
   expect(await read('n4')).toContain('<n4 east>');
   expect(renderer.mock.calls.filter(([{ line }]) => line !== undefined)).toHaveLength(1);
 });

@@ -1,11 +1,14 @@
 /** Plans render their templates outside of the thread of Raft. */
 import { renderedSteps } from '@pact-journal/boot-files/internal/translation';
 import { aCommit } from '@pact-journal/journal-state/testing';
-import { expect, it, vi } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 import { proposedEffect } from '../../../src/server/effect/describe.ts';
 import { runWithPauses } from '../../../src/server/rpc/pages.ts';
 import { rendererFor } from '../../../src/server/threads/renderer.ts';
 import { hashOf, LIQUID, Site } from './site.ts';
+
+/** The threads that a large site has from the start. */
+const threads = rendererFor({ nodeCount: 1_000 }, 'questions');
 
 function planOf(nodes: number, old: string, draft: string) {
   const site = new Site();
@@ -34,19 +37,35 @@ it('a small site uses threads as soon as its templates have taken as long as the
   expect(withoutThreads / withThreads).toBeCloseTo(3);
 });
 
+const LONG = '{% for n in (1..1100) %}{% assign last = n %}{% endfor %}';
+
 it.each([
   ['{{ nodes | hostlist }}', '{% for n in nodes %}{{ n.name }}\n{% endfor %}'],
-  ['{{ node.name }}', '{{ node.name | replace: "n10", "ten" }}'],
-  ['{{ node.name }}', '{% if node.name == "n500" %}{{ variables.lacking }}{% endif %}{{ node.name }}'],
-  ['{{ node.name }}', '{% if %}'],
-  ['{{ node.name }}', '{{ node.name }}'.repeat(60_000)],
-])('the effect is the same as without threads: %#', async (old, draft) => {
-  const { here, inThreads } = planOf(1_000, old, draft);
+  ['old', `${LONG}{{ node.name | replace: "n10", "ten" }}`],
+  ['old', `${LONG}{% if node.name == "n50" %}{{ variables.lacking }}{% endif %}{{ node.name }}`],
+  ['old', '{% if %}'],
+])('long templates have the same effect as without threads: %#', async (old, draft) => {
+  const { here, inThreads } = planOf(60, old, draft);
   const before = renderedSteps();
-  const effect = await inThreads();
+  const effect = await inThreads({ renderer: () => threads });
   expect(renderedSteps()).toBe(before);
-  expect(effect.node_count).toBeGreaterThan(0);
+  expect(effect.node_count).toBe(60);
   expect(effect).toEqual(here());
+});
+
+it('a short template takes only its first run to a thread', async () => {
+  const { here, inThreads } = planOf(60, '{{ node.name }}', '{{ node.name }} of {{ nodes | size }}');
+  const thread = vi.fn(threads);
+  expect(await inThreads({ renderer: () => thread })).toEqual(here());
+  expect(thread).toHaveBeenCalledTimes(2);
+});
+
+it('plans at the same time each send their list of nodes once', async () => {
+  const plans = [1, 2, 3].map((at) => planOf(20, 'old', `${LONG}{{ node.name }} ${at} {{ nodes | size }}`));
+  const lists = vi.spyOn(MessagePort.prototype, 'postMessage');
+  onTestFinished(() => lists.mockRestore());
+  await Promise.all(plans.map(({ inThreads }) => inThreads({ renderer: () => threads })));
+  expect(lists.mock.calls.filter(([answers]) => String(answers).includes('"n1","n2"'))).toHaveLength(3);
 });
 
 it('a plan fails if its thread does', async () => {
