@@ -67,9 +67,7 @@ export class BootFiles {
 
   /** Like `prepare`, but only for `stamp`. @internal */
   prepareStamp(nodeId: ComputeNodeId): Promise<void> {
-    return this.#preparer.prepare(nodeId, () =>
-      [...this.#configOf(nodeId).unrendered].filter(([, item]) => fileSpecOf(item).syntax === 'liquid'),
-    );
+    return this.#preparer.prepare(nodeId, () => this.#configOf(nodeId).unrenderedForStamp);
   }
 
   /** Returns the present configuration of a node. Throws `notAssigned` if the node has no virtual cluster and is not registered. */

@@ -169,6 +169,12 @@ export class SlicedConfig {
     return this.#class.files === undefined ? this.#narrowFiles() : this.#ownFiles();
   }
 
+  /** A stamp has only the outputs of Liquid. But the first node of a class renders all templates, to find the shared ones. */
+  get unrenderedForStamp(): Iterable<readonly [string, Item]> {
+    if (this.#class.files === undefined) return this.unrendered;
+    return [...this.unrendered].filter(([, item]) => fileSpecOf(item).syntax === 'liquid');
+  }
+
   items(kind: Exclude<DeltaKind, 'files'>): ItemsByKey {
     return changedItems(this.vcluster[kind], this.#delta[kind]);
   }

@@ -50,10 +50,11 @@ export class NodeView {
     return this.#options.journal().entryCount - 1;
   }
 
-  /** Call this before `stamp`. */
+  /** Call this before `stamp` and `confirm`. */
   async prepareStamp(nodeId: string, applied: number): Promise<void> {
     if (applied > this.sequence) await this.#catchUp(applied);
-    await this.#options.files.of(nodeId).prepareStamp(nodeId);
+    const files = this.#options.files.of(nodeId);
+    await (this.#knowsParts(nodeId, applied) ? files.prepareStamp(nodeId) : files.prepare(nodeId));
   }
 
   /** Call this before `publicPart`. */
@@ -156,9 +157,12 @@ export class NodeView {
 
   /** Call this if a node has its present bundle. It then gets patches, also if another member has sent that bundle. */
   confirm(nodeId: string, applied: number): void {
-    const patcher = this.#patcher();
-    if (!patcher.knows(nodeId, Math.min(applied, this.sequence)))
-      patcher.remember(this.#holder(nodeId), this.#options.files.of(nodeId).bundle(nodeId).parts);
+    if (this.#knowsParts(nodeId, applied)) return;
+    this.#patcher().remember(this.#holder(nodeId), this.#options.files.of(nodeId).bundle(nodeId).parts);
+  }
+
+  #knowsParts(nodeId: string, applied: number): boolean {
+    return this.#patcher().knows(nodeId, Math.min(applied, this.sequence));
   }
 
   /** Any old part can have an erased content, so an erasure drops them all. */

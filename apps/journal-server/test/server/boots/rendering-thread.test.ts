@@ -173,11 +173,21 @@ it.each([
   expect(new Set(remote.renderer.mock.calls.map(([{ nodeId }]) => nodeId)).size).toBe(nodes);
 });
 
-it('sends no placeholders to the thread for a stamp, or for a small file', async () => {
-  const [large, small] = [siteWith(`{{node.name}}${FILLER}`, {}), siteWith('<{{node.address}}>', {})];
-  await large.files.prepareStamp('n1');
-  expect(await small.read('n2')).toContain('<10.0.0.2>');
-  expect([...large.renderer.mock.calls, ...small.renderer.mock.calls]).toEqual([]);
+it('sends no placeholders of a small file to the thread', async () => {
+  const { read, renderer } = siteWith('<{{node.address}}>', {});
+  expect(await read('n2')).toContain('<10.0.0.2>');
+  expect(renderer).not.toHaveBeenCalled();
+});
+
+it('the stamps of alike nodes fill in a large file once, and in the thread', async () => {
+  const { files, renderer } = siteWith(`{{node.name}}${FILLER}`, {});
+  const before = renderedSteps();
+  for (const node of ['n1', 'n2', 'n3']) {
+    await files.prepareStamp(node);
+    files.stamp(node);
+  }
+  expect(renderedSteps()).toBe(before);
+  expect(new Set(renderer.mock.calls.map(([{ nodeId }]) => nodeId))).toEqual(new Set(['n1']));
 });
 
 it.each([
