@@ -25,7 +25,7 @@ export type WaitResult = 'changed' | 'unchanged' | 'refused';
 /** A member answers 204 if nothing happens for 45 s. */
 const POLL_SECONDS = 55;
 const LONG_WAIT_SECONDS = 5;
-/** An answer shows for so long that its connection works, unless the node changes its network. */
+/** For this long after an answer, the next request can skip the check of the connection. */
 const FRESH_SECONDS = 1;
 
 export class Journal {
@@ -35,7 +35,7 @@ export class Journal {
   readonly #members: MemberList;
   #caches: readonly string[];
   #identity: OwnCertificate | undefined;
-  /** The last request that is followed by another one, with no change of the node between them. */
+  /** The last answered report or wait. The node does not change its network right after either. */
   #last: { readonly kind: 'report' | 'wait'; readonly uptime: number } | undefined;
 
   /** Throws ExitError if the settings lack the members or their authority. */

@@ -84,7 +84,7 @@ export class Channel<Sent, Received> {
   #receive(data: Buffer): void {
     this.#received.push(data);
     this.#receivedBytes += data.length;
-    // When a child process ends, Node resumes its pipes.
+    // Data can arrive during a pause, because Node resumes the pipes of a child that has ended.
     if (!this.#isBehind) this.#continue(this.#deliverAll());
   }
 

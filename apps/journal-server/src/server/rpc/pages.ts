@@ -124,7 +124,7 @@ export async function runWithPauses<Result>(steps: Generator<void, Result, undef
   }
 }
 
-/** Pauses until the work has ended, and throws if it has failed. Only `runWithPauses` can run this step. */
+/** Pauses until the work has ended. Only `runWithPauses` can run this step, and it rejects if the work does. */
 export function* awaiting(work: Promise<unknown>): Generator<undefined, void, undefined> {
   yield work as never;
 }
