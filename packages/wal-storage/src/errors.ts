@@ -144,6 +144,7 @@ export interface StorageWarning {
     | 'cleanupFailed'
     | 'writesPaused'
     | 'writesResumed'
+    | 'fileDamaged'
     // Deprecated: these problems are reported as `removalFailed` and `cleanupFailed`.
     | 'leftoverRemoved'
     | 'notCollected';

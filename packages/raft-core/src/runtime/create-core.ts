@@ -2,13 +2,14 @@ import type { Random } from '../core/random.ts';
 import { RawNode } from '../core/rawnode.ts';
 import type { ResolvedNodeOptions } from './options.ts';
 import type { Recovered } from './storage/recovery.ts';
-import { StorageView } from './storage/storage-view.ts';
+import { StorageView, type StorageViewHooks } from './storage/storage-view.ts';
 
 /** Creates the core with pre-vote, check-quorum, asynchronous writes and safeguards. */
 export function createCore<Result>(
   options: ResolvedNodeOptions<Result>,
   recovered: Recovered,
   random: Random,
+  hooks: StorageViewHooks,
 ): RawNode {
   return new RawNode({
     id: options.id,
@@ -17,6 +18,7 @@ export function createCore<Result>(
       options.snapshotStore,
       recovered.hardState,
       recovered.confState,
+      hooks,
     ),
     random,
     applied: recovered.applied.index,

@@ -101,6 +101,15 @@ export interface LogStore {
   reset(index: LogIndex, term: Term, hardState: HardState): Promise<void>;
   /** Makes a waiting append fail soon, for example one that waits for disk space. Called when the node stops. */
   interrupt?(): void;
+  /** True from when the store has found a damaged or missing file until `rewrite` has replaced it. @internal */
+  readonly isDamaged?: boolean;
+  /** Reads all files to find damage. It can run during any other call. @internal */
+  scrub?(): Promise<void>;
+  /**
+   * Replaces the files, and can compact up to `snapshotIndex`. Changes nothing if a later entry is lost. Never runs
+   * concurrently with `append`. @internal
+   */
+  rewrite?(snapshotIndex: LogIndex): Promise<void>;
   /** Releases the lock. Idempotent. */
   close(): Promise<void>;
 }
@@ -186,8 +195,15 @@ export interface SnapshotStore {
   load(
     stored: StoredSnapshot,
   ): AsyncIterable<{ readonly key: string; readonly records: AsyncIterable<Uint8Array> }>;
-  /** Returns a part of a chunk or manifest for other members. Rejects for an unknown hash. */
+  /**
+   * Returns a part of a chunk or manifest for other members. Rejects for an unknown hash, and should reject for a damaged
+   * file. A leader whose reads keep failing transfers its leadership.
+   */
   read(sha256: string, offset: number, maxBytes: number): Promise<Uint8Array>;
+  /** True from when the store has found a damaged or missing file until `save` has replaced it. @internal */
+  readonly isDamaged?: boolean;
+  /** Reads the newest snapshot to find damage. @internal */
+  scrub?(): Promise<void>;
   /** Closes the store. Idempotent. */
   close(): Promise<void>;
 }

@@ -47,6 +47,7 @@ import type { Recovered } from './storage/recovery.ts';
 import { toRaftError, nodeFailedDuring, isFatal, toProposalError, storageFailed } from './refusal.ts';
 import { Snapshotter } from './storage/snapshotter.ts';
 import { SnapshotReceiver } from './storage/snapshot-receiver.ts';
+import { StoreRepair } from './storage/store-repair.ts';
 import { Ticker } from './ticker.ts';
 
 /** The running parts of a {@link RaftNode}. */
@@ -62,6 +63,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   readonly transfer = new LeadershipTransfer();
   readonly snapshotter: Snapshotter;
   readonly receiver: SnapshotReceiver;
+  readonly repair: StoreRepair;
   readonly appendWorker: AppendWorker;
   readonly applyWorker: ApplyWorker<Result>;
   readonly appliedSizes: AppliedSizes;
@@ -98,7 +100,11 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     const { clock, logStore, snapshotStore, transport, stateMachine } = options;
     const electionMs = options.electionTicks * options.tickIntervalMs;
     const random = new SeededRandom(mixSeeds(options.randomSeed, options.id, Math.round(clock.now() * 1000)));
-    this.core = createCore(options, recovered, random);
+    this.core = createCore(options, recovered, random, {
+      appliedIndex: () => this.applyWorker.appliedIndex,
+      onUnserved: () => this.leaderTasks.noteUnserved(),
+    });
+    this.repair = new StoreRepair(this);
     this.#slowEntries = new SlowEntries(clock, stateMachine);
     this.events = new RaftEventEmitter(clock);
     this.directory = new MemberDirectory(recovered.confState, recovered.members);
@@ -313,7 +319,10 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
   }
 
   readSnapshot(sha256: string, offset: number, maxBytes: number): Promise<Uint8Array> {
-    return this.options.snapshotStore.read(sha256, offset, maxBytes);
+    return this.options.snapshotStore.read(sha256, offset, maxBytes).catch((error: unknown) => {
+      if (this.outbox.withdrawSnapshots(sha256)) this.leaderTasks.noteUnserved();
+      throw error;
+    });
   }
 
   describeSnapshot(index: LogIndex): StoredSnapshot | undefined {
@@ -381,6 +390,7 @@ export class NodeLoop<Result> implements TransportHandler, NodeParts<Result> {
     this.appendWorker.flushHint();
     if (this.leadership.role === 'leader') this.leaderTasks.tick();
     this.#comparison.tick();
+    this.repair.tick();
   }
 
   #stepAll(): void {

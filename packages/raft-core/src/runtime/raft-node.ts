@@ -213,7 +213,7 @@ export class RaftNode<Result> {
     const unusable = this.#unusable('taking a snapshot');
     if (unusable !== undefined) throw unusable;
     try {
-      return await this.#loop.snapshotter.take();
+      return await this.#loop.repair.takeSnapshot();
     } catch (error) {
       if (isRaftError(error)) throw error;
       const code = isTemporary(error) ? 'storageFull' : 'storageFailed';
@@ -284,7 +284,7 @@ export class RaftNode<Result> {
 
   /** Stops all parts. The order matters, because a part may still call a later one. */
   async #close(error: RaftError): Promise<void> {
-    const { appendWorker, snapshotter, receiver } = this.#loop;
+    const { appendWorker, snapshotter, receiver, repair } = this.#loop;
     const { transport, logStore, snapshotStore, clock, stopTimeoutMs } = this.#options;
     const failed = this.#fatal !== undefined;
     logStore.interrupt?.();
@@ -293,6 +293,7 @@ export class RaftNode<Result> {
       () => transport.stop(),
       () => receiver.stop(),
       () => (failed ? appendWorker.abandon() : appendWorker.drain()),
+      () => (failed ? Promise.resolve() : repair.finish()),
       () => snapshotter.stop(),
       () => logStore.close(),
       () => snapshotStore.close(),

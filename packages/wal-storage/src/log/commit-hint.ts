@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { reasonOf } from '@pact-journal/utilities';
 import { isShortage } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
-import type { FileSystem, OpenFile } from '../fs/file-system.ts';
+import type { AnyOpenFile, FileSystem, OpenFile } from '../fs/file-system.ts';
 import { COMMITTED_FILE } from '../layout.ts';
 import { encodeCommitHint } from '../meta/metadata.ts';
 
@@ -31,6 +31,11 @@ export class CommitHint {
   /** The highest commit index so far. */
   get index(): number {
     return this.#index;
+  }
+
+  /** Returns false if the open file was deleted or replaced, and undefined if none is open. */
+  isInPlace(): boolean | undefined {
+    return (this.#file as AnyOpenFile | undefined)?.isAt?.(this.#path);
   }
 
   /** Sets the index that was read from the file. */

@@ -46,11 +46,12 @@ export class NextFile {
    */
   async take(path?: string): Promise<number> {
     this.#isNeeded = true;
-    const filled = (await this.#filling) ?? 0;
+    const prepared = (await this.#filling) ?? 0;
+    const filled = prepared > 0 ? ((await this.#fileSystem.size(this.#path)) ?? 0) : 0;
     this.#filling = undefined;
     this.#isNeeded = false;
     if (filled > 0 && path !== undefined) await this.#fileSystem.rename(this.#path, path);
-    else if (filled > 0) await this.#fileSystem.remove(this.#path);
+    else if (prepared > 0) await this.#fileSystem.remove(this.#path);
     return filled;
   }
 }

@@ -5,6 +5,7 @@
  * - The commit index is only a hint. It is never synced.
  * - Before entries are deleted, `bounds.json` records it. So a crash cannot bring them back.
  * - If the disk is full, appends wait until there is space. Reads continue.
+ * - If a file is damaged or deleted, appends continue, and `rewrite` replaces the files. Until then, a start fails.
  */
 import { basename, dirname, join } from 'node:path';
 import { StorageError } from '@pact-journal/raft-core';
@@ -19,27 +20,45 @@ import type {
   NodeId,
   Term,
 } from '@pact-journal/raft-core';
-import { TimeSlicer, reasonOf } from '@pact-journal/utilities';
+import { TimeSlicer, reasonOf, systemCode } from '@pact-journal/utilities';
+import { isDamage, reportDamage } from '../damage.ts';
 import { WalStorageError, ioError, isShortage, isWalStorageError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { DirectoryLock, FileSystem } from '../fs/file-system.ts';
-import { DEFAULT_FORMAT, VOTE_FILE, layoutOf, parseWalFileName, walFileName } from '../layout.ts';
+import {
+  DEFAULT_FORMAT,
+  IDENTITY_FILE,
+  VOTE_FILE,
+  layoutOf,
+  parseWalFileName,
+  walFileName,
+} from '../layout.ts';
 import type { Layout } from '../layout.ts';
-import { writeBounds, writeIdentity, writeVote } from '../meta/metadata.ts';
+import {
+  readBounds,
+  readIdentity,
+  readVote,
+  writeBounds,
+  writeIdentity,
+  writeVote,
+} from '../meta/metadata.ts';
 import type { Bounds, MemberIdentity, Vote } from '../meta/metadata.ts';
 import { replaceFile } from '../meta/replace-file.ts';
+import { checkLogFiles } from './check-files.ts';
 import { CommitHint } from './commit-hint.ts';
 import type { PayloadFormat } from './line.ts';
 import { EntryLocations } from './entry-locations.ts';
 import { openLog, prepareDirectory, removeLogFiles } from './open-log.ts';
 import type { NewestSnapshot } from './open-log.ts';
 import { readEntries, readLineChecksum } from './reader.ts';
+import { classifyFiles } from './recover.ts';
 import { WriteRetrier } from './write-retrier.ts';
 import type { Shortage } from './write-retrier.ts';
 import { TailCache } from './tail-cache.ts';
 import { cutFile } from './truncation.ts';
 import type { CutFile } from './truncation.ts';
 import { FILE_SIZE_BYTES, LogWriter } from './writer.ts';
+import type { Written } from './writer.ts';
 
 /** Limits of a synchronous read, which blocks the event loop for at most a few milliseconds. */
 const SYNC_READ_SIZE_BYTES_MAX = 4 * 1024 * 1024;
@@ -79,6 +98,8 @@ export class WalLogStore implements LogStore {
   #lock: DirectoryLock | undefined;
   #state: 'new' | 'open' | 'closed' = 'new';
   #failure: unknown;
+  #isDamaged = false;
+  #isWriting = false;
   #format = DEFAULT_FORMAT;
   #index = new EntryLocations(0, 0);
   #cache: TailCache;
@@ -252,14 +273,25 @@ export class WalLogStore implements LogStore {
 
   /** Appends the first entries. Returns their number. */
   async #appendSome(entries: readonly Entry[]): Promise<number> {
-    const written = await this.#writer.write(entries);
-    if (written.file === written.entries[0]?.index) this.#index.addFile(written.file);
-    this.#index.setLastFileSize(written.end);
-    written.entries.forEach((entry, position) => {
-      this.#index.addEntry(written.offsets[position] ?? 0, entry.term);
-      this.#cache.push(entry);
+    const written = await this.#writer.write(entries).catch(async (error: unknown) => {
+      // Only a deleted file is no failed write.
+      if (!isDamage(error) || systemCode(error.cause) !== 'ENOENT') throw error;
+      await this.#survive(error);
+      await this.#fileSystem.makeDirectory(this.#layout.wal);
+      await this.#fileSystem.syncDirectory(this.#layout.raft);
+      await this.#fileSystem.remove(join(this.#layout.wal, walFileName(this.#index.lastIndex + 1)));
+      await this.#writer.endFile();
+      return await this.#writer.write(entries);
     });
+    this.#locate(written);
+    for (const entry of written.entries) this.#cache.push(entry);
     return written.entries.length;
+  }
+
+  #locate({ file, end, entries, offsets }: Written): void {
+    if (file === entries[0]?.index) this.#index.addFile(file);
+    this.#index.setLastFileSize(end);
+    entries.forEach((entry, position) => this.#index.addEntry(offsets[position] ?? 0, entry.term));
   }
 
   /**
@@ -269,11 +301,16 @@ export class WalLogStore implements LogStore {
   async #truncate(from: number): Promise<void> {
     const { file } = this.#index.locate(from);
     const path = join(this.#layout.wal, walFileName(file));
-    const cut =
-      file < from
-        ? cutFile(this.#fileSystem, path, file, from, this.#options.payload, this.#format > 1)
-        : undefined;
-    const lastChecksum = cut?.lastChecksum ?? this.#checksumOf(from - 1);
+    let cut: CutFile | undefined;
+    /** Undefined if the entries before `from` are damaged. The log then continues in a new file. */
+    let lastChecksum: number | undefined;
+    try {
+      if (file < from)
+        cut = cutFile(this.#fileSystem, path, file, from, this.#options.payload, this.#format > 1);
+      lastChecksum = cut?.lastChecksum ?? this.#checksumOf(from - 1);
+    } catch (error) {
+      await this.#survive(ioError(error, 'reading the log', path));
+    }
     // If the last compacted entry is in the rewritten file, its line may have a new checksum.
     const isKnown = cut === undefined || this.#bounds.compactedIndex < file;
     const compactedChecksum = isKnown ? this.#bounds.compactedChecksum : 0;
@@ -281,7 +318,8 @@ export class WalLogStore implements LogStore {
     this.#cache.truncate(from);
     await this.#removeFiles(this.#index.truncate(from));
     if (cut !== undefined) await this.#retrier.run(() => this.#replaceLastFile(path, cut));
-    await this.#writer.moveTo({ lastFile: this.#index.lastFile, lastChecksum });
+    const lastFile = lastChecksum === undefined ? undefined : this.#index.lastFile;
+    await this.#writer.moveTo({ lastFile, lastChecksum: lastChecksum ?? 0 });
     await this.#setBounds({ ...this.#bounds, truncateFrom: undefined });
   }
 
@@ -381,7 +419,12 @@ export class WalLogStore implements LogStore {
 
   #readSlice(low: number, high: number, sizeBytes: number): Entry[] {
     const end = Math.min(high, this.#cache.firstIndex);
-    return this.#readFromDisk(low, Math.max(end, low + 1), Math.min(sizeBytes, SYNC_READ_SIZE_BYTES_MAX));
+    try {
+      return this.#readFromDisk(low, Math.max(end, low + 1), Math.min(sizeBytes, SYNC_READ_SIZE_BYTES_MAX));
+    } catch (error) {
+      if (isDamage(error)) this.#noteDamage(error);
+      throw error;
+    }
   }
 
   #readFromDisk(low: number, high: number, sizeBytes: number): Entry[] {
@@ -392,16 +435,116 @@ export class WalLogStore implements LogStore {
     return this.#mutate(`compacting ${this.#layout.wal}`, async () => {
       if (index < this.#index.firstIndex) return;
       const term = this.term(index);
+      let compactedChecksum: number;
+      try {
+        compactedChecksum = this.#checksumOf(index);
+      } catch (error) {
+        return await this.#survive(error);
+      }
       await this.#setBounds({
         compactedIndex: index,
         compactedTerm: term,
-        compactedChecksum: readLineChecksum(this.#fileSystem, this.#layout.wal, this.#index, index),
+        compactedChecksum,
         truncateFrom: undefined,
       });
       this.#cache.compact(index);
       const files = this.#index.compact(index);
       this.#removal = this.#removal.then(() => this.#removeCompacted(files));
     });
+  }
+
+  /** @internal */
+  get isDamaged(): boolean {
+    return this.#isDamaged;
+  }
+
+  /** @internal */
+  async scrub(): Promise<void> {
+    if (this.#state !== 'open' || this.#isDamaged) return;
+    const [fileSystem, { raft, wal }] = [this.#fileSystem, this.#layout];
+    try {
+      await checkLogFiles({
+        fileSystem,
+        directory: wal,
+        index: this.#index,
+        isWriting: () => this.#isWriting,
+      });
+      await readVote(fileSystem, raft);
+      await readBounds(fileSystem, raft);
+      const path = join(raft, IDENTITY_FILE);
+      if ((await readIdentity(fileSystem, raft)) === undefined)
+        throw new WalStorageError('metadataMissing', `${path} is missing`, { path });
+    } catch (error) {
+      await this.#survive(error);
+    }
+  }
+
+  /** Keeps the cached entries, and all after the snapshot. A crash leaves the old log, the new one, or a refusal. @internal */
+  rewrite(snapshotIndex: LogIndex): Promise<void> {
+    return this.#mutate(`rewriting ${this.#layout.wal}`, async () => {
+      const [fileSystem, { raft, wal }] = [this.#fileSystem, this.#layout];
+      const { firstIndex, lastIndex } = this.#index;
+      const base = Math.max(firstIndex - 1, Math.min(snapshotIndex, this.#cache.firstIndex - 1, lastIndex));
+      const kept = await this.#readAfter(base);
+      if (kept === undefined) return;
+      if (!(await this.#ownsDirectory())) {
+        const message = `${raft} was emptied or replaced while this member was using it`;
+        throw new WalStorageError('io', message, { path: raft });
+      }
+      await fileSystem.makeDirectory(wal);
+      await this.#retrier.run(() => writeIdentity(fileSystem, raft, this.#options.identity, this.#format));
+      await this.#retrier.run(() => writeVote(fileSystem, raft, this.#vote));
+      const compactedTerm = this.term(base as LogIndex);
+      const replace = (written?: Written): void => {
+        this.#index.reset(base, compactedTerm);
+        this.#cache.compact(base);
+        if (written !== undefined) this.#locate(written);
+      };
+      if (kept.length > 0) await this.#writer.replace(kept, replace);
+      else await this.#writer.moveTo({ lastFile: undefined, lastChecksum: 0 }).then(() => replace());
+      await this.#setBounds({
+        compactedIndex: base,
+        compactedTerm,
+        compactedChecksum: 0,
+        truncateFrom: undefined,
+      });
+      const { files } = classifyFiles(await fileSystem.list(wal));
+      await this.#removeFiles(files.filter((file) => file !== kept[0]?.index));
+      this.#isDamaged = false;
+    });
+  }
+
+  /** Returns undefined if one of the entries is neither cached nor readable. */
+  async #readAfter(index: number): Promise<readonly Entry[] | undefined> {
+    const found: Entry[] = [];
+    const slicer = new TimeSlicer();
+    const end = (this.#index.lastIndex + 1) as LogIndex;
+    try {
+      for (let next = index + 1; next < end; next = index + 1 + found.length) {
+        for (const entry of this.entries(next as LogIndex, end, WARM_READ_SIZE_BYTES)) found.push(entry);
+        await slicer.pause();
+      }
+    } catch (error) {
+      if (isWalStorageError(error)) return undefined;
+      throw error;
+    }
+    return found;
+  }
+
+  /** Records damage. Rethrows other errors, and all errors in a directory that was emptied or replaced as a whole. */
+  async #survive(error: unknown): Promise<void> {
+    if (!isDamage(error) || !(await this.#ownsDirectory())) throw error;
+    this.#noteDamage(error);
+  }
+
+  async #ownsDirectory(): Promise<boolean> {
+    const identity = join(this.#layout.raft, IDENTITY_FILE);
+    return this.#hint.isInPlace() ?? (await this.#fileSystem.size(identity)) !== undefined;
+  }
+
+  #noteDamage(error: WalStorageError): void {
+    if (!this.#isDamaged && this.#state === 'open') reportDamage(this.#options.onWarning, error);
+    this.#isDamaged = true;
   }
 
   /** Lets the next entry begin a new file, so that `purge` can delete the present one. @internal */
@@ -465,12 +608,15 @@ export class WalLogStore implements LogStore {
       const message = `${doing}: an earlier write failed, so this store accepts no more writes. Restart this member`;
       throw new WalStorageError('failed', message, { cause: this.#failure });
     }
+    this.#isWriting = true;
     try {
       await work();
     } catch (error) {
       // A refused call has changed nothing.
       if (!isWalStorageError(error, 'invalidArgument')) this.#failure = error;
       throw error;
+    } finally {
+      this.#isWriting = false;
     }
   }
 }

@@ -6,9 +6,11 @@
  */
 import { join } from 'node:path';
 import type { Entry } from '@pact-journal/raft-core';
+import { TimeSlicer } from '@pact-journal/utilities';
 import { WalStorageError, ioError, isShortage } from '../errors.ts';
 import type { AnyOpenFile, FileSystem, OpenFile } from '../fs/file-system.ts';
 import { walFileName } from '../layout.ts';
+import { replaceFile } from '../meta/replace-file.ts';
 import { encodeAppend } from './line.ts';
 import type { PayloadFormat } from './line.ts';
 import { NextFile } from './next-file.ts';
@@ -115,6 +117,37 @@ export class LogWriter {
     return { entries: some, file: this.#file, offsets: encoded.offsets, end: this.#end };
   }
 
+  /**
+   * Replaces or creates the file that begins with the first entry, and continues after the last one. The entries start
+   * a new chain of checksums. `onReplaced` is called as soon as readers see the new file.
+   */
+  async replace(entries: readonly Entry[], onReplaced: (written: Written) => void): Promise<void> {
+    const { payload, format, attempt } = this.#options;
+    const file = entries[0]?.index ?? 0;
+    const [appends, offsets]: [Uint8Array[], number[]] = [[], []];
+    let [end, lastChecksum] = [0, 0];
+    const slicer = new TimeSlicer();
+    while (offsets.length < entries.length) {
+      const rest = entries.slice(offsets.length);
+      const some = format() > 1 ? takeAppend(rest, Infinity) : rest;
+      const encoded = encodeAppend(some, lastChecksum, payload, end, undefined, format() > 1);
+      appends.push(encoded.bytes);
+      for (const offset of encoded.offsets) offsets.push(offset);
+      end += encoded.bytes.length;
+      lastChecksum = encoded.lastChecksum;
+      await slicer.pause();
+    }
+    const name = walFileName(file);
+    await attempt(() =>
+      replaceFile(this.#fileSystem, this.#directory, name, appends, () =>
+        onReplaced({ entries, file, offsets, end }),
+      ).catch((error: unknown) => {
+        throw ioError(error, 'replacing a log file', join(this.#directory, name));
+      }),
+    );
+    await this.moveTo({ lastFile: { file, sizeBytes: end }, lastChecksum });
+  }
+
   #isFull(nextIndex: number, end: number): boolean {
     if (end > 0 && this.#options.format() === 1) return true;
     return nextIndex - this.#file >= this.#options.entriesPerFile || end >= this.#options.fileSizeBytes;
@@ -146,6 +179,9 @@ export class LogWriter {
 
   /** Can be retried: the next attempt overwrites what a failed one has written. */
   async #writeDurably(bytes: Uint8Array, isLast: boolean): Promise<void> {
+    // Opening would create the file again, without its entries.
+    if (this.#open === undefined && (await this.#fileSystem.size(this.#path)) === undefined)
+      throw removedWhileOpen(this.#path);
     this.#open ??= await this.#openFile('update');
     const file: AnyOpenFile = this.#open;
     const needsFiller = !isLast && this.#end + bytes.length > this.#filledTo;
@@ -191,8 +227,11 @@ export class LogWriter {
 }
 
 function removedWhileOpen(path: string): WalStorageError {
-  const message = `${path} was deleted or replaced while this member was using it. Its entries are lost`;
-  return new WalStorageError('io', message, { path });
+  const message = `${path} was deleted or replaced while this member was using it`;
+  return new WalStorageError('io', message, {
+    path,
+    cause: Object.assign(new Error(message), { code: 'ENOENT' }),
+  });
 }
 
 /** Returns the first entries, as many as one append can have. */

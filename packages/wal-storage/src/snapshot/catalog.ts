@@ -257,17 +257,50 @@ export class SnapshotCatalog {
     else this.#pins.delete(sha256);
   }
 
-  /** Reads part of a manifest or chunk, at most 4 MiB. Fails with `unknownChunk` or a system error. */
+  /**
+   * Reads part of a manifest or chunk, at most 4 MiB. A read from the start verifies the whole file first. Fails with
+   * `unknownChunk`, `corrupt` or a system error.
+   */
   async read(sha256: string, offset: number, maxBytes: number): Promise<Uint8Array> {
     const found = this.#locate(sha256);
     if (found === undefined) throw unknownChunk(this.#layout, sha256);
     const size = Math.max(0, Math.min(maxBytes, SERVED_SIZE_BYTES_MAX, found.sizeBytes - offset));
     const into = Buffer.allocUnsafe(size);
-    const file = await this.#fileSystem.open(found.path, 'read');
+    const isUsable = offset > 0 || (await isIntact(this.#fileSystem, found.path, { ...found, sha256 }));
+    if (isUsable && (await this.#fill(into, found.path, offset))) return into;
+    // A newer snapshot can have replaced this one during the read.
+    throw this.#locate(sha256) === undefined ? unknownChunk(this.#layout, sha256) : damagedFile(found.path);
+  }
+
+  /** Returns false if the file is missing, too short or unreadable. */
+  async #fill(into: Uint8Array, path: string, offset: number): Promise<boolean> {
     try {
-      return into.subarray(0, await file.read(into, offset));
-    } finally {
-      await file.close();
+      const file = await this.#fileSystem.open(path, 'read');
+      return (await file.read(into, offset).finally(() => file.close())) === into.length;
+    } catch (error) {
+      if (['ENOENT', 'EIO'].includes(systemCode(error) ?? '')) return false;
+      throw error;
+    }
+  }
+
+  /** Returns the first damaged or missing file of the newest snapshot, except for the chunks of cold sections. */
+  async findDamage(signal: AbortSignal): Promise<WalStorageError | undefined> {
+    if (this.newest === undefined) return undefined;
+    const { path, stored, sections } = this.newest;
+    if (!(await isIntact(this.#fileSystem, path, stored.manifest))) return damagedFile(path);
+    for (const chunk of chunksOf(sections.filter((section) => !isCold(section)))) {
+      const file = join(this.#layout.chunks, chunkFileName(chunk.sha256));
+      if (!signal.aborted && !(await isIntact(this.#fileSystem, file, chunk))) return damagedFile(file);
+    }
+    return undefined;
+  }
+
+  /** Deletes the older snapshots whose manifests are damaged. */
+  async dropDamaged(): Promise<void> {
+    for (const record of this.#records.slice(1)) {
+      if (await isIntact(this.#fileSystem, record.path, record.stored.manifest)) continue;
+      this.#records = this.#records.filter((other) => other !== record);
+      await this.#removeSnapshots([record]);
     }
   }
 
@@ -354,6 +387,9 @@ export class SnapshotCatalog {
 export function snapshotPath(layout: Layout, term: number, index: number): string {
   return join(layout.snapshots, snapshotFileName(term, index));
 }
+
+const damagedFile = (path: string): WalStorageError =>
+  new WalStorageError('corrupt', `${path} is missing or damaged`, { path });
 
 export function unknownChunk({ snapshots }: Layout, sha256: string): WalStorageError {
   return new WalStorageError(

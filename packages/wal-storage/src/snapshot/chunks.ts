@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { loadZstd } from '@pact-journal/zstd';
-import { TimeSlicer, reasonOf } from '@pact-journal/utilities';
+import { TimeSlicer, reasonOf, systemCode } from '@pact-journal/utilities';
 import type { Decompressor } from '@pact-journal/zstd';
 import { WalStorageError, ioError } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
@@ -89,14 +89,20 @@ export async function hashFile(fileSystem: FileSystem, path: string): Promise<st
   return hash.digest('hex');
 }
 
-/** Returns true if the file exists and has the size and the hash of the chunk. */
+/** Returns true if the file exists, the disk can read it, and it has the size and the hash of the chunk. */
 export async function isIntact(
   fileSystem: FileSystem,
   path: string,
   chunk: { readonly sha256: string; readonly sizeBytes: number },
 ): Promise<boolean> {
-  if ((await fileSystem.size(path)) !== chunk.sizeBytes) return false;
-  return (await hashFile(fileSystem, path)) === chunk.sha256;
+  try {
+    return (
+      (await fileSystem.size(path)) === chunk.sizeBytes && (await hashFile(fileSystem, path)) === chunk.sha256
+    );
+  } catch (error) {
+    if (['ENOENT', 'EIO'].includes(systemCode(error) ?? '')) return false;
+    throw error;
+  }
 }
 
 /** Reads one chunk at a time, and the file of the next one in advance. */

@@ -57,7 +57,6 @@ export async function isColdChunkIntact(fileSystem: FileSystem, chunk: ColdChunk
   try {
     return await isIntact(fileSystem, chunk.path, chunk);
   } catch (error) {
-    if (systemCode(error) === 'EIO') return false;
     throw ioError(error, 'checking a chunk of a snapshot', chunk.path);
   }
 }

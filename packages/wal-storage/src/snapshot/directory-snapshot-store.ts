@@ -14,6 +14,7 @@ import type {
   StoredSnapshot,
 } from '@pact-journal/raft-core';
 import { loadZstd } from '@pact-journal/zstd';
+import { reportDamage } from '../damage.ts';
 import { WalStorageError, ioError, isShortage, isWalStorageError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { FileSystem, OpenFile } from '../fs/file-system.ts';
@@ -24,7 +25,7 @@ import { TEMPORARY_SUFFIX } from '../meta/replace-file.ts';
 import { SnapshotCatalog, chunksOf, recordOf, snapshotPath, unknownChunk } from './catalog.ts';
 import type { SnapshotRecord } from './catalog.ts';
 import { ChunkWriter, hashFile, isIntact } from './chunks.ts';
-import { isCold, isColdChunkIntact } from './cold-chunks.ts';
+import { isCold } from './cold-chunks.ts';
 import { HeldSnapshot } from './held-snapshot.ts';
 import type { ColdSectionWatcher } from './held-snapshot.ts';
 import { headerDocument, parseHeader } from './manifest.ts';
@@ -72,6 +73,7 @@ export class DirectorySnapshotStore implements SnapshotStore {
   readonly #loader: SectionLoader;
   #watcher: ColdSectionWatcher | undefined;
   #loading: Promise<void> | undefined;
+  #isDamaged = false;
   readonly #closing = new AbortController();
   /** Settles when the last `save` or `install` ends. They run one at a time. */
   #queue: Promise<unknown> = Promise.resolve();
@@ -133,7 +135,9 @@ export class DirectorySnapshotStore implements SnapshotStore {
   }
 
   async #save(meta: SnapshotMeta, content: SnapshotContent): Promise<StoredSnapshot> {
-    const previous = await this.#reuse.select(this.#catalog.newest?.sections ?? []);
+    const repairs = this.#isDamaged;
+    await this.#restoreDirectories();
+    const previous = await this.#reuse.select(this.#catalog.newest?.sections ?? [], repairs);
     const path = snapshotPath(this.#layout, meta.term, meta.index);
     const temporary = path + TEMPORARY_SUFFIX;
     const pinned: string[] = [];
@@ -154,6 +158,10 @@ export class DirectorySnapshotStore implements SnapshotStore {
       await this.#fileSystem.rename(temporary, path);
       await this.#fileSystem.syncDirectory(this.#layout.snapshots);
       this.#catalog.add(record);
+      if (repairs) {
+        await this.#catalog.dropDamaged();
+        this.#isDamaged = false;
+      }
       await this.#catalog.collect();
       return record.stored;
     } catch (error) {
@@ -166,6 +174,17 @@ export class DirectorySnapshotStore implements SnapshotStore {
       throw error;
     } finally {
       for (const sha256 of pinned) this.#catalog.unpin(sha256);
+    }
+  }
+
+  /** Creates directories again that were deleted after the start. Fails if the whole data directory was. */
+  async #restoreDirectories(): Promise<void> {
+    const { raft, snapshots, chunks, partial } = this.#layout;
+    for (const path of [snapshots, chunks, partial]) {
+      const parent = path === snapshots ? raft : snapshots;
+      if ((await this.#fileSystem.list(parent)).some(({ name }) => join(parent, name) === path)) continue;
+      await this.#fileSystem.makeDirectory(path);
+      await this.#fileSystem.syncDirectory(parent);
     }
   }
 
@@ -230,6 +249,7 @@ export class DirectorySnapshotStore implements SnapshotStore {
     const { sha256 } = stored.manifest;
     if (this.#catalog.byManifest(sha256) !== undefined || this.#received.has(sha256)) return;
     throwIfAborted(signal);
+    await this.#restoreDirectories();
     const manifestPath = this.#partialManifest(sha256);
     if (!(await isIntact(this.#fileSystem, manifestPath, stored.manifest))) {
       await this.#fileSystem.remove(manifestPath);
@@ -396,18 +416,37 @@ export class DirectorySnapshotStore implements SnapshotStore {
   }
 
   async read(sha256: string, offset: number, maxBytes: number): Promise<Uint8Array> {
-    return this.#run('reading from a snapshot', async () => {
-      // Nothing has verified a cold chunk since the start, and its damage must not reach a backup.
-      const cold = offset === 0 ? this.#catalog.coldChunk(sha256) : undefined;
-      if (cold !== undefined && !(await isColdChunkIntact(this.#fileSystem, cold))) {
-        const error = new WalStorageError('corrupt', `${cold.path} is missing or damaged`, {
-          path: cold.path,
-        });
-        this.#watcher?.onUnreadable(cold, error);
-        throw error;
-      }
-      return this.#catalog.read(sha256, offset, maxBytes);
+    try {
+      return await this.#run('reading from a snapshot', () => this.#catalog.read(sha256, offset, maxBytes));
+    } catch (error) {
+      if (!isWalStorageError(error, 'corrupt')) throw error;
+      // The program cannot write a cold section again, so it needs a copy.
+      const cold = this.#catalog.coldChunk(sha256);
+      if (cold === undefined) this.#noteDamage(error);
+      else this.#watcher?.onUnreadable(cold, error);
+      throw error;
+    }
+  }
+
+  /** @internal */
+  get isDamaged(): boolean {
+    return this.#isDamaged;
+  }
+
+  /** @internal */
+  scrub(): Promise<void> {
+    return this.#exclusively('verifying the newest snapshot', async () => {
+      const damage = await this.#catalog.findDamage(this.#closing.signal);
+      if (damage === undefined) return;
+      // Fails if the whole data directory was deleted. No snapshot repairs that.
+      await this.#fileSystem.list(this.#layout.raft);
+      this.#noteDamage(damage);
     });
+  }
+
+  #noteDamage(error: WalStorageError): void {
+    if (!this.#isDamaged) reportDamage(this.#options.onWarning, error);
+    this.#isDamaged = true;
   }
 
   async close(): Promise<void> {

@@ -37,15 +37,18 @@ export class SectionReuse {
 
   /**
    * Returns the sealed sections by key, except for those with a chunk that is missing or was found damaged. Cold sections
-   * are always returned, because the program could not write them again.
+   * are always returned, because the program could not write them again. `verifiesAll` is for a disk that has lost data.
    */
-  async select(sections: readonly Section[]): Promise<ReadonlyMap<string, SealedSection>> {
+  async select(
+    sections: readonly Section[],
+    verifiesAll: boolean,
+  ): Promise<ReadonlyMap<string, SealedSection>> {
     const usable = new Set((await this.#fileSystem.list(this.#directory)).map(({ name }) => name));
     const chunks = chunksOf(sections.filter((section) => !isCold(section)));
     // The turn goes from new to old chunks, so it ends even if the history grows quickly.
     const end = this.#unverified > 0 ? Math.min(this.#unverified, chunks.length) : chunks.length;
     this.#unverified = Math.max(0, end - VERIFIED_CHUNKS);
-    for (const chunk of chunks.slice(this.#unverified, end)) {
+    for (const chunk of verifiesAll ? chunks : chunks.slice(this.#unverified, end)) {
       const name = chunkFileName(chunk.sha256);
       if (!(await isIntact(this.#fileSystem, join(this.#directory, name), chunk))) usable.delete(name);
     }

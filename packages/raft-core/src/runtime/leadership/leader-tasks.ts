@@ -12,6 +12,7 @@ import {
   type MembershipView,
 } from '../membership/membership-rules.ts';
 import type { ResolvedNodeOptions } from '../options.ts';
+import type { Outbox } from '../peers/outbox.ts';
 import type { PeerActivity } from '../peers/peer-activity.ts';
 import type { AppliedSizes } from '../storage/applied-sizes.ts';
 
@@ -30,6 +31,7 @@ export interface LeaderContext {
   >;
   readonly core: RawNode;
   readonly peers: PeerActivity;
+  readonly outbox: Pick<Outbox, 'describeSnapshot'>;
   readonly directory: MemberDirectory;
   readonly membership: MembershipOperations;
   readonly appendWorker: AppendWorker;
@@ -41,28 +43,49 @@ export interface LeaderContext {
 
 /** How many more bytes of the log are kept while a follower receives a snapshot. */
 const RECEIVING_FACTOR = 10;
+/** How long a follower waits for files that this leader cannot read, before another voter leads. */
+const UNSERVED_MS = 5_000;
+/** Followers retry more often than this, so a longer pause means that they were served. */
+const SERVED_AFTER_MS = 15_000;
 
 /**
  * The periodic work of a leader that is not part of Raft: it ends overdue snapshot transfers, promotes learners that
- * have caught up, and transfers the leadership if the local disk stalls.
+ * have caught up, and transfers the leadership if the local disk stalls or has lost what a follower needs.
  */
 export class LeaderTasks {
   readonly #node: LeaderContext;
+  /** The first and the last of the recent failures to read what a follower needs. */
+  #unserved = { firstMs: -Infinity, lastMs: -Infinity };
+  /** It doubles with each transfer, in case no member has the files. */
+  #patienceMs = UNSERVED_MS;
 
   constructor(node: LeaderContext) {
     this.#node = node;
   }
 
   tick(): void {
-    const { core, peers, options } = this.#node;
+    const { core, peers, options, outbox } = this.#node;
     const { progress } = core.status();
     for (const peer of peers.overdueSnapshots(progress, options.snapshotTimeoutMs))
       core.reportSnapshot(peer, 'failed');
-    // The core keeps waiting if the log was compacted beyond the acknowledged snapshot.
-    for (const [peer, { state, match, pendingSnapshot }] of progress)
-      if (state === 'snapshot' && match >= pendingSnapshot) core.reportSnapshot(peer, 'finished');
+    for (const [peer, { state, match, pendingSnapshot }] of progress) {
+      if (state !== 'snapshot') continue;
+      // The core keeps waiting if the log was compacted beyond the acknowledged snapshot.
+      if (match >= pendingSnapshot) core.reportSnapshot(peer, 'finished');
+      // The follower would keep requesting a snapshot that is gone.
+      else if (outbox.describeSnapshot(pendingSnapshot)?.meta.index !== pendingSnapshot)
+        core.reportSnapshot(peer, 'failed');
+    }
     this.#watchDisk(progress);
+    this.#watchUnserved(progress);
     this.#promoteLearners(progress);
+  }
+
+  /** Records that a peer needs a file that this node cannot read. */
+  noteUnserved(): void {
+    const { firstMs, lastMs } = this.#unserved;
+    const nowMs = this.#node.options.clock.now();
+    this.#unserved = { firstMs: nowMs - lastMs > SERVED_AFTER_MS ? nowMs : firstMs, lastMs: nowMs };
   }
 
   /** Compacts the log up to a snapshot, except for entries that slow followers still need. */
@@ -138,6 +161,22 @@ export class LeaderTasks {
     const transferee = peers.bestSuccessor(directory.confState.voters, progress);
     if (transferee === undefined) return;
     events.emit('diskStalled', { stalledMs, transferee });
+    core.transferLeader(transferee);
+  }
+
+  /** Another leader has its own files. */
+  #watchUnserved(progress: ReadonlyMap<NodeId, ProgressStatus>): void {
+    const { core, peers, directory, options } = this.#node;
+    const { firstMs, lastMs } = this.#unserved;
+    if (!(lastMs - firstMs >= this.#patienceMs)) return;
+    this.#unserved = { firstMs: -Infinity, lastMs: -Infinity };
+    const isCurrent = (id: NodeId): boolean => progress.get(id)?.state === 'replicate';
+    const waits = [...progress.keys()].some(
+      (id) => id !== options.id && !isCurrent(id) && peers.responds(id),
+    );
+    const transferee = peers.bestSuccessor(directory.confState.voters.filter(isCurrent), progress);
+    if (!waits || transferee === undefined) return;
+    this.#patienceMs *= 2;
     core.transferLeader(transferee);
   }
 

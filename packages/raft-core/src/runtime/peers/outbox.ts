@@ -102,6 +102,11 @@ export class Outbox {
     return this.#snapshots.remember();
   }
 
+  /** Stops offering the snapshots with a file that cannot be read. Returns true if the newest one has it. */
+  withdrawSnapshots(sha256: string): boolean {
+    return this.#snapshots.withdraw(sha256);
+  }
+
   /** Returns the snapshot that was offered to a peer at `index`. */
   describeSnapshot(index: LogIndex): StoredSnapshot | undefined {
     return this.#snapshots.find(index);

@@ -22,6 +22,15 @@ export class RecentSnapshots {
     return latest;
   }
 
+  /** Forgets the snapshots with a file that cannot be read. Returns true if the newest one has it. */
+  withdraw(sha256: string): boolean {
+    const has = ({ manifest, chunks }: StoredSnapshot): boolean =>
+      manifest.sha256 === sha256 || chunks.some((chunk) => chunk.sha256 === sha256);
+    this.#sent = this.#sent.filter((stored) => !has(stored));
+    const latest = this.#store.latest();
+    return latest !== undefined && has(latest);
+  }
+
   /** Returns the snapshot at `index`, or the newest one if that is gone. */
   find(index: LogIndex): StoredSnapshot | undefined {
     const latest = this.#store.latest();

@@ -100,6 +100,16 @@ export class Snapshotter {
     }
   }
 
+  /** Saves the state, even if the newest snapshot has its index. `isNeeded` is called just before. */
+  async saveIf(isNeeded: () => boolean): Promise<void> {
+    while (this.#busy !== undefined && isNeeded()) await this.#busy;
+    const [latest, point] = [this.#store.latest()?.meta, this.#hooks.point()];
+    // A newer snapshot is being installed, and the state may already be its own.
+    if (!isNeeded() || this.#stopped || this.#hooks.isReplaying() || (latest?.index ?? 0) > point.index)
+      return;
+    await this.#save(latest?.index === point.index ? latest : point);
+  }
+
   /** Runs `work` while no snapshot is being saved. */
   async exclusive(work: () => Promise<void>): Promise<void> {
     while (this.#busy !== undefined) await this.#busy;
@@ -130,17 +140,17 @@ export class Snapshotter {
     while (this.#busy !== undefined) await this.#busy;
   }
 
-  async #save(): Promise<StoredSnapshot> {
+  async #save(meta: SnapshotMeta = this.#hooks.point()): Promise<StoredSnapshot> {
     this.#reset();
-    const saving = this.#saveNow();
+    const saving = this.#saveNow(meta);
     this.#occupy(saving);
     return await saving;
   }
 
-  async #saveNow(): Promise<StoredSnapshot> {
+  async #saveNow(meta: SnapshotMeta): Promise<StoredSnapshot> {
     const startedAt = this.#clock.now();
     try {
-      const stored = await this.#write(this.#hooks.point());
+      const stored = await this.#write(meta);
       this.#hooks.onSaved(stored, this.#clock.now() - startedAt);
       return stored;
     } catch (error) {

@@ -4,6 +4,12 @@ import type { ConfState, Entry, HardState, LogIndex, Snapshot, Storage, Term } f
 import { describeError, RaftError } from '../errors.ts';
 import type { LogStore, SnapshotStore } from '../interfaces.ts';
 
+export interface StorageViewHooks {
+  appliedIndex(): LogIndex;
+  /** Called when a peer must wait for the repair of the log. */
+  onUnserved(): void;
+}
+
 /**
  * Provides the two stores to the core. Snapshots have no data here, because the receiver fetches the content through
  * its transport. This keeps `MsgSnap` small.
@@ -12,8 +18,16 @@ export class StorageView implements Storage {
   readonly #logStore: LogStore;
   readonly #snapshotStore: SnapshotStore;
   readonly #initial: { readonly hardState: HardState; readonly confState: ConfState };
+  readonly #hooks: StorageViewHooks;
 
-  constructor(logStore: LogStore, snapshotStore: SnapshotStore, hardState: HardState, confState: ConfState) {
+  constructor(
+    logStore: LogStore,
+    snapshotStore: SnapshotStore,
+    hardState: HardState,
+    confState: ConfState,
+    hooks: StorageViewHooks,
+  ) {
+    this.#hooks = hooks;
     this.#logStore = logStore;
     this.#snapshotStore = snapshotStore;
     this.#initial = { hardState, confState };
@@ -36,13 +50,24 @@ export class StorageView implements Storage {
   }
 
   entries(low: LogIndex, high: LogIndex, maxSizeBytes: number): readonly Entry[] {
-    return read(
-      () => this.#logStore.entries(low, high, maxSizeBytes),
-      `reading entries from ${low} to ${high - 1}`,
-    );
+    const doing = `reading entries from ${low} to ${high - 1}`;
+    try {
+      return read(() => this.#logStore.entries(low, high, maxSizeBytes), doing);
+    } catch (error) {
+      // Only a peer needs applied entries, and a snapshot can replace them.
+      if (this.#logStore.isDamaged !== true || low > this.#hooks.appliedIndex()) throw error;
+      throw new StorageError('compacted', `${doing}: the log is damaged`);
+    }
   }
 
   snapshot(): Snapshot {
+    if (this.#logStore.isDamaged === true) {
+      this.#hooks.onUnserved();
+      throw new StorageError(
+        'snapshotTemporarilyUnavailable',
+        'sending a snapshot: the log is being repaired',
+      );
+    }
     const latest = this.#snapshotStore.latest();
     if (latest === undefined) {
       throw new StorageError('snapshotTemporarilyUnavailable', 'sending a snapshot: none was taken yet');
