@@ -1,4 +1,5 @@
 import type { Member, NodeId, RaftNode } from '@pact-journal/raft-core';
+import { describeFailure } from './calls/waiting.ts';
 
 /** An election takes one to two seconds. */
 const LEADERLESS_MAX_MS = 5_000;
@@ -25,6 +26,29 @@ export class OutageReport {
       this.#warn(`all calls have been waiting for ${LEADERLESS_MAX_MS / 1000} seconds: ${this.#explain()}`);
     }, LEADERLESS_MAX_MS).unref();
   }
+}
+
+/**
+ * Reports why a snapshot cannot be copied, once per transfer. Returns a function that describes the present transfer, or
+ * returns undefined if there is none.
+ */
+export function reportTransfers(
+  node: Pick<RaftNode<unknown>, 'id' | 'on' | 'status'>,
+  warn: (message: string) => void,
+): () => string | undefined {
+  let transfer: { readonly index: number; readonly text: string; readonly hasFailed: boolean } | undefined;
+  node.on('snapshotTransfer', ({ from, index, phase, error }) => {
+    const hasFailed = phase === 'failed';
+    const text = hasFailed
+      ? `member ${node.id} is behind, and cannot copy the snapshot of member ${from} yet: ${describeFailure(error)}`
+      : `member ${node.id} is behind, and copies the snapshot of member ${from}`;
+    const { lifecycle, commitIndex } = node.status();
+    if (hasFailed && transfer?.hasFailed !== true && lifecycle === 'running' && commitIndex < index)
+      warn(text);
+    transfer = { index, text, hasFailed };
+  });
+  return () =>
+    transfer !== undefined && node.status().appliedIndex < transfer.index ? transfer.text : undefined;
 }
 
 /** Reports each member whose state differs from this one. */

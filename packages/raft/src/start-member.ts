@@ -3,7 +3,7 @@ import type { LogIndex, LogStore, NodeId, RaftNode } from '@pact-journal/raft-co
 import { ProposalQueue } from './calls/proposal-queue.ts';
 import { SharedReads } from './calls/shared-reads.ts';
 import { GroupMembership } from './group-membership.ts';
-import { OutageReport, reportDifferences, reportMembers } from './group-reports.ts';
+import { OutageReport, reportDifferences, reportMembers, reportTransfers } from './group-reports.ts';
 import { leaveGroup } from './leave-group.ts';
 import { answerCall, askToJoin, askToLeave, forwardProposals } from './member-calls.ts';
 import { explainMissingLeader, Refusals } from './missing-leader.ts';
@@ -78,11 +78,12 @@ export async function startMember<Result>(
     },
     onEvent: (event) => refusals.observe(event),
   });
+  const describeTransfer = reportTransfers(node, warn);
   const explain = (): string => {
     const { leaderId, participation } = node.status();
     return leaderId === 0
       ? explainMissingLeader(participation, refusals)
-      : `the leader is member ${leaderId}`;
+      : (describeTransfer() ?? `the leader is member ${leaderId}`);
   };
   const proposeHere = (batch: readonly Uint8Array[]): Promise<void> =>
     node.proposeInOrder(clients?.admit === undefined ? batch : batch.map(clients.admit));

@@ -145,6 +145,7 @@ export class RunningServer {
       alarms: this.#alarms,
       clock: this.#clock,
       security,
+      onDamage: (message) => this.#history?.guard.noteReplaced(message),
       signal: this.#signal,
     });
     this.#group = group;

@@ -1,7 +1,7 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { RaftError } from '@pact-journal/raft-core';
 import { hasEnded } from './failures.ts';
-import { TIMEOUT_MS, waitFor } from './waiting.ts';
+import { describeFailure, TIMEOUT_MS, waitFor } from './waiting.ts';
 import type { WaitingOptions } from './waiting.ts';
 
 const RETRY_MS = 50;
@@ -35,8 +35,14 @@ export class SharedReads<Index extends number> {
         return await this.#read();
       } catch (error) {
         if (hasEnded(error)) throw error;
-        if (performance.now() >= deadline)
-          throw new RaftError('readTimeout', `reading: no majority answers; ${this.#explain()}`, error);
+        if (performance.now() >= deadline) {
+          // A client gets only the text of its member's error.
+          const isBehind = describeFailure(error).includes('is confirmed but was not applied');
+          const cause = isBehind
+            ? 'a majority answers, but the member has not caught up'
+            : 'no majority answers';
+          throw new RaftError('readTimeout', `reading: ${cause}; ${this.#explain()}`, error);
+        }
         await sleep(RETRY_MS);
       }
     }

@@ -1,5 +1,5 @@
 import { RaftError, toLogIndex } from '@pact-journal/raft-core';
-import type { NodeId, SnapshotContent } from '@pact-journal/raft-core';
+import type { Entry, LogStore, NodeId, SnapshotContent } from '@pact-journal/raft-core';
 import { LEVEL_SECTION } from '../coordination/coordination-machine.ts';
 import { answerCall } from '../member-calls.ts';
 import type { ClientHooks, StartedMember } from '../start-member.ts';
@@ -105,11 +105,8 @@ export class Feed<Result> implements ClientHooks {
       last <= appliedIndex &&
       this.#older.canContinueAfter(last, level) &&
       log.term(last) === after.term;
-    if (!follows) return encodeMessage<FeedAnswer>({ type: 'gap' });
-    const entries =
-      last === appliedIndex
-        ? []
-        : log.entries(toLogIndex(last + 1), toLogIndex(appliedIndex + 1), PAGE_BYTES);
+    const entries = follows ? entriesAfter(log, last, appliedIndex) : undefined;
+    if (entries === undefined) return encodeMessage<FeedAnswer>({ type: 'gap' });
     const { index, term } = entries.at(-1) ?? after;
     const commands = entries
       .filter(({ type, data }) => type === 'normal' && data.length > 0)
@@ -176,6 +173,16 @@ export class Feed<Result> implements ClientHooks {
     this.#transfers.delete(client);
     clearTimeout(transfer?.idle);
     transfer?.records.return?.();
+  }
+}
+
+/** Returns undefined if the entries are damaged. The state replaces them. */
+function entriesAfter(log: LogStore, after: number, upTo: number): readonly Entry[] | undefined {
+  try {
+    return after === upTo ? [] : log.entries(toLogIndex(after + 1), toLogIndex(upTo + 1), PAGE_BYTES);
+  } catch (error) {
+    if (log.isDamaged === true) return undefined;
+    throw error;
   }
 }
 

@@ -65,6 +65,12 @@ export class HistoryGuard {
     this.#repairing ??= this.#repairAll();
   }
 
+  /** Raises the alarm for a file that the node replaces by itself. */
+  noteReplaced(message: string): void {
+    this.#options.repairs.last = { message, atMs: performance.now() };
+    this.#updateAlarm();
+  }
+
   /**
    * Returns what must happen between a stop and a new start if a command has failed because it could not read the history.
    * Returns undefined for other errors. The result rejects with the `ServerError` `damaged` if the member cannot continue.

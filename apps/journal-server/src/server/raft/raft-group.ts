@@ -54,6 +54,8 @@ export interface RaftGroupOptions {
   readonly alarms: Alarms;
   readonly clock: JournalClock;
   readonly security: Pick<Security, 'peerTransport' | 'renewsPeer' | 'memberChannel' | 'tooManyConnections'>;
+  /** Called when a file of the log or a snapshot is damaged. The node replaces it. */
+  readonly onDamage?: (message: string) => void;
   /** Aborts when the server stops. */
   readonly signal: AbortSignal;
 }
@@ -167,6 +169,7 @@ export class RaftGroup {
       onWarning: ({ message, ...where }) => {
         log.warn(where, message);
         if (where.code === 'writesPaused') outOfRoom();
+        if (where.code === 'fileDamaged') options.onDamage?.(message);
         if (storage.log.shortage !== 'tooManyFiles') options.alarms.clear('tooManyFiles');
         else if (where.code === 'writesPaused') options.alarms.raise('tooManyFiles', message);
       },
