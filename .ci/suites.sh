@@ -72,7 +72,7 @@ suite conformance-exact run='npm run --silent conformance -- --exact' uses=works
   inputs='packages/raft-core/ scripts/conformance.mjs'
 suite simulator run='npm run --silent sim -- --seeds 200' uses=workspace inputs='packages/raft-core/ scripts/sim.mjs'
 # One fault of each kind, with the server's usual election timeout, because the machine is busy.
-suite chaos run='npm run --silent chaos -- --faults 9 --tick-ms 160' uses=workspace host=golang-go \
+suite chaos run='npm run --silent chaos -- --faults 11 --tick-ms 160' uses=workspace host=golang-go \
   inputs="scripts/chaos/ packages/raft/src/ $raft $parts/raft/"
 # Six of these seeds each find one of the plants. scripts/test/soak.test.ts names what else they must contain.
 suite soak run="in_checkout 'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253 --steps 40 --shorten 60'" uses=user after=first-start \

@@ -1,6 +1,7 @@
 /** The faults. Each one begins, lasts for a while, and is repaired. */
 import type { Cluster } from './cluster.ts';
-import type { Random } from './random.ts';
+import { damageFiles, type Damage } from './damage.ts';
+import { pick, type Random } from './random.ts';
 
 export interface Scene {
   readonly cluster: Cluster;
@@ -37,6 +38,30 @@ const partition =
     cluster.network.heal(random() < 0.5 ? 'late' : 'lost');
   };
 
+/**
+ * Damages files of the running leader, and sometimes of the third member, while a follower is behind or empty. The
+ * follower must catch up, and the damaged members must start again.
+ */
+const damage =
+  (kind: Damage): Fault =>
+  async ({ cluster, random, last }) => {
+    await cluster.whole();
+    const leader = await cluster.leader();
+    const [needy = 0, third = 0] = othersOf(cluster, leader);
+    await cluster.end(needy, 'SIGKILL');
+    if (random() < 0.5) cluster.empty(needy);
+    await last();
+    const damaged = pick(random, [[leader], [leader], [leader, third]]);
+    for (const id of damaged) damageFiles(cluster.dataOf(id), kind, random);
+    cluster.start(needy);
+    await cluster.whole();
+    for (const id of damaged) {
+      await cluster.end(id, 'SIGTERM');
+      cluster.start(id);
+      await cluster.whole();
+    }
+  };
+
 export const FAULTS = {
   kill: restart('SIGKILL'),
   stop: restart('SIGTERM'),
@@ -66,6 +91,8 @@ export const FAULTS = {
     cluster.start(victim);
     await cluster.whole();
   },
+  'damage files': damage('damage'),
+  'delete files': damage('delete'),
   replace: async ({ cluster, victim, random }) => {
     await cluster.whole();
     const added = Math.max(...cluster.ids) + 1;
