@@ -23,7 +23,7 @@ type Sections = Parameters<StateMachine<unknown>['restore']>[0];
 const SENDERS_MAX = 1000;
 const SECTION = 'raft/senders';
 /** The group's version is the `answered` of this sender. Its proposals have the number 0, so no machine gets them. */
-const VERSION_SENDER = 'raft/version';
+export const VERSION_SENDER = 'raft/version';
 const NEWLINE = 10;
 const HEADER_BYTES_MAX = 80;
 const encoder = new TextEncoder();
@@ -198,7 +198,7 @@ export class ProposalFilter<Result> implements StateMachine<Result | undefined> 
     if (isNew) sender.applied.add(number);
     if (answered <= sender.answered) return isNew;
     // The proposals of a batch have the same `answered`, so this happens once per batch.
-    if (answered - sender.answered < sender.applied.size)
+    if (Number.isSafeInteger(answered) && answered - sender.answered < sender.applied.size)
       for (let each = sender.answered + 1; each <= answered; each += 1) sender.applied.delete(each);
     else for (const each of sender.applied) if (each <= answered) sender.applied.delete(each);
     sender.answered = answered;

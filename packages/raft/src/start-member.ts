@@ -35,7 +35,7 @@ export interface ClientHooks {
   answer(from: NodeId, request: Uint8Array): Promise<Uint8Array> | undefined;
   /** Called when a proposal of this process was applied. */
   applied(sender: string): void;
-  /** Returns what the leader puts into the log for a proposal. */
+  /** Returns what the leader puts into the log for a proposal, or throws `invalidArgument`. */
   admit?: (entry: Uint8Array) => Uint8Array;
 }
 

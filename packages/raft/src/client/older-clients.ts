@@ -32,6 +32,7 @@ export class OlderClients {
   readonly #outcomes = new Map<number, Outcome>();
   /** `#outcomes` is complete after this index. */
   #knownAfter = 0;
+  #withheld = 0;
 
   /** Records an entry that needs a level. */
   note(index: number, command: Command, outcome: Outcome): void {
@@ -48,8 +49,13 @@ export class OlderClients {
     for (const each of this.#outcomes.keys()) if (each <= index) this.#outcomes.delete(each);
   }
 
+  /** Makes clients fetch the state instead of an entry that can stop earlier versions. */
+  withhold(index: number): void {
+    this.#withheld = index;
+  }
+
   canContinueAfter(index: number, level: number): boolean {
-    return level >= LEVEL_NEWEST || index >= this.#knownAfter;
+    return index >= this.#withheld && (level >= LEVEL_NEWEST || index >= this.#knownAfter);
   }
 
   /** A replaced proposal keeps its number, so that the client also ignores its repetitions. */

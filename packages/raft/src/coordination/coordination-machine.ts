@@ -1,10 +1,11 @@
 import type { Entry, SnapshotContent, StateMachine, StoredSnapshot } from '@pact-journal/raft-core';
 import { OlderClients } from '../client/older-clients.ts';
-import type { Answer, StateChange, Command } from './state/commands.ts';
+import type { Answer, StateChange } from './state/commands.ts';
 import { CoordinationState, knownLevel } from './state/coordination-state.ts';
 import type { SessionRecord } from './state/coordination-state.ts';
 import type { QueuedRequest } from './state/locks.ts';
 import type { StoredValue } from './state/maps.ts';
+import { isTooDeep, parseCommand } from './state/parse-command.ts';
 import type { ClaimedRuns } from './state/claimed-runs.ts';
 
 type Records = AsyncIterable<{ readonly key: string; readonly records: AsyncIterable<Uint8Array> }>;
@@ -28,7 +29,11 @@ export class CoordinationMachine implements StateMachine<Answer> {
 
   apply(entries: readonly Entry[]): readonly Answer[] {
     return entries.map(({ data, index }) => {
-      const command = JSON.parse(decoder.decode(data)) as Command;
+      const json = decoder.decode(data);
+      const command = parseCommand(json);
+      // A value that is too deep still applies, because an earlier version may have acknowledged it.
+      if (command === undefined || isTooDeep(json, command)) this.olderClients.withhold(index);
+      if (command === undefined) return 'refused';
       const outcome = this.state.apply(command, index);
       if (outcome.level !== undefined) this.olderClients.note(index, command, outcome);
       for (const change of outcome.changes) this.#onChange(change);

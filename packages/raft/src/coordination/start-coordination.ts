@@ -4,6 +4,7 @@ import { Feed } from '../client/feed.ts';
 import type { StartRaftOptions } from '../options.ts';
 import { raiseVersion } from '../raise-version.ts';
 import { startMember } from '../start-member.ts';
+import { checkProposal } from './check-proposal.ts';
 import { claimGuard } from './claim-guard.ts';
 import { Coordination } from './coordination.ts';
 import { GroupBuilder } from './create-group.ts';
@@ -32,7 +33,12 @@ export async function startCoordination(options: StartCoordinationOptions): Prom
     isLeader = role === 'leader';
   });
   const { group, sessions } = builder.build(started, nameOf(options.directory), () => isLeader);
-  feed.admit = claimGuard(group, () => void member.node.transferLeadership().catch(() => undefined));
+  const guardClaim = claimGuard(group, () => void member.node.transferLeadership().catch(() => undefined));
+  const commonLevel = (): number => {
+    const others = member.node.status().members.filter(({ id }) => id !== member.node.id);
+    return Math.min(LEVEL_NEWEST, ...others.map(({ id }) => started.levelOf(id)));
+  };
+  feed.admit = (entry) => guardClaim(checkProposal(entry, commonLevel));
   feed.start(started);
   raiseVersion({
     node: member.node,

@@ -7,6 +7,7 @@ import type { Group } from './group.ts';
 import { pause } from './leases.ts';
 import type { SessionKeeper } from './session-keeper.ts';
 import type { JsonValue, TransactCommand } from './state/commands.ts';
+import { DEPTH_MAX, isDeeperThan, TOO_DEEP } from './state/json-text.ts';
 
 /** A part of a transaction. With neither `value` nor `delete`, it is only a condition. */
 export interface MapChange<Value> {
@@ -23,9 +24,19 @@ export function checkKey(key: unknown): void {
   if (typeof key !== 'string') refuse('key', `it must be a string, not a ${typeof key}`);
 }
 
-export const jsonOf = (value: unknown): string =>
-  JSON.stringify(value) ??
-  refuse('value', 'it must be a value that JSON can express; use delete to remove the old one');
+export function jsonOf(value: unknown): string {
+  let json: string | undefined;
+  try {
+    json = JSON.stringify(value);
+  } catch (error) {
+    // The error comes from another realm in Jest.
+    if (/call stack/u.test(String(error))) refuse('value', TOO_DEEP);
+    throw error;
+  }
+  if (json === undefined)
+    refuse('value', 'it must be a value that JSON can express; use delete to remove the old one');
+  return isDeeperThan(json, DEPTH_MAX) ? refuse('value', TOO_DEEP) : json;
+}
 
 export function transactionOf(map: string, changes: readonly MapChange<unknown>[]): TransactCommand {
   const given: unknown = changes;

@@ -28,7 +28,7 @@ export const NO_CHANGE = { type: 'renew', session: '' } as const;
  * A change of the state. None contains a time of day: the state has no clock.
  *
  * Never change the meaning of a command, because an older member would get another state. Add a level instead. A
- * member that does not know it stops.
+ * member that does not know the level stops.
  */
 export type Command =
   | OpenCommand

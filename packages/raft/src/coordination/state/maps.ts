@@ -1,4 +1,5 @@
 import type { SetCommand, StateChange } from './commands.ts';
+import { stringify } from './json-text.ts';
 
 /** A stored value. */
 export interface StoredValue {
@@ -41,7 +42,7 @@ export class Maps {
     const changed = this.#delete(map, key) ? [key] : [];
     if (value !== undefined) {
       this.#put(map, key, {
-        json: JSON.stringify(value),
+        json: stringify(value),
         version: index,
         ...(session !== undefined && { session }),
       });
