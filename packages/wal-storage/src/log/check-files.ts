@@ -19,9 +19,11 @@ export interface OpenLog {
 /** Reads every file of the log. Fails with `corrupt`, or with an error of the disk. */
 export async function checkLogFiles(log: OpenLog): Promise<void> {
   const { fileSystem, directory, index } = log;
+  // Later appends must not keep the check running.
+  const end = index.lastIndex;
   // The last file stays even if all of its entries are compacted.
   const sliceFrom = (from: number): FileSlice | undefined =>
-    index.lastFile === undefined || from > index.lastIndex
+    index.lastFile === undefined || from > Math.min(end, index.lastIndex)
       ? undefined
       : index.locate(Math.min(Math.max(from, index.firstIndex), index.lastIndex));
   for (let from = 0, slice = sliceFrom(from); slice !== undefined; slice = sliceFrom(from)) {
@@ -35,7 +37,8 @@ export async function checkLogFiles(log: OpenLog): Promise<void> {
 }
 
 async function checkFile(log: OpenLog, path: string, slice: FileSlice, sizeBytes: number): Promise<void> {
-  const endsCleanly = !log.isWriting();
+  // A start ignores what follows the entries of the other files.
+  const endsCleanly = slice.file === log.index.lastFile?.file && !log.isWriting();
   const bytes = Buffer.allocUnsafeSlow(sizeBytes);
   let count: number;
   try {
