@@ -101,6 +101,8 @@ export interface LogStore {
   reset(index: LogIndex, term: Term, hardState: HardState): Promise<void>;
   /** Makes a waiting append fail soon, for example one that waits for disk space. Called when the node stops. */
   interrupt?(): void;
+  /** Lets writes continue after damage, because the caller will call `rewrite`. @internal */
+  tolerateDamage?(): void;
   /** True from when the store has found a damaged or missing file until `rewrite` has replaced it. @internal */
   readonly isDamaged?: boolean;
   /** Reads all files to find damage. It can run during any other call. @internal */

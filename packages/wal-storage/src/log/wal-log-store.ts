@@ -5,7 +5,7 @@
  * - The commit index is only a hint. It is never synced.
  * - Before entries are deleted, `bounds.json` records it. So a crash cannot bring them back.
  * - If the disk is full, appends wait until there is space. Reads continue.
- * - If a file is damaged or deleted, appends continue, and `rewrite` replaces the files. Until then, a start fails.
+ * - In a node, appends continue if a file is damaged or deleted. A start then fails until `rewrite` has replaced it.
  */
 import { basename, dirname, join } from 'node:path';
 import { StorageError } from '@pact-journal/raft-core';
@@ -98,6 +98,7 @@ export class WalLogStore implements LogStore {
   #lock: DirectoryLock | undefined;
   #state: 'new' | 'open' | 'closed' = 'new';
   #failure: unknown;
+  #toleratesDamage = false;
   #isDamaged = false;
   #isWriting = false;
   #format = DEFAULT_FORMAT;
@@ -422,7 +423,7 @@ export class WalLogStore implements LogStore {
     try {
       return this.#readFromDisk(low, Math.max(end, low + 1), Math.min(sizeBytes, SYNC_READ_SIZE_BYTES_MAX));
     } catch (error) {
-      if (isDamage(error)) this.#noteDamage(error);
+      if (this.#toleratesDamage && isDamage(error)) this.#noteDamage(error);
       throw error;
     }
   }
@@ -451,6 +452,11 @@ export class WalLogStore implements LogStore {
       const files = this.#index.compact(index);
       this.#removal = this.#removal.then(() => this.#removeCompacted(files));
     });
+  }
+
+  /** @internal */
+  tolerateDamage(): void {
+    this.#toleratesDamage = true;
   }
 
   /** @internal */
@@ -533,7 +539,7 @@ export class WalLogStore implements LogStore {
 
   /** Records damage. Rethrows other errors, and all errors in a directory that was emptied or replaced as a whole. */
   async #survive(error: unknown): Promise<void> {
-    if (!isDamage(error) || !(await this.#ownsDirectory())) throw error;
+    if (!this.#toleratesDamage || !isDamage(error) || !(await this.#ownsDirectory())) throw error;
     this.#noteDamage(error);
   }
 

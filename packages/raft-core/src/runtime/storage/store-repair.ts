@@ -21,6 +21,7 @@ export class StoreRepair {
 
   constructor(node: Node) {
     this.#node = node;
+    node.options.logStore.tolerateDamage?.();
     this.#scrubAtMs = node.options.clock.now() + SCRUB_PAUSE.minMs;
   }
 
