@@ -1,5 +1,5 @@
 /** Runs members and clients of a real release together with the present ones. */
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, truncateSync } from 'node:fs';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
@@ -111,4 +111,55 @@ it('a state machine gets its version after a rolling upgrade, and the release is
   }
   await start(3, new Versions(), release);
   await expect.poll(warnings, { timeout: 30_000 }).toContain('uses machineVersion 1, but member 3 has 0');
+});
+
+it('an upgraded member with a damaged snapshot fills a member of the release', async () => {
+  const [group, release] = [new LocalGroup(), await loadRelease()];
+  onTestFinished(() => group.end());
+  const options = { nodeOptions: { tickIntervalMs: 100, logRetentionEntries: 1 } };
+  group.members = await freeAddresses(3);
+  const [one, two, old] = await Promise.all([
+    group.start(1, options),
+    group.start(2, options),
+    group.start(3, options, release),
+  ]);
+  await old.map('m').set('k', 0);
+  await old.stop();
+  for (let value = 1; value <= 5; value++) await one.map('m').set('k', value);
+  for (const { member } of [one, two]) await member.node.snapshot();
+  await one.map('m').set('k', 6);
+  for (const directory of [1, 2].map((id) => join(group.directoryOf(id), 'raft/snapshots')))
+    for (const name of readdirSync(directory))
+      if (name.endsWith('.json')) truncateSync(join(directory, name), 50);
+  expect(await (await group.start(3, options, release)).map('m').get('k')).toBe(6);
+});
+
+it('a deep value of the release stops no upgraded member, and a client of the release continues', async () => {
+  const [group, release] = [new LocalGroup(), await loadRelease()];
+  onTestFinished(() => group.end());
+  group.members = await freeAddresses(1);
+  const old = await group.start(1, {}, release);
+  old.member.node.on('fatal', () => undefined);
+  const nested = (levels: number): string => '['.repeat(levels) + ']'.repeat(levels);
+  await old.map('m').set('before', 1);
+  await old.member
+    .propose(`{"type":"set","map":"m","key":"accepted","value":${nested(2_000)}}`)
+    .catch(() => undefined);
+  const accepted = old.lock('any').group.state.maps.get('m', 'accepted');
+  await old.member
+    .propose(`{"type":"set","map":"m","key":"fatal","value":${nested(50_000)}}`)
+    .catch(() => undefined);
+  await old.member.stop();
+
+  const upgraded = await group.start(1);
+  const client = await group.connect({}, release);
+  await expect(client.map('m').set('k', JSON.parse(nested(300)) as never)).rejects.toMatchObject({
+    code: 'invalidArgument',
+  });
+  await upgraded.member.node.propose(
+    Buffer.from(`{"type":"set","map":"m","key":"later","value":${nested(50_000)}}`),
+  );
+  expect(await client.map('m').get('before')).toBe(1);
+  expect(upgraded.lock('any').group.state.maps.get('m', 'accepted')).toEqual(accepted);
+  expect(await stateOf(client)).toEqual(await stateOf(upgraded));
 });
