@@ -2,7 +2,7 @@ import { createHash } from 'node:crypto';
 import fc from 'fast-check';
 import { expect, it, onTestFinished } from 'vitest';
 import { isRaftError } from '../src/index.ts';
-import type { Coordination, CoordinationClient } from '../src/index.ts';
+import type { Coordination, CoordinationClient, JsonValue } from '../src/index.ts';
 import { freeAddresses, LocalGroup } from './local-group.ts';
 
 const nested = (levels: number, core = ''): string => '['.repeat(levels) + core + ']'.repeat(levels);
@@ -32,13 +32,13 @@ async function startOne(): Promise<{ group: LocalGroup; shared: Coordination }> 
 
 it('a value can have 256 levels, and a deeper one is refused, also if the caller skips its checks', async () => {
   const { shared } = await startOne();
-  const map = shared.map<unknown>('m');
+  const map = shared.map('m');
   const refusal = { code: 'invalidArgument', message: expect.stringContaining('256 levels') as string };
-  const deepest: unknown = JSON.parse(nested(256, JSON.stringify(`\\"${'['.repeat(300)}\\`)));
+  const deepest = JSON.parse(nested(256, JSON.stringify(`\\"${'['.repeat(300)}\\`))) as JsonValue;
   expect(await map.set('k', deepest)).toBe(true);
   expect(await map.transact([{ key: 'k', value: deepest }])).toBe(true);
   for (const levels of [257, 6_000, 200_000]) {
-    const value: unknown = JSON.parse(nested(levels));
+    const value = JSON.parse(nested(levels)) as JsonValue;
     await expect(map.set('k', value)).rejects.toMatchObject(refusal);
     await expect(map.transact([{ key: 'k', value }])).rejects.toMatchObject(refusal);
     await expect(shared.member.propose(setting('k', nested(levels)))).rejects.toMatchObject(refusal);
@@ -130,7 +130,7 @@ it('whatever is proposed, no member stops, and members, clients and snapshots ag
   const members: Coordination[] = await group.startThree(options);
   const client = await group.connect();
   const ignoreRefusal = (error: unknown): void => expect(isRaftError(error), String(error)).toBe(true);
-  const step = fc.tuple(proposal, fc.constantFrom(0, 1, 2, 'log', 'log', 'log'));
+  const step = fc.tuple(proposal, fc.constantFrom<number | 'log'>(0, 1, 2, 'log', 'log', 'log'));
   const expectAgreement = async (): Promise<void> =>
     expect(new Set(await Promise.all([...members, client].map(digestOf))).size).toBe(1);
   await fc.assert(

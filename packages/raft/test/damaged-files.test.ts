@@ -1,6 +1,7 @@
 import { readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { expect, it, onTestFinished } from 'vitest';
+import { SharedReads } from '../src/calls/shared-reads.ts';
 import type { Coordination } from '../src/index.ts';
 import { LocalGroup } from './local-group.ts';
 
@@ -98,4 +99,19 @@ it('a follower catches up although the leader cannot read the entries that it la
   await expect.poll(() => follower.map('m').peek('k').value, WAIT).toBe(1);
   expect(leader.member.node.status().lifecycle).toBe('running');
   await expectRestart(group, leader, 1);
+});
+
+it('a member that cannot copy a snapshot reports it, and its reads do not blame the majority', async () => {
+  const { group, behind } = await withFollowerBehind();
+  const { member } = await group.start(behind, { nodeOptions: { ...nodeOptions, readTimeoutMs: 500 } });
+  const partial = join(group.directoryOf(behind), 'raft/snapshots/partial');
+  rmSync(partial, { recursive: true });
+  writeFileSync(partial, '');
+  const reads = new SharedReads(() => member.node.linearizableRead(), String, 0);
+  await expect
+    .poll(() => reads.catchUp().catch(String), WAIT)
+    .toContain('a majority answers, but the member');
+  await expect
+    .poll(() => group.warnings.join(), WAIT)
+    .toContain(`member ${behind} is behind, and cannot copy`);
 });

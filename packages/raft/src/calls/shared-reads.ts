@@ -10,10 +10,12 @@ const RETRY_MS = 50;
 export class SharedReads<Index extends number> {
   readonly #read: () => Promise<Index>;
   readonly #explain: () => string;
+  readonly #timeoutMs: number;
   #next: Promise<Index> | undefined;
 
   /** `read` makes one attempt. `explain` returns why it can take so long. */
-  constructor(read: () => Promise<Index>, explain: () => string) {
+  constructor(read: () => Promise<Index>, explain: () => string, timeoutMs = TIMEOUT_MS) {
+    this.#timeoutMs = timeoutMs;
     this.#read = read;
     this.#explain = explain;
   }
@@ -29,7 +31,7 @@ export class SharedReads<Index extends number> {
   async #readSoon(): Promise<Index> {
     await nextTurn();
     this.#next = undefined;
-    const deadline = performance.now() + TIMEOUT_MS;
+    const deadline = performance.now() + this.#timeoutMs;
     for (;;) {
       try {
         return await this.#read();
