@@ -7,8 +7,10 @@ import { dirname, join } from 'node:path';
 export interface TestPackage {
   readonly name: string;
   readonly version: string;
-  /** A name, or `NAME = VERSION`. */
+  /** A name, `NAME = VERSION` or `NAME < VERSION`. */
   readonly needs?: string;
+  /** The name of a package that must go when this one comes. */
+  readonly displaces?: string;
   /** Each package also has `/opt/NAME` with its version. Files in `/DEBIAN` are its scripts. */
   readonly files?: Readonly<Record<string, string>>;
 }
@@ -27,8 +29,10 @@ export function buildAptRepository(folder: string, packages: readonly TestPackag
   const tree = join(folder, 'tree');
   const index = packages.map((each) => {
     const { name, version, needs, files = {} } = each;
-    const depends = needs === undefined ? '' : `Depends: ${needs.replace(/= .*/u, '($&)')}\n`;
-    const control = `Package: ${name}\nVersion: ${version}\nArchitecture: all\nMaintainer: root\n${depends}Description: for tests\n`;
+    const depends =
+      needs === undefined ? '' : `Depends: ${needs.replace(/[<=] .*/u, '($&)').replace('<', '<<')}\n`;
+    const conflicts = each.displaces === undefined ? '' : `Conflicts: ${each.displaces}\n`;
+    const control = `Package: ${name}\nVersion: ${version}\nArchitecture: all\nMaintainer: root\n${depends}${conflicts}Description: for tests\n`;
     const conffiles = Object.keys(files)
       .flatMap((path) => (path.startsWith('/etc/') ? `${path}\n` : []))
       .join('');
@@ -52,9 +56,10 @@ export function buildDnfRepository(folder: string, packages: readonly TestPackag
       path.startsWith('/etc/') ? `%config(noreplace) ${path}` : path,
     );
     const requires = each.needs === undefined ? '' : `Requires: ${each.needs}\n`;
+    const obsoletes = each.displaces === undefined ? '' : `Obsoletes: ${each.displaces}\n`;
     writeFileSync(
       spec,
-      `Name: ${each.name}\nVersion: ${version}\nRelease: ${release}\nBuildArch: noarch\nSummary: for tests\nLicense: none\n${requires}%description\n%files\n${paths.join('\n')}\n`,
+      `Name: ${each.name}\nVersion: ${version}\nRelease: ${release}\nBuildArch: noarch\nSummary: for tests\nLicense: none\n${requires}${obsoletes}%description\n%files\n${paths.join('\n')}\n`,
     );
     execFileSync(
       'rpmbuild',

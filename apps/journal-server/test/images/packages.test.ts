@@ -21,6 +21,10 @@ const PACKAGES = [
     { name: 'spare', version },
   ]),
   { name: 'plugin', version: '1-1', needs: 'libtool9' },
+  { name: 'suite', version: '1-1', needs: 'tool < 2' },
+  { name: 'victim', version: '1-1' },
+  { name: 'rival', version: '1-1', displaces: 'victim' },
+  { name: 'rival', version: '2-1' },
 ];
 const installed = () =>
   (existsSync(image().at('/opt')) ? readdirSync(image().at('/opt')) : [])
@@ -144,6 +148,47 @@ describe.each(['apt', 'dnf'])('%s', { timeout: 240_000 }, (manager) => {
       'manual',
     ]);
   });
+
+  it('installs the older dependencies that a package needs', async () => {
+    await manage();
+    const undo = await applies({ packages: { suite: '*' } });
+    expect(installed()).toBe('libtool9 1-1, spare 1-1, suite 1-1, tool 1-1');
+    await undo();
+    expect(installed()).toBe('spare 1-1');
+  });
+
+  it("removes no other package, whatever the image's settings and language are", async () => {
+    byHand('install rival=2-1 victim=1-1 plugin');
+    if (manager === 'apt') {
+      inside(image(), 'apt-mark auto plugin libtool9');
+      image().put('/etc/apt/apt.conf.d/site', 'APT::Get { Purge true; AutomaticRemove true; }; quiet 2;\n');
+    } else image().put('/etc/dnf/dnf.conf', '[main]\nclean_requirements_on_remove=1\ncolor=always\n');
+    await manage();
+    const undo = await commit({ packages: { rival: '1-1' } });
+    expect((await image().run('apply', [], { LANGUAGE: 'de' })).output).toContain(
+      'that would remove other packages: victim',
+    );
+    await undo();
+    await applies({ remove: { packages: ['plugin'] } });
+    expect(installed()).toBe('libtool9 2-1, rival 2-1, spare 1-1, victim 1-1');
+  });
+
+  if (manager === 'apt')
+    it('removes no package that has arrived after the plan', async () => {
+      byHand('install libtool9');
+      // This stands for another apt, which gets the lock first.
+      image().put(
+        '/usr/local/bin/apt-get',
+        `#!/bin/sh
+        case $* in *--simulate*) ;; *) dpkg --install /repository/plugin_1-1.deb ;; esac
+        exec /usr/bin/apt-get "$@"`,
+        0o755,
+      );
+      await manage();
+      await commit({ remove: { packages: ['libtool9'] } });
+      expect(await ends('apply', 1)).toContain('the plan did not remove plugin');
+      expect(installed()).toBe('libtool9 2-1, plugin 1-1, spare 1-1');
+    });
 
   it('refuses a removal that takes others with it, and a commit with an unknown package', async () => {
     byHand('install plugin');

@@ -86,7 +86,7 @@ export function runProgram(
         'pipe',
         ...(descriptor === undefined ? [] : [descriptor]),
       ],
-      env: { ...process.env, LC_ALL: 'C', SYSTEMD_COLORS: '0' },
+      env: { ...process.env, LC_ALL: 'C', LANGUAGE: 'C', SYSTEMD_COLORS: '0' },
     });
     child.stdin?.on('error', () => undefined).end(input);
     const { pid } = child;

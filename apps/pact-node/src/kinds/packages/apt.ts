@@ -11,27 +11,24 @@ import {
   withoutArchitecture,
   type InstalledPackage,
   type PackageManager,
+  type PackageWishes,
 } from './manager.ts';
 import { undeclaredMd5 } from './originals.ts';
+import { changesOfApt } from './plans.ts';
 
 const OPTIONS = [
   'APT::Cmd::Pattern-Only=true',
   'APT::Get::AutomaticRemove=false',
+  'APT::Get::Purge=false',
+  'APT::Output-Version=0',
+  'quiet=1',
   'DPkg::Lock::Timeout=300',
   'DPkg::Options::=--force-confold',
   'DPkg::Use-Pty=false',
   // One connection at a time.
   'Acquire::Queue-Mode=access',
 ].flatMap((option) => ['-o', option]);
-const INSTALL = [
-  'apt-get',
-  ...OPTIONS,
-  'install',
-  '--quiet',
-  '--yes',
-  '--allow-downgrades',
-  '--no-install-recommends',
-];
+const INSTALL = ['apt-get', ...OPTIONS, 'install', '--yes', '--allow-downgrades', '--no-install-recommends'];
 const NATIVE =
   new Map([
     ['x64', 'amd64'],
@@ -46,14 +43,38 @@ const errorsIn = (output: string): string =>
   output.match(/^(?:E: .*|dpkg: error.*\n?.*| .*(?:Depends|Conflicts|Breaks): .*)/gmu)?.join(' ') ??
   output.slice(-300);
 
+/** The newest comes first. */
+const versionsOf = async (host: Host, name: string): Promise<readonly string[]> =>
+  (await ask(host, ['apt-cache', 'madison', name])).stdout
+    .split('\n')
+    .flatMap((line) => line.split('|')[1]?.trim() ?? []);
+
 /** apt needs the whole version. */
 async function argumentFor(host: Host, name: string, version: string): Promise<string> {
   if (version === ANY_VERSION || version === NOT_INSTALLED)
     return version === ANY_VERSION ? name : `${name}-`;
-  const offered = (await ask(host, ['apt-cache', 'madison', name])).stdout
-    .split('\n')
-    .map((line) => line.split('|')[1]?.trim() ?? '');
+  const offered = await versionsOf(host, name);
   return `${name}=${offered.includes(version) ? version : (offered.find((each) => isVersion(version, each)) ?? version)}`;
+}
+
+/** apt tries only the newest version of a dependency. Returns the older ones that its error asks for, by their names. */
+async function olderDependencies(host: Host, error: string): Promise<PackageWishes> {
+  const found = new Map<string, string>();
+  for (const [, name = '', sign = '', limit = ''] of error.matchAll(/Depends:? (\S+) \((=|<[<=]?) (\S+)\)/gu))
+    for (const version of found.has(name) ? [] : await versionsOf(host, name)) {
+      const comparison = ['dpkg', '--compare-versions', version, sign === '<' ? '<<' : sign, limit];
+      if (!found.has(name) && (await ask(host, comparison)).status === 0) found.set(name, version);
+    }
+  return found;
+}
+
+/** Another apt can change the node after the plan. This hook gets the real steps before dpkg, and fails for any other removal. */
+function removingOnly(changes: PackageWishes): readonly string[] {
+  const names = [...changes].flatMap(([name, version]) =>
+    version === NOT_INSTALLED ? `-e ${withoutArchitecture(name)}` : [],
+  );
+  const hook = `! grep -F ' **REMOVE**' | cut -d ' ' -f 1 | grep -vxF -e '' ${names.join(' ')} | sed 's/^/E: the plan did not remove /' | grep .`;
+  return ['-o', `DPkg::Pre-Install-Pkgs::=${hook}`, '-o', 'DPkg::Tools::Options::!::Version=2'];
 }
 
 export const apt: PackageManager = {
@@ -85,14 +106,7 @@ export const apt: PackageManager = {
 
   async refresh(host) {
     // The other repositories can still have the packages.
-    const result = await ask(host, [
-      'apt-get',
-      ...OPTIONS,
-      'update',
-      '--quiet',
-      '-o',
-      'Acquire::Languages=none',
-    ]);
+    const result = await ask(host, ['apt-get', ...OPTIONS, 'update', '-o', 'Acquire::Languages=none']);
     if (result.status !== 0) say(`apt-get update has failed: ${failureOf(result)}`);
   },
 
@@ -105,25 +119,24 @@ export const apt: PackageManager = {
     for (;;) {
       const { status, stdout, output } = await ask(host, [...INSTALL, '--simulate', '--', ...args.values()]);
       if (status === 0) {
-        const steps = stdout.matchAll(/^(?:Remv (\S+)|(?:Inst|Conf) (\S+) (?:\[\S+\] )?\((\S+))/gmu);
-        const changes = new Map(
-          Array.from(steps, ([, gone, name = gone ?? '', version = NOT_INSTALLED]) => [name, version]),
-        );
+        const changes = new Map(changesOfApt(stdout));
         // apt tries to finish every broken package.
         for (const [name, version] of changes)
           if (!wishes.has(name) && installed.get(name)?.versions[0] === version) changes.delete(name);
         return {
           changes,
           run: async () =>
-            errorsIn(await runToTheEnd(host, inside(host, [...INSTALL, '--', ...args.values()]))),
+            errorsIn(
+              await runToTheEnd(
+                host,
+                inside(host, [...INSTALL, ...removingOnly(changes), '--', ...args.values()]),
+              ),
+            ),
         };
       }
-      // apt takes only the newest version of a dependency, even if a package needs exactly another one.
-      const exact = [...stdout.matchAll(/Depends: (\S+) \(= (\S+)\) but \d\S* is to be installed/gu)].filter(
-        ([, name = '']) => !args.has(name),
-      );
-      if (exact.length === 0) throw new Error(errorsIn(output));
-      for (const [, name = '', version = ''] of exact) args.set(name, `${name}=${version}`);
+      const older = [...(await olderDependencies(host, stdout + output))].filter(([name]) => !args.has(name));
+      if (older.length === 0) throw new Error(errorsIn(output));
+      for (const [name, version] of older) args.set(name, `${name}=${version}`);
     }
   },
 

@@ -6,9 +6,11 @@ import { say } from '../../messages.ts';
 import type { Host } from '../../system/host.ts';
 import { failureOf, hasProgram, mustRun, runProgram, type ProgramResult } from '../../system/programs.ts';
 import { runToTheEnd, withoutArchitecture, type InstalledPackage, type PackageManager } from './manager.ts';
+import { changesOfDnf } from './plans.ts';
 
 const OPTIONS = [
   'clean_requirements_on_remove=False',
+  'color=never',
   'install_weak_deps=False',
   'max_parallel_downloads=1',
 ].map((option) => `--setopt=${option}`);
@@ -85,14 +87,7 @@ export const dnf: PackageManager = {
       return file;
     };
     const { stdout, output } = await ask(host, ['--verbose', '--assumeno', 'shell', script()]);
-    const changes = new Map<string, string>();
-    for (const [, name = '', version = '', fate = ''] of stdout.matchAll(
-      /^---> Package (\S+) (\S+) will be (.*)/gmu,
-    )) {
-      if (/^(?:installed|an? |obsoleting)/u.test(fate)) changes.set(name, version);
-      // A new kernel displaces the oldest one.
-      else if (/^(?:erased|obsoleted)/u.test(fate) && !changes.has(name)) changes.set(name, NOT_INSTALLED);
-    }
+    const changes = changesOfDnf(stdout);
     // dnf also prints errors for a repository that it can skip.
     const planned = [...changes.keys()].map(withoutArchitecture);
     const missing = [...wishes.keys()].find((name) => !planned.includes(withoutArchitecture(name)));

@@ -2,6 +2,7 @@
 import { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '@pact-journal/boot-files/internal/translation';
 import type { Bundle, BundleItem } from '../../bundle/bundle.ts';
 import { derivedItem, withDerived } from '../../bundle/derived.ts';
+import { say } from '../../messages.ts';
 import { addJob, type NodeRecords } from '../../state/records.ts';
 import { statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
@@ -24,6 +25,7 @@ import { versionIn } from './history.ts';
 import {
   awaitTransaction,
   isVersion,
+  withoutArchitecture,
   type InstalledPackage,
   type InstalledPackages,
   type PackageManager,
@@ -171,6 +173,10 @@ async function change(newest: PackageSight, groups: readonly PackageWishes[]): P
   const { changes, errors } = await followOriginals(scene, () => transaction.run(groups));
   if (units !== undefined && changes.size > 0) await watchServices(newest, changes, units);
   const installed = await manager.installed(host);
+  // dpkg drops a package if another one has replaced all of its files. No plan shows that.
+  for (const [key, { name }] of observed)
+    if (key === name && !changes.has(name) && !installed.has(withoutArchitecture(name)))
+      say(`the package ${name} is gone, although the plan did not remove it`);
   const reasons = new Map(
     all.flatMap(([name, version]) => {
       const difference = differenceFrom(version, installed.get(name));

@@ -52,12 +52,22 @@ export class PackageTransaction {
   #check({ changes }: PackagePlan, wishes: PackageWishes, former: PackageWishes): void {
     const plain = (all: PackageWishes): PackageWishes =>
       new Map([...all].map(([name, version]) => [withoutArchitecture(name), version]));
-    const [allowed, planned] = [plain(new Map([...former, ...wishes])), plain(changes)];
-    const taken = [...planned].flatMap(([name, version]) =>
-      version === NOT_INSTALLED && (allowed.get(name) !== version || name === 'pact-node') ? name : [],
+    const planned = plain(changes);
+    const allowed = new Set(
+      [...new Map([...former, ...wishes])].flatMap(([name, version]) =>
+        version === NOT_INSTALLED ? [name, this.#installed.get(name)?.name] : [],
+      ),
     );
+    // A name without an architecture means all of them to dnf, but only the native one to apt.
+    const taken = [...changes].flatMap(([name, version]) => {
+      const short = name.includes(':') ? name : withoutArchitecture(name);
+      const isAllowed = (allowed.has(name) || allowed.has(short)) && short !== 'pact-node';
+      return version === NOT_INSTALLED && !isAllowed ? short : [];
+    });
     if (taken.length > 0)
-      throw new Error(`that would remove other packages: ${taken.join(', ')}`, { cause: taken });
+      throw new Error(`that would remove other packages: ${taken.join(', ')}`, {
+        cause: taken.map(withoutArchitecture),
+      });
     for (const name of plain(wishes).keys())
       if (!planned.has(name)) throw new Error(`no repository has a package with the name ${name}`);
     for (const [name, version] of planned)

@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { changesOfApt, changesOfDnf } from '../src/kinds/packages/plans.ts';
+
+const SUMMARY = '0 upgraded, 1 newly installed, 1 to remove and 0 not upgraded.\n';
+const INSTALL = 'Inst rival (1-1 localhost [all])\nConf rival (1-1 localhost [all])\n';
+
+it('a purge in the plan of apt is a removal', () => {
+  expect(Object.fromEntries(changesOfApt(`${SUMMARY}Purg sudo [1.9]\n${INSTALL}`))).toEqual({
+    sudo: '-',
+    rival: '1-1',
+  });
+});
+
+it.each([
+  ['an unknown step', `${SUMMARY}Remv a [1]\nDrop sudo [1.9]\n`],
+  ['fewer removals than its summary', SUMMARY + INSTALL],
+  [
+    'another language',
+    `0 aktualisiert, 1 neu installiert, 1 zu entfernen und 0 nicht aktualisiert.\n${INSTALL}`,
+  ],
+])('a plan of apt with %s is refused', (_, output) => {
+  expect(() => changesOfApt(output)).toThrow('cannot understand the plan of apt');
+});
+
+it.each([
+  ['an unknown step', '---> Package sudo.x86_64 1.9-1 will be dropped\n'],
+  ['fewer removals than its summary', '---> Package a.noarch 1-1 will be erased\nRemove  2 Packages\n'],
+])('a plan of dnf with %s is refused', (_, output) => {
+  expect(() => changesOfDnf(output)).toThrow('cannot understand the plan of dnf');
+});
