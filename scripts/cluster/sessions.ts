@@ -280,7 +280,14 @@ EOF
     await setRecording(cluster, ['root']);
     await admin.on(
       NODE,
-      'echo LogLevel ERROR >/etc/ssh/sshd_config.d/quiet.conf; systemctl restart pact-node',
+      `echo LogLevel ERROR >/etc/ssh/quiet; echo Include quiet >/etc/ssh/sshd_config.d/quiet.conf
+      echo 'Defaults !pam_session' >/etc/quiet; echo @include /etc/quiet >/etc/sudoers.d/quiet
+      mkdir /run/systemd/journald.conf.d; printf '[Journal]\\nStorage=none\\n' >/run/systemd/journald.conf.d/quiet.conf
+      systemctl restart pact-node`,
+    );
+    assert.match(
+      await admin.on(NODE, 'pact-node diff || :'),
+      /needs PAM sessions in sudo[^]*needs journald/u,
     );
     await awaitTimeline(cluster, /recording needs the LogLevel/u);
     await awaitBoot(cluster, [NODE]);

@@ -3,13 +3,30 @@ import { beforeEach, expect, it } from 'vitest';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
 
-const { applies, commit, ends, image } = declaring();
+const { applies, commit, ends, image, name, pact } = declaring();
 const on = (script: string) => inside(image(), script);
 const accounts = () => on('cd /etc; sort passwd group gshadow subuid; cut -d: -f1,2,8 shadow | sort');
 const sysusers = (content: string, template = false) => ({
   files: { '/etc/sysusers.d/site.conf': { content, template } },
 });
-const KEY = `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${'A'.repeat(43)} laptop`;
+/** All tables, with the password hashes. */
+const everything = () => on('cd /etc; sort passwd shadow group gshadow subuid subgid');
+const GAIN = `echo guest:word | chpasswd; chage --maxdays 90 --mindays 2 --expiredate 2099-01-01 guest; chfn --room 7 guest
+  usermod --shell /bin/dash --append --groups adm --add-subuids 900000-900009 guest; gpasswd --administrators guest audio`;
+const unset = async (kind: string, key: string) => {
+  const output = await pact('unset', kind, key, '--vcluster', name());
+  await ends('apply', 0);
+  return async () => {
+    await pact(
+      'rollback',
+      '--vcluster',
+      name(),
+      '--to',
+      String(Number(/committed (\d+)/u.exec(output)?.[1]) - 1),
+    );
+    await ends('apply', 0);
+  };
+};
 
 beforeEach(() => installDebian(image()));
 
@@ -72,6 +89,100 @@ it('the undo of a deletion brings the account back as it last was', async () => 
     await applies({ users: { vendor: { absent: true } } })
   )();
   expect(on('grep vendor /etc/passwd /etc/shadow')).toBe(before);
+});
+
+it('no change of an account touches a file of its user, nor does its undo', async () => {
+  on('useradd --create-home eve; echo "USERDEL_CMD /etc/leaver" >>/etc/login.defs');
+  image().put('/etc/leaver', '#!/bin/sh\nrm /var/spool/cron/"$1"\n', 0o755);
+  await applies({ users: { guest: { uid: 4001, group: 'lab' } }, unix_groups: { lab: { gid: 5000 } } });
+  on(`mkdir /var/spool/cron; for user in eve guest; do
+    for file in /home/$user/own /home/$user/shared /var/mail/$user /var/spool/cron/$user; do touch $file; chown $user: $file; done
+    chgrp users /home/$user/shared; done`);
+  const files = () => on('find /home /var/mail /var/spool/cron -printf "%p %U:%G %m %C@\\n" | sort');
+  const before = files();
+  const undo = await applies({
+    users: { eve: { group: 'users', home: '/home/guest' }, guest: { uid: 4002, group: 'lab' } },
+    unix_groups: { lab: { gid: 5001 } },
+  });
+  expect([on('id -g eve; id -u guest; id -g guest'), files()]).toEqual(['100\n4002\n5001', before]);
+  await applies({ users: { eve: { absent: true }, guest: { absent: true } } });
+  expect(files()).toBe(before);
+  await undo();
+  expect([on('id -gn eve; id -u guest; id -g guest'), files()]).toEqual(['eve\n4001\n5000', before]);
+});
+
+it.each(['the image', 'a declaration'])(
+  'the undo of a removal brings back all of a user of %s',
+  async (source) => {
+    if (source === 'the image') on('useradd first; useradd guest; userdel first');
+    await applies({ users: { guest: { groups: ['sudo'] } } });
+    on(GAIN);
+    const before = everything();
+    const password = on('grep guest /etc/shadow | cut -d: -f2');
+    const removals = [() => applies({ users: { guest: { absent: true } } }), () => unset('users', 'guest')];
+    for (const remove of source === 'the image' ? removals.slice(0, 1) : removals) {
+      const undo = await remove();
+      expect(everything()).not.toMatch(/^guest:x:\d+:\d|[:,]guest\b/mu);
+      expect(on(`grep -rlF '${password}' /etc/pact /run | xargs stat -c %a | sort -u`)).toBe('600');
+      await undo();
+      expect(everything()).toBe(before);
+    }
+    await ends('diff', 0);
+  },
+);
+
+it('a later user of the same name inherits nothing, and a rollback past it brings back the first one', async () => {
+  await applies({ users: { guest: { uid: 4001, groups: ['sudo'] } } });
+  on(GAIN);
+  const before = everything();
+  const undo = await unset('users', 'guest');
+  await applies({ users: { guest: { uid: 4001 } } });
+  expect(on('id -Gn guest; grep guest /etc/shadow | cut -d: -f2,8; grep -c 900000 /etc/subuid')).toBe(
+    'guest\n*:\n0',
+  );
+  on('echo guest:other | chpasswd; usermod --groups video guest');
+  await undo();
+  expect(everything()).toBe(before);
+});
+
+it('a user whose free ID has gone to another one returns with a new ID', async () => {
+  await applies({ users: { guest: { system: true } } });
+  on('echo guest:word | chpasswd');
+  const [uid, password] = [on('id -u guest'), on('grep guest /etc/shadow')];
+  const undo = await unset('users', 'guest');
+  on(`useradd --system --uid ${uid} other`);
+  await undo();
+  expect([on(`id -un ${uid}; id -gn guest`), on('grep guest /etc/shadow')]).toEqual([
+    'other\nguest',
+    password,
+  ]);
+});
+
+it('the undo of a removal brings back all of a group', async () => {
+  on('groupadd vendor');
+  await applies({ unix_groups: { lab: {} }, users: { guest: {} } });
+  on('for group in lab vendor; do echo $group:word | chgpasswd; gpasswd -A bin -M daemon,guest $group; done');
+  const before = everything();
+  const absent = { absent: true };
+  await (
+    await applies({ unix_groups: { lab: absent, vendor: absent }, users: { guest: absent } })
+  )();
+  expect(everything()).toBe(before);
+  const undo = await unset('unix_groups', 'lab');
+  await applies({ unix_groups: { lab: { members: ['mail'] } } });
+  expect(on('grep ^lab /etc/gshadow')).toBe('lab:!::mail');
+  await undo();
+  expect(everything()).toBe(before);
+});
+
+it('an account that an earlier version has removed returns from its original', async () => {
+  on('useradd --groups adm vendor; echo vendor:word | chpasswd; chage --maxdays 90 vendor');
+  const account = () => on('id vendor; grep vendor /etc/passwd /etc/shadow');
+  const before = account();
+  const undo = await applies({ users: { vendor: { absent: true } } });
+  on('rm -f /etc/pact/state/removed-accounts.json');
+  await undo();
+  expect(account()).toBe(before);
 });
 
 it('the own group follows a corrected ID', async () => {
@@ -139,22 +250,4 @@ it('the accounts of a file in sysusers.d follow it, and survive a wrong line', a
   expect(on('getent group sudo; getent passwd guest')).toBe('sudo:x:27:\nguest:x:4001:4001::/tmp:/bin/sh');
   await undo();
   expect(accounts()).toBe(before);
-});
-
-it("declared keys add to the site's key files, and need sshd's drop-ins", async () => {
-  image().put('/etc/ssh/sshd_config', 'Port 22\n');
-  const undo = await commit({ users: { root: { ssh_keys: [KEY] } } });
-  expect(await ends('apply', 1)).toContain('sshd does not read the keys');
-  await applies({
-    files: {
-      '/etc/ssh/sshd_config': {
-        content: 'Include /etc/ssh/sshd_config.d/*.conf\nAuthorizedKeysFile /keys/%u\n',
-      },
-    },
-  });
-  expect(on('cat /etc/ssh/sshd_config.d/* /etc/ssh/pact-keys/root')).toBe(
-    `AuthorizedKeysFile /etc/ssh/pact-keys/%u /keys/%u\n${KEY}`,
-  );
-  await undo();
-  expect(on('ls /etc/ssh')).toBe('sshd_config');
 });

@@ -1,6 +1,8 @@
 /** One run: observe, plan, execute, and observe again, until no step is left. The caller holds the lock. */
+import { isDeepStrictEqual } from 'node:util';
 import { parseItem, type Bundle, type BundleItem } from '../bundle/bundle.ts';
-import { keyFilesOfSshd } from '../kinds/accounts/expand.ts';
+import { withDerived } from '../bundle/derived.ts';
+import { itemsOfSshd } from '../kinds/accounts/keys.ts';
 import type { Scene } from '../kinds/kind.ts';
 import { withUpperPaths } from '../kinds/mounts/covers.ts';
 import { leftByArchives } from '../kinds/paths/archives.ts';
@@ -35,6 +37,8 @@ export interface ConvergeOptions {
 
 /** The types of items that can come from a template. */
 const OUTPUTS = new Set(['file', 'edit', 'user', 'group', 'member', 'tmpfile', 'module']);
+
+const ROUNDS_MAX = 4;
 
 class Run {
   readonly #options: ConvergeOptions;
@@ -279,7 +283,8 @@ class Run {
     if (lines.length > 0) print([...new Set(lines)].join('\n'));
   }
 
-  async finish(): Promise<RunOutcome> {
+  /** If `isOutdated` returns true after the steps, the jobs are left to the next run. */
+  async finish(isOutdated: () => Promise<boolean>): Promise<RunOutcome> {
     const { host, bundle, state } = this.#scene;
     const isLook = this.#options.task === 'look';
     let isStored = true;
@@ -290,7 +295,7 @@ class Run {
         if (difference === undefined) this.#wereRight.add(id);
       const hasChanged = (await this.#execute()) || state.jobs.size > 0;
       if (host.isLive) await labelTouched(host).catch(() => (isStored = false));
-      const hasRunUnits = await this.#runJobs();
+      const hasRunUnits = !(hasChanged && (await isOutdated())) && (await this.#runJobs());
       if (hasChanged || hasRunUnits)
         await this.#observe((item) => hasRunUnits || !isPath(item) || this.#changes.has(item.id));
       if (this.#noteHarm() || hasChanged) isStored = this.#executor.recordResult();
@@ -325,19 +330,22 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     pausedUnits: new Set(),
     isRescue: options.isRescue ?? false,
   };
-  const run = (): Promise<RunOutcome> =>
-    new Run(
-      { ...scene, bundle: withUpperPaths({ ...scene, bundle: derive(host, declared, state) }, isPath) },
-      options,
-    ).finish();
-  const keyFiles = keyFilesOfSshd(host);
-  const outcome = await run();
-  const hasUncovered = [...state.records.values()].some(
-    ({ coveredBy }) => coveredBy !== undefined && !state.records.has(coveredBy),
-  );
-  return canWrite &&
-    (hasUncovered ||
-      (declared.items.some(({ type }) => type === 'account') && keyFilesOfSshd(host) !== keyFiles))
-    ? run()
-    : outcome;
+  // The drop-in of sshd follows from the files, packages and commands of the run. sshd must not load an outdated one.
+  for (let round = 1; ; round += 1) {
+    const derived = await derive(host, declared, state);
+    const ofSshd = await itemsOfSshd(host, derived);
+    const bundle = withUpperPaths({ ...scene, bundle: withDerived(derived, ofSshd) }, isPath);
+    const answers: boolean[] = [];
+    const askAgain = async (): Promise<boolean> => {
+      answers.push(round < ROUNDS_MAX && !isDeepStrictEqual(await itemsOfSshd(host, derived), ofSshd));
+      return answers.includes(true);
+    };
+    const outcome = await new Run({ ...scene, bundle }, options).finish(askAgain);
+    const hasUncovered = [...state.records.values()].some(
+      ({ coveredBy }) => coveredBy !== undefined && !state.records.has(coveredBy),
+    );
+    // A run without changes has not asked.
+    const isOutdated = answers.length > 0 && (await askAgain());
+    if (!canWrite || !(isOutdated || (hasUncovered && round === 1))) return outcome;
+  }
 }

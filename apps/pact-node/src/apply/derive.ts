@@ -11,8 +11,8 @@ import { withRecording } from '../sessions/items.ts';
 import type { NodeRecords } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
 
-export function derive(host: Host, declared: Bundle, state: NodeRecords): Bundle {
-  let bundle = withEffects(withCommands(withRecording(host, declared, state), isPath));
+export async function derive(host: Host, declared: Bundle, state: NodeRecords): Promise<Bundle> {
+  let bundle = withEffects(withCommands(await withRecording(host, declared, state), isPath));
   bundle = withSysctlsOfFiles(withResolver(host, bundle, state));
   return withPackages(host, withAccounts(host, bundle, state), state);
 }

@@ -18,7 +18,7 @@ export function originOf(
   return { since: sequence, undoes, rollout: rollout?.names?.has(name) === false ? undefined : rollout?.id };
 }
 
-const versionOf = ({ args }: BundleItem): string => digestOf(args.join(SEPARATOR)).slice(0, 12);
+export const versionOf = ({ args }: BundleItem): string => digestOf(args.join(SEPARATOR)).slice(0, 12);
 /** A new command takes the place of the old one. */
 const unitOf = (job: string): string => (job.startsWith('run/') ? 'run' : job.slice(job.indexOf('/')));
 const appliedLine = ({ progress, line, replaces }: ItemRecord): string | undefined =>

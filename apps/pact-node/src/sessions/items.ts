@@ -1,22 +1,14 @@
 /** The configuration that recording needs: the script, and one line in each file that calls it. */
 import { hash } from 'node:crypto';
-import {
-  chmodSync,
-  chownSync,
-  existsSync,
-  readdirSync,
-  readFileSync,
-  realpathSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
-import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
+import { chmodSync, chownSync, readFileSync, realpathSync, statSync, writeFileSync } from 'node:fs';
+import { ifReadable } from '@pact-journal/host-capture/internal/readers';
 import { parseItem, SEPARATOR, type Bundle, type BundleItem } from '../bundle/bundle.ts';
 import { unless, type ItemKind, type Scene } from '../kinds/kind.ts';
 import { replacePath } from '../kinds/paths/places.ts';
 import type { NodeRecords } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
-import { CALLER_LINES, startupFilesOf } from './callers.ts';
+import { CALLER_LINES } from './callers.ts';
+import { missingOn } from './needs.ts';
 import { SCRIPT_PATH, scriptFor } from './script.ts';
 
 const NAME = 'services pact-node.service: recording';
@@ -59,33 +51,6 @@ export const recorderKind: ItemKind<{ readonly path: string }, boolean> = {
   restore: ({ scene, declared }) => edit(scene, declared.path, false),
 };
 
-/** Returns a file together with its drop-in files. */
-const withDropIns = (path: string): string =>
-  [path, ...(ifReadable(() => readdirSync(`${path}.d`)) ?? []).map((name) => `${path}.d/${name}`)]
-    .map((each) => readText(each) ?? '')
-    .join('\n');
-
-/** Returns what the running system lacks. */
-function missingOn({ hasSystemd }: Host): readonly string[] {
-  const [, home = '', shell = ''] = /^root:.*:(.*):(.*)$/mu.exec(readText('/etc/passwd') ?? '') ?? [];
-  const needs = {
-    journald: hasSystemd && !/^Storage=none/mu.test(withDropIns('/etc/systemd/journald.conf')),
-    '/usr/bin/logger': existsSync('/usr/bin/logger'),
-    'bash, zsh, tcsh or fish as the shell of root': startupFilesOf(shell).length > 0,
-    'a bashrc in /etc that root reads':
-      !shell.endsWith('/bash') ||
-      existsSync('/etc/bash.bashrc') ||
-      readText(`${home}/.bashrc`)?.includes('/etc/bashrc') === true,
-    'the LogLevel INFO of sshd': !/^\s*LogLevel[\s=]+(?:quiet|fatal|error)/imu.test(
-      withDropIns('/etc/ssh/sshd_config'),
-    ),
-    'PAM sessions in sudo':
-      !existsSync('/usr/bin/sudo') ||
-      (existsSync('/etc/pam.d/sudo') && !/^Defaults.*!pam_session/mu.test(withDropIns('/etc/sudoers'))),
-  };
-  return Object.entries(needs).flatMap(([need, isMet]) => (isMet ? [] : need));
-}
-
 const itemOf = (...fields: readonly string[]): BundleItem => parseItem(fields.join(SEPARATOR));
 const callerItem = (path: string, state: 'on' | 'off'): BundleItem =>
   itemOf(
@@ -107,7 +72,7 @@ function sparingLine({ line, args: [, , , , , json = ''] }: BundleItem): BundleI
 }
 
 /** Adds these items to the bundle if its policy records sessions. A declared content of one of the files gets the line too. */
-export function withRecording(host: Host, bundle: Bundle, { originals }: NodeRecords): Bundle {
+export async function withRecording(host: Host, bundle: Bundle, { originals }: NodeRecords): Promise<Bundle> {
   const { recordedGroups } = bundle.header;
   const paths = [...CALLER_LINES.keys()];
   if (recordedGroups === undefined) {
@@ -147,7 +112,7 @@ export function withRecording(host: Host, bundle: Bundle, { originals }: NodeRec
       'public',
     ),
     ...paths.map((path) => callerItem(path, 'on')),
-    ...(host.isLive ? missingOn(host) : []).map((need, at) =>
+    ...(host.isLive ? await missingOn(host) : []).map((need, at) =>
       itemOf(
         `omitted-recorder-${String(at)}`,
         'omitted',

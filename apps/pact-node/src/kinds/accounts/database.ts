@@ -60,12 +60,9 @@ export function refuseUsedId(
     );
 }
 
-export async function accountTool(
-  host: Host,
-  tool: string,
-  args: readonly string[],
-  input?: string,
-): Promise<void> {
+export const forgetRows = (host: Host): void => knownTables(host).clear();
+
+export async function accountTool(host: Host, tool: string, args: readonly string[]): Promise<void> {
   for (const name of ['passwd', 'group', 'shadow', 'gshadow', 'subuid', 'subgid'])
     for (const suffix of ['', '-']) touch(host, `/etc/${name}${suffix}`);
   // A root can be an empty folder.
@@ -75,10 +72,9 @@ export async function accountTool(
     if (!file.endsWith('shadow')) chmodSync(file, 0o644);
   }
   const result = await runProgram(tool, [...(host.root === '' ? [] : ['--root', host.root]), ...args], {
-    input,
     isForSystem: true,
   });
-  knownTables(host).clear();
+  forgetRows(host);
   if (result.status !== 0) throw new Error(failureOf(result));
 }
 

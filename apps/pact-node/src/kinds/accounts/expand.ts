@@ -1,6 +1,5 @@
 /** Derives an item for each group, user, membership and list of keys, so that each can end alone. */
-import { existsSync } from 'node:fs';
-import { basename, dirname } from 'node:path';
+import { basename } from 'node:path';
 import {
   accountAt,
   problemOfAccount,
@@ -10,7 +9,6 @@ import {
   type UnixGroup,
   type UnixUser,
 } from '@pact-journal/boot-files/internal/translation';
-import { listFolder, readText } from '@pact-journal/host-capture/internal/readers';
 import type { Bundle, BundleItem } from '../../bundle/bundle.ts';
 import {
   derivedFile,
@@ -23,11 +21,9 @@ import {
 import type { Host } from '../../system/host.ts';
 import type { Scene } from '../kind.ts';
 import { rowsOf } from './database.ts';
+import { KEYS_FOLDER } from './logins.ts';
+import { formerRecords } from './removed.ts';
 import { isNewUser } from './user.ts';
-
-/** The nodes share the home directories, but not the keys. */
-const KEYS_FOLDER = '/etc/ssh/pact-keys';
-const DROP_IN = '/etc/ssh/sshd_config.d/00-pact-keys.conf';
 
 const membership = (name: string, ...args: readonly string[]): BundleItem =>
   derivedItem('member', name, args, args.slice(0, 2).join(' '));
@@ -96,43 +92,9 @@ function itemsOfSysusers(bundle: Bundle): readonly BundleItem[] {
   return [...items, ...implied.filter(({ type, args }) => type !== 'group' || !users.has(args[0]))];
 }
 
-/** Returns the list of key files that sshd would use without the drop-in, or undefined if it reads no drop-ins. */
-export function keyFilesOfSshd({ root }: Host): string | undefined {
-  const folder = root + dirname(DROP_IN);
-  const globalPart = (file: string): string =>
-    readText(file)
-      ?.split(/^[ \t]*Match\s/imu, 1)
-      .join() ?? '';
-  const settingIn = (text: string): string | undefined =>
-    /^[ \t]*AuthorizedKeysFile[ \t=]+([^#\n]*)/imu.exec(text)?.[1]?.trim();
-  const [above = '', below] = globalPart(`${root}/etc/ssh/sshd_config`).split(
-    /^[ \t]*Include\s.*sshd_config\.d\/\*.*/imu,
-  );
-  if (below === undefined || settingIn(above) !== undefined)
-    return settingIn(above)?.includes(KEYS_FOLDER) === true ? 'none' : undefined;
-  const others = listFolder(folder)
-    .filter((name) => name.endsWith('.conf') && name !== basename(DROP_IN))
-    .toSorted();
-  return (
-    settingIn([...others.map((name) => globalPart(`${folder}/${name}`)), below].join('\n')) ??
-    '.ssh/authorized_keys .ssh/authorized_keys2'
-  );
-}
-
-function itemsOfSshd(host: Host, keyFiles: readonly BundleItem[]): readonly DerivedItem[] {
-  if (keyFiles.length === 0 || !existsSync(`${host.root}/etc/ssh/sshd_config`)) return [];
-  const others = keyFilesOfSshd(host);
-  const reason = `failed: sshd does not read the keys: begin sshd_config with "Include ${dirname(DROP_IN)}/*.conf"`;
-  if (others === undefined) return keyFiles.map(({ name }) => derivedItem('problem', name, [reason], name));
-  const file = derivedFile(`files ${DROP_IN}`, DROP_IN, [
-    `AuthorizedKeysFile ${KEYS_FOLDER}/%u ${others === 'none' ? '' : others}`,
-  ]);
-  const unit = existsSync(`${host.root}/lib/systemd/system/ssh.service`) ? 'ssh' : 'sshd';
-  return [{ ...file, ...itemFrom({ ...file, jobs: [`reload/${unit}.service`] }) }];
-}
-
 /** An item of the type `account` says that the file with its path is an account. */
 export function withAccounts(host: Host, bundle: Bundle, state: Scene['state']): Bundle {
+  formerRecords(state);
   const paths = new Set(bundle.items.filter(({ type }) => type === 'account').map(({ args }) => args[0]));
   const declared = bundle.items.filter(
     ({ type, args }) => (type === 'file' || type === 'absent') && paths.has(args[0]),
@@ -146,11 +108,8 @@ export function withAccounts(host: Host, bundle: Bundle, state: Scene['state']):
       .filter(({ type, args }) => type === 'user' && args[1]?.includes('"absent":true'))
       .map(({ args }) => args[0]),
   );
-  return withDerived({ ...bundle, items: bundle.items.filter(({ type }) => type !== 'account') }, [
-    ...items.filter(({ type, args }) => type !== 'member' || !gone.has(args[0])),
-    ...itemsOfSshd(
-      host,
-      items.filter(({ type }) => type === 'file'),
-    ),
-  ]);
+  return withDerived(
+    { ...bundle, items: bundle.items.filter(({ type }) => type !== 'account') },
+    items.filter(({ type, args }) => type !== 'member' || !gone.has(args[0])),
+  );
 }

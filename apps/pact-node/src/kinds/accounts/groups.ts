@@ -1,7 +1,7 @@
 /** Unix groups, and memberships in them. */
 import type { UnixGroup } from '@pact-journal/boot-files/internal/translation';
 import type { Host } from '../../system/host.ts';
-import { NotApplied, unless, type ItemKind } from '../kind.ts';
+import { NotApplied, unless, type ItemKind, type Scene } from '../kind.ts';
 import {
   accountTool,
   FROM_DIRECTORY,
@@ -11,46 +11,70 @@ import {
   remoteRows,
   rowsOf,
 } from './database.ts';
+import {
+  bringBack,
+  declaredVersion,
+  findRemoved,
+  forgetRemoved,
+  formerVersions,
+  hasFreeIds,
+  OF_IMAGE,
+  removeAccount,
+  removedOn,
+  type RemovedAccount,
+} from './removed.ts';
 
 type GroupRow = readonly string[];
 
 export const membersOf = (row: GroupRow | undefined): readonly string[] => row?.[3]?.match(/[^,]+/gu) ?? [];
 
-/** Creates or deletes a group, so that it exists only if it had this row. */
-export async function restoreGroup(host: Host, name: string, row: GroupRow | null): Promise<void> {
-  if (rowsOf(host, 'group').has(name) === (row !== null)) return;
-  // A user can leave this primary group later in the run.
-  if (row === null) return accountTool(host, 'groupdel', ['--force', '--', name]);
-  await accountTool(host, 'groupadd', ['--gid', row[2] ?? '', '--', name]);
-  for (const member of membersOf(row)) await accountTool(host, 'gpasswd', ['--add', member, '--', name]);
+/** Brings a group of the image back. If the node has not removed it, only its original is known. */
+export async function recreateGroup(scene: Scene, name: string, row: GroupRow): Promise<void> {
+  const { host } = scene;
+  const removed = findRemoved(removedOn(host), 'group', name, OF_IMAGE);
+  if (rowsOf(host, 'group').has(name)) return removed && forgetRemoved(host, removed);
+  refuseUsedId(host, 'group', name, (removed?.rows.group?.[0] ?? row)[2]);
+  const rows = { group: [[...row]], gshadow: [[name, '!', '', row[3] ?? '']] };
+  await bringBack(scene, removed ?? { type: 'group', name, versions: [], rows, lists: [] });
 }
 
 /** Arguments: the name, and the fields as JSON. */
 export const groupKind: ItemKind<
   { readonly group: UnixGroup & { readonly name: string } },
-  { readonly row: GroupRow | undefined; readonly isRemote: boolean },
+  {
+    readonly row: GroupRow | undefined;
+    readonly isRemote: boolean;
+    readonly removed: RemovedAccount | undefined;
+  },
   GroupRow | null
 > = {
   declare: ({ args: [name = '', json = ''] }) => ({ group: { ...(JSON.parse(json) as UnixGroup), name } }),
-  async observer({ host }, all) {
+  async observer(scene, all) {
+    const { host, state } = scene;
     const remote = await remoteRows(
       host,
       'group',
       all.map(({ group }) => group.name),
     );
-    return ({ group: { name } }) => ({
-      row: rowsOf(host, 'group').get(name) ?? remote.get(name),
-      isRemote: remote.has(name),
-    });
+    const allRemoved = removedOn(host);
+    return ({ group: { name, absent } }, item) => {
+      const row = rowsOf(host, 'group').get(name) ?? remote.get(name);
+      const isNew = absent !== true && (row === undefined || state.originals.get(`group ${name}`) === null);
+      const removed = isNew
+        ? findRemoved(allRemoved, 'group', name, declaredVersion(scene, item))
+        : undefined;
+      return { row, isRemote: remote.has(name), removed };
+    };
   },
   isComparable: ({ host }) => host.isRoot,
   fields: {
-    group({ name, gid, absent = false }, { row }) {
+    group({ name, gid, absent = false }, { row, removed }) {
       if (absent || row === undefined)
         return unless(
           absent === (row === undefined),
           `the group ${name} ${absent ? 'exists' : 'is missing'}`,
         );
+      if (removed !== undefined) return `the group ${name} is not the one that this declaration has had`;
       return unless(
         gid === undefined || String(gid) === row[2],
         `the group ${name} has the ID ${String(row[2])}`,
@@ -60,30 +84,55 @@ export const groupKind: ItemKind<
   circumstances: ({ declared: { group }, observed: { row, isRemote } }) =>
     isRemote ? {} : { present: [[`group ${group.name}`, row ?? null]] },
   async put({
+    item,
     declared: {
       group: { name, gid, system, absent },
     },
-    observed: { row, isRemote },
+    observed: { row, isRemote, removed },
     scene,
   }) {
     const { host, state } = scene;
     if (isRemote) throw new NotApplied(FROM_DIRECTORY);
-    if (absent === true) return accountTool(host, 'groupdel', ['--', name]);
     const original = state.originals.get(`group ${name}`) as GroupRow | null;
+    if (absent === true) {
+      const [user] = [...rowsOf(host, 'passwd').values()].find((each) => each[3] === row?.[2]) ?? [];
+      if (user !== undefined) throw new Error(`cannot remove the primary group of the user ${user}`);
+      const versions = original === null ? formerVersions(scene, item) : [OF_IMAGE];
+      return removeAccount(scene, { type: 'group', name, versions });
+    }
     if (original !== null) {
-      await restoreGroup(host, name, original);
+      await recreateGroup(scene, name, original);
       if (gid !== undefined && String(gid) !== original[2])
         throw new Error(`the ID conflicts with the node: the group ${name} has ${String(original[2])}`);
       if (row === undefined) return;
     }
+    if (removed !== undefined && row !== undefined)
+      await removeAccount(scene, { type: 'group', name, versions: formerVersions(scene, item) });
+    const isBack = removed !== undefined && hasFreeIds(host, removed);
+    if (isBack) await bringBack(scene, removed);
+    if (isBack && gid === undefined) return;
     if (gid === undefined && system !== true) refuseIfItCanBeRemote(scene, 'gid');
     refuseUsedId(host, 'group', name, gid?.toString());
     const id = gid === undefined ? [] : ['--gid', String(gid)];
     if (rowsOf(host, 'group').has(name)) await accountTool(host, 'groupmod', [...id, '--', name]);
     else await accountTool(host, 'groupadd', [...id, ...(system === true ? ['--system'] : []), '--', name]);
+    if (removed !== undefined && !isBack) await bringBack(scene, removed);
   },
-  async restore({ declared: { group }, scene: { host } }, [original]) {
-    if (original !== undefined && host.isRoot) await restoreGroup(host, group.name, original);
+  async restore(
+    {
+      item,
+      declared: {
+        group: { name },
+      },
+      scene,
+    },
+    [original],
+  ) {
+    if (original === undefined || !scene.host.isRoot) return;
+    // A user can leave this primary group later in the run.
+    if (original === null)
+      await removeAccount(scene, { type: 'group', name, versions: formerVersions(scene, item) });
+    else await recreateGroup(scene, name, original);
   },
 };
 

@@ -1,10 +1,8 @@
 /** Users. An account of the image keeps its ID and its undeclared fields. */
-import { existsSync } from 'node:fs';
-import { dirname } from 'node:path';
 import type { UnixUser } from '@pact-journal/boot-files/internal/translation';
-import { listFolder } from '@pact-journal/host-capture/internal/readers';
+import { parseItem, type BundleItem } from '../../bundle/bundle.ts';
+import { say } from '../../messages.ts';
 import { saveRecords } from '../../state/records.ts';
-import { statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { formerFields, NotApplied, presentFields, unless, type ItemKind, type Scene } from '../kind.ts';
 import {
@@ -16,11 +14,32 @@ import {
   remoteRows,
   rowsOf,
 } from './database.ts';
-import { membersOf, restoreGroup } from './groups.ts';
-
-/** The long options of useradd and usermod. An expired account is locked for keys too, unlike one with a locked password. */
-const OPTIONS = ['uid', 'gid', 'comment', 'home', 'shell', 'expiredate'] as const;
-type UserFields = Partial<Record<(typeof OPTIONS)[number], string | undefined>>;
+import { membersOf, recreateGroup } from './groups.ts';
+import {
+  bringBack,
+  declaredVersion,
+  findRemoved,
+  forgetRemoved,
+  formerRecords,
+  formerVersions,
+  hasFreeIds,
+  OF_IMAGE,
+  removeAccount,
+  removedOn,
+  type RemovedAccount,
+} from './removed.ts';
+import {
+  defaultsOf,
+  differing,
+  fieldsOf,
+  FIRST_UID,
+  freeUid,
+  OPTIONS,
+  setFields,
+  withKnownGid,
+  type NamedUser,
+  type UserFields,
+} from './user-fields.ts';
 
 interface UserOriginal {
   /** Null if the user did not exist. */
@@ -29,28 +48,19 @@ interface UserOriginal {
     readonly shadow: readonly string[];
     readonly groups: readonly string[];
   } | null;
-  /** The group with the same name, which useradd and userdel change too. */
+  /** The group with the same name, which comes and goes with a new user. */
   readonly ownGroup: readonly string[] | null;
+  /** What a new user had gained before a removal that was undone. It takes the place of the defaults. */
+  readonly gained?: UserFields | undefined;
 }
-
-type NamedUser = UnixUser & { readonly name: string; readonly sysusersFile: string | undefined };
 
 interface UserFacts {
   readonly present: UserFields | undefined;
   readonly wanted: UserFields;
   readonly isRemote: boolean;
+  /** The removed account to which the declaration belongs. */
+  readonly removed: RemovedAccount | undefined;
 }
-
-const FIRST_UID = 1_000;
-const LAST_UID = 60_000;
-
-function fieldsOf(host: Host, name: string, row = rowsOf(host, 'passwd').get(name)): UserFields | undefined {
-  const [, , uid, gid, comment, home, shell] = row ?? [];
-  return row && { uid, gid, comment, home, shell, expiredate: rowsOf(host, 'shadow').get(name)?.[7] ?? '' };
-}
-
-const differing = (wanted: UserFields, present: UserFields = {}): readonly (keyof UserFields)[] =>
-  OPTIONS.filter((option) => wanted[option] !== undefined && wanted[option] !== present[option]);
 
 const originalOf = ({ state }: Pick<Scene, 'state'>, name: string): UserOriginal | undefined =>
   state.originals.get(`user ${name}`) as UserOriginal | undefined;
@@ -58,73 +68,41 @@ const originalOf = ({ state }: Pick<Scene, 'state'>, name: string): UserOriginal
 export const isNewUser = (scene: Pick<Scene, 'state'>, name: string): boolean =>
   originalOf(scene, name)?.account === null;
 
-function defaultsOf(host: Host, { name, system }: NamedUser): UserFields {
-  const nologin = existsSync(`${host.root}/usr/sbin/nologin`) ? '/usr/sbin/nologin' : '/sbin/nologin';
-  const login =
-    system === true ? { home: '/', shell: nologin } : { home: `/home/${name}`, shell: '/bin/bash' };
-  return { ...login, gid: rowsOf(host, 'group').get(name)?.[2] ?? name, comment: '', expiredate: '' };
-}
-
-/** Home directories outlive their accounts, so a new user must not get the ID of another one's files. */
-function freeUid({ host, bundle }: Scene, home: string): string {
-  const used = [
-    ...[...rowsOf(host, 'passwd').values(), ...rowsOf(host, 'group').values()].map((row) => Number(row[2])),
-    ...bundle.items.flatMap(({ type, args }) =>
-      type === 'user' ? ((JSON.parse(args[1] ?? '') as UnixUser).uid ?? []) : [],
-    ),
-  ];
-  const [folder, former] = [dirname(host.root + home), statOf(host.root + home)?.uid ?? 0];
-  if (former >= FIRST_UID && !used.includes(former)) return String(former);
-  const owners = listFolder(folder).map((name) => statOf(`${folder}/${name}`)?.uid ?? 0);
-  return String(
-    [...used, ...owners].reduce((next, id) => (id >= next && id < LAST_UID ? id + 1 : next), FIRST_UID),
-  );
-}
-
-/** `additions`: more options for a new user. */
-async function setFields(
-  host: Host,
+/** Returns what an original has of the account. Earlier versions have kept only that, and nothing more is known after a manual removal. */
+function accountFrom(
   name: string,
-  wanted: UserFields,
-  additions: readonly string[] = [],
-): Promise<void> {
-  const present = fieldsOf(host, name);
-  // sshd can take the usual `!` for a lock.
-  if (present === undefined)
-    await accountTool(host, 'useradd', [
-      '--no-create-home',
-      '--no-log-init',
-      '--password',
-      '*',
-      ...additions,
-      ...differing(wanted).flatMap((option) => [`--${option}`, wanted[option] ?? '']),
-      '--',
-      name,
-    ]);
-  // usermod refuses some changes while the user has processes, and a lock must not fail with them.
-  else
-    for (const option of differing(wanted, present).toReversed())
-      await accountTool(host, 'usermod', [`--${option}`, wanted[option] ?? '', '--', name]);
+  { fields, shadow, groups }: NonNullable<UserOriginal['account']>,
+): RemovedAccount {
+  const { uid, gid, comment, home, shell } = fields;
+  const passwd = [name, 'x', uid, gid, comment, home, shell].map((field = '') =>
+    Buffer.from(field).toString('latin1'),
+  );
+  return {
+    type: 'user',
+    name,
+    versions: [],
+    rows: {
+      passwd: [passwd],
+      shadow: [shadow.length > 0 ? [...shadow] : [name, '*', ...Array<string>(7).fill('')]],
+    },
+    lists: groups.flatMap((group) => [['group', group, 3] as const, ['gshadow', group, 3] as const]),
+  };
 }
 
-async function recreate(host: Host, name: string, { account, ownGroup }: UserOriginal): Promise<void> {
+/** Brings a user of the image back. */
+async function recreate(scene: Scene, name: string, { account, ownGroup }: UserOriginal): Promise<void> {
+  const { host } = scene;
   if (account === null) return;
-  if (!rowsOf(host, 'passwd').has(name)) {
-    if (ownGroup !== null) await restoreGroup(host, name, ownGroup);
-    const groups = account.groups.filter((group) => rowsOf(host, 'group').has(group));
-    await setFields(host, name, account.fields, [
-      '--groups',
-      groups.join(),
-      ...(Number(account.fields.uid) < FIRST_UID ? ['--system'] : []),
-    ]);
-  }
-  const [, password = '*', ...days] = account.shadow;
-  if (rowsOf(host, 'shadow').get(name)?.[1] !== '*' || password === '*') return;
-  await accountTool(host, 'chpasswd', ['--encrypted'], `${name}:${password}\n`);
-  const aging = ['lastday', 'mindays', 'maxdays', 'warndays', 'inactive'].map(
-    (option, at) => `--${option}=${days[at] || '-1'}`,
-  );
-  await accountTool(host, 'chage', [...aging, '--', name]);
+  const removed = findRemoved(removedOn(host), 'user', name, OF_IMAGE);
+  // An interrupted removal has left no row in `shadow`. Any other user of this name is a new one.
+  if (rowsOf(host, 'passwd').has(name) && (removed === undefined || rowsOf(host, 'shadow').has(name)))
+    return removed && forgetRemoved(host, removed);
+  const whole = removed ?? accountFrom(name, account);
+  const uid = whole.rows.passwd?.[0]?.[2];
+  if (uid !== '0') refuseUsedId(host, 'passwd', name, uid);
+  if (ownGroup !== null && !scene.state.originals.has(`group ${name}`))
+    await recreateGroup(scene, name, ownGroup);
+  await bringBack(scene, whole);
 }
 
 const accountOf = (host: Host, name: string, fields: UserFields): UserOriginal['account'] => ({
@@ -133,14 +111,56 @@ const accountOf = (host: Host, name: string, fields: UserFields): UserOriginal['
   groups: [...rowsOf(host, 'group')].flatMap(([group, row]) => (membersOf(row).includes(name) ? group : [])),
 });
 
-/** Also works while the user has processes. The home directory stays. */
-async function remove({ host, state }: Scene, name: string, keepsGroup: boolean): Promise<void> {
-  const group = rowsOf(host, 'group').get(name) ?? null;
-  if (rowsOf(host, 'passwd').has(name)) await accountTool(host, 'userdel', ['--force', '--', name]);
-  const isNeeded =
+/** Returns the fields of a new user that have changed on the node, and that its last declaration has left open. */
+function gainedBy({ host, state }: Scene, item: BundleItem, name: string): UserFields {
+  const { line = item.line } = formerRecords(state).get(item.id) ?? {};
+  const last = { ...(JSON.parse(parseItem(line).args[1] ?? '') as UnixUser), name, sysusersFile: undefined };
+  const [present = {}, defaults] = [fieldsOf(host, name), defaultsOf(host, last)];
+  const declared = { ...last, gid: last.group, expiredate: last.locked };
+  const options = differing(defaults, present).filter((option) => declared[option] === undefined);
+  return Object.fromEntries(options.map((option) => [option, present[option]]));
+}
+
+async function remove(scene: Scene, item: BundleItem, name: string, original: UserOriginal): Promise<void> {
+  const { host, state } = scene;
+  if (original.account !== null) return removeAccount(scene, { type: 'user', name, versions: [OF_IMAGE] });
+  const gid = rowsOf(host, 'group').get(name)?.[2];
+  const keepsGroup =
+    original.ownGroup !== null ||
     state.originals.has(`group ${name}`) ||
-    [...rowsOf(host, 'passwd').values()].some((row) => row[3] === group?.[2]);
-  await restoreGroup(host, name, keepsGroup || isNeeded ? group : null);
+    [...rowsOf(host, 'passwd').values()].some((row) => row[3] === gid && row[0] !== name);
+  const [versions, gained] = [formerVersions(scene, item), gainedBy(scene, item, name)];
+  await removeAccount(scene, { type: 'user', name, versions, gained }, !keepsGroup);
+}
+
+/** Creates or changes a user that the image lacks. */
+async function putNewUser(scene: Scene, user: NamedUser, wanted: UserFields): Promise<void> {
+  const [{ host }, { name }] = [scene, user];
+  const system = user.system === true ? ['--system'] : [];
+  const former = fieldsOf(host, name)?.uid;
+  let uid = wanted.uid ?? former;
+  if (uid === undefined && system.length === 0) {
+    refuseIfItCanBeRemote(scene, 'uid');
+    uid = freeUid(scene, wanted.home ?? '');
+  }
+  refuseUsedId(host, 'passwd', name, uid);
+  if (wanted.gid === name && !rowsOf(host, 'group').has(name)) {
+    refuseUsedId(host, 'group', name, uid);
+    await accountTool(host, 'groupadd', [
+      ...system,
+      ...(uid === undefined ? [] : ['--gid', uid]),
+      '--',
+      name,
+    ]);
+  }
+  await setFields(scene, name, { ...(await withKnownGid(host, name, wanted)), uid }, system);
+  if (former === undefined || uid === former) return;
+  say(`the files of ${name} keep the former ID ${former}: change their owner to ${String(uid)}`);
+  // The user's own group follows a corrected ID.
+  const isOwnGroup =
+    originalOf(scene, name)?.ownGroup === null && !scene.state.originals.has(`group ${name}`);
+  if (isOwnGroup && rowsOf(host, 'group').get(name)?.[2] === former)
+    await accountTool(host, 'groupmod', ['--gid', uid ?? '', '--', name]);
 }
 
 /** Arguments: the name, the fields as JSON, and the ID of a file in sysusers.d. */
@@ -160,6 +180,7 @@ export const userKind: ItemKind<{ readonly user: NamedUser }, UserFacts, UserOri
       'group',
       all.flatMap(({ user: { group } }) => (typeof group === 'string' ? group : [])),
     );
+    const allRemoved = removedOn(host);
     return ({ user }, item) => {
       const { name, uid, comment, home, shell, locked } = user;
       const [present, group] = [fieldsOf(host, name, remote.get(name)), user.group?.toString()];
@@ -175,8 +196,14 @@ export const userKind: ItemKind<{ readonly user: NamedUser }, UserFacts, UserOri
       const isNew =
         !remote.has(name) &&
         (originalOf(scene, name) === undefined ? present === undefined : isNewUser(scene, name));
-      const others = isNew ? defaultsOf(host, user) : formerFields<UserFields>(scene, item);
+      const removed =
+        isNew && user.absent !== true
+          ? findRemoved(allRemoved, 'user', name, declaredVersion(scene, item))
+          : undefined;
+      const { gained } = removed ?? (present && originalOf(scene, name)) ?? {};
+      const others = isNew ? { ...defaultsOf(host, user), ...gained } : formerFields<UserFields>(scene, item);
       return {
+        removed,
         present,
         wanted: Object.fromEntries(OPTIONS.map((option) => [option, declared[option] ?? others[option]])),
         isRemote: remote.has(name),
@@ -185,12 +212,13 @@ export const userKind: ItemKind<{ readonly user: NamedUser }, UserFacts, UserOri
   },
   isComparable: ({ host }) => host.isRoot,
   fields: {
-    user({ name, absent = false }, { present, wanted }) {
+    user({ name, absent = false }, { present, wanted, removed }) {
       if (absent || present === undefined)
         return unless(
           absent === (present === undefined),
           `the user ${name} ${absent ? 'exists' : 'is missing'}`,
         );
+      if (removed !== undefined) return `the user ${name} is not the one that this declaration has had`;
       const [option] = differing(wanted, present);
       if (option === 'expiredate')
         return `the user ${name} is ${wanted.expiredate === '1' ? 'not ' : ''}locked`;
@@ -220,18 +248,12 @@ export const userKind: ItemKind<{ readonly user: NamedUser }, UserFacts, UserOri
     const account = accountOf(scene.host, name, present);
     return { present: [[subject, { account, ownGroup }], ...presentFields(subject, wanted, present)] };
   },
-  async put({ item, declared: { user }, observed: { present, wanted, isRemote }, scene }) {
+  async put({ item, declared: { user }, observed: { present, wanted, isRemote, removed }, scene }) {
     const [{ host }, { name }, original] = [scene, user, originalOf(scene, user.name)];
     if (isRemote || original === undefined) throw new NotApplied(FROM_DIRECTORY);
-    if (user.absent === true && original.account !== null) {
-      // The password and the groups can have changed since the first declaration.
-      const account = accountOf(host, name, { ...present, ...formerFields<UserFields>(scene, item) });
-      scene.state.originals.set(`user ${name}`, { ...original, account });
-      saveRecords(host, scene.state);
-    }
-    if (user.absent === true) return remove(scene, name, original.ownGroup !== null);
+    if (user.absent === true) return remove(scene, item, name, original);
     if (original.account !== null) {
-      await recreate(host, name, original);
+      await recreate(scene, name, original);
       const { fields } = original.account;
       const [option] = differing(wanted, fields);
       if (option === 'uid')
@@ -240,34 +262,18 @@ export const userKind: ItemKind<{ readonly user: NamedUser }, UserFacts, UserOri
         throw new Error(
           `the user ${name} of the image has another ${option}, and sysusers.d changes no such user`,
         );
-      return setFields(host, name, wanted);
+      return setFields(scene, name, await withKnownGid(host, name, wanted));
     }
-    const system = user.system === true ? ['--system'] : [];
-    let uid = wanted.uid ?? fieldsOf(host, name)?.uid;
-    if (uid === undefined && system.length === 0) {
-      refuseIfItCanBeRemote(scene, 'uid');
-      uid = freeUid(scene, wanted.home ?? '');
-    }
-    refuseUsedId(host, 'passwd', name, uid);
-    if (wanted.gid === name && !rowsOf(host, 'group').has(name)) {
-      refuseUsedId(host, 'group', name, uid);
-      await accountTool(host, 'groupadd', [
-        ...system,
-        ...(uid === undefined ? [] : ['--gid', uid]),
-        '--',
-        name,
-      ]);
-    }
-    await setFields(host, name, { ...wanted, uid }, system);
-    // The user's own group follows a corrected ID.
-    const isOwnGroup = original.ownGroup === null && !scene.state.originals.has(`group ${name}`);
-    if (
-      isOwnGroup &&
-      present !== undefined &&
-      uid !== present.uid &&
-      rowsOf(host, 'group').get(name)?.[2] === present.uid
-    )
-      await accountTool(host, 'groupmod', ['--gid', uid ?? '', '--', name]);
+    if (removed === undefined && present !== undefined) return putNewUser(scene, user, wanted);
+    // A rollback can go past the removal of a user, and past a later one with the same name.
+    if (present !== undefined) await remove(scene, item, name, original);
+    scene.state.originals.set(`user ${name}`, { ...original, gained: removed?.gained });
+    if (removed !== undefined) saveRecords(host, scene.state);
+    const isBack = removed !== undefined && hasFreeIds(host, removed);
+    if (isBack) await bringBack(scene, removed);
+    const isOwnGid = user.group === undefined && removed?.gained?.['gid'] === undefined;
+    await putNewUser(scene, user, isOwnGid ? { ...wanted, gid: defaultsOf(host, user).gid } : wanted);
+    if (removed !== undefined && !isBack) await bringBack(scene, removed);
   },
   async restore({
     item,
@@ -278,9 +284,9 @@ export const userKind: ItemKind<{ readonly user: NamedUser }, UserFacts, UserOri
   }) {
     const original = originalOf(scene, name);
     if (original === undefined || !scene.host.isRoot) return;
-    if (original.account === null) return remove(scene, name, original.ownGroup !== null);
-    if (absent === true) await recreate(scene.host, name, original);
+    if (original.account === null) return remove(scene, item, name, original);
+    if (absent === true) await recreate(scene, name, original);
     if (rowsOf(scene.host, 'passwd').has(name))
-      await setFields(scene.host, name, formerFields<UserFields>(scene, item));
+      await setFields(scene, name, formerFields<UserFields>(scene, item));
   },
 };

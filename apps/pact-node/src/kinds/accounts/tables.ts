@@ -1,0 +1,94 @@
+/**
+ * Edits the tables of accounts as vipw does. usermod and userdel cannot do only that: they change the owner of a user's files, and run
+ * scripts of the image that delete crontabs.
+ */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import {
+  chmodSync,
+  chownSync,
+  existsSync,
+  readFileSync,
+  realpathSync,
+  statSync,
+  writeFileSync,
+} from 'node:fs';
+import { dirname } from 'node:path';
+import { syncPath } from '../../system/files.ts';
+import type { Host } from '../../system/host.ts';
+import { hasProgram, runProgram } from '../../system/programs.ts';
+import type { Scene } from '../kind.ts';
+import { replacePath } from '../paths/places.ts';
+import { forgetRows } from './database.ts';
+
+/** They are written in this order. So an interrupted edit leaves the account as it was in `passwd` or `group`, and is repeated. */
+export const TABLES = ['shadow', 'gshadow', 'subuid', 'subgid', 'group', 'passwd'] as const;
+export type TableName = (typeof TABLES)[number];
+
+/** The fields of each line. Each character is one byte. */
+export type Tables = Record<TableName, string[][]>;
+
+export const tablesFrom = (rowsOf: (table: TableName) => string[][]): Tables =>
+  Object.fromEntries(TABLES.map((table) => [table, rowsOf(table)])) as Tables;
+
+/** Node cannot take the lock that PAM and all account tools share. vipw holds it until its editor has read the end of our input. */
+async function withAccountsLocked({ isLive }: Host, work: () => Promise<void>): Promise<void> {
+  if (!isLive) return work();
+  // SELinux lets vipw use only pipes.
+  const vipw = spawn('sh', ['-c', 'cat | { vipw; echo ended; } 2>&1 | cat'], {
+    detached: true,
+    env: { ...process.env, LC_ALL: 'C', VISUAL: 'echo is-locked; read line; :' },
+  });
+  const closed = once(vipw, 'close');
+  let output = '';
+  try {
+    await new Promise<void>((resolve, reject) => {
+      vipw.stdout.setEncoding('utf8').on('data', (text: string) => {
+        output += text;
+        if (/^is-locked$/mu.test(output)) resolve();
+        else if (output.endsWith('ended\n')) reject(new Error(output.split('\n', 1).join()));
+      });
+      closed.then(() => reject(new Error('vipw cannot lock the accounts')), reject);
+    });
+    await work();
+  } finally {
+    vipw.stdin.end();
+    await closed;
+  }
+}
+
+const textOf = (rows: readonly (readonly string[])[]): string =>
+  rows.map((row) => `${row.join(':')}\n`).join('');
+
+/** `edit` changes the rows in place. A table that the node lacks stays missing. */
+export async function editTables(scene: Scene, edit: (tables: Tables) => void): Promise<void> {
+  const { root, isLive } = scene.host;
+  const fileOf = (table: TableName): string => `${root}/etc/${table}`;
+  await withAccountsLocked(scene.host, async () => {
+    const present = TABLES.filter((table) => existsSync(fileOf(table)));
+    const tables = tablesFrom((table) =>
+      present.includes(table)
+        ? (readFileSync(fileOf(table), 'latin1').match(/[^\n]*\n|[^\n]+/gu) ?? []).map((line) =>
+            line.replace('\n', '').split(':'),
+          )
+        : [],
+    );
+    const before = new Map(present.map((table) => [table, textOf(tables[table])]));
+    edit(tables);
+    for (const table of present.filter((each) => textOf(tables[each]) !== before.get(each))) {
+      const real = realpathSync(fileOf(table));
+      if (!real.startsWith(`${root}/`)) throw new Error(`/etc/${table} is a link that leaves the image`);
+      const { mode, uid, gid } = statSync(real);
+      await replacePath(scene, real.slice(root.length), (temporary) => {
+        writeFileSync(temporary, textOf(tables[table]), { encoding: 'latin1', mode: 0o600, flush: true });
+        chownSync(temporary, uid, gid);
+        chmodSync(temporary, mode);
+      });
+      syncPath(dirname(real));
+      forgetRows(scene.host);
+    }
+  });
+  if (isLive && hasProgram('nscd'))
+    for (const cache of ['passwd', 'group']) await runProgram('nscd', ['--invalidate', cache]);
+  if (isLive && hasProgram('sss_cache')) await runProgram('sss_cache', ['--users', '--groups']);
+}
