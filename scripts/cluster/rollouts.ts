@@ -51,6 +51,39 @@ export const ROLLOUTS: Checks = {
     assert.match(output, /complete[^]*cpu\[001-003\]: passed/u);
     await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
   },
+
+  async 'the hooks find a node that Slurm knows by another name, and never take no answer for idle'(cluster) {
+    const { admin } = cluster;
+    await declareHooks(cluster);
+    const hook = (name: string, hostname: string): string =>
+      `unshare --uts sh -c 'hostname ${hostname} && exec /etc/pact/hooks/${name}'`;
+    const reasonIs = (reason: string): Promise<void> =>
+      assertOn(cluster, ['ctl1'], 'sinfo -h -n cpu002 -o %E', reason);
+    await admin.on('cpu002', 'echo 10.0.1.2 n12.example.org n12 >>/etc/hosts');
+    const job = await startJob(cluster, 'cpu002');
+    await assert.rejects(admin.on('cpu002', hook('idle', 'n10')), /Slurm has no node for n10/u);
+    await assert.rejects(admin.on('cpu002', hook('resume', 'n10')), /Slurm has no node for n10/u);
+    for (const [ofSlurm, hostname] of [
+      ['n10', 'n10.example.org'],
+      ['n11.example.org', 'n11.example.org'],
+      ['n12.example.org', 'n12'],
+    ] as const) {
+      await admin.on('ctl1', `scontrol update NodeName=cpu002 NodeHostname=${ofSlurm}`);
+      await admin.on('cpu002', `systemd-run --unit=idle --collect ${hook('idle', hostname)}`);
+      await eventually(() => admin.on('cpu002', 'pgrep --cgroup /system.slice/idle.service -x sleep'));
+      await reasonIs('pact-rollout');
+      await admin.on('cpu002', `systemctl stop idle && ${hook('resume', hostname)}`);
+      await reasonIs('none');
+    }
+    await admin.on('ctl1', `scontrol update NodeName=cpu002 NodeHostname=cpu002 && scancel ${job}`);
+    await admin.on('cpu002', 'pact-node apply && /etc/pact/hooks/idle && /etc/pact/hooks/resume');
+    await admin.on('ctl1', '/etc/pact/hooks/idle && /etc/pact/hooks/resume');
+    const deaf = '(cat /etc/slurm/slurm.conf; echo SlurmctldPort=1; echo MessageTimeout=1) >/run/deaf.conf';
+    await assert.rejects(
+      admin.on('cpu002', `${deaf}; SLURM_CONF=/run/deaf.conf /etc/pact/hooks/idle`),
+      /Unable to contact slurm controller/u,
+    );
+  },
 };
 
 /** Declares the hooks of the guide, which drain and resume a node. */
