@@ -26,11 +26,13 @@ export class Container implements Machine {
   readonly #name: string;
   readonly #mac: string;
   readonly #directory: string;
+  readonly #options: readonly string[];
   #nspawn: ChildProcess | undefined;
   #boots = 0;
 
-  /** At the first start, `directory` must have the folder `image`. */
-  constructor(name: string, mac: string, directory: string) {
+  /** At the first start, `directory` must have the folder `image`. `options` are for systemd-nspawn. */
+  constructor(name: string, mac: string, directory: string, options: readonly string[] = []) {
+    this.#options = options;
     this.#name = name;
     this.#mac = mac;
     this.#directory = directory;
@@ -55,6 +57,7 @@ export class Container implements Machine {
       ...['systemd-nspawn', ...OPTIONS, `--machine=${name}`, `--network-namespace-path=/run/netns/${name}`],
       `--directory=${join(this.#directory, keepDisk ? 'disk' : 'image')}`,
       `--volatile=${keepDisk ? 'no' : 'overlay'}`,
+      ...this.#options,
       '--boot',
     ];
     this.#nspawn = startLogged(this.consoleLog, 'sh', args, { env: ENVIRONMENT });

@@ -15,6 +15,8 @@ const FOLDERS = [
     '/srv/folder',
     '/opt',
     '/mnt',
+    '/sw',
+    '/sw/.pact-state',
     '/etc/site',
     '/etc/sysctl.d',
   ],

@@ -103,9 +103,10 @@ export class Member {
     return output.trim();
   }
 
-  async progress(): Promise<Progress> {
-    const [{ progress, problem } = { progress: undefined, problem: '' }] =
-      await this.#client.changes.progress([]);
+  async progress(node?: string): Promise<Progress> {
+    const groups = await this.#client.changes.progress([]);
+    const { progress, problem = '' } =
+      groups.find(({ nodeIds }) => node === undefined || nodeIds.includes(node)) ?? {};
     const { APPLIED, PROBLEM, APPLYING } = journal.NodeProgress;
     if (progress === APPLIED || progress === PROBLEM)
       return { state: progress === APPLIED ? 'applied' : 'problem', problem };

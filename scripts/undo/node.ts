@@ -17,11 +17,11 @@ export class TestNode {
   readonly #container: Container;
   #init: number | undefined;
 
-  constructor(index: number, directory: string) {
+  constructor(index: number, directory: string, options: readonly string[] = []) {
     this.name = `n${index}`;
     this.mac = `52:54:00:00:01:${index.toString(16).padStart(2, '0')}`;
     this.#address = `10.0.1.${index}`;
-    this.#container = new Container(this.name, this.mac, directory);
+    this.#container = new Container(this.name, this.mac, directory, options);
   }
 
   /** Boots from the clean image. pact-node does not start yet, because it has no certificate authority. */
@@ -39,6 +39,10 @@ export class TestNode {
         ) ?? assert.fail(readFileSync(this.#container.consoleLog, 'utf8')),
     );
     await this.run('systemctl start multi-user.target');
+  }
+
+  powerOff(): Promise<void> {
+    return this.#container.powerOff();
   }
 
   async follow(member: string, authority: string): Promise<void> {

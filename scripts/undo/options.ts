@@ -8,6 +8,8 @@ export interface Options {
   readonly seed: number;
   /** The numbers of the changes, from 1. */
   readonly numbers: readonly number[];
+  /** The same for the folder that two nodes share. */
+  readonly sharedNumbers: readonly number[];
   readonly nodes: number;
   readonly topics: readonly string[] | undefined;
   readonly kills: boolean;
@@ -21,6 +23,7 @@ const USAGE = `usage: npm run test:undo -- [options]
   --changes N       how many (default: 40)
   --only N,N        replay these changes of the seed
   --topics A,B      draw only from these topics: ${Object.keys(TOPICS).join(', ')}
+  --shared          make only changes of the folder that two nodes share (default: one more per eight changes)
   --no-kills        never kill pact-node
   --nodes N         containers that work at once (default: 6)
   --max-failures N  start no further change after this many failures (default: 10)
@@ -32,6 +35,7 @@ const OPTIONS = {
   changes: { type: 'string', default: '40' },
   only: { type: 'string' },
   topics: { type: 'string' },
+  shared: { type: 'boolean', default: false },
   'no-kills': { type: 'boolean', default: false },
   nodes: { type: 'string', default: '6' },
   'max-failures': { type: 'string', default: '10' },
@@ -49,11 +53,13 @@ export function readOptions(args: string[]): Options {
     }
     if (values.plant !== undefined && values.deb !== undefined)
       throw new Error('pass --plant or --deb, but not both');
+    const upTo = (length: number): readonly number[] => Array.from({ length }, (_, at) => at + 1);
+    const numbers = values.only?.split(',').map((each) => count(each)) ?? upTo(count(values.changes));
+    const isWhole = values.only === undefined && values.topics === undefined;
     return {
       seed: count(values.seed, Number.MAX_SAFE_INTEGER),
-      numbers:
-        values.only?.split(',').map((each) => count(each)) ??
-        Array.from({ length: count(values.changes) }, (_, at) => at + 1),
+      numbers: values.shared ? [] : numbers,
+      sharedNumbers: values.shared ? numbers : upTo(isWhole ? Math.ceil(numbers.length / 8) : 0),
       nodes: count(values.nodes, 64),
       topics: values.topics?.split(',').map((each) => keyOf(TOPICS, each)),
       kills: !values['no-kills'],

@@ -11,6 +11,8 @@ import { ADMIN, Member, writeCertificates } from './member.ts';
 import { TestNode } from './node.ts';
 import { readOptions } from './options.ts';
 import { recordOf, type NodeRecord } from './record.ts';
+import { generateShared } from './shared-changes.ts';
+import { SHARED_INDEX, SharedRoom } from './shared-room.ts';
 import { Trial } from './trial.ts';
 
 /** Each TTL moves the member's clock towards the end of the node's certificate. */
@@ -25,8 +27,11 @@ const count = (...names: typeof results): number => results.filter((each) => nam
 process.chdir(directory);
 startNetwork();
 const indexes = Array.from({ length: Math.min(options.nodes, waiting.length) }, (_, at) => at + 1);
-writeCertificates(indexes);
-await Promise.all(indexes.map((index) => work(new Member(index), new TestNode(index, directory))));
+writeCertificates([...indexes, SHARED_INDEX]);
+await Promise.all([
+  ...indexes.map((index) => work(new Member(index), new TestNode(index, directory))),
+  shareFolder(new SharedRoom(directory, options.kills)),
+]);
 
 console.log(
   `${count('late', 'unfinished')} kills, of which at least ${count('unfinished')} hit an unfinished run`,
@@ -66,6 +71,35 @@ async function work(member: Member, node: TestNode): Promise<void> {
   }
 }
 
+async function shareFolder(room: SharedRoom): Promise<void> {
+  for (const number of options.sharedNumbers) {
+    if (count('failed') >= options.maxFailures) return;
+    const [change, startedMs] = [generateShared(options.seed, number), Date.now()];
+    const title = `shared ${number}: ${change.layers.map((layer) => [...layer.keys()].join('+')).join(', ')}; ${change.ending}`;
+    try {
+      await room.play(change);
+      console.log(`ok    ${title} (${((Date.now() - startedMs) / 1000).toFixed(1)} s)`);
+      results.push('equal');
+    } catch (error) {
+      results.push('failed');
+      const lines = [
+        `--- replay: npm run test:undo -- --seed ${options.seed} --shared --only ${number}`,
+        ...room.log,
+      ];
+      for (const node of room.nodes) lines.push(`--- log of ${node.name}`, await logOf(node, startedMs));
+      console.log(
+        `FAIL  ${title}\n${error instanceof Error ? error.message : String(error)}\n${lines.join('\n')}\n`,
+      );
+    }
+  }
+}
+
+function logOf(node: TestNode, startedMs: number): Promise<string> {
+  const journal = `journalctl --quiet --no-hostname --output=short-precise --since=@${startedMs / 1000} |
+    grep -Ev ': (Stopping|Starting|Deactivated) ' | cut -c 8- | tail -n 120`;
+  return node.run(journal).catch(String);
+}
+
 /** Starts an empty journal and a clean node, applies the standing configuration, and returns the first record. */
 async function startAfresh(trial: Trial): Promise<NodeRecord> {
   const { member, node } = trial;
@@ -89,14 +123,12 @@ async function evidence(
 ): Promise<string> {
   const same = args.join(' ').replace(/--(?:seed|changes|only|nodes|max-failures)[ =]\S+ ?/gu, '');
   const replay = `npm run test:undo -- --seed ${options.seed} ${same}`.trim();
-  const journal = `journalctl --quiet --no-hostname --output=short-precise --since=@${startedMs / 1000} |
-    grep -Ev ': (Stopping|Starting|Deactivated) ' | cut -c 8- | tail -n 120`;
   return [
     `--- replay: ${replay} --only ${change.number}`,
     ...(sinceBoot.length > 1
       ? [`--- with the changes before it: ${replay} --nodes 1 --only ${sinceBoot.join()}`]
       : []),
     ...['--- commands', ...log, '--- log of the node'],
-    await node.run(journal).catch(String),
+    await logOf(node, startedMs),
   ].join('\n');
 }

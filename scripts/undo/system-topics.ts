@@ -20,7 +20,7 @@ const KEY = `ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI${'A'.repeat(43)}`;
 const COMPILE = ['sh', '-c', 'rm -f /srv/compiled; [ ! -e /srv/source ] || cp /srv/source /srv/compiled'];
 const CHECK = ['grep', '-q', '^good', '%s'];
 
-const having = (path: string, file: DeclaredFile, text: string, where = path): Edit => ({
+export const having = (path: string, file: DeclaredFile, text: string, where = path): Edit => ({
   files: { [path]: file },
   effects: { [`content ${where}`]: hash('md5', text) },
 });

@@ -3,12 +3,13 @@ import { isDeepStrictEqual } from 'node:util';
 import { parseItem, type Bundle, type BundleItem } from '../bundle/bundle.ts';
 import { withDerived } from '../bundle/derived.ts';
 import { itemsOfSshd } from '../kinds/accounts/keys.ts';
-import type { Scene } from '../kinds/kind.ts';
+import type { AskJournal, Scene } from '../kinds/kind.ts';
 import { withUpperPaths } from '../kinds/mounts/covers.ts';
 import { leftByArchives } from '../kinds/paths/archives.ts';
 import { labelTouched } from '../kinds/paths/labels.ts';
 import { isSecret } from '../kinds/paths/originals.ts';
 import { removeEmptyFolders } from '../kinds/paths/places.ts';
+import { recallHeldItems } from '../kinds/storage/forgotten.ts';
 import { isPath, STAGES, typeNamed } from '../kinds/table.ts';
 import { ExitError, messageOf, print } from '../messages.ts';
 import { noteDrift, noteRepairs } from '../sessions/drift.ts';
@@ -33,6 +34,7 @@ export interface ConvergeOptions {
   readonly task: 'look' | 'follow' | 'correct';
   readonly undoes?: number | undefined;
   readonly isRescue?: boolean;
+  readonly askJournal?: AskJournal | undefined;
 }
 
 /** The types of items that can come from a template. */
@@ -89,7 +91,7 @@ class Run {
       scene,
       [...scene.bundle.items, ...this.#ended].filter(isWanted),
     ))
-      this.#findings.set(id, finding);
+      this.#findings.set(id, this.#options.task === 'look' ? finding : await this.#executor.adopt(finding));
   }
 
   #findingsOf(items: readonly BundleItem[]): readonly ItemFinding[] {
@@ -329,7 +331,10 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     inEffect,
     pausedUnits: new Set(),
     isRescue: options.isRescue ?? false,
+    askJournal: options.askJournal,
   };
+  const recall = async (): Promise<boolean> => canWrite && recallHeldItems({ ...scene, bundle: declared });
+  await recall();
   // The drop-in of sshd follows from the files, packages and commands of the run. sshd must not load an outdated one.
   for (let round = 1; ; round += 1) {
     const derived = await derive(host, declared, state);
@@ -346,6 +351,8 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     );
     // A run without changes has not asked.
     const isOutdated = answers.length > 0 && (await askAgain());
-    if (!canWrite || !(isOutdated || (hasUncovered && round === 1))) return outcome;
+    // The run can have mounted a file system with items from before the boot.
+    const hasMore = round === 1 && ((await recall()) || hasUncovered);
+    if (!canWrite || !(isOutdated || hasMore)) return outcome;
   }
 }

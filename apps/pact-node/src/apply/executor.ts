@@ -10,6 +10,7 @@ import { isPath, typeNamed } from '../kinds/table.ts';
 import { messageOf } from '../messages.ts';
 import { addJob, removeUnusedCopies, saveRecords, type ItemRecord, type Job } from '../state/records.ts';
 import { statOf } from '../system/files.ts';
+import type { ItemFinding } from './observe.ts';
 import type { PlannedStep } from './plan.ts';
 
 export class Executor {
@@ -23,6 +24,18 @@ export class Executor {
 
   constructor(scene: Scene) {
     this.#scene = scene;
+  }
+
+  /** Lets the kind update the record of an item. If it cannot, the item must wait. */
+  async adopt(finding: ItemFinding): Promise<ItemFinding> {
+    if (finding.obstacle !== undefined) return finding;
+    try {
+      if ((await typeNamed(finding.item.type).kind.adopt?.(finding.sight)) === true) this.#isUnsaved = true;
+      return finding;
+    } catch (error) {
+      const obstacle = `failed: ${messageOf(error)}`;
+      return { item: finding.item, sight: finding.sight, obstacle, difference: obstacle };
+    }
   }
 
   /** Stores the inverse and the jobs of each step. A step fails if that is impossible. */

@@ -65,6 +65,7 @@ export async function commandApply(invocation: Invocation): Promise<number> {
     task: 'correct',
     confirmSeconds: settings.confirmSeconds,
     stored,
+    askJournal: contact.askJournal,
   });
   if (download.bundle.header.mode !== 'emergency' && !host.isOffline)
     outcome = (await settleTrial(contact, outcome)) ?? outcome;
@@ -117,6 +118,7 @@ export async function commandBoot(invocation: Invocation): Promise<number> {
   const { host } = invocation;
   const confirmSeconds = await confirmSecondsOf(invocation);
   const download = takeDownload(host) ?? (await fetchForBoot(invocation));
-  await finish(host, await applyDownload(host, download, { task: 'correct', confirmSeconds }));
+  const { askJournal } = new JournalContact(invocation);
+  await finish(host, await applyDownload(host, download, { task: 'correct', confirmSeconds, askJournal }));
   return 0;
 }

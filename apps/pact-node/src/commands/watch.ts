@@ -185,6 +185,7 @@ class Watcher {
       task: 'follow',
       confirmSeconds: settings.confirmSeconds,
       stored,
+      askJournal: this.#contact.askJournal,
     }).finally(() => {
       clearInterval(signs);
       done.abort();

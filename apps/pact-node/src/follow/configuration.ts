@@ -20,6 +20,7 @@ export interface ApplyOptions {
   readonly confirmSeconds: number;
   /** The stored bundle, if the caller has read it already. */
   readonly stored?: Download | undefined;
+  readonly askJournal?: ConvergeOptions['askJournal'];
 }
 
 const numberIn = (path: string): number | undefined => readLines(path).map(Number)[0];
@@ -55,7 +56,7 @@ export function applyDownload(
   options: ApplyOptions,
 ): Promise<RunOutcome> {
   const { mode, sequence, rollout } = bundle.header;
-  const { task, confirmSeconds: seconds } = options;
+  const { task, confirmSeconds: seconds, askJournal } = options;
   const isBoot = host.isBooting || host.isOffline;
   return withLock(host, 'lock', async () => {
     const before = seconds === 0 ? bundle : (options.stored ?? loadStored(host))?.bundle;
@@ -80,7 +81,11 @@ export function applyDownload(
     // The end of a rollout changes the node only if it is an undo.
     const undoes = rollout === undefined ? appliedRollout(host) : undefined;
     if (rollout !== undefined) noteRollout(host, rollout.id);
-    const outcome = await runBundle(host, bundle, { task: mode === 'enforce' ? 'correct' : task, undoes });
+    const outcome = await runBundle(host, bundle, {
+      task: mode === 'enforce' ? 'correct' : task,
+      undoes,
+      askJournal,
+    });
     noteRollout(host, rollout?.id);
     const resumed = beginTrial(begun, bundle, bundle, {
       seconds,

@@ -6,6 +6,7 @@ import { VERSION_PATH } from '../apply/plan.ts';
 import type { Invocation } from '../invocation.ts';
 import { Journal } from '../journal/journal.ts';
 import type { Reachability } from '../journal/probe.ts';
+import type { AskJournal } from '../kinds/kind.ts';
 import { ExitError, messageOf, say } from '../messages.ts';
 import { readSettings, type NodeSettings } from '../settings.ts';
 import { readLines } from '../system/files.ts';
@@ -16,6 +17,7 @@ const REPORTED_NAMES_MAX = 100;
 const REPORTED_BYTES_MAX = 16_384;
 /** In a rollout, the node reports every few seconds. It reads its hardware less often. */
 const FACTS_SECONDS = 60;
+const ASK_AGAIN_SECONDS = 3;
 
 interface OpenContact {
   readonly journal: Journal;
@@ -49,6 +51,7 @@ export class JournalContact {
   readonly host: Host;
   #open: OpenContact | undefined;
   #factsDue = 0;
+  #unanswered: { readonly error: unknown; readonly until: number } | undefined;
 
   constructor(invocation: Invocation) {
     this.#invocation = invocation;
@@ -76,6 +79,18 @@ export class JournalContact {
       throw error;
     }
   }
+
+  /** A run can ask about many items, and must not wait for silent members each time. */
+  readonly askJournal: AskJournal = async (item, nodes) => {
+    if (this.#unanswered !== undefined && process.uptime() < this.#unanswered.until)
+      throw this.#unanswered.error;
+    try {
+      return await (await this.open()).journal.isDeclaredBy(item, nodes);
+    } catch (error) {
+      this.#unanswered = { error, until: process.uptime() + ASK_AGAIN_SECONDS };
+      throw error;
+    }
+  };
 
   #facts(): string | undefined {
     const facts = process.uptime() >= this.#factsDue ? readFacts(this.host.root) : undefined;

@@ -47,12 +47,17 @@ function update(host: Host, seen: TriedChange, next: (trials: Trials) => Trials)
 }
 
 /** Brings the node to the side of the trial that is in force. Returns undefined in an emergency. */
-function runStored(host: Host, change: TriedChange): Promise<RunOutcome | undefined> {
+function runStored(
+  { host, askJournal }: JournalContact,
+  change: TriedChange,
+): Promise<RunOutcome | undefined> {
   return withLock(host, 'lock', () => {
     const bundle = loadStored(host)?.bundle;
     if (bundle === undefined || bundle.header.mode === 'emergency') return undefined;
     const undoes = change.phase === 'back' ? change.origin.since : undefined;
-    return runBundle(host, bundle, { task: 'follow', undoes, isRescue: change.hasBooted });
+    // A question to the journal must not delay the way back.
+    const ask = undoes === undefined ? askJournal : () => Promise.reject(new Error('no member answers'));
+    return runBundle(host, bundle, { task: 'follow', undoes, isRescue: change.hasBooted, askJournal: ask });
   });
 }
 
@@ -85,7 +90,7 @@ export async function settleTrial(
   const { open } = loadTrials(host);
   if (open === undefined) return last;
   const began = process.uptime();
-  const outcome = last ?? (await runStored(host, open));
+  const outcome = last ?? (await runStored(contact, open));
   if (outcome === undefined) return undefined;
   if (open.phase === 'kept') {
     await update(host, open, (trials) => keepChange(trials, outcome.differences));

@@ -1,5 +1,5 @@
 /** The requests of this node, with its certificate. TLS and HTTP are loaded with the first one. */
-import { NODE_LEVEL } from '../bundle/bundle.ts';
+import { NODE_LEVEL, type BundleItem } from '../bundle/bundle.ts';
 import type { Download } from '../bundle/read.ts';
 import type { OwnCertificate } from '../identity/identity.ts';
 import { messageOf } from '../messages.ts';
@@ -24,6 +24,7 @@ export type WaitResult = 'changed' | 'unchanged' | 'refused';
 
 /** A member answers 204 if nothing happens for 45 s. */
 const POLL_SECONDS = 55;
+const NODES_PER_QUESTION = 500;
 const LONG_WAIT_SECONDS = 5;
 /** For this long after an answer, the next request can skip the check of the connection. */
 const FRESH_SECONDS = 1;
@@ -72,6 +73,23 @@ export class Journal {
 
   async record(batch: string): Promise<void> {
     await this.#request({ path: '/boot/self/records', body: batch }).catch(throwJournalError);
+  }
+
+  /** Returns true if one of the nodes declares this path in the same way, and undefined if the members are too old to tell. */
+  async isDeclaredBy(
+    { type, args: [path] }: BundleItem,
+    nodes: readonly string[],
+  ): Promise<boolean | undefined> {
+    try {
+      for (let at = 0; at < nodes.length; at += NODES_PER_QUESTION) {
+        const body = JSON.stringify({ type, path, nodes: nodes.slice(at, at + NODES_PER_QUESTION) });
+        const answer = await this.#request({ path: '/boot/self/declared', body });
+        if (String(answer.body) === 'yes\n') return true;
+      }
+      return false;
+    } catch (error) {
+      return error instanceof JournalError && error.status === 404 ? undefined : throwJournalError(error);
+    }
   }
 
   /** Never rejects. Returns `unchanged` after the seconds or an abort. */

@@ -4,6 +4,9 @@ import type { InEffect } from '../state/in-effect.ts';
 import type { NodeRecords } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
 
+/** Returns true if one of these nodes declares the item, and undefined if the journal cannot tell. Rejects if no member answers. */
+export type AskJournal = (item: BundleItem, nodes: readonly string[]) => Promise<boolean | undefined>;
+
 /** The node during one observation, and the steps that follow from it. */
 export interface Scene {
   readonly host: Host;
@@ -14,6 +17,7 @@ export interface Scene {
   readonly pausedUnits: ReadonlySet<string>;
   /** The node is cut off, so it can change its interfaces without a reboot. */
   readonly isRescue: boolean;
+  readonly askJournal?: AskJournal | undefined;
 }
 
 /** Returns a function that reads only once per scene or bundle. */
@@ -127,6 +131,8 @@ export interface ItemKind<Declared, Observed, Original = never> {
   circumstances?(sight: Sight<Declared, Observed>): Circumstances<Original>;
   /** Completes a present state before it becomes the original. */
   keep?(sight: Sight<Declared, Observed>, present: Original, isAsDeclared: boolean): Eventually<Original>;
+  /** Brings the record of an item up to date before the plan, and returns true if it has changed. */
+  adopt?(sight: Sight<Declared, Observed>): Promise<boolean>;
   /** Makes all changes of a stage at once, before their `put` or `restore`. Returns the reasons of failures by the IDs of the items. */
   changeTogether?(
     sights: readonly Sight<Declared, Observed>[],

@@ -14,6 +14,7 @@ import { editKind } from './paths/edit.ts';
 import { purgeKind } from './paths/purge.ts';
 import { directoryKind } from './paths/directory.ts';
 import { absentKind, fileKind, linkKind } from './paths/file.ts';
+import { withStores } from './storage/stored-kind.ts';
 import { sysctlKind } from './sysctl.ts';
 import { unitKind } from './unit.ts';
 
@@ -78,12 +79,12 @@ const KINDS: Readonly<
   cmdline: at(STAGES.system, commandLineKind),
   tmpfile: at(STAGES.units, tmpfileKind),
   home: at(STAGES.units, homeKind),
-  edit: at(STAGES.paths, editKind),
-  purge: at(STAGES.paths, purgeKind),
-  absent: at(STAGES.paths, absentKind),
-  link: at(STAGES.paths, linkKind),
-  file: at(STAGES.paths, fileKind),
-  directory: at(STAGES.paths, directoryKind),
+  edit: at(STAGES.paths, withStores(editKind)),
+  purge: at(STAGES.paths, withStores(purgeKind)),
+  absent: at(STAGES.paths, withStores(absentKind)),
+  link: at(STAGES.paths, withStores(linkKind)),
+  file: at(STAGES.paths, withStores(fileKind)),
+  directory: at(STAGES.paths, withStores(directoryKind)),
   mount: at(STAGES.system, mountKind),
   module: at(STAGES.modules, moduleKind),
   member: at(STAGES.members, memberKind),

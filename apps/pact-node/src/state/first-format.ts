@@ -61,6 +61,7 @@ function readItems(host: Host, state: NodeRecords, ids: readonly string[]): Read
     for (const parent of readLines(`${folder}/parents`)) state.folders.add(parent);
     const since = Number(readLines(`${folder}/since`)[0] ?? 0);
     const known = state.records.get(id);
+    state.withoutStoresUntil = Math.max(state.withoutStoresUntil, since);
     state.records.set(id, {
       ...known,
       line,

@@ -6,7 +6,9 @@ import { ExitError, say } from '../messages.ts';
 import { writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 
-const FORMAT = 3;
+const FORMAT = 4;
+/** Begins the subject of an item whose original is in a store. It takes format 4, and its value is the mount point. */
+export const STORED = 'stored ';
 /** A version that knows only format 2 would drop these originals, and with them the way back. */
 const NEEDS_FORMAT_3 = /^(?:user|group|member|presence|edit|purge) /u;
 
@@ -72,6 +74,8 @@ export interface NodeRecords {
   readonly jobs: Map<string, Job>;
   /** The folders that this program has created. */
   readonly folders: Set<string>;
+  /** The records that began up to this entry are from a program that knows no stores. */
+  withoutStoresUntil: number;
 }
 
 interface StoredRecords {
@@ -80,6 +84,7 @@ interface StoredRecords {
   readonly originals: readonly [string, unknown][];
   readonly jobs: readonly [string, Job][];
   readonly folders: readonly string[];
+  readonly withoutStoresUntil: number;
 }
 
 const recordsOf = (stored: Partial<StoredRecords>): NodeRecords => ({
@@ -87,7 +92,12 @@ const recordsOf = (stored: Partial<StoredRecords>): NodeRecords => ({
   originals: new Map(stored.originals),
   jobs: new Map(stored.jobs),
   folders: new Set(stored.folders),
+  withoutStoresUntil:
+    stored.withoutStoresUntil ??
+    (stored.records ?? []).reduce((newest, [, { began }]) => Math.max(newest, began), -1),
 });
+
+export const noRecords = (): NodeRecords => recordsOf({});
 
 export const digestOf = (text: string): string => hash('sha256', text).slice(0, 24);
 
@@ -138,13 +148,22 @@ export function loadRecords({ state }: Host, canWrite: boolean): NodeRecords {
 }
 
 /** The records are durable when this returns. */
-export function saveRecords({ state }: Host, { records, originals, jobs, folders }: NodeRecords): void {
+export function saveRecords(
+  { state }: Host,
+  { records, originals, jobs, folders, withoutStoresUntil }: NodeRecords,
+): void {
+  const has = (isWanted: (subject: string) => boolean): boolean => [...originals.keys()].some(isWanted);
   const stored: StoredRecords = {
-    format: [...originals.keys()].some((subject) => NEEDS_FORMAT_3.test(subject)) ? FORMAT : 2,
+    format: has((each) => each.startsWith(STORED))
+      ? FORMAT
+      : has((each) => NEEDS_FORMAT_3.test(each))
+        ? 3
+        : 2,
     records: [...records],
     originals: [...originals],
     jobs: [...jobs],
     folders: [...folders],
+    withoutStoresUntil,
   };
   writeDurably(`${state}/records.json`, JSON.stringify(stored));
   // The dracut module of every version looks for such a name.

@@ -19,11 +19,13 @@ export interface Host {
   readonly isRoot: boolean;
 }
 
+export const stateFolderIn = (root: string): string => `${root}/etc/pact/state`;
+
 export function hostAt(root: string, { isOffline = false, isBooting = false } = {}): Host {
   const isLive = root === '' && !isOffline;
   return {
     root,
-    state: `${root}/etc/pact/state`,
+    state: stateFolderIn(root),
     run: `${root}/run/pact-node`,
     isOffline,
     isBooting,

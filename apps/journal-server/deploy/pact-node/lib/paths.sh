@@ -56,6 +56,22 @@ remove_parents() {
   mv -f "$state/parents.new" "$state/parents"
 }
 
+# Sets $stored to a folder for the original of a path, next to it. Succeeds if that has one. A user can make such a folder too
+has_stored_original() {
+  stored=$root${1%/*}/.pact-original-${id#*-}
+  [ -d "$stored" ] && [ "$(stat -c %u "$stored")" = "$(id -u)" ] && exists "$stored/former"
+}
+
+# Another file system can outlast the state folder, so it keeps the original too
+keep_on_storage() {
+  exists "$record/former" && [ "$(stat -L -c %d "$root${1%/*}/")" != "$(stat -c %d "$state")" ] || return 0
+  case $(stat -f -c %T "$root${1%/*}/") in tmpfs | ramfs) return 0 ;; esac
+  ! has_stored_original "$1" || [ "$(fingerprint "$stored/former")" != "$(fingerprint "$record/former")" ] || return 0
+  exists "$stored" || try mkdir -m 700 "$stored" || return
+  [ "$(stat -c %u "$stored")" = "$(id -u)" ] || because "failed: $stored belongs to another user" || return
+  try cp -aT --backup=numbered "$record/former" "$stored/former" && try sync -f "$stored"
+}
+
 is_directory() { [ -d "$root$1" ] && [ ! -L "$root$1" ]; }
 
 # Sets $temporary to a free name beside a path. Programs that read whole folders skip names with a dot

@@ -25,6 +25,7 @@ import { nodeIn, type HttpBoots } from '../boots/http-boots.ts';
 import type { ChangeWaits } from '../boots/change-waits.ts';
 import { serveChanges } from '../boots/http-changes.ts';
 import { serveCommit } from '../nodes/http-commits.ts';
+import { serveDeclared } from '../nodes/http-declared.ts';
 import { HttpRecords } from '../audit/http-records.ts';
 import { HttpReports } from '../nodes/http-reports.ts';
 import { ReportQueue } from '../nodes/report-queue.ts';
@@ -233,6 +234,9 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
     const ownNode = request.identity?.kind === 'node' ? request.identity.nodeId : undefined;
     const recorder = request.method === 'POST' ? nodeIn(request.path, '/records', ownNode) : undefined;
     if (recorder !== undefined) return httpRecords.serve(request, recorder);
+    const asker = request.method === 'POST' ? nodeIn(request.path, '/declared', ownNode) : undefined;
+    if (asker !== undefined)
+      return serveDeclared(request, asker, { ...context, observer, catchUp: () => lag.catchUp() });
     if (request.method === 'POST') return httpReports.serve(request);
     if (serveChanges(request, { access, sessions, waits, contacts })) return;
     const { identity, share } = request;

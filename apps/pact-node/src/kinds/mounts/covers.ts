@@ -9,6 +9,10 @@ const UPPER = '-upper';
 export const subjectOf = ({ id, args: [path = ''] }: BundleItem): string =>
   id.endsWith(UPPER) ? `/${path}` : path;
 
+/** Returns the item as other nodes know it. */
+export const withoutCover = (item: BundleItem): BundleItem =>
+  item.id.endsWith(UPPER) ? parseItem(item.line.replace(UPPER, '')) : item;
+
 /** Marks the covered records, which rest until their mount has gone. Returns the bundle with items for the upper paths. */
 export function withUpperPaths(scene: Scene, isPath: (item: BundleItem) => boolean): Bundle {
   const {

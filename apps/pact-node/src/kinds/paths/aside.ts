@@ -1,11 +1,12 @@
 /** Moves paths out of the way, and back. Nothing is deleted. */
-import { mkdirSync, renameSync, rmSync } from 'node:fs';
+import { mkdirSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { say } from '../../messages.ts';
 import { statOf, syncPath } from '../../system/files.ts';
+import { stateFolderIn } from '../../system/host.ts';
 import { mustRun } from '../../system/programs.ts';
 import type { Scene } from '../kind.ts';
-import { mountTable, resolved } from '../mounts/mount-table.ts';
+import { isWithin, readFileSystems } from '../storage/file-systems.ts';
 
 /** Returns where a directory stays while a link takes its place. That is on the same file system. */
 export const formerDirectory = (file: string): string =>
@@ -13,12 +14,13 @@ export const formerDirectory = (file: string): string =>
 
 /** `to` appears whole or not at all. If it exists, the path gets another name next to it. */
 export async function movePath(scene: Scene, from: string, to: string): Promise<void> {
-  const real = join(resolved(scene, dirname(from)), basename(from));
-  if (
-    [...(mountTable(scene)?.keys() ?? []), scene.host.state].some((point) =>
-      `${point}/`.startsWith(`${real}/`),
-    )
-  )
+  const real = join(realpathSync.native(dirname(from)), basename(from));
+  const fixed = [
+    ...readFileSystems().map(({ point }) => point),
+    stateFolderIn(scene.host.root),
+    scene.host.state,
+  ];
+  if (fixed.some((point) => isWithin(point, real)))
     throw new Error(`${from} contains a mount point or the state of pact-node`);
   const target = statOf(to) === undefined ? to : `${formerDirectory(to)}-${String(Date.now())}`;
   mkdirSync(dirname(target), { recursive: true });

@@ -15,7 +15,9 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { runInNewContext } from 'node:vm';
+import type { BundleItem } from '../../bundle/bundle.ts';
 import { readJson, statOf, syncPath, writeDurably } from '../../system/files.ts';
+import type { Host } from '../../system/host.ts';
 import { hasProgram, mustRun, runProgram } from '../../system/programs.ts';
 import { checkCandidate } from '../commands/declared.ts';
 import { formerFields, NotApplied, presentFields, unless, type ItemKind, type Sight } from '../kind.ts';
@@ -52,8 +54,8 @@ type EditSight = Sight<DeclaredEdit, EditFacts>;
 const FILE_BYTES_MAX = 16 * 1024 ** 2;
 const MATCH_TIMEOUT_MS = 5_000;
 
-const storeOf = ({ scene, item }: Pick<EditSight, 'scene' | 'item'>): string =>
-  `${scene.host.state}/edits/${item.id}`;
+export const editsPath = ({ state }: Host, { id }: BundleItem): string => `${state}/edits/${id}`;
+const storeOf = ({ scene, item }: Pick<EditSight, 'scene' | 'item'>): string => editsPath(scene.host, item);
 const attributesOf = ({ mode, uid, gid }: Stats): Required<Attributes> => ({ mode: mode & 0o7777, uid, gid });
 
 function obstacleOf({ edit, mode }: DeclaredEdit, stat: Stats | undefined): string | undefined {

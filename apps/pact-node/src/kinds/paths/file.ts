@@ -117,14 +117,20 @@ export const linkKind: ItemKind<
     path: (_, { stat }) => unless(stat?.isDirectory() !== true, IS_DIRECTORY),
     target: (target, present) => unless(target === present.target, CHANGED),
   },
-  put: ({ declared: { path, target }, scene }) =>
-    replacePath(scene, path, async (temporary) => {
+  async put(sight) {
+    const {
+      declared: { path, target },
+      scene,
+    } = sight;
+    keepManualVersion(sight);
+    await replacePath(scene, path, async (temporary) => {
       const file = scene.host.root + path;
       if (statOf(file)?.isDirectory() === true) await movePath(scene, file, formerDirectory(file));
       symlinkSync(target, temporary);
       // A folder can pass its group on.
       if (scene.host.isRoot) lchownSync(temporary, 0, 0);
-    }),
+    });
+  },
 };
 
 /** Argument: path. */
@@ -136,8 +142,14 @@ export const absentKind: ItemKind<Place, Found, PathOriginal> = {
     ({ path }) => ({ stat: statOf(root + path) }),
   fields: { path: (_, { stat }) => unless(stat === undefined, CHANGED) },
   circumstances: (sight) => ({ ...SHARED.circumstances(sight), newFolders: [] }),
-  put({ declared: { path }, observed: { stat }, scene }) {
+  put(sight) {
+    const {
+      declared: { path },
+      observed: { stat },
+      scene,
+    } = sight;
     if (stat?.isDirectory() === true) throw new Error(IS_DIRECTORY);
+    keepManualVersion(sight);
     prepareFolder(scene, path);
     unlinkSync(scene.host.root + path);
   },

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { say } from '../../messages.ts';
 import { readLines, statOf } from '../../system/files.ts';
-import type { Host } from '../../system/host.ts';
+import { stateFolderIn, type Host } from '../../system/host.ts';
 import { hasProgram, inBatches, runProgram } from '../../system/programs.ts';
 import { cached, type Scene } from '../kind.ts';
 import { mountTable } from '../mounts/mount-table.ts';
@@ -37,7 +37,7 @@ async function labelsOf(paths: readonly string[]): Promise<ReadonlyMap<string, r
 
 /** Notes a path that changes. A slash at the end includes the contents of a directory. */
 export function touch(host: Host, path: string): void {
-  if (hasSelinux(host)) appendFileSync(`${host.state}/unlabeled`, `${path}\n`);
+  if (hasSelinux(host)) appendFileSync(`${stateFolderIn(host.root)}/unlabeled`, `${path}\n`);
 }
 
 /** Gives a temporary file the label of the path that it is about to get. */

@@ -17,7 +17,7 @@ import { parseItem, SEPARATOR, type BundleItem } from '../../bundle/bundle.ts';
 import { messageOf, say } from '../../messages.ts';
 import { copyPath, digestOf } from '../../state/records.ts';
 import { statOf, syncPath, targetOf } from '../../system/files.ts';
-import type { Host } from '../../system/host.ts';
+import { stateFolderIn, type Host } from '../../system/host.ts';
 import { hasProgram, inBatches, mustRun, runProgram } from '../../system/programs.ts';
 import { NotApplied, type Scene, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
@@ -42,7 +42,7 @@ export async function copy(from: string, to: string): Promise<void> {
   if (stat.isFile()) chmodSync(to, stat.mode);
 }
 
-function syncFile(file: string): void {
+export function syncFile(file: string): void {
   if (lstatSync(file).isFile()) syncPath(file);
 }
 
@@ -108,21 +108,28 @@ export async function keepPath(
   return isSecret(item) || (await isAddition(scene.host, path)) ? null : { isUnknown: true };
 }
 
-/** Keeps the last manual version of a declared file, unless it is a secret. */
+/**
+ * Keeps the last manual version of a declared file, unless it is a secret. Users work on the paths of a store, so it keeps each
+ * version, and also a file that has taken the place of a link or of nothing.
+ */
 export function keepManualVersion({ item, declared: { path }, scene: { host, state } }: PathSight): void {
   const applied = parseItem(state.records.get(item.id)?.replaces ?? '');
-  const file = host.root + path;
-  if (applied.type !== 'file' || applied.args[4] !== 'public' || statOf(file)?.isFile() !== true) return;
-  if (
-    [applied.args[1], item.args[1], fingerprintOf(copyPath(host, subjectOf(item)))].includes(
-      fingerprintOf(file),
-    )
-  )
-    return;
-  const kept = `${host.state}/manual/${item.id}`;
+  const [file, isStore] = [host.root + path, host.state !== stateFolderIn(host.root)];
+  const isKept = isStore
+    ? ![applied, item].some(isSecret)
+    : applied.type === 'file' && applied.args[4] === 'public';
+  if (!isKept || statOf(file)?.isFile() !== true) return;
+  const others = isStore ? Array.from(state.records.values(), ({ line }) => parseItem(line)) : [];
+  const versions = [applied, item, ...others.filter(({ args }) => args[0] === path)].map(
+    ({ args }) => args[1],
+  );
+  const present = fingerprintOf(file);
+  if ([...versions, fingerprintOf(copyPath(host, subjectOf(item)))].includes(present)) return;
+  const kept = `${host.state}/manual/${item.id}${isStore ? `-${String(present).slice(0, 12)}` : ''}`;
   mkdirSync(dirname(kept), { recursive: true });
   copyFileSync(file, kept);
   chmodSync(kept, 0o600);
+  if (isStore) for (const each of [kept, dirname(kept)]) syncPath(each);
   say(`${path} was changed by hand: that version is now ${kept}`);
 }
 

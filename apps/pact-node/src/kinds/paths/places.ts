@@ -60,6 +60,8 @@ interface Folder {
   readonly missing: readonly string[];
   /** A link in an image leads to this machine. */
   readonly isOutside: boolean;
+  /** Itself or its nearest parent that exists, without links, and with the root of an image. */
+  readonly real: string;
 }
 
 const knownFolders = cached<Scene, Map<string, Folder>>(() => new Map());
@@ -67,14 +69,15 @@ const noFolders = () => cached<Scene, Set<string>>(() => new Set());
 let readyFolders = noFolders();
 
 function readFolder(root: string, path: string): Folder {
-  if (path === '/') return { missing: [], isOutside: false };
+  if (path === '/') return { missing: [], isOutside: false, real: root || '/' };
   const leaves = (real: string): boolean => !`${real}/`.startsWith(`${root}/`);
   const real = ifReadable(() => realpathSync.native(`${root}${path}/.`));
-  if (real !== undefined) return { missing: [], isOutside: leaves(real) };
+  if (real !== undefined) return { missing: [], isOutside: leaves(real), real };
   const above = readFolder(root, dirname(path));
   const target = targetOf(root + path);
   return {
     missing: [path, ...above.missing],
+    real: above.real,
     isOutside: above.isOutside || (target !== undefined && leaves(resolve(dirname(root + path), target))),
   };
 }

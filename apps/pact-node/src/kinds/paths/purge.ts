@@ -3,9 +3,12 @@ import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { foldersOf } from '@pact-journal/boot-files/internal/translation';
 import { listFolder } from '@pact-journal/host-capture/internal/readers';
+import { say } from '../../messages.ts';
 import { copyPath, digestOf, saveRecords } from '../../state/records.ts';
 import { statOf } from '../../system/files.ts';
+import type { Host } from '../../system/host.ts';
 import { cached, LATER, unless, type ItemKind, type Scene } from '../kind.ts';
+import { locator } from '../storage/locate.ts';
 import { movePath } from './aside.ts';
 import { touch } from './labels.ts';
 import type { PathOriginal } from './originals.ts';
@@ -32,7 +35,7 @@ function undeclaredIn(scene: Scene, folder: string): readonly string[] {
 }
 
 /** It has a folder for each directory from which something was moved. */
-const storeOf = ({ host }: Scene, folder: string): string => `${host.state}/purged/${digestOf(folder)}`;
+export const purgedPath = ({ state }: Host, folder: string): string => `${state}/purged/${digestOf(folder)}`;
 
 async function bringBack(scene: Scene, kept: string, path: string): Promise<void> {
   const { host, state } = scene;
@@ -82,22 +85,33 @@ export const purgeKind: ItemKind<{ readonly path: string }, readonly string[] | 
       : circumstancesOf(scene, `${path}/file`, `purge ${path}`, null),
   async put({ declared: { path: folder }, scene }) {
     prepareFolder(scene, `${folder}/file`);
-    for (const path of undeclaredIn(scene, folder)) {
+    const paths = undeclaredIn(scene, folder);
+    const locate = locator(scene, paths);
+    // The files of a mount below the directory would leave their file system.
+    const { point } = locate(`${folder}/file`);
+    const other = paths.map(locate).find((storage) => !storage.isOwn && storage.point !== point);
+    if (other !== undefined)
+      throw new Error(
+        `${other.point} is another file system: declare it as a directory, with or without purge`,
+      );
+    for (const path of paths) {
       const [above, name] = [dirname(path).slice(folder.length), path.slice(dirname(path).length)];
       await movePath(
         scene,
         scene.host.root + path,
-        `${storeOf(scene, folder)}/in${encodeURIComponent(above)}${name}`,
+        `${purgedPath(scene.host, folder)}/in${encodeURIComponent(above)}${name}`,
       );
     }
   },
   async restore({ declared: { path: folder }, scene }) {
-    const store = storeOf(scene, folder);
+    const store = purgedPath(scene.host, folder);
     for (const above of listFolder(store)) {
       const path = folder + decodeURIComponent(above.slice('in'.length));
       prepareFolder(scene, `${path}/file`);
       await bringBack(scene, `${store}/${above}`, path);
     }
     removeIfEmpty(store);
+    if (statOf(store) !== undefined)
+      say(`some names in ${folder} are taken, so their former files stay in ${store}`);
   },
 };

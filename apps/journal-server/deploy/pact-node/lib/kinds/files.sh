@@ -7,7 +7,7 @@ file_same() {
 }
 
 file_put() {
-  begin_replacement "$1" && keep_manual_change "$1" "$applied" || return
+  begin_replacement "$1" && keep_on_storage "$1" && keep_manual_change "$1" "$applied" || return
   { try cp "$bundle/content/$2" "$temporary" && set_attributes "$temporary" "$3" "$4"; } || { rm -f "$temporary" && return 1; }
   # An unknown owner must not cause a restart at each attempt
   if ! find_ids "$4" && [ -f "$root$1" ] && [ "$(sha256sum <"$root$1")" = "$2  -" ]; then
@@ -31,6 +31,11 @@ is_former() { exists "$record/former" && [ "$(fingerprint "$root$1")" = "$(finge
 
 # What an archive has brought, or an administrator has committed on the node, is no former state
 file_save() {
+  # Another node, or this one before its boot, has replaced the file
+  if has_stored_original "$1" && "${type}_same" "$@"; then
+    try cp -a "$stored/former" "$record/former"
+    return
+  fi
   exists "$root$1" && ! is_directory "$1" && ! is_generated "$1" && ! is_own_mask "$1" && ! has_line "$1" "$work/secrets" || return 0
   if is_delivered "$1" || is_committed_here "$@"; then
     [ "${5-}" != secret ] && ! is_addition "$1" || return 0
@@ -58,7 +63,9 @@ file_restore() {
   fi
   [ "$type:$#" != file:5 ] || [ ! -f "$root$1" ] || is_former "$1" || keep_manual_change "$1" "$line" || return
   if exists "$record/former"; then
-    begin_replacement "$1" && try cp -a "$record/former" "$temporary" && try touch -h "$temporary" && finish_replacement "$1"
+    begin_replacement "$1" && try cp -a "$record/former" "$temporary" && try touch -h "$temporary" && finish_replacement "$1" || return
+    has_stored_original "$1" && [ "$(fingerprint "$stored/former")" = "$(fingerprint "$record/former")" ] || return 0
+    try rm -f "$stored/former" && { rmdir "$stored" 2>/dev/null || :; }
   else
     is_directory "$1" || [ ! -d "$root${1%/*}/" ] || { begin_replacement "$1" && try rm -f "$root$1"; } || return
     remove_parents
@@ -68,7 +75,7 @@ file_restore() {
 # Arguments: path, target
 link_same() { [ -L "$root$1" ] && [ "$(readlink "$root$1" && echo .)" = "$2$NEWLINE." ]; }
 
-link_put() { begin_replacement "$1" && try ln -s -- "$2" "$temporary" && finish_replacement "$1"; }
+link_put() { begin_replacement "$1" && keep_on_storage "$1" && try ln -s -- "$2" "$temporary" && finish_replacement "$1"; }
 
 link_save() { file_save "$@"; }
 
@@ -77,7 +84,7 @@ link_restore() { file_restore "$@"; }
 # Argument: path
 absent_same() { ! exists "$root$1"; }
 
-absent_put() { begin_replacement "$1" && try rm -f "$root$1"; }
+absent_put() { begin_replacement "$1" && keep_on_storage "$1" && try rm -f "$root$1"; }
 
 absent_save() { file_save "$@"; }
 

@@ -1,0 +1,71 @@
+/** `POST /boot/NODE/declared`: before a node restores a path on shared storage, it asks whether other nodes still declare it. */
+import { status } from '@grpc/grpc-js';
+import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import { journal } from '@pact-journal/journal-proto';
+import { journalOfWave, type FileSpec, type JournalState } from '@pact-journal/journal-state';
+import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
+import { z } from 'zod';
+import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
+import { invalid, type ServiceContext } from '../services/context.ts';
+
+export interface HttpDeclaredOptions extends HttpResponseContext, Pick<ServiceContext, 'access' | 'journal'> {
+  readonly catchUp: () => Promise<unknown>;
+}
+
+const BODY_BYTES_MAX = 512 * 1024;
+const NODES_MAX = 500;
+const Question = z.object({
+  type: z.string(),
+  path: z.string(),
+  nodes: z.array(z.string().transform((name) => decodeURIComponent(name))).max(NODES_MAX),
+});
+
+function parseQuestion(body: string): z.infer<typeof Question> {
+  try {
+    return Question.parse(JSON.parse(body));
+  } catch {
+    throw invalid(`the body must be JSON with type, path, and up to ${String(NODES_MAX)} nodes`);
+  }
+}
+
+/** Returns the types of the items that a declared path has in a bundle. */
+function typesOf({ type, edit, purge, mode, owner }: FileSpec): readonly string[] {
+  if (purge === true) return (mode ?? owner) === undefined ? ['purge'] : ['purge', 'directory'];
+  return [edit === undefined ? (type ?? 'file') : 'edit'];
+}
+
+function declares(state: JournalState, Node: string, path: string, type: string): boolean {
+  if (state.assignment(Node) === undefined || state.registry.get(Node)?.state === 'Revoked') return false;
+  const item = journalOfWave(state, Node).effectiveItem({ Node }, 'files', path);
+  return item !== undefined && typesOf(fileSpecOf(item)).includes(type);
+}
+
+async function answer(
+  request: GetRequest<Caller>,
+  nodeId: string,
+  options: HttpDeclaredOptions,
+): Promise<HttpResponse> {
+  const { address, identity } = request;
+  options.access.authorizeBoot({ method: 'StreamBootConfig', nodeId, vclusterId: '', identity, address });
+  if (identity?.kind === 'user')
+    throw new RpcError(status.PERMISSION_DENIED, 'only the node can ask this: use its certificate');
+  const { type, path, nodes } = parseQuestion(String(await request.body(BODY_BYTES_MAX)));
+  // After an outdated yes, no node would restore the path.
+  await options.catchUp();
+  const isDeclared = nodes.some((node) => declares(options.journal(), node, path, type));
+  return [200, { 'content-type': 'text/plain' }, [Buffer.from(isDeclared ? 'yes\n' : 'no\n')]];
+}
+
+export function serveDeclared(
+  request: GetRequest<Caller>,
+  nodeId: string,
+  options: HttpDeclaredOptions,
+): void {
+  answerAs(
+    journal.NodeServiceDefinition.reportNodes.path,
+    request,
+    answer(request, nodeId, options),
+    options,
+  );
+}

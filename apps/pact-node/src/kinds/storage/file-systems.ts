@@ -1,0 +1,67 @@
+/** Tells the file systems that end with the node's state folder from those that can outlast it, or that other nodes can share. */
+import { ifReadable, readText, unescapeOctal } from '@pact-journal/host-capture/internal/readers';
+import { realpathSync } from 'node:fs';
+import type { Host } from '../../system/host.ts';
+
+export interface MountEntry {
+  /** The kernel can give it to a later mount. */
+  readonly id: string;
+  readonly device: string;
+  /** The folder of the device that is mounted. */
+  readonly folder: string;
+  /** With the root of an image. */
+  readonly point: string;
+  readonly type: string;
+  readonly source: string;
+  readonly options: readonly string[];
+}
+
+const MEMORY = /^(?:tmpfs|ramfs|rootfs)$/u;
+const DISK = /^(?:ext[234]|xfs|btrfs|f2fs|vfat|zfs)$/u;
+const MEMORY_AS_DISK = /^\/dev\/(?:loop|z?ram|mapper\/live-)/u;
+const KERNEL_FOLDERS = /^\/(?:dev|proc|sys)(?:\/|$)/u;
+/** An installation of the system replaces these partitions together with the root. */
+const SYSTEM_FOLDERS =
+  /^\/(?:boot(?:\/efi)?|efi|etc|opt|tmp|usr(?:\/local)?|var(?:\/(?:log(?:\/audit)?|tmp))?)?$/u;
+
+export const isWithin = (path: string, folder: string): boolean =>
+  `${path}/`.startsWith(folder === '/' ? folder : `${folder}/`);
+
+/** Returns the mounts of this process, and none if the kernel does not tell. */
+export const readFileSystems = (): readonly MountEntry[] =>
+  (readText('/proc/self/mountinfo') ?? '').split('\n').flatMap((line) => {
+    const [own = [], shared] = line.split(' - ').map((part) => part.split(' ').map(unescapeOctal));
+    if (shared === undefined) return [];
+    const [id = '', , device = '', folder = '', point = '', options = ''] = own;
+    const [type = '', source = '', more = ''] = shared;
+    return { id, device, folder, point, type, source, options: `${options},${more}`.split(',') };
+  });
+
+/** `real`: a path without links. */
+export const fileSystemAt = (all: readonly MountEntry[], real: string): MountEntry | undefined =>
+  all.reduce<MountEntry | undefined>(
+    (best, each) =>
+      isWithin(real, each.point) && each.point.length >= (best?.point.length ?? 0) ? each : best,
+    undefined,
+  );
+
+const isOwnDisk = ({ type, source }: MountEntry): boolean => DISK.test(type) && !MEMORY_AS_DISK.test(source);
+
+/** Returns those mounts of the node whose originals must not go to the state folder. */
+export function lastingAmong({ root, state }: Host, all: readonly MountEntry[]): readonly MountEntry[] {
+  const own = fileSystemAt(all, ifReadable(() => realpathSync.native(state)) ?? state);
+  return all.filter((mount) => {
+    const path = mount.point.slice(root.length).replace(/^$/u, '/');
+    if (mount === own || mount.type === 'autofs' || !isWithin(mount.point, root) || KERNEL_FOLDERS.test(path))
+      return false;
+    // A container can get the memory of its host, which outlasts it.
+    const first = all.find(({ device }) => device === mount.device) ?? mount;
+    if (MEMORY.test(mount.type)) return first.folder !== '/' || !isWithin(first.point, root);
+    if (own === undefined) return true;
+    if (mount.device === own.device && isWithin(mount.folder, own.folder) && isWithin(own.point, root))
+      return false;
+    if (path === '/' && mount.type === 'overlay') return false;
+    const isPartition = mount.folder === '/' || mount.type === 'btrfs';
+    return !(SYSTEM_FOLDERS.test(path) && isPartition && isOwnDisk(mount) && isOwnDisk(own));
+  });
+}

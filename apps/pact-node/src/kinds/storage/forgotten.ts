@@ -1,0 +1,78 @@
+/** A boot from a clean image forgets all records. The stores tell which items the node still holds, so that they can end. */
+import { writeFileSync } from 'node:fs';
+import { uptime } from 'node:os';
+import { join } from 'node:path';
+import { parseItem } from '../../bundle/bundle.ts';
+import { itemFrom } from '../../bundle/derived.ts';
+import { saveRecords, STORED } from '../../state/records.ts';
+import { readJson } from '../../system/files.ts';
+import { inBatches, runProgram } from '../../system/programs.ts';
+import type { Scene } from '../kind.ts';
+import { lastingAmong, readFileSystems, type MountEntry } from './file-systems.ts';
+import { isOwnStore, locator, STORE_NAME } from './locate.ts';
+import { holds, recordsIn } from './store.ts';
+
+/** A file server that is off must not delay each run. */
+const ANSWER_MS = 2_000;
+const RETRY_SECONDS = 600;
+const PATH_TYPES = new Set(['file', 'link', 'absent', 'directory', 'edit', 'purge']);
+const NEVER = Number.MAX_SAFE_INTEGER;
+
+const keyOf = ({ id, device, point }: MountEntry): string => `${id} ${device} ${point}`;
+const canHaveStore = ({ type, options }: MountEntry): boolean =>
+  type !== 'nsfs' && !options.some((option) => option === 'ro' || /^user_id=[1-9]/u.test(option));
+
+/** Only the store at the top of a mount can be found without a path. */
+function addHeld(scene: Scene, { point }: MountEntry): boolean {
+  const { host, bundle, state } = scene;
+  const [store, since] = [join(point, STORE_NAME), bundle.header.sequence];
+  if (!isOwnStore(store)) return false;
+  const declared = new Set(bundle.items.map(({ id }) => id));
+  const isKnown = (id: string): boolean => declared.has(id) || state.records.has(id);
+  const held = Array.from(recordsIn(host, store).records.values(), ({ line }) => parseItem(line)).filter(
+    (item) => PATH_TYPES.has(item.type) && !isKnown(item.id) && holds(store, item, bundle.header.node),
+  );
+  const locate = locator(scene, []);
+  const ended = held.filter(({ args: [path = ''] }) => locate(path).store === store);
+  for (const item of ended) {
+    // Another node can have written the line, so it must not bring a command.
+    const { line } = itemFrom({ ...item, jobs: item.jobs.filter((job) => /^re(?:load|start)\//u.test(job)) });
+    state.records.set(item.id, {
+      line,
+      origin: { since },
+      began: since,
+      progress: 'done',
+      subjects: [STORED + item.id],
+    });
+    state.originals.set(STORED + item.id, point.slice(host.root.length) || '/');
+  }
+  return ended.length > 0;
+}
+
+/** Adds a record for each held item that is no longer declared, and returns true if there is one. It reads each mount once. */
+export async function recallHeldItems(scene: Scene): Promise<boolean> {
+  const { host, state } = scene;
+  const mounts = lastingAmong(host, readFileSystems()).filter(canHaveStore);
+  const path = `${host.run}/stores.json`;
+  const before = new Map(readJson(path) as [string, number][] | undefined);
+  const due = new Map(mounts.map((mount) => [keyOf(mount), before.get(keyOf(mount)) ?? 0]));
+  const unread = mounts.filter((mount) => (due.get(keyOf(mount)) ?? 0) <= uptime());
+  if (unread.length === 0 && due.size === before.size) return false;
+  let hasAdded = false;
+  for (const batch of inBatches(unread))
+    await Promise.all(
+      batch.map(async (mount) => {
+        // A call to a mount that hangs would block this process.
+        const { status } = await runProgram('stat', ['-f', '--', mount.point], { timeoutMs: ANSWER_MS });
+        due.set(keyOf(mount), status === 0 ? NEVER : uptime() + RETRY_SECONDS);
+        if (status === 0 && addHeld(scene, mount)) hasAdded = true;
+      }),
+    );
+  try {
+    if (hasAdded) saveRecords(host, state);
+    writeFileSync(path, JSON.stringify([...due]));
+  } catch {
+    // The run reports that it cannot write.
+  }
+  return hasAdded;
+}

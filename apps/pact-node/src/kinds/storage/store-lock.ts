@@ -1,0 +1,96 @@
+/**
+ * Lets one node at a time change a store. It needs only an atomic rename, because flock(2) often does not reach other nodes. The
+ * lock is a folder with one file, which names its holder. So a node that breaks a lock cannot break the next one.
+ */
+import { randomUUID } from 'node:crypto';
+import { mkdirSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { ifReadable, listFolder, readText } from '@pact-journal/host-capture/internal/readers';
+import { digestOf } from '../../state/records.ts';
+import { statOf } from '../../system/files.ts';
+import { removeIfEmpty } from '../paths/places.ts';
+
+const SIGN_MS = 2_000;
+/** A holder that has shown no sign for this long has lost its power. */
+const SILENT_MS = 30_000;
+const PATIENCE_MS = 120_000;
+const PAUSE_MS_MAX = 1_000;
+
+export interface LockedWork {
+  /** Runs before each attempt and under the lock. Usually one node does the work for all. */
+  readonly isNeeded: () => Promise<boolean> | boolean;
+  /** `confirm` throws if another node has broken the lock. */
+  readonly work: (confirm: () => void) => Promise<void>;
+}
+
+const codeOf = (error: unknown): string => String((error as NodeJS.ErrnoException).code);
+
+export const isReadOnly = (error: unknown): boolean => codeOf(error) === 'EROFS';
+
+/** Returns false if another node has the lock, or has just removed the store. */
+function take(store: string, node: string, token: string): boolean {
+  const own = `${store}/lock-${digestOf(node)}`;
+  if (statOf(store)?.isDirectory() === false) throw new Error(`${store} is not a directory`);
+  try {
+    rmSync(own, { recursive: true, force: true });
+    // A default ACL would override the umask.
+    if (statOf(store) === undefined) mkdirSync(store, { mode: 0o700 });
+    mkdirSync(own);
+    const [folder, made] = [statOf(store), statOf(own)];
+    // The server can map root to another user.
+    if (folder !== undefined && folder.uid !== made?.uid) throw new Error(`${store} belongs to another user`);
+    writeFileSync(`${own}/${token}`, node);
+    renameSync(own, `${store}/lock`);
+    return true;
+  } catch (error) {
+    ifReadable(() => rmSync(own, { recursive: true, force: true }));
+    if (['ENOTEMPTY', 'EEXIST', 'ENOENT', 'ESTALE'].includes(codeOf(error))) return false;
+    throw error;
+  }
+}
+
+/** Creates the store if it is missing, and removes it afterward if it is empty. */
+export async function withStoreLock(
+  store: string,
+  node: string,
+  { isNeeded, work }: LockedWork,
+): Promise<void> {
+  const [lock, token, began] = [`${store}/lock`, `${digestOf(node)}.${randomUUID()}`, performance.now()];
+  let seen = { sign: '', since: began };
+  for (let pause = 10; ; pause = Math.min(2 * pause, PAUSE_MS_MAX)) {
+    // A node has only one run at a time, so its own lock is from a killed one.
+    const leftOver = listFolder(lock).find((name) => name.startsWith(digestOf(node)));
+    if (leftOver !== undefined) rmSync(`${lock}/${leftOver}`, { force: true });
+    else if (!(await isNeeded())) return;
+    if (take(store, node, token)) break;
+    const [holder = token] = listFolder(lock);
+    const sign = `${holder} ${String(statOf(`${lock}/${holder}`)?.mtimeMs)}`;
+    if (sign !== seen.sign) seen = { sign, since: performance.now() };
+    if (performance.now() - seen.since > SILENT_MS) rmSync(`${lock}/${holder}`, { force: true });
+    else if (performance.now() - began > PATIENCE_MS)
+      throw new Error(`${readText(`${lock}/${holder}`) ?? 'another node'} holds ${lock}`);
+    await sleep(pause * (0.5 + Math.random()));
+  }
+  const confirm = (): void => {
+    try {
+      utimesSync(`${lock}/${token}`, new Date(), new Date());
+    } catch {
+      throw new Error(`another node has taken ${lock}`);
+    }
+  };
+  const signs = setInterval(
+    () =>
+      void Promise.resolve()
+        .then(confirm)
+        .catch(() => undefined),
+    SIGN_MS,
+  );
+  try {
+    if (await isNeeded()) await work(confirm);
+  } finally {
+    clearInterval(signs);
+    rmSync(`${lock}/${token}`, { force: true });
+    removeIfEmpty(lock);
+    removeIfEmpty(store);
+  }
+}

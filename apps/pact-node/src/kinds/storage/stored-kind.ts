@@ -1,0 +1,112 @@
+/** Lets a kind of path work on storage that outlasts the node, or that nodes share. The originals then stay on that storage. */
+import type { Bundle, BundleItem } from '../../bundle/bundle.ts';
+import { STORED } from '../../state/records.ts';
+import { cached, groupedBy, type Comparisons, type ItemKind, type Scene, type Sight } from '../kind.ts';
+import { withoutCover } from '../mounts/covers.ts';
+import { NOT_MOUNTED } from '../paths/places.ts';
+import { moveToStore } from './former-records.ts';
+import { locator, type PathStorage } from './locate.ts';
+import { putStored, restoreStored, type DeclaredPath, type StoredPath } from './shared-steps.ts';
+import { hold, recordsIn, sceneOf } from './store.ts';
+
+interface Located<Observed> extends PathStorage {
+  readonly found: Observed;
+}
+
+const declaredIds = cached(({ items }: Bundle) => new Set(items.map(({ id }) => id)));
+const isDeclared = ({ bundle }: Scene, { id }: BundleItem): boolean => declaredIds(bundle).has(id);
+
+/** The node's own original of a stored item is only the mount point. */
+export function withStores<Declared extends DeclaredPath, Observed, Original>(
+  kind: ItemKind<Declared, Observed, Original>,
+): ItemKind<Declared, Located<Observed>, Original | string> {
+  type Outer = Sight<Declared, Located<Observed>>;
+  const local = (sight: Outer): Sight<Declared, Observed> => ({ ...sight, observed: sight.observed.found });
+  // The steps give a kind only values that it has made itself.
+  const stored = (sight: Outer, store: string): StoredPath => ({
+    ...sight,
+    store,
+    kind: kind as unknown as StoredPath['kind'],
+  });
+
+  return {
+    declare: (item, scene) => kind.declare(item, scene),
+    async observer(scene, all) {
+      const locate = locator(
+        scene,
+        all.map(({ path }) => path),
+      );
+      const storages = new Map(all.map((declared) => [declared, locate(declared.path)]));
+      const readers = new Map<string | undefined, (declared: Declared, item: BundleItem) => Observed>();
+      for (const [store, some] of groupedBy(all, (declared) => storages.get(declared)?.store)) {
+        const within = store === undefined ? scene : sceneOf(scene, store, recordsIn(scene.host, store));
+        readers.set(store, await kind.observer(within, some));
+      }
+      return (declared, item) => {
+        const storage = storages.get(declared) ?? locate(declared.path);
+        const found = readers.get(storage.store)?.(
+          declared,
+          storage.store === undefined ? item : withoutCover(item),
+        );
+        return { ...storage, found: found as Observed };
+      };
+    },
+    fields: Object.fromEntries(
+      Object.entries<(declared: unknown, observed: Observed) => string | undefined>(kind.fields as never).map(
+        ([name, compare]) => [
+          name,
+          (declared: unknown, { found }: Located<Observed>) => compare(declared, found),
+        ],
+      ),
+    ) as Comparisons<Declared, Located<Observed>>,
+    circumstances(sight) {
+      const { item, observed, scene } = sight;
+      const found = kind.circumstances?.(local(sight)) ?? {};
+      if (found.present === undefined) return found;
+      const subject = STORED + item.id;
+      if (observed.store !== undefined) return { present: [[subject, observed.point]] };
+      // The original is on a file system that has gone. After a boot, the node finds the item when that is mounted again.
+      const point = scene.state.originals.get(subject) ?? observed.point;
+      const isAway = point !== observed.point && scene.state.records.get(item.id)?.subjects.length === 1;
+      return isAway && !scene.host.isBooting && !isDeclared(scene, item) ? { obstacle: NOT_MOUNTED } : found;
+    },
+    keep: (sight, present, isAsDeclared) =>
+      kind.keep === undefined || typeof present === 'string'
+        ? present
+        : kind.keep(local(sight), present, isAsDeclared),
+    async adopt(outer) {
+      const { item, observed, scene } = outer;
+      const { store, point, isOwn } = observed;
+      const record = scene.state.records.get(item.id);
+      if (store === undefined || record === undefined) return false;
+      // Another node can have changed the path since this one has found it right.
+      if (isDeclared(scene, item)) hold(store, withoutCover(item), scene.bundle.header.node);
+      if (record.subjects.includes(STORED + item.id)) return false;
+      // Any other original of the state folder belongs to a path below the mount.
+      const isOfPath = isOwn || record.began <= scene.state.withoutStoresUntil;
+      if (isOfPath && record.subjects.length > 0) await moveToStore(stored(outer, store), record);
+      scene.state.originals.set(STORED + item.id, point);
+      scene.state.records.set(item.id, {
+        ...record,
+        subjects: [...(isOfPath ? [] : record.subjects), STORED + item.id],
+      });
+      return true;
+    },
+    put: (sight) =>
+      sight.observed.store === undefined
+        ? kind.put(local(sight))
+        : putStored(stored(sight, sight.observed.store)),
+    accept(sight) {
+      const { item, observed, scene } = sight;
+      kind.accept?.(local(sight));
+      if (observed.store !== undefined) hold(observed.store, withoutCover(item), scene.bundle.header.node);
+    },
+    restore: (sight, originals) =>
+      sight.observed.store === undefined
+        ? kind.restore?.(
+            local(sight),
+            originals.filter((each): each is Original => typeof each !== 'string'),
+          )
+        : restoreStored(stored(sight, sight.observed.store)),
+  };
+}
