@@ -358,6 +358,8 @@ export const ROLES: readonly Row[] = [
   row(members.changeRegistry, 'administer', { member: true }),
   row(members.listIssued, 'administer', { member: true }),
   row(members.listSessions, 'administer', { member: true }),
+  row(members.getHoldings, 'administer', { member: true }),
+  row(members.checkHoldings, 'administer', { member: true }),
 
   // The probes of balancers have no credentials.
   { ...standard('/grpc.health.v1.Health/Check'), credentials: 'none' },

@@ -95,17 +95,22 @@ export class ClusterCalls {
     return await this.#change(`promoting member ${id}`, cluster.promoteMember, { id }, options);
   }
 
-  async removeMember(id: number, options: CallOptions = {}): Promise<readonly MemberSummary[]> {
-    return await this.#change(`removing member ${id}`, cluster.removeMember, { id }, options);
+  /** Refused if the member can have the last copy of a key or of a file of the history, unless `acceptLoss` is true. */
+  async removeMember(
+    id: number,
+    { acceptLoss, ...options }: CallOptions & { readonly acceptLoss?: boolean } = {},
+  ): Promise<readonly MemberSummary[]> {
+    return await this.#change(`removing member ${id}`, cluster.removeMember, { id, acceptLoss }, options);
   }
 
+  /** Refused like `removeMember`. */
   async replaceMember(
     oldId: number,
     newId: number,
-    options: CallOptions = {},
+    { acceptLoss, ...options }: CallOptions & { readonly acceptLoss?: boolean } = {},
   ): Promise<readonly MemberSummary[]> {
     const doing = `replacing member ${oldId} by ${newId}`;
-    return await this.#change(doing, cluster.replaceMember, { oldId, newId }, options);
+    return await this.#change(doing, cluster.replaceMember, { oldId, newId, acceptLoss }, options);
   }
 
   /** Without `to`, the leader selects the member. */

@@ -10,7 +10,7 @@ const methods = withLimits(journal.MemberServiceDefinition, { changeRegistry: { 
 export function memberService(
   { rpc }: Pick<ServiceContext, 'rpc'>,
   { issued, sessions, writer }: Pick<EnrollmentParts, 'issued' | 'sessions' | 'writer'>,
-): ServiceMethods<typeof methods> {
+): Pick<ServiceMethods<typeof methods>, 'changeRegistry' | 'listIssued' | 'listSessions'> {
   return {
     changeRegistry: rpc.unary(methods.changeRegistry, (request) => writer.receive(request)),
     listIssued: rpc.unary(methods.listIssued, ({ nodeId }) => issued.list(nodeId)),

@@ -68,6 +68,12 @@ export class FactTable {
     return JSON.stringify({ texts: [...texts.keys()], rows } satisfies Page);
   }
 
+  /** Returns one of the pages of the whole table, from 0, or undefined after the last one. */
+  pageAt(index: number): string | undefined {
+    const nodes = this.nodes.slice(index * NODES_PER_PAGE, (index + 1) * NODES_PER_PAGE);
+    return nodes.length === 0 ? undefined : this.page(nodes);
+  }
+
   /** Returns the nodes of the page. Throws if it is damaged. */
   mergePage(line: string): readonly string[] {
     const { texts, rows } = JSON.parse(line) as Page;

@@ -71,6 +71,18 @@ export class HistoryGuard {
     this.#updateAlarm();
   }
 
+  /** Reads the whole history without pauses, and replaces damaged files. Rejects if one cannot be replaced. */
+  async checkAll(): Promise<void> {
+    const { machine, copies, signal } = this.#options;
+    for (const key of [...(machine.held?.keys() ?? [])])
+      for (const chunk of machine.held?.has(key) === true ? machine.held.chunksOf(key) : []) {
+        signal.throwIfAborted();
+        if (await isColdChunkIntact(this.#fileSystem, chunk)) continue;
+        // This raises the alarm.
+        await this.#repair(chunk, copies(), signal).finally(() => this.suspect(chunk));
+      }
+  }
+
   /**
    * Returns what must happen between a stop and a new start if a command has failed because it could not read the history.
    * Returns undefined for other errors. The result rejects with the `ServerError` `damaged` if the member cannot continue.

@@ -8,6 +8,7 @@ import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { CertificateFacts } from '@pact-journal/journal-auth/internal/tls';
 import type { Alarm } from '../alarms/alarms.ts';
 import type { DigestMark } from '../raft/checkpoints.ts';
+import type { MemberMove } from '../raft/membership-changes.ts';
 import type { ClusterFacts, DiskFacts, NewMember, SnapshotFacts } from '../facts.ts';
 import { wasForwarded, type LeaderClient } from '../rpc/leader-client.ts';
 import type { CallContext, ServiceMethods, UnaryHandler } from '../rpc/rpc.ts';
@@ -29,9 +30,8 @@ export interface ClusterControl {
   /** Returns an empty list without TLS. */
   certificates(): readonly CertificateFacts[];
   addLearner(member: NewMember, promoteWhenCaughtUp: boolean): Promise<void>;
-  promote(id: number): Promise<void>;
-  remove(id: number): Promise<void>;
-  replace(oldId: number, newId: number): Promise<void>;
+  /** Without `acceptLoss`, it first hands over what members keep outside the log. */
+  move(move: MemberMove, acceptLoss?: boolean): Promise<void>;
   /** Without an id, the leader selects the next one. */
   transferLeadership(to: number | undefined): Promise<void>;
   snapshot(): Promise<SnapshotFacts>;
@@ -96,15 +96,16 @@ export function clusterService(
       return members();
     }),
     promoteMember: rpc.writeOnce(methods.promoteMember, async ({ id }) => {
-      await control.promote(requiredNodeId(id, 'id'));
+      await control.move({ coming: requiredNodeId(id, 'id') });
       return members();
     }),
-    removeMember: rpc.writeOnce(methods.removeMember, async ({ id }) => {
-      await control.remove(requiredNodeId(id, 'id'));
+    removeMember: rpc.writeOnce(methods.removeMember, async ({ id, acceptLoss }) => {
+      await control.move({ leaving: requiredNodeId(id, 'id') }, acceptLoss);
       return members();
     }),
-    replaceMember: rpc.writeOnce(methods.replaceMember, async ({ oldId, newId }) => {
-      await control.replace(requiredNodeId(oldId, 'old_id'), requiredNodeId(newId, 'new_id'));
+    replaceMember: rpc.writeOnce(methods.replaceMember, async ({ oldId, newId, acceptLoss }) => {
+      const move = { leaving: requiredNodeId(oldId, 'old_id'), coming: requiredNodeId(newId, 'new_id') };
+      await control.move(move, acceptLoss);
       return members();
     }),
     transferLeadership: rpc.writeOnce(methods.transferLeadership, async ({ to }) => {

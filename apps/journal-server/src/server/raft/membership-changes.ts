@@ -5,7 +5,6 @@ import {
   RaftError,
   toNodeId,
   type MembershipChange,
-  type NodeId,
   type NotLeaderError,
   type RaftErrorCode,
   type RaftNode,
@@ -26,8 +25,14 @@ const CHANGE_RETRY_MS = 20;
 
 type Node = Pick<
   RaftNode<unknown>,
-  'id' | 'addLearner' | 'promote' | 'checkMembership' | 'changeMembership' | 'transferLeadership'
+  'id' | 'addLearner' | 'checkMembership' | 'changeMembership' | 'transferLeadership'
 >;
+
+/** The ids of the learner that gets a vote, and of the member that is removed. */
+export interface MemberMove {
+  readonly coming?: number;
+  readonly leaving?: number;
+}
 
 export interface Leadership {
   /** Returns undefined while this member is the leader. */
@@ -54,31 +59,21 @@ export class MembershipChanges {
     await this.#change(() => this.#node.addLearner(member, { promoteWhenCaughtUp }));
   }
 
-  async promote(id: number): Promise<void> {
-    await this.#change(() => this.#node.promote(toNodeId(id)));
-  }
-
-  async remove(id: number): Promise<void> {
-    const leaving = toNodeId(id);
-    await this.#take(leaving, [{ type: 'remove', id: leaving }]);
-  }
-
-  /** Replaces the voter with the learner in one change, so the number of votes is always correct. */
-  async replace(oldId: number, newId: number): Promise<void> {
-    const [leaving, coming] = [toNodeId(oldId), toNodeId(newId)];
-    await this.#take(leaving, [
-      { type: 'promote', id: coming },
-      { type: 'remove', id: leaving },
-    ]);
-  }
-
-  /** Removes a member. A refused change does not transfer leadership. */
-  async #take(leaving: NodeId, changes: readonly MembershipChange[]): Promise<void> {
-    if (leaving === this.#node.id) {
-      await this.#change(() => this.#node.checkMembership(changes));
-      await this.#stepAside();
-    }
-    await this.#change(() => this.#node.changeMembership(changes));
+  /**
+   * Promotes a learner, removes a member, or does both in one change, so the number of votes is always correct. `prepare`
+   * runs before each attempt, and can refuse it. A refused change does not transfer leadership.
+   */
+  async move(move: MemberMove, prepare?: (move: MemberMove) => Promise<void>): Promise<void> {
+    const { coming, leaving } = move;
+    const changes: MembershipChange[] = [];
+    if (coming !== undefined) changes.push({ type: 'promote', id: toNodeId(coming) });
+    if (leaving !== undefined) changes.push({ type: 'remove', id: toNodeId(leaving) });
+    await this.#change(async () => {
+      await this.#node.checkMembership(changes);
+      await prepare?.(move);
+      if (leaving === this.#node.id) await this.#stepAside();
+      await this.#node.changeMembership(changes);
+    });
   }
 
   /** Makes a change, and repeats it if another one is in progress. */

@@ -1,5 +1,6 @@
 /** The keys of this member, one file each, and the encryption of contents: AES-256-GCM with a random nonce. */
 import { createDecipheriv, createHmac, randomBytes, randomUUID, subtle } from 'node:crypto';
+import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { status } from '@grpc/grpc-js';
@@ -28,6 +29,13 @@ export class KeyRing {
     return this.#keys.get(keyId);
   }
 
+  /** Returns the needed keys that this member has, and the others unless an operator has deleted their files. */
+  kept(neededIds: readonly string[]): readonly Uint8Array[] {
+    return [...this.#keys].flatMap(([keyId, key]) =>
+      neededIds.includes(keyId) || existsSync(this.#pathOf(keyId)) ? [key] : [],
+    );
+  }
+
   /** Reads a key from its file, unless it is known. Returns false if the file is missing. Rejects if it is unusable. */
   async load(keyId: string): Promise<boolean> {
     if (this.#keys.has(keyId)) return true;
@@ -53,11 +61,15 @@ export class KeyRing {
   async add(key: Uint8Array): Promise<string> {
     const keyId = keyIdOf(key);
     const path = this.#pathOf(keyId);
-    const temporary = `${path}.${randomUUID()}.tmp`;
-    await mkdir(this.directory, { recursive: true, mode: 0o700 });
-    const text = `${Buffer.from(key).toString('base64')}\n`;
-    await writeFile(temporary, text, { flag: 'wx', mode: 0o600, flush: true });
-    await rename(temporary, path);
+    const stored = await readFile(path, 'utf8').catch(() => '');
+    // A directory that has the key can be read-only.
+    if (!Buffer.from(stored, 'base64').equals(key)) {
+      const temporary = `${path}.${randomUUID()}.tmp`;
+      await mkdir(this.directory, { recursive: true, mode: 0o700 });
+      const text = `${Buffer.from(key).toString('base64')}\n`;
+      await writeFile(temporary, text, { flag: 'wx', mode: 0o600, flush: true });
+      await rename(temporary, path);
+    }
     await syncDirectory(this.directory);
     await syncDirectory(dirname(this.directory));
     this.#keys.set(keyId, Uint8Array.from(key));

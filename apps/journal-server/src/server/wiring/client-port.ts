@@ -51,6 +51,7 @@ import { fileService } from '../queries/file-service.ts';
 import { auditService } from '../audit/audit-service.ts';
 import { backupService } from '../data-protection/backup-service.ts';
 import { clusterService, type ClusterControl } from '../members/cluster-service.ts';
+import { holdingsMethods, type OwnHoldings } from '../members/holdings.ts';
 import { configService } from '../entries/config-service.ts';
 import { enrollmentService } from '../enrollment/enrollment-service.ts';
 import { lokiService } from '../loki-export/loki-service.ts';
@@ -65,6 +66,7 @@ import type { SecretsContext } from '../secrets/context.ts';
 export interface ClientPortOptions {
   readonly context: SecretsContext;
   readonly control: ClusterControl;
+  readonly holdings: OwnHoldings;
   readonly append: AppendServiceOptions;
   readonly dataProtection: DataProtection;
   readonly loki: LokiShipper | undefined;
@@ -199,7 +201,10 @@ export function createClientPort(options: ClientPortOptions): ClientPort {
       journal.HardwareServiceDefinition,
       hardwareService(context, hardware, options.enrollment.unknown, control),
     ),
-    ...byPath(journal.MemberServiceDefinition, memberService(context, options.enrollment)),
+    ...byPath(journal.MemberServiceDefinition, {
+      ...memberService(context, options.enrollment),
+      ...holdingsMethods(context, options.holdings),
+    }),
     ...bootMethods<Caller>({
       bootServer,
       hold: (call) => bootHold.call(call, access),

@@ -16,6 +16,8 @@ import { RpcHost } from '../rpc/rpc.ts';
 import { Workers } from '../boots/workers.ts';
 import type { DataProtection } from '../data-protection/data-protection.ts';
 import type { ClusterControl } from '../members/cluster-service.ts';
+import { Handover } from '../members/handover.ts';
+import type { OwnHoldings } from '../members/holdings.ts';
 import { checkNodes } from '../services/node-names.ts';
 import type { Secrets } from '../secrets/secrets.ts';
 import type { PartsOptions } from './options.ts';
@@ -111,9 +113,27 @@ export function createClients(
     now,
   };
   const { contacts, fleet, hardware, undos } = served.boots;
+  const holdings: OwnHoldings = {
+    keys: () =>
+      secrets.keys.kept(
+        journal()
+          .secrets.keys()
+          .map(({ key_id }) => key_id),
+      ),
+    addKey: (key) => secrets.keys.add(key),
+    findKeys: async () => {
+      // The background search logs why a key file cannot be read.
+      await secrets.findKeys().catch(() => undefined);
+      return secrets.missingKeys();
+    },
+    factsPage: (page) => hardware.table.pageAt(page),
+    addFacts: (page) => hardware.receive(page),
+    check: () => hardware.save().then(() => options.history.guard.checkAll()),
+  };
   const clientPort = createClientPort({
     context,
-    control: createControl(options, served),
+    control: createControl(options, served, holdings),
+    holdings,
     dataProtection,
     loki: served.loki,
     enrollment,
@@ -173,7 +193,9 @@ export function createClients(
 function createControl(
   { group, machine, config, version, startedMs, security }: PartsOptions,
   { writes: { leaderClient, levelWait, usage }, boots, dataProtection, alarms }: Served,
+  holdings: OwnHoldings,
 ): ClusterControl {
+  const handover = new Handover(() => group.facts(), holdings, leaderClient);
   return {
     facts: () => group.facts(),
     alarms,
@@ -181,9 +203,7 @@ function createControl(
     disk: () => usage.recent(),
     certificates: () => security.certificates(),
     addLearner: (member, promote) => group.changes.addLearner(member, promote),
-    promote: (id) => group.changes.promote(id),
-    remove: (id) => group.changes.remove(id),
-    replace: (oldId, newId) => group.changes.replace(oldId, newId),
+    move: (move, acceptLoss) => group.changes.move(move, acceptLoss === true ? undefined : handover.prepare),
     transferLeadership: (to) => group.transferLeadership(to),
     snapshot: () => group.snapshot(),
     hasFailed: () => machine.hasFailed,

@@ -9,6 +9,9 @@ import { rebuildMember } from '../../members/member-rebuild.ts';
 import { parseCount, parseDuration } from '../../input/parse.ts';
 import { printTable } from '../../output/tables.ts';
 
+/** The default deadline of the client. */
+const WAIT_S_DEFAULT = 30;
+
 interface AddFlags {
   readonly raft: string;
   readonly grpc: string;
@@ -21,11 +24,28 @@ interface WaitFlags {
   readonly wait?: number;
 }
 
+interface RemovalFlags extends WaitFlags {
+  readonly acceptLoss?: boolean;
+}
+
+/** The client repeats a change while the members copy keys and check their history. */
+const optionsOf = ({
+  acceptLoss,
+  wait = 0,
+}: RemovalFlags): { acceptLoss?: boolean; deadlineMs?: number } => ({
+  ...(acceptLoss && { acceptLoss }),
+  ...(wait > WAIT_S_DEFAULT && { deadlineMs: wait * 1_000 }),
+});
+
 export function register(program: Command, context: CliContext): void {
   const member = program.command('member').description('Show and change the members of the cluster.');
   const id = (name: string, what: string) => new Argument(`<${name}>`, what).argParser(parseCount(name, 1));
   const address = (option: string) => (text: string) => parseEndpoint(text, option);
   const wait = (what: string) => new Option('--wait <duration>', what).argParser(parseDuration('--wait'));
+  const acceptLoss = [
+    '--accept-loss',
+    'remove it even if it can have the last copy of a key or of a file of the history',
+  ] as const;
   const change = (change: (journal: JournalClient) => Promise<readonly MemberSummary[]>) =>
     withJournal(context, async (journal) => printMembers(context, await change(journal)));
 
@@ -71,10 +91,14 @@ export function register(program: Command, context: CliContext): void {
   member
     .command('remove')
     .description(
-      'Remove a member. Refused if the remaining members would have no majority. A leader first transfers leadership.',
+      'Remove a member. Refused if the remaining members would have no majority, or would lack a key. A leader first transfers leadership.',
     )
     .addArgument(id('id', 'the member'))
-    .action((leaving: number) => change((journal) => journal.removeMember(leaving)));
+    .addOption(wait('wait until a long history is checked'))
+    .option(...acceptLoss)
+    .action((leaving: number, flags: RemovalFlags) =>
+      change((journal) => journal.removeMember(leaving, optionsOf(flags))),
+    );
 
   member
     .command('replace')
@@ -83,10 +107,13 @@ export function register(program: Command, context: CliContext): void {
     )
     .addArgument(id('old', 'the member to remove'))
     .addArgument(id('new', 'the learner that replaces it'))
-    .addOption(wait('wait until the learner has caught up'))
-    .action((oldId: number, newId: number, flags: WaitFlags) =>
+    .addOption(wait('wait until the learner has caught up, and until a long history is checked'))
+    .option(...acceptLoss)
+    .action((oldId: number, newId: number, flags: RemovalFlags) =>
       change((journal) =>
-        untilCaughtUp(journal, newId, flags.wait ?? 0, () => journal.replaceMember(oldId, newId)),
+        untilCaughtUp(journal, newId, flags.wait ?? 0, () =>
+          journal.replaceMember(oldId, newId, optionsOf(flags)),
+        ),
       ),
     );
 

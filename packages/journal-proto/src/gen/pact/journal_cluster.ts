@@ -207,6 +207,8 @@ export interface PromoteMemberResponse {
 export interface RemoveMemberRequest {
   /** The ID of the member. */
   id: number;
+  /** Removes the member even if it can have the last copy of a key or of a file of the history. */
+  acceptLoss?: boolean | undefined;
 }
 
 /** The result of RemoveMember. */
@@ -221,6 +223,8 @@ export interface ReplaceMemberRequest {
   oldId: number;
   /** The learner that replaces it. */
   newId: number;
+  /** Removes the member even if it can have the last copy of a key or of a file of the history. */
+  acceptLoss?: boolean | undefined;
 }
 
 /** The result of ReplaceMember. */
@@ -1603,13 +1607,16 @@ export const PromoteMemberResponse: MessageFns<PromoteMemberResponse> = {
 };
 
 function createBaseRemoveMemberRequest(): RemoveMemberRequest {
-  return { id: 0 };
+  return { id: 0, acceptLoss: undefined };
 }
 
 export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
   encode(message: RemoveMemberRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     if (message.id !== 0) {
       writeUint64(writer.uint32(8), message.id);
+    }
+    if (message.acceptLoss !== undefined) {
+      writer.uint32(16).bool(message.acceptLoss);
     }
     return writer;
   },
@@ -1635,6 +1642,14 @@ export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
             message.id = readUint64(reader);
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.acceptLoss = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1653,6 +1668,7 @@ export const RemoveMemberRequest: MessageFns<RemoveMemberRequest> = {
   fromPartial(object: DeepPartial<RemoveMemberRequest>): RemoveMemberRequest {
     const message = createBaseRemoveMemberRequest();
     message.id = object.id ?? 0;
+    message.acceptLoss = object.acceptLoss ?? undefined;
     return message;
   },
 };
@@ -1713,7 +1729,7 @@ export const RemoveMemberResponse: MessageFns<RemoveMemberResponse> = {
 };
 
 function createBaseReplaceMemberRequest(): ReplaceMemberRequest {
-  return { oldId: 0, newId: 0 };
+  return { oldId: 0, newId: 0, acceptLoss: undefined };
 }
 
 export const ReplaceMemberRequest: MessageFns<ReplaceMemberRequest> = {
@@ -1723,6 +1739,9 @@ export const ReplaceMemberRequest: MessageFns<ReplaceMemberRequest> = {
     }
     if (message.newId !== 0) {
       writeUint64(writer.uint32(16), message.newId);
+    }
+    if (message.acceptLoss !== undefined) {
+      writer.uint32(24).bool(message.acceptLoss);
     }
     return writer;
   },
@@ -1756,6 +1775,14 @@ export const ReplaceMemberRequest: MessageFns<ReplaceMemberRequest> = {
             message.newId = readUint64(reader);
             continue;
           }
+          case 3: {
+            if (tag !== 24) {
+              break;
+            }
+
+            message.acceptLoss = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1775,6 +1802,7 @@ export const ReplaceMemberRequest: MessageFns<ReplaceMemberRequest> = {
     const message = createBaseReplaceMemberRequest();
     message.oldId = object.oldId ?? 0;
     message.newId = object.newId ?? 0;
+    message.acceptLoss = object.acceptLoss ?? undefined;
     return message;
   },
 };

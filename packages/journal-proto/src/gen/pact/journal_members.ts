@@ -67,6 +67,28 @@ export interface ListIssuedResponse {
   command: Uint8Array;
 }
 
+/** One page of the holdings. */
+export interface GetHoldingsRequest {
+  /** The first page is 0. */
+  page: number;
+}
+
+/** What a member keeps outside the log. */
+export interface GetHoldingsResponse {
+  /** All its keys for secret files. Only the first page has them. */
+  keys: Uint8Array[];
+  /** Hardware facts, as in ShareFacts. Absent after the last page. */
+  facts?: string | undefined;
+}
+
+/** Starts the check. */
+export interface CheckHoldingsRequest {
+}
+
+/** The history is whole. */
+export interface CheckHoldingsResponse {
+}
+
 function createBaseChangeRegistryRequest(): ChangeRegistryRequest {
   return { command: new Uint8Array(0) };
 }
@@ -500,6 +522,214 @@ export const ListIssuedResponse: MessageFns<ListIssuedResponse> = {
   },
 };
 
+function createBaseGetHoldingsRequest(): GetHoldingsRequest {
+  return { page: 0 };
+}
+
+export const GetHoldingsRequest: MessageFns<GetHoldingsRequest> = {
+  encode(message: GetHoldingsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    if (message.page !== 0) {
+      writer.uint32(8).uint32(message.page);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetHoldingsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetHoldingsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 8) {
+              break;
+            }
+
+            message.page = reader.uint32();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetHoldingsRequest>): GetHoldingsRequest {
+    return GetHoldingsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetHoldingsRequest>): GetHoldingsRequest {
+    const message = createBaseGetHoldingsRequest();
+    message.page = object.page ?? 0;
+    return message;
+  },
+};
+
+function createBaseGetHoldingsResponse(): GetHoldingsResponse {
+  return { keys: [], facts: undefined };
+}
+
+export const GetHoldingsResponse: MessageFns<GetHoldingsResponse> = {
+  encode(message: GetHoldingsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    for (const v of message.keys ?? []) {
+      writer.uint32(10).bytes(v!);
+    }
+    if (message.facts !== undefined) {
+      writer.uint32(18).string(message.facts);
+    }
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): GetHoldingsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseGetHoldingsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+          case 1: {
+            if (tag !== 10) {
+              break;
+            }
+
+            message.keys.push(reader.bytes());
+            continue;
+          }
+          case 2: {
+            if (tag !== 18) {
+              break;
+            }
+
+            message.facts = reader.string();
+            continue;
+          }
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<GetHoldingsResponse>): GetHoldingsResponse {
+    return GetHoldingsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(object: DeepPartial<GetHoldingsResponse>): GetHoldingsResponse {
+    const message = createBaseGetHoldingsResponse();
+    message.keys = object.keys?.map((e) => e) || [];
+    message.facts = object.facts ?? undefined;
+    return message;
+  },
+};
+
+function createBaseCheckHoldingsRequest(): CheckHoldingsRequest {
+  return {};
+}
+
+export const CheckHoldingsRequest: MessageFns<CheckHoldingsRequest> = {
+  encode(_: CheckHoldingsRequest, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CheckHoldingsRequest {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCheckHoldingsRequest();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CheckHoldingsRequest>): CheckHoldingsRequest {
+    return CheckHoldingsRequest.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<CheckHoldingsRequest>): CheckHoldingsRequest {
+    const message = createBaseCheckHoldingsRequest();
+    return message;
+  },
+};
+
+function createBaseCheckHoldingsResponse(): CheckHoldingsResponse {
+  return {};
+}
+
+export const CheckHoldingsResponse: MessageFns<CheckHoldingsResponse> = {
+  encode(_: CheckHoldingsResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
+    return writer;
+  },
+
+  decode(input: BinaryReader | Uint8Array, length?: number): CheckHoldingsResponse {
+    const reader = input instanceof BinaryReader ? input : new BinaryReader(input);
+    const previousRecursionDepth = (reader as any).__tsProtoDecodeDepth ?? 0;
+    if (previousRecursionDepth >= 100) {
+      throw new globalThis.Error("protobuf decode recursion limit exceeded");
+    }
+    (reader as any).__tsProtoDecodeDepth = previousRecursionDepth + 1;
+    try {
+      const end = length === undefined ? reader.len : reader.pos + length;
+      const message = createBaseCheckHoldingsResponse();
+      while (reader.pos < end) {
+        const tag = reader.uint32();
+        switch (tag >>> 3) {
+        }
+        if ((tag & 7) === 4 || tag === 0) {
+          break;
+        }
+        reader.skip(tag & 7);
+      }
+      return message;
+    } finally {
+      (reader as any).__tsProtoDecodeDepth = previousRecursionDepth;
+    }
+  },
+
+  create(base?: DeepPartial<CheckHoldingsResponse>): CheckHoldingsResponse {
+    return CheckHoldingsResponse.fromPartial(base ?? {});
+  },
+  fromPartial(_: DeepPartial<CheckHoldingsResponse>): CheckHoldingsResponse {
+    const message = createBaseCheckHoldingsResponse();
+    return message;
+  },
+};
+
 /** Only members can call this service. */
 export type MemberServiceDefinition = typeof MemberServiceDefinition;
 export const MemberServiceDefinition = {
@@ -536,6 +766,27 @@ export const MemberServiceDefinition = {
     responseSerialize: (value: ListIssuedResponse): Buffer => asBuffer(ListIssuedResponse.encode(value).finish()),
     responseDeserialize: (value: Buffer): ListIssuedResponse => ListIssuedResponse.decode(value),
   },
+  /** Returns what this member keeps outside the log. The leader asks before it removes this member. */
+  getHoldings: {
+    path: "/pact.journal.MemberService/GetHoldings" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: GetHoldingsRequest): Buffer => asBuffer(GetHoldingsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): GetHoldingsRequest => GetHoldingsRequest.decode(value),
+    responseSerialize: (value: GetHoldingsResponse): Buffer => asBuffer(GetHoldingsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): GetHoldingsResponse => GetHoldingsResponse.decode(value),
+  },
+  /** Reads each file of this member's history, and replaces damaged ones. Fails if one stays damaged. */
+  checkHoldings: {
+    path: "/pact.journal.MemberService/CheckHoldings" as const,
+    requestStream: false as const,
+    responseStream: false as const,
+    requestSerialize: (value: CheckHoldingsRequest): Buffer => asBuffer(CheckHoldingsRequest.encode(value).finish()),
+    requestDeserialize: (value: Buffer): CheckHoldingsRequest => CheckHoldingsRequest.decode(value),
+    responseSerialize: (value: CheckHoldingsResponse): Buffer =>
+      asBuffer(CheckHoldingsResponse.encode(value).finish()),
+    responseDeserialize: (value: Buffer): CheckHoldingsResponse => CheckHoldingsResponse.decode(value),
+  },
 } as const;
 
 export interface MemberServiceServer extends UntypedServiceImplementation {
@@ -545,6 +796,10 @@ export interface MemberServiceServer extends UntypedServiceImplementation {
   listSessions: handleUnaryCall<ListSessionsRequest, ListSessionsResponse>;
   /** Lists the certificates of a compute node that this member has issued, but that are not committed yet. */
   listIssued: handleUnaryCall<ListIssuedRequest, ListIssuedResponse>;
+  /** Returns what this member keeps outside the log. The leader asks before it removes this member. */
+  getHoldings: handleUnaryCall<GetHoldingsRequest, GetHoldingsResponse>;
+  /** Reads each file of this member's history, and replaces damaged ones. Fails if one stays damaged. */
+  checkHoldings: handleUnaryCall<CheckHoldingsRequest, CheckHoldingsResponse>;
 }
 
 export interface MemberServiceClient extends Client {
@@ -595,6 +850,38 @@ export interface MemberServiceClient extends Client {
     metadata: Metadata,
     options: Partial<CallOptions>,
     callback: (error: ServiceError | null, response: ListIssuedResponse) => void,
+  ): ClientUnaryCall;
+  /** Returns what this member keeps outside the log. The leader asks before it removes this member. */
+  getHoldings(
+    request: GetHoldingsRequest,
+    callback: (error: ServiceError | null, response: GetHoldingsResponse) => void,
+  ): ClientUnaryCall;
+  getHoldings(
+    request: GetHoldingsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: GetHoldingsResponse) => void,
+  ): ClientUnaryCall;
+  getHoldings(
+    request: GetHoldingsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: GetHoldingsResponse) => void,
+  ): ClientUnaryCall;
+  /** Reads each file of this member's history, and replaces damaged ones. Fails if one stays damaged. */
+  checkHoldings(
+    request: CheckHoldingsRequest,
+    callback: (error: ServiceError | null, response: CheckHoldingsResponse) => void,
+  ): ClientUnaryCall;
+  checkHoldings(
+    request: CheckHoldingsRequest,
+    metadata: Metadata,
+    callback: (error: ServiceError | null, response: CheckHoldingsResponse) => void,
+  ): ClientUnaryCall;
+  checkHoldings(
+    request: CheckHoldingsRequest,
+    metadata: Metadata,
+    options: Partial<CallOptions>,
+    callback: (error: ServiceError | null, response: CheckHoldingsResponse) => void,
   ): ClientUnaryCall;
 }
 
