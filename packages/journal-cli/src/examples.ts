@@ -61,7 +61,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'policy evaluate': ['policy evaluate commit --vcluster ml-training'],
   'policy approvals': ['policy approvals ml-training'],
   'policy approve': ['policy approve 57 -m "reviewed"'],
-  'policy deny': ['policy deny 57 -m "wrong cluster"'],
+  'policy deny': ['policy deny 57 -m "wrong cluster"', 'policy deny --by ann -m "runaway script"'],
   'emergency start': ['emergency start --node n0001 -m "replacing a disk"'],
   'emergency end': ['emergency end --node n0001'],
   'emergency list': ['emergency list --stale'],

@@ -494,3 +494,26 @@ test.each(['node', 'overlay'])('%s show refuses a name that is too long for trai
   expect(failureLine(refused)).toMatch(/there is no node "n|there is no virtual cluster "n/u);
   expect(refused.stderr.length).toBeLessThan(1_000);
 });
+
+test('one command denies several requests, those of one author, or all', async () => {
+  await json(['policy', 'set', 'crowd', '--set', 'two_person_approval=true', '--author', 'ada', '--create']);
+  const ids: string[] = [];
+  for (const [at, author] of ['ada', 'ada', 'ada', 'ada', 'eve', 'eve'].entries()) {
+    const change = JSON.stringify({ kernel: { 'vm.crowd': String(at) } });
+    const args = ['commit', '--vcluster', 'crowd', '-f', '-', '--author', author];
+    ids.push(String((await json<Receipt>(args, change)).sequence));
+  }
+  const deny = (...args: string[]): ReturnType<typeof run> =>
+    run(['policy', 'deny', ...args, '--author', 'bob']);
+  const waiting = (): Promise<unknown[]> => jsonLines(['policy', 'approvals', 'crowd']);
+  for (const wrong of [[], ['1', '--all'], ['--by', 'ada', '--all']])
+    expect((await deny(...wrong)).code).toBe(2);
+  expect(await deny(...ids.slice(0, 2), '999999')).toMatchObject({
+    code: 4,
+    stdout: '2 requests rejected\n',
+  });
+  expect(await deny('--by', 'ada')).toMatchObject({ code: 0, stdout: '2 requests rejected\n' });
+  expect(await waiting()).toMatchObject([{ requester: 'eve' }, { requester: 'eve' }]);
+  expect((await deny('--all')).code).toBe(0);
+  expect(await waiting()).toEqual([]);
+});

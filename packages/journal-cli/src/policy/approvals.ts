@@ -1,4 +1,4 @@
-/** `pact-journal policy approvals|approve|deny`: changes that wait for a second person. */
+/** `pact-journal policy approvals|approve`: changes that wait for a second person. */
 import type { DecisionReceipt, JournalClient } from '@pact-journal/journal-client';
 import { effectSummary } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
@@ -83,32 +83,25 @@ async function approvalsOf(
 const nextOf = ({ approval_id }: DecisionReceipt): object =>
   approval_id === undefined ? {} : { pending_approval: true, next_approval_id: approval_id };
 
-interface DecisionFlags extends AuthorFlags {
+export interface DecisionFlags extends AuthorFlags {
   readonly message?: string;
 }
 
-export function registerDecision(
-  policy: Command,
-  context: CliContext,
-  { name, decision }: { readonly name: string; readonly decision: 'approved' | 'rejected' },
-): void {
+export function registerApprove(policy: Command, context: CliContext): void {
   const command = policy
-    .command(name)
+    .command('approve')
     .description(
-      decision === 'approved'
-        ? 'Approve a change of another person, and print it. It takes effect at once, so read it with "show" first.'
-        : 'Reject a change that waits for approval, or withdraw your own.',
+      'Approve a change of another person, and print it. It takes effect at once, so read it with "show" first.',
     )
     .argument('<approval>', 'its id from "policy approvals"; "show" prints the change')
     .option('-m, --message <text>', 'why');
-  addAuthorOptions(command);
-  command.action((approval: string, flags: DecisionFlags) =>
+  addAuthorOptions(command).action((approval: string, flags: DecisionFlags) =>
     withJournal(context, async (journal) => {
       // If the ID is wrong, the decision has the better message.
-      const isDescribed = decision === 'approved' && /^\d{1,15}$/u.test(approval);
-      const effect = isDescribed
+      const effect = /^\d{1,15}$/u.test(approval)
         ? await effectOf(journal, { sequence: Number(approval) }).catch(() => undefined)
         : undefined;
+      const decision = 'approved';
       const next = await journal.decideApproval(approval, decision, authorOf(flags), flags.message);
       if (context.globals.json)
         return context.out.json({ approval_id: approval, decision, ...nextOf(next), effect });

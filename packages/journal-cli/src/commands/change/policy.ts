@@ -16,7 +16,8 @@ import { addCreateOption, checkNewNames, type CreateFlags } from '../../input/ne
 import { remarkVCluster } from '../../input/unknown-vcluster.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { addAuthorOptions, authorOf, collect, type AuthorFlags } from '../../options.ts';
-import { printPending, registerApprovals, registerDecision } from '../../policy/approvals.ts';
+import { printPending, registerApprovals, registerApprove } from '../../policy/approvals.ts';
+import { registerDeny } from '../../policy/deny.ts';
 import { registerEvaluate } from '../../policy/evaluate.ts';
 import { notePackagePolicy, effectOf } from '../../output/effect.ts';
 import {
@@ -97,8 +98,8 @@ export function register(program: Command, context: CliContext): void {
 
   registerEvaluate(policy, context);
   registerApprovals(policy, context);
-  registerDecision(policy, context, { name: 'approve', decision: 'approved' });
-  registerDecision(policy, context, { name: 'deny', decision: 'rejected' });
+  registerApprove(policy, context);
+  registerDeny(policy, context);
 }
 
 async function previewPolicy(

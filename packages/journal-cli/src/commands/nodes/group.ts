@@ -86,7 +86,7 @@ export function register(program: Command, context: CliContext): void {
         printFields(context.out, [
           ['group', name],
           ['nodes', foldNames(detail.nodes) || '-'],
-          ['order', String(detail.order)],
+          ['order', found === undefined ? '-' : String(detail.order)],
         ]);
         context.out.line('');
         printDelta(context.out, detail.values);
