@@ -75,7 +75,7 @@ suite simulator run='npm run --silent sim -- --seeds 200' uses=workspace inputs=
 suite chaos run='npm run --silent chaos -- --faults 11 --tick-ms 160' uses=workspace host=golang-go \
   inputs="scripts/chaos/ packages/raft/src/ $raft $parts/raft/"
 # Six of these seeds each find one of the plants. scripts/test/soak.test.ts names what else they must contain.
-suite soak run="in_checkout 'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253 --steps 40 --shorten 60'" uses=user after=first-start \
+suite soak run="in_checkout 'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253,374,2444 --steps 40 --shorten 60'" uses=user machine=git after=first-start \
   inputs="scripts/soak/ scripts/chaos/ apps/pact-node/src/ packages/journal-backup/src/export/ packages/journal-state/src/ $parts/secrets/ $parts/rollouts/ $parts/effect/"
 suite cluster run='npm run --silent test:cluster' uses='debian workspace' host='clustershell dnsmasq-base iproute2 rsync' \
   inputs="apps/pact-node/ scripts/cluster/ scripts/packaging/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"

@@ -10,7 +10,7 @@ import { play, type Played } from './play.ts';
 import { shorten } from './script.ts';
 import { buildPrograms } from './site/programs.ts';
 import { Site } from './site/site.ts';
-import { operationsIn, Summary } from './summary.ts';
+import { sizeOf, Summary } from './summary.ts';
 
 const options = readOptions();
 if (options.print) {
@@ -64,7 +64,7 @@ async function work(): Promise<void> {
     if (startMs > options.limitMs || (options.bail && summary.failed > 0)) return;
     const played = await playIn(join(output, name), script);
     summary.add(played);
-    const size = `${operationsIn(played.steps)} operations in ${Math.round((performance.now() - startMs) / 1000)} s`;
+    const size = `${sizeOf(played.steps)}, in ${Math.round((performance.now() - startMs) / 1000)} s`;
     if (played.failure === undefined) {
       console.log(`passed: ${name}: ${size}`);
       if (!options.keep) remove(join(output, name));

@@ -5,8 +5,14 @@ import type { Played } from './play.ts';
 import { kindOf } from './script.ts';
 
 /** Reads and checks are no operations. */
-export const operationsIn = (steps: Played['steps']): number =>
+const operationsIn = (steps: Played['steps']): number =>
   steps.flatMap(({ outcomes }) => outcomes).filter((outcome) => outcome !== 'checked').length;
+
+const isBurst = ({ line }: Played['steps'][number]): boolean => kindOf(line) === 'burst';
+
+/** Bursts have many simple operations, which would hide how few others there are. */
+export const sizeOf = (steps: Played['steps']): string =>
+  `${operationsIn(steps.filter((step) => !isBurst(step)))} operations and ${operationsIn(steps.filter(isBurst))} more in bursts`;
 
 function outcomesOf(steps: Played['steps']): string {
   const count = (wanted: string): number =>
@@ -51,7 +57,9 @@ export class Summary {
         .map((kind) => `  ${kind}: ${outcomesOf(steps.filter((_, at) => kinds[at] === kind))}`),
       `compared: ${[...checks].map(([name, count]) => `${count} ${name}`).join(', ')}`,
       `methods without a call: ${isDetailed ? [...this.uncalled].join(', ') || 'none' : this.uncalled.size}`,
-      `${operationsIn(steps)} operations in the runs that passed, ${operationsIn(steps.filter(({ line }) => line.startsWith('burst ')))} of them in bursts: ${outcomesOf(steps)}`,
+      `the runs that passed have ${sizeOf(steps)}`,
+      `operations: ${outcomesOf(steps.filter((step) => !isBurst(step)))}`,
+      `in bursts: ${outcomesOf(steps.filter(isBurst))}`,
       `${passed.length} passed, ${this.failed} failed`,
     ];
   }

@@ -15,6 +15,7 @@ const READING =
 /** Members call these among themselves, when they get the other request. */
 const CAUSED_BY: Readonly<Record<string, string>> = {
   'MemberService/ChangeRegistry': 'POST enroll',
+  'MemberService/CheckHoldings': 'ClusterService/RemoveMember',
   'HardwareService/ShareFacts': 'POST report',
 };
 
@@ -76,6 +77,10 @@ test.each([
   ['a rollout that fails on a real node with a secret', /--secret.*\nfollow n1 failing/su],
   ['a restore point in a damaged store', /\ndamage-backup chunks all.*\nbackup/su],
   ['a restore', /\nrestore /u],
+  ['a crash during a step', /\ncrash /u],
+  ['a full disk', /\nfill-disk /u],
+  ['a replacement of the only member with a key', /^start 1.*secret encrypt.*\nreplace /su],
+  ['an upgrade', /\nupgrade /u],
 ])('the seeds of CI contain %s', (_what, steps) => {
   const [, seeds = '', length] =
     /soak -- --seed (\S+) --steps (\d+)/u.exec(textsIn('.ci', 'suites.sh')) ?? [];

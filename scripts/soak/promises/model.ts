@@ -14,7 +14,7 @@ type Delta = Readonly<
 
 interface Group {
   readonly name: string;
-  /** `null` removes the group. */
+  /** `null` removes the group. Its name keeps the order. */
   readonly nodes: readonly string[] | null;
   readonly order?: number;
 }
@@ -147,8 +147,7 @@ export class Model {
   }
 
   #setGroup(group: Group): void {
-    if (group.nodes === null) this.#groups.delete(group.name);
-    else this.#groups.set(group.name, { ...this.#groups.get(group.name), ...group });
+    this.#groups.set(group.name, { ...this.#groups.get(group.name), ...group });
   }
 
   #remove(node: string): void {

@@ -59,7 +59,15 @@ async function removeUnassigned(run: Run): Promise<void> {
   }
 }
 
-/** The runbooks: connect the nodes, wait for an hour, create a restore point. */
+async function denyRequests(run: Run, alarms: readonly string[]): Promise<void> {
+  const crowded = alarms.join().matchAll(/([^\s"]+) has \d+ of \d+ changes that wait for approval/gu);
+  for (const person of new Set(Array.from(crowded, ([, name = '']) => name))) {
+    await command(run, ['ann@0', 'policy', 'deny', `--by=${person}`]);
+    run.line += 1;
+  }
+}
+
+/** The runbooks: connect the nodes, deny requests, wait for an hour, create a restore point. */
 async function endAlarms(run: Run): Promise<void> {
   const { ledger, site } = run;
   if ((await alarmsOf(site)).length === 0) return;
@@ -75,6 +83,7 @@ async function endAlarms(run: Run): Promise<void> {
         if (site.store !== undefined) await createPoint(run);
         await pass(run, ['70']);
       }
+      await denyRequests(run, alarms);
       if (round === 3 && alarms.join().includes('undoUnconfirmed')) await removeUnassigned(run);
       await sleep(1000);
     }
