@@ -118,7 +118,7 @@ const STATE_PARTS = [
   ...'parse/ past/ log/ config/ tables/ moment/ policy/ rollouts/ apply/ effect/ query/ snapshot/'.split(' '),
   STATE_TOP,
   'import/',
-  '(index[.]ts$|node/|properties/|testing/)',
+  '(index[.]ts$|internal/|node/|properties/|testing/)',
 ].map((part) => STATE + part);
 
 const stateOrder = STATE_PARTS.map((path, at) => ({

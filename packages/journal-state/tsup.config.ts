@@ -4,6 +4,7 @@ import { libraryOptions } from '../../tsup.base.ts';
 export default defineConfig(
   libraryOptions({
     index: 'src/index.ts',
+    'internal-nesting': 'src/internal/nesting.ts',
     testing: 'src/testing/index.ts',
     properties: 'src/properties/index.ts',
     node: 'src/node/index.ts',

@@ -10,6 +10,7 @@ import {
 } from '@pact-journal/journal-state';
 import { closest } from 'fastest-levenshtein';
 import { LiquidError, UndefinedVariableError, type Template } from 'liquidjs';
+import { TOO_DEEP, tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
 import { Cache, type Sized } from '../cache.ts';
 import { countIn, LIMITS, outsideNames, parseSteps, type NameUse } from './parser.ts';
 
@@ -118,8 +119,12 @@ export function* problemSteps(
 
 const DATA_VALUES_MAX = 500_000;
 
-/** Returns why a new variable is too large. The parser for JSON cannot pause. */
-export function excessOfData(content: Uint8Array): string | undefined {
+/** Returns why a new variable is too large or too deep. */
+export const excessOfData = (content: Uint8Array): string | undefined =>
+  tooDeepAt(content) === undefined ? excessOfValues(content) : `the JSON ${TOO_DEEP}`;
+
+/** The parser for JSON cannot pause. */
+export function excessOfValues(content: Uint8Array): string | undefined {
   if (countIn(Buffer.from(content).toString('latin1'), /[,[{]/gu, DATA_VALUES_MAX) <= DATA_VALUES_MAX)
     return undefined;
   return `the JSON has more than ${String(DATA_VALUES_MAX)} commas and opening brackets: split it into several variables`;

@@ -8,7 +8,7 @@ import type {
   VClusterId,
 } from '@pact-journal/journal-state';
 import { fileSpecOf, type Item } from '../system-file.ts';
-import { excessOfData, parseData, UnreadableContent } from './syntax.ts';
+import { excessOfValues, parseData, UnreadableContent } from './syntax.ts';
 
 export type TemplateInventory = Pick<
   InventoryQueries,
@@ -180,7 +180,7 @@ export class Values {
     if (!this.#variables.has(key)) {
       const content = this.#content(item.value ?? '');
       const excess =
-        syntax === 'json' && this.#journal.isDraft === true ? content && excessOfData(content) : undefined;
+        syntax === 'json' && this.#journal.isDraft === true ? content && excessOfValues(content) : undefined;
       if (excess !== undefined) throw new TemplateError(excess);
       const read =
         syntax === 'json'

@@ -1,5 +1,6 @@
 import { canonicalJson } from '@pact-journal/journal-state';
 import type { DeltaItem, DeltaKind, EntrySeq, Identity, Timestamp } from '@pact-journal/journal-state';
+import { TOO_DEEP, tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
 import { WireError } from './errors.ts';
 
 const encoder = new TextEncoder();
@@ -15,6 +16,7 @@ export function toJson(value: object): Uint8Array {
  * sends. Throws a `WireError`.
  */
 export function fromJson<Value extends object>(bytes: Uint8Array, field: string): Value {
+  if (tooDeepAt(bytes) !== undefined) throw new WireError('malformed', field, TOO_DEEP);
   try {
     const value: unknown = JSON.parse(decoder.decode(bytes));
     if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Value;

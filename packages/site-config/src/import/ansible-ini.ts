@@ -1,7 +1,8 @@
 /** Reads Ansible inventories in the INI format. */
 import { parse } from 'yaml';
+import { tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
 import { SiteConfigError } from '../errors.ts';
-import type { InputText } from '../input/input.ts';
+import { tooDeep, type InputText } from '../input/input.ts';
 import type { AnsibleInventory } from './ansible.ts';
 
 export const FORMATS_READ =
@@ -53,7 +54,7 @@ function assignment(text: string, where: string): readonly [string, unknown] {
     throw new SiteConfigError('invalidInput', `${where}: expected name=value`);
   // Ansible ends a number or a quoted text at a comment. Any other text includes it.
   const literal = /^(-?(?:0|[1-9]\d*)(?:\.\d+)?|True|False|"[^"]*"|'[^']*')\s*#/u.exec(value)?.[1];
-  return [key, valueOf(unquoted(literal ?? value))];
+  return [key, valueOf(unquoted(literal ?? value), where)];
 }
 
 function unquoted(text: string): string {
@@ -62,8 +63,9 @@ function unquoted(text: string): string {
 }
 
 /** A value can be a list or a dictionary of Python, which YAML can usually read. */
-function valueOf(text: string): unknown {
+function valueOf(text: string, where: string): unknown {
   if (!/^[[{]/u.test(text) || /\{[{%#]/u.test(text)) return text;
+  if (tooDeepAt(text) !== undefined) throw tooDeep(where);
   try {
     return parse(
       text.replaceAll('\u00a0', ' '),

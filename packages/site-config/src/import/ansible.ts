@@ -1,4 +1,5 @@
 /** Merges the groups, hosts and variables of Ansible inventories. */
+import { NESTING_MAX } from '@pact-journal/journal-state/internal/nesting';
 import { SiteConfigError } from '../errors.ts';
 import { matching } from '../input/fields/values.ts';
 import { NodeBudget } from '../input/name-ranges.ts';
@@ -174,6 +175,11 @@ export class AnsibleInventory {
           `the group "${name}" contains itself: remove it from its children`,
         );
       const known = depths.get(name);
+      if (below.length + (known ?? 1) > NESTING_MAX)
+        throw new SiteConfigError(
+          'invalidInput',
+          `the group "${name}" is in a chain of more than ${String(NESTING_MAX)} nested groups`,
+        );
       if (known !== undefined) return known;
       const parents = [...this.group(name).parents].map((parent) => depthOf(parent, [...below, name]));
       const depth = 1 + Math.max(0, ...parents);

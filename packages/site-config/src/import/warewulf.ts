@@ -1,4 +1,6 @@
 /** Reads `nodes.conf` of Warewulf 4. */
+import { NESTING_MAX } from '@pact-journal/journal-state/internal/nesting';
+import { SiteConfigError } from '../errors.ts';
 import { text } from '../input/fields/values.ts';
 import {
   isEmpty,
@@ -106,12 +108,18 @@ function profileNames(
   list: unknown,
   profiles: ReadonlyMap<string, Table>,
   seen = new Set<string>(),
+  level = 1,
 ): readonly string[] {
   return textsIn(list, 'profiles').flatMap((name) => {
     if (name.startsWith('~')) return [name];
     if (seen.has(name)) return [];
+    if (level > NESTING_MAX)
+      throw new SiteConfigError(
+        'invalidInput',
+        `the profile "${name}" is in a chain of more than ${String(NESTING_MAX)} nested profiles`,
+      );
     seen.add(name);
-    return [...profileNames(profiles.get(name)?.['profiles'], profiles, seen), name];
+    return [...profileNames(profiles.get(name)?.['profiles'], profiles, seen, level + 1), name];
   });
 }
 

@@ -5,6 +5,7 @@ import {
   problemOfAccount,
   USERS_FOLDER,
 } from '@pact-journal/boot-files/internal/translation';
+import { tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
 import { SiteConfigError } from '../errors.ts';
 import {
   boolean,
@@ -89,7 +90,7 @@ export interface StoredAccount {
 /** Returns undefined unless the file is a valid account. */
 export function accountIn(path: string, content: Uint8Array | undefined): StoredAccount | undefined {
   const account = accountAt(path);
-  if (account === undefined || content === undefined) return undefined;
+  if (account === undefined || content === undefined || tooDeepAt(content) !== undefined) return undefined;
   const [table, stored] = [
     account.type === 'user' ? 'users' : 'unix_groups',
     Buffer.from(content).toString(),

@@ -3,6 +3,7 @@ import { isUtf8 } from 'node:buffer';
 import { createReadStream } from 'node:fs';
 import { stat } from 'node:fs/promises';
 import { visit } from 'jsonc-parser';
+import { TOO_DEEP, tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
 import { SiteConfigError } from '../errors.ts';
 
 /** Maximum size in bytes. No entry or policy is larger. */
@@ -87,6 +88,9 @@ function tooLarge(name: string): SiteConfigError {
   );
 }
 
+export const tooDeep = (where: string): SiteConfigError =>
+  new SiteConfigError('invalidInput', `${where}: ${TOO_DEEP}`);
+
 interface SystemError {
   readonly code: string;
   readonly message: string;
@@ -111,6 +115,9 @@ export function parseJson(
 ): unknown {
   if (input.text.trim() === '')
     throw new SiteConfigError('invalidInput', `${input.name}: is empty, expected ${expected}`);
+  const deep = tooDeepAt(input.text);
+  if (deep !== undefined)
+    throw tooDeep(`${input.name}, line ${String(input.text.slice(0, deep).split('\n').length)}`);
   try {
     const value: unknown = JSON.parse(input.text, reviver);
     checkFields(input);

@@ -1,9 +1,10 @@
 /** Reads configuration in TOML. */
 import { parse, TomlError } from 'smol-toml';
+import { NESTING_MAX } from '@pact-journal/journal-state/internal/nesting';
 import { tomlReason } from './toml-reason.ts';
 import { SiteConfigError } from '../errors.ts';
 import { Fraction, isList, isTable } from './fields/values.ts';
-import { NO_BREAK_SPACE, type InputText } from './input.ts';
+import { NO_BREAK_SPACE, tooDeep, type InputText } from './input.ts';
 
 /** Matches the modes whose spelling matters. It also matches strings and comments, to skip their contents. */
 const TOKENS = new RegExp(
@@ -27,20 +28,24 @@ function withSpellings(text: string): string {
   });
 }
 
-function withFractions(value: unknown): unknown {
+/** Also limits the nesting, because the parser does not count dotted keys. */
+function withFractions(value: unknown, name: string, level: number): unknown {
   if (typeof value === 'number') return new Fraction(value);
-  if (isList(value)) return value.map(withFractions);
-  if (!isTable(value)) return value;
-  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, withFractions(inner)]));
+  if (!isList(value) && !isTable(value)) return value;
+  if (level > NESTING_MAX) throw tooDeep(name);
+  const convert = (inner: unknown): unknown => withFractions(inner, name, level + 1);
+  if (isList(value)) return value.map(convert);
+  return Object.fromEntries(Object.entries(value).map(([key, inner]) => [key, convert(inner)]));
 }
 
 /** Returns integers as `bigint`, and other numbers as `Fraction`. Errors name the line, and the key if the mistake is in its value. */
 export function parseToml({ name, text }: InputText): unknown {
   const source = withSpellings(text);
   try {
-    return withFractions(parse(source, { integersAsBigInt: true }));
+    return withFractions(parse(source, { integersAsBigInt: true, maxDepth: NESTING_MAX }), name, 1);
   } catch (error) {
     if (!(error instanceof TomlError)) throw error;
+    if (error.message.includes('excessively nested')) throw tooDeep(`${name}, line ${String(error.line)}`);
     const line = source.split('\n')[error.line - 1] ?? '';
     const key = /([\w.-]+)["']?\s*=\s*[\w.+-]*$/u.exec(line.slice(0, error.column).slice(-200))?.[1];
     const hint = key === undefined ? '' : `; write ${key} = "VALUE"`;

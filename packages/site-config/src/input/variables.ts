@@ -1,5 +1,6 @@
 /** The table `variables`. The journal stores each variable as a file, so it has a history, an owner scope and can be secret. */
 import { VARIABLES_FOLDER } from '@pact-journal/journal-state';
+import { NESTING_MAX, tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
 import { SiteConfigError } from '../errors.ts';
 import {
   isBoolean,
@@ -60,8 +61,12 @@ function dataOf(value: unknown, where: string): unknown {
   return isNumber ? Number(spelling) : spelling;
 }
 
+/** In a site file, up to four tables enclose a variable. A deeper one stays a file. */
+const INLINE_LEVELS_MAX = NESTING_MAX - 4;
+
 /** Returns the list or table that `filesOfVariables` stores as exactly this text, or undefined. */
 export function dataIn(content: string): unknown {
+  if (tooDeepAt(content, INLINE_LEVELS_MAX) !== undefined) return undefined;
   try {
     const data: unknown = JSON.parse(content);
     return (isList(data) || (isTable(data) && !isFile(data))) && jsonOf(data, '') === content

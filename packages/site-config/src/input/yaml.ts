@@ -8,13 +8,15 @@ import {
   LineCounter,
   parseDocument,
   visit,
+  type Document,
   type Node,
   type Scalar,
   type YAMLMap,
 } from 'yaml';
+import { NESTING_MAX, TOO_DEEP } from '@pact-journal/journal-state/internal/nesting';
 import { SiteConfigError } from '../errors.ts';
 import { Unquoted } from './fields/values.ts';
-import { NO_BREAK_SPACE, type InputText } from './input.ts';
+import { NO_BREAK_SPACE, tooDeep, type InputText } from './input.ts';
 
 /** What aliases can add to a document, in characters. Each node of a large site can use the same anchor. */
 const ALIASED_SIZE_MAX = 64 * 1024 * 1024;
@@ -34,13 +36,21 @@ export function parseYaml(
 ): unknown {
   const lineCounter = new LineCounter();
   // With `uniqueKeys`, the time grows with the square of the number of keys.
-  const document = parseDocument(text, { schema: 'failsafe', merge: true, uniqueKeys: false, lineCounter });
+  const options = { schema: 'failsafe', merge: true, uniqueKeys: false, lineCounter };
+  let document: Document;
+  try {
+    document = parseDocument(text, options);
+  } catch (error) {
+    // The parser is recursive, and has no limit.
+    throw error instanceof RangeError ? tooDeep(name) : error;
+  }
   const refuse = (offset: number | undefined, reason: string): never => {
     throw new SiteConfigError(
       'invalidInput',
       `${name}, line ${String(lineCounter.linePos(offset ?? 0).line)}: ${reason}`,
     );
   };
+  checkNesting(document.contents, refuse);
   visit(document, {
     Scalar: (_place, { type, source = '', range }) => {
       if (type === 'PLAIN' && /(?:^-?|:)\u00a0/u.test(source))
@@ -85,6 +95,22 @@ export function parseYaml(
       cause: error,
     });
   }
+}
+
+/** An alias counts with the levels of its anchor. */
+function checkNesting(root: unknown, refuse: (offset: number | undefined, reason: string) => never): void {
+  const anchors = new Map<string, number>();
+  const levelsOf = (node: unknown, above: number): number => {
+    if (isPair(node)) return Math.max(levelsOf(node.key, above), levelsOf(node.value, above));
+    if (!isNode(node)) return 0;
+    let levels = isAlias(node) ? (anchors.get(node.source) ?? 0) : Number(isCollection(node));
+    if (above + levels > NESTING_MAX) refuse(node.range?.[0], TOO_DEEP);
+    for (const item of isCollection(node) ? node.items : [])
+      levels = Math.max(levels, 1 + levelsOf(item, above + 1));
+    if (node.anchor !== undefined) anchors.set(node.anchor, levels);
+    return levels;
+  };
+  levelsOf(root, 0);
 }
 
 /** Replaces each alias by the node of its anchor. The library would search all earlier aliases for each of them. */

@@ -6,6 +6,7 @@ import { journal } from '@pact-journal/journal-proto';
 import { parseActivityBatch, RULES_FOR_MANAGED_NODES, type ActivityBatch } from '@pact-journal/journal-state';
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
 import { reasonOf } from '@pact-journal/utilities';
+import { TOO_DEEP, tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
 import type { RegistryWriter } from '../enrollment/registry-writer.ts';
 import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
 import { invalid, notPossible, type ServiceContext } from '../services/context.ts';
@@ -31,6 +32,7 @@ const SHIPMENTS_MAX = 128;
 
 function parseBatch(node_id: string, body: string): ActivityBatch {
   if (/[,[\]]/u.test(node_id)) throw invalid('the path has a list of nodes: send the records of one node');
+  if (tooDeepAt(body) !== undefined) throw invalid(`the body ${TOO_DEEP}`);
   try {
     const batch = parseActivityBatch({ ...(JSON.parse(body) as object), node_id }, 'batch');
     // A key comment can be any text, also the name of the journal or of a certificate.
