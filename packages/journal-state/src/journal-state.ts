@@ -122,6 +122,9 @@ export class JournalState implements JournalView {
   /**
    * Applies a command. Never throws. A refused command changes only the clock and the stored request IDs. A repeated
    * request ID gets the first answer, even if that was a refusal.
+   *
+   * All members get the same result, except for the code `rulesUnsupported`: the command has newer rules than this package. It
+   * changes nothing here, but a newer version can accept it. So apply no further command of that log.
    */
   apply(envelope: CommandEnvelope): ApplyOutcome {
     this.#digest = undefined;

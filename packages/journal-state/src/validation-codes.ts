@@ -40,5 +40,6 @@ export const VALIDATION_CODES = [
   'rolloutChanged',
   'contentInUse',
   'contentMissing',
+  'rulesUnsupported',
 ] as const;
 export type ValidationCode = (typeof VALIDATION_CODES)[number];

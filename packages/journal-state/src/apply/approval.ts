@@ -23,6 +23,7 @@ import type {
 } from '../types.ts';
 import { RULES_FOR_LONG_HISTORIES } from '../parse/rules.ts';
 import { isSystem, SYSTEM_IDENTITY } from '../policy/system.ts';
+import { lowerCase, nfkc } from '../unicode.ts';
 
 export type DecideApproval = Extract<JournalCommand, { readonly type: 'DecideApproval' }>;
 
@@ -195,4 +196,4 @@ const hasSamePrincipal = (a: Identity, b: Identity): boolean => a.principal === 
 /** Another role or another way to write the name does not make another person. */
 const isSamePerson = (a: Identity, b: Identity): boolean => personKey(a) === personKey(b);
 
-const personKey = ({ principal }: Identity): string => principal.normalize('NFKC').trim().toLowerCase();
+const personKey = ({ principal }: Identity): string => lowerCase(nfkc(principal).trim());

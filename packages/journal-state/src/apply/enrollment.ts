@@ -20,6 +20,7 @@ import type {
 import { NO_CHANGES, NO_VCLUSTERS } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
 import { checkHistory, checkName } from './quota.ts';
+import { lowerCase } from '../unicode.ts';
 
 type CommandOf<Type> = Extract<JournalCommand, { readonly type: Type }>;
 
@@ -115,7 +116,7 @@ export function nodeToEnroll(tables: Tables, hardware: HardwareIdentity): Enroll
 /** A serial number that was left empty at the registration matches every value. */
 function matches(registered: HardwareIdentity | null, { bmc_serial }: HardwareIdentity): boolean {
   if (registered === null) return false;
-  return registered.bmc_serial === '' || registered.bmc_serial.toLowerCase() === bmc_serial.toLowerCase();
+  return registered.bmc_serial === '' || lowerCase(registered.bmc_serial) === lowerCase(bmc_serial);
 }
 
 export function checkEnrollment(

@@ -337,6 +337,12 @@ export function parseAuthorName(value: unknown): string | undefined {
 
 /** Parses the version of the rules for a command. */
 export function parseRules(value: unknown, otherwise: number): number {
+  if (typeof value === 'number' && Number.isSafeInteger(value) && value > RULES_NEWEST) {
+    const reason = `the command has version ${String(value)}, but this package knows versions up to ${String(RULES_NEWEST)}`;
+    throw new JournalStateError('rulesUnsupported', `rules: ${reason}: stop here, and upgrade`, {
+      path: 'rules',
+    });
+  }
   return value === undefined ? otherwise : integer(value, 'rules', 0, RULES_NEWEST);
 }
 

@@ -4,7 +4,7 @@
  * unfolded JSON. All members must store the same bytes, so the result of `foldLists` must never change.
  */
 import { JournalStateError } from '../errors.ts';
-import { SIZE_LIMITS } from '../limits.ts';
+import { COMMAND_SIZE_BYTES_MAX, SIZE_LIMITS } from '../limits.ts';
 import { foldNames } from './fold-names.ts';
 import { NodeSet } from './node-set.ts';
 import type { Steps } from '../steps.ts';
@@ -16,6 +16,8 @@ const KEPT_NAMES = 2 * SIZE_LIMITS.listedNodes;
 const NAMES_PER_STEP = 4_096;
 /** A reviver is slow for a record with many values. */
 const REVIVED_LENGTH_MAX = 64 * 1024;
+/** Several times the lists of the largest command. */
+const UNFOLDED_LENGTH_MAX = 4 * COMMAND_SIZE_BYTES_MAX;
 const OPEN = '{"host_list":"';
 const END = ',"with_ranges":true}';
 
@@ -40,6 +42,15 @@ export function foldLists(json: string): string {
 /** The opposite of `foldLists`. @throws JournalStateError `malformed` @internal */
 export function unfoldLists(stored: string): string {
   if (!stored.endsWith(END)) return stored;
+  // A few bytes can name more than any heap holds.
+  let length = 0;
+  for (const [, list = ''] of stored.matchAll(FOLDED)) {
+    for (const { after, before, first, last, width } of NodeSet.parse(list)?.ranges ?? [])
+      length +=
+        (last - first + 1) * (before.length + Math.max(width, String(last).length) + after.length + 3);
+    if (length > UNFOLDED_LENGTH_MAX)
+      throw new JournalStateError('malformed', 'host_list: has too many nodes');
+  }
   return withoutEnd(stored).replace(FOLDED, (_field, list: string) => `["${namesIn(list).join('","')}"]`);
 }
 

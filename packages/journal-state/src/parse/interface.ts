@@ -12,7 +12,10 @@ export function inherits(value: string | null | undefined): boolean {
 
 /** Returns false for other values, such as `up`. */
 export const isAttributes = (value: string): boolean =>
-  /^[\w.-]+=\S*(?:\s+[\w.-]+=\S*)*$/u.test(value.trim());
+  value
+    .trim()
+    .split(/\s+/u)
+    .every((part) => /^[\w.-]+=/u.test(part));
 
 /** Replaces the attributes that `change` names, and keeps the order. A repeated attribute is replaced as a whole. */
 export function mergeAttributes(present: string, change: string): readonly string[] {

@@ -1,4 +1,5 @@
 import type { ComputeNodeId, Enrollment } from '../types.ts';
+import { lowerCase } from '../unicode.ts';
 
 interface IndexedNode {
   readonly node_id: ComputeNodeId;
@@ -28,4 +29,4 @@ export class HardwareIndex {
   }
 }
 
-const keyOf = (macAddress: string): string => macAddress.toLowerCase().replaceAll('-', ':');
+const keyOf = (macAddress: string): string => lowerCase(macAddress).replaceAll('-', ':');
