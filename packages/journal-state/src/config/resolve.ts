@@ -113,15 +113,15 @@ export const readPresent: Reading = (cell) => cell.declared;
 
 /** Returns the declaration of a key in the narrowest layer that has one. `null` and undefined both mean that the key is absent. */
 export function resolveKey(layers: readonly LayerView[], of: ConfigKey, read = readPresent): Declared {
-  for (let at = layers.length - 1; at >= 0; at -= 1) {
+  let partial: Declared[] | undefined;
+  let whole: Declared;
+  for (let at = layers.length - 1; at >= 0 && whole === undefined; at -= 1) {
     const cell = layers[at]?.cell(of);
     const declared = cell && read(cell);
-    if (declared === undefined) continue;
-    return isPartial(of, declared)
-      ? overriding(resolveKey(layers.slice(0, at), of, read), declared)
-      : declared;
+    if (isPartial(of, declared)) (partial ??= []).push(declared);
+    else whole = declared;
   }
-  return undefined;
+  return partial === undefined ? whole : partial.reduceRight(overriding, whole);
 }
 
 /** Returns the cell of the narrowest layer that declares a key. */
