@@ -495,7 +495,7 @@ test.each(['node', 'overlay'])('%s show refuses a name that is too long for trai
   expect(refused.stderr.length).toBeLessThan(1_000);
 });
 
-test('one command denies several requests, those of one author, or all', async () => {
+test('one command denies requests by their ids, by their author, or all', async () => {
   await json(['policy', 'set', 'crowd', '--set', 'two_person_approval=true', '--author', 'ada', '--create']);
   const ids: string[] = [];
   for (const [at, author] of ['ada', 'ada', 'ada', 'ada', 'eve', 'eve'].entries()) {
