@@ -83,6 +83,17 @@ async function approvalsOf(
 const nextOf = ({ approval_id }: DecisionReceipt): object =>
   approval_id === undefined ? {} : { pending_approval: true, next_approval_id: approval_id };
 
+/** Prints a decision for `--json`. Only an approval has a receipt and an effect. */
+export function printDecision(
+  context: CliContext,
+  approval_id: string,
+  decision: 'approved' | 'rejected',
+  next?: DecisionReceipt,
+  effect?: Awaited<ReturnType<typeof effectOf>>,
+): void {
+  context.out.json({ approval_id, decision, ...nextOf(next ?? {}), effect });
+}
+
 export interface DecisionFlags extends AuthorFlags {
   readonly message?: string;
 }
@@ -103,8 +114,7 @@ export function registerApprove(policy: Command, context: CliContext): void {
         : undefined;
       const decision = 'approved';
       const next = await journal.decideApproval(approval, decision, authorOf(flags), flags.message);
-      if (context.globals.json)
-        return context.out.json({ approval_id: approval, decision, ...nextOf(next), effect });
+      if (context.globals.json) return printDecision(context, approval, decision, next, effect);
       if (effect !== undefined) printEffect(context.out, effect);
       context.out.line(`approval ${approval} ${decision}`);
       if (next.approval_id !== undefined) printPending(context, next.approval_id);

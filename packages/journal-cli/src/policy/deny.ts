@@ -7,7 +7,7 @@ import { CliError } from '../errors.ts';
 import { changeEach } from '../input/each-node.ts';
 import { addAuthorOptions, authorOf } from '../options.ts';
 import { formatCount } from '../output/tables.ts';
-import type { DecisionFlags } from './approvals.ts';
+import { printDecision, type DecisionFlags } from './approvals.ts';
 
 interface DenyFlags extends DecisionFlags {
   readonly by?: string;
@@ -47,8 +47,7 @@ export function registerDeny(policy: Command, context: CliContext): void {
         'requests',
       );
       const rejected = done.flatMap(({ item, result }) => (result ? [item] : []));
-      if (context.globals.json)
-        for (const approval_id of rejected) context.out.json({ approval_id, decision: 'rejected' });
+      if (context.globals.json) for (const id of rejected) printDecision(context, id, 'rejected');
       else if (rejected.length === 1) context.out.line(`approval ${rejected.join()} rejected`);
       else context.out.line(`${formatCount(rejected.length)} requests rejected`);
       if (failure !== undefined) throw failure;
