@@ -30,7 +30,8 @@ import type { Outcome, Run, Step } from './steps/step.ts';
 /** `start MEMBERS [backup] [short-log] [last-release]` */
 const start: Step = async ({ site }, [members, ...options]) => {
   if (options.includes('backup')) site.newStore();
-  if (options.includes('last-release'))
+  site.beganWithLastRelease = options.includes('last-release');
+  if (site.beganWithLastRelease)
     site.program.bundle = join(
       process.env['PACT_RELEASE_DIRECTORY'] ?? '',
       'apps/journal-server/dist/cli.js',

@@ -51,6 +51,7 @@ export class Site {
   readonly machine: Machine = { sleeps: [], full: [] };
   /** With frequent snapshots and a short log, members need snapshots to catch up, and the backup gets gaps. */
   hasShortLog = false;
+  beganWithLastRelease = false;
   /** The folder of the present backup store. */
   store: string | undefined;
   /** This follower gets the messages of the others only when a step waits for it. */
