@@ -246,6 +246,7 @@ export const CALLS: Readonly<
   'MemberService/ChangeRegistry': [() => ({ command: Buffer.from('{}') }), ADMIN],
   'MemberService/ListIssued': [() => ({}), ADMIN],
   'MemberService/ListSessions': [() => ({}), ADMIN],
+  'MemberService/CheckHoldings': [() => ({}), ADMIN],
   'BootConfigService/StreamBootConfig': [(place) => ({ nodeId: node(place), vclusterId: '' }), OF_NODES],
   'BootConfigService/SubscribeConfigUpdates': [
     (place) => ({ nodeId: node(place), vclusterId: vcluster(place), fromSequence: 0 }),
@@ -263,6 +264,7 @@ export const OTHERWISE = [
   'EnrollmentService/Enroll',
   'EnrollmentService/RenewCert',
   'SecretService/GetSecretKey',
+  'MemberService/GetHoldings',
 ];
 
 export const shortName = (path: string): string => path.slice(path.lastIndexOf('.') + 1);

@@ -184,6 +184,14 @@ it('have keys that no user and no node can read', async () => {
       at === 0 ? admin : new Metadata(),
     );
     secrets.close();
+    const members = new journal.MemberServiceClient(cluster.only.grpc, channel);
+    const holdings = await ask(
+      members.getHoldings.bind(members),
+      { page: 0 },
+      at === 0 ? admin : new Metadata(),
+    );
+    members.close();
+    expect(holdings).toMatchObject({ code: status.PERMISSION_DENIED });
     expect(answer).toMatchObject({ code: status.PERMISSION_DENIED });
   }
 });

@@ -85,12 +85,9 @@ export class OtherHoldings {
   async giveKeys(to: MemberFacts): Promise<void> {
     const { addSecretKey } = journal.SecretServiceDefinition;
     for (const key of this.#own.keys())
-      await this.#client.ask(
-        to,
-        addSecretKey,
-        { key: Buffer.from(key), onlyThisMember: true },
-        ASK_TIMEOUT_MS,
-      );
+      await this.#client
+        .ask(to, addSecretKey, { key: Buffer.from(key), onlyThisMember: true }, ASK_TIMEOUT_MS)
+        .catch(ignoreOlder);
   }
 
   async giveFacts(to: MemberFacts): Promise<void> {
