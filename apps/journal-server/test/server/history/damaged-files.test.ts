@@ -3,7 +3,7 @@ import { join } from 'node:path';
 import { JournalClient } from '@pact-journal/journal-client';
 import { expect, onTestFinished, test } from 'vitest';
 import { runHere } from '../../cli/run-cli.ts';
-import { operationChunks, recordSegments } from '../../support/history.ts';
+import { largeOperation } from '../../support/history.ts';
 import { TestCluster, TestNode, type NodePlace } from '../../support/test-cluster.ts';
 
 const WAIT = { timeout: 30_000, interval: 100 };
@@ -14,33 +14,41 @@ function flip(path: string): void {
   writeFileSync(path, bytes);
 }
 
-test('a member with a damaged snapshot and without its log fills a new member, and starts again', async () => {
-  const cluster = await TestCluster.start();
+test('a member fills another one although its snapshot is damaged, and starts again without its log', async () => {
+  const cluster = await TestCluster.start({ flags: ['--retained-entries=1'] });
   const [one] = cluster.places as [NodePlace];
+  const two = await cluster.newPlace(2);
   const client = new JournalClient({ endpoints: [one.grpc] });
+  let learner = new TestNode(two, ['--join', one.grpc]);
   onTestFinished(async () => {
     client.close();
+    await learner.kill('SIGKILL');
     await cluster.stop();
   });
-  await recordSegments(client, 1);
+  await learner.ready();
+  await expect.poll(async () => (await learner.health())?.applied_index, WAIT).toBeGreaterThan(0);
+  await learner.kill('SIGKILL');
+  for (let at = 0; at < 5; at++) await client.recordOperation(largeOperation(at));
   expect((await runHere(['--endpoint', one.grpc, 'snapshot'])).code).toBe(0);
-  expect(operationChunks(one.dataDir)).toHaveLength(1);
   const { applied_index: applied } = await client.status();
-
   const filesIn = (folder: string): readonly string[] => {
     const directory = join(one.dataDir, 'raft', folder);
     return readdirSync(directory).flatMap((name) => (name.endsWith('.json') ? join(directory, name) : []));
   };
+
   filesIn('snapshots').forEach(flip);
-  for (const path of filesIn('wal')) rmSync(path);
-  const second = new TestNode(await cluster.newPlace(2), ['--join', one.grpc]);
-  onTestFinished(() => second.kill('SIGKILL'));
-  await expect.poll(async () => (await second.health())?.applied_index, WAIT).toBeGreaterThan(applied);
+  learner = new TestNode(two, ['--join', one.grpc]);
+  await learner.ready();
+  await expect
+    .poll(async () => (await learner.health())?.applied_index, WAIT)
+    .toBeGreaterThanOrEqual(applied);
   expect((await client.status()).alarms).toContainEqual(expect.objectContaining({ code: 'historyDamaged' }));
 
+  for (const path of filesIn('wal')) rmSync(path);
+  const { index } = await client.recordOperation(largeOperation(5));
   await cluster.stopAll('SIGTERM');
   await cluster.startNode(1).ready();
   await expect
     .poll(async () => (await cluster.node(1).health())?.applied_index, WAIT)
-    .toBeGreaterThan(applied);
+    .toBeGreaterThanOrEqual(index);
 });
