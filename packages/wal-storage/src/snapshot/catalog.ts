@@ -1,4 +1,5 @@
 /** Keeps track of the snapshots and chunks on disk, and deletes the ones that are no longer needed. */
+import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { SnapshotChunkRef, StoredSnapshot } from '@pact-journal/raft-core';
 import { reasonOf, systemCode } from '@pact-journal/utilities';
@@ -266,8 +267,12 @@ export class SnapshotCatalog {
     if (found === undefined) throw unknownChunk(this.#layout, sha256);
     const size = Math.max(0, Math.min(maxBytes, SERVED_SIZE_BYTES_MAX, found.sizeBytes - offset));
     const into = Buffer.allocUnsafe(size);
-    const isUsable = offset > 0 || (await isIntact(this.#fileSystem, found.path, { ...found, sha256 }));
-    if (isUsable && (await this.#fill(into, found.path, offset))) return into;
+    // Most chunks fit into one read, so they are not read twice.
+    const hasHash = async (): Promise<boolean> =>
+      size === found.sizeBytes
+        ? createHash('sha256').update(into).digest('hex') === sha256
+        : await isIntact(this.#fileSystem, found.path, { ...found, sha256 });
+    if ((await this.#fill(into, found.path, offset)) && (offset > 0 || (await hasHash()))) return into;
     // A newer snapshot can have replaced this one during the read.
     throw this.#locate(sha256) === undefined ? unknownChunk(this.#layout, sha256) : damagedFile(found.path);
   }
