@@ -9,6 +9,7 @@ import type { Client, Target } from './target.ts';
 /** A group that needs longer for one step hangs. */
 const HANG_MS = 120_000;
 const POLL_MS = 20;
+const SLOW_MS = 20_000;
 
 interface Running {
   readonly child: ChildProcess;
@@ -35,6 +36,7 @@ export class Cluster {
   /** The members that got a signal to end. */
   readonly #ending = new Set<number>();
   #failure: Error | undefined;
+  #catchingUpSince = Infinity;
 
   constructor(target: Target, program: Program, folder: string) {
     this.#target = target;
@@ -51,6 +53,7 @@ export class Cluster {
     this.ids = [...this.ids, ...ids];
     for (const id of ids) await this.network.add(id, this.#target.ports);
     for (const id of ids) this.start(id, isNew);
+    if (isNew) this.#catchingUpSince = performance.now();
   }
 
   start(id: number, isNew = false): void {
@@ -141,9 +144,15 @@ export class Cluster {
     return leader;
   }
 
+  /** True if a member has been catching up for long. On a busy machine, writes can outrun its copy of a snapshot. */
+  get isSlow(): boolean {
+    return performance.now() - this.#catchingUpSince > SLOW_MS;
+  }
+
   /** Waits until each member has all data, and has exactly the running members as voters. */
   async whole(): Promise<void> {
     let newest = 0;
+    this.#catchingUpSince = performance.now();
     await this.until('a read on each member', async () => {
       await Promise.all(this.ids.map((id) => this.client(id).read('unused', false)));
       // A client can get its answer from another member, so the indexes decide.
@@ -158,6 +167,7 @@ export class Cluster {
           members.length === this.ids.length && this.ids.every((member) => voters.includes(member));
         return allVote && applied >= newest;
       });
+    this.#catchingUpSince = Infinity;
   }
 
   /** Repeats `attempt` until it returns true. Throws if the group hangs, or if a member has ended by itself. */

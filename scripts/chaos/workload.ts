@@ -51,7 +51,7 @@ export class Workload {
     while (!this.#isStopped) {
       const { ids } = this.#cluster;
       const member = ids[client % ids.length] ?? 0;
-      if (this.#cluster.isRunning(member)) {
+      if (this.#cluster.isRunning(member) && !this.#cluster.isSlow) {
         const caller = { client, member, calls: this.#cluster.client(member) };
         await Promise.race([this.#step(caller, random()), sleep(PATIENCE_MS)]);
       }
