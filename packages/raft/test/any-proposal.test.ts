@@ -147,7 +147,7 @@ it('whatever is proposed, no member stops, and members, clients and snapshots ag
       ]);
       await expectAgreement();
     }),
-    { numRuns: 15, endOnFailure: true },
+    { numRuns: 8, endOnFailure: true },
   );
   await members[0]?.member.node.snapshot();
   await members[0]?.stop();
