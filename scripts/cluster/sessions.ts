@@ -287,9 +287,9 @@ EOF
     );
     assert.match(
       await admin.on(NODE, 'pact-node diff || :'),
-      /needs PAM sessions in sudo[^]*needs journald/u,
+      /needs PAM sessions in sudo[^]*needs journald[^]*needs the LogLevel/u,
     );
-    await awaitTimeline(cluster, /recording needs the LogLevel/u);
+    await awaitTimeline(cluster, /DriftDetected .* recording needs/u);
     await awaitBoot(cluster, [NODE]);
     // A unit that never stops keeps the container, whose network the test removes.
     await admin.try(

@@ -47,7 +47,7 @@ it.each<[string, Record<string, string>]>([
 });
 
 it('the drop-in follows a declared and a manual change of the setting, and adds nothing to "none"', async () => {
-  on('install -D -m 600 /site.pub /root/.ssh/authorized_keys');
+  on('install -D -m 600 /site.pub ~root/.ssh/authorized_keys');
   await applies({ users: declared(), files: { [MAIN]: { content: `${INCLUDE}AuthorizedKeysFile none\n` } } });
   expect(working()).toBe('declared');
   putAll({ [`${FOLDER}/50.conf`]: 'Include site.conf\n', '/etc/ssh/site.conf': SITE });
@@ -91,6 +91,15 @@ it('the node reports other settings that keep a key out, unless one network is o
   }
   image().put(MAIN, `${INCLUDE}PermitRootLogin no\nMatch Address 10.0.0.0/8\nPermitRootLogin yes\n`);
   await ends('apply', 0);
+});
+
+it('an sshd that arrives in the same run gets the drop-in', async () => {
+  on('mv /usr/sbin/sshd /srv/sshd');
+  await applies({
+    users: declared(),
+    files: { '/usr/sbin/sshd': { link: '../../srv/sshd' }, [MAIN]: { content: INCLUDE + SITE } },
+  });
+  expect(working()).toBe('site declared');
 });
 
 it('the drop-in does not override a Match block that includes it', async () => {

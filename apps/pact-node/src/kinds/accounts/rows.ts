@@ -1,5 +1,5 @@
 /** Takes all that belongs to an account out of the tables, and puts it back. Pure. */
-import type { TableName, Tables } from './tables.ts';
+import type { TableName, AccountTables } from './tables.ts';
 
 export type AccountType = 'user' | 'group';
 
@@ -7,7 +7,7 @@ export type AccountType = 'user' | 'group';
 type ListEntry = readonly [table: 'group' | 'gshadow', group: string, column: number];
 
 export interface AccountRows {
-  readonly rows: Partial<Tables>;
+  readonly rows: Partial<AccountTables>;
   readonly lists: readonly ListEntry[];
 }
 
@@ -21,13 +21,13 @@ const TABLES_OF = {
   group: ['group', 'gshadow'],
 } as const satisfies Record<AccountType, readonly TableName[]>;
 
-export const rowIn = (tables: Partial<Tables>, table: TableName, name: string): string[] | undefined =>
+export const rowIn = (tables: Partial<AccountTables>, table: TableName, name: string): string[] | undefined =>
   tables[table]?.find((row) => row[0] === name);
 
 const namesIn = (list = ''): readonly string[] => list.match(/[^,]+/gu) ?? [];
 
-export function takeRows(tables: Tables, type: AccountType, name: string): Partial<Tables> {
-  const rows: Partial<Tables> = {};
+export function takeRows(tables: AccountTables, type: AccountType, name: string): Partial<AccountTables> {
+  const rows: Partial<AccountTables> = {};
   for (const table of TABLES_OF[type]) {
     rows[table] = tables[table].filter((row) => row[0] === name);
     tables[table] = tables[table].filter((row) => row[0] !== name);
@@ -35,7 +35,7 @@ export function takeRows(tables: Tables, type: AccountType, name: string): Parti
   return rows;
 }
 
-export function leaveLists(tables: Partial<Tables>, user: string): readonly ListEntry[] {
+export function leaveLists(tables: Partial<AccountTables>, user: string): readonly ListEntry[] {
   return LISTS.flatMap(([table, column]) =>
     (tables[table] ?? [])
       .filter((row) => namesIn(row[column]).includes(user))
@@ -50,7 +50,7 @@ export function leaveLists(tables: Partial<Tables>, user: string): readonly List
 
 /** Returns the entries whose group is missing. */
 export function joinLists(
-  tables: Partial<Tables>,
+  tables: Partial<AccountTables>,
   user: string,
   lists: readonly ListEntry[],
 ): readonly ListEntry[] {
@@ -72,7 +72,11 @@ const overlaps = (
  * A present row in `passwd` or `group` keeps its IDs, and the other rows are replaced. Returns the tables in which another user has
  * got the subordinate IDs since. Two users must not share them.
  */
-export function putRows(tables: Tables, name: string, rows: Partial<Tables>): readonly TableName[] {
+export function putRows(
+  tables: AccountTables,
+  name: string,
+  rows: Partial<AccountTables>,
+): readonly TableName[] {
   const refused: TableName[] = [];
   for (const [table, own] of Object.entries(rows) as [TableName, string[][]][]) {
     const [present, others] = [rowIn(tables, table, name), tables[table].filter((row) => row[0] !== name)];

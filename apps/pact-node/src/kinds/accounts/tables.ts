@@ -26,10 +26,10 @@ export const TABLES = ['shadow', 'gshadow', 'subuid', 'subgid', 'group', 'passwd
 export type TableName = (typeof TABLES)[number];
 
 /** The fields of each line. Each character is one byte. */
-export type Tables = Record<TableName, string[][]>;
+export type AccountTables = Record<TableName, string[][]>;
 
-export const tablesFrom = (rowsOf: (table: TableName) => string[][]): Tables =>
-  Object.fromEntries(TABLES.map((table) => [table, rowsOf(table)])) as Tables;
+export const tablesFrom = (rowsOf: (table: TableName) => string[][]): AccountTables =>
+  Object.fromEntries(TABLES.map((table) => [table, rowsOf(table)])) as AccountTables;
 
 /** Node cannot take the lock that PAM and all account tools share. vipw holds it until its editor has read the end of our input. */
 async function withAccountsLocked({ isLive }: Host, work: () => Promise<void>): Promise<void> {
@@ -61,7 +61,7 @@ const textOf = (rows: readonly (readonly string[])[]): string =>
   rows.map((row) => `${row.join(':')}\n`).join('');
 
 /** `edit` changes the rows in place. A table that the node lacks stays missing. */
-export async function editTables(scene: Scene, edit: (tables: Tables) => void): Promise<void> {
+export async function editTables(scene: Scene, edit: (tables: AccountTables) => void): Promise<void> {
   const { root, isLive } = scene.host;
   const fileOf = (table: TableName): string => `${root}/etc/${table}`;
   await withAccountsLocked(scene.host, async () => {
