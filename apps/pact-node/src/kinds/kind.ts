@@ -1,4 +1,4 @@
-/** A kind of item reads the real state and changes it. It knows nothing of order, records or reports. */
+/** A kind of item reads the real state and changes it. It can read the node's records, but knows nothing of order or reports. */
 import type { Bundle, BundleItem } from '../bundle/bundle.ts';
 import type { InEffect } from '../state/in-effect.ts';
 import type { NodeRecords } from '../state/records.ts';

@@ -14,7 +14,7 @@ import { fileItems, generatedItem } from './file-items.ts';
 import type { ManifestItem } from './item.ts';
 import { interfaceItems, mountItems, packageItems, sysctlItems, unitItems } from './system-items.ts';
 
-/** The node applies the lists in this order. Owners need their users, and services need everything else. */
+/** `pact-report` applies the lists in this order. `pact-node` orders the items by its own stages. */
 const LISTS = [
   'users',
   'directories',
