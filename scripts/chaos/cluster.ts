@@ -22,6 +22,7 @@ export interface Program {
   readonly bundle: string;
   readonly preload: string;
   readonly tickMs: number;
+  readonly faults?: number;
   readonly nodeFlags?: readonly string[];
 }
 
@@ -58,7 +59,7 @@ export class Cluster {
 
   start(id: number, isNew = false): void {
     const { hostOf } = this.network;
-    const { bundle, preload, tickMs, nodeFlags = [] } = this.#program;
+    const { bundle, preload, tickMs, faults, nodeFlags = [] } = this.#program;
     const args = this.#target.args({
       id,
       directory: this.dataOf(id),
@@ -66,6 +67,7 @@ export class Cluster {
       isNew,
       hostOf,
       tickMs,
+      faults,
     });
     const logFile = join(this.#folder, `member-${id}.log`);
     appendFileSync(logFile, `started at ${new Date().toISOString()}\n`);

@@ -81,7 +81,7 @@ await Promise.all(
     const folder = join(output, name);
     mkdirSync(folder);
     const bundle = join(folder, 'program.mjs');
-    const cluster = new Cluster(target, { bundle, preload, tickMs }, folder);
+    const cluster = new Cluster(target, { bundle, preload, tickMs, faults }, folder);
     try {
       const entry = target.entry === undefined ? [] : [target.entry];
       await promisify(execFile)(process.execPath, [

@@ -12,7 +12,7 @@ export const server: Target = {
   // Members forward calls through the client port, so partitions cover it too.
   ports: [RAFT, GRPC],
   usesIpc: false,
-  args({ id, directory, members, isNew, hostOf, tickMs }) {
+  args({ id, directory, members, isNew, hostOf, tickMs, faults = 0 }) {
     const at = (member: number, port: number): string => `${hostOf(member)}:${port}`;
     const group = isNew
       ? members.filter((other) => other !== id).map((other) => `--join=${at(other, GRPC.proxy)}`)
@@ -33,8 +33,8 @@ export const server: Target = {
       `--heartbeat-interval=${tickMs}ms`,
       `--election-timeout=${tickMs * ELECTION_TICKS}ms`,
       '--drain-timeout=1s',
-      // Short logs make members that were away need a snapshot.
-      '--snapshot-interval-entries=100',
+      // Short logs make members that were away need a snapshot. Each one adds files to the history, so a long run takes fewer.
+      `--snapshot-interval-entries=${Math.max(100, 4 * faults)}`,
       '--retained-entries=10',
     ];
   },

@@ -45,6 +45,8 @@ export interface Launch {
   readonly isNew: boolean;
   /** The interval of the heartbeats. */
   readonly tickMs: number;
+  /** The length of the run, if it is known. */
+  readonly faults?: number | undefined;
   readonly hostOf: (id: number) => string;
 }
 
