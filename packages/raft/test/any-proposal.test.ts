@@ -13,7 +13,7 @@ const setting = (key: string, json: string): string =>
 async function append(members: readonly Coordination[], data: string | Uint8Array): Promise<void> {
   await members[0]?.member.catchUp();
   const leader = members.find(({ member }) => member.node.status().role === 'leader');
-  await leader?.member.node.propose(Buffer.from(data));
+  await leader?.member.node.proposeInOrder([Buffer.from(data)]);
 }
 
 async function digestOf(shared: CoordinationClient): Promise<string> {
@@ -70,6 +70,10 @@ it('no caller can raise the group to a level that stops its members', async () =
   await expect(shared.member.propose('{"type":"raise","level":99}')).rejects.toMatchObject({
     code: 'invalidArgument',
   });
+  for (const entry of ['{"type":"raise","level":99}', 'raft/version 0 99\n'])
+    await expect(shared.member.node.propose(Buffer.from(entry))).rejects.toMatchObject({
+      code: 'invalidArgument',
+    });
   expect(await shared.map('m').set('k', 1)).toBe(true);
 });
 

@@ -1,5 +1,6 @@
 import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { types } from 'node:util';
 import { Feed } from '../client/feed.ts';
 import type { StartRaftOptions } from '../options.ts';
 import { raiseVersion } from '../raise-version.ts';
@@ -39,6 +40,10 @@ export async function startCoordination(options: StartCoordinationOptions): Prom
     return Math.min(LEVEL_NEWEST, ...others.map(({ id }) => started.levelOf(id)));
   };
   feed.admit = (entry) => guardClaim(checkProposal(entry, commonLevel));
+  // Programs can reach the node, and its proposals do not pass the feed.
+  const propose = member.node.propose.bind(member.node);
+  member.node.propose = async (data, wait) =>
+    await propose(types.isUint8Array(data) ? checkProposal(data, commonLevel) : data, wait);
   feed.start(started);
   raiseVersion({
     node: member.node,

@@ -156,9 +156,9 @@ it('a deep value of the release stops no upgraded member, and a client of the re
   await expect(client.map('m').set('k', JSON.parse(nested(300)) as never)).rejects.toMatchObject({
     code: 'invalidArgument',
   });
-  await upgraded.member.node.propose(
+  await upgraded.member.node.proposeInOrder([
     Buffer.from(`{"type":"set","map":"m","key":"later","value":${nested(50_000)}}`),
-  );
+  ]);
   expect(await client.map('m').get('before')).toBe(1);
   expect(upgraded.lock('any').group.state.maps.get('m', 'accepted')).toEqual(accepted);
   expect(await stateOf(client)).toEqual(await stateOf(upgraded));
