@@ -25,6 +25,7 @@ const PACKAGES = [
   { name: 'victim', version: '1-1' },
   { name: 'rival', version: '1-1', displaces: 'victim' },
   { name: 'rival', version: '2-1' },
+  ...['1-1', '2-1', '3-1'].map((version) => ({ name: 'kernel', version, files: { '/opt/kernel': '' } })),
 ];
 const installed = () =>
   (existsSync(image().at('/opt')) ? readdirSync(image().at('/opt')) : [])
@@ -172,6 +173,34 @@ describe.each(['apt', 'dnf'])('%s', { timeout: 240_000 }, (manager) => {
     await applies({ remove: { packages: ['plugin'] } });
     expect(installed()).toBe('libtool9 2-1, rival 2-1, spare 1-1, victim 1-1');
   });
+
+  if (manager === 'dnf')
+    it('keeps the oldest kernel at the limit of the image', async () => {
+      image().put('/etc/dnf/dnf.conf', '[main]\ninstallonly_limit=2\n');
+      byHand('install kernel=1-1 kernel=2-1');
+      await manage();
+      await applies({ packages: { kernel: '3-1' } });
+      expect(byHand('list --installed kernel').match(/\b\d-1\b/gu)).toEqual(['1-1', '2-1', '3-1']);
+    });
+
+  if (manager === 'apt')
+    it('refuses a package that takes over all files of another one, until that is removed', async () => {
+      byHand('install victim');
+      const control = 'Package: heir\nVersion: 1-1\nArchitecture: all\nReplaces: spare, victim (<< 2)\n';
+      image().put('/heir/DEBIAN/control', `${control}Maintainer: root\nDescription: for tests\n`);
+      image().put('/heir/opt/victim', 'of heir');
+      inside(
+        image(),
+        `cd /repository; dpkg-deb --build /heir heir.deb
+        printf '\n%sFilename: ./heir.deb\nSize: %s\nSHA256: %.64s\n' '${control}' $(wc -c <heir.deb) "$(sha256sum heir.deb)" >>Packages`,
+      );
+      await manage();
+      await commit({ packages: { heir: '*' } });
+      expect(await ends('apply', 1)).toContain('that would replace all files of the package victim');
+      expect(installed()).toBe('spare 1-1, victim 1-1');
+      await applies({ remove: { packages: ['victim'] } });
+      expect(installed()).toBe('spare 1-1, victim of heir');
+    });
 
   if (manager === 'apt')
     it('removes no package that has arrived after the plan', async () => {

@@ -77,6 +77,22 @@ function removingOnly(changes: PackageWishes): readonly string[] {
   return ['-o', `DPkg::Pre-Install-Pkgs::=${hook}`, '-o', 'DPkg::Tools::Options::!::Version=2'];
 }
 
+/** dpkg drops a package if another one replaces all of its files. No plan shows that, so this hook reads the new packages. */
+function replacingOnly(changes: PackageWishes): readonly string[] {
+  const hook = `while read -r deb; do
+    for old in $(dpkg-deb --field "$deb" Replaces | sed 's/([^)]*)//g; s/:[^, ]*//g; s/,/ /g'); do
+      case ' ${[...changes.keys()].map(withoutArchitecture).join(' ')} ' in *" $old "*) continue ;; esac;
+      dpkg-query --status "$old" 2>/dev/null | grep -q '^Status: .* installed$' || continue;
+      own=$(dpkg-query --listfiles "$old" | while read -r path; do [ -d "$path" ] || echo ".$path"; done);
+      [ -n "$own" ] || continue;
+      { dpkg-deb --fsys-tarfile "$deb" | tar --list | sed p; echo "$own"; } | LC_ALL=C sort | uniq -u | grep -q . && continue;
+      echo "E: that would replace all files of the package $old: remove it in the same commit";
+      exit 1;
+    done;
+  done`;
+  return ['-o', `DPkg::Pre-Install-Pkgs::=${hook.replaceAll(/\n +/gu, ' ')}`];
+}
+
 export const apt: PackageManager = {
   async installed({ root }) {
     const format = '${Package} ${Architecture} ${db:Status-Status} ${Version}\\n';
@@ -129,7 +145,13 @@ export const apt: PackageManager = {
             errorsIn(
               await runToTheEnd(
                 host,
-                inside(host, [...INSTALL, ...removingOnly(changes), '--', ...args.values()]),
+                inside(host, [
+                  ...INSTALL,
+                  ...removingOnly(changes),
+                  ...replacingOnly(changes),
+                  '--',
+                  ...args.values(),
+                ]),
               ),
             ),
         };

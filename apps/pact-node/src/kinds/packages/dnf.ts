@@ -12,6 +12,8 @@ const OPTIONS = [
   'clean_requirements_on_remove=False',
   'color=never',
   'install_weak_deps=False',
+  // A new kernel would displace the oldest one.
+  'installonly_limit=0',
   'max_parallel_downloads=1',
 ].map((option) => `--setopt=${option}`);
 

@@ -173,7 +173,7 @@ async function change(newest: PackageSight, groups: readonly PackageWishes[]): P
   const { changes, errors } = await followOriginals(scene, () => transaction.run(groups));
   if (units !== undefined && changes.size > 0) await watchServices(newest, changes, units);
   const installed = await manager.installed(host);
-  // dpkg drops a package if another one has replaced all of its files. No plan shows that.
+  // dpkg also drops a package if several others replace its files together.
   for (const [key, { name }] of observed)
     if (key === name && !changes.has(name) && !installed.has(withoutArchitecture(name)))
       say(`the package ${name} is gone, although the plan did not remove it`);

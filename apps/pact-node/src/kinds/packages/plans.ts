@@ -38,7 +38,7 @@ export function changesOfDnf(output: string): PackageWishes {
   }
   const [summary = '', count = 0] = /^Remove +(\d+) .*/mu.exec(output) ?? [];
   if (erased.length < Number(count)) throw unknown('dnf', `its steps lack a removal of "${summary}"`);
-  // A new version can have another architecture, and a new kernel displaces the oldest one.
+  // A new version can have another architecture.
   const arriving = new Set([...changes.keys()].map(withoutArchitecture));
   for (const name of [...erased, ...replaced.filter((each) => !arriving.has(withoutArchitecture(each)))])
     if (!changes.has(name)) changes.set(name, NOT_INSTALLED);
