@@ -19,7 +19,7 @@ import { admin, Image, PACT_NODE, run } from '../node/image.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 
 const PACT_REPORT = join(import.meta.dirname, '../../deploy/pact-report.sh');
-const unused = Array.from({ length: 24 }, (_, at) => `n${String(at)}`);
+const unused = Array.from({ length: 32 }, (_, at) => `n${String(at)}`);
 let [cluster, shared, scope, names, a, b] = [] as unknown as [
   SecuredCluster,
   string,
@@ -115,16 +115,18 @@ it('keeps what a user has written into a declared file on the same storage', asy
   expect(read(kept)).toBe('a month of work');
 });
 
+/** Leaves the originals in the state folder. */
+async function asOlderVersion(image: Image) {
+  execFileSync('cp', ['-a', `${shared}/.`, image.at('/sw')]);
+  expect((await image.run('apply')).code).toBe(0);
+  execFileSync('sh', ['-c', 'rm -r "$1"/*; mv "$0"/* "$1"', image.at('/sw'), shared]);
+  image.put(
+    '/etc/pact/state/records.json',
+    String(image.read('/etc/pact/state/records.json')).replace(/,"withoutStoresUntil":-?\d+/u, ''),
+  );
+}
+
 it('moves the originals of an older version to the storage, and prefers the oldest one', async () => {
-  const asOlderVersion = async (image: Image) => {
-    cpSync(shared, image.at('/sw'), { recursive: true });
-    expect((await image.run('apply')).code).toBe(0);
-    execFileSync('sh', ['-c', 'rm -r "$1"/*; mv "$0"/* "$1"', image.at('/sw'), shared]);
-    image.put(
-      '/etc/pact/state/records.json',
-      String(image.read('/etc/pact/state/records.json')).replace(/,"withoutStoresUntil":-1/u, ''),
-    );
-  };
   const undo = await commit(BOTH);
   await asOlderVersion(a);
   await commit({ '/sw/motd': { content: 'newer' } });
@@ -133,6 +135,32 @@ it('moves the originals of an older version to the storage, and prefers the olde
   await undo();
   await apply(boot(1));
   expect([read('motd'), read('data/results'), tree()]).toEqual(['old', 'mine', UNTOUCHED]);
+});
+
+it('prefers the true original if nodes of an older version have begun with the same commit', async () => {
+  const undo = await commit({ '/sw/motd': { content: 'new' }, '/sw/notes': { content: 'new' } });
+  for (const image of [a, b]) await asOlderVersion(image);
+  await commit({ '/sw/motd': { content: 'newer' }, '/sw/notes': { content: 'newer' } });
+  for (const image of [a, b]) await asOlderVersion(image);
+  for (const image of [b, a]) await apply(image);
+  await undo();
+  await apply(b);
+  expect([read('motd'), existsSync(`${shared}/notes`)]).toEqual(['old', false]);
+});
+
+it('does not bring an undone change back from a node that is upgraded late', async () => {
+  const modes = () => ['data', 'data/results'].map((name) => statSync(`${shared}/${name}`).mode);
+  const before = modes();
+  const undo = await commit({
+    '/sw/motd': { content: 'new' },
+    '/sw/current': { link: 'data' },
+    '/sw/data': { directory: true, mode: '0710' },
+    '/sw/data/results': { mode: '0604' },
+  });
+  for (const image of [a, b]) await asOlderVersion(image);
+  await undo();
+  for (const image of [a, b]) await apply(image);
+  expect([read('motd'), tree(), modes()]).toEqual(['old', UNTOUCHED, before]);
 });
 
 it('does not take the empty mount point for the former state of storage that is mounted late', async () => {

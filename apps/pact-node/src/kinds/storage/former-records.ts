@@ -1,13 +1,19 @@
 /** Moves an original from the node's state folder to the store of its path. Versions up to 0.11 have kept all originals on the node. */
 import { mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
 import { listFolder } from '@pact-journal/host-capture/internal/readers';
-import { copyPath, type ItemRecord } from '../../state/records.ts';
+import { parseItem } from '../../bundle/bundle.ts';
+import { say } from '../../messages.ts';
+import { copyPath, digestOf, type ItemRecord } from '../../state/records.ts';
 import { statOf, syncPath, writeDurably } from '../../system/files.ts';
+import { formerFields, type Scene } from '../kind.ts';
 import { subjectOf, withoutCover } from '../mounts/covers.ts';
 import { movePath } from '../paths/aside.ts';
+import type { DirectoryOriginal } from '../paths/directory.ts';
 import { editsPath } from '../paths/edit.ts';
 import { copy, syncFile } from '../paths/originals.ts';
+import { findOwners } from '../paths/owners.ts';
 import { fingerprintOf, removeIfEmpty } from '../paths/places.ts';
 import { purgedPath } from '../paths/purge.ts';
 import { isWithin } from './file-systems.ts';
@@ -20,9 +26,68 @@ function summaryOf(file: string): readonly unknown[] {
   return [fingerprintOf(file), stat?.mode, stat?.uid, stat?.gid];
 }
 
+/** Returns true if the node has found the path as it is declared. Another node can have changed it, and even restored it since. */
+async function wasAsDeclared(scene: Scene, { line, progress }: ItemRecord): Promise<boolean> {
+  if (progress !== 'done') return false;
+  const item = parseItem(line);
+  const [subject, [, first = '', second = '', third = '']] = [subjectOf(item), item.args];
+  const kept = scene.state.originals.get(subject) ? copyPath(scene.host, subject) : undefined;
+  async function has(
+    found: Partial<DirectoryOriginal> | undefined,
+    mode: string,
+    owner: string,
+  ): Promise<boolean> {
+    const [ids, [user, group]] = [(await findOwners(scene.host, [owner])).get(owner), owner.split(':')];
+    return (
+      (!mode || ((found?.mode ?? -1) & 0o7777) === Number.parseInt(mode, 8)) &&
+      (!user || found?.uid === ids?.uid) &&
+      (!group || found?.gid === ids?.gid)
+    );
+  }
+  if (item.type === 'absent') return kept === undefined;
+  if (item.type === 'edit') return has(formerFields(scene, item), second, third);
+  if (item.type === 'directory')
+    return has(scene.state.originals.get(`directory ${subject}`) as DirectoryOriginal, first, second);
+  if (kept === undefined || fingerprintOf(kept) !== first) return false;
+  return item.type === 'link' || has(statOf(kept), second, third);
+}
+
+/** The copy is durable when this returns. */
+async function copyInto(store: string, from: string, to: string): Promise<void> {
+  const temporary = `${store}/originals/new`;
+  for (const file of [temporary, to]) mkdirSync(dirname(file), { recursive: true });
+  rmSync(temporary, { recursive: true, force: true });
+  await copy(from, temporary);
+  syncFile(temporary);
+  renameSync(temporary, to);
+  syncPath(dirname(to));
+}
+
+/**
+ * Decides between nodes that have begun with the same commit. Only the first one has seen the original: no file, or the older
+ * one. That is a guess, so the store keeps the other copy too. `own`: the node's copy, if it has found a file.
+ */
+async function winsTie(
+  { host, state }: Scene,
+  { item, declared }: StoredPath,
+  own?: string,
+): Promise<boolean> {
+  const other = state.originals.get(declared.path) ? copyPath(host, declared.path) : undefined;
+  const [ownTime = 0, otherTime = 0] = [own, other].map((file) =>
+    file === undefined ? -Infinity : statOf(file)?.mtimeMs,
+  );
+  const [winner, loser] = ownTime < otherTime ? [own, other] : [other, own];
+  if (loser !== undefined && (winner === undefined || fingerprintOf(winner) !== fingerprintOf(loser))) {
+    const kept = `${host.state}/manual/${item.id}-${digestOf(String(fingerprintOf(loser)))}`;
+    await copyInto(host.state, loser, kept);
+    say(`nodes have different originals of ${declared.path}: the newer one is now ${kept}`);
+  }
+  return ownTime < otherTime;
+}
+
 /**
  * Each node has its own idea of the original. One that has come later, or has rebooted, took a declared state for it. So a node
- * offers only what differs from the present state, and the oldest offer wins.
+ * offers only what differs from the present and the declared state, and the oldest offer wins.
  */
 export async function moveToStore(stored: StoredPath, record: ItemRecord): Promise<void> {
   const { kind, item, store, scene: own } = stored;
@@ -34,31 +99,25 @@ export async function moveToStore(stored: StoredPath, record: ItemRecord): Promi
   const hasEdits = statOf(editsPath(own.host, item)) !== undefined;
   const folders = item.type === 'purge' ? listFolder(purged) : [];
   const { present = [] } = kind.circumstances?.(await lookAgain(stored, false)) ?? {};
-  const isNews =
-    hasEdits ||
-    folders.length > 0 ||
+  const differs =
     (hasCopy && !isDeepStrictEqual(summaryOf(kept), summaryOf(own.host.root + path))) ||
     present.some(([subject, now]) =>
       subjects.some(
         (each) => inStore(each) === subject && !isDeepStrictEqual(own.state.originals.get(each), now),
       ),
     );
-  if (!isNews) return;
+  if (!hasEdits && folders.length === 0 && (!differs || (await wasAsDeclared(own, record)))) return;
 
   async function work(): Promise<void> {
     const { scene } = await lookAgain(stored, true);
     const { host, state } = scene;
     const known = state.records.get(shared.id);
-    if (known === undefined || record.began < known.began) {
-      if (hasCopy) {
-        const [target, temporary] = [copyPath(host, path), `${host.state}/originals/new`];
-        mkdirSync(`${host.state}/originals`, { recursive: true });
-        rmSync(temporary, { recursive: true, force: true });
-        await copy(kept, temporary);
-        syncFile(temporary);
-        renameSync(temporary, target);
-        syncPath(`${host.state}/originals`);
-      }
+    const isTie = record.began === known?.began && subjects.includes(subjectOf(item));
+    const isOldest = isTie
+      ? await winsTie(scene, stored, hasCopy ? kept : undefined)
+      : record.began < (known?.began ?? Infinity);
+    if (isOldest) {
+      if (hasCopy) await copyInto(store, kept, copyPath(host, path));
       if (hasEdits) {
         mkdirSync(`${host.state}/edits`, { recursive: true });
         writeDurably(editsPath(host, shared), readFileSync(editsPath(own.host, item)));
