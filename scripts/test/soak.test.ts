@@ -12,6 +12,8 @@ import { kindOf, shorten } from '../soak/script.ts';
 /** A method with any other name counts as one that changes state. */
 const READING =
   /\/(?:(?:Get|List|Search|Preview|Describe|Explain|Inspect|Find)[A-Z]\w*|Diff|Evaluate|WhoAmI|StreamBootConfig|SubscribeConfigUpdates)$/u;
+/** These use POST only because the question is long. */
+const READING_ROUTES = ['declared'];
 /** Members call these among themselves, when they get the other request. */
 const CAUSED_BY: Readonly<Record<string, string>> = {
   'MemberService/ChangeRegistry': 'POST enroll',
@@ -30,8 +32,8 @@ test('each method and route that changes state has a generator', () => {
     path.startsWith('/pact.') && !READING.test(path) ? path.replace(/.*\./u, '') : [],
   );
   const texts = textsIn('surface', '.txt') + textsIn('apps/journal-server/src/server', '.ts');
-  const routes = [...texts.matchAll(/POST \/boot\/(?:NODE\/)?([a-z-]+)/gu)].map(
-    ([, name = '']) => `POST ${name}`,
+  const routes = [...texts.matchAll(/POST \/boot\/(?:NODE\/)?([a-z-]+)/gu)].flatMap(([, name = '']) =>
+    READING_ROUTES.includes(name) ? [] : `POST ${name}`,
   );
   const generated = Object.values(FEATURES).flatMap((feature) => feature.methods ?? []);
   expect(new Set(generated)).toEqual(new Set([...methods, ...routes].map((name) => CAUSED_BY[name] ?? name)));
