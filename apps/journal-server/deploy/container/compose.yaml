@@ -12,7 +12,7 @@ x-journal: &journal
   build:
     context: ../../../..
     dockerfile: apps/journal-server/deploy/container/Containerfile
-  stop_grace_period: 45s
+  stop_grace_period: 150s
   restart: on-failure
   environment: &environment
     PACT_JOURNAL_INSECURE: 'true'

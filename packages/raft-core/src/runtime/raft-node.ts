@@ -12,6 +12,9 @@ import { describeStatus } from './describe-status.ts';
 import { isTemporary } from './refusal.ts';
 import type { RaftStatus } from './status.ts';
 
+/** A stop that replaces damaged files can take this many times `stopTimeoutMs`. */
+const REPAIR_PERIODS = 12;
+
 /**
  * A member of a Raft group. It replicates proposals to the other members and applies them to a state machine in the
  * same order on each of them.
@@ -251,7 +254,7 @@ export class RaftNode<Result> {
    * proposals then fail with `outcomeUnknown`. Idempotent; never rejects.
    *
    * Resolves after `stopTimeoutMs` even if the disk or the transport hangs. The current write may still become durable,
-   * but no queued write does. The stores stay locked until that write ends.
+   * but no queued write does. The stores stay locked until that write ends. The repair of a damaged file gets 12 times as long.
    */
   stop(): Promise<void> {
     this.#stopping ??= this.#stop();
@@ -299,7 +302,13 @@ export class RaftNode<Result> {
       () => snapshotStore.close(),
     ]);
     await new Promise<void>((resolve) => {
-      const cancel = clock.setTimer(stopTimeoutMs, () => {
+      let periods = 1;
+      let cancel = clock.setTimer(stopTimeoutMs, function giveUp(): void {
+        // Without the repair, the next start would fail.
+        if (repair.isFinishing && (periods += 1) <= REPAIR_PERIODS) {
+          cancel = clock.setTimer(stopTimeoutMs, giveUp);
+          return;
+        }
         // It never settles while the disk hangs. It only prevents further writes.
         appendWorker.abandon().catch(() => undefined);
         resolve();

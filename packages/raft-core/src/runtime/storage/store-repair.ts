@@ -58,6 +58,11 @@ export class StoreRepair {
     if (this.#isDamaged) await this.#repair();
   }
 
+  /** True while `finish` replaces damaged files. */
+  get isFinishing(): boolean {
+    return this.#isFinishing && this.#isDamaged;
+  }
+
   get #isDamaged(): boolean {
     const { logStore, snapshotStore } = this.#node.options;
     return logStore.isDamaged === true || snapshotStore.isDamaged === true;

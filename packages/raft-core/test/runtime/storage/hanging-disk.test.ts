@@ -85,6 +85,23 @@ describe('a disk that hangs', () => {
     await cluster.stopAll();
   });
 
+  it.each([
+    { repairMs: 9000, isRepaired: true },
+    { repairMs: 60_000, isRepaired: false },
+  ])('gives the repair of a damaged file more time to end: %o', async ({ repairMs, isRepaired }) => {
+    const cluster = await Cluster.start({ voters: 1, options: { stopTimeoutMs: 3000 } });
+    const node = await cluster.leader();
+    const damaged = Object.assign(cluster.site(node.id).logStore, {
+      isDamaged: true,
+      async rewrite() {
+        await new Promise<void>((resolve) => cluster.clock.setTimer(repairMs, resolve));
+        damaged.isDamaged = false;
+      },
+    });
+    await cluster.clock.resolve(node.stop(), 100_000);
+    expect(damaged.isDamaged).toBe(!isRepaired);
+  });
+
   it('does not prevent a failed node from stopping', async () => {
     const disks = new HangingDisks();
     const cluster = await Cluster.start({
