@@ -120,6 +120,11 @@ test('status names a running rollout, and a plan is refused like its change', as
     const { stderr } = await runHere(line.split(' '), { env: journal.env });
     expect(stderr).toContain(`would refuse this: this change overlaps rollout-${id}`);
   }
+  // A removal needs an entry for each virtual cluster, and only the second one is refused.
+  await printed('node assign a1 first --create');
+  const { code, stderr } = await runHere(['node', 'remove', 'a1,m1'], { env: journal.env });
+  expect(stderr).toMatch(/overlaps rollout.*has already appended entry \d+/u);
+  expect(code).toBe(1);
   await printed('rollout abort');
   expect(await printed('node assign m1 lab --plan')).toContain('a second person would have to approve it');
 });

@@ -3,6 +3,7 @@ import type { ComputeNodeId, VClusterId } from '@pact-journal/journal-state';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
 import type { Plan } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../context.ts';
+import { CliError, EXIT_CODES, describeFailure } from '../errors.ts';
 import { printPending } from '../policy/approvals.ts';
 import { DRY_RUN, effectOfPlan, NEEDS_APPROVAL, previewOfPlan, printPreview } from '../output/preview.ts';
 import { formatCount } from '../output/tables.ts';
@@ -41,6 +42,20 @@ function printMoves(
   context.out.line(`${whom} to ${vcluster ?? 'no virtual cluster'}${steps}`);
 }
 
+/** The status of a refusal means that nothing has changed, so it is wrong after an earlier entry of the same command. */
+export const afterEntries =
+  (receipts: readonly AssignReceipt[]) =>
+  (cause: unknown): never => {
+    const { message, exitCode } = describeFailure(cause);
+    if (receipts.length === 0 || exitCode !== EXIT_CODES.refused) throw cause;
+    const entries = receipts.map(({ sequence }) => String(sequence)).join(', ');
+    throw new CliError(
+      'failed',
+      `${message}. The command has already appended entry ${entries}: run it again for the other nodes`,
+      { cause },
+    );
+  };
+
 async function moveAll(
   journal: JournalClient,
   nodes: readonly ComputeNodeId[],
@@ -56,7 +71,11 @@ async function moveAll(
   const moves: Move[] = [];
   for (const group of groupByVCluster(nodes, await knownNodes(journal, nodes)))
     for (const part of entrySizedLists(group, options))
-      moves.push(await moveTogether(journal, part, vcluster, options));
+      moves.push(
+        await moveTogether(journal, part, vcluster, options).catch(
+          afterEntries(moves.map(({ receipt }) => receipt)),
+        ),
+      );
   return moves;
 }
 

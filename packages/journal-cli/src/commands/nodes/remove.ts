@@ -10,7 +10,7 @@ import { expandNodes, NODES_HELP, parseNodes } from '../../input/nodes.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../../options.ts';
 import { formatCount } from '../../output/tables.ts';
 import { printPending } from '../../policy/approvals.ts';
-import { groupByVCluster } from '../../input/assign-nodes.ts';
+import { afterEntries, groupByVCluster } from '../../input/assign-nodes.ts';
 
 interface RemoveFlags extends AuthorFlags {
   readonly message?: string;
@@ -35,11 +35,15 @@ export function registerRemove(node: Command, context: CliContext): void {
       const known = await requireNodes(journal, await expandNodes(context, journal, names));
       // One entry can only remove nodes of one virtual cluster.
       const groups = [...groupByVCluster(known.keys(), known)];
+      const receipts: AssignReceipt[] = [];
       for (const nodes of groups.flatMap((group) => entrySizedLists(group, options))) {
         const [only = ''] = nodes;
-        const receipt = await (nodes.length === 1
-          ? journal.assignNode(only, null, options)
-          : journal.assignNodes(nodes, null, options));
+        const receipt = await (
+          nodes.length === 1
+            ? journal.assignNode(only, null, options)
+            : journal.assignNodes(nodes, null, options)
+        ).catch(afterEntries(receipts));
+        receipts.push(receipt);
         print(context, nodes, receipt);
       }
     }),
