@@ -235,7 +235,7 @@ describe('a disk that fails at run time', () => {
     const place = await newPlace('gone');
     const node = new TestNode(place, []);
     await node.ready();
-    await rm(join(place.dataDir, 'raft', 'wal'), { recursive: true });
+    await rm(join(place.dataDir, 'raft'), { recursive: true });
     const client = stubs(place.grpc);
     await expect(append(client, commitOf('vm.x', '1'))).rejects.toMatchObject({ code: 14 });
     client.close();
