@@ -225,8 +225,8 @@ export const MUTANTS: readonly Mutant[] = [
     name: 'stuck-snapshot',
     bug: 'a lost snapshot is never sent again',
     file: 'runtime/leadership/leader-tasks.ts',
-    find: "      core.reportSnapshot(peer, 'failed');\n",
-    replace: '      void peer;\n',
+    find: "snapshotTimeoutMs))\n      core.reportSnapshot(peer, 'failed');\n",
+    replace: 'snapshotTimeoutMs))\n      void peer;\n',
     firstSeed: 30,
   },
   {

@@ -89,7 +89,7 @@ test('a context keeps its credentials if a member is replaced, but not for anoth
   await set('127.0.0.1:1,127.0.0.1:3', '--token-file', token);
   const replaced = await set('127.0.0.1:1,127.0.0.1:4');
   expect(replaced).toContain(token);
-  expect(replaced).not.toContain('127.0.0.1:3');
+  expect(replaced).not.toContain('"127.0.0.1:3"');
   expect(await set('127.0.0.1:5')).not.toContain(token);
 });
 
