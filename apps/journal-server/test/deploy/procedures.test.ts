@@ -257,10 +257,10 @@ test('A member has another journal', async () => {
   site.kill(1);
   rmSync(site.path(1, DATA), { recursive: true });
   cpSync(site.path(1, 'old'), site.path(1, DATA), { recursive: true });
-  const started = site.runOn(1, 'systemctl start pact-journal');
+  const started = site.runOn(1, 'systemctl start pact-journal').catch(() => undefined);
   await alarm('otherJournal', 2);
   await site.runOn(1, ...follow('A member has another journal'));
-  await started.catch(() => undefined);
+  await started;
   await healthy(1, 2, 3);
 });
 
