@@ -81,7 +81,7 @@ suite cluster run='npm run --silent test:cluster' uses='debian workspace' host='
   inputs="apps/pact-node/ scripts/cluster/ scripts/packaging/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"
 suite undo run='npm run --silent test:undo -- --changes 40' uses='debian workspace' host=iproute2 \
   inputs="scripts/undo/ scripts/cluster/ scripts/packaging/ apps/pact-node/ $server/deploy/pact-node/ packages/boot-files/src/ $parts/rollouts/"
-suite images run='npm run --silent test:images' uses='debian workspace' host='createrepo-c dnf dnf-plugins-core iproute2 mmdebstrap rpm' \
+suite images run='npm run --silent test:images' uses='debian workspace' host='createrepo-c curl dnf dnf-plugins-core iproute2 mmdebstrap rpm' \
   tests="$tests/images/" inputs="apps/pact-node/ packages/boot-files/src/ scripts/lib/test-packages.ts"
 
 suite release run=build_release uses=workspace host=rpm inputs="$packaging scripts/packaging/"
