@@ -45,7 +45,7 @@ suite system-backup run=system_tests uses='user minio' \
 suite system-boots run=system_tests uses=user \
   machine='cloud-init cpio curl golang-go network-manager nginx-light openssl python3 systemd util-linux zstd' \
   tests="apps/pact-node/test/connections.test.ts $tests/node/ $tests/server/manual-changes.test.ts $tests/server/rollouts/ $tests/server/boots/ packages/boot-files/ packages/host-capture/" \
-  inputs="apps/bench/src/power-cut/ apps/pact-node/ packages/boot-stream/ packages/overlay-builder/ $parts/boots/ $parts/fleet/ $parts/rollouts/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/guides/"
+  inputs="apps/bench/src/power-cut/ apps/pact-node/ packages/boot-stream/ packages/overlay-builder/ $parts/boots/ $parts/fleet/ $parts/rollouts/ $server/deploy/pact- apps/examples/slurm-site/ docs/guides/"
 suite system-cli run=system_tests uses=user machine='ansible-core clustershell curl git openssl' \
   tests="$tests/cli/ $tests/dev/ packages/journal-cli/ packages/site-config/" \
   inputs="$src/dev/ $parts/effect/ $parts/rollouts/ apps/examples/slurm-site/ docs/getting-started/ docs/guides/ docs/reference/"
@@ -78,15 +78,15 @@ suite chaos run='npm run --silent chaos -- --faults 11 --tick-ms 160' uses=works
 suite soak run="in_checkout 'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253,374,2444 --steps 40 --shorten 60'" uses=user machine=git after=first-start \
   inputs="scripts/soak/ scripts/chaos/ apps/pact-node/src/ packages/journal-backup/src/export/ packages/journal-state/src/ $parts/secrets/ $parts/rollouts/ $parts/effect/"
 suite cluster run='npm run --silent test:cluster' uses='debian workspace' host='clustershell dnsmasq-base iproute2 rsync' \
-  inputs="apps/pact-node/ scripts/cluster/ scripts/packaging/ $server/deploy/pact-node/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"
+  inputs="apps/pact-node/ scripts/cluster/ scripts/packaging/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"
 suite undo run='npm run --silent test:undo -- --changes 40' uses='debian workspace' host=iproute2 \
-  inputs="scripts/undo/ scripts/cluster/ scripts/packaging/ apps/pact-node/ $server/deploy/pact-node/ packages/boot-files/src/ $parts/rollouts/"
+  inputs="scripts/undo/ scripts/cluster/ scripts/packaging/ apps/pact-node/ packages/boot-files/src/ $parts/rollouts/"
 suite images run='npm run --silent test:images' uses='debian workspace' host='createrepo-c curl dnf dnf-plugins-core iproute2 mmdebstrap rpm' \
   tests="$tests/images/" inputs="apps/pact-node/ packages/boot-files/src/ scripts/lib/test-packages.ts"
 
 suite release run=build_release uses=workspace host=rpm inputs="$packaging scripts/packaging/"
 suite packages run=install_packages uses=debian after=release host=rpm \
-  inputs="$packaging scripts/packaging/ scripts/check-release.sh $server/deploy/ README.md"
+  inputs="$packaging scripts/packaging/ scripts/check-release.sh $server/deploy/ apps/pact-node/deploy/ README.md"
 suite stock-linux run=stock_linux uses=debian after=release host='dnsmasq-base iproute2' \
   inputs="scripts/check-stock-linux.sh docs/guides/stock-linux.md packages/boot-files/src/ $server/deploy/pact-"
 suite install-git run=install_from_git uses=debian inputs="$packaging"

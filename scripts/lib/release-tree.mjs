@@ -55,6 +55,7 @@ export function writeServer(tree) {
   for (const name of unused) rmSync(join(tree, 'node_modules', name), { recursive: true, force: true });
   rmSync(join(tree, 'pnpm-lock.yaml'));
   copyManual(tree);
+  copyNodeFiles(tree);
   removeDevelopmentFiles(tree);
 }
 
@@ -62,6 +63,14 @@ export function writeServer(tree) {
 export function copyManual(folder) {
   const filter = (path) => !['api', 'site'].some((name) => path === join(root, 'docs', name));
   cpSync(join(root, 'docs'), join(folder, 'docs'), { recursive: true, filter });
+}
+
+/** Fills `deploy/pact-node` of the server's package in `folder`. A checkout has only a link to the launcher there. */
+export function copyNodeFiles(folder) {
+  const target = join(folder, 'deploy', 'pact-node');
+  rmSync(target, { recursive: true, force: true });
+  cpSync(join(root, 'apps', 'pact-node', 'deploy'), target, { recursive: true });
+  cpSync(join(APP, 'deploy', 'pact-report'), join(target, 'lib'), { recursive: true });
 }
 
 /** Removes types, source maps and TypeScript sources. */

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { command, pinnedNode, root } from '../lib/workspace.mjs';
 import { ARCHITECTURE, NODE_LIBRARIES, type SystemPackage } from './system-package.ts';
 
-const SOURCES = 'apps/journal-server/deploy/pact-node';
+const SOURCES = 'apps/pact-node/deploy';
 const HOME = 'usr/lib/pact-node';
 
 /** Where the files of the repository are installed. In a folder named bin, a program gets the SELinux type bin_t, which a service needs. */

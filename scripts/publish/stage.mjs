@@ -9,7 +9,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { join, posix, relative } from 'node:path';
-import { copyManual } from '../lib/release-tree.mjs';
+import { copyManual, copyNodeFiles } from '../lib/release-tree.mjs';
 import { command, root } from '../lib/workspace.mjs';
 
 const COPIED = [
@@ -46,6 +46,7 @@ export function stagePackages(directory, { raisesVersion }) {
       filter: isNeeded,
     });
   copyManual(join(directory, 'apps/journal-server'));
+  copyNodeFiles(join(directory, 'apps/journal-server'));
   symlinkSync(join(root, 'node_modules'), join(directory, 'node_modules'));
   const hasChanges = readdirSync(join(root, '.changeset')).some((file) => file.endsWith('.md'));
   if (raisesVersion && hasChanges)

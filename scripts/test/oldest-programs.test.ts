@@ -18,7 +18,7 @@ const TEXTS = [
   ...MANUAL,
   ...readAll(
     '{apps/journal-server,packages/*}/src/**/*.ts',
-    'apps/journal-server/deploy/**/*.sh',
+    'apps/*/deploy/**/*.sh',
     'packages/*/src/**/*.sh',
   ),
 ].filter(([path]) => !path.includes('/gen/'));

@@ -27,9 +27,9 @@ END
 # The applier. A member that serves this script puts the files here
 for part in bundle boot-state archives clock common converge jobs labels members paths report; do
   # shellcheck source=/dev/null
-  . "$(dirname "$0")/pact-node/lib/$part.sh"
+  . "$(dirname "$0")/pact-report/$part.sh"
 done
-for part in "$(dirname "$0")"/pact-node/lib/kinds/*.sh; do
+for part in "$(dirname "$0")"/pact-report/kinds/*.sh; do
   # shellcheck source=/dev/null
   . "$part"
 done

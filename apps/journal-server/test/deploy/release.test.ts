@@ -1,6 +1,6 @@
 /** Tests the contents of a release. `scripts/check-release.sh` installs and runs the finished packages. */
 import { execFile } from 'node:child_process';
-import { mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
+import { lstat, mkdtemp, readdir, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -53,6 +53,13 @@ test('a release contains the manual', () => {
   expect(files).toEqual(
     expect.arrayContaining(['docs/operations/runbooks.md', 'docs/reference/settings.md']),
   );
+});
+
+test('a release contains the launcher, the units and the dracut module of pact-node', async () => {
+  const paths = ['node.conf', 'systemd/pact-node.service', 'dracut/module-setup.sh', 'lib/kinds/files.sh'];
+  expect(files).toEqual(expect.arrayContaining(paths.map((path) => `deploy/pact-node/${path}`)));
+  const launcher = await lstat(join(directory, 'tree/deploy/pact-node/pact-node'));
+  expect([launcher.isFile(), launcher.mode & 0o100]).toEqual([true, 0o100]);
 });
 
 test('a release contains no types and source maps', () => {

@@ -6,7 +6,7 @@ import { dirname, join } from 'node:path';
 import { beforeEach, expect, it, onTestFinished } from 'vitest';
 import { needs } from '../../../../scripts/lib/test-programs.ts';
 
-const SCRIPT = new URL('../../deploy/pact-node/dracut/configure-root.sh', import.meta.url);
+const SCRIPT = new URL('../../../pact-node/deploy/dracut/configure-root.sh', import.meta.url);
 const ONE_RUN = 'NetworkManager --configure-and-quit=initrd --no-daemon';
 const FLUSH = 'ip address flush dev eth0';
 /** Lets the download end, and then waits for a signal. */

@@ -21,7 +21,7 @@ import type { SecuredCluster } from '../support/secured-cluster.ts';
 const installed = mkdtempSync(join(tmpdir(), 'pact-node-'));
 export const PACT_NODE = join(installed, 'bin/pact-node');
 execFileSync(process.execPath, [join(import.meta.dirname, '../../../pact-node/bundle.ts'), installed]);
-cpSync(join(import.meta.dirname, '../../deploy/pact-node/pact-node'), PACT_NODE);
+cpSync(join(import.meta.dirname, '../../../pact-node/deploy/pact-node'), PACT_NODE);
 symlinkSync(process.execPath, join(installed, 'bin/node'));
 afterAll(() => rmSync(installed, { recursive: true }));
 

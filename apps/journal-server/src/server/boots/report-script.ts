@@ -17,14 +17,14 @@ export function sendReportScript(exchange: HttpExchange): void {
   exchange.respond(200, headers, [script]);
 }
 
-/** Returns the script as one file, with the parts of `pact-node` that it would load. */
+/** Returns the script as one file, with the parts that it would load. */
 export function reportScript(): string {
   const deploy = join(findPackage()?.path ?? '.', 'deploy');
   const read = (...path: readonly string[]): string => readFileSync(join(deploy, ...path), 'utf8');
-  const kinds = readdirSync(join(deploy, 'pact-node/lib/kinds')).map((name) => `kinds/${name}`);
+  const kinds = readdirSync(join(deploy, 'pact-report/kinds')).map((name) => `kinds/${name}`);
   return read(NAME).replace(/^for part in ([\w -]+); do\n[^]*^# End of the applier\n/mu, (_, parts: string) =>
     [...parts.split(' ').map((part) => `${part}.sh`), ...kinds.sort()]
-      .map((file) => read('pact-node/lib', file))
+      .map((file) => read('pact-report', file))
       .join('\n'),
   );
 }
