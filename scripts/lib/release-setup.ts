@@ -2,7 +2,7 @@
 import { builtRelease } from './built-release.ts';
 
 /** Replace it with the tag of each new release. */
-const NEWEST_RELEASE = 'd3ee08e0';
+export const NEWEST_RELEASE = 'a198ef31';
 
 export function setup(): void {
   process.env['PACT_RELEASE_DIRECTORY'] = builtRelease(process.env['PACT_RELEASE'] ?? NEWEST_RELEASE);

@@ -4,6 +4,7 @@
  */
 import { join } from 'node:path';
 import { createSandbox, runInSandbox } from '../cluster/sandbox.ts';
+import { builtRelease } from '../lib/built-release.ts';
 import { command, pinnedNode, scriptArgs, sourceArgs } from '../lib/workspace.mjs';
 import { writeDeb } from '../packaging/deb.ts';
 import { stageNode } from '../packaging/node-package.ts';
@@ -15,6 +16,8 @@ const options = readOptions(scriptArgs());
 const directory = createSandbox('pact-undo-');
 command(pinnedNode(), sourceArgs('scripts/lib/bundle-program.ts', join(directory, 'pact-journal.mjs')));
 buildImage(join(directory, 'image'), options.deb ?? buildPackage());
+// The sandbox has no network.
+if (options.upgradeNumbers.length > 0) builtRelease(options.release);
 process.exitCode = await runInSandbox('scripts/undo/run.ts', directory);
 
 function buildPackage(): string {

@@ -57,16 +57,27 @@ export class Member {
   }
 
   /** Starts with an empty journal. */
-  async start(): Promise<void> {
+  async start(program = PROGRAM): Promise<void> {
     const { address } = this;
     await kill(this.#server);
     rmSync(address, { recursive: true, force: true });
     this.#sleptSeconds = 0;
     writeFileSync(`${address}.uptime`, `${uptime()} 0\n`);
+    await this.#serve(program);
+  }
+
+  /** Starts the present program on the same data. */
+  async upgrade(): Promise<void> {
+    await kill(this.#server);
+    await this.#serve(PROGRAM);
+  }
+
+  async #serve(program: string): Promise<void> {
+    const { address } = this;
     const own = 'certs/member-1';
     this.#server = startLogged(`${address}.log`, 'unshare', [
       ...['--mount', 'sh', '-ec', `mount --bind ${address}.uptime /proc/uptime; exec "$@"`, 'sh'],
-      ...[pinnedNode(), PROGRAM, 'serve', '--node-id=1', '--cluster-id=room', `--data-dir=${address}`],
+      ...[pinnedNode(), program, 'serve', '--node-id=1', '--cluster-id=room', `--data-dir=${address}`],
       ...[
         `--listen-grpc=${address}:9443`,
         `--listen-raft=${address}:9444`,

@@ -1,5 +1,6 @@
 /** The options of `npm run test:undo`. */
 import { parseArgs } from 'node:util';
+import { NEWEST_RELEASE } from '../lib/release-setup.ts';
 import { fail } from '../lib/workspace.mjs';
 import { TOPICS } from './generate.ts';
 import { PLANTS, type PlantedBug } from './plants.ts';
@@ -10,6 +11,10 @@ export interface Options {
   readonly numbers: readonly number[];
   /** The same for the folder that two nodes share. */
   readonly sharedNumbers: readonly number[];
+  /** The same for the changes that a release applies. */
+  readonly upgradeNumbers: readonly number[];
+  readonly release: string;
+  readonly output: string | undefined;
   readonly nodes: number;
   readonly topics: readonly string[] | undefined;
   readonly kills: boolean;
@@ -24,6 +29,9 @@ const USAGE = `usage: npm run test:undo -- [options]
   --only N,N        replay these changes of the seed
   --topics A,B      draw only from these topics: ${Object.keys(TOPICS).join(', ')}
   --shared          make only changes of the folder that two nodes share (default: one more per eight changes)
+  --upgrade         make only changes that a release applies, and the checkout undoes (default: one with every kind of item)
+  --release COMMIT  that release (default: the newest one)
+  --record FOLDER   with --upgrade: keep the release's bundle and records there
   --no-kills        never kill pact-node
   --nodes N         containers that work at once (default: 6)
   --max-failures N  start no further change after this many failures (default: 10)
@@ -36,6 +44,9 @@ const OPTIONS = {
   only: { type: 'string' },
   topics: { type: 'string' },
   shared: { type: 'boolean', default: false },
+  upgrade: { type: 'boolean', default: false },
+  release: { type: 'string', default: NEWEST_RELEASE },
+  record: { type: 'string' },
   'no-kills': { type: 'boolean', default: false },
   nodes: { type: 'string', default: '6' },
   'max-failures': { type: 'string', default: '10' },
@@ -55,10 +66,14 @@ export function readOptions(args: string[]): Options {
       throw new Error('pass --plant or --deb, but not both');
     const upTo = (length: number): readonly number[] => Array.from({ length }, (_, at) => at + 1);
     const numbers = values.only?.split(',').map((each) => count(each)) ?? upTo(count(values.changes));
-    const isWhole = values.only === undefined && values.topics === undefined;
+    const isWhole =
+      !values.shared && !values.upgrade && values.only === undefined && values.topics === undefined;
     return {
       seed: count(values.seed, Number.MAX_SAFE_INTEGER),
-      numbers: values.shared ? [] : numbers,
+      numbers: values.shared || values.upgrade ? [] : numbers,
+      upgradeNumbers: values.upgrade ? numbers : upTo(Number(isWhole)),
+      release: values.release,
+      output: values.record,
       sharedNumbers: values.shared ? numbers : upTo(isWhole ? Math.ceil(numbers.length / 8) : 0),
       nodes: count(values.nodes, 64),
       topics: values.topics?.split(',').map((each) => keyOf(TOPICS, each)),

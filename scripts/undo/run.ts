@@ -1,8 +1,10 @@
 /** Shares the changes among the nodes, in the namespaces that main.ts has created. The last line is `N passed, N failed`. */
 import { readFileSync } from 'node:fs';
+import { resolve } from 'node:path';
 import { startNetwork } from '../cluster/network.ts';
 import { eventually } from '../cluster/processes.ts';
 import { enterSandbox } from '../cluster/sandbox.ts';
+import { builtRelease } from '../lib/built-release.ts';
 import { HOME, PLAYS } from './endings.ts';
 import { generate, STANDING } from './generate.ts';
 import { MANUAL_STEPS } from './image.ts';
@@ -14,6 +16,7 @@ import { recordOf, type NodeRecord } from './record.ts';
 import { generateShared } from './shared-changes.ts';
 import { SHARED_INDEX, SharedRoom } from './shared-room.ts';
 import { Trial } from './trial.ts';
+import { UPGRADE_INDEX, UpgradeRoom } from './upgrade-room.ts';
 
 /** Each TTL moves the member's clock towards the end of the node's certificate. */
 const CHANGES_PER_BOOT_MAX = 100;
@@ -24,13 +27,15 @@ const waiting = [...options.numbers];
 const results: (KillResult | 'equal' | 'named' | 'failed')[] = [];
 const count = (...names: typeof results): number => results.filter((each) => names.includes(each)).length;
 
+const output = options.output && resolve(options.output);
 process.chdir(directory);
 startNetwork();
 const indexes = Array.from({ length: Math.min(options.nodes, waiting.length) }, (_, at) => at + 1);
-writeCertificates([...indexes, SHARED_INDEX]);
+writeCertificates([...indexes, SHARED_INDEX, UPGRADE_INDEX]);
 await Promise.all([
   ...indexes.map((index) => work(new Member(index), new TestNode(index, directory))),
   shareFolder(new SharedRoom(directory, options.kills)),
+  upgrade(),
 ]);
 
 console.log(
@@ -90,6 +95,26 @@ async function shareFolder(room: SharedRoom): Promise<void> {
       console.log(
         `FAIL  ${title}\n${error instanceof Error ? error.message : String(error)}\n${lines.join('\n')}\n`,
       );
+    }
+  }
+}
+
+async function upgrade(): Promise<void> {
+  if (options.upgradeNumbers.length === 0) return;
+  const room = new UpgradeRoom(directory, builtRelease(options.release));
+  for (const number of options.upgradeNumbers) {
+    if (count('failed') >= options.maxFailures) return;
+    const [trial, startedMs] = [room.trialOf(options.seed, number), Date.now()];
+    const title = `upgrade ${number}: ${trial.change.layers.map((layer) => [...layer.keys()].join('+')).join(', ')}`;
+    try {
+      await room.play(trial, output);
+      console.log(`ok    ${title} (${((Date.now() - startedMs) / 1000).toFixed(1)} s)`);
+      results.push('equal');
+    } catch (error) {
+      results.push('failed');
+      const replay = `--- replay: npm run test:undo -- --seed ${options.seed} --upgrade --release ${options.release} --only ${number}`;
+      const lines = [String(error), replay, ...trial.log, await logOf(trial.node, startedMs)];
+      console.log(`FAIL  ${title}\n${lines.join('\n')}\n`);
     }
   }
 }
