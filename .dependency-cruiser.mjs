@@ -110,6 +110,40 @@ const serverFolders = [
   },
 ];
 
+const NODE = '^apps/pact-node/src/';
+/** The folders and files of pact-node, from top to bottom. */
+const NODE_PARTS = [
+  'main commands follow apply signs kinds jobs units sessions',
+  'identity journal settings invocation scene bundle state system messages',
+].flatMap((row) => row.split(' '));
+
+const nodeOrder = [
+  ...NODE_PARTS.map((name, at) => ({
+    name: `pact-node-${name}-imports-nothing-above-it`,
+    severity: 'error',
+    from: { path: `${NODE}${name}[/.]` },
+    to: { path: NODE, pathNot: `${NODE}(${NODE_PARTS.slice(at).join('|')})[/.]` },
+  })),
+  {
+    name: 'each-part-of-pact-node-has-a-place-in-the-order',
+    severity: 'error',
+    from: {},
+    to: { path: NODE, pathNot: `${NODE}(${NODE_PARTS.join('|')})[/.]` },
+  },
+  {
+    name: 'the-engine-of-pact-node-imports-no-single-kind',
+    severity: 'error',
+    from: { path: `${NODE}(apply|follow)/` },
+    to: { path: `${NODE}kinds/`, pathNot: `${NODE}kinds/(kind|table)[.]ts$` },
+  },
+  {
+    name: 'pact-node-starts-programs-only-through-its-host',
+    severity: 'error',
+    from: { path: NODE, pathNot: `${NODE}system/` },
+    to: { path: '^(node:)?child_process$' },
+  },
+];
+
 const STATE = '^packages/journal-state/src/';
 const STATE_TOP = '(journal-state|staged-journal|file-of-node|deprecated)[.]ts$';
 /** The parts of journal-state, from bottom to top. The first one has the types and helpers that are in no folder. */
@@ -167,6 +201,7 @@ export default {
     ...directions,
     ...layers,
     ...serverFolders,
+    ...nodeOrder,
     ...pure,
     ...stateOrder,
     { name: 'no-cycles', severity: 'error', from: {}, to: { circular: true } },

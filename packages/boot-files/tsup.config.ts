@@ -5,6 +5,7 @@ export default defineConfig({
   ...libraryOptions({
     index: 'src/index.ts',
     'internal-plans': 'src/internal/plans.ts',
+    'internal-protocol': 'src/internal/protocol.ts',
     'internal-translation': 'src/internal/translation.ts',
   }),
   // The CommonJS build finds zstd-napi through `import.meta.url` too.

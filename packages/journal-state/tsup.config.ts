@@ -5,6 +5,7 @@ export default defineConfig(
   libraryOptions({
     index: 'src/index.ts',
     'internal-nesting': 'src/internal/nesting.ts',
+    'internal-reasons': 'src/internal/reasons.ts',
     testing: 'src/testing/index.ts',
     properties: 'src/properties/index.ts',
     node: 'src/node/index.ts',

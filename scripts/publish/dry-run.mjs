@@ -26,7 +26,7 @@ import { PUBLISHED, manifestIn, publishPackages, stagePackages } from './stage.m
 
 /** The largest download of each package, in KiB. Raise a limit only if the package gets better by it. */
 const SIZE_KIB_MAX = {
-  'boot-files': 320,
+  'boot-files': 360,
   'boot-stream': 150,
   'host-capture': 115,
   'journal-auth': 400,

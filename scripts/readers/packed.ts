@@ -8,7 +8,7 @@ import {
   encodeBundle,
   filesOf,
 } from '../../apps/journal-server/src/cli/setup/bundle.ts';
-import { applyPatches, patchHeaders } from '../../apps/pact-node/src/bundle/patches.ts';
+import { applyPatches, patchWishes } from '../../apps/pact-node/src/bundle/patches.ts';
 import {
   envelopeOf,
   openEnvelope,
@@ -86,7 +86,7 @@ const bundles: Target = {
     if (input[0] === 0x7b) return configAt(decodeBundle(String(input), 'file'), '/certs', '/data');
     const answer = unpack(tarOf(input.toString('latin1')));
     const envelope = answer.patches.length > 0 ? patched(answer) : envelopeOf(answer);
-    return [openEnvelope(envelope), patchHeaders(envelope, '')];
+    return [openEnvelope(envelope), patchWishes(envelope)];
   },
 };
 

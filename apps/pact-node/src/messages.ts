@@ -1,5 +1,7 @@
 /** What the program prints, and how it fails. */
 
+import type { Reason } from '@pact-journal/boot-files/internal/protocol';
+
 /** Ends the program. Status 2 is for wrong arguments or settings, and 3 for a journal that does not answer or refuses. */
 export class ExitError extends Error {
   readonly status: 2 | 3;
@@ -21,3 +23,5 @@ export function say(message: string): void {
 }
 
 export const messageOf = (error: unknown): string => (error instanceof Error ? error.message : String(error));
+
+export const failedWith = (detail: string): Reason => ({ code: 'failed', detail });

@@ -1,9 +1,10 @@
 /** Reads /etc/pact/node.conf and the kernel parameters pact.members and pact.caches. */
-import { execFile } from 'node:child_process';
+
 import { existsSync, readFileSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { Invocation } from './invocation.ts';
 import { ExitError } from './messages.ts';
+import type { Host } from './system/host.ts';
 
 export interface NodeSettings {
   /** The path of node.conf. */
@@ -46,7 +47,8 @@ export async function readSettings({
   const text = config === undefined && !existsSync(file) ? '' : readConfig(file);
   const defaults = { ...DEFAULTS, CA: `${root}/etc/pact/server-ca.pem` };
   const values =
-    plainValues(text, defaults) ?? (await shellValues(text, { ...defaults, root, state, run, config: file }));
+    plainValues(text, defaults) ??
+    (await shellValues(host, text, { ...defaults, root, state, run, config: file }));
   if (values === undefined) {
     const example = 'MEMBERS="10.0.0.1 10.0.0.2"';
     throw new ExitError(2, `${file}: expected lines such as ${example}, with quotes and no space around =`);
@@ -100,13 +102,16 @@ function plainValues(text: string, defaults: Variables): Variables | undefined {
 }
 
 /** Returns undefined if the shell fails. */
-async function shellValues(text: string, preset: Variables): Promise<Variables | undefined> {
+async function shellValues(
+  { programs }: Host,
+  text: string,
+  preset: Variables,
+): Promise<Variables | undefined> {
   inherited ??= { ...process.env };
   const env = { ...inherited, ...preset, LC_ALL: 'C', PACT_SETTINGS: text };
   const args = ['-c', SCRIPT, 'sh', ...Object.keys(DEFAULTS), 'PACT_TOKEN'];
-  const output = await new Promise<string>((resolve) => {
-    execFile('/bin/sh', args, { env }, (error, stdout) => resolve(error === null ? stdout : ''));
-  }).catch(() => '');
+  const { status, stdout } = await programs.run('/bin/sh', args, { env, timeoutMs: Infinity });
+  const output = status === 0 ? stdout : '';
   const values: Variables = {};
   for (const [, name = '', value = ''] of output.matchAll(/(\w+)=([^\0]*)\0/gu)) {
     if (name in DEFAULTS) values[name] = value;

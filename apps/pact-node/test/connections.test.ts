@@ -6,12 +6,12 @@ import { createServer as createHttpsServer } from 'node:https';
 import { connect, createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { initCerts } from '@pact-journal/journal-auth';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
-import { Journal } from '../src/journal/journal.ts';
+import { Journal } from '../src/follow/journal.ts';
 import type { NodeSettings } from '../src/settings.ts';
 import { hostAt } from '../src/system/host.ts';
 import { folderWith } from './scratch.ts';
 
-const PROGRESS = { stamp: 's', applied: 1, problems: '', rollout: '' };
+const PROGRESS = { stamp: 's', applied: 1, problems: [] };
 
 let root: string;
 /** Accepted by any server. */

@@ -1,5 +1,5 @@
 /** `fetch-once.ts ROOT`: makes one attempt, because the commands of pact-node wait after a refusal. */
-import { Journal } from '../src/journal/journal.ts';
+import { Journal } from '../src/follow/journal.ts';
 import { messageOf, say } from '../src/messages.ts';
 import { readSettings } from '../src/settings.ts';
 import { hostAt } from '../src/system/host.ts';

@@ -93,6 +93,8 @@ describe('interfaces', () => {
     ['ib0', 'ip=dhcp optional=yes', undefined],
   ])('%s with %s: %s', (name, value, difference) => {
     const { links } = networkOf(new Map([[name, { value }]]));
-    expect(links.slice(0, 1).map((link) => linkDifference(link, links, network))).toEqual([difference]);
+    expect(links.slice(0, 1).map((link) => linkDifference(link, links, network)?.detail)).toEqual([
+      difference,
+    ]);
   });
 });

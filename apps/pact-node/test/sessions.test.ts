@@ -1,8 +1,9 @@
 /** What the node makes of journald's lines. `npm run test:cluster` has the real programs. */
 import { rmSync, writeFileSync } from 'node:fs';
 import { parseActivityBatch, type NodeActivity } from '@pact-journal/journal-state';
+import { parseItem } from '@pact-journal/boot-files/internal/protocol';
 import { expect, it } from 'vitest';
-import { parseItem, SEPARATOR, type Bundle } from '../src/bundle/bundle.ts';
+import type { Bundle } from '../src/bundle/bundle.ts';
 import { RecordOutbox } from '../src/sessions/outbox.ts';
 import { ownersIn, People } from '../src/sessions/people.ts';
 import { parseLine } from '../src/sessions/system-log.ts';
@@ -20,7 +21,7 @@ const note = (_UID: string, PACT_NOTE: string): object => ({ _TRANSPORT: 'journa
 
 async function recordsOf(...lines: readonly object[]): Promise<readonly string[]> {
   const records: NodeActivity[] = [];
-  const people = new People();
+  const people = new People(hostAt(''));
   people.recordedId = (account) => Promise.resolve({ root: '0', dave: '1000', daemon: '1' }[account]);
   const log = lines.map((line) => parseLine(JSON.stringify({ __REALTIME_TIMESTAMP: '1000000', ...line })));
   const tracker = new Tracker(
@@ -111,7 +112,7 @@ it('prefers the declared user of a key to its comment', () => {
   };
   const bundle: Pick<Bundle, 'items' | 'contents'> = {
     items: Object.keys(files).map((path) =>
-      parseItem([path, 'file', `files ${path}`, '', path, `#${path}`].join(SEPARATOR)),
+      parseItem([path, 'file', `files ${path}`, '', path, `#${path}`].join('\u001F')),
     ),
     contents: new Map(Object.entries(files).map(([path, text]) => [`#${path}`, Buffer.from(text)])),
   };

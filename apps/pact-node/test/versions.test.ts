@@ -1,6 +1,7 @@
+import { FILE, parseItem } from '@pact-journal/boot-files/internal/protocol';
 import { expect, it } from 'vitest';
 import { recordOfDeclaration, recordOfEnd } from '../src/apply/versions.ts';
-import { parseItem, SEPARATOR } from '../src/bundle/bundle.ts';
+
 import { beginTrial, inForce, keepChange } from '../src/follow/trial.ts';
 import type { ItemRecord } from '../src/state/records.ts';
 
@@ -15,7 +16,7 @@ const headerAt = (sequence: number) => ({
   recordedGroups: undefined,
 });
 const file = (content: string, jobs = '', name = 'files /a') =>
-  parseItem([name, 'file', name, jobs, '/a', content].join(SEPARATOR));
+  parseItem([name, 'file', name, jobs, '/a', content].join('\u001F'));
 
 /** Applies versions such as `b restart/x` as the entries 1, 2 and so on. Returns the record of the last one before it is done. */
 function after(...versions: string[]) {
@@ -62,9 +63,12 @@ it('a changed interface is on trial at the next boot, without the files that cam
   const [before, changed] = [bundleAt(1, 'old'), bundleAt(2, 'new')];
   const start = { seconds: 30, releases: false };
   const confirmed = keepChange(beginTrial({}, before, changed, { ...start, isBoot: false }), [
-    { name: 'network eth0', reason: 'needs reboot', origin: { since: 2 } },
+    { name: 'network eth0', reason: { code: 'needsReboot' }, origin: { since: 2 } },
   ]);
   const { open } = beginTrial(confirmed, changed, changed, { ...start, isBoot: true });
   const back = inForce(changed, { open: open && { ...open, phase: 'back' } });
-  expect(back.items.map(({ args }) => back.contents.get(args[1] ?? '')?.toString())).toEqual(['new', 'old']);
+  expect(FILE.all(back.items).map(({ sha256 }) => back.contents.get(sha256)?.toString())).toEqual([
+    'new',
+    'old',
+  ]);
 });

@@ -5,6 +5,7 @@ import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
 import { createServer, request } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { join } from 'node:path';
+import { HEADERS } from '@pact-journal/boot-files/internal/protocol';
 import { initCerts } from '@pact-journal/journal-auth';
 import { findPackage } from '../package-folder.ts';
 
@@ -31,7 +32,7 @@ export async function runFolderNode(
       outgoing.destroy();
     });
     outgoing.on('close', () => passed.destroy());
-    if ('pact-applied' in headers) passed.on('finish', onApplied);
+    if (HEADERS.applied in headers) passed.on('finish', onApplied);
   });
   await once(proxy.listen(0, '127.0.0.1').unref(), 'listening');
   await prepare(join(root, 'etc/pact'), (proxy.address() as AddressInfo).port);

@@ -1,17 +1,13 @@
 /** One run: observe, plan, execute, and observe again, until no step is left. The caller holds the lock. */
 import { isDeepStrictEqual } from 'node:util';
-import { parseItem, type Bundle, type BundleItem } from '../bundle/bundle.ts';
+import { parseItem, textOf, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
+import type { Bundle } from '../bundle/bundle.ts';
 import { withDerived } from '../bundle/derived.ts';
-import { itemsOfSshd } from '../kinds/accounts/keys.ts';
-import type { AskJournal, Scene } from '../kinds/kind.ts';
-import { withUpperPaths } from '../kinds/mounts/covers.ts';
-import { leftByArchives } from '../kinds/paths/archives.ts';
-import { labelTouched } from '../kinds/paths/labels.ts';
-import { isSecret } from '../kinds/paths/originals.ts';
-import { removeEmptyFolders } from '../kinds/paths/places.ts';
-import { recallHeldItems } from '../kinds/storage/forgotten.ts';
-import { isPath, STAGES, typeNamed } from '../kinds/table.ts';
+import { isUsersJob } from '../jobs/commands.ts';
+import { STAGES } from '../kinds/kind.ts';
+import { kindOf, KINDS_BY_STAGE, ownsPath } from '../kinds/table.ts';
 import { ExitError, messageOf, print } from '../messages.ts';
+import type { AskJournal, Scene } from '../scene.ts';
 import { noteDrift, noteRepairs } from '../sessions/drift.ts';
 import { readFirstFormat } from '../state/first-format.ts';
 import { InEffect } from '../state/in-effect.ts';
@@ -21,11 +17,11 @@ import { isOwnUnit, UnitMemory } from '../units/memory.ts';
 import { runUnitJobs } from '../units/starting.ts';
 import { prepareUnits } from '../units/stopping.ts';
 import { CommandJobs } from './command-jobs.ts';
-import { derive } from './derive.ts';
+import { arrange, derive, deriveFromResult, recallRecords } from './derive.ts';
 import { Executor } from './executor.ts';
 import { observe, type ItemFinding } from './observe.ts';
 import type { RunOutcome } from './outcome.ts';
-import { keyOf, plan, type PlannedStep } from './plan.ts';
+import { plan, type PlannedStep } from './plan.ts';
 import { runSystemJobs } from './system-jobs.ts';
 import { outcomeOf } from './verdict.ts';
 
@@ -37,10 +33,11 @@ export interface ConvergeOptions {
   readonly askJournal?: AskJournal | undefined;
 }
 
-/** The types of items that can come from a template. */
-const OUTPUTS = new Set(['file', 'edit', 'user', 'group', 'member', 'tmpfile', 'module']);
-
 const ROUNDS_MAX = 4;
+
+async function afterSteps(host: Host): Promise<void> {
+  for (const kind of KINDS_BY_STAGE) await kind.afterSteps?.(host);
+}
 
 class Run {
   readonly #options: ConvergeOptions;
@@ -68,15 +65,17 @@ class Run {
     this.#commands = new CommandJobs(scene);
     this.#origin = { since: -1, undoes: options.undoes };
     this.#declaredIds = new Set(bundle.items.map(({ id }) => id));
-    const omitted = new Set(bundle.items.flatMap(({ type, name }) => (type === 'omitted' ? name : [])));
+    const omitted = new Set(
+      bundle.items.flatMap((item) => (kindOf(item).leavesOut === true ? item.name : [])),
+    );
     const ended = [...state.records].flatMap(([id, { line, coveredBy }]) =>
       this.#declaredIds.has(id) || coveredBy !== undefined ? [] : parseItem(line),
     );
-    // A partial bundle lacks the secrets, which must stay. The last output of a broken template is better than none.
+    // A partial bundle lacks the secrets, which must stay.
     this.#ended = bundle.header.isPartial
       ? []
-      : [...ended, ...leftByArchives(scene)].filter(
-          (item) => !OUTPUTS.has(item.type) || isSecret(item) || !omitted.has(item.name),
+      : [...ended, ...KINDS_BY_STAGE.flatMap((kind) => kind.leftOver?.(scene) ?? [])].filter(
+          (item) => !omitted.has(item.name) || kindOf(item).staysIfLeftOut?.(item) !== true,
         );
   }
 
@@ -152,14 +151,15 @@ class Run {
     if (!host.hasSystemd || causes.length === 0) return;
     const goes = ({ action, finding: { item }, released }: PlannedStep): boolean =>
       action === 'put'
-        ? item.type === 'absent'
-        : item.type !== 'edit' && released.some((subject) => state.originals.get(subject) === null);
+        ? kindOf(item).owns === 'absence'
+        : kindOf(item).owns !== 'part' && released.some((subject) => state.originals.get(subject) === null);
     const paths = new Map(
       named
         .filter(
-          ({ finding: { item } }) => item.name.startsWith('files ') && isPath(item) && !retried.has(item.id),
+          ({ finding: { item } }) =>
+            item.name.startsWith('files ') && ownsPath(item) && !retried.has(item.id),
         )
-        .map((step) => [keyOf(step.finding.item), goes(step)]),
+        .map((step) => [step.finding.item.key, goes(step)]),
     );
     await prepareUnits(this.#scene, this.#memory, {
       origin: this.#origin,
@@ -173,23 +173,21 @@ class Run {
     const { tried } = this.#executor;
     const { records } = this.#scene.state;
     await this.#executor.run(steps);
-    if (stage === STAGES.endings) removeEmptyFolders(this.#scene);
+    if (stage === STAGES.endings) for (const kind of KINDS_BY_STAGE) kind.afterEndings?.(this.#scene);
     this.#ended = this.#ended.filter(({ id }) => records.has(id));
     const changed = steps.flatMap(({ action, finding }) =>
       action === 'accept' || finding.item.name === '' ? [] : finding.item,
     );
     if (stage === STAGES.last || (changed.length === 0 && stage !== STAGES.endings)) return;
-    // Accounts and packages can affect any path, and packages bring accounts.
-    const isWide = changed.some(({ type }) => type === 'user' || type === 'group' || type === 'package');
+    const isWide = changed.some((item) => kindOf(item).affectsAll);
     const moved = changed
-      .filter(({ type }) => stage === STAGES.endings || type === 'link' || type === 'mount')
-      .map(keyOf);
+      .filter((item) => stage === STAGES.endings || kindOf(item).redirects !== undefined)
+      .map(({ key }) => key);
     const isMoved = (path: string): boolean =>
       moved.length > 100 || moved.some((other) => path.startsWith(other) || other.startsWith(path));
     await this.#observe(
       (item) =>
-        !tried.has(item.id) &&
-        (isWide || (isPath(item) ? isMoved(keyOf(item)) : typeNamed(item.type).stage >= stage)),
+        !tried.has(item.id) && (isWide || (ownsPath(item) ? isMoved(item.key) : kindOf(item).stage >= stage)),
     );
   }
 
@@ -208,7 +206,7 @@ class Run {
       // systemd-sysusers can add owners that no item has.
       if (
         stage >= STAGES.paths &&
-        (await runSystemJobs(this.#scene, (job) => job.target === 'users' && isPut(job)))
+        (await runSystemJobs(this.#scene, (job) => isUsersJob(job) && isPut(job)))
       ) {
         await this.#observe(({ id }) => !tried.has(id));
         continue;
@@ -241,7 +239,7 @@ class Run {
     const failures = await runUnitJobs(this.#scene, this.#memory, [...ofUnits.values()], this.#origin);
     for (const [key, job] of ofUnits) {
       const failure = failures.get(job);
-      if (failure !== undefined) jobs.set(key, { ...job, failure });
+      if (failure !== undefined) jobs.set(key, { ...job, failure: textOf(failure) });
       else if (!isOwnUnit(job.target)) jobs.delete(key);
     }
     return hasWork;
@@ -277,8 +275,7 @@ class Run {
         },
       ]) => {
         if (item.name === '' || this.#executor.failures.has(id)) return [];
-        if (action === 'restore')
-          return typeNamed(item.type).kind.restore === undefined ? [] : `restored: ${item.name}`;
+        if (action === 'restore') return kindOf(item).restore === undefined ? [] : `restored: ${item.name}`;
         return this.#findings.get(id)?.difference === undefined ? `applied: ${item.name}` : [];
       },
     );
@@ -296,14 +293,15 @@ class Run {
       for (const [id, { difference }] of this.#findings)
         if (difference === undefined) this.#wereRight.add(id);
       const hasChanged = (await this.#execute()) || state.jobs.size > 0;
-      if (host.isLive) await labelTouched(host).catch(() => (isStored = false));
+      if (host.isLive) await afterSteps(host).catch(() => (isStored = false));
       const hasRunUnits = !(hasChanged && (await isOutdated())) && (await this.#runJobs());
       if (hasChanged || hasRunUnits)
-        await this.#observe((item) => hasRunUnits || !isPath(item) || this.#changes.has(item.id));
+        await this.#observe((item) => hasRunUnits || !ownsPath(item) || this.#changes.has(item.id));
       if (this.#noteHarm() || hasChanged) isStored = this.#executor.recordResult();
-      if (!host.isLive) await labelTouched(host);
+      if (!host.isLive) await afterSteps(host);
       this.#printChanges();
       await noteRepairs(
+        host,
         manual,
         (id) => this.#changes.has(id) && this.#findings.get(id)?.difference === undefined,
       );
@@ -333,16 +331,18 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     isRescue: options.isRescue ?? false,
     askJournal: options.askJournal,
   };
-  const recall = async (): Promise<boolean> => canWrite && recallHeldItems({ ...scene, bundle: declared });
+  const recall = async (): Promise<boolean> => canWrite && recallRecords({ ...scene, bundle: declared });
   await recall();
-  // The drop-in of sshd follows from the files, packages and commands of the run. sshd must not load an outdated one.
+  // A service must not load a derived file that the run has outdated.
   for (let round = 1; ; round += 1) {
-    const derived = await derive(host, declared, state);
-    const ofSshd = await itemsOfSshd(host, derived);
-    const bundle = withUpperPaths({ ...scene, bundle: withDerived(derived, ofSshd) }, isPath);
+    const derived = await derive({ ...scene, bundle: declared });
+    const late = await deriveFromResult({ ...scene, bundle: derived });
+    const bundle = arrange({ ...scene, bundle: withDerived(derived, late) });
     const answers: boolean[] = [];
     const askAgain = async (): Promise<boolean> => {
-      answers.push(round < ROUNDS_MAX && !isDeepStrictEqual(await itemsOfSshd(host, derived), ofSshd));
+      answers.push(
+        round < ROUNDS_MAX && !isDeepStrictEqual(await deriveFromResult({ ...scene, bundle: derived }), late),
+      );
       return answers.includes(true);
     };
     const outcome = await new Run({ ...scene, bundle }, options).finish(askAgain);

@@ -1,18 +1,27 @@
-/** Completes a bundle with the items that follow from the declared ones on this node. */
+/** Asks all kinds for the items and records that a run needs besides the declared ones. */
 import type { Bundle } from '../bundle/bundle.ts';
-import { withAccounts } from '../kinds/accounts/expand.ts';
-import { withCommands } from '../kinds/commands/declared.ts';
-import { withEffects } from '../kinds/commands/effects.ts';
-import { withResolver } from '../kinds/network/resolver.ts';
-import { withPackages } from '../kinds/packages/package.ts';
-import { withSysctlsOfFiles } from '../kinds/sysctl-files.ts';
-import { isPath } from '../kinds/table.ts';
-import { withRecording } from '../sessions/items.ts';
-import type { NodeRecords } from '../state/records.ts';
-import type { Host } from '../system/host.ts';
+import type { DerivedItem } from '../bundle/derived.ts';
+import { KINDS_BY_STAGE } from '../kinds/table.ts';
+import type { Scene } from '../scene.ts';
 
-export async function derive(host: Host, declared: Bundle, state: NodeRecords): Promise<Bundle> {
-  let bundle = withEffects(withCommands(await withRecording(host, declared, state), isPath));
-  bundle = withSysctlsOfFiles(withResolver(host, bundle, state));
-  return withPackages(host, withAccounts(host, bundle, state), state);
+/** Returns true if a kind has added a record. */
+export async function recallRecords(scene: Scene): Promise<boolean> {
+  let hasAdded = false;
+  for (const kind of KINDS_BY_STAGE) if ((await kind.recall?.(scene)) === true) hasAdded = true;
+  return hasAdded;
 }
+
+export async function derive(scene: Scene): Promise<Bundle> {
+  let { bundle } = scene;
+  for (const kind of KINDS_BY_STAGE) bundle = (await kind.derive?.({ ...scene, bundle })) ?? bundle;
+  return bundle;
+}
+
+export async function deriveFromResult(scene: Scene): Promise<readonly DerivedItem[]> {
+  const items: DerivedItem[] = [];
+  for (const kind of KINDS_BY_STAGE) items.push(...((await kind.deriveFromResult?.(scene)) ?? []));
+  return items;
+}
+
+export const arrange = (scene: Scene): Bundle =>
+  KINDS_BY_STAGE.reduce((bundle, kind) => kind.arrange?.({ ...scene, bundle }) ?? bundle, scene.bundle);

@@ -2,12 +2,12 @@
  * Runs steps. Their intent is durable before the first one runs, and each step can be repeated. So the next run finishes the work
  * of a killed one, or takes it back.
  */
-import { isCheck } from '../kinds/commands/declared.ts';
-import { groupedBy, NotApplied, type Scene } from '../kinds/kind.ts';
-import { NO_SUCH_UNIT } from '../kinds/unit.ts';
-import { copyOriginals } from '../kinds/paths/originals.ts';
-import { isPath, typeNamed } from '../kinds/table.ts';
-import { messageOf } from '../messages.ts';
+import { parseItem, reasonIn, type Reason } from '@pact-journal/boot-files/internal/protocol';
+import { isCheck } from '../jobs/commands.ts';
+import { NotApplied } from '../kinds/kind.ts';
+import { kindOf, ownsPath } from '../kinds/table.ts';
+import { failedWith, messageOf } from '../messages.ts';
+import { groupedBy, type Scene } from '../scene.ts';
 import { addJob, removeUnusedCopies, saveRecords, type ItemRecord, type Job } from '../state/records.ts';
 import { statOf } from '../system/files.ts';
 import type { ItemFinding } from './observe.ts';
@@ -19,7 +19,7 @@ export class Executor {
   readonly #added = new Map<string, string[]>();
   #isUnsaved = false;
   /** By the IDs of the items. */
-  readonly failures = new Map<string, string>();
+  readonly failures = new Map<string, Reason>();
   readonly tried = new Set<string>();
 
   constructor(scene: Scene) {
@@ -30,10 +30,10 @@ export class Executor {
   async adopt(finding: ItemFinding): Promise<ItemFinding> {
     if (finding.obstacle !== undefined) return finding;
     try {
-      if ((await typeNamed(finding.item.type).kind.adopt?.(finding.sight)) === true) this.#isUnsaved = true;
+      if ((await kindOf(finding.item).adopt?.(finding.sight)) === true) this.#isUnsaved = true;
       return finding;
     } catch (error) {
-      const obstacle = `failed: ${messageOf(error)}`;
+      const obstacle = failedWith(messageOf(error));
       return { item: finding.item, sight: finding.sight, obstacle, difference: obstacle };
     }
   }
@@ -50,31 +50,37 @@ export class Executor {
     } catch {
       // An ending needs nothing new, and it can free a full disk.
       for (const step of steps)
-        if (step.action !== 'restore') this.#fail(step, `failed: cannot write to ${host.state}`);
+        if (step.action !== 'restore') this.#fail(step, failedWith(`cannot write to ${host.state}`));
     }
   }
 
   async #keepOriginals(steps: readonly PlannedStep[]): Promise<void> {
     const { host, state } = this.#scene;
-    const copied = new Map<string, readonly [PlannedStep, unknown]>();
+    const kept = new Map<string, readonly [PlannedStep, unknown]>();
     for (const step of steps) {
       const { item, sight, difference } = step.finding;
-      const { kind } = typeNamed(item.type);
+      const kind = kindOf(item);
       for (const [subject, present] of step.inverse.originals) {
         const original =
           kind.keep === undefined || present === null
             ? present
             : await kind.keep(sight, present, difference === undefined);
-        if (subject.startsWith('/') && original !== null) copied.set(subject, [step, original]);
+        if (kind.keepTogether !== undefined && original !== null) kept.set(subject, [step, original]);
         else state.originals.set(subject, original);
         this.#isUnsaved = true;
       }
     }
-    const failures = await copyOriginals(host, [...copied.keys()]);
-    for (const [path, [step, original]] of copied) {
-      const failure = failures.get(path);
-      if (failure === undefined) state.originals.set(path, original);
-      else this.#fail(step, failure);
+    const byKeeper = groupedBy([...kept], ([, [{ finding }]]) => kindOf(finding.item).keepTogether);
+    for (const [keepTogether, some] of byKeeper) {
+      const errors = await keepTogether?.(
+        host,
+        some.map(([subject]) => subject),
+      );
+      for (const [subject, [step, original]] of some) {
+        const error = errors?.get(subject);
+        if (error === undefined) state.originals.set(subject, original);
+        else this.#fail(step, failedWith(error));
+      }
     }
   }
 
@@ -88,7 +94,7 @@ export class Executor {
     );
     for (const [key, job] of jobs) {
       if (!replaced.has(job.itemId)) continue;
-      if (job.failure?.endsWith(NO_SUCH_UNIT) === true) jobs.delete(key);
+      if (reasonIn(job.failure ?? '').code === 'noSuchUnit') jobs.delete(key);
       else jobs.set(key, { ...job, isDeclared: false });
     }
   }
@@ -115,23 +121,23 @@ export class Executor {
     this.#isUnsaved ||= sizes() !== before;
   }
 
-  #fail({ finding: { item }, inverse: { record } }: PlannedStep, reason: string, hasChanged = false): void {
+  #fail({ finding: { item }, inverse: { record } }: PlannedStep, reason: Reason, hasChanged = false): void {
     const { records, jobs } = this.#scene.state;
     this.tried.add(item.id);
     this.failures.set(item.id, reason);
     records.set(item.id, { ...record, progress: 'failed' });
     // A unit can be stopped or changed in part.
-    const stays = (job?: Job): boolean => hasChanged || (!isPath(item) && job?.verb !== 'start');
+    const stays = (job?: Job): boolean => hasChanged || (!ownsPath(item) && job?.verb !== 'start');
     for (const key of this.#added.get(item.id) ?? []) if (!stays(jobs.get(key))) jobs.delete(key);
   }
 
   /** Runs the steps of one stage. Call `recordIntent` first. */
   async run(steps: readonly PlannedStep[]): Promise<void> {
     const changes = steps.filter(({ action }) => action !== 'accept');
-    for (const [kind, ofKind] of groupedBy(changes, ({ finding }) => typeNamed(finding.item.type).kind)) {
+    for (const [kind, ofKind] of groupedBy(changes, ({ finding }) => kindOf(finding.item))) {
       const reasons = await kind
         .changeTogether?.(ofKind.map(({ finding }) => finding.sight))
-        .catch((error: unknown) => ({ get: () => `failed: ${messageOf(error)}` }));
+        .catch((error: unknown) => ({ get: () => failedWith(messageOf(error)) }));
       for (const step of ofKind) {
         const reason = reasons?.get(step.finding.item.id);
         if (reason !== undefined) this.#fail(step, reason);
@@ -147,7 +153,7 @@ export class Executor {
       finding: { item, sight },
       inverse: { record },
     } = step;
-    const { kind } = typeNamed(item.type);
+    const kind = kindOf(item);
     if (this.tried.has(item.id)) return;
     this.tried.add(item.id);
     try {
@@ -159,10 +165,10 @@ export class Executor {
       else if (action === 'put') await kind.put(sight);
       else if (record.isEnded !== true) kind.accept?.(sight);
     } catch (error) {
-      if (error instanceof NotApplied) return this.#fail(step, error.message, error.hasChanged);
+      if (error instanceof NotApplied) return this.#fail(step, error.reason, error.hasChanged);
       return this.#fail(
         step,
-        `failed: ${messageOf(error).replace(/^E[A-Z]+: (.*?), \w+(?: '[^]*)?$/u, '$1')}`,
+        failedWith(messageOf(error).replace(/^E[A-Z]+: (.*?), \w+(?: '[^]*)?$/u, '$1')),
       );
     }
     const { line, origin, began, subjects, earlier, isEnded } = record;
@@ -187,7 +193,7 @@ export class Executor {
     for (const subject of state.originals.keys()) if (!needed.has(subject)) state.originals.delete(subject);
     const isCovered = (folder: string): boolean =>
       [...state.records.values()].some(
-        ({ coveredBy, line }) => coveredBy !== undefined && line.includes(folder),
+        ({ coveredBy, line }) => coveredBy !== undefined && parseItem(line).key.startsWith(folder),
       );
     for (const folder of state.folders)
       if (statOf(host.root + folder)?.isDirectory() !== true && !isCovered(folder))

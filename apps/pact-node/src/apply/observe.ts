@@ -1,13 +1,14 @@
 /** Compares items with the node. It changes nothing. */
-import type { BundleItem } from '../bundle/bundle.ts';
-import { differenceOf, groupedBy, type Circumstances, type Scene, type Sight } from '../kinds/kind.ts';
-import { typeNamed } from '../kinds/table.ts';
-import { messageOf } from '../messages.ts';
+import type { BundleItem } from '@pact-journal/boot-files/internal/protocol';
+import { differenceOf, type Circumstances, type Sight } from '../kinds/kind.ts';
+import { kindOf } from '../kinds/table.ts';
+import { failedWith, messageOf } from '../messages.ts';
+import { groupedBy, type Scene } from '../scene.ts';
 
 export interface ItemFinding extends Circumstances {
   readonly item: BundleItem;
   /** Undefined if the node is as declared. */
-  readonly difference: string | undefined;
+  readonly difference: Circumstances['obstacle'] | undefined;
   /** What the kind has seen, for its own methods. */
   readonly sight: Sight<object, unknown>;
 }
@@ -17,10 +18,10 @@ export async function observe(
   scene: Scene,
   items: readonly BundleItem[],
 ): Promise<ReadonlyMap<string, ItemFinding>> {
-  const byKind = groupedBy(items, ({ type }) => typeNamed(type).kind);
+  const byKind = groupedBy(items, kindOf);
   const findings = new Map<string, ItemFinding>();
   const fail = (item: BundleItem, error: unknown): void => {
-    const obstacle = `failed: ${messageOf(error)}`;
+    const obstacle = failedWith(messageOf(error));
     findings.set(item.id, {
       item,
       obstacle,
@@ -30,7 +31,9 @@ export async function observe(
   };
   for (const [kind, ofKind] of byKind) {
     try {
-      const all = ofKind.map((item) => ({ item, declared: kind.declare(item, scene) }));
+      const all = ofKind
+        .map((item) => kind.format.read(item) ?? item)
+        .map((item) => ({ item, declared: kind.declare(item, scene) }));
       const read = await kind.observer(
         scene,
         all.map(({ declared }) => declared),

@@ -1,10 +1,11 @@
 /** The result of a run, for `diff`, reports and rollouts. */
+import { textOf, type Reason } from '@pact-journal/boot-files/internal/protocol';
 import type { Origin } from '../state/records.ts';
 
 export interface Difference {
   /** The kind and the key of the declaration. */
   readonly name: string;
-  readonly reason: string;
+  readonly reason: Reason;
   /** The change that has not taken effect, or has caused this. Undefined for a manual change. */
   readonly origin?: Origin | undefined;
   /** The node only compares this item, so `apply` has not failed. */
@@ -26,6 +27,6 @@ export interface RunOutcome {
 export const sortedOnce = (lines: readonly string[]): readonly string[] => [...new Set(lines)].sort();
 
 export const differenceLines = (differences: readonly Difference[]): readonly string[] =>
-  sortedOnce(differences.map(({ name, reason }) => `${name}\0${reason}`)).map(
+  sortedOnce(differences.map(({ name, reason }) => `${name}\0${textOf(reason)}`)).map(
     (line) => `differs: ${line.replace('\0', ' (')})`,
   );

@@ -1,13 +1,11 @@
 /** Turns the observed and the declared state into ordered steps, each with its inverse. Pure. */
-import { parseItem, type BundleItem } from '../bundle/bundle.ts';
-import { checkInPlace, isCheck, isCommandJob } from '../kinds/commands/declared.ts';
-import { LATER } from '../kinds/kind.ts';
-import { isPath, STAGES, typeNamed } from '../kinds/table.ts';
+import { parseItem, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
+import { checkOf, isCheck, isCommandJob, runJob } from '../jobs/commands.ts';
+import { LATER, STAGES } from '../kinds/kind.ts';
+import { endRankOf, kindOf, ownsPath } from '../kinds/table.ts';
 import type { ItemRecord } from '../state/records.ts';
 import type { ItemFinding } from './observe.ts';
 import { originOf, recordOfDeclaration, recordOfEnd, type BundleArrival } from './versions.ts';
-
-export const VERSION_PATH = '/etc/pact/version';
 
 export interface Situation extends BundleArrival {
   /** Manual changes are undone too. */
@@ -43,20 +41,6 @@ export interface PlannedStep {
   };
 }
 
-export const keyOf = ({ args: [key = ''] }: BundleItem): string => key;
-
-/** Repositories, their keys, and what it takes to reach them. */
-const PACKAGE_SOURCES =
-  /^\/(?:etc\/(?:apt|dnf|yum\.repos\.d|pki\/(?:rpm-gpg|ca-trust)|hosts|resolv\.conf)|usr\/share\/keyrings|usr\/local\/share\/ca-certificates)(?:\/|$)/u;
-
-function stageOf(item: BundleItem, { header }: Situation): number {
-  if (keyOf(item) === VERSION_PATH) return STAGES.last;
-  // A package can bring this user.
-  if (item.type === 'user' && item.args[1]?.includes('"uid":') === false) return STAGES.otherUsers;
-  const isSource = header.managesPackages && isPath(item) && PACKAGE_SOURCES.test(keyOf(item));
-  return isSource || item.jobs.includes('system/users') ? STAGES.sources : typeNamed(item.type).stage;
-}
-
 function inverseOf(
   { present = [] }: ItemFinding,
   record: ItemRecord,
@@ -71,10 +55,8 @@ function inverseOf(
 
 /** An undo reverses the order of the change: units first, then paths from the longest to the shortest, and mounts last. */
 function endOrder({ item: a }: ItemFinding, { item: b }: ItemFinding): number {
-  const isNested = (isPath(a) && isPath(b)) || (a.type === 'mount' && b.type === 'mount');
-  return isNested
-    ? Number(keyOf(a) < keyOf(b)) - Number(keyOf(a) > keyOf(b))
-    : typeNamed(a.type).rank - typeNamed(b.type).rank;
+  const isNested = (ownsPath(a) && ownsPath(b)) || (a.type === b.type && kindOf(a).redirects !== undefined);
+  return isNested ? Number(a.key < b.key) - Number(a.key > b.key) : endRankOf(a) - endRankOf(b);
 }
 
 function planEndings(situation: Situation): readonly PlannedStep[] {
@@ -90,14 +72,14 @@ function planEndings(situation: Situation): readonly PlannedStep[] {
       const known = records.get(item.id);
       const record = recordOfEnd(item, known, situation);
       const inverse = known === undefined ? inverseOf(finding, record, situation) : { record, originals: [] };
-      // Packages come and go in one transaction.
-      const step = { stage: item.type === 'package' ? STAGES.packages : STAGES.endings, finding, inverse };
+      const kind = kindOf(item);
+      const step = { stage: kind.endsInStage === true ? kind.stage : STAGES.endings, finding, inverse };
       const { subjects } = inverse.record;
       if (obstacle !== undefined && obstacle !== LATER)
         return { ...step, action: subjects.length > 0 ? 'wait' : 'accept', jobs: [], released: [] };
       const released = subjects.filter((subject) => !needed.has(subject));
       const own =
-        typeNamed(item.type).kind.restoreJobs?.(
+        kind.restoreJobs?.(
           sight,
           released.map((subject) => originals.get(subject)),
         ) ?? [];
@@ -109,7 +91,7 @@ function planEndings(situation: Situation): readonly PlannedStep[] {
 const newCommands = (item: BundleItem, { replaces = '' }: ItemRecord): readonly string[] =>
   item.jobs
     .filter((job) => (isCommandJob(job) || isCheck(job)) && !parseItem(replaces).jobs.includes(job))
-    .map((job) => (isCheck(job) ? checkInPlace(job, keyOf(item)) : job));
+    .map((job) => (isCheck(job) ? runJob(checkOf(job, item.key)) : job));
 
 /** `handedOver`: the subjects of the items that end. */
 function planDeclaration(
@@ -142,7 +124,7 @@ function planDeclaration(
   if (action === 'wait' && isSettled && !isAffected && !situation.corrects) record = known;
   return {
     action,
-    stage: stageOf(item, situation),
+    stage: kindOf(item).stageOf?.(item, situation.header) ?? kindOf(item).stage,
     finding,
     jobs,
     released: [],
@@ -157,13 +139,13 @@ export function plan(situation: Situation): readonly PlannedStep[] {
     situation.tried.has(finding.item.id) ? [] : (planDeclaration(finding, situation, handedOver) ?? []),
   );
   // A path below these leads to another place afterward, so it must be observed again first.
-  const moving = [...endings, ...steps].filter(movesPaths).map(({ finding }) => `${keyOf(finding.item)}/`);
+  const moving = [...endings, ...steps].filter(movesPaths).map(({ finding }) => `${finding.item.key}/`);
   const rankOf = ({ stage, finding }: PlannedStep): number =>
-    2 * stage + Number(finding.item.type !== 'directory');
+    2 * stage + Number(kindOf(finding.item).comesFirst !== true);
   const ending = new Map(
     endings
       .filter(({ action }) => action === 'restore')
-      .map(({ finding: { item } }) => [keyOf(item), item.type]),
+      .map(({ finding: { item } }) => [item.key, kindOf(item).owns]),
   );
   const changesPackages =
     situation.header.managesPackages &&
@@ -172,7 +154,7 @@ export function plan(situation: Situation): readonly PlannedStep[] {
     );
   // The original of an item is what packages bring, or what the end of another item restores.
   const isTooEarly = ({ stage, finding: { item, present = [] } }: PlannedStep): boolean =>
-    (ending.has(keyOf(item)) && [item.type, ending.get(keyOf(item))].includes('edit')) ||
+    (ending.has(item.key) && [kindOf(item).owns, ending.get(item.key)].includes('part')) ||
     (changesPackages && stage > STAGES.packages && !present.some(([subject]) => handedOver.has(subject)));
   return [
     ...endings,
@@ -180,11 +162,11 @@ export function plan(situation: Situation): readonly PlannedStep[] {
       .filter((step) => !isTooEarly(step))
       .filter(
         ({ finding: { item } }) =>
-          !isPath(item) ||
+          !ownsPath(item) ||
           !moving.some(
             (start) =>
-              `${keyOf(item)}/`.startsWith(start) &&
-              (item.type === 'directory' || item.type === 'purge' || start !== `${keyOf(item)}/`),
+              `${item.key}/`.startsWith(start) &&
+              (kindOf(item).owns === 'folder' || start !== `${item.key}/`),
           ),
       )
       .sort((a, b) => rankOf(a) - rankOf(b)),
@@ -192,5 +174,4 @@ export function plan(situation: Situation): readonly PlannedStep[] {
 }
 
 const movesPaths = ({ action, finding: { item } }: PlannedStep): boolean =>
-  (item.type === 'link' && action === 'put') ||
-  ((item.type === 'link' || item.type === 'mount') && action === 'restore');
+  kindOf(item).redirects?.some((each) => each === action) === true;

@@ -1,7 +1,12 @@
 /** Derives the record of an item's next declaration, and recognizes a way back. Pure. */
-import { parseItem, SEPARATOR, type BundleHeader, type BundleItem } from '../bundle/bundle.ts';
-import { isCommandJob } from '../kinds/commands/declared.ts';
-import { digestOf, type ItemRecord, type Origin } from '../state/records.ts';
+import {
+  parseItem,
+  versionOf,
+  type BundleHeader,
+  type BundleItem,
+} from '@pact-journal/boot-files/internal/protocol';
+import { isCommandJob } from '../jobs/commands.ts';
+import type { ItemRecord, Origin } from '../state/records.ts';
 
 const EARLIER_VERSIONS_MAX = 16;
 
@@ -18,7 +23,6 @@ export function originOf(
   return { since: sequence, undoes, rollout: rollout?.names?.has(name) === false ? undefined : rollout?.id };
 }
 
-export const versionOf = ({ args }: BundleItem): string => digestOf(args.join(SEPARATOR)).slice(0, 12);
 /** A new command takes the place of the old one. */
 const unitOf = (job: string): string => (job.startsWith('run/') ? 'run' : job.slice(job.indexOf('/')));
 const appliedLine = ({ progress, line, replaces }: ItemRecord): string | undefined =>

@@ -1,20 +1,34 @@
 /** Items that the node derives from declared ones. They have records and a way back, like all others. */
 import { hash } from 'node:crypto';
-import { digestOf } from '../state/records.ts';
-import { parseItem, SEPARATOR, type Bundle, type BundleItem } from './bundle.ts';
+import {
+  digestOf,
+  EDIT,
+  FILE,
+  withContent,
+  type BundleItem,
+  type FieldsOf,
+  type ItemFormat,
+} from '@pact-journal/boot-files/internal/protocol';
+import type { Bundle } from './bundle.ts';
 
 export type DerivedItem = BundleItem & { readonly content?: Buffer };
 
-export const itemFrom = ({ id, type, name, jobs, args }: Omit<BundleItem, 'line'>): BundleItem =>
-  parseItem([id, type, name, jobs.join(' '), ...args].join(SEPARATOR));
-
 /** `key` identifies the item within its type. */
-export const derivedItem = (
-  type: string,
+export const derivedItem = <Fields>(
+  format: ItemFormat<Fields>,
   name: string,
-  args: readonly string[],
-  key = args[0] ?? '',
-): BundleItem => itemFrom({ id: `${type}-${digestOf(key)}`, type, name, jobs: [], args });
+  key: string,
+  fields: NoInfer<Fields>,
+): BundleItem => format.make({ id: `${format.type}-${digestOf(key)}`, name, jobs: [] }, fields);
+
+/** Returns the fields of a file that root owns, and that every user can read. */
+export const openFile = (path: string, content: Buffer): FieldsOf<typeof FILE> => ({
+  path,
+  sha256: hash('sha256', content),
+  mode: 0o644,
+  owner: '0:0',
+  isSecret: false,
+});
 
 /** With `isBlock`, the lines are added to a file of the image. */
 export function derivedFile(
@@ -24,9 +38,11 @@ export function derivedFile(
   isBlock = false,
 ): DerivedItem {
   const content = Buffer.from(lines.map((line) => `${line}\n`).join(''));
-  const args = [path, hash('sha256', content), '644', '0:0', 'public'];
+  const file = openFile(path, content);
   return {
-    ...(isBlock ? derivedItem('edit', name, [...args, '{"edit":"block"}']) : derivedItem('file', name, args)),
+    ...(isBlock
+      ? derivedItem(EDIT, name, path, { ...file, rules: { edit: 'block' } })
+      : derivedItem(FILE, name, path, file)),
     content,
   };
 }
@@ -35,14 +51,11 @@ export function derivedFile(
 export function withDerived(bundle: Bundle, derived: readonly DerivedItem[]): Bundle {
   if (derived.length === 0) return bundle;
   const [items, contents] = [new Map(bundle.items.map((item) => [item.id, item])), new Map(bundle.contents)];
-  const paths = new Set(bundle.items.map(({ args }) => args[0]));
+  const paths = new Set(bundle.items.map(({ key }) => key));
   for (const { content, ...item } of derived) {
-    if (items.has(item.id) || (content !== undefined && paths.has(item.args[0]))) continue;
+    if (items.has(item.id) || (content !== undefined && paths.has(item.key))) continue;
     items.set(item.id, item);
-    if (content !== undefined) contents.set(item.args[1] ?? '', content);
+    if (content !== undefined) contents.set(withContent(item)?.sha256 ?? '', content);
   }
   return { ...bundle, items: [...items.values()], contents };
 }
-
-export const textOf = ({ contents }: Bundle, { args }: BundleItem): string =>
-  contents.get(args[1] ?? '')?.toString() ?? '';

@@ -1,11 +1,9 @@
 /** Applies the patches in the answer of a member to the stored bundle. */
 import { hash } from 'node:crypto';
 import { zstdDecompressSync } from 'node:zlib';
+import type { BundleWishes } from '@pact-journal/boot-files/internal/protocol';
 import { applyOwnPatch, checksumsOfPieces } from '@pact-journal/boot-files/internal/translation';
 import { envelopeOf, unpack, type Envelope, type Unpacked } from './read.ts';
-
-/** For `pact-parts` and `pact-pieces` together, because a member can limit all headers to 4 KiB. */
-const HEADERS_LENGTH_MAX = 3_200;
 
 /** Node ignores the dictionary of zstd before 22.19 and 24.6. */
 function hasDictionaries(): boolean {
@@ -13,10 +11,9 @@ function hasDictionaries(): boolean {
   return major > 24 || (major === 24 && minor >= 6) || (major === 22 && minor >= 19);
 }
 
-/** Returns the HTTP headers that ask for patches. `parts`: the value of `pact-parts`. */
-export const patchHeaders = ({ own }: Envelope, parts: string): Readonly<Record<string, string>> => ({
-  'pact-patches': hasDictionaries() ? 'zstd' : '',
-  'pact-pieces': checksumsOfPieces(own).slice(0, Math.max(0, HEADERS_LENGTH_MAX - parts.length)),
+export const patchWishes = (old: Envelope | undefined): Pick<BundleWishes, 'takesPatches' | 'pieces'> => ({
+  takesPatches: old !== undefined && hasDictionaries(),
+  pieces: old && checksumsOfPieces(old.own),
 });
 
 /** Throws if a result has a wrong hash. */

@@ -1,6 +1,7 @@
 /** Unpacks a bundle in memory. */
 import { gunzipSync } from 'node:zlib';
-import { parseItem, type Bundle, type BundleHeader } from './bundle.ts';
+import { decodeHeader, parseItem, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
+import type { Bundle } from './bundle.ts';
 import { readTar } from './tar.ts';
 
 export interface Download {
@@ -23,9 +24,6 @@ export interface Envelope extends Omit<Unpacked, 'patches'> {
   /** The sizes of all parts, by their hashes. */
   readonly sizes: ReadonlyMap<string, number>;
 }
-
-/** The header names an unknown format. */
-export class FormatError extends Error {}
 
 const envelopes = new WeakMap<Bundle, Envelope>();
 
@@ -55,38 +53,9 @@ export function unpack(tar: Buffer): Unpacked {
 }
 
 export function envelopeOf({ parts, files, own }: Unpacked): Envelope {
-  const text = files.get('header')?.toString() ?? '';
-  const named = text.matchAll(/^part ([\da-f]{64}) (\d+) [a-z]*$/gmu);
-  const sizes = new Map(Array.from(named, ([, hash = '', size]) => [hash, Number(size)]));
-  return { header: parseHeader(text), sizes, parts, files, own };
-}
-
-function parseHeader(text: string): BundleHeader {
-  const fields = new Map(Array.from(text.matchAll(/^(\S+) ?(.*)$/gmu), ([, name, value]) => [name, value]));
-  const field = (name: string): string => fields.get(name) ?? '';
-  if (field('format') !== '1')
-    throw new FormatError('it is not a configuration that this version of pact-node can read');
-  const [id = 0, healthySeconds = 0] = field('rollout').split(' ').map(Number);
-  const names = new Set(field('changes').match(/\S+/gu)?.map(decodeURIComponent));
-  const rollout = { id, healthySeconds, ...(fields.has('changes') ? { names } : {}) };
-  const [entry, phase = '', boot] = field('reboot').split(' ');
-  return {
-    node: field('node'),
-    sequence: Number(field('sequence')),
-    tag: field('tag'),
-    stamp: field('stamp'),
-    mode: field('mode'),
-    isPartial: field('partial') === 'yes',
-    managesPackages: field('packages') === 'manage',
-    ...(fields.has('peers') ? { peers: Number(field('peers')) } : {}),
-    recordedGroups: field('record').match(/\S+/gu) ?? undefined,
-    ...(fields.has('compared') && { compared: Number(field('compared')) }),
-    ...(fields.has('gpus') && {
-      gpus: JSON.parse(decodeURI(field('gpus'))) as NonNullable<BundleHeader['gpus']>,
-    }),
-    ...(boot ? { reboot: { id: Number(entry), phase, boot } } : {}),
-    ...(field('rollout') === '' ? {} : { rollout }),
-  };
+  const named = decodeHeader(files.get('header')?.toString() ?? '');
+  const sizes = new Map(named.parts.map(({ hash, sizeBytes }) => [hash, sizeBytes]));
+  return { header: named.header, sizes, parts, files, own };
 }
 
 export function openEnvelope(envelope: Envelope): Bundle {

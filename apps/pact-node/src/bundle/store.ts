@@ -1,6 +1,5 @@
 /** Keeps the newest bundle as the last good configuration. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { uptime } from 'node:os';
 import { ifReadable } from '@pact-journal/host-capture/internal/readers';
 import { say } from '../messages.ts';
 import { writeDurably } from '../system/files.ts';
@@ -38,13 +37,13 @@ export function storeBundle({ run, state }: Host, bytes: Buffer): void {
 }
 
 /** Call this when a boot has fetched its bundle. */
-export function noteFetched({ run }: Host): void {
-  writeFileSync(`${run}/fetched`, String(uptime()));
+export function noteFetched({ run, clock }: Host): void {
+  writeFileSync(`${run}/fetched`, String(clock.uptime()));
 }
 
 /** Returns true once, if the boot has just fetched the bundle. The first wait then tells whether there is a newer one. */
-export function takeFetched({ run }: Host): boolean {
-  const age = uptime() - Number(ifReadable(() => readFileSync(`${run}/fetched`, 'utf8')));
+export function takeFetched({ run, clock }: Host): boolean {
+  const age = clock.uptime() - Number(ifReadable(() => readFileSync(`${run}/fetched`, 'utf8')));
   rmSync(`${run}/fetched`, { force: true });
   return age >= 0 && age < CURRENT_SECONDS;
 }

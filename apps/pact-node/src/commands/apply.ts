@@ -1,8 +1,9 @@
 /** The commands apply, fetch and boot. */
 import { readFileSync, rmSync } from 'node:fs';
+import { FormatError } from '@pact-journal/boot-files/internal/protocol';
 import { differenceLines, type RunOutcome } from '../apply/outcome.ts';
 import { runOwnJobs } from '../apply/system-jobs.ts';
-import { FormatError, readBundle, type Download } from '../bundle/read.ts';
+import { readBundle, type Download } from '../bundle/read.ts';
 import { loadStored, noteFetched } from '../bundle/store.ts';
 import { applyDownload } from '../follow/configuration.ts';
 import { JournalContact, noteFallback } from '../follow/contact.ts';

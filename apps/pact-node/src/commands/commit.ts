@@ -9,7 +9,6 @@ import { ExitError, messageOf, say } from '../messages.ts';
 import { readSettings } from '../settings.ts';
 import { isReadableByAll } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
-import { runProgram } from '../system/programs.ts';
 
 const FILE_BYTES_MAX = 16 * 1024 ** 2;
 
@@ -62,9 +61,9 @@ async function describe(host: Host, path: string): Promise<string> {
 }
 
 /** Names are the same in the next image, and numbers need not be. But only the running system can look them up. */
-async function ownerOf({ root }: Host, { uid, gid }: Stats): Promise<string> {
+async function ownerOf({ root, programs }: Host, { uid, gid }: Stats): Promise<string> {
   const nameIn = async (database: string, id: number): Promise<string | undefined> =>
-    /^[^\s:]+(?=:)/u.exec((await runProgram('getent', [database, String(id)])).stdout)?.[0];
+    /^[^\s:]+(?=:)/u.exec((await programs.run('getent', [database, String(id)])).stdout)?.[0];
   const names = root === '' ? [await nameIn('passwd', uid), await nameIn('group', gid)] : [undefined];
   return (names.includes(undefined) ? [uid, gid] : names).join(':');
 }

@@ -1,12 +1,12 @@
 /** The command diff. */
 import { isUtf8 } from 'node:buffer';
 import { existsSync, readFileSync } from 'node:fs';
+import { FILE, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { differenceLines, type Difference } from '../apply/outcome.ts';
-import type { Bundle, BundleItem } from '../bundle/bundle.ts';
+import type { Bundle } from '../bundle/bundle.ts';
 import { loadStored, storedBundlePath } from '../bundle/store.ts';
 import { runBundle } from '../follow/configuration.ts';
 import type { Invocation } from '../invocation.ts';
-import { isSecret } from '../kinds/paths/originals.ts';
 import { settingOf } from '../kinds/sysctl-files.ts';
 import { ExitError, print } from '../messages.ts';
 import { readSettings } from '../settings.ts';
@@ -17,7 +17,7 @@ import { withLock } from '../system/lock.ts';
 const SHOWN_BYTES_MAX = 32 * 1024 * 1024;
 const DIFF_TIMEOUT_MS = 5_000;
 
-function placeOf(name: string, key = ''): string {
+function placeOf(name: string, key: string): string {
   const declared = name.slice(name.indexOf(' ') + 1);
   if (/^(?:files|mounts) \//u.test(name)) return declared;
   if (!name.startsWith('kernel ')) return key;
@@ -31,13 +31,13 @@ function choose(
   paths: readonly string[],
 ): readonly Difference[] {
   if (paths.length === 0) return differences;
-  const known = [...items, ...differences.map(({ name }) => ({ name, args: [] }))].filter(
+  const known = [...items, ...differences.map(({ name }) => ({ name, key: '' }))].filter(
     ({ name }) => name !== '',
   );
   const names = new Set(
     paths.flatMap((path) => {
-      const below = known.filter(({ name, args }) => {
-        const place = placeOf(name, args[0]);
+      const below = known.filter(({ name, key }) => {
+        const place = placeOf(name, key);
         return place === path || place.startsWith(path === '/' ? path : `${path}/`);
       });
       if (below.length === 0) throw new ExitError(2, `nothing is declared at or below ${path}`);
@@ -48,10 +48,13 @@ function choose(
 }
 
 /** A file that not everyone can read stays off the screen. */
-async function printChangedLines(host: Host, item: BundleItem, { contents }: Bundle): Promise<void> {
-  const [path = '', sha256 = '', mode = ''] = item.args;
+async function printChangedLines(
+  host: Host,
+  { path, sha256, mode, isSecret }: ItemOf<typeof FILE>,
+  { contents }: Bundle,
+): Promise<void> {
   const [declared, stat] = [contents.get(sha256), statOf(host.root + path)];
-  const isOpen = (Number.parseInt(mode, 8) & 0o004) !== 0 && !isSecret(item) && isReadableByAll(host, path);
+  const isOpen = (mode & 0o004) !== 0 && !isSecret && isReadableByAll(host, path);
   if (declared === undefined || stat?.isFile() !== true || !isOpen || stat.size > SHOWN_BYTES_MAX) return;
   const present = readFileSync(host.root + path);
   if (present.equals(declared)) return;
@@ -89,8 +92,7 @@ export async function commandDiff(invocation: Invocation): Promise<number> {
   if (differences.length === 0) return 0;
   print(differenceLines(differences).join('\n'));
   const names = new Set(differences.map(({ name }) => name));
-  for (const item of bundle.items)
-    if (item.type === 'file' && names.has(`files ${String(item.args[0])}`))
-      await printChangedLines(host, item, bundle);
+  for (const item of FILE.all(bundle.items))
+    if (names.has(`files ${item.path}`)) await printChangedLines(host, item, bundle);
   return 1;
 }

@@ -1,8 +1,15 @@
 /** The command watch. */
 import { existsSync, rmSync } from 'node:fs';
+import {
+  digestOf,
+  isFailure,
+  type BundleHeader,
+  type DatedProblem,
+  type WaitProgress,
+} from '@pact-journal/boot-files/internal/protocol';
 import { differenceLines, type RunOutcome } from '../apply/outcome.ts';
 import { runOwnJobs } from '../apply/system-jobs.ts';
-import type { Bundle, BundleHeader } from '../bundle/bundle.ts';
+import type { Bundle } from '../bundle/bundle.ts';
 import { loadStored, takeFetched } from '../bundle/store.ts';
 import { appliedRollout, applyDownload, firstEntry, runBundle } from '../follow/configuration.ts';
 import { JournalContact } from '../follow/contact.ts';
@@ -12,13 +19,11 @@ import { settleTrial } from '../follow/rescue.ts';
 import { loadTrials } from '../follow/trial.ts';
 import { checkHeader, checkWave, type WaveCheck } from '../follow/wave.ts';
 import type { Invocation } from '../invocation.ts';
-import type { WaitProgress } from '../journal/journal.ts';
 import { JournalError } from '../journal/members.ts';
 import { patiently } from '../journal/patience.ts';
-import { print } from '../messages.ts';
+import { failedWith, print } from '../messages.ts';
 import { outboxPaths } from '../sessions/outbox.ts';
 import { Recorder } from '../sessions/recorder.ts';
-import { digestOf } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
 import { withLock } from '../system/lock.ts';
 
@@ -29,7 +34,7 @@ const FIRST_RETRY_SECONDS = 4;
 const LOCKOUT_SECONDS = 25;
 /** How long the end of the process waits for its last records. */
 const FINISH_MS = 2_000;
-const PROBLEMS_MAX = 6;
+
 const SIGN_SECONDS = 8;
 
 interface Pause {
@@ -38,24 +43,10 @@ interface Pause {
   readonly signal?: AbortSignal | undefined;
 }
 
-/** Returns the header `pact-problems`: the newest ones, in one line of ASCII. */
-function problemsOf({ differences }: RunOutcome): string {
-  const problems = differences
-    .flatMap(({ name, reason, origin }) =>
-      origin === undefined ? [] : { since: origin.since, name, reason },
-    )
-    .sort((a, b) => b.since - a.since);
-  const names = new Set<string>();
-  return problems
-    .filter(({ name }) => !names.has(name) && names.add(name).size <= PROBLEMS_MAX)
-    .map(({ since, name, reason }) =>
-      `${String(since)} ${name}: ${reason}`
-        .replaceAll(/[^ -{]/gu, '?')
-        .slice(0, 200)
-        .trimEnd(),
-    )
-    .join('|');
-}
+const problemsOf = ({ differences }: RunOutcome): readonly DatedProblem[] =>
+  differences.flatMap(({ name, reason, origin }) =>
+    origin === undefined ? [] : { since: origin.since, name, reason },
+  );
 
 /** The bundle must not stay in memory next to the jobs. */
 const collectSoon = (): NodeJS.Timeout =>
@@ -175,7 +166,7 @@ class Watcher {
 
     this.#isEmergency = header.mode === 'emergency';
     // Packages and commands can take long, and the node must not count as silent. An outdated stamp gets its answer at once.
-    const atWork = { stamp: `old${header.stamp}`, applied: undefined, problems: '', rollout: '' };
+    const atWork = { stamp: `old${header.stamp}`, applied: undefined, problems: [] };
     const done = new AbortController();
     const signs = setInterval(
       () => void journal.waitForChange(atWork, SIGN_SECONDS / 2, done.signal),
@@ -226,9 +217,9 @@ class Watcher {
       failure === undefined
         ? { state: 'checking', text: 'waits until it is idle' }
         : { state: 'failed', text: failure };
-    const problems = `${String(sequence)} the node waits until it is idle`;
+    const problems = [{ since: sequence, name: '', reason: { code: 'busy' } }] as const;
     return {
-      progress: { stamp, applied, problems, rollout: checkHeader(rollout.id, check) },
+      progress: { stamp, applied, problems, check: checkHeader(rollout.id, check) },
       seconds: process.uptime() < this.#trialEnds ? LOCKOUT_SECONDS : CHECK_SECONDS,
       signal: ended.aborted ? undefined : ended,
     };
@@ -251,9 +242,9 @@ class Watcher {
     const host = this.#host;
     const { stamp, sequence, rollout, reboot } = bundle.header;
     const problems = this.#isEmergency
-      ? `${String(sequence)} the node has an emergency`
+      ? [{ since: sequence, name: '', reason: { code: 'emergency' as const } }]
       : problemsOf(outcome);
-    const progress = { stamp, applied: sequence, problems, rollout: '', booted: firstEntry(host) };
+    const progress = { stamp, applied: sequence, problems, booted: firstEntry(host) };
     if (reboot !== undefined && !this.#isEmergency) {
       let check = await this.#rebooter.advance(reboot, bundle, outcome);
       const { signal } = this.#rebooter;
@@ -263,13 +254,13 @@ class Watcher {
       if (check.state === 'failed' && rollout === undefined) {
         const failure = {
           name: 'reboot',
-          reason: `failed: ${check.text.replaceAll('\n', ' ')}`,
+          reason: failedWith(check.text.replaceAll('\n', ' ')),
           origin: { since: reboot.id },
         };
         progress.problems = problemsOf({ ...outcome, differences: [failure, ...outcome.differences] });
         check = { state: 'checking', text: '' };
       }
-      return { progress: { ...progress, rollout: checkHeader(reboot.id, check) }, seconds, signal };
+      return { progress: { ...progress, check: checkHeader(reboot.id, check) }, seconds, signal };
     }
     if (this.#rebooter.isShuttingDown) return { progress, seconds: 15 };
     if (rollout !== undefined && !this.#isEmergency) {
@@ -277,7 +268,7 @@ class Watcher {
       if (check.state === 'passed') await resumeNode(host);
       else this.#prolongTrial();
       return {
-        progress: { ...progress, rollout: checkHeader(rollout.id, check) },
+        progress: { ...progress, check: checkHeader(rollout.id, check) },
         seconds: check.state === 'checking' ? 3 : 15,
       };
     }
@@ -287,7 +278,7 @@ class Watcher {
       // A node gets no jobs while its undo has failed.
       const isBroken = outcome.differences.some(
         ({ origin, reason }) =>
-          origin?.undoes !== undefined && origin.since === sequence && reason.startsWith('failed'),
+          origin?.undoes !== undefined && origin.since === sequence && isFailure(reason),
       );
       isPending =
         isBroken ||

@@ -1,8 +1,8 @@
 /** Takes a download as the configuration of this node. */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { VERSION_PATH } from '@pact-journal/boot-files/internal/protocol';
 import { converge, type ConvergeOptions } from '../apply/converge.ts';
 import type { RunOutcome } from '../apply/outcome.ts';
-import { VERSION_PATH } from '../apply/plan.ts';
 import type { Bundle } from '../bundle/bundle.ts';
 import type { Download } from '../bundle/read.ts';
 import { loadStored, storeBundle } from '../bundle/store.ts';

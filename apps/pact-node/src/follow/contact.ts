@@ -1,16 +1,16 @@
 /** The way to the journal, by the present settings. A change can replace them. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { VERSION_PATH } from '@pact-journal/boot-files/internal/protocol';
 import { formatFacts, readFacts } from '@pact-journal/host-capture/internal/readers';
 import { sortedOnce, type Difference } from '../apply/outcome.ts';
-import { VERSION_PATH } from '../apply/plan.ts';
 import type { Invocation } from '../invocation.ts';
-import { Journal } from '../journal/journal.ts';
 import type { Reachability } from '../journal/probe.ts';
-import type { AskJournal } from '../kinds/kind.ts';
 import { ExitError, messageOf, say } from '../messages.ts';
+import type { AskJournal } from '../scene.ts';
 import { readSettings, type NodeSettings } from '../settings.ts';
 import { readLines } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
+import { Journal } from './journal.ts';
 
 /** The limits of the journal for one report. */
 const REPORTED_NAMES_MAX = 100;

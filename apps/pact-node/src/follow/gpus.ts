@@ -1,9 +1,8 @@
 /** Compares the declared GPUs with the hardware. There is nothing to apply. */
+import type { BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { GPU_QUERY, parseGpus, readGpus } from '@pact-journal/host-capture/internal/readers';
 import type { Difference } from '../apply/outcome.ts';
-import type { BundleHeader } from '../bundle/bundle.ts';
 import { bootId, type Host } from '../system/host.ts';
-import { runProgram } from '../system/programs.ts';
 
 /** Returns the fields that `capture` writes. Other text is only a description. */
 const fieldsIn = (text: string): readonly string[] =>
@@ -18,7 +17,7 @@ export async function gpuDifferences(
   const ids = readGpus(host.root);
   const asks = ids.length > 0 && gpus.some(([, , value]) => fieldsIn(value).length > 0);
   const listed = asks
-    ? parseGpus((await runProgram('nvidia-smi', GPU_QUERY, { timeoutMs: 10_000 })).stdout)
+    ? parseGpus((await host.programs.run('nvidia-smi', GPU_QUERY, { timeoutMs: 10_000 })).stdout)
     : [];
   const reasonOf = (index: string, value: string): string | undefined => {
     const id = ids[Number(index)];
@@ -31,6 +30,8 @@ export async function gpuDifferences(
   return gpus.flatMap(([index, since, value]) => {
     const reason = reasonOf(index, value);
     const origin = { since, rollout: since === rollout?.id ? since : undefined };
-    return reason === undefined ? [] : { name: `gpu ${index}`, reason, origin, isOnlyCompared: true };
+    return reason === undefined
+      ? []
+      : { name: `gpu ${index}`, reason: { code: 'differs', detail: reason }, origin, isOnlyCompared: true };
   });
 }

@@ -3,7 +3,7 @@ import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import { messageOf, say } from '../messages.ts';
 import { statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
-import { runProgram, type ProgramOptions } from '../system/programs.ts';
+import type { ProgramOptions } from '../system/programs.ts';
 
 type HookName = 'idle' | 'health' | 'resume';
 
@@ -20,7 +20,7 @@ export async function runHook(
   options: ProgramOptions = {},
 ): Promise<string | undefined> {
   if (!hasHook(host, name)) return undefined;
-  const { status, output } = await runProgram(pathOf(host, name), [], { ...options, onlyTail: true });
+  const { status, output } = await host.programs.run(pathOf(host, name), [], { ...options, onlyTail: true });
   return status === 0
     ? undefined
     : `the hook ${name} has ended with status ${String(status)}\n${output.slice(-OUTPUT_LENGTH_MAX)}`.trimEnd();

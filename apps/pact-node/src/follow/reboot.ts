@@ -3,17 +3,16 @@
  * without a disk reboots only once.
  */
 import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { isFailure, textOf, UNIT, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import type { Difference, RunOutcome } from '../apply/outcome.ts';
-import type { Bundle, BundleHeader } from '../bundle/bundle.ts';
+import type { Bundle } from '../bundle/bundle.ts';
 import type { Invocation } from '../invocation.ts';
-import { NEEDS_REBOOT } from '../kinds/kind.ts';
 import { say } from '../messages.ts';
 import { readLines, syncPath, writeDurably } from '../system/files.ts';
 import { bootId, type Host } from '../system/host.ts';
 import { makeOwnFolders, withLock } from '../system/lock.ts';
-import { runProgram } from '../system/programs.ts';
 import { hasHook, IdleHook, resumeNode, runHook } from './hooks.ts';
-import { checkWave, UNFINISHED, type WaveCheck } from './wave.ts';
+import { checkWave, isUnfinished, type WaveCheck } from './wave.ts';
 
 type Order = NonNullable<BundleHeader['reboot']>;
 
@@ -22,7 +21,7 @@ const SHUTDOWN_SECONDS = 600;
 
 const checking = (text: string): WaveCheck => ({ state: 'checking', text });
 const failed = (text: string): WaveCheck => ({ state: 'failed', text });
-const textOf = ({ name, reason }: Difference): string => `${name}: ${reason}`;
+const lineOf = ({ name, reason }: Difference): string => `${name}: ${textOf(reason)}`;
 
 export class Rebooter {
   readonly #host: Host;
@@ -89,15 +88,15 @@ export class Rebooter {
     if (this.#isDue(order)) {
       // Units and drivers can need the reboot.
       const obstacle = own.find(
-        ({ name, reason }) => !/^(?:services|gpu) /u.test(name) && !UNFINISHED.test(reason),
+        ({ name, reason }) => !/^(?:services|gpu) /u.test(name) && !isUnfinished(reason),
       );
-      return obstacle === undefined ? this.#reboot(order) : failed(textOf(obstacle));
+      return obstacle === undefined ? this.#reboot(order) : failed(lineOf(obstacle));
     }
     if (rollout !== undefined) {
-      const unchanged = own.find(({ reason }) => reason.endsWith(NEEDS_REBOOT));
-      if (unchanged !== undefined) return failed(`${textOf(unchanged)}, although the node has rebooted`);
+      const unchanged = own.find(({ reason }) => reason.code === 'needsReboot');
+      if (unchanged !== undefined) return failed(`${lineOf(unchanged)}, although the node has rebooted`);
       // A reboot affects all units.
-      const units = items.flatMap(({ type, args }) => (type === 'unit' ? args.slice(0, 1) : []));
+      const units = UNIT.all(items).map(({ unit }) => unit);
       const { started, named } = outcome.rolloutUnits;
       return checkWave(host, rollout, { ...outcome, rolloutUnits: { started, named: [...named, ...units] } });
     }
@@ -105,10 +104,9 @@ export class Rebooter {
     if (order.phase === 'wait' && order.boot !== bootId(host))
       return checking(isDrained ? 'is drained' : 'waits for its reboot');
     const broken = outcome.differences.find(
-      ({ origin, reason }) =>
-        origin?.undoes !== undefined && origin.since >= order.id && reason.startsWith('failed'),
+      ({ origin, reason }) => origin?.undoes !== undefined && origin.since >= order.id && isFailure(reason),
     );
-    const failure = isDrained ? ((broken && textOf(broken)) ?? (await runHook(host, 'health'))) : undefined;
+    const failure = isDrained ? ((broken && lineOf(broken)) ?? (await runHook(host, 'health'))) : undefined;
     return failure === undefined ? { state: 'passed', text: '' } : failed(failure);
   }
 
@@ -128,7 +126,9 @@ export class Rebooter {
           ? `rebooting for entry ${String(id)}`
           : 'reboot this system now: pact-node does so only with systemd, and never with --root',
       );
-      const result = this.#canReboot ? await runProgram('systemctl', ['--no-block', 'reboot']) : undefined;
+      const result = this.#canReboot
+        ? await host.programs.run('systemctl', ['--no-block', 'reboot'])
+        : undefined;
       // The shutdown can end systemctl with a signal.
       if (result !== undefined && result.status > 0 && result.status < 128) {
         writeDurably(this.#duePath, String(id));

@@ -5,8 +5,8 @@
 import type { RunOutcome } from '../apply/outcome.ts';
 import { runOwnJobs } from '../apply/system-jobs.ts';
 import { loadStored } from '../bundle/store.ts';
-import { sleep } from '../journal/patience.ts';
 import { say } from '../messages.ts';
+import { sleep } from '../system/clock.ts';
 import type { Host } from '../system/host.ts';
 import { withLock } from '../system/lock.ts';
 import { runBundle } from './configuration.ts';

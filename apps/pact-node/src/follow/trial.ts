@@ -1,8 +1,13 @@
 /** The changes that no contact with a member has confirmed yet, with all that is needed to take them back. */
 import { existsSync, rmSync } from 'node:fs';
+import {
+  isFailure,
+  parseItem,
+  withContent,
+  type BundleItem,
+} from '@pact-journal/boot-files/internal/protocol';
 import type { Difference } from '../apply/outcome.ts';
-import { parseItem, type Bundle, type BundleItem } from '../bundle/bundle.ts';
-import { isDeliveryRecord } from '../kinds/declarations.ts';
+import { isDeliveryRecord, type Bundle } from '../bundle/bundle.ts';
 import type { Origin } from '../state/records.ts';
 import { readJson, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
@@ -36,8 +41,6 @@ export interface Trials {
   /** The items of kept changes that are not in effect yet. Their trial begins when they are, and for interfaces at the next boot. */
   readonly unfinished?: readonly ChangedItem[];
 }
-
-const CUT_OFF = 'failed: the change has cut the node off, so it has gone back';
 
 const pathsOf = ({ state, run }: Host): readonly [disk: string, memory: string] => [
   `${state}/trial.json`,
@@ -74,7 +77,8 @@ function without(bundle: Bundle, changed: readonly ChangedItem[] = []): Bundle {
   for (const { id, former, content } of changed) {
     if (former === undefined) items.delete(id);
     else items.set(id, parseItem(former));
-    if (content !== undefined) contents.set(items.get(id)?.args[1] ?? '', Buffer.from(content, 'base64'));
+    if (content !== undefined)
+      contents.set(withContent(parseItem(former ?? ''))?.sha256 ?? '', Buffer.from(content, 'base64'));
   }
   return { ...bundle, items: [...items.values()], contents };
 }
@@ -85,13 +89,15 @@ function changesBetween(before: Bundle, after: Bundle): readonly ChangedItem[] {
     ...after.items.filter(({ id, line }) => former.get(id)?.line !== line),
     ...before.items.filter(({ id }) => !tried.has(id)),
   ]
-    .filter(({ args }) => !isDeliveryRecord(args[0]))
+    .filter(({ key }) => !isDeliveryRecord(key))
     .map(({ id, name }) => ({
       id,
       name,
       tried: tried.get(id)?.line,
       former: former.get(id)?.line,
-      content: before.contents.get(former.get(id)?.args[1] ?? '')?.toString('base64'),
+      content: before.contents
+        .get(withContent(former.get(id) ?? parseItem(''))?.sha256 ?? '')
+        ?.toString('base64'),
     }));
 }
 
@@ -107,8 +113,8 @@ export const inForce = (bundle: Bundle, trials: Trials): Bundle =>
 
 export const withheldDifferences = (trials: Trials): readonly Difference[] =>
   withheldBy(trials).flatMap(({ origin, items }) => [
-    { name: 'services pact-node.service', reason: CUT_OFF, origin },
-    ...items.flatMap(({ name }) => (name === '' ? [] : { name, reason: 'held back' })),
+    { name: 'services pact-node.service', reason: { code: 'cutOff' }, origin },
+    ...items.flatMap(({ name }) => (name === '' ? [] : { name, reason: { code: 'heldBack' as const } })),
   ]);
 
 export interface TrialStart {
@@ -124,7 +130,10 @@ export interface TrialStart {
 const awaitedNames = (differences: readonly Difference[]): ReadonlySet<string> =>
   new Set(
     differences.flatMap(({ name, reason, origin }) =>
-      origin !== undefined && /^(?:failed|needs reboot)|not mounted/u.test(reason) ? name : [],
+      origin !== undefined &&
+      (isFailure(reason) || ['needsReboot', 'notMounted', 'mounting', 'awaitsMount'].includes(reason.code))
+        ? name
+        : [],
     ),
   );
 

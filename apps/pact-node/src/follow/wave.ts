@@ -1,10 +1,14 @@
 /** Judges the node after it has applied its wave of a rollout. Only problems of the change count. */
 import { uptime } from 'node:os';
+import {
+  textOf,
+  type BundleHeader,
+  type Reason,
+  type WaveReport,
+} from '@pact-journal/boot-files/internal/protocol';
 import type { RunOutcome } from '../apply/outcome.ts';
-import type { BundleHeader } from '../bundle/bundle.ts';
 import { readJson, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
-import { runProgram } from '../system/programs.ts';
 import {
   hasEverStarted,
   hasFailed,
@@ -33,11 +37,14 @@ interface WaveMemory {
   healthySince?: number | undefined;
 }
 
-export const UNFINISHED = /(?:needs reboot|is not mounted|not mounted yet)$/u;
+export const isUnfinished = ({ code }: Reason): boolean =>
+  ['needsReboot', 'awaitsMount', 'mounting'].includes(code);
 
-/** Returns the header `pact-rollout`. */
-export const checkHeader = (id: number, { state, text }: WaveCheck): string =>
-  `${String(id)} ${state} ${Buffer.from(text).subarray(0, 900).toString('base64')}`.trimEnd();
+export const checkHeader = (rollout: number, { state, text }: WaveCheck): WaveReport => ({
+  rollout,
+  state,
+  output: text,
+});
 
 /** A unit that an administrator has stopped is no problem of the change. */
 const shouldRun = (unit: UnitFacts): boolean =>
@@ -46,10 +53,11 @@ const shouldRun = (unit: UnitFacts): boolean =>
 
 /** The affected units are those that the change has started, and the enabled ones that its items name. */
 async function checkUnits(
+  host: Host,
   { started, named }: RunOutcome['rolloutUnits'],
   { restarts }: WaveMemory,
 ): Promise<WaveCheck | undefined> {
-  const lookup = await showUnits([...started, ...named]);
+  const lookup = await showUnits(host, [...started, ...named]);
   let starting: WaveCheck | undefined;
   // The cause comes before the units that have stopped with it.
   const affected = [...new Set([...started, ...named.filter((name) => shouldRun(lookup(name)))])];
@@ -60,7 +68,7 @@ async function checkUnits(
       if (isStarting(unit)) starting = { state: 'checking', text: `${name} starts` };
       if (isRunning(unit) || isStarting(unit) || isTask(unit) || mayBeInactive(unit)) continue;
     }
-    const { output } = await runProgram('journalctl', [
+    const { output } = await host.programs.run('journalctl', [
       '--quiet',
       '--output=cat',
       '--lines=8',
@@ -80,12 +88,13 @@ async function findObstacle(
   const problems = differences
     .filter(({ origin }) => origin?.rollout === wave.id)
     .map(({ name, reason }): WaveCheck => ({
-      state: UNFINISHED.test(reason) ? 'checking' : 'failed',
-      text: `${name}: ${reason}`,
+      state: isUnfinished(reason) ? 'checking' : 'failed',
+      text: `${name}: ${textOf(reason)}`,
     }));
-  const found = [host.hasSystemd ? await checkUnits(rolloutUnits, wave) : undefined, ...problems].filter(
-    (each) => each !== undefined,
-  );
+  const found = [
+    host.hasSystemd ? await checkUnits(host, rolloutUnits, wave) : undefined,
+    ...problems,
+  ].filter((each) => each !== undefined);
   if (found.length > 0) return found.find(({ state }) => state === 'failed') ?? found[0];
   const text = await runHook(host, 'health');
   return text === undefined ? undefined : { state: 'failed', text };

@@ -4,7 +4,7 @@ import { JournalError, type MemberRequest } from '../journal/members.ts';
 import { openSocket, type KeyPair } from '../journal/sockets.ts';
 import { messageOf, say } from '../messages.ts';
 import type { Host } from '../system/host.ts';
-import { hasProgram, mustRun, runProgram, type ProgramResult } from '../system/programs.ts';
+import { mustRun, type ProgramResult } from '../system/programs.ts';
 import { boardSerial, macAddresses } from './hardware.ts';
 import { closeTpmKey, hasTpm, openTpmKey, signWithTpm } from './tpm.ts';
 
@@ -22,7 +22,7 @@ const BORROWED = ['valid_lft', String(BORROWED_SECONDS), 'preferred_lft', String
 const EXTEND_MS = 20_000;
 const PROBE_LINK = 'pact-probe';
 
-const ip = (...args: readonly string[]): Promise<ProgramResult> => runProgram('ip', args);
+const ip = (host: Host, ...args: readonly string[]): Promise<ProgramResult> => host.programs.run('ip', args);
 const lastWord = (text: string): string => text.slice(text.lastIndexOf(' ') + 1);
 
 /** `ask` adds the key to the request, and installs the certificate. */
@@ -53,8 +53,8 @@ export async function enroll(
     return await send();
   } catch (error) {
     const reason = messageOf(error);
-    if (reason.includes(': WRONG_ADDRESS: ') && host.root === '' && hasProgram('ip'))
-      return await sendFromDeclaredAddress(reason, send);
+    if (reason.includes(': WRONG_ADDRESS: ') && host.root === '' && host.programs.has('ip'))
+      return await sendFromDeclaredAddress(host, reason, send);
     if (!reason.includes(': NODE_NOT_ENROLLED: ')) throw error;
     throw new JournalError(`${reason}: this machine has the MAC addresses ${macs}`);
   } finally {
@@ -62,19 +62,20 @@ export async function enroll(
   }
 }
 
-const linkWith = async (address: string): Promise<string | undefined> =>
-  /^\d+: (\S+)/u.exec((await ip('-o', 'address', 'show', 'to', address)).stdout)?.[1];
+const linkWith = async (host: Host, address: string): Promise<string | undefined> =>
+  /^\d+: (\S+)/u.exec((await ip(host, '-o', 'address', 'show', 'to', address)).stdout)?.[1];
 
 /** DHCP can offer another address than the declared one, and the network is configured only after the enrollment. */
-async function sendFromDeclaredAddress(refusal: string, send: Send): Promise<Enrolled> {
-  const link = await linkWith(lastWord(refusal));
+async function sendFromDeclaredAddress(host: Host, refusal: string, send: Send): Promise<Enrolled> {
+  const link = await linkWith(host, lastWord(refusal));
   let reason = refusal;
   for (const network of /.*declared address ([^,]+)/u.exec(refusal)?.[1]?.split(' or ') ?? []) {
     const address = network.replace(/\/.*/u, '');
     try {
-      if ((await linkWith(address)) !== undefined) return await send(address);
+      if ((await linkWith(host, address)) !== undefined) return await send(address);
       if (link === undefined) continue;
-      if (!(await isTaken(address, link))) return await withBorrowed(network, link, () => send(address));
+      if (!(await isTaken(host, address, link)))
+        return await withBorrowed(host, network, link, () => send(address));
       reason = `${refusal}, and another machine has ${address}`;
     } catch (error) {
       reason = messageOf(error);
@@ -84,12 +85,12 @@ async function sendFromDeclaredAddress(refusal: string, send: Send): Promise<Enr
 }
 
 /** A switch delivers no answer from a clone with the same MAC address, so the probe has another one if the link allows it. */
-async function isTaken(address: string, link: string): Promise<boolean> {
-  await ip('link', 'delete', PROBE_LINK);
-  const added = await ip('link', 'add', PROBE_LINK, 'link', link, 'up', 'type', 'macvlan');
+async function isTaken(host: Host, address: string, link: string): Promise<boolean> {
+  await ip(host, 'link', 'delete', PROBE_LINK);
+  const added = await ip(host, 'link', 'add', PROBE_LINK, 'link', link, 'up', 'type', 'macvlan');
   const target = [address, 'dev', added.status === 0 ? PROBE_LINK : link];
-  await ip('neighbour', 'flush', 'to', ...target);
-  await ip('route', 'add', ...target, 'metric', '7');
+  await ip(host, 'neighbour', 'flush', 'to', ...target);
+  await ip(host, 'route', 'add', ...target, 'metric', '7');
   try {
     // This makes the kernel ask for the owner of the address.
     const url = new URL(`http://${isIPv6(address) ? `[${address}]` : address}:9`);
@@ -97,19 +98,29 @@ async function isTaken(address: string, link: string): Promise<boolean> {
   } catch {
     // The table of neighbors has the result.
   }
-  const { stdout } = await ip('neighbour', 'show', 'to', ...target);
-  await ip('route', 'delete', ...target, 'metric', '7');
-  if (added.status === 0) await ip('link', 'delete', PROBE_LINK);
+  const { stdout } = await ip(host, 'neighbour', 'show', 'to', ...target);
+  await ip(host, 'route', 'delete', ...target, 'metric', '7');
+  if (added.status === 0) await ip(host, 'link', 'delete', PROBE_LINK);
   return stdout.includes('lladdr');
 }
 
-async function withBorrowed(network: string, link: string, send: Send): Promise<Enrolled> {
+async function withBorrowed(host: Host, network: string, link: string, send: Send): Promise<Enrolled> {
   const options = [network, 'dev', link, ...BORROWED, ...(network.includes(':') ? ['nodad'] : [])];
-  await mustRun('ip', ['address', 'add', ...options]);
+  await mustRun(host, 'ip', ['address', 'add', ...options]);
   // A network manager can configure the same address in the meantime.
   const ifBorrowed = async (...command: readonly string[]): Promise<void> => {
-    const { stdout } = await ip('-o', 'address', 'show', 'dev', link, 'to', network.replace(/\/.*/u, ''));
-    if (Number(/valid_lft (\d+)/u.exec(stdout)?.[1]) <= BORROWED_SECONDS) await ip('address', ...command);
+    const { stdout } = await ip(
+      host,
+      '-o',
+      'address',
+      'show',
+      'dev',
+      link,
+      'to',
+      network.replace(/\/.*/u, ''),
+    );
+    if (Number(/valid_lft (\d+)/u.exec(stdout)?.[1]) <= BORROWED_SECONDS)
+      await ip(host, 'address', ...command);
   };
   let extension: Promise<unknown> | undefined;
   const timer = setInterval(() => {
@@ -120,7 +131,7 @@ async function withBorrowed(network: string, link: string, send: Send): Promise<
     await extension;
     await ifBorrowed('del', network, 'dev', link);
     // The next request then corrects the neighbors, which have learned the MAC address of the probe.
-    await ip('neighbour', 'flush', 'dev', link);
+    await ip(host, 'neighbour', 'flush', 'dev', link);
   };
   try {
     return { ...(await send()), giveBack };

@@ -1,17 +1,17 @@
 /** Fetches the bundle. A member sends only what is neither in the stored bundle nor in a cache. */
 import { hash } from 'node:crypto';
 import { constants, gunzipSync, gzipSync } from 'node:zlib';
+import { encodeWishes, FormatError, HEADERS } from '@pact-journal/boot-files/internal/protocol';
+import { NODE_LEVEL } from '../bundle/bundle.ts';
+import { applyPatches, patchWishes } from '../bundle/patches.ts';
 import {
   envelopeOf,
-  FormatError,
   openEnvelope,
   storedEnvelope,
   unpackGzip,
   type Download,
   type Envelope,
 } from '../bundle/read.ts';
-import { NODE_LEVEL } from '../bundle/bundle.ts';
-import { applyPatches, patchHeaders } from '../bundle/patches.ts';
 import { tarEntry } from '../bundle/tar.ts';
 import { messageOf, say } from '../messages.ts';
 import { WebConnection, type WebAnswer, type WebRequest } from './connection.ts';
@@ -34,14 +34,16 @@ export async function download(
   let reason = '';
   // The second answer has all that the caches and the stored bundle have failed to deliver.
   for (const sources of [caches, []]) {
-    const parts = [...known.keys()].slice(-NAMED_PARTS_MAX).join(' ');
+    const parts = [...known.keys()].slice(-NAMED_PARTS_MAX);
     const headers = {
       'if-none-match': `"${tag}"`,
-      'pact-level': NODE_LEVEL,
-      'pact-applied': sequence,
-      'pact-parts': parts,
-      'pact-cache': sources.length > 0 ? 'yes' : '',
-      ...(wantsPatches && old && patchHeaders(old, parts)),
+      [HEADERS.level]: NODE_LEVEL,
+      [HEADERS.applied]: sequence,
+      ...encodeWishes({
+        parts,
+        hasCache: sources.length > 0,
+        ...patchWishes(wantsPatches ? old : undefined),
+      }),
     };
     const { status, body } = await ask({ path: '/boot/self/bundle', headers });
     if (status === 304 && stored !== undefined) return stored;
@@ -102,7 +104,7 @@ function complete(answer: Buffer | undefined, envelope: Envelope, parts: Parts):
 
 /** Adds the missing parts to `known`. A cache is not trusted: a part counts only with the right hash. */
 async function askCache(cache: string, { header, sizes }: Envelope, known: Parts): Promise<void> {
-  const headers = { 'pact-node': header.node, 'pact-applied': header.sequence };
+  const headers = { [HEADERS.node]: header.node, [HEADERS.applied]: header.sequence };
   let connection: WebConnection | undefined;
   let wrong: string | undefined;
   try {

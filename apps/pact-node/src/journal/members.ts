@@ -1,5 +1,6 @@
 /** Sends requests to the members. Each node has its own random order of them, so the nodes spread evenly. */
 import { readFileSync } from 'node:fs';
+import { HEADERS } from '@pact-journal/boot-files/internal/protocol';
 import { ExitError, messageOf } from '../messages.ts';
 import type { NodeSettings } from '../settings.ts';
 import type { WebAnswer, WebConnection, WebRequest } from './connection.ts';
@@ -184,7 +185,7 @@ async function exchange(kept: Kept, request: MemberRequest): Promise<WebAnswer> 
   try {
     const body = request.bodyFor?.(connection.binding) ?? request.body;
     const answer = await connection.send({ ...request, ...(body !== undefined && { body }) });
-    if (answer.headers['pact-bound'] === 'yes') kept.enrolled = answer;
+    if (answer.headers[HEADERS.bound] === 'yes') kept.enrolled = answer;
     // 409 can be the challenge for a TPM.
     if (answer.status >= 400 && answer.status !== 409 && answer.status !== 412) connection.retire();
     return answer;

@@ -1,22 +1,7 @@
 /** Repeats requests. All times are monotonic, because the clock can jump during a boot. */
 import { say } from '../messages.ts';
+import { sleep } from '../system/clock.ts';
 import { JournalError, nextPause, PAUSE_SECONDS_MAX } from './members.ts';
-
-/** Also resolves after an abort. */
-export function sleep(seconds: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = setTimeout(
-      end,
-      signal?.aborted === true ? 0 : Math.min(Math.max(0, seconds) * 1_000, 2 ** 31 - 1),
-    );
-    signal?.addEventListener('abort', end);
-  });
-}
 
 /** Random pauses that grow to 15 s on average. */
 export class Pauses {

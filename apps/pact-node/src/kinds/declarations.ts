@@ -1,10 +1,8 @@
 /** The lines of mounts and interfaces have only some of their fields. The record of delivered files has all of them. */
+import { FILE } from '@pact-journal/boot-files/internal/protocol';
 import type { Item } from '@pact-journal/boot-files/internal/translation';
-import type { Bundle } from '../bundle/bundle.ts';
-import { cached } from './kind.ts';
-
-export const isDeliveryRecord = (path = ''): boolean =>
-  path === '/etc/pact/delivered' || path === '/etc/pact/delivered-node';
+import { isDeliveryRecord, type Bundle } from '../bundle/bundle.ts';
+import { cached } from '../scene.ts';
 
 interface Delivery extends Item {
   readonly path: string;
@@ -16,9 +14,7 @@ interface Delivery extends Item {
 /** Leaves out a declaration whose file the bundle has in another version. */
 export const declarationsIn = cached(({ items, contents }: Bundle) => {
   const found = { mounts: new Map<string, Item>(), network: new Map<string, Item>() };
-  const hashes = new Map(
-    items.filter(({ type }) => type === 'file').map(({ args }) => [args[0], args[1] ?? '']),
-  );
+  const hashes = new Map(FILE.all(items).map(({ path, sha256 }) => [path, sha256]));
   for (const [path, sha256] of hashes) {
     if (!isDeliveryRecord(path)) continue;
     for (const line of contents.get(sha256)?.toString().split('\n') ?? []) {

@@ -1,28 +1,44 @@
 /** The hostname and the kernel command line. */
 import { writeFileSync } from 'node:fs';
 import { hostname } from 'node:os';
+import { COMMAND_LINE, HOSTNAME, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { readText } from '@pact-journal/host-capture/internal/readers';
-import { hasProgram, mustRun } from '../system/programs.ts';
-import { NEEDS_REBOOT, NotApplied, unless, type ItemKind } from './kind.ts';
+import { mustRun } from '../system/programs.ts';
+import { NEEDS_REBOOT, NotApplied, STAGES, unless, type ItemKind } from './kind.ts';
 
-/** Argument: the name. */
-export const hostnameKind: ItemKind<{ readonly name: string }, string> = {
-  declare: ({ args: [name = ''] }) => ({ name }),
-  observer: () => () => hostname(),
+const SETTING = '/proc/sys/kernel/hostname';
+
+export const hostnameKind: ItemKind<{ readonly name: string }, string, never, ItemOf<typeof HOSTNAME>> = {
+  format: HOSTNAME,
+  stage: STAGES.system,
+  declare: (item) => ({ name: item.hostname }),
+  observer:
+    ({ host }) =>
+    () =>
+      readText(host.root + SETTING)?.replace(/\n$/u, '') ?? hostname(),
   isComparable: ({ host }) => host.isLive,
   fields: { name: (name, present) => unless(name === present, 'changed on the node') },
-  async put({ declared: { name }, scene }) {
-    if (!scene.host.isBooting) throw new NotApplied(NEEDS_REBOOT);
+  async put({ declared: { name }, scene: { host } }) {
+    if (!host.isBooting) throw new NotApplied(NEEDS_REBOOT);
     // In a container, /proc/sys is read-only.
-    if (hasProgram('hostname')) await mustRun('hostname', ['--', name]);
-    else writeFileSync('/proc/sys/kernel/hostname', `${name}\n`);
+    if (host.programs.has('hostname')) await mustRun(host, 'hostname', ['--', name]);
+    else writeFileSync(host.root + SETTING, `${name}\n`);
   },
 };
 
-/** Argument: the parameters. */
-export const commandLineKind: ItemKind<{ readonly words: string }, string> = {
-  declare: ({ args: [words = ''] }) => ({ words: ` ${words} ` }),
-  observer: () => () => ` ${readText('/proc/cmdline')?.trim() ?? ''} `,
+export const commandLineKind: ItemKind<
+  { readonly words: string },
+  string,
+  never,
+  ItemOf<typeof COMMAND_LINE>
+> = {
+  format: COMMAND_LINE,
+  stage: STAGES.system,
+  declare: ({ parameters }) => ({ words: ` ${parameters} ` }),
+  observer:
+    ({ host }) =>
+    () =>
+      ` ${readText(`${host.root}/proc/cmdline`)?.trim() ?? ''} `,
   isComparable: ({ host }) => host.isLive,
   fields: { words: (words, present) => unless(present.includes(words), NEEDS_REBOOT) },
   put() {

@@ -1,75 +1,76 @@
-/** A kind of item reads the real state and changes it. It can read the node's records, but knows nothing of order or reports. */
-import type { Bundle, BundleItem } from '../bundle/bundle.ts';
-import type { InEffect } from '../state/in-effect.ts';
-import type { NodeRecords } from '../state/records.ts';
+/** A kind of item reads the real state and changes it. It states its rules, and the engine orders the steps and reports. */
+import {
+  textOf,
+  type BundleHeader,
+  type BundleItem,
+  type Reason,
+} from '@pact-journal/boot-files/internal/protocol';
+import type { Bundle } from '../bundle/bundle.ts';
+import type { DerivedItem } from '../bundle/derived.ts';
+import type { Scene } from '../scene.ts';
+import type { Job } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
 
-/** Returns true if one of these nodes declares the item, and undefined if the journal cannot tell. Rejects if no member answers. */
-export type AskJournal = (item: BundleItem, nodes: readonly string[]) => Promise<boolean | undefined>;
+/** The node is observed again after each stage. Packages need their sources and fixed IDs, and bring groups and files. */
+export const STAGES = {
+  endings: 0,
+  sources: 1,
+  groups: 2,
+  users: 3,
+  packages: 4,
+  otherUsers: 5,
+  members: 6,
+  paths: 7,
+  modules: 8,
+  system: 9,
+  units: 10,
+  last: 11,
+} as const;
 
-/** The node during one observation, and the steps that follow from it. */
-export interface Scene {
-  readonly host: Host;
-  readonly bundle: Bundle;
-  readonly state: NodeRecords;
-  readonly inEffect: InEffect;
-  /** The units that this run has stopped, and will start again. */
-  readonly pausedUnits: ReadonlySet<string>;
-  /** The node is cut off, so it can change its interfaces without a reboot. */
-  readonly isRescue: boolean;
-  readonly askJournal?: AskJournal | undefined;
-}
-
-/** Returns a function that reads only once per scene or bundle. */
-export function cached<Key extends object, Value>(read: (key: Key) => Value): (key: Key) => Value {
-  const values = new WeakMap<Key, Value>();
-  return (key) => {
-    if (!values.has(key)) values.set(key, read(key));
-    return values.get(key) as Value;
-  };
-}
-
-export function groupedBy<Value, Key>(
-  values: readonly Value[],
-  keyOf: (value: Value) => Key,
-): ReadonlyMap<Key, readonly Value[]> {
-  const groups = new Map<Key, Value[]>();
-  for (const value of values)
-    if (groups.get(keyOf(value))?.push(value) === undefined) groups.set(keyOf(value), [value]);
-  return groups;
-}
-
-/** One comparison per declared field. It returns how the node differs, or undefined. The first difference is reported. */
+/**
+ * One comparison per declared field. It returns how the node differs, or undefined. A text is the detail of the code `differs`.
+ * The first difference is reported.
+ */
 export type Comparisons<Declared, Observed> = {
-  readonly [Field in keyof Declared]-?: (declared: Declared[Field], observed: Observed) => string | undefined;
+  readonly [Field in keyof Declared]-?: (
+    declared: Declared[Field],
+    observed: Observed,
+  ) => Reason | string | undefined;
 };
+
+export const asReason = (difference: Reason | string | undefined): Reason | undefined =>
+  typeof difference === 'string' ? { code: 'differs', detail: difference } : difference;
 
 export function differenceOf<Declared, Observed>(
   fields: Comparisons<Declared, Observed>,
   declared: Declared,
   observed: Observed,
-): string | undefined {
+): Reason | undefined {
   for (const field in fields) {
     const difference = fields[field](declared[field], observed);
-    if (difference !== undefined) return difference;
+    if (difference !== undefined) return asReason(difference);
   }
   return undefined;
 }
 
-export const unless = (isRight: boolean, difference: string): string | undefined =>
-  isRight ? undefined : difference;
+export const unless = <Difference extends Reason | string>(
+  isRight: boolean,
+  difference: Difference,
+): Difference | undefined => (isRight ? undefined : difference);
 
-export const NEEDS_REBOOT = 'needs reboot';
+export const NEEDS_REBOOT: Reason = { code: 'needsReboot' };
 /** An obstacle that is no difference: the running system finishes the item. */
 export const LATER = 'later';
 
-/** Its message is the whole reason. The reason of any other error begins with `failed: `. */
+/** Any other error gets the code `failed`. */
 export class NotApplied extends Error {
+  readonly reason: Reason;
   /** A part of the step is done, so its jobs must run. */
   readonly hasChanged: boolean;
 
-  constructor(reason: string, hasChanged = false) {
-    super(reason);
+  constructor(reason: Reason, hasChanged = false) {
+    super(textOf(reason));
+    this.reason = reason;
     this.hasChanged = hasChanged;
   }
 }
@@ -79,7 +80,7 @@ export interface Circumstances<Original = unknown> {
   /** The present state of everything that `put` changes, by its subject. */
   readonly present?: readonly (readonly [subject: string, Original])[];
   /** Why the item can be neither compared nor changed now. */
-  readonly obstacle?: string;
+  readonly obstacle?: Reason | typeof LATER;
   /** The folders that `put` creates. */
   readonly newFolders?: readonly string[];
   /** The jobs of `put`, besides the declared ones. */
@@ -108,8 +109,8 @@ export function formerFields<Fields extends object>({ state }: Scene, { id }: Bu
   return Object.assign({}, ...subjects.map((subject) => state.originals.get(subject))) as Partial<Fields>;
 }
 
-export interface Sight<Declared, Observed> {
-  readonly item: BundleItem;
+export interface Sight<Declared, Observed, Item extends BundleItem = BundleItem> {
+  readonly item: Item;
   readonly declared: Declared;
   readonly observed: Observed;
   readonly scene: Scene;
@@ -117,33 +118,82 @@ export interface Sight<Declared, Observed> {
 
 type Eventually<Value> = Value | Promise<Value>;
 
+/** What the engine must know to order the items of a kind. A kind of the stage `paths` has paths as its keys. */
+export interface KindRules<Item extends BundleItem = BundleItem> {
+  readonly format: { readonly type: string; read(item: BundleItem): Item | undefined };
+  readonly stage: number;
+  /** Returns the stage of one item, if that can differ from `stage`. */
+  stageOf?(item: BundleItem, header: BundleHeader): number;
+  /** Its items also end in `stage`. Others end before all stages. */
+  readonly endsInStage?: boolean;
+  /** Its items come before the others of their stage. */
+  readonly comesFirst?: boolean;
+  /** A change can affect any other item, so all are observed again. */
+  readonly affectsAll?: boolean;
+  /** After these actions, the paths below its key lead to another place. */
+  readonly redirects?: readonly ('put' | 'restore')[];
+  /** How it owns its path, unless it replaces the path as a whole. */
+  readonly owns?: 'folder' | 'part' | 'absence';
+  /** Its item says that the declaration with the same name has no usable value. */
+  readonly leavesOut?: boolean;
+  /** Returns true if the item stays while its declaration is left out. The last output of a broken template is better than none. */
+  staysIfLeftOut?(item: BundleItem): boolean;
+  /** Its key is a unit, which a rollout of the item watches. */
+  readonly namesUnit?: boolean;
+  /** Returns the entry that has declared the item, if the node only compares it. No later change is blamed for its difference. */
+  comparedSince?(item: BundleItem, header: BundleHeader): number | undefined;
+}
+
+/** The work of a kind that belongs to a whole run, in the order of the calls. */
+export interface KindHooks {
+  /** Adds the records that the node has forgotten, and returns true if there is one. */
+  recall?(scene: Scene): Promise<boolean>;
+  /** Returns the bundle with the items that follow from the declared ones on this node. */
+  derive?(scene: Scene): Eventually<Bundle>;
+  /** Like `derive`, for items that depend on the result of the run. The run is repeated until they stay the same. */
+  deriveFromResult?(scene: Scene): Promise<readonly DerivedItem[]>;
+  /** Gets the complete bundle, and returns the items of the run. */
+  arrange?(scene: Scene): Bundle;
+  /** Returns the items that must end, although they have no record. */
+  leftOver?(scene: Scene): readonly BundleItem[];
+  afterEndings?(scene: Scene): void;
+  /** Runs its own ones among the jobs that concern no single unit. */
+  runJobs?(scene: Scene, jobs: readonly Job[]): Promise<void>;
+  /** In an image, it runs again after the records are stored. */
+  afterSteps?(host: Host): Promise<void>;
+}
+
 /** `put` and `restore` are idempotent, and throw if they fail. An original is stored as JSON. */
-export interface ItemKind<Declared, Observed, Original = never> {
-  declare(item: BundleItem, scene: Scene): Declared;
+export interface ItemKind<Declared, Observed, Original = never, Item extends BundleItem = BundleItem>
+  extends KindRules<Item>, KindHooks {
+  declare(item: Item, scene: Scene): Declared;
   /** Runs the programs that all items need, and returns the reader for one item. It changes nothing. */
-  observer(
-    scene: Scene,
-    all: readonly Declared[],
-  ): Eventually<(declared: Declared, item: BundleItem) => Observed>;
+  observer(scene: Scene, all: readonly Declared[]): Eventually<(declared: Declared, item: Item) => Observed>;
   readonly fields: Comparisons<Declared, Observed>;
   /** Returns false if this system lacks the facts, as an image lacks a kernel. */
-  isComparable?(scene: Scene, item: BundleItem): boolean;
-  circumstances?(sight: Sight<Declared, Observed>): Circumstances<Original>;
+  isComparable?(scene: Scene, item: Item): boolean;
+  circumstances?(sight: Sight<Declared, Observed, Item>): Circumstances<Original>;
   /** Completes a present state before it becomes the original. */
-  keep?(sight: Sight<Declared, Observed>, present: Original, isAsDeclared: boolean): Eventually<Original>;
+  keep?(
+    sight: Sight<Declared, Observed, Item>,
+    present: Original,
+    isAsDeclared: boolean,
+  ): Eventually<Original>;
+  /** Makes the copies that originals other than null need, for all items at once. Returns the errors by the subjects. */
+  readonly keepTogether?: (host: Host, subjects: readonly string[]) => Promise<ReadonlyMap<string, string>>;
   /** Brings the record of an item up to date before the plan, and returns true if it has changed. */
-  adopt?(sight: Sight<Declared, Observed>): Promise<boolean>;
+  adopt?(sight: Sight<Declared, Observed, Item>): Promise<boolean>;
   /** Makes all changes of a stage at once, before their `put` or `restore`. Returns the reasons of failures by the IDs of the items. */
   changeTogether?(
-    sights: readonly Sight<Declared, Observed>[],
-  ): Promise<ReadonlyMap<string, string | undefined>>;
-  put(sight: Sight<Declared, Observed>): Eventually<void>;
+    sights: readonly Sight<Declared, Observed, Item>[],
+  ): Promise<ReadonlyMap<string, Reason | undefined>>;
+  put(sight: Sight<Declared, Observed, Item>): Eventually<void>;
   /** Returns what the system shows after `put`, if that can differ from the declaration. */
-  printed?(sight: Sight<Declared, Observed>): string;
+  printed?(sight: Sight<Declared, Observed, Item>): string;
   /** Takes the place of `put` if the node is already as declared. */
-  accept?(sight: Sight<Declared, Observed>): void;
+  accept?(sight: Sight<Declared, Observed, Item>): void;
   /** `originals` lacks those that another item still needs. Without this method, the end has no effect. */
-  restore?(sight: Sight<Declared, Observed>, originals: readonly Original[]): Eventually<void>;
+  restore?(sight: Sight<Declared, Observed, Item>, originals: readonly Original[]): Eventually<void>;
   /** Returns the jobs of `restore`. It reads nothing. */
-  restoreJobs?(sight: Sight<Declared, Observed>, originals: readonly Original[]): readonly string[];
+  restoreJobs?(sight: Sight<Declared, Observed, Item>, originals: readonly Original[]): readonly string[];
 }

@@ -1,10 +1,13 @@
-/** Sysctls. Arguments: a path below /proc/sys, which can be a pattern, and the value. Without a value, the node only keeps the original. */
+/** Sysctls. */
 import { existsSync, globSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { SEPARATOR, type Bundle } from '../bundle/bundle.ts';
+import { SYSCTL, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
+import type { Bundle } from '../bundle/bundle.ts';
+import { cached, type Scene } from '../scene.ts';
 import { statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
-import { cached, LATER, NEEDS_REBOOT, NotApplied, unless, type ItemKind, type Scene } from './kind.ts';
+import { LATER, NEEDS_REBOOT, NotApplied, STAGES, unless, type ItemKind } from './kind.ts';
 import { committedPaths } from './paths/archives.ts';
+import { withSysctlsOfFiles } from './sysctl-files.ts';
 
 interface Sysctl {
   readonly pattern: string;
@@ -39,9 +42,7 @@ const COUPLED: readonly (readonly [RegExp, ...string[]])[] = [
 
 const declaredSettings = cached(
   ({ items }: Bundle) =>
-    new Set(
-      items.flatMap(({ type, args }) => (type === 'sysctl' && args.length > 1 ? args.slice(0, 1) : [])),
-    ),
+    new Set(SYSCTL.all(items).flatMap(({ pattern, value }) => (value === undefined ? [] : pattern))),
 );
 
 /** Returns undefined if the setting is missing, or can only be written. */
@@ -79,14 +80,28 @@ function write({ root }: Host, setting: string, value: string): boolean {
 }
 
 const printedForm = (value: string, values: Values): string =>
-  [value, ...values.map((each) => each.join(SEPARATOR))].join('\n');
+  [value, ...values.map((each) => each.join('\u001F'))].join('\n');
 
 export const sysctlKind: ItemKind<
   Sysctl,
   { readonly values: Values; readonly printed: string | undefined },
-  SysctlOriginal
+  SysctlOriginal,
+  ItemOf<typeof SYSCTL>
 > = {
-  declare: ({ args: [pattern = '', value = ''] }) => ({ pattern, value }),
+  format: SYSCTL,
+  stage: STAGES.system,
+  derive: withSysctlsOfFiles,
+  // Ended sysctls get the values from the files of the image.
+  async runJobs({ host }, jobs) {
+    const prefixes = jobs.flatMap(({ verb, target }) => (verb === 'sysctl' ? `--prefix=/${target}` : []));
+    const program = '/lib/systemd/systemd-sysctl';
+    if (host.hasSystemd && prefixes.length > 0)
+      await host.programs.run(
+        existsSync(`${host.root}/usr${program}`) ? `/usr${program}` : program,
+        prefixes,
+      );
+  },
+  declare: ({ pattern, value = '' }) => ({ pattern, value }),
   observer:
     (scene) =>
     (sysctl, { id }) => ({ values: valuesOf(scene, sysctl), printed: scene.state.records.get(id)?.printed }),
@@ -98,7 +113,7 @@ export const sysctlKind: ItemKind<
       return other && unless(printed === printedForm(value, values), `is ${other[1]}`);
     },
   },
-  isComparable: (_, { args }) => args.length > 1,
+  isComparable: (_, { value }) => value !== undefined,
   circumstances: ({ observed, scene: { host } }) => ({
     present: observed.values.map(([setting, value]) => [
       `sysctl ${setting}`,
@@ -128,7 +143,7 @@ export const sysctlKind: ItemKind<
     const mark = `${host.run}/unknown-${item.id}`;
     if (
       existsSync(mark) &&
-      originals.some(({ setting, value }) => [value, item.args[1]].includes(valueOf(host, setting)))
+      originals.some(({ setting, value }) => [value, item.value].includes(valueOf(host, setting)))
     )
       throw new NotApplied(NEEDS_REBOOT);
     rmSync(mark, { force: true });

@@ -1,119 +1,62 @@
-/** All kinds of items, and their order. */
-import type { ManifestItem } from '@pact-journal/boot-files/internal/translation';
-import { recorderKind } from '../sessions/items.ts';
+/** All kinds of items. */
+import type { BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import { groupKind, memberKind } from './accounts/groups.ts';
 import { homeKind } from './accounts/home.ts';
 import { userKind } from './accounts/user.ts';
 import { moduleKind, tmpfileKind } from './commands/effects.ts';
 import { commandLineKind, hostnameKind } from './kernel.ts';
-import { NotApplied, type ItemKind } from './kind.ts';
+import { STAGES, type ItemKind } from './kind.ts';
 import { mountKind } from './mounts/mount.ts';
 import { interfaceKind } from './network/interface.ts';
 import { packageKind } from './packages/package.ts';
-import { editKind } from './paths/edit.ts';
-import { purgeKind } from './paths/purge.ts';
 import { directoryKind } from './paths/directory.ts';
+import { editKind } from './paths/edit.ts';
 import { absentKind, fileKind, linkKind } from './paths/file.ts';
+import { purgeKind } from './paths/purge.ts';
+import { recorderKind } from './recording/items.ts';
+import { noteKind, omittedKind, problemKind, unknownKind } from './reports.ts';
+import { recallHeldItems } from './storage/forgotten.ts';
 import { withStores } from './storage/stored-kind.ts';
 import { sysctlKind } from './sysctl.ts';
 import { unitKind } from './unit.ts';
 
 export type AnyKind = ItemKind<object, unknown, unknown>;
 
-interface StagedKind {
-  readonly kind: AnyKind;
-  readonly stage: number;
-}
+/** Declarations end in this order. A kind only gets values that it has made itself, so the engine need not know their types. */
+const KINDS = [
+  unitKind,
+  sysctlKind,
+  interfaceKind,
+  hostnameKind,
+  commandLineKind,
+  tmpfileKind,
+  homeKind,
+  withStores(editKind),
+  withStores(purgeKind),
+  withStores(absentKind),
+  withStores(linkKind),
+  withStores({ ...fileKind, recall: recallHeldItems }),
+  withStores(directoryKind),
+  mountKind,
+  moduleKind,
+  memberKind,
+  packageKind,
+  userKind,
+  groupKind,
+  noteKind,
+  problemKind,
+  recorderKind,
+  omittedKind,
+] as unknown as readonly AnyKind[];
 
-/** A declaration that the node can only report. */
-const impossible = (reasonOf: (args: readonly string[]) => string): ItemKind<{ reason: string }, null> => ({
-  declare: ({ args }) => ({ reason: reasonOf(args) }),
-  observer: () => () => null,
-  fields: { reason: (reason) => reason },
-  put({ declared }) {
-    throw new NotApplied(declared.reason);
-  },
-});
+const BY_TYPE = new Map(KINDS.map((kind) => [kind.format.type, kind]));
 
-/** The node is observed again after each stage. Packages need their sources and fixed IDs, and bring groups and files. */
-export const STAGES = {
-  endings: 0,
-  sources: 1,
-  groups: 2,
-  users: 3,
-  packages: 4,
-  otherUsers: 5,
-  members: 6,
-  paths: 7,
-  modules: 8,
-  system: 9,
-  units: 10,
-  last: 11,
-} as const;
+export const kindOf = ({ type }: BundleItem): AnyKind => BY_TYPE.get(type) ?? (unknownKind as AnyKind);
 
-/** Its record alone tells later runs that the node has seen something. */
-const noteKind: ItemKind<object, null> = {
-  declare: () => ({}),
-  observer: () => () => null,
-  fields: {},
-  put: () => undefined,
-};
+export const ownsPath = (item: BundleItem): boolean => kindOf(item).stage === STAGES.paths;
 
-type DerivedType =
-  'recorder' | 'group' | 'user' | 'member' | 'home' | 'tmpfile' | 'module' | 'note' | 'problem';
+export const endRankOf = (item: BundleItem): number =>
+  BY_TYPE.has(item.type) ? KINDS.indexOf(kindOf(item)) : KINDS.length;
 
-/** A kind only gets values that it has made itself, so the other modules need not know their types. */
-const at = <Declared, Observed, Original>(
-  stage: number,
-  kind: ItemKind<Declared, Observed, Original>,
-): StagedKind => ({ stage, kind: kind as unknown as AnyKind });
-
-/** Declarations end in this order. */
-const KINDS: Readonly<
-  Record<Exclude<ManifestItem['type'], 'account' | 'commands'> | DerivedType, StagedKind>
-> = {
-  unit: at(STAGES.units, unitKind),
-  sysctl: at(STAGES.system, sysctlKind),
-  interface: at(STAGES.system, interfaceKind),
-  hostname: at(STAGES.system, hostnameKind),
-  cmdline: at(STAGES.system, commandLineKind),
-  tmpfile: at(STAGES.units, tmpfileKind),
-  home: at(STAGES.units, homeKind),
-  edit: at(STAGES.paths, withStores(editKind)),
-  purge: at(STAGES.paths, withStores(purgeKind)),
-  absent: at(STAGES.paths, withStores(absentKind)),
-  link: at(STAGES.paths, withStores(linkKind)),
-  file: at(STAGES.paths, withStores(fileKind)),
-  directory: at(STAGES.paths, withStores(directoryKind)),
-  mount: at(STAGES.system, mountKind),
-  module: at(STAGES.modules, moduleKind),
-  member: at(STAGES.members, memberKind),
-  package: at(STAGES.packages, packageKind),
-  user: at(STAGES.users, userKind),
-  group: at(STAGES.groups, groupKind),
-  note: at(STAGES.sources, noteKind),
-  problem: at(
-    STAGES.last,
-    impossible(([reason = '']) => reason),
-  ),
-  recorder: at(STAGES.system, recorderKind),
-  omitted: at(
-    STAGES.last,
-    impossible(([reason = '']) => `left out: ${reason}`),
-  ),
-};
-
-const BY_TYPE = new Map(Object.entries(KINDS).map(([type, staged], rank) => [type, { ...staged, rank }]));
-const UNKNOWN = {
-  ...at(
-    STAGES.last,
-    impossible(() => 'needs a newer pact-node'),
-  ),
-  rank: BY_TYPE.size,
-};
-
-export const typeNamed = (type: string): StagedKind & { readonly rank: number } =>
-  BY_TYPE.get(type) ?? UNKNOWN;
-
-export const isPath = ({ type }: { readonly type: string }): boolean =>
-  typeNamed(type).stage === STAGES.paths;
+/** The hooks of the kinds run in the order of their stages, and within a stage in the reverse order of their ends. */
+export const KINDS_BY_STAGE: readonly AnyKind[] = KINDS.toReversed().sort((a, b) => a.stage - b.stage);

@@ -1,8 +1,11 @@
-/** Units that are enabled, disabled or masked. Arguments: the unit and its state. */
+/** Units that are enabled, disabled or masked.  */
 import { existsSync, symlinkSync, unlinkSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { UNIT, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
+import { cached, type Scene } from '../scene.ts';
 import { makeOpenFolder, statOf } from '../system/files.ts';
 import { mustRun } from '../system/programs.ts';
+import { hasMasked } from '../units/memory.ts';
 import {
   hasJob,
   isRunning,
@@ -24,12 +27,10 @@ import {
   UNIT_FOLDERS,
   type UnitLink,
 } from '../units/unit-files.ts';
-import { cached, unless, type ItemKind, type Scene } from './kind.ts';
+import { NotApplied, STAGES, unless, type ItemKind } from './kind.ts';
 import { isGenerated } from './paths/archives.ts';
 import { touch } from './paths/labels.ts';
 import { removeIfEmpty } from './paths/places.ts';
-
-export const NO_SUCH_UNIT = 'the node has no such unit';
 
 interface DeclaredUnit {
   readonly unit: string;
@@ -66,7 +67,7 @@ export interface UnitOriginal {
 
 const declaredKeys = cached(
   ({ host, bundle }: Scene) =>
-    new Set(bundle.items.map(({ type, args: [key = ''] }) => (type === 'unit' ? realName(host, key) : key))),
+    new Set(bundle.items.map(({ type, key }) => (type === UNIT.type ? realName(host, key) : key))),
 );
 
 const isWant = ([path]: UnitLink): boolean => !UNIT_FOLDERS.includes(dirname(path));
@@ -116,7 +117,7 @@ function activityDifference({ unit, facts }: Member, { wanted, paused }: Family)
 
 async function setState({ host }: Scene, unit: string, wanted: string, isIndirect: boolean): Promise<void> {
   const control = (...args: readonly string[]): Promise<string> =>
-    mustRun('systemctl', [...controlOptions(host), ...args, '--', unit]);
+    mustRun(host, 'systemctl', [...controlOptions(host), ...args, '--', unit]);
   const links = (): readonly UnitLink[] => linksOf(unit, readUnitLinks(host));
   const look = async (): Promise<string> => stateOf((await readFileStates(host, [unit])).get(unit), links());
   touch(host, '/etc/systemd/system/');
@@ -124,7 +125,7 @@ async function setState({ host }: Scene, unit: string, wanted: string, isIndirec
   for (const link of links())
     if (link[1] === '/dev/null' && (wanted === 'enabled' || !isWant(link))) unlinkSync(host.root + link[0]);
   if ((await look()) === 'missing') {
-    if (wanted === 'enabled') throw new Error(NO_SUCH_UNIT);
+    if (wanted === 'enabled') throw new NotApplied({ code: 'noSuchUnit' });
   } else if (wanted === 'enabled') {
     await control('enable');
     if (!isIndirect && (await look()) !== 'enabled') await control('add-wants', 'multi-user.target');
@@ -170,8 +171,11 @@ function originalOf(scene: Scene, member: Member): UnitOriginal {
   return { unit, state, links, ran };
 }
 
-export const unitKind: ItemKind<DeclaredUnit, Family, UnitOriginal> = {
-  declare: ({ args: [unit = '', state = ''] }, { host }) => ({
+export const unitKind: ItemKind<DeclaredUnit, Family, UnitOriginal, ItemOf<typeof UNIT>> = {
+  format: UNIT,
+  stage: STAGES.units,
+  namesUnit: true,
+  declare: ({ unit, state }, { host }) => ({
     unit: state === 'masked' ? unit : realName(host, unit),
     state,
   }),
@@ -183,7 +187,7 @@ export const unitKind: ItemKind<DeclaredUnit, Family, UnitOriginal> = {
     const units = [...companions].flat(2);
     const [states, facts] = await Promise.all([
       readFileStates(host, units),
-      host.hasSystemd ? showUnits(units) : undefined,
+      host.hasSystemd ? showUnits(host, units) : undefined,
     ]);
     const allLinks = readUnitLinks(host);
     const member = (unit: string): Member => {
@@ -196,11 +200,9 @@ export const unitKind: ItemKind<DeclaredUnit, Family, UnitOriginal> = {
       };
     };
     return ({ unit, state: wanted }, { id }) => {
-      const { line, replaces } = scene.state.records.get(id) ?? {};
       const [named, others = []] = [member(unit), companions.get(unit)];
       const isIndirect = named.state === 'indirect' && others.length > 0;
-      const hasOwnMask =
-        named.state === 'masked' && [line, replaces].some((each) => each?.endsWith('masked'));
+      const hasOwnMask = named.state === 'masked' && hasMasked(scene.state.records.get(id));
       return {
         wanted,
         named,

@@ -1,10 +1,17 @@
 /** Records manual changes with their time, and their repair. */
 import { writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
-import type { ItemFinding } from '../apply/observe.ts';
-import type { Scene } from '../kinds/kind.ts';
+import { textOf, type BundleItem, type Reason } from '@pact-journal/boot-files/internal/protocol';
+import type { Scene } from '../scene.ts';
 import { readLines, statOf } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
 import { note } from './script.ts';
+
+interface Finding {
+  readonly item: BundleItem;
+  readonly difference: Reason | string | undefined;
+  readonly obstacle?: unknown;
+}
 
 const FILES_MAX = 100;
 
@@ -15,8 +22,8 @@ export const pathIn = (name: string): string | undefined =>
 /** Call it before a run changes anything. Returns the findings of manual changes. */
 export async function noteDrift(
   { host, bundle, state }: Scene,
-  findings: readonly ItemFinding[],
-): Promise<readonly ItemFinding[]> {
+  findings: readonly Finding[],
+): Promise<readonly Finding[]> {
   if (!host.hasSystemd || bundle.header.recordedGroups === undefined) return [];
   const manual = findings.filter(({ item, difference, obstacle }) => {
     const record = state.records.get(item.id);
@@ -31,12 +38,19 @@ export async function noteDrift(
   });
   const noted = readLines(`${host.run}/drift`);
   const present: string[] = [];
-  for (const { item, difference } of manual.slice(0, FILES_MAX)) {
+  for (const { item, difference = '' } of manual.slice(0, FILES_MAX)) {
     const path = pathIn(item.name);
     if (path === undefined) continue;
-    const key = `${item.id} ${String(statOf(path)?.ctimeMs)}`;
-    const changedMs = (statOf(path) ?? statOf(dirname(path)))?.ctimeMs ?? Date.now();
-    if (!noted.includes(key)) await note('drift', changedMs, `${item.name} (${String(difference)})`);
+    const key = `${item.id} ${String(statOf(host.root + path)?.ctimeMs)}`;
+    const changedMs =
+      (statOf(host.root + path) ?? statOf(host.root + dirname(path)))?.ctimeMs ?? host.clock.nowMs();
+    if (!noted.includes(key))
+      await note(
+        host,
+        'drift',
+        changedMs,
+        `${item.name} (${typeof difference === 'string' ? difference : textOf(difference)})`,
+      );
     present.push(key);
   }
   try {
@@ -49,9 +63,10 @@ export async function noteDrift(
 
 /** `isRepaired` gets the ID of an item. */
 export async function noteRepairs(
-  manual: readonly ItemFinding[],
+  host: Host,
+  manual: readonly Finding[],
   isRepaired: (id: string) => boolean,
 ): Promise<void> {
   const names = new Set(manual.flatMap(({ item }) => (isRepaired(item.id) ? item.name : [])));
-  if (names.size > 0) await note('repair', 0, `repaired ${[...names].join(', ').slice(0, 30_000)}`);
+  if (names.size > 0) await note(host, 'repair', 0, `repaired ${[...names].join(', ').slice(0, 30_000)}`);
 }

@@ -1,7 +1,7 @@
 /** Finds the person behind a login. */
 import { hash } from 'node:crypto';
-import type { Bundle } from '../bundle/bundle.ts';
-import { runProgram } from '../system/programs.ts';
+import { contentOf, type Bundle } from '../bundle/bundle.ts';
+import type { Host } from '../system/host.ts';
 import { recordsCommands } from './callers.ts';
 
 const KEY = /^(?!\s*#)(?:.*?\s)??(?:ssh|ecdsa|sk)-\S+\s+(AAAA[\w+/=]+)(.*)/u;
@@ -21,14 +21,11 @@ export function ownersIn({
   contents,
 }: Pick<Bundle, 'items' | 'contents'>): ReadonlyMap<string, string> {
   const [users, comments] = [new Map<string, Set<string>>(), new Map<string, Set<string>>()];
-  for (const { name, args } of items) {
+  for (const item of items) {
+    const { name } = item;
     const user = /^files \/etc\/pact\/users\/(.+)/u.exec(name)?.[1];
     if (user === undefined && !name.includes('authorized_keys')) continue;
-    const text =
-      args
-        .map((each) => contents.get(each))
-        .find(Boolean)
-        ?.toString() ?? '';
+    const text = contentOf({ contents }, item);
     for (const line of user === undefined ? text.split('\n') : keysOfAccount(text)) {
       const [, key, comment = ''] = KEY.exec(line) ?? [];
       const [owners, owner] =
@@ -44,10 +41,15 @@ export function ownersIn({
 }
 
 export class People {
+  readonly #host: Host;
   #groups: readonly string[] = [];
   /** Removed keys stay, because their logins can still be unread. */
   readonly #owners = new Map<string, string>();
   readonly #accounts = new Map<string, { readonly uid: string | undefined; readonly until: number }>();
+
+  constructor(host: Host) {
+    this.#host = host;
+  }
 
   configure(bundle: Bundle): void {
     this.#groups = bundle.header.recordedGroups ?? [];
@@ -59,18 +61,20 @@ export class People {
   async recordedId(account: string): Promise<string | undefined> {
     if (account === 'root') return '0';
     const known = this.#accounts.get(account);
-    if (known !== undefined && known.until > process.uptime()) return known.uid;
-    const { stdout } = await runProgram('id', ['--', account]);
+    if (known !== undefined && known.until > this.#host.clock.uptime()) return known.uid;
+    const { stdout } = await this.#host.programs.run('id', ['--', account]);
     const [, id, groups = ''] = /^uid=(\d+).* groups=(.*)/u.exec(stdout) ?? [];
     const uid = id === '0' || this.#groups.some((group) => groups.includes(`(${group})`)) ? id : undefined;
-    this.#accounts.set(account, { uid, until: process.uptime() + CACHE_SECONDS });
+    this.#accounts.set(account, { uid, until: this.#host.clock.uptime() + CACHE_SECONDS });
     return uid;
   }
 
   /** Returns the login shell of an account if it records no commands. The node reports root's as a difference. */
   async silentShellOf(account: string): Promise<string | undefined> {
     if (account === 'root') return undefined;
-    const shell = (await runProgram('getent', ['passwd', '--', account])).stdout.trim().split(':')[6];
+    const shell = (await this.#host.programs.run('getent', ['passwd', '--', account])).stdout
+      .trim()
+      .split(':')[6];
     return shell === undefined || recordsCommands(shell) ? undefined : shell || '/bin/sh';
   }
 

@@ -3,17 +3,16 @@ import { existsSync } from 'node:fs';
 import { release, uptime } from 'node:os';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { Bundle } from '../bundle/bundle.ts';
-import type { JournalContact } from '../follow/contact.ts';
 import { JournalError } from '../journal/members.ts';
-import { sleep } from '../journal/patience.ts';
 import { messageOf, say } from '../messages.ts';
+import { sleep } from '../system/clock.ts';
 import { statOf } from '../system/files.ts';
-import { runProgram } from '../system/programs.ts';
+import type { Host } from '../system/host.ts';
 import { pathIn } from './drift.ts';
 import { RecordOutbox } from './outbox.ts';
 import { People } from './people.ts';
 import { SCRIPT_PATH } from './script.ts';
-import { followLog, oldestMessageMs } from './system-log.ts';
+import { followLog, loginsAhead, oldestMessageMs } from './system-log.ts';
 import { timeOf, Tracker } from './tracker.ts';
 
 /** Records collect for this time. A command that runs longer gets its exit status in a second record. */
@@ -25,10 +24,15 @@ const RETRY_SECONDS_MAX = 30;
 const bootTimeMs = (): number =>
   Date.now() - 1_000 * uptime() + 10 * Number(readText('/proc/1/stat')?.split(' ')[21] ?? 0);
 
+interface RecordSink {
+  readonly host: Host;
+  open(): Promise<{ readonly journal: { record(batch: string): Promise<void> } }>;
+}
+
 export class Recorder {
-  readonly #contact: JournalContact;
+  readonly #contact: RecordSink;
   readonly #compare: () => Promise<boolean>;
-  readonly #people = new People();
+  readonly #people: People;
   readonly #outbox: RecordOutbox;
   readonly #tracker: Tracker;
   readonly #boot = readText('/proc/sys/kernel/random/boot_id')?.replaceAll(/\W/gu, '') ?? '';
@@ -44,12 +48,16 @@ export class Recorder {
   #comparedTimes = 0;
 
   /** `compare` reports manual changes, and returns false if it should be called again. */
-  constructor(contact: JournalContact, node: string, compare: () => Promise<boolean>) {
+  constructor(contact: RecordSink, node: string, compare: () => Promise<boolean>) {
     this.#contact = contact;
+    this.#people = new People(contact.host);
     this.#compare = compare;
     this.#outbox = new RecordOutbox(contact.host, node);
-    this.#tracker = new Tracker(this.#outbox.stored.spans, this.#people, (record) =>
-      this.#outbox.add(record),
+    this.#tracker = new Tracker(
+      this.#outbox.stored.spans,
+      this.#people,
+      (record) => this.#outbox.add(record),
+      loginsAhead(contact.host),
     );
   }
 
@@ -81,7 +89,8 @@ export class Recorder {
     const { stored } = this.#outbox;
     this.#reading?.abort();
     await this.#reader;
-    stored.isShutDown = (await runProgram('systemctl', ['is-system-running'])).stdout === 'stopping\n';
+    stored.isShutDown =
+      (await this.#contact.host.programs.run('systemctl', ['is-system-running'])).stdout === 'stopping\n';
     if (stored.readUntilMs !== undefined) {
       const nowMs = Date.now();
       // journald wakes its readers only four times per second.
@@ -111,7 +120,7 @@ export class Recorder {
     stored.boot = this.#boot;
     for (; !signal.aborted; canHaveGap = true) {
       const sinceMs = stored.readUntilMs;
-      const oldestMs = canHaveGap ? await oldestMessageMs() : 0;
+      const oldestMs = canHaveGap ? await oldestMessageMs(this.#contact.host) : 0;
       if (oldestMs > sinceMs && this.#reading?.signal === signal) {
         this.#addGap(
           sinceMs,
@@ -131,7 +140,7 @@ export class Recorder {
     const { stored } = this.#outbox;
     // journalctl can take seconds to find its first line.
     this.#lastLine = process.uptime() + 10;
-    for await (const line of followLog(stored.cursor, sinceMs, signal)) {
+    for await (const line of followLog(this.#contact.host, stored.cursor, sinceMs, signal)) {
       this.#lastLine = Infinity;
       while (this.#outbox.isCrowded && this.#failures === 0) await sleep(1);
       if (signal?.aborted === true) return;

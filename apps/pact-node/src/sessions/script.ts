@@ -3,7 +3,7 @@
  * override the forced commands of keys. The log of sudo has its caller's user ID, so anyone could forge it.
  */
 import { existsSync } from 'node:fs';
-import { runProgram } from '../system/programs.ts';
+import type { Host } from '../system/host.ts';
 import { parentProgram } from './parent.ts';
 
 export const SCRIPT_PATH = '/etc/pact/record-session';
@@ -107,7 +107,14 @@ esac
 `;
 
 /** Records an action of this program, if recording is on. Any process can call it. */
-export async function note(kind: 'unit' | 'drift' | 'repair', value: number, text: string): Promise<void> {
-  if (existsSync(SCRIPT_PATH))
-    await runProgram('bash', ['-p', SCRIPT_PATH, 'note', kind, String(value), text], { timeoutMs: 5_000 });
+export async function note(
+  host: Host,
+  kind: 'unit' | 'drift' | 'repair',
+  value: number,
+  text: string,
+): Promise<void> {
+  if (existsSync(host.root + SCRIPT_PATH))
+    await host.programs.run('bash', ['-p', SCRIPT_PATH, 'note', kind, String(value), text], {
+      timeoutMs: 5_000,
+    });
 }

@@ -1,7 +1,6 @@
 /** Reads journald. The kernel provides the fields that begin with `_`, and anyone can write the others. */
 import { isUtf8 } from 'node:buffer';
-import { spawn } from 'node:child_process';
-import { runProgram } from '../system/programs.ts';
+import type { Host } from '../system/host.ts';
 import { IDENTIFIER } from './script.ts';
 
 const SUPPRESSED = 'a596d6fe7bfa4994828e72309e95d61e';
@@ -60,8 +59,8 @@ export function parseLine(json: string): LogLine {
 }
 
 /** Returns the time of the oldest message that journald still has. */
-export async function oldestMessageMs(): Promise<number> {
-  const { stdout } = await runProgram('sh', [
+export async function oldestMessageMs(host: Host): Promise<number> {
+  const { stdout } = await host.programs.run('sh', [
     '-c',
     'journalctl --system --quiet --output=short-unix | head -n 1',
   ]);
@@ -70,6 +69,7 @@ export async function oldestMessageMs(): Promise<number> {
 
 /** Yields the lines after the cursor, or else since the time. With a signal, it waits for new lines until the abort. */
 export async function* followLog(
+  host: Host,
   cursor: string | undefined,
   sinceMs: number,
   signal?: AbortSignal,
@@ -81,14 +81,14 @@ export async function* followLog(
     // --after-cursor can skip a line if the cursor's own one is gone.
     cursor === undefined ? `--since=@${(sinceMs / 1_000).toFixed(3)}` : `--cursor=${cursor}`,
   ];
-  const child = spawn('journalctl', [...options, ...MATCHES], {
+  const child = host.programs.start('journalctl', [...options, ...MATCHES], {
     stdio: ['ignore', 'pipe', 'inherit'],
     signal,
   });
   child.on('error', () => undefined);
   let rest = '';
   try {
-    for await (const chunk of child.stdout.setEncoding('utf8')) {
+    for await (const chunk of child.stdout?.setEncoding('utf8') ?? []) {
       const lines = (rest + String(chunk)).split('\n');
       rest = lines.pop() ?? '';
       yield* lines.map(parseLine).filter((line) => line.cursor !== cursor);
@@ -102,14 +102,14 @@ export async function* followLog(
  * Returns a function that lists the logins after a line. A busy journald takes turns between its sockets, so a note can overtake
  * its login. One search serves all lines that were written before it.
  */
-export function loginsAhead(): (line: LogLine) => Promise<readonly LogLine[]> {
+export function loginsAhead(host: Host): (line: LogLine) => Promise<readonly LogLine[]> {
   let searchedMs = 0;
   let logins: LogLine[] = [];
   return async ({ cursor, timeMs }) => {
     if (timeMs < searchedMs) return logins;
-    [searchedMs, logins] = [Date.now(), []];
-    await runProgram('journalctl', ['--sync'], { timeoutMs: 10_000 });
-    for await (const line of followLog(cursor, timeMs))
+    [searchedMs, logins] = [host.clock.nowMs(), []];
+    await host.programs.run('journalctl', ['--sync'], { timeoutMs: 10_000 });
+    for await (const line of followLog(host, cursor, timeMs))
       if (line.source === 'sshd' && line.bytes.startsWith('Accepted ')) logins.push(line);
     return logins;
   };

@@ -3,7 +3,7 @@ import type { NodeActivity } from '@pact-journal/journal-state';
 import { maskPasswords } from '@pact-journal/utilities';
 import type { People } from './people.ts';
 import { ARGUMENT_END } from './script.ts';
-import { loginsAhead, textOf, type LogLine } from './system-log.ts';
+import { type loginsAhead, textOf, type LogLine } from './system-log.ts';
 
 /** An SSH connection, one of its commands, or a run of sudo. */
 export interface SessionSpan {
@@ -65,7 +65,7 @@ export class Tracker {
     spans: SessionSpan[],
     people: Pick<People, 'recordedId' | 'personOf' | 'silentShellOf'>,
     add: (record: NodeActivity) => void,
-    loginsAfter = loginsAhead(),
+    loginsAfter: ReturnType<typeof loginsAhead>,
   ) {
     this.#spans = spans;
     this.#people = people;

@@ -1,20 +1,14 @@
 /** Takes over the records of format 1: one folder per item. `pact-report` still writes them. */
 import { existsSync, linkSync, mkdirSync, rmSync } from 'node:fs';
+import { parseItem, SYSCTL, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import { listFolder, readText } from '@pact-journal/host-capture/internal/readers';
-import { parseItem, SEPARATOR, type BundleItem } from '../bundle/bundle.ts';
-import type { MountOriginal } from '../kinds/mounts/mount.ts';
-import type { DirectoryOriginal } from '../kinds/paths/directory.ts';
-import type { PathOriginal } from '../kinds/paths/originals.ts';
-import type { SysctlOriginal } from '../kinds/sysctl.ts';
-import type { UnitOriginal } from '../kinds/unit.ts';
 import { readLines, statOf, syncPath } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { addJob, copyPath, saveRecords, type NodeRecords } from './records.ts';
 
-type Original = PathOriginal | DirectoryOriginal | SysctlOriginal | UnitOriginal | MountOriginal;
-
-function originalsIn(host: Host, folder: string, { type, args }: BundleItem): readonly [string, Original][] {
-  const [key = '', declared] = args;
+/** Returns them as format 2 has them. */
+function originalsIn(host: Host, folder: string, item: BundleItem): readonly [string, object | null][] {
+  const { type, key } = item;
   const has = (name: string): boolean => statOf(`${folder}/${name}`) !== undefined;
   switch (type) {
     case 'file':
@@ -28,9 +22,10 @@ function originalsIn(host: Host, folder: string, { type, args }: BundleItem): re
     }
     case 'sysctl':
       return readLines(`${folder}/former`).map((line) => {
-        const [setting = '', value = ''] = line.split(SEPARATOR);
+        const [setting = '', value = ''] = line.split('\u001F');
         const isUnknown =
-          value === declared && readLines(`${host.state}/committed`).includes(`/proc/sys/${key}`);
+          value === SYSCTL.read(item)?.value &&
+          readLines(`${host.state}/committed`).includes(`/proc/sys/${key}`);
         return [`sysctl ${setting}`, { setting, value, isEarly: has('early'), isUnknown }];
       });
     case 'unit':

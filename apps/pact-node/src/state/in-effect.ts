@@ -1,11 +1,12 @@
 /** The mounts and interfaces as they were declared when they came up. `pact-report` shares the file. */
 import { existsSync } from 'node:fs';
-import { parseItem, type BundleItem } from '../bundle/bundle.ts';
+import { INTERFACE, MOUNT, parseItem, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import { readLines, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import type { NodeRecords } from './records.ts';
 
-const comesUp = (line: string): boolean => line.startsWith('mount-') || line.startsWith('interface-');
+const comesUp = (id: string): boolean =>
+  id.startsWith(`${MOUNT.type}-`) || id.startsWith(`${INTERFACE.type}-`);
 
 export class InEffect {
   readonly #path: string;
@@ -16,8 +17,12 @@ export class InEffect {
     this.#path = `${host.run}/in-effect`;
     const isFirstRun = host.isOffline || !existsSync(this.#path);
     // Without an initramfs, the system has started with the files of the last run.
-    const started = host.isOffline ? items : [...records.values()].filter(({ isEnded }) => isEnded !== true);
-    const lines = isFirstRun ? started.map(({ line }) => line).filter(comesUp) : readLines(this.#path);
+    const started = host.isOffline
+      ? items
+      : [...records].flatMap(([id, { line, isEnded }]) => (isEnded === true ? [] : { id, line }));
+    const lines = isFirstRun
+      ? started.flatMap(({ id, line }) => (comesUp(id) ? line : []))
+      : readLines(this.#path);
     this.#lines = new Map(lines.map((line) => [parseItem(line).id, line]));
     this.#unrecorded = new Set(
       items.flatMap(({ id }) => (isFirstRun && comesUp(id) && !records.has(id) ? id : [])),

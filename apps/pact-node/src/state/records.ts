@@ -1,6 +1,6 @@
 /** What the node has applied, and how to take it back. docs/internals/node-protocol.md describes the folder. */
-import { hash } from 'node:crypto';
 import { existsSync, mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { digestOf } from '@pact-journal/boot-files/internal/protocol';
 import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import { ExitError, say } from '../messages.ts';
 import { writeDurably } from '../system/files.ts';
@@ -57,6 +57,7 @@ export interface Job {
   readonly origin: Origin;
   /** The present declaration asks for it, so the unit must exist. */
   readonly isDeclared: boolean;
+  /** The text of the reason. */
   readonly failure?: string;
   /** The name of its item. */
   readonly name?: string;
@@ -65,6 +66,9 @@ export interface Job {
 }
 
 export const isCommand = ({ verb }: Job): boolean => verb === 'run' || verb === 'load';
+
+/** It concerns no single unit. */
+export const isSystemJob = ({ verb }: Job): boolean => verb === 'system' || verb === 'sysctl';
 
 export interface NodeRecords {
   /** By the IDs of the items, in the order of their arrival. */
@@ -99,8 +103,6 @@ const recordsOf = (stored: Partial<StoredRecords>): NodeRecords => ({
 
 export const noRecords = (): NodeRecords => recordsOf({});
 
-export const digestOf = (text: string): string => hash('sha256', text).slice(0, 24);
-
 /** Returns where the original of a path is kept. Its subject is the path itself. */
 export const copyPath = ({ state }: Host, path: string): string => `${state}/originals/${digestOf(path)}`;
 
@@ -126,7 +128,7 @@ export function addJob(
 }
 
 /** Damaged records must not keep a node from booting, so a run that can write puts them aside. */
-export function loadRecords({ state }: Host, canWrite: boolean): NodeRecords {
+export function loadRecords({ state, clock }: Host, canWrite: boolean): NodeRecords {
   const path = `${state}/records.json`;
   if (!existsSync(path)) return recordsOf({});
   const text = readFileSync(path, 'utf8');
@@ -139,7 +141,7 @@ export function loadRecords({ state }: Host, canWrite: boolean): NodeRecords {
     if (error instanceof ExitError) throw error;
   }
   if (!canWrite) throw new ExitError(3, `${path} is damaged: run pact-node apply`);
-  const aside = `${state}/damaged-${String(Date.now())}`;
+  const aside = `${state}/damaged-${String(clock.nowMs())}`;
   mkdirSync(aside);
   for (const name of ['originals', 'records.json'])
     if (existsSync(`${state}/${name}`)) renameSync(`${state}/${name}`, `${aside}/${name}`);

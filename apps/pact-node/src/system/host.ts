@@ -1,6 +1,8 @@
-/** The system on which the program works: the running one, or an image. */
+/** The system on which the program works: the running one, or an image. Tests pass a folder and a model of the programs. */
 import { existsSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
+import { SYSTEM_CLOCK, type NodeClock } from './clock.ts';
+import { SYSTEM_PROGRAMS, type Programs } from './programs.ts';
 
 export interface Host {
   /** The real path of an image, or an empty text. It precedes each path of the node. */
@@ -17,6 +19,8 @@ export interface Host {
   readonly isLive: boolean;
   readonly hasSystemd: boolean;
   readonly isRoot: boolean;
+  readonly programs: Programs;
+  readonly clock: NodeClock;
 }
 
 export const stateFolderIn = (root: string): string => `${root}/etc/pact/state`;
@@ -32,6 +36,8 @@ export function hostAt(root: string, { isOffline = false, isBooting = false } = 
     isLive,
     hasSystemd: isLive && existsSync('/run/systemd/system'),
     isRoot: process.getuid?.() === 0,
+    programs: SYSTEM_PROGRAMS,
+    clock: SYSTEM_CLOCK,
   };
 }
 

@@ -4,7 +4,7 @@ import { dirname } from 'node:path';
 import { ExitError, messageOf } from '../messages.ts';
 import { makeOpenFolder } from './files.ts';
 import type { Host } from './host.ts';
-import { hasProgram, mustRun } from './programs.ts';
+import { mustRun } from './programs.ts';
 
 export function makeOwnFolders({ state, run }: Host): void {
   for (const folder of [state, run]) {
@@ -27,7 +27,7 @@ export async function withLock<Result>(
   const descriptor = openSync(`${host.run}/${name}`, 'a');
   try {
     // The lock belongs to the open file, so it outlives the program that takes it.
-    if (hasProgram('flock')) await mustRun('flock', ['3'], { descriptor, timeoutMs: Infinity });
+    if (host.programs.has('flock')) await mustRun(host, 'flock', ['3'], { descriptor, timeoutMs: Infinity });
     return await work();
   } finally {
     closeSync(descriptor);

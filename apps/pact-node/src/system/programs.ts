@@ -1,5 +1,5 @@
 /** Runs programs of the node, and no shell reads their arguments. No wait for a program that has got a signal is unbounded. */
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { constants } from 'node:os';
 
@@ -20,8 +20,18 @@ export interface ProgramOptions {
   /** For a program that can print without end: `stdout` stays empty. */
   readonly onlyTail?: boolean;
   readonly input?: string | undefined;
+  /** Replaces the whole environment. */
+  readonly env?: NodeJS.ProcessEnv;
   /** The program changes the system, so it starts in `/` with the usual umask. */
   readonly isForSystem?: boolean;
+}
+
+export interface Programs {
+  has(name: string): boolean;
+  /** Never rejects. The time limit and an abort end the program with all its children. */
+  run(program: string, args: readonly string[], options?: ProgramOptions): Promise<ProgramResult>;
+  /** For a program that the caller talks to while it runs. */
+  start(program: string, args: readonly string[], options: SpawnOptions): ChildProcess;
 }
 
 const KILL_AFTER_MS = 2_000;
@@ -44,7 +54,7 @@ export function endPrograms(): void {
   for (const pid of groups) signalGroup(pid, 'SIGTERM');
 }
 
-export const hasProgram = (name: string): boolean =>
+const hasProgram = (name: string): boolean =>
   (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(`${folder}/${name}`));
 
 /** Keeps the exit status of the program. */
@@ -64,8 +74,7 @@ function commandLineOf(
   return needsPipe || isForSystem ? ['sh', ['-c', script, 'sh', program, ...args]] : [program, args];
 }
 
-/** Never rejects. The time limit and an abort end the program with all its children. */
-export function runProgram(
+function runProgram(
   program: string,
   args: readonly string[],
   {
@@ -74,6 +83,7 @@ export function runProgram(
     descriptor,
     onlyTail = false,
     input,
+    env = { ...process.env, LC_ALL: 'C', LANGUAGE: 'C', SYSTEMD_COLORS: '0' },
     isForSystem = false,
   }: ProgramOptions = {},
 ): Promise<ProgramResult> {
@@ -86,7 +96,7 @@ export function runProgram(
         'pipe',
         ...(descriptor === undefined ? [] : [descriptor]),
       ],
-      env: { ...process.env, LC_ALL: 'C', LANGUAGE: 'C', SYSTEMD_COLORS: '0' },
+      env,
     });
     child.stdin?.on('error', () => undefined).end(input);
     const { pid } = child;
@@ -130,13 +140,16 @@ export function runProgram(
   }));
 }
 
+export const SYSTEM_PROGRAMS: Programs = { has: hasProgram, run: runProgram, start: spawn };
+
 /** Returns what the program has printed. If it fails, throws the first line of its output. */
 export async function mustRun(
+  { programs }: { readonly programs: Programs },
   program: string,
   args: readonly string[],
   options?: ProgramOptions,
 ): Promise<string> {
-  const { status, stdout, output } = await runProgram(program, args, options);
+  const { status, stdout, output } = await programs.run(program, args, options);
   if (status !== 0) throw new Error(/.+/u.exec(output)?.[0] ?? program);
   return stdout;
 }

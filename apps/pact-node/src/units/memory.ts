@@ -1,7 +1,8 @@
 /** What changes have done to the units since the boot. */
+import { parseItem, UNIT } from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../bundle/bundle.ts';
-import { cached } from '../kinds/kind.ts';
-import type { Origin } from '../state/records.ts';
+import { cached } from '../scene.ts';
+import type { ItemRecord, Origin } from '../state/records.ts';
 import { readJson, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 
@@ -62,11 +63,12 @@ export class UnitMemory {
 }
 
 export const declaredStates = cached(
-  ({ items }: Bundle) =>
-    new Map(
-      items.filter(({ type }) => type === 'unit').map(({ args: [unit = '', state = ''] }) => [unit, state]),
-    ),
+  ({ items }: Bundle) => new Map(UNIT.all(items).map(({ unit, state }) => [unit, state])),
 );
+
+/** Returns true if the present or the last declaration in this record masks its unit. */
+export const hasMasked = (record: ItemRecord | undefined): boolean =>
+  [record?.line, record?.replaces].some((line = '') => UNIT.read(parseItem(line))?.state === 'masked');
 
 export const isDeclaredOff = (bundle: Bundle, unit: string): boolean =>
   (declaredStates(bundle).get(unit) ?? 'enabled') !== 'enabled';

@@ -1,8 +1,6 @@
 /** After all files have changed: runs the jobs of units, and starts each unit that the change has stopped on its way. */
-import { uptime } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
-import type { Scene } from '../kinds/kind.ts';
-import { NO_SUCH_UNIT } from '../kinds/unit.ts';
+import type { Reason } from '@pact-journal/boot-files/internal/protocol';
+import type { Scene } from '../scene.ts';
 import type { Job, Origin } from '../state/records.ts';
 import { declaredStates, isDeclaredOff, isOwnUnit, type UnitMemory } from './memory.ts';
 import { canBeOwed, stopUnits } from './stopping.ts';
@@ -24,14 +22,14 @@ import {
 } from './systemd.ts';
 
 /** Many programs end just after their start if their configuration is wrong. */
-const SETTLE_MS = 500;
+const SETTLE_SECONDS = 0.5;
 
 const requirementsOf = (unit: UnitFacts): readonly string[] =>
   isStopped(unit) ? unitsIn(unit, REQUIREMENTS) : [];
 
 /** Returns those that a declaration keeps from running: they need a unit that is off or gone, or conflict with one that runs. */
-async function findBlocked({ bundle }: Scene, units: readonly string[]): Promise<readonly string[]> {
-  const lookup = await showUnits(units, (unit) =>
+async function findBlocked({ host, bundle }: Scene, units: readonly string[]): Promise<readonly string[]> {
+  const lookup = await showUnits(host, units, (unit) =>
     isStopped(unit) ? unitsIn(unit, [...REQUIREMENTS, ...RIVALS]) : [],
   );
   const blocks = (unit: UnitFacts, isItself: boolean): boolean =>
@@ -80,13 +78,16 @@ class JobRun {
       this.#tried.add(unit);
       this.ran.set(unit, origin);
     }
-    return (await systemctl(verb, units, ...(this.#scene.host.isBooting ? ['--no-block'] : []))).status === 0;
+    return (
+      (await systemctl(this.#scene.host, verb, units, ...(this.#scene.host.isBooting ? ['--no-block'] : [])))
+        .status === 0
+    );
   }
 
   async stop(): Promise<void> {
     const units = this.#units('stop').map(([unit]) => unit);
-    await stopUnits(units, this.#before);
-    const after = await showUnits(units);
+    await stopUnits(this.#scene.host, units, this.#before);
+    const after = await showUnits(this.#scene.host, units);
     for (const unit of units) {
       this.#tried.add(unit);
       this.#memory.started.delete(unit);
@@ -95,14 +96,19 @@ class JobRun {
     }
     // Quick commits must not use up the starts that systemd allows.
     const starting = this.#units('restart', 'reload', 'start').map(([unit]) => unit);
-    await systemctl('reset-failed', [...new Set([...units, ...starting, ...this.#memory.owed.keys()])]);
+    await systemctl(this.#scene.host, 'reset-failed', [
+      ...new Set([...units, ...starting, ...this.#memory.owed.keys()]),
+    ]);
   }
 
   /** A unit that is off stays off. */
   async restart(): Promise<void> {
     const units = this.#units('restart').filter(([unit]) => !isStopped(this.#before(unit)));
     if (await this.#launch('restart', units)) return;
-    const after = await showUnits(units.map(([unit]) => unit));
+    const after = await showUnits(
+      this.#scene.host,
+      units.map(([unit]) => unit),
+    );
     for (const [unit] of units)
       if (
         isRunning(after(unit)) &&
@@ -117,7 +123,10 @@ class JobRun {
     for (const [unit, origin] of this.#units('reload')) {
       if (isStopped(this.#before(unit))) continue;
       const verb = isRunning(this.#before(unit)) ? 'reload-or-restart' : 'restart';
-      if (!(await this.#launch(verb, [[unit, origin]])) && isRunning((await showUnits([unit]))(unit)))
+      if (
+        !(await this.#launch(verb, [[unit, origin]])) &&
+        isRunning((await showUnits(this.#scene.host, [unit]))(unit))
+      )
         this.#refused.add(`reload ${unit}`);
     }
   }
@@ -152,7 +161,10 @@ class JobRun {
     );
     for (const unit of blocked) this.#memory.started.delete(unit);
     const due = open.filter(([unit]) => !blocked.includes(unit));
-    const lookup = await showUnits(due.map(([unit]) => unit));
+    const lookup = await showUnits(
+      this.#scene.host,
+      due.map(([unit]) => unit),
+    );
     const causes = due.map(([unit, cause]) => [unit, cause.since < origin.since ? origin : cause] as const);
     // The start of a target that runs would start all that it wants.
     await this.#launch(
@@ -162,10 +174,10 @@ class JobRun {
     for (const [unit, cause] of causes) this.ran.set(unit, cause);
   }
 
-  failureOf({ verb, target, isDeclared, origin, failure }: Job): string | undefined {
+  failureOf({ verb, target, isDeclared, origin, failure }: Job): Reason | undefined {
     const { host, bundle } = this.#scene;
     const { Id, LoadState } = this.#before(target);
-    if (this.#refused.has(`${verb} ${Id}`)) return `failed: the unit did not ${verb}`;
+    if (this.#refused.has(`${verb} ${Id}`)) return { code: 'unitFailed', detail: `did not ${verb}` };
     // A boot is no change, so a file can name units that only other nodes have.
     const isChange = !host.isBooting || origin.rollout !== undefined || failure !== undefined;
     const isMissing =
@@ -173,15 +185,15 @@ class JobRun {
       isChange &&
       (LoadState === 'not-found' || LoadState === '') &&
       !isDeclaredOff(bundle, target);
-    return isMissing ? `failed: ${NO_SUCH_UNIT}` : undefined;
+    return isMissing ? { code: 'noSuchUnit' } : undefined;
   }
 }
 
 /** Stops the units that ran only because an undone change wanted them. */
-async function stopPulled({ bundle }: Scene, { pulled, owed, started }: UnitMemory): Promise<void> {
+async function stopPulled({ host, bundle }: Scene, { pulled, owed, started }: UnitMemory): Promise<void> {
   for (let count = Infinity; pulled.size < count;) {
     count = pulled.size;
-    const lookup = await showUnits(pulled.keys(), (unit) =>
+    const lookup = await showUnits(host, pulled.keys(), (unit) =>
       pulled.has(unit.Id) ? unitsIn(unit, STARTERS) : [],
     );
     const unwanted = [...pulled.keys()].filter(
@@ -189,7 +201,7 @@ async function stopPulled({ bundle }: Scene, { pulled, owed, started }: UnitMemo
         declaredStates(bundle).get(unit) !== 'enabled' &&
         unitsIn(lookup(unit), STARTERS).every((other) => isStopped(lookup(other)) && !owed.has(other)),
     );
-    await stopUnits(unwanted, lookup);
+    await stopUnits(host, unwanted, lookup);
     for (const unit of unwanted) for (const known of [pulled, owed, started]) known.delete(unit);
   }
 }
@@ -201,12 +213,13 @@ async function noteSideEffects(
   named: ReadonlySet<string>,
   origin: Origin,
 ): Promise<void> {
-  const { running } = await listUnits();
+  const { host } = scene;
+  const { running } = await listUnits(host);
   const [gained, lost] = [
     running.filter((unit) => !before.has(unit)),
     [...before.keys()].filter((unit) => !running.includes(unit)),
   ];
-  const lookup = await showUnits([...gained, ...lost, ...named]);
+  const lookup = await showUnits(host, [...gained, ...lost, ...named]);
   const startersOf = (unit: UnitFacts): readonly string[] =>
     gained.includes(unit.Id) ? unitsIn(unit, STARTERS) : [];
   const wanted = gained.filter((unit) =>
@@ -226,9 +239,13 @@ export async function runUnitJobs(
   memory: UnitMemory,
   all: readonly Job[],
   origin: Origin,
-): Promise<ReadonlyMap<Job, string | undefined>> {
+): Promise<ReadonlyMap<Job, Reason | undefined>> {
+  const { host } = scene;
   const jobs = all.filter(({ target }) => !isOwnUnit(target));
-  const before = await showUnits(jobs.map(({ target }) => target));
+  const before = await showUnits(
+    host,
+    jobs.map(({ target }) => target),
+  );
   const run = new JobRun(scene, memory, jobs, before);
   const named = jobs
     .filter(({ verb }) => verb === 'start' || verb === 'stop')
@@ -239,13 +256,13 @@ export async function runUnitJobs(
   await run.reload();
   await run.start();
   await run.startOwed(origin);
-  const isWatched = !scene.host.isBooting && run.ran.size > 0;
-  if (isWatched) await sleep(SETTLE_MS);
+  const isWatched = !host.isBooting && run.ran.size > 0;
+  if (isWatched) await host.clock.sleep(SETTLE_SECONDS);
   // A unit that a rollout has left broken is now a problem of its undo.
   for (const [unit, start] of memory.started)
     if (start.origin.rollout !== undefined && start.origin.since >= (origin.undoes ?? Infinity))
       memory.started.set(unit, { ...start, origin });
-  const after = await showUnits(isWatched ? run.ran.keys() : []);
+  const after = await showUnits(host, isWatched ? run.ran.keys() : []);
   for (const [unit, cause] of run.ran) {
     memory.owed.delete(unit);
     // An undo owes nothing to a unit that had failed before the change.
@@ -256,7 +273,7 @@ export async function runUnitJobs(
     if (isWatched)
       memory.started.set(unit, {
         origin: wasBroken ? { since: -1 } : cause,
-        atSeconds: uptime(),
+        atSeconds: host.clock.uptime(),
         restarts: 0,
         cameUp,
       });

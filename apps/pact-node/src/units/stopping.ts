@@ -1,8 +1,9 @@
 /** Before any file changes: notes which units must run afterward, and stops those that need their old files for it. */
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import type { Scene } from '../kinds/kind.ts';
-import type { Job, Origin } from '../state/records.ts';
+import type { Scene } from '../scene.ts';
+import { isSystemJob, type Job, type Origin } from '../state/records.ts';
+import type { Host } from '../system/host.ts';
 import { isDeclaredOff, isOwnUnit, type UnitMemory } from './memory.ts';
 import {
   DEPENDENTS,
@@ -48,8 +49,8 @@ export const canBeOwed = (unit: UnitFacts): boolean =>
   !(/@\d+-/u.test(unit.Id) && unit.TriggeredBy !== '');
 
 /** Returns the failed units. */
-async function noteRunning(memory: UnitMemory, { since }: Origin): Promise<readonly string[]> {
-  const { running, failed } = await listUnits();
+async function noteRunning(host: Host, memory: UnitMemory, { since }: Origin): Promise<readonly string[]> {
+  const { running, failed } = await listUnits(host);
   if (memory.before.size > 0) return failed;
   for (const unit of memory.failedBefore.keys()) if (!failed.includes(unit)) memory.failedBefore.delete(unit);
   for (const unit of failed)
@@ -64,8 +65,9 @@ async function noteRunning(memory: UnitMemory, { since }: Origin): Promise<reado
 }
 
 /** Returns the units whose only unit file goes away. */
-function leavingUnits({ paths }: ComingChange, units: readonly string[]): readonly string[] {
-  const stays = (path: string): boolean => (paths.has(path) ? paths.get(path) === false : existsSync(path));
+function leavingUnits({ root }: Host, { paths }: ComingChange, units: readonly string[]): readonly string[] {
+  const stays = (path: string): boolean =>
+    paths.has(path) ? paths.get(path) === false : existsSync(root + path);
   const gone = [...paths].flatMap(([path, goes]) =>
     goes && UNIT_FOLDERS.includes(dirname(path)) ? basename(path) : [],
   );
@@ -124,30 +126,36 @@ function needsOldFiles(unit: UnitFacts, { paths }: ComingChange): boolean {
 }
 
 /** Returns the units whose commands for the stop have failed, so that their effects can remain. */
-export async function stopUnits(units: readonly string[], before: UnitLookup): Promise<readonly string[]> {
+export async function stopUnits(
+  host: Host,
+  units: readonly string[],
+  before: UnitLookup,
+): Promise<readonly string[]> {
   const active = units.filter((unit) => !isStopped(before(unit)) || hasJob(before(unit)));
-  await systemctl('stop', active);
-  const after = await showUnits(active.filter((unit) => isRunning(before(unit))));
+  await systemctl(host, 'stop', active);
+  const after = await showUnits(
+    host,
+    active.filter((unit) => isRunning(before(unit))),
+  );
   return active.filter((unit) =>
     /ignore_errors=no ;[^}]*; status=[1-9]/u.test(after(unit).ExecStop + after(unit).ExecStopPost),
   );
 }
 
 export async function prepareUnits(
-  { bundle }: Scene,
+  { host, bundle }: Scene,
   memory: UnitMemory,
   change: ComingChange,
 ): Promise<void> {
   const { origin } = change;
-  const failed = await noteRunning(memory, origin);
+  const failed = await noteRunning(host, memory, origin);
   const jobs = change.jobs.filter(
-    ({ verb, target, itemId }) =>
-      verb !== 'system' &&
-      verb !== 'sysctl' &&
-      !isOwnUnit(target) &&
-      !(verb.startsWith('re') && change.retried.has(itemId)),
+    (job) =>
+      !isSystemJob(job) &&
+      !isOwnUnit(job.target) &&
+      !(job.verb.startsWith('re') && change.retried.has(job.itemId)),
   );
-  const leaving = leavingUnits(change, [...memory.before.keys(), ...failed]).filter(
+  const leaving = leavingUnits(host, change, [...memory.before.keys(), ...failed]).filter(
     (unit) => !isOwnUnit(unit),
   );
   // A change can break a unit that it does not name.
@@ -158,7 +166,7 @@ export async function prepareUnits(
     ...[...leaving, ...broken].map((unit) => [unit, origin] as const),
     ...jobs.map((job) => [job.target, job.origin] as const),
   ]);
-  const lookup = await showUnits(targets.keys(), (unit) => dependentsOf(unit, memory));
+  const lookup = await showUnits(host, targets.keys(), (unit) => dependentsOf(unit, memory));
   for (const [target, cause] of targets) {
     const units = owedWith(target, cause, lookup, memory);
     for (const unit of units) memory.owed.set(unit, cause);
@@ -176,11 +184,11 @@ export async function prepareUnits(
     (unit) =>
       needsOldFiles(lookup(unit), change) && memory.owed.has(lookup(unit).Id) && !isDeclaredOff(bundle, unit),
   );
-  for (const unit of await stopUnits([...new Set([...first('stop'), ...leaving, ...paused])], lookup)) {
+  for (const unit of await stopUnits(host, [...new Set([...first('stop'), ...leaving, ...paused])], lookup)) {
     const cause = targets.get(unit) ?? origin;
     // A new version can be the repair of that command.
     if (!paused.includes(unit) || cause.undoes !== undefined) memory.failedStops.set(unit, cause);
   }
-  await systemctl('reset-failed', leaving);
+  await systemctl(host, 'reset-failed', leaving);
   memory.save();
 }

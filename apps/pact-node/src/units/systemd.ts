@@ -1,6 +1,7 @@
 /** Asks the running systemd about its units. */
-import { inBatches, runProgram, type ProgramResult } from '../system/programs.ts';
 import { note } from '../sessions/script.ts';
+import type { Host } from '../system/host.ts';
+import { inBatches, type ProgramResult } from '../system/programs.ts';
 
 /** The units that systemd stops with this one. */
 export const DEPENDENTS = ['RequiredBy', 'RequisiteOf', 'BoundBy', 'ConsistsOf', 'PropagatesStopTo'] as const;
@@ -59,8 +60,8 @@ function parseFacts(block: string): UnitFacts {
   return facts as UnitFacts;
 }
 
-async function showInto(known: Map<string, UnitFacts>, units: readonly string[]): Promise<void> {
-  const { stdout } = await runProgram('systemctl', [
+async function showInto(host: Host, known: Map<string, UnitFacts>, units: readonly string[]): Promise<void> {
+  const { stdout } = await host.programs.run('systemctl', [
     'show',
     `--property=${PROPERTIES.join()}`,
     '--',
@@ -69,7 +70,7 @@ async function showInto(known: Map<string, UnitFacts>, units: readonly string[])
   const blocks = stdout.split('\n\n').filter((block) => /^Id=/mu.test(block));
   // One invalid name ends the output.
   if (blocks.length !== units.length && units.length > 1)
-    for (const unit of units) await showInto(known, [unit]);
+    for (const unit of units) await showInto(host, known, [unit]);
   else for (const [at, unit] of units.entries()) known.set(unit, parseFacts(blocks[at] ?? ''));
 }
 
@@ -81,6 +82,7 @@ export const unitsIn = (facts: UnitFacts, properties: readonly Property[]): read
 
 /** Also reads the units that `follow` returns for a unit, and so on. */
 export async function showUnits(
+  host: Host,
   units: Iterable<string>,
   follow?: (facts: UnitFacts) => readonly string[],
 ): Promise<UnitLookup> {
@@ -88,7 +90,7 @@ export async function showUnits(
   const lookup: UnitLookup = (unit) => known.get(unit) ?? NOTHING;
   for (let next = [...units]; next.length > 0; next = next.flatMap((unit) => follow?.(lookup(unit)) ?? [])) {
     next = [...new Set(next)].filter((unit) => !known.has(unit) && !isTemplate(unit));
-    for (const batch of inBatches(next)) await showInto(known, batch);
+    for (const batch of inBatches(next)) await showInto(host, known, batch);
     for (const facts of next.map(lookup)) if (!known.has(facts.Id)) known.set(facts.Id, facts);
   }
   return lookup;
@@ -105,9 +107,11 @@ export function reachedFrom(
   return [...reached];
 }
 
-export async function listUnits(): Promise<Readonly<Record<'running' | 'failed', readonly string[]>>> {
+export async function listUnits(
+  host: Host,
+): Promise<Readonly<Record<'running' | 'failed', readonly string[]>>> {
   const options = ['--type=service,socket,timer,path,target', '--plain', '--no-legend', '--full'];
-  const { stdout } = await runProgram('systemctl', ['list-units', ...options]);
+  const { stdout } = await host.programs.run('systemctl', ['list-units', ...options]);
   const rows = [...stdout.matchAll(/^[* ]*(\S+) +\S+ +(\S+ +\S+)/gmu)];
   const having = (states: RegExp): readonly string[] =>
     rows.flatMap(([, unit = '', state = '']) => (states.test(state) ? unit : []));
@@ -116,15 +120,16 @@ export async function listUnits(): Promise<Readonly<Record<'running' | 'failed',
 
 /** Does nothing without units. */
 export async function systemctl(
+  host: Host,
   verb: string,
   units: readonly string[],
   ...options: readonly string[]
 ): Promise<ProgramResult> {
   if (units.length === 0) return { status: 0, stdout: '', output: '' };
-  const result = await runProgram('systemctl', [...options, verb, '--', ...units], {
+  const result = await host.programs.run('systemctl', [...options, verb, '--', ...units], {
     timeoutMs: JOB_TIMEOUT_MS,
   });
-  if (verb !== 'reset-failed') await note('unit', result.status, [verb, ...units].join(' '));
+  if (verb !== 'reset-failed') await note(host, 'unit', result.status, [verb, ...units].join(' '));
   return result;
 }
 

@@ -3,7 +3,7 @@ import { basename } from 'node:path';
 import { listFolder, parseUnitFile, readText } from '@pact-journal/host-capture/internal/readers';
 import { statOf, targetOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
-import { inBatches, runProgram } from '../system/programs.ts';
+import { inBatches } from '../system/programs.ts';
 import { templateOf } from './systemd.ts';
 
 export const UNIT_FOLDERS = ['/etc', '/run', '/usr/local/lib', '/usr/lib', '/lib'].map(
@@ -69,7 +69,12 @@ export async function readFileStates(
 ): Promise<ReadonlyMap<string, string>> {
   const states = new Map<string, string>();
   const ask = async (units: readonly string[]): Promise<void> => {
-    const { stdout } = await runProgram('systemctl', [...controlOptions(host), 'is-enabled', '--', ...units]);
+    const { stdout } = await host.programs.run('systemctl', [
+      ...controlOptions(host),
+      'is-enabled',
+      '--',
+      ...units,
+    ]);
     const words = stdout.match(/\S+/gu) ?? [];
     if (words.length !== units.length && units.length > 1) for (const unit of units) await ask([unit]);
     else

@@ -10,19 +10,13 @@ import { fileSpecOf, VERSION_PATH, type ItemsByKey, type SystemFile } from '../s
 import type { ManifestItem } from './item.ts';
 
 export function generatedItem(file: SystemFile, name: string, owner = '', isSecret = false): ManifestItem {
-  const { path: key, content, mode = 0o644 } = file;
-  if ('link' in content) return { type: 'link', key, name, args: [key, content.link], file };
+  const { path, content, mode = 0o644 } = file;
+  if ('link' in content) return { type: 'link', key: path, name, path, target: content.link, file };
   const [user = '', group = ''] = owner.split(':');
-  const attributes = [mode.toString(8), `${accountOf(user)}:${accountOf(group)}`];
+  const owned = { key: path, name, path, mode, owner: `${accountOf(user)}:${accountOf(group)}`, file };
   return content instanceof Uint8Array
-    ? {
-        type: 'file',
-        key,
-        name,
-        args: [key, cachedSha256(content), ...attributes, isSecret ? 'secret' : 'public'],
-        file,
-      }
-    : { type: 'directory', key, name, args: [key, ...attributes], file };
+    ? { type: 'file', ...owned, sha256: cachedSha256(content), isSecret }
+    : { type: 'directory', ...owned };
 }
 
 function accountOf(name: string): string {
@@ -64,7 +58,7 @@ export function fileItems(
       type: 'absent',
       key,
       name: `files ${key}`,
-      args: [key],
+      path: key,
       jobs: jobsOf(key),
     }));
   const edited = edits.map((file) => ({ ...editItem(file, specOf(file.path)), jobs: jobsOf(file.path) }));
@@ -83,25 +77,20 @@ function editItem(
   file: SystemFile,
   { mode, owner = '', edit, replaces, before, after, comment }: FileSpec,
 ): ManifestItem {
-  const isPrivate = !isReadableByAll(file.mode);
-  const {
-    key,
-    name,
-    args: [, sha256 = ''],
-  } = generatedItem(file, `files ${file.path}`);
-  const attributes = [
-    mode?.toString(8) ?? '',
-    owner
+  const [{ path, content }, isPrivate] = [file, !isReadableByAll(file.mode)];
+  return {
+    type: 'edit',
+    key: path,
+    name: `files ${path}`,
+    path,
+    sha256: content instanceof Uint8Array ? cachedSha256(content) : '',
+    mode,
+    owner: owner
       .split(':')
       .map((part) => part && accountOf(part))
       .join(':'),
-  ];
-  const rules = JSON.stringify({ edit, replaces, before, after, comment });
-  return {
-    type: 'edit',
-    key,
-    name,
-    args: [key, sha256, ...attributes, isPrivate ? 'secret' : 'public', rules],
+    isSecret: isPrivate,
+    rules: { edit, replaces, before, after, comment },
     file,
     isPrivate,
   };
@@ -114,10 +103,10 @@ function companionsOf(
 ): readonly ManifestItem[] {
   const companions: ManifestItem[] = [];
   if ((check ?? run) !== undefined)
-    companions.push({ type: 'commands', key, name, args: [key, JSON.stringify({ check, run, timeout })] });
-  if (purge === true) companions.push({ type: 'purge', key, name, args: [key], jobs });
+    companions.push({ type: 'commands', key, name, path: key, commands: { check, run, timeout } });
+  if (purge === true) companions.push({ type: 'purge', key, name, path: key, jobs });
   if ((type === 'file' || type === 'absent') && accountAt(key) !== undefined)
-    companions.push({ type: 'account', key, name, args: [key] });
+    companions.push({ type: 'account', key, name, path: key });
   return companions;
 }
 
@@ -126,5 +115,9 @@ function kernelSettingIn({ path, content }: SystemFile, name: string): readonly 
   if (content.length > KERNEL_SETTING_BYTES_MAX) return [];
   const words = commandLineOf(content);
   if (words === '' || /\p{Cc}/u.test(words)) return [];
-  return [{ type: path === HOSTNAME_PATH ? 'hostname' : 'cmdline', key: path, name, args: [words] }];
+  return [
+    path === HOSTNAME_PATH
+      ? { type: 'hostname', key: path, name, hostname: words }
+      : { type: 'cmdline', key: path, name, parameters: words },
+  ];
 }

@@ -1,29 +1,15 @@
+import type { SentFields } from '../protocol/items.ts';
 import type { SystemFile } from '../system-file.ts';
 
-/** One line of a manifest. The files in `apps/pact-node/src/kinds` describe the arguments of each type. */
-export interface ManifestItem {
-  readonly type:
-    | 'file'
-    | 'link'
-    | 'directory'
-    | 'absent'
-    | 'edit'
-    | 'purge'
-    | 'commands'
-    | 'account'
-    | 'package'
-    | 'sysctl'
-    | 'hostname'
-    | 'cmdline'
-    | 'interface'
-    | 'mount'
-    | 'unit'
-    | 'omitted';
+/** One line of a manifest. */
+export type ManifestItem = SentFields & ItemSource;
+
+interface ItemSource {
   /** Identifies the item within its type. */
   readonly key: string;
   /** The kind and the key of the declaration, for reports. Empty if the node does not report the item. */
   readonly name: string;
-  readonly args: readonly string[];
+
   /** What follows a change, such as `restart/munge.service`. */
   readonly jobs?: readonly string[];
   readonly file?: SystemFile;

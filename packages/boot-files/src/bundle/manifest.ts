@@ -1,5 +1,5 @@
 /** Translates configuration to the manifest of `pact-node`. docs/internals/node-protocol.md describes the format. */
-import { createHash, hash } from 'node:crypto';
+import { createHash } from 'node:crypto';
 import { cachedSha256, deliveredLines } from '../delivered.ts';
 import { isShared, runsOf, type JoinedFile } from '../joined.ts';
 import { declaredFiles, type FileRules } from '../kinds/files.ts';
@@ -8,6 +8,8 @@ import { mountFiles } from '../kinds/mounts.ts';
 import { PRESET_PATH, serviceFiles } from '../kinds/services.ts';
 import { SYSUSERS_PATH } from '../kinds/sysusers.ts';
 import { networkOf } from '../network/links.ts';
+import { encodeItem } from '../protocol/items.ts';
+import { digestOf } from '../protocol/lines.ts';
 import { VERSION_PATH, type ItemsByKey, type OmittedItem, type SystemFile } from '../system-file.ts';
 import type { PartialConfig } from '../translate.ts';
 import { fileItems, generatedItem } from './file-items.ts';
@@ -26,8 +28,6 @@ const LISTS = [
   'last',
   'packages',
 ] as const;
-
-const SEPARATOR = '\u001F';
 
 export interface ManifestRules extends FileRules {
   /** Returns true if the node declares this path. A declared file wins over a generated one. */
@@ -85,7 +85,7 @@ export function omittedItems(
 ): readonly ManifestItem[] {
   return (onlyPublic ? [] : leftOut).map(({ kind, key, reason }) => {
     const name = oneLine(`${kind} ${key}`);
-    return { type: 'omitted', key: name, name, args: [oneLine(reason)] };
+    return { type: 'omitted', key: name, name, reason: oneLine(reason) };
   });
 }
 
@@ -94,8 +94,8 @@ export function joinedItem({ path, mode, pieces }: JoinedFile): ManifestItem {
   const [first, second] = runs;
   if (first !== undefined && second === undefined) return generatedItem({ path, mode, content: first }, '');
   const sha256 = runs.reduce((sum, run) => sum.update(run), createHash('sha256')).digest('hex');
-  const args = [path, sha256, mode.toString(8), '0:0', 'public'];
-  return { type: 'file', key: path, name: '', args, join: { sha256, runs } };
+  const fields = { path, sha256, mode, owner: '0:0', isSecret: false };
+  return { type: 'file', key: path, name: '', ...fields, join: { sha256, runs } };
 }
 
 /** `name`: unique among the manifests of a bundle. `pieces`: the shared pieces that this manifest provides for joins. */
@@ -175,7 +175,7 @@ function idOf(key: string): string {
   let id = recentIds.get(key);
   if (id === undefined) {
     if (recentIds.size >= RECENT_IDS_MAX) recentIds.clear();
-    id = hash('sha256', key).slice(0, 24);
+    id = digestOf(key);
     recentIds.set(key, id);
   }
   return id;
@@ -184,11 +184,11 @@ function idOf(key: string): string {
 function listsOf(items: readonly ManifestItem[], suffix: string): readonly SystemFile[] {
   const lists = new Map<(typeof LISTS)[number], Map<string, string>>();
   for (const item of items) {
-    const { type, key, name, args } = item;
+    const { type, key, name } = item;
     const id = `${type}-${idOf(key)}`;
     const list = listOf(item);
     const lines = lists.get(list) ?? new Map<string, string>();
-    lists.set(list, lines.set(id, `${[id, type, name, jobsOf(item).join(' '), ...args].join(SEPARATOR)}\n`));
+    lists.set(list, lines.set(id, `${encodeItem({ id, name, jobs: jobsOf(item) }, item)}\n`));
   }
   return Array.from(lists, ([name, lines]) => ({
     // Older nodes would report each captured package as a problem, so packages are in a folder that they ignore.

@@ -5,6 +5,7 @@ import { cachedSha256, deliveredRecord } from '../delivered.ts';
 import { isLargeAndShared, share } from '../joined.ts';
 import { isPrivateFile } from '../kinds/files.ts';
 import { sysctlTemplate, type SysctlTemplate } from '../kinds/kernel.ts';
+import { encodePart } from '../protocol/header.ts';
 import type { SlicedConfig } from '../slices.ts';
 import type { ItemsByKey, SystemFile } from '../system-file.ts';
 import type { PartialConfig } from '../translate.ts';
@@ -102,7 +103,9 @@ export function bundleOf(
   return {
     parts,
     plan: async ({ known, hasCache = false, patches } = {}) => {
-      const names = parts.map((part) => `part ${part.hash} ${String(part.body.tar.length)} ${part.access}\n`);
+      const names = parts.map((part) =>
+        encodePart({ hash: part.hash, sizeBytes: part.body.tar.length }, part.access),
+      );
       const small: SystemFile[] = [];
       const included = parts.flatMap(({ hash, access, head, body }) => {
         if (known?.has(hash) === true) return [];

@@ -15,19 +15,16 @@ import type { ItemsByKey, SystemFile } from '../system-file.ts';
 import { generatedItem } from './file-items.ts';
 import type { ManifestItem } from './item.ts';
 
-/** Stands for an argument without a value. */
-const NONE = '-';
-
 export function sysctlItems(items: ItemsByKey): readonly ManifestItem[] {
   const omitted = new Set(kernelFiles(items).leftOut.map(({ key }) => key));
-  return [...items].flatMap(([key, { value }]) => {
+  return [...items].flatMap(([key, item]) => {
     // In a name such as net/ipv4/conf/eth0.1/forwarding, a dot is no separator.
     const path = /^[^./]*\//u.test(key)
       ? key
       : key.replaceAll(/[./]/gu, (each) => (each === '.' ? '/' : '.'));
     if (omitted.has(key) || path.split('/').includes('..')) return [];
-    const args = [path, printedForm(path, (value ?? '').trim().split(/\s+/u).join(' '))];
-    return [{ type: 'sysctl', key: path, name: `kernel ${key}`, args }];
+    const value = printedForm(path, (item.value ?? '').trim().split(/\s+/u).join(' '));
+    return [{ type: 'sysctl', key: path, name: `kernel ${key}`, pattern: path, value }];
   });
 }
 
@@ -49,7 +46,7 @@ export function unitItems(items: ItemsByKey): readonly ManifestItem[] {
   return [...items].flatMap(([key, item]) => {
     if (serviceFiles(new Map([[key, item]])).files.length === 0) return [];
     const unit = unitOf(key);
-    return [{ type: 'unit', key: unit, name: `services ${unit}`, args: [unit, stateOf(item.value)] }];
+    return [{ type: 'unit', key: unit, name: `services ${unit}`, unit, state: stateOf(item.value) }];
   });
 }
 
@@ -59,21 +56,26 @@ export function packageItems(items: ItemsByKey): readonly ManifestItem[] {
     const version =
       item === REMOVED ? NOT_INSTALLED : item.value?.replaceAll(/^-|\p{Cc}/gu, '?') || ANY_VERSION;
     const key = name.replaceAll(/\p{Cc}/gu, '?');
-    return { type: 'package', key, name: `packages ${key}`, args: [key, version] };
+    return { type: 'package', key, name: `packages ${key}`, packageName: key, version, role: undefined };
   });
 }
 
 export function interfaceItems({ links }: Network, items: ItemsByKey): readonly ManifestItem[] {
   return links.flatMap((link) => {
-    const { name: key, macAddress = NONE, activation } = link;
+    const { name: key, macAddress, activation } = link;
     const name = `network ${key}`;
     const files = linkFiles(link, items);
     // `ip` prints IPv6 addresses in their shortest form, which the declaration need not have.
     const addresses = activation === undefined ? link.addresses.filter((each) => !isIpv6(each)) : [];
-    const mtu = activation === undefined ? (link.mtu ?? NONE) : NONE;
-    const need = link.isOptional || activation !== undefined ? 'optional' : 'required';
-    const args = [key, macAddress, String(mtu), addresses.join(' ') || NONE, need, digestOf(files)];
-    return [...files.map((file) => generatedItem(file, name)), { type: 'interface', key, name, args }];
+    const fields = {
+      device: key,
+      macAddress,
+      mtu: activation === undefined ? link.mtu?.toString() : undefined,
+      addresses,
+      isOptional: link.isOptional || activation !== undefined,
+      files: digestOf(files),
+    };
+    return [...files.map((file) => generatedItem(file, name)), { type: 'interface', key, name, ...fields }];
   });
 }
 
@@ -86,17 +88,23 @@ export function mountItems(items: ItemsByKey): readonly ManifestItem[] {
     const name = `mounts ${key}`;
     const where = mount.type === 'swap' ? mount.what : key;
     const units = files.filter(({ content }) => 'link' in content).map(({ path }) => basename(path));
-    const starter = units.find((each) => each.endsWith('.automount') || each === basename(unit.path));
-    const args = [
+    const fields = {
       where,
-      where.replaceAll(/[ \t\\]/gu, (each) => `\\${each.charCodeAt(0).toString(8).padStart(3, '0')}`),
-      starter ?? NONE,
-      printedType(mount.type),
-      /^(?:nfs4?|tmpfs)$/u.test(mount.type) && /^[\w.:/-]+$/u.test(mount.what) ? mount.what : NONE,
-      mount.has('ro', 'rw') || ALWAYS_READ_ONLY.test(mount.type) ? 'ro' : 'rw',
-      digestOf(files),
+      printedWhere: where.replaceAll(
+        /[ \t\\]/gu,
+        (each) => `\\${each.charCodeAt(0).toString(8).padStart(3, '0')}`,
+      ),
+      unit: units.find((each) => each.endsWith('.automount') || each === basename(unit.path)),
+      typePattern: printedType(mount.type),
+      source:
+        /^(?:nfs4?|tmpfs)$/u.test(mount.type) && /^[\w.:/-]+$/u.test(mount.what) ? mount.what : undefined,
+      isReadOnly: mount.has('ro', 'rw') || ALWAYS_READ_ONLY.test(mount.type),
+      files: digestOf(files),
+    };
+    return [
+      ...files.map((file) => generatedItem(file, name)),
+      { type: 'mount', key: where, name, ...fields },
     ];
-    return [...files.map((file) => generatedItem(file, name)), { type: 'mount', key: where, name, args }];
   });
 }
 

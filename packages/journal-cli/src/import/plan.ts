@@ -6,7 +6,7 @@ import { Omissions, siteOf, type Wanted } from '@pact-journal/site-config/intern
 import { planSite, type Rehearsal } from '@pact-journal/site-config/internal/plan';
 import { checkReadable, knownVClusters } from '../input/unknown-vcluster.ts';
 import { keepSecrets } from '../input/kept-secrets.ts';
-import { checkSteps, stepsOf, type Reason, type Step } from '../site/commit-plan.ts';
+import { checkSteps, stepsOf, type CommitReason, type Step } from '../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, type RehearsalFlags } from '../site/omissions.ts';
 import { hasSites, levelOf, readPresent } from '../site/present.ts';
 
@@ -27,7 +27,11 @@ export interface ImportPlan {
 export async function planImport(
   journal: JournalClient,
   wanted: Wanted,
-  { name, reason, flags }: { readonly name: string; readonly reason: Reason; readonly flags: RehearsalFlags },
+  {
+    name,
+    reason,
+    flags,
+  }: { readonly name: string; readonly reason: CommitReason; readonly flags: RehearsalFlags },
 ): Promise<ImportPlan> {
   const [known, present, level] = await Promise.all([
     knownVClusters(journal),

@@ -10,7 +10,7 @@ import { storeContents } from '../input/contents.ts';
 import { appendEach, type AppendedEntries } from '../input/each-node.ts';
 import { addAuthorOptions, authorOf, type AuthorFlags } from '../options.ts';
 import { addMarkdownOption, previewEntries, type PreviewFlags } from '../output/preview.ts';
-import { commitSteps, rolloutStep, type Reason, type Step } from './commit-plan.ts';
+import { commitSteps, rolloutStep, type CommitReason, type Step } from './commit-plan.ts';
 import { addRolloutOptions, rolloutPlanOf, type RolloutFlags } from './rollout.ts';
 import { addWaitOptions, waitForNodes, type WaitedEntry, type WaitFlags } from './wait.ts';
 
@@ -31,13 +31,13 @@ export function addWayOptions(
   return addAuthorOptions(addWaitOptions(addRolloutOptions(addMarkdownOption(command))));
 }
 
-export const reasonIn = (flags: WayFlags): Reason => ({
+export const reasonIn = (flags: WayFlags): CommitReason => ({
   author: authorOf(flags),
   message: flags.message,
   rollout: rolloutPlanOf(flags),
 });
 
-export const wordsOf = (flags: WayFlags): Pick<WayFlags, 'message'> & Pick<Reason, 'author'> => ({
+export const wordsOf = (flags: WayFlags): Pick<WayFlags, 'message'> & Pick<CommitReason, 'author'> => ({
   author: authorOf(flags),
   ...(flags.message === undefined ? {} : { message: flags.message }),
 });

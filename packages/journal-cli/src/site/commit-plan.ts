@@ -21,7 +21,7 @@ import { printPending } from '../policy/approvals.ts';
 import { hasSites } from './present.ts';
 import type { WaitedEntry } from './wait.ts';
 
-export interface Reason {
+export interface CommitReason {
   readonly author: Identity;
   readonly message?: string | undefined;
   /** The ID of a site. */
@@ -42,7 +42,7 @@ export interface Step {
 export function stepsOf(
   journal: JournalClient,
   plan: Plan,
-  reason: Reason,
+  reason: CommitReason,
   level: number,
   isInEmergency = false,
 ): readonly Step[] {
@@ -66,7 +66,11 @@ export function stepsOf(
   });
 }
 
-export function changeStep(journal: JournalClient, change: Change, { author, ...options }: Reason): Step {
+export function changeStep(
+  journal: JournalClient,
+  change: Change,
+  { author, ...options }: CommitReason,
+): Step {
   return {
     where: formatChange(change),
     preview: () => journal.changes.preview(change, author),
@@ -94,7 +98,7 @@ export function rolloutStep(
 function separateSteps(
   journal: JournalClient,
   { groups, moves, values }: Change,
-  { author, message, policyRef }: Reason,
+  { author, message, policyRef }: CommitReason,
   level: number,
 ): readonly Step[] {
   const words = { author, ...(message === undefined ? {} : { message }) };

@@ -1,12 +1,8 @@
 /** `--rollout`: gives a change to one wave of nodes at a time. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JournalClient } from '@pact-journal/journal-client';
-import {
-  CANNOT_TAKE_PART,
-  parseRolloutPlan,
-  type RolloutPlan,
-  type RolloutStatus,
-} from '@pact-journal/journal-state';
+import { parseRolloutPlan, type RolloutPlan, type RolloutStatus } from '@pact-journal/journal-state';
+import { reasonIn, type ReasonCode } from '@pact-journal/journal-state/internal/reasons';
 import { Option, type Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';
@@ -31,7 +27,7 @@ const OUTAGE_MS_MAX = 120_000;
 const UNDO_MS_MAX = 60_000;
 const FIRST_LOOK_MS_MAX = 3_000;
 /** Reasons that often end without a person. */
-const TRANSIENT = /^(?:still applying|not connected)$|not mounted yet$|so it has gone back$/u;
+const TRANSIENT: readonly ReasonCode[] = ['applying', 'absent', 'mounting', 'cutOff'];
 
 const OPTION_OF_FIELD: Readonly<Record<string, string>> = {
   healthy_seconds: '--healthy-for in seconds',
@@ -122,10 +118,13 @@ export async function warnAboutSubscribers(
     const [status] = await journal.changes.rollouts.list({ sequence }).catch(() => []);
     if (status === undefined) return;
     if (status.state === 'undone' && status.wave === 0) out.warn(rolloutHeadline(status));
-    if (status.ended_by === undefined && status.nodes.every(({ output }) => output === CANNOT_TAKE_PART))
+    if (
+      status.ended_by === undefined &&
+      status.nodes.every(({ output }) => reasonIn(output).code === 'subscriber')
+    )
       continue;
     for (const { names, output } of status.nodes)
-      if (output === CANNOT_TAKE_PART || output.startsWith('cannot reboot')) out.warn(`${names}: ${output}`);
+      if (['subscriber', 'cannotReboot'].includes(reasonIn(output).code)) out.warn(`${names}: ${output}`);
     return;
   }
 }
@@ -145,11 +144,11 @@ export async function followRollout(
     const hasEnded = state === 'complete' || state === 'undone';
     const isLate = performance.now() - startedMs >= timeoutS * 1_000;
     const { others = [], rebooting = false } = status.undo ?? {};
-    if (!isLate && (rebooting || others.some(({ reason }) => TRANSIENT.test(reason)))) {
+    const codes = others.map(({ reason }) => reasonIn(reason).code);
+    if (!isLate && (rebooting || codes.some((code) => TRANSIENT.includes(code)))) {
       if (undoneMs === undefined && !context.globals.json)
         context.out.line(`${name}: waits for the nodes to confirm the undo`);
-      if (undoneMs === undefined || others.some(({ reason }) => reason === 'drains and reboots'))
-        undoneMs = performance.now();
+      if (undoneMs === undefined || codes.includes('rebooting')) undoneMs = performance.now();
       if (performance.now() - undoneMs < UNDO_MS_MAX) continue;
     }
     if (hasEnded || isLate) {

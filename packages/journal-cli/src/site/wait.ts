@@ -2,6 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { journal as wire } from '@pact-journal/journal-proto';
 import { foldNames } from '@pact-journal/journal-state';
+import { reasonIn, textOf, type ReasonCode } from '@pact-journal/journal-state/internal/reasons';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import type { CliContext } from '../context.ts';
@@ -37,7 +38,9 @@ const TIMEOUT_S = 300;
 const SETTLE_MS = 10_000;
 /** A node that goes silent during the wait is more often busy than off, or its member has lost power. */
 const RETURN_MS = 90_000;
-const NOT_CONNECTED = 'not connected';
+const [NOT_CONNECTED, STILL_APPLYING] = [textOf({ code: 'absent' }), textOf({ code: 'applying' })];
+/** Waiting does not change these. */
+const FINAL: readonly ReasonCode[] = ['needsReboot', 'tooOld', 'emergency', 'leftOut'];
 const PAUSE_MS_MAX = 1_000;
 
 export function addWaitOptions(command: Command): Command {
@@ -100,9 +103,7 @@ async function settled(
       const { applied, total, isApplying, others } = progress;
       const [text, nowMs] = [JSON.stringify([...others]), performance.now()];
       if (text !== last.text) last = { text, sinceMs: nowMs };
-      const isFinal = [...others.keys()].every((reason) =>
-        /needs (?:reboot|a newer pact-node)$|emergency$|left out: /u.test(reason),
-      );
+      const isFinal = [...others.keys()].every((reason) => FINAL.includes(reasonIn(reason).code));
       const absent = others.get(NOT_CONNECTED) ?? [];
       const known = (absentAtFirst ??= new Set(absent));
       const settleMs = absent.every((node) => known.has(node)) ? SETTLE_MS : RETURN_MS;
@@ -127,7 +128,7 @@ function progressIn(groups: readonly wire.NodesInProgress[]): Progress {
   let [applied, total] = [0, 0];
   for (const { progress, problem, nodeIds } of groups) {
     total += nodeIds.length;
-    const reason = progress === PROBLEM ? problem : progress === APPLYING ? 'still applying' : NOT_CONNECTED;
+    const reason = progress === PROBLEM ? problem : progress === APPLYING ? STILL_APPLYING : NOT_CONNECTED;
     if (progress === APPLIED) applied += nodeIds.length;
     else others.set(reason, [...(others.get(reason) ?? []), ...nodeIds].sort());
   }

@@ -1,5 +1,6 @@
 /** Decides which nodes reboot next, after the undo of a rollout with reboots. */
 import { SYSTEM_IDENTITY } from '../policy/system.ts';
+import { reasonIn } from '../reasons.ts';
 import type { Steps } from '../steps.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';
 import type { ComputeNodeId, JournalCommand } from '../types.ts';
@@ -24,14 +25,15 @@ export function* wayBackSteps(
     const check = said?.rollout === end ? said : undefined;
     const isSilent = nowMs - seenMs >= (plan.silent_seconds * 1000) / 2;
     const isBack = check?.state === 'passed';
-    const isWorking = bootBack === undefined && check?.output === 'waits for its reboot';
+    const { code } = reasonIn(check?.output ?? '');
+    const isWorking = bootBack === undefined && code === 'awaitsReboot';
     if (isSilent || !(isBack || isWorking)) down += 1;
     if (isBack) continue;
     open += 1;
     if (bootBack !== undefined) rebooting += 1;
     else if (!boot || nowMs - seenMs > CONNECTED_MS || isInEmergency(nodeId)) continue;
     else if (isWorking) working.push(nodeId);
-    else if (check?.output === 'is drained') drained.push(nodeId);
+    else if (code === 'drained') drained.push(nodeId);
   }
   const fields = { after: last, author: SYSTEM_IDENTITY, type: 'StepRollout' } as const;
   if (open === 0) return { ...fields, rollout: { id, step: 'settle' } };

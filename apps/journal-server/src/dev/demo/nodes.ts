@@ -1,8 +1,15 @@
 /** Simulates compute nodes. They speak the protocol of `pact-node`, but apply nothing to this machine. */
 import { createHash } from 'node:crypto';
-import { connect, type ClientHttp2Session, type OutgoingHttpHeaders } from 'node:http2';
+import { connect, type ClientHttp2Session } from 'node:http2';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { gunzipSync } from 'node:zlib';
+import {
+  decodeHeader,
+  encodeProgress,
+  encodeWishes,
+  type Reason,
+  type SentHeaders,
+} from '@pact-journal/boot-files/internal/protocol';
 import { parseHostList } from '@pact-journal/site-config/internal/host-list';
 
 interface Trouble {
@@ -10,15 +17,18 @@ interface Trouble {
   /** The kind and the key of what differs. */
   readonly differs?: string;
   /** Why it could not be applied. Without it, the difference is a manual change. */
-  readonly problem?: string;
+  readonly problem?: Reason;
 }
 
 const TROUBLES: ReadonlyMap<string, Trouble> = new Map(
-  Object.entries({
+  Object.entries<Trouble>({
     'sim[199-214],sim305': { isOff: true },
     'sim[070,131,132,340]': { differs: 'files /etc/security/limits.d/90-hpc.conf' },
-    'sim[101,262,263]': { differs: 'mounts /scratch', problem: 'failed: no route to the server (simulated)' },
-    'sim[279-294]': { differs: 'network ib0', problem: 'needs reboot' },
+    'sim[101,262,263]': {
+      differs: 'mounts /scratch',
+      problem: { code: 'failed', detail: 'no route to the server (simulated)' },
+    },
+    'sim[279-294]': { differs: 'network ib0', problem: { code: 'needsReboot' } },
   }).flatMap(([list, trouble]) => parseHostList('nodes', list).map((node) => [node, trouble] as const)),
 );
 
@@ -50,18 +60,19 @@ export function simulateNodes(nodes: readonly string[], endpoints: readonly stri
 async function follow(node: string, connection: Connection, signal: AbortSignal): Promise<void> {
   const { differs, problem } = TROUBLES.get(node) ?? {};
   const path = `/boot/${encodeURIComponent(node)}`;
-  let [parts, since]: [string, string | undefined] = ['', undefined];
+  let [parts, since]: [readonly string[], number | undefined] = [[], undefined];
   while (!signal.aborted) {
     try {
-      const { body } = await connection.request({ ':path': `${path}/bundle`, 'pact-parts': parts }, [200]);
+      const wishes = encodeWishes({ parts, hasCache: false, takesPatches: false, pieces: undefined });
+      const { body } = await connection.request({ ':path': `${path}/bundle`, ...wishes }, [200]);
       const bundle = gunzipSync(body).toString('latin1');
-      const [sequence = '', stamp = ''] = ['sequence', 'stamp'].map((name) => fieldsOf(bundle, name)[0]?.[0]);
-      parts = fieldsOf(bundle, 'part')
-        .map(([hash]) => hash)
-        .join(' ');
+      // The header is a text in the tar, so the bundle need not be unpacked.
+      const named = decodeHeader(/format 1\n[^\0]*/u.exec(bundle)?.[0] ?? '');
+      const { sequence, stamp, rollout } = named.header;
+      parts = named.parts.map(({ hash }) => hash);
       since ??= sequence;
       await pause(APPLY_MS);
-      const report = [...versionLine(bundle, Number(sequence)), differs ?? ''].join('\n');
+      const report = [...versionLine(bundle, sequence), differs ?? ''].join('\n');
       await connection.request({ ':method': 'POST', ':path': `${path}/report` }, [202, 204], report);
       if (since === sequence)
         await connection.request(
@@ -69,18 +80,13 @@ async function follow(node: string, connection: Connection, signal: AbortSignal)
           [204, 400],
           batchOf(node),
         );
-      const wait = {
-        ':path': `${path}/changes`,
-        'if-match': `"${stamp}"`,
-        'pact-applied': sequence,
-        'pact-problems': problem === undefined ? '' : `${since} ${differs ?? ''}: ${problem}`,
-      };
-      const [rollout, healthyS = '0'] = fieldsOf(bundle, 'rollout')[0] ?? [];
-      const healthyMs = performance.now() + 1_000 * Number(healthyS);
+      const problems = problem === undefined ? [] : [{ since, name: differs ?? '', reason: problem }];
+      const healthyMs = performance.now() + 1_000 * (rollout?.healthySeconds ?? 0);
       for (let status = 204; status === 204;) {
         const state = performance.now() < healthyMs ? 'checking' : 'passed';
-        const check = rollout === undefined ? {} : { 'pact-rollout': `${rollout} ${state}` };
-        ({ status } = await connection.request({ ...wait, ...check }, [204, 412]));
+        const check = rollout && ({ rollout: rollout.id, state, output: '' } as const);
+        const progress = encodeProgress({ stamp, applied: sequence, problems, check });
+        ({ status } = await connection.request({ ':path': `${path}/changes`, ...progress }, [204, 412]));
       }
     } catch {
       // Like a real node, it tries again until a member answers.
@@ -114,14 +120,6 @@ function batchOf(node: string): string {
   });
 }
 
-/** Returns the words of each header line with this name. The header is the first entry of the tar. */
-function fieldsOf(bundle: string, name: string): readonly (readonly string[])[] {
-  const header = /format 1\n[^\0]*/u.exec(bundle)?.[0] ?? '';
-  return header
-    .split('\n')
-    .flatMap((line) => (line.startsWith(`${name} `) ? [line.split(' ').slice(1)] : []));
-}
-
 /** Finds the number in `/etc/pact/version` by the hash of that file, so that the bundle need not be unpacked. */
 function versionLine(bundle: string, sequence: number): readonly string[] {
   for (let version = sequence; version >= 0; version -= 1) {
@@ -147,7 +145,7 @@ class Connection {
 
   /** Rejects if the response has another status than the expected ones. */
   async request(
-    headers: OutgoingHttpHeaders,
+    headers: SentHeaders,
     expected: readonly number[],
     text?: string,
   ): Promise<{ readonly status: number; readonly body: Buffer }> {

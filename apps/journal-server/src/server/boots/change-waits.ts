@@ -2,9 +2,10 @@
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { isBootFilesError } from '@pact-journal/boot-files';
+import { decodeProgress } from '@pact-journal/boot-files/internal/protocol';
 import { statusOf } from '@pact-journal/boot-stream';
 import { respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
-import { appliedBy, sequenceIn, type NodeView } from './node-view.ts';
+import type { NodeView } from './node-view.ts';
 
 export interface ChangeWaitsOptions {
   readonly view: NodeView;
@@ -69,17 +70,8 @@ const APPLYING_MS_MAX = 180_000;
 const TURN_MS = 5;
 const COMPARISONS_AT_ONCE = 32;
 const REST_MS_MAX = 1_000;
-const PROBLEMS_MAX = 6;
-const CHECK_LENGTH_MAX = 1_400;
 
 const outputsIn = (stamp: string): string => stamp.split('.')[1] ?? '';
-
-function problemsIn(header: string): Follower['problems'] {
-  return header.split('|', PROBLEMS_MAX).flatMap((problem) => {
-    const [, since, text] = /^(-?\d{1,15}) ([ -~]{1,200})/u.exec(problem) ?? [];
-    return text === undefined ? [] : [{ since: Number(since), text }];
-  });
-}
 
 export class ChangeWaits {
   readonly #options: ChangeWaitsOptions;
@@ -98,7 +90,7 @@ export class ChangeWaits {
   /** Answers 412 as soon as the stamp in `if-match` is outdated, or else 204 after a while. Never rejects. */
   async serve(exchange: HttpExchange, nodeId: string): Promise<void> {
     const { view, waitsMax, waitMs = WAIT_MS } = this.#options;
-    const applied = appliedBy(exchange);
+    const { stamp, check, boot, applied = -1, problems, booted, level } = decodeProgress(exchange);
     const earlier = this.#nodes.get(nodeId);
     const refusal = this.#refusal();
     if (refusal !== undefined) return respondStatus(exchange, refusal);
@@ -110,18 +102,17 @@ export class ChangeWaits {
     // The node has rebooted, and its old connection is dead.
     if (earlier?.exchange !== undefined)
       respondStatus(earlier.exchange, { code: status.ABORTED, message: 'the node has sent a newer request' });
-    const stamp = exchange.header('if-match')?.replaceAll('"', '') ?? '';
     const waiting: Waiting = {
       stamp,
-      check: (exchange.header('pact-rollout') ?? '').slice(0, CHECK_LENGTH_MAX),
-      boot: /^[\da-f]{1,32}$/u.exec(exchange.header('pact-boot') ?? '')?.[0] ?? '',
+      check,
+      boot,
       askedMs: performance.now(),
       seenMs: 0,
       applied,
       current: applied <= view.sequence ? applied : -1,
-      problems: problemsIn(exchange.header('pact-problems') ?? ''),
-      booted: sequenceIn(exchange, 'pact-booted'),
-      level: sequenceIn(exchange, 'pact-level'),
+      problems,
+      booted,
+      level,
       rendered: outputsIn(stamp) === '' ? undefined : (earlier?.rendered ?? -1),
       compared: -1,
       exchange,

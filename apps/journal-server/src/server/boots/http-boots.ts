@@ -1,4 +1,5 @@
 /** Boots over HTTP, for systems without an agent: the configuration of a node as an archive. */
+import { HEADERS } from '@pact-journal/boot-files/internal/protocol';
 import { RETRY_AFTER_KEY, statusOf, type BootCallEnd, type BootServer } from '@pact-journal/boot-stream';
 import { isBootFilesError, type ArchiveOptions } from '@pact-journal/boot-files';
 import { OK, respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
@@ -141,7 +142,7 @@ export class HttpBoots {
   async #sendPart(exchange: HttpExchange): Promise<void> {
     const { view, isRevoked } = this.#options;
     const hash = exchange.path.slice(PART_PATHS.length);
-    const nodeId = decoded(exchange.header('pact-node') ?? '');
+    const nodeId = decoded(exchange.header(HEADERS.node) ?? '');
     if (nodeId === undefined || nodeId === '')
       throw new RpcError(
         status.INVALID_ARGUMENT,

@@ -3,6 +3,13 @@ import { hash } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import { isBootFilesError, type ArchiveOptions } from '@pact-journal/boot-files';
 import { Patcher, type PartHolder } from '@pact-journal/boot-files/internal/plans';
+import {
+  decodeWishes,
+  headerLines,
+  HEADERS,
+  numberIn,
+  type BundleHeader,
+} from '@pact-journal/boot-files/internal/protocol';
 import { journalOfWave, type EnforcementMode, type JournalState } from '@pact-journal/journal-state';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import type { WaveFiles } from './wave-files.ts';
@@ -17,12 +24,7 @@ export interface NodeViewOptions {
 
 /** Returns the entry that a node has applied, or -1. */
 export function appliedBy(exchange: HttpExchange): number {
-  return sequenceIn(exchange, 'pact-applied') ?? -1;
-}
-
-export function sequenceIn(exchange: HttpExchange, header: string): number | undefined {
-  const text = exchange.header(header) ?? '';
-  return /^\d{1,15}$/u.test(text) ? Number(text) : undefined;
+  return numberIn(exchange, HEADERS.applied) ?? -1;
 }
 
 function ignoreUnassigned(error: unknown): void {
@@ -86,13 +88,14 @@ export class NodeView {
   stamp(nodeId: string): string {
     const { files, journal } = this.#options;
     const rollout = journal().rollouts.of(nodeId);
-    const duties = JSON.stringify(this.#duties(nodeId));
+    const duties = JSON.stringify(headerLines(this.#duties(nodeId)));
+    const reboot = this.#reboot(nodeId);
     const policy = this.#mode(nodeId) + (duties === '{}' ? '' : `-${hash('sha256', duties).slice(0, 16)}`);
     return [
       files.of(nodeId).stamp(nodeId),
       policy,
       ...(rollout ? [rollout.id] : []),
-      ...this.#reboot(nodeId),
+      ...(reboot ? [reboot.id, reboot.phase, reboot.boot] : []),
     ].join('.');
   }
 
@@ -100,37 +103,37 @@ export class NodeView {
   async bundle(nodeId: string, options: ArchiveOptions, exchange: HttpExchange): Promise<BundleRequest> {
     const bundle = this.#options.files.of(nodeId).bundle(nodeId, options);
     const stamp = this.stamp(nodeId);
-    const node = encodeURIComponent(nodeId);
-    const fields = {
-      format: 1,
-      node,
+    const rollout = this.#options.journal().rollouts.of(nodeId);
+    const reboot = this.#reboot(nodeId);
+    // A node that was off must not drain beyond the limit, so it takes the change like a commit.
+    const isInWave = rollout !== undefined && (rollout.plan.reboot === undefined || reboot !== undefined);
+    const header: BundleHeader = {
+      node: encodeURIComponent(nodeId),
       sequence: this.sequence,
       stamp,
       tag: stamp,
       mode: this.#mode(nodeId),
       ...this.#duties(nodeId),
+      peers: rollout?.reached.size ?? this.#options.journal().nodeCount,
+      isPartial: options.onlyPublic === true,
+      rollout: isInWave
+        ? {
+            id: rollout.id,
+            healthySeconds: rollout.plan.healthy_seconds,
+            names: this.#changes(nodeId, options),
+          }
+        : undefined,
+      reboot,
+      gpus: this.#gpus(nodeId),
+      compared: this.#compared(nodeId),
     };
-    const partial = options.onlyPublic === true ? { partial: 'yes' } : {};
-    const rollout = this.#options.journal().rollouts.of(nodeId);
-    const peers = rollout?.reached.size ?? this.#options.journal().nodeCount;
-    const gpus = this.#gpus(nodeId);
-    const reboot = this.#reboot(nodeId).join(' ');
-    // A node that was off must not drain beyond the limit, so it takes the change like a commit.
-    const wave = rollout &&
-      (rollout.plan.reboot === undefined || reboot !== '') && {
-        rollout: [rollout.id, rollout.plan.healthy_seconds].join(' '),
-        ...this.#changes(nodeId, options),
-      };
     const ifNoneMatch = appliedBy(exchange) <= this.sequence ? exchange.header('if-none-match') : undefined;
-    const known = new Set(exchange.header('pact-parts')?.split(' '));
-    const hasCache = exchange.header('pact-cache') === 'yes';
-    const pieces = exchange.header('pact-pieces');
-    const compared = this.#compared(nodeId);
+    const { parts, hasCache, takesPatches, pieces } = decodeWishes(exchange);
+    const known = new Set(parts);
     // Old parts can have secrets, and files that were public then.
     const patcher = options.onlyPublic === true ? undefined : this.#patcher();
     const holder = this.#holder(nodeId);
-    const patches =
-      exchange.header('pact-patches') === 'zstd' ? patcher?.patches(holder, bundle.parts, known) : undefined;
+    const patches = takesPatches ? patcher?.patches(holder, bundle.parts, known) : undefined;
     patcher?.remember(holder, bundle.parts);
     const { shared, own } = await bundle.plan({ known, hasCache, patches: patches && (await patches) });
     const uptimeS =
@@ -142,15 +145,7 @@ export class NodeView {
         ...(pieces !== undefined && { pieces }),
         ifNoneMatch,
         uptimeS,
-        fields: {
-          ...fields,
-          peers,
-          ...partial,
-          ...wave,
-          ...(reboot && { reboot }),
-          ...gpus,
-          ...compared,
-        },
+        fields: headerLines(header),
       },
     };
   }
@@ -184,15 +179,15 @@ export class NodeView {
   }
 
   /** They are in the header, because an older pact-node would report an unknown type of item. */
-  #gpus(nodeId: string): { readonly gpus?: string } {
+  #gpus(nodeId: string): BundleHeader['gpus'] {
     const items = journalOfWave(this.#options.journal(), nodeId).inventory.items(nodeId, 'gpu');
-    const gpus = Array.from(items, ([index, { set_by, value }]) => [index, set_by, value ?? '']);
-    return gpus.length === 0 ? {} : { gpus: encodeURI(JSON.stringify(gpus)) };
+    const gpus = Array.from(items, ([index, { set_by, value }]) => [index, set_by, value ?? ''] as const);
+    return gpus.length === 0 ? undefined : gpus;
   }
 
   /** Returns the newest entry that has declared a package, if the node only compares packages. */
-  #compared(nodeId: string): { readonly compared?: number } {
-    if (this.#duties(nodeId).packages !== undefined) return {};
+  #compared(nodeId: string): number | undefined {
+    if (this.#duties(nodeId).managesPackages) return undefined;
     const journal = journalOfWave(this.#options.journal(), nodeId);
     const { inventory } = journal;
     if (this.#newestPackages.get(journal)?.revision !== inventory.sharedRevision)
@@ -209,42 +204,35 @@ export class NodeView {
         -1,
       );
     shared?.set(scopes, compared);
-    return compared < 0 ? {} : { compared };
+    return compared < 0 ? undefined : compared;
   }
 
-  /** Returns the words of the header `reboot`, or none. */
-  #reboot(nodeId: string): readonly (string | number)[] {
+  #reboot(nodeId: string): BundleHeader['reboot'] {
     const { rollouts } = this.#options.journal();
     const rollout = rollouts.of(nodeId) ?? rollouts.returning.find(({ reached }) => reached.has(nodeId));
     const { boot, bootBack } = rollout?.reached.get(nodeId) ?? {};
-    if (rollout === undefined || boot === undefined) return [];
-    if (rollout.end === undefined) return [rollout.id, 'forward', boot];
-    return bootBack === undefined ? [rollout.end, 'wait', boot] : [rollout.end, 'back', bootBack];
+    if (rollout === undefined || boot === undefined) return undefined;
+    if (rollout.end === undefined) return { id: rollout.id, phase: 'forward', boot };
+    return { id: rollout.end, phase: bootBack === undefined ? 'wait' : 'back', boot: bootBack ?? boot };
   }
 
-  #changes(nodeId: string, options: ArchiveOptions): { readonly changes?: string } {
+  #changes(nodeId: string, options: ArchiveOptions): ReadonlySet<string> | undefined {
     const { files } = this.#options;
     try {
       const names = files.of(nodeId).changesFrom(files.committed, nodeId, options);
-      // As in the lists, UTF-8 replaces half of a surrogate pair.
-      return names
-        ? { changes: names.map((name) => encodeURIComponent(Buffer.from(name).toString())).join(' ') }
-        : {};
+      return names && new Set(names);
     } catch (error) {
       ignoreUnassigned(error);
-      return {};
+      return undefined;
     }
   }
 
-  /** Returns the header lines for what the policy turns on. */
-  #duties(nodeId: string): { readonly packages?: string; readonly record?: string } {
+  /** Returns what the policy turns on. */
+  #duties(nodeId: string): Pick<BundleHeader, 'managesPackages' | 'recordedGroups'> {
     const journal = this.#options.journal();
     const vcluster = journal.assignment(nodeId);
     const policy = vcluster === undefined ? undefined : journal.policy(vcluster);
-    return {
-      ...(policy?.manage_packages && { packages: 'manage' }),
-      ...(policy?.record_sessions && { record: policy.record_sessions.join(' ') }),
-    };
+    return { managesPackages: policy?.manage_packages === true, recordedGroups: policy?.record_sessions };
   }
 
   #mode(nodeId: string): EnforcementMode | 'emergency' {

@@ -8,6 +8,7 @@ import {
   type CloudInitInput,
   type NodeBundlePlan,
 } from '@pact-journal/boot-files/internal/plans';
+import { encodeHeader, HEADERS, type HeaderLines } from '@pact-journal/boot-files/internal/protocol';
 import type { BuiltResponse, TaskPlan } from '@pact-journal/rpc-server/internal/network';
 
 export type ArchiveResponse = Required<BuiltResponse>;
@@ -25,7 +26,7 @@ export type ArchiveRequest = Requested<
 export type BundleRequest = Requested<
   NodeBundlePlan,
   {
-    readonly fields: Readonly<Record<string, string | number>> & { readonly tag: string };
+    readonly fields: HeaderLines;
     readonly uptimeS: number;
   }
 >;
@@ -47,7 +48,7 @@ export async function archiveResponse(plan: ArchiveRequest): Promise<ArchiveResp
     etag: `"${archive.tag}.${format}"`,
     'cache-control': 'private, no-cache',
     // Tells pact-report that administrators repair the node by hand.
-    ...(isInEmergency ? { 'pact-emergency': 'active' } : {}),
+    ...(isInEmergency ? { [HEADERS.emergency]: 'active' } : {}),
   };
   if (hasTag(ifNoneMatch, headers.etag)) return { status: 304, headers, pieces: [] };
   return withBody(headers, CONTENT_TYPES[format], await archive.read(format));
@@ -56,11 +57,14 @@ export async function archiveResponse(plan: ArchiveRequest): Promise<ArchiveResp
 export async function bundleResponse(plan: BundleRequest): Promise<ArchiveResponse> {
   const { fields, ifNoneMatch, uptimeS } = plan.own;
   const bundle = buildBundle(plan);
-  const tag = `${bundle.tag}.${fields.tag}`;
-  const headers = { etag: `"${tag}"`, 'cache-control': 'private, no-cache', 'pact-uptime': String(uptimeS) };
+  const tag = `${bundle.tag}.${String(fields['tag'])}`;
+  const headers = {
+    etag: `"${tag}"`,
+    'cache-control': 'private, no-cache',
+    [HEADERS.uptime]: String(uptimeS),
+  };
   if (hasTag(ifNoneMatch, headers.etag)) return { status: 304, headers, pieces: [] };
-  const lines = Object.entries({ ...fields, tag }).map((field) => `${field.join(' ')}\n`);
-  return withBody(headers, 'application/gzip', await bundle.read(lines.join('')));
+  return withBody(headers, 'application/gzip', await bundle.read(encodeHeader({ ...fields, tag })));
 }
 
 export async function userDataResponse(

@@ -1,5 +1,6 @@
 /** Compares one declared file, with the translation that boots use. */
 import { HOSTNAME_PATH } from '@pact-journal/boot-files';
+import { encodeItem } from '@pact-journal/boot-files/internal/protocol';
 import {
   COMMAND_LINE_PATH,
   declaredFiles,
@@ -83,7 +84,7 @@ export class FileComparer {
       };
     const [source, target] = [contentOf(was), contentOf(is)];
     const hidden = isSecret ? 'secret, so the content is not shown' : 'too large for a preview';
-    const isSameContent = was !== undefined && source !== NOTHING && was.args[1] === is?.args[1];
+    const isSameContent = source !== NOTHING && hashOf(was) === hashOf(is);
     const details = isSameContent ? {} : isSecret || isUnsent ? { note: hidden } : this.#diff(source, target);
     const jobs = (was?.type === is?.type ? [is] : [was, is])
       .flatMap((item) => item?.jobs ?? [])
@@ -144,8 +145,12 @@ const sourceOf = (item: Item | undefined): string => {
   return JSON.stringify([item?.value, template, syntax]);
 };
 
-const identityOf = (item: ManifestItem | undefined): string | undefined =>
-  item && [item.type, ...item.args].join('\0');
+/** Leaves out the jobs. */
+export const identityOf = (item: ManifestItem | undefined): string | undefined =>
+  item && encodeItem({ id: '', name: '', jobs: [] }, item);
+
+const hashOf = (item: ManifestItem | undefined): string | undefined =>
+  item !== undefined && 'sha256' in item ? item.sha256 : undefined;
 
 const contentOf = (item: ManifestItem | undefined): Uint8Array =>
   item?.file?.content instanceof Uint8Array ? item.file.content : NOTHING;

@@ -1,4 +1,5 @@
 /** Compares one key of any kind, and finds what a running node does after its change. */
+
 import {
   fileSpecOf,
   foldersOf,
@@ -12,7 +13,7 @@ import {
 } from '@pact-journal/boot-files/internal/translation';
 import { changeItem, sameDeclared, type Steps } from '@pact-journal/journal-state';
 import type { EffectiveItem, EntrySeq, ItemEffect, NamedKey } from '@pact-journal/journal-state';
-import { fileItem, type Reaction, type FileComparer, type SideConfig } from './files.ts';
+import { fileItem, identityOf, type Reaction, type FileComparer, type SideConfig } from './files.ts';
 
 export interface KeyDifference {
   readonly item: ItemEffect;
@@ -114,15 +115,15 @@ function actionsOf(
   }
   if (kind === 'mounts') {
     const [old, now] = translated(mountItems);
-    if (old === undefined) return [];
+    if (old?.type !== 'mount') return [];
     // Swap stays until a reboot.
-    return (now === undefined ? old.args[2]?.endsWith('.swap') === true : old.args.join() !== now.args.join())
+    return (now === undefined ? old.unit?.endsWith('.swap') === true : identityOf(old) !== identityOf(now))
       ? reboot
       : [];
   }
   if (kind !== 'services') return [];
   const [old, now] = translated(unitItems).map(
-    (unit) => unit && (unit.args[1] === 'enabled' ? 'start' : 'stop'),
+    (unit) => unit && (unit.type === 'unit' && unit.state === 'enabled' ? 'start' : 'stop'),
   );
   return now === undefined || now === old ? [] : [{ action: now, name: unitOf(key) }];
 }

@@ -1,5 +1,6 @@
 /** Certificates for nodes without an agent, by `curl`: `POST /boot/enroll` and `POST /boot/renew`. */
 import { status } from '@grpc/grpc-js';
+import { HEADERS } from '@pact-journal/boot-files/internal/protocol';
 import { enrollment } from '@pact-journal/journal-proto';
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
 import { channelBindingOf } from '@pact-journal/rpc-server/internal/network';
@@ -58,7 +59,7 @@ export class HttpCertificates {
       issued: { serial, keyHash },
     } as const;
     const isBound = signed !== undefined && signed === binding && security.bind(connection.socket, node);
-    return chainOf(enrolled, isBound ? { 'pact-bound': 'yes' } : {});
+    return chainOf(enrolled, isBound ? { [HEADERS.bound]: 'yes' } : {});
   }
 
   async #renew(request: GetRequest<Caller>): Promise<HttpResponse> {

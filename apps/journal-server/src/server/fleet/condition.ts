@@ -1,12 +1,8 @@
 /** Decides how a compute node is doing. It is `current` only if a member has recently heard from it. */
 import { status } from '@grpc/grpc-js';
+import { decodeCheck, reasonIn, type ReasonCode } from '@pact-journal/boot-files/internal/protocol';
 import type { journal } from '@pact-journal/journal-proto';
-import {
-  rolloutName,
-  type NodeSummary,
-  OUTPUT_LENGTH_MAX,
-  type NodeCheck,
-} from '@pact-journal/journal-state';
+import { rolloutName, type NodeSummary } from '@pact-journal/journal-state';
 import { summaryOf, type OutputFilter } from '../secrets/node-output.ts';
 
 export const CONDITIONS = ['current', 'outdated', 'drifted', 'failed', 'silent'] as const;
@@ -45,7 +41,7 @@ const REFUSALS: Readonly<Record<number, string>> = {
 const REFUSAL_LEAD_MS = 1_500;
 
 /** Problems of `pact-node` that only postpone a change. */
-const POSTPONED = /needs reboot$|has an emergency$/u;
+const POSTPONED: readonly ReasonCode[] = ['needsReboot', 'emergency'];
 
 /** A node without a lasting connection is silent if it has not booted or reported within `withinMs`. */
 export function conditionOf(
@@ -61,7 +57,7 @@ export function conditionOf(
   if (contact.hasLeft) return { condition: 'silent', reason: 'its connection has ended' };
   if (contact.agoMs > withinMs) return { condition: 'silent', reason: 'no recent boot or report' };
 
-  const failure = contact.problems.find((text) => !POSTPONED.test(text));
+  const failure = contact.problems.find((text) => !POSTPONED.includes(reasonIn(text).code));
   if (failure !== undefined) return { condition: 'failed', reason: filter(summary.node_id, failure) };
   // A node also reports each postponed change as a difference.
   const { drift, config_state: state } = summary;
@@ -94,7 +90,7 @@ export function conditionOf(
 /** A node in a wave has a change that can still be undone, so the reason names the rollout. */
 function appliedCondition({ contact, rollout }: NodeFacts): NodeCondition {
   if (rollout === undefined) return { condition: 'current', reason: '' };
-  const check = parseCheck(contact?.rolloutCheck ?? '');
+  const check = decodeCheck(contact?.rolloutCheck ?? '');
   const state = check?.rollout === rollout ? check.state : 'checking';
   return { condition: state === 'failed' ? state : 'current', reason: `${rolloutName(rollout)}: ${state}` };
 }
@@ -117,20 +113,3 @@ export function newerContact(
 
 const bootAge = ({ bootAgoMs = Infinity, bootRefusal }: journal.NodeContact): number =>
   bootAgoMs + (bootRefusal === undefined ? 0 : REFUSAL_LEAD_MS);
-
-/** Parses the header `pact-rollout`: the ID of the rollout, a state, and an output in base64. */
-export function parseCheck(header: string): NodeCheck | undefined {
-  const [, id, state, encoded = ''] =
-    /^(\d{1,15}) (checking|passed|failed)(?: ([\w+/=]*))?$/u.exec(header) ?? [];
-  if (state === undefined) return undefined;
-  // The output gets onto terminals.
-  const text = Buffer.from(encoded, 'base64')
-    .toString()
-    .replaceAll('\t', ' ')
-    .replaceAll(/[^ -~\n]/gu, '?');
-  return {
-    rollout: Number(id),
-    state: state as NodeCheck['state'],
-    output: text.trim().slice(0, OUTPUT_LENGTH_MAX),
-  };
-}

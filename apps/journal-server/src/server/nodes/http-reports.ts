@@ -1,5 +1,6 @@
 /** Reports of nodes without an agent over HTTP: `POST /boot/NODE/report`. */
 import { status } from '@grpc/grpc-js';
+import { HEADERS } from '@pact-journal/boot-files/internal/protocol';
 import { journal } from '@pact-journal/journal-proto';
 import {
   DELTA_KINDS,
@@ -53,7 +54,7 @@ export class HttpReports {
       throw new RpcError(status.PERMISSION_DENIED, 'only the node can report: use its certificate');
     this.#options.contacts.reported(nodeId);
     const outcome = await queue.store(parseReport(nodeId, String(await request.body(BODY_BYTES_MAX))));
-    const facts = request.header('pact-facts');
+    const facts = request.header(HEADERS.facts);
     if (facts !== undefined && !this.#options.hardware.report(nodeId, facts))
       throw new RpcError(
         status.INVALID_ARGUMENT,

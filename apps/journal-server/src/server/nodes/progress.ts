@@ -1,4 +1,5 @@
 /** `GetProgress`: which nodes have applied a change. Each member knows the nodes that wait for it, so this asks all. */
+import { nameIn, textOf } from '@pact-journal/boot-files/internal/protocol';
 import { journal } from '@pact-journal/journal-proto';
 import {
   DELTA_KINDS,
@@ -13,7 +14,7 @@ import type { ChangeWaits, Follower } from '../boots/change-waits.ts';
 import type { Contacts } from '../boots/contacts.ts';
 import { isOlderNode, lesserClient } from '../effect/needs.ts';
 import type { Fleet } from '../fleet/fleet.ts';
-import { isTemplate, isTemplateInput, itemOf, itemsIn } from '../rollouts/own-items.ts';
+import { isTemplate, isTemplateInput, itemsIn } from '../rollouts/own-items.ts';
 import { outputFilter } from '../secrets/node-output.ts';
 import type { ClusterControl } from '../members/cluster-service.ts';
 import { invalid, notFound, type ServiceContext } from '../services/context.ts';
@@ -54,7 +55,11 @@ const NOT_CONNECTED: Progress = {
   throughTemplate: false,
 };
 /** A subscriber applies values only at a boot. */
-const NEEDS_REBOOT: Progress = { ...NOT_CONNECTED, progress: NodeProgress.PROBLEM, problem: 'needs reboot' };
+const NEEDS_REBOOT: Progress = {
+  ...NOT_CONNECTED,
+  progress: NodeProgress.PROBLEM,
+  problem: textOf({ code: 'needsReboot' }),
+};
 
 export async function progressOf(
   { sequences, onlyThisMember }: journal.GetProgressRequest,
@@ -167,7 +172,7 @@ function progressOfFollower(
   const facts = { entryCount: applied + 1, problem: '', throughTemplate };
   if (current < last) return { ...facts, progress: NodeProgress.APPLYING };
   const problem = problems.find(({ since, text }) => {
-    const name = itemOf(text);
+    const name = nameIn(text);
     const hasUnknownAge = since === booted && first >= 0 && name !== text;
     return names.has(name) || (since >= first && (!hasUnknownAge || concerns(nodeId, name)));
   });

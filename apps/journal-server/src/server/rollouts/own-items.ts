@@ -7,9 +7,6 @@ import {
   type StateDelta,
 } from '@pact-journal/journal-state';
 
-/** Returns the kind and the key with which a problem begins. */
-export const itemOf = (problem: string): string => problem.split(': ', 1).join();
-
 /** Returns the names of the items as a node sends them in a header, and of the units that their files restart or reload. */
 export function itemsIn(deltas: readonly StateDelta[]): ReadonlySet<string> {
   const names = deltas.flatMap((delta) => {

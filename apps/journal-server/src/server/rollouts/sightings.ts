@@ -1,10 +1,10 @@
 /** Collects from all members when they have seen each node, and what it says about its rollout. */
+import { decodeCheck } from '@pact-journal/boot-files/internal/protocol';
 import { journal } from '@pact-journal/journal-proto';
-import type { Sighting } from '@pact-journal/journal-state';
+import { OUTPUT_LENGTH_MAX, type Sighting } from '@pact-journal/journal-state';
 import type { ChangeWaits } from '../boots/change-waits.ts';
 import { otherMembers, type OtherMembersOptions } from '../rpc/other-members.ts';
 import type { Contacts } from '../boots/contacts.ts';
-import { parseCheck } from '../fleet/condition.ts';
 
 export interface SightingsOptions extends OtherMembersOptions {
   readonly waits: Pick<ChangeWaits, 'contacts'>;
@@ -45,7 +45,8 @@ export async function updateSightings(
   for (const { nodeIds, unseenSeconds, check: header, boots: text } of groups.sort(
     (a, b) => b.ageSeconds - a.ageSeconds,
   )) {
-    const check = parseCheck(header);
+    const said = decodeCheck(header);
+    const check = said && { ...said, output: said.output.slice(0, OUTPUT_LENGTH_MAX) };
     const boots = text?.split(',');
     for (const [at, nodeId] of nodeIds.entries()) {
       const earlier = known.get(nodeId);

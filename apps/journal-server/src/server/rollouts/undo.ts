@@ -2,6 +2,13 @@
  * Judges whether a node has confirmed the undo of a rollout. Its last long poll decides. The members have that only in memory, so
  * the node's reports in the journal decide after a restart.
  */
+import {
+  isFailure,
+  nameIn,
+  reasonIn,
+  textOf,
+  type ReasonCode,
+} from '@pact-journal/boot-files/internal/protocol';
 import type { journal } from '@pact-journal/journal-proto';
 import {
   entrySeq,
@@ -11,7 +18,7 @@ import {
   type JournalState,
 } from '@pact-journal/journal-state';
 import type { NodeFacts } from '../fleet/condition.ts';
-import { isTemplate, itemOf, itemsIn } from './own-items.ts';
+import { isTemplate, itemsIn } from './own-items.ts';
 
 /** Why a node has not confirmed an undo. */
 export interface Doubt {
@@ -24,9 +31,11 @@ export interface Doubt {
 /** Differences that a node reports later than this after the undo have another cause. */
 const AFTERMATH_MS = 300_000;
 /** The node applies nothing while it has one of these. */
-const HELD_BACK = /^the node (?:has an emergency|waits until it is idle)$/u;
+const isHeldBack = (text: string): boolean => ['emergency', 'busy'].includes(reasonIn(text).code);
 /** Only a change leads to these problems, and never a boot. */
-const AFTER_A_CHANGE = /: failed: the (?:unit|change) /u;
+const AFTER_A_CHANGE: readonly ReasonCode[] = ['unitFailed', 'cutOff'];
+
+const doubt = (code: ReasonCode, weight: Doubt['weight']): Doubt => ({ reason: textOf({ code }), weight });
 
 export class Undo {
   readonly id: number;
@@ -78,12 +87,12 @@ export class Undo {
     const { plan, reached } = this.returning ?? {};
     const { boot, bootBack } = reached?.get(node_id) ?? {};
     if (boot === undefined || contact?.rolloutCheck === `${String(this.#end)} passed`) return undefined;
-    const failure = contact?.problems.find((text) => text.startsWith('reboot: failed'));
+    const failure = contact?.problems.find((text) => nameIn(text) === 'reboot' && isFailure(reasonIn(text)));
     if (failure !== undefined) return { reason: failure, weight: 'failed' };
     if ((contact?.agoMs ?? Infinity) > (plan?.reboot?.boot_seconds ?? 0) * 1000)
-      return { reason: 'not connected', weight: 'open' };
+      return doubt('absent', 'open');
     const isWaiting = bootBack === undefined && contact?.follows === true;
-    return { reason: isWaiting ? 'waits for its reboot' : 'drains and reboots', weight: 'harmless' };
+    return doubt(isWaiting ? 'awaitsReboot' : 'rebooting', 'harmless');
   }
 
   #doubtAboutItems(facts: NodeFacts): Doubt | undefined {
@@ -94,27 +103,27 @@ export class Undo {
     const weight = hadChange ? 'open' : 'harmless';
     const poll = lastPollOf(contact);
     if (poll !== undefined && poll.entryCount > this.#end) {
-      const held = poll.problems.find(({ text }) => HELD_BACK.test(text));
+      const held = poll.problems.find(({ text }) => isHeldBack(text));
       if (held !== undefined && reported < this.#end) return { reason: held.text, weight };
       const reason = this.#problemIn(poll, facts);
       return reason === undefined
         ? undefined
-        : { reason, weight: reason.includes(': failed') ? 'failed' : 'open' };
+        : { reason, weight: isFailure(reasonIn(reason)) ? 'failed' : 'open' };
     }
-    if (contact?.follows === true) return { reason: 'still applying', weight };
+    if (contact?.follows === true) return doubt('applying', weight);
     if (reported >= this.#end) return this.#leftOver(facts);
     // Only a boot changes a node without pact-node. One that reports also fetches its configuration to compare it.
     const hasBooted = contact?.subscribes === true || (wasOff && poll === undefined && reported < 0);
     const booted = hasBooted ? contact?.entryCount : undefined;
     if (booted !== undefined)
-      return booted > wave && booted <= this.#end ? { reason: 'needs reboot', weight: 'open' } : undefined;
+      return booted > wave && booted <= this.#end ? doubt('needsReboot', 'open') : undefined;
     if (!hadChange) return { reason: 'took no part in the rollout', weight };
     const onlyReports = wasOff && poll === undefined && contact?.hasLeft === false;
-    return { reason: onlyReports ? 'needs reboot' : 'not connected', weight };
+    return doubt(onlyReports ? 'needsReboot' : 'absent', weight);
   }
 
   #problemIn({ problems, booted }: journal.NodePoll, facts: NodeFacts): string | undefined {
-    const recent = problems.filter(({ since, text }) => since >= this.#end && !HELD_BACK.test(text));
+    const recent = problems.filter(({ since, text }) => since >= this.#end && !isHeldBack(text));
     if (recent.length === 0) return undefined;
     const key = JSON.stringify([recent, booted]);
     let known = this.#known.get(facts.summary.node_id);
@@ -127,7 +136,7 @@ export class Undo {
 
   /** A node dates a problem to its bundle, which can contain later entries than the undo. */
   #counts({ since, text }: journal.NodeProblem, booted: number | undefined, facts: NodeFacts): boolean {
-    const [Node, name] = [facts.summary.node_id, itemOf(text)];
+    const [Node, name] = [facts.summary.node_id, nameIn(text)];
     const isOwn = this.#isOwn(Node, name);
     const [from, to] = [entrySeq(this.#end), entrySeq(Math.min(since, this.#state.entryCount - 1))];
     if (to > from && facts.version > from) {
@@ -140,7 +149,11 @@ export class Undo {
     if (isOwn) return true;
     if (since === booted || (to > from && isTemplate(this.#state, Node, name))) return false;
     // An older pact-node dates all problems to its boot, and sends no `pact-booted`.
-    return booted !== undefined || AFTER_A_CHANGE.test(text) || !this.#differedBefore(Node).includes(name);
+    return (
+      booted !== undefined ||
+      AFTER_A_CHANGE.includes(reasonIn(text).code) ||
+      !this.#differedBefore(Node).includes(name)
+    );
   }
 
   /** A node also reports its problems as differences. */
@@ -174,7 +187,7 @@ export class Undo {
 }
 
 const differencesIn = ({ state_delta }: ConfigEntry): readonly string[] =>
-  Array.from(itemsIn(state_delta ? [state_delta] : []), itemOf);
+  Array.from(itemsIn(state_delta ? [state_delta] : []), nameIn);
 
 /** An older member passes on no dates, so its problems have an unknown age, as after a boot. */
 function lastPollOf(contact: journal.NodeContact | undefined): journal.NodePoll | undefined {

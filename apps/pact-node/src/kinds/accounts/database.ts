@@ -1,15 +1,17 @@
 /** Reads the local accounts, and runs the tools that change them. */
-import { existsSync, writeFileSync, chmodSync } from 'node:fs';
+import { chmodSync, existsSync, writeFileSync } from 'node:fs';
+import { FILE } from '@pact-journal/boot-files/internal/protocol';
+import { failedWith } from '../../messages.ts';
+import { cached, type Scene } from '../../scene.ts';
 import { readLines, statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import { failureOf, inBatches, runProgram } from '../../system/programs.ts';
-import { cached, type Scene } from '../kind.ts';
+import { failureOf, inBatches } from '../../system/programs.ts';
 import { touch } from '../paths/labels.ts';
 
 type AccountTable = 'passwd' | 'group' | 'shadow';
 type AccountRows = ReadonlyMap<string, readonly string[]>;
 
-export const FROM_DIRECTORY = 'failed: the account comes from a directory service, so it is left alone';
+export const FROM_DIRECTORY = failedWith('the account comes from a directory service, so it is left alone');
 
 const rowsIn = (lines: readonly string[]): AccountRows =>
   new Map(lines.map((line) => [line.split(':', 1).join(), line.split(':')]));
@@ -33,15 +35,14 @@ export async function remoteRows(
   const local = rowsOf(host, table);
   let text = '';
   for (const batch of inBatches(host.isLive ? names.filter((name) => !local.has(name)) : []))
-    text += (await runProgram('getent', [table, '--', ...batch])).stdout;
+    text += (await host.programs.run('getent', [table, '--', ...batch])).stdout;
   return rowsIn(text.split('\n'));
 }
 
 /** The service does not answer early in a boot, and a new local account would then hide one of its accounts. */
 export function refuseIfItCanBeRemote({ host, bundle }: Scene, field: 'uid' | 'gid'): void {
   const isUsed = (path: string): boolean =>
-    existsSync(host.root + path) ||
-    bundle.items.some(({ type, args }) => type === 'file' && args[0] === path);
+    existsSync(host.root + path) || bundle.items.some(({ type, key }) => type === FILE.type && key === path);
   if (['/etc/sssd/sssd.conf', '/etc/nslcd.conf', '/etc/yp.conf'].some(isUsed))
     throw new Error(`the directory service does not know this account: a local one needs a ${field}`);
 }
@@ -60,6 +61,9 @@ export function refuseUsedId(
     );
 }
 
+export const isNewUser = ({ state }: Pick<Scene, 'state'>, name: string): boolean =>
+  (state.originals.get(`user ${name}`) as { readonly account: unknown } | undefined)?.account === null;
+
 export const forgetRows = (host: Host): void => knownTables(host).clear();
 
 export async function accountTool(host: Host, tool: string, args: readonly string[]): Promise<void> {
@@ -71,9 +75,13 @@ export async function accountTool(host: Host, tool: string, args: readonly strin
     writeFileSync(file, '');
     if (!file.endsWith('shadow')) chmodSync(file, 0o644);
   }
-  const result = await runProgram(tool, [...(host.root === '' ? [] : ['--root', host.root]), ...args], {
-    isForSystem: true,
-  });
+  const result = await host.programs.run(
+    tool,
+    [...(host.root === '' ? [] : ['--root', host.root]), ...args],
+    {
+      isForSystem: true,
+    },
+  );
   forgetRows(host);
   if (result.status !== 0) throw new Error(failureOf(result));
 }

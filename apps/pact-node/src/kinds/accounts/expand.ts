@@ -1,5 +1,6 @@
 /** Derives an item for each group, user, membership and list of keys, so that each can end alone. */
 import { basename } from 'node:path';
+import { ABSENT, ACCOUNT, EDIT, FILE, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import {
   accountAt,
   problemOfAccount,
@@ -9,38 +10,37 @@ import {
   type UnixGroup,
   type UnixUser,
 } from '@pact-journal/boot-files/internal/translation';
-import type { Bundle, BundleItem } from '../../bundle/bundle.ts';
-import {
-  derivedFile,
-  derivedItem,
-  itemFrom,
-  textOf,
-  withDerived,
-  type DerivedItem,
-} from '../../bundle/derived.ts';
-import type { Host } from '../../system/host.ts';
-import type { Scene } from '../kind.ts';
-import { rowsOf } from './database.ts';
+import { contentOf, type Bundle } from '../../bundle/bundle.ts';
+import { derivedFile, derivedItem, withDerived, type DerivedItem } from '../../bundle/derived.ts';
+import type { Scene } from '../../scene.ts';
+import { leftOut, NOTE } from '../reports.ts';
+import { isNewUser, rowsOf } from './database.ts';
+import { GROUP, HOME, MEMBER, USER } from './items.ts';
 import { KEYS_FOLDER } from './logins.ts';
 import { formerRecords } from './removed.ts';
-import { isNewUser } from './user.ts';
 
-const membership = (name: string, ...args: readonly string[]): BundleItem =>
-  derivedItem('member', name, args, args.slice(0, 2).join(' '));
+const membership = (name: string, user: string, group: string, sysusersFile?: string): BundleItem =>
+  derivedItem(MEMBER, name, `${user} ${group}`, { user, group, sysusersFile });
 
-function itemsOfAccount(
-  { host, bundle, state }: Pick<Scene, 'host' | 'bundle' | 'state'>,
-  item: BundleItem,
-): readonly DerivedItem[] {
-  const account = accountAt(item.args[0] ?? '');
+const accountItem = (
+  type: 'user' | 'group',
+  name: string,
+  account: string,
+  fields: object,
+  sysusersFile?: string,
+): BundleItem =>
+  derivedItem(type === 'user' ? USER : GROUP, name, account, { account, fields, sysusersFile });
+
+function itemsOfAccount({ host, bundle, state }: Scene, item: BundleItem): readonly DerivedItem[] {
+  const account = accountAt(item.key);
   if (account === undefined) return [];
   const { type, name } = account;
-  const all = (item.type === 'file' ? JSON.parse(textOf(bundle, item)) : { absent: true }) as UnixUser &
+  const all = (item.type === FILE.type ? JSON.parse(contentOf(bundle, item)) : { absent: true }) as UnixUser &
     UnixGroup;
   const problem = problemOfAccount(type, name, all);
-  if (problem !== undefined) return [derivedItem('omitted', item.name, [problem], item.name)];
+  if (problem !== undefined) return [leftOut(item.name, problem)];
   const { groups = [], members = [], ssh_keys: keys = [], create_home: createsHome, ...fields } = all;
-  const own = derivedItem(type, item.name, [name, JSON.stringify(fields)]);
+  const own = accountItem(type, item.name, name, fields);
   // With another ID, the account of the image can be another person's.
   const [id, present] = [
     fields.uid ?? fields.gid,
@@ -54,7 +54,7 @@ function itemsOfAccount(
     ...groups.map((group) => membership(item.name, name, group)),
     ...members.map((user) => membership(item.name, user, name)),
     ...(type === 'user' && (createsHome ?? (fields.system !== true && fields.home !== '/nonexistent'))
-      ? [derivedItem('home', item.name, [name, createsHome === true ? 'always' : 'new'])]
+      ? [derivedItem(HOME, item.name, name, { user: name, isForAnyUser: createsHome === true })]
       : []),
     ...(keys.length > 0 && fields.locked !== true
       ? [derivedFile(item.name, `${KEYS_FOLDER}/${name}`, keys)]
@@ -66,19 +66,19 @@ function itemsOfAccount(
 function itemsOfSysusers(bundle: Bundle): readonly BundleItem[] {
   const files = bundle.items
     .filter(
-      ({ type, args: [path = ''] }) =>
-        (type === 'file' || type === 'edit') && SYSUSERS_PATH.test(path) && path.endsWith('.conf'),
+      ({ type, key: path }) =>
+        (type === FILE.type || type === EDIT.type) && SYSUSERS_PATH.test(path) && path.endsWith('.conf'),
     )
-    .sort((a, b) => (basename(a.args[0] ?? '') < basename(b.args[0] ?? '') ? -1 : 1));
+    .sort((a, b) => (basename(a.key) < basename(b.key) ? -1 : 1));
   const [items, implied]: [BundleItem[], BundleItem[]] = [[], []];
   for (const file of files) {
-    const account = (type: string, name: string, fields = {}): BundleItem =>
-      derivedItem(type, file.name, [name, JSON.stringify({ ...fields, system: true }), file.id]);
-    const problem = problemOfSysusers(textOf(bundle, file));
+    const account = (type: 'user' | 'group', name: string, fields = {}): BundleItem =>
+      accountItem(type, file.name, name, { ...fields, system: true }, file.id);
+    const problem = problemOfSysusers(contentOf(bundle, file));
     // The account of a line with a typing error must not end.
-    if (problem !== undefined) items.push(derivedItem('omitted', file.name, [problem], file.name));
-    items.push(itemFrom({ id: `note-${file.id}`, type: 'note', name: '', jobs: [], args: [] }));
-    for (const line of sysusersIn(textOf(bundle, file))) {
+    if (problem !== undefined) items.push(leftOut(file.name, problem));
+    items.push(NOTE.make({ id: `note-${file.id}`, name: '', jobs: [] }, { topic: undefined }));
+    for (const line of sysusersIn(contentOf(bundle, file))) {
       if (line.type !== 'member') items.push(account(line.type, line.name, line.fields));
       else
         implied.push(
@@ -88,28 +88,23 @@ function itemsOfSysusers(bundle: Bundle): readonly BundleItem[] {
         );
     }
   }
-  const users = new Set(items.flatMap(({ type, args }) => (type === 'user' ? args[0] : [])));
-  return [...items, ...implied.filter(({ type, args }) => type !== 'group' || !users.has(args[0]))];
+  const users = new Set(USER.all(items).map(({ account }) => account));
+  return [...items, ...implied.filter(({ type, key }) => type !== GROUP.type || !users.has(key))];
 }
 
-/** An item of the type `account` says that the file with its path is an account. */
-export function withAccounts(host: Host, bundle: Bundle, state: Scene['state']): Bundle {
+export function withAccounts(scene: Scene): Bundle {
+  const { bundle, state } = scene;
   formerRecords(state);
-  const paths = new Set(bundle.items.filter(({ type }) => type === 'account').map(({ args }) => args[0]));
+  const paths = new Set(ACCOUNT.all(bundle.items).map(({ path }) => path));
   const declared = bundle.items.filter(
-    ({ type, args }) => (type === 'file' || type === 'absent') && paths.has(args[0]),
+    ({ type, key }) => (type === FILE.type || type === ABSENT.type) && paths.has(key),
   );
-  const items = [
-    ...declared.flatMap((item) => itemsOfAccount({ host, bundle, state }, item)),
-    ...itemsOfSysusers(bundle),
-  ];
+  const items = [...declared.flatMap((item) => itemsOfAccount(scene, item)), ...itemsOfSysusers(bundle)];
   const gone = new Set(
-    items
-      .filter(({ type, args }) => type === 'user' && args[1]?.includes('"absent":true'))
-      .map(({ args }) => args[0]),
+    USER.all(items).flatMap(({ account, fields }) => (fields.absent === true ? account : [])),
   );
   return withDerived(
-    { ...bundle, items: bundle.items.filter(({ type }) => type !== 'account') },
-    items.filter(({ type, args }) => type !== 'member' || !gone.has(args[0])),
+    { ...bundle, items: bundle.items.filter(({ type }) => type !== ACCOUNT.type) },
+    items.filter(({ type, key }) => type !== MEMBER.type || !gone.has(key)),
   );
 }

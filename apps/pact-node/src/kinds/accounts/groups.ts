@@ -1,7 +1,9 @@
 /** Unix groups, and memberships in them. */
+import type { ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import type { UnixGroup } from '@pact-journal/boot-files/internal/translation';
+import type { Scene } from '../../scene.ts';
 import type { Host } from '../../system/host.ts';
-import { NotApplied, unless, type ItemKind, type Scene } from '../kind.ts';
+import { NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
 import {
   accountTool,
   FROM_DIRECTORY,
@@ -11,6 +13,7 @@ import {
   remoteRows,
   rowsOf,
 } from './database.ts';
+import { GROUP, MEMBER } from './items.ts';
 import {
   bringBack,
   declaredVersion,
@@ -38,7 +41,6 @@ export async function recreateGroup(scene: Scene, name: string, row: GroupRow): 
   await bringBack(scene, removed ?? { type: 'group', name, versions: [], rows, lists: [] });
 }
 
-/** Arguments: the name, and the fields as JSON. */
 export const groupKind: ItemKind<
   { readonly group: UnixGroup & { readonly name: string } },
   {
@@ -46,9 +48,14 @@ export const groupKind: ItemKind<
     readonly isRemote: boolean;
     readonly removed: RemovedAccount | undefined;
   },
-  GroupRow | null
+  GroupRow | null,
+  ItemOf<typeof GROUP>
 > = {
-  declare: ({ args: [name = '', json = ''] }) => ({ group: { ...(JSON.parse(json) as UnixGroup), name } }),
+  format: GROUP,
+  stage: STAGES.groups,
+  affectsAll: true,
+  staysIfLeftOut: () => true,
+  declare: ({ account, fields }) => ({ group: { ...fields, name: account } }),
   async observer(scene, all) {
     const { host, state } = scene;
     const remote = await remoteRows(
@@ -139,13 +146,16 @@ export const groupKind: ItemKind<
 const isMember = (host: Host, [user = '', group = '']: readonly string[]): boolean =>
   membersOf(rowsOf(host, 'group').get(group)).includes(user);
 
-/** Arguments: the user, the group, and the ID of a file in sysusers.d. */
 export const memberKind: ItemKind<
   { readonly names: readonly [user: string, group: string] },
   boolean,
-  boolean
+  boolean,
+  ItemOf<typeof MEMBER>
 > = {
-  declare: ({ args: [user = '', group = ''] }) => ({ names: [user, group] }),
+  format: MEMBER,
+  stage: STAGES.members,
+  staysIfLeftOut: () => true,
+  declare: ({ user, group }) => ({ names: [user, group] }),
   async observer({ host }, all) {
     const remote = await remoteRows(host, 'group', [...new Set(all.map(({ names }) => names[1]))]);
     return ({ names }) => isMember(host, names) || membersOf(remote.get(names[1])).includes(names[0]);
@@ -153,7 +163,7 @@ export const memberKind: ItemKind<
   isComparable: ({ host }) => host.isRoot,
   fields: { names: ([user, group], isIn) => unless(isIn, `${user} is not in the group ${group}`) },
   circumstances: ({ item, declared: { names }, observed, scene }) => ({
-    present: [[`member ${names.join(' ')}`, observed && !isFromEarlierSysusers(scene, item.args[2])]],
+    present: [[`member ${names.join(' ')}`, observed && !isFromEarlierSysusers(scene, item.sysusersFile)]],
   }),
   put: ({
     declared: {

@@ -1,25 +1,29 @@
-/** Creates a missing home directory once its file system is mounted. Nothing deletes it. Arguments: the user, and `always` or `new`. */
+/** Creates a missing home directory once its file system is mounted. Nothing deletes it.  */
 import { chmodSync, existsSync, mkdtempSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import type { ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { statOf } from '../../system/files.ts';
 import { mustRun } from '../../system/programs.ts';
-import { LATER, unless, type ItemKind } from '../kind.ts';
+import { LATER, STAGES, unless, type ItemKind } from '../kind.ts';
 import { touch } from '../paths/labels.ts';
 import { circumstancesOf, prepareFolder } from '../paths/places.ts';
-import { rowsOf } from './database.ts';
-import { isNewUser } from './user.ts';
+import { isNewUser, rowsOf } from './database.ts';
+import { HOME } from './items.ts';
 
 export const homeKind: ItemKind<
   { readonly name: string },
-  { readonly path: string; readonly owner: string } | undefined
+  { readonly path: string; readonly owner: string } | undefined,
+  never,
+  ItemOf<typeof HOME>
 > = {
-  declare: ({ args: [name = ''] }) => ({ name }),
+  format: HOME,
+  stage: STAGES.units,
+  declare: ({ user }) => ({ name: user }),
   observer:
     (scene) =>
-    ({ name }, { args }) => {
+    ({ name }, { isForAnyUser }) => {
       const [, , uid, gid, , path] = rowsOf(scene.host, 'passwd').get(name) ?? [];
-      const isWanted =
-        scene.host.isRoot && path !== undefined && (args[1] === 'always' || isNewUser(scene, name));
+      const isWanted = scene.host.isRoot && path !== undefined && (isForAnyUser || isNewUser(scene, name));
       return isWanted && statOf(scene.host.root + path) === undefined
         ? { path, owner: [uid, gid].join(':') }
         : undefined;
@@ -36,9 +40,10 @@ export const homeKind: ItemKind<
     prepareFolder(scene, observed.path);
     const folder = mkdtempSync(`${dirname(home)}/.pact-home-`);
     try {
-      if (existsSync(skeleton)) await mustRun('cp', ['-dR', '--preserve=mode', `${skeleton}/.`, folder]);
+      if (existsSync(skeleton))
+        await mustRun(scene.host, 'cp', ['-dR', '--preserve=mode', `${skeleton}/.`, folder]);
       chmodSync(folder, 0o700);
-      await mustRun('chown', ['-hR', observed.owner, folder]);
+      await mustRun(scene.host, 'chown', ['-hR', observed.owner, folder]);
       touch(scene.host, `${observed.path}/`);
       renameSync(folder, home);
     } catch (error) {

@@ -1,11 +1,13 @@
 /** Derives the drop-in that adds the declared keys to the files that sshd reads without it. */
 import { existsSync } from 'node:fs';
 import { basename, dirname } from 'node:path';
+import { FILE, withHead } from '@pact-journal/boot-files/internal/protocol';
 import { readText } from '@pact-journal/host-capture/internal/readers';
-import type { Bundle } from '../../bundle/bundle.ts';
-import { derivedFile, derivedItem, itemFrom, type DerivedItem } from '../../bundle/derived.ts';
-import { messageOf } from '../../messages.ts';
+import { derivedFile, derivedItem, type DerivedItem } from '../../bundle/derived.ts';
+import { failedWith, messageOf } from '../../messages.ts';
+import type { Scene } from '../../scene.ts';
 import type { Host } from '../../system/host.ts';
+import { leftOut, PROBLEM } from '../reports.ts';
 import { KEYS_FOLDER, problemOfLogin } from './logins.ts';
 import { defaultKeyFiles, hasSshd, readSshd, type SshdConfiguration, type SshdLine } from './sshd.ts';
 
@@ -29,33 +31,33 @@ async function dropInFor(host: Host, sshd: SshdConfiguration): Promise<DerivedIt
     `AuthorizedKeysFile ${KEYS_FOLDER}/%u ${others === 'none' ? '' : others}`,
   ]);
   const unit = existsSync(`${host.root}/lib/systemd/system/ssh.service`) ? 'ssh' : 'sshd';
-  return { ...file, ...itemFrom({ ...file, jobs: [`reload/${unit}.service`] }) };
+  return withHead(file, { jobs: [`reload/${unit}.service`] });
 }
 
 /** Also returns a problem for each user whose keys cannot log in. A run can change the answer, so ask again after it. */
-export async function itemsOfSshd(host: Host, { items }: Bundle): Promise<readonly DerivedItem[]> {
+export async function itemsOfSshd({ host, bundle: { items } }: Scene): Promise<readonly DerivedItem[]> {
   const keyFiles = items.filter(
-    ({ type, name, args: [path = ''] }) =>
-      type === 'file' && dirname(path) === KEYS_FOLDER && name !== `files ${path}`,
+    ({ type, name, key: path }) =>
+      type === FILE.type && dirname(path) === KEYS_FOLDER && name !== `files ${path}`,
   );
   if (keyFiles.length === 0 || !hasSshd(host)) return [];
   const problem = (name: string, reason: string): DerivedItem =>
-    derivedItem('problem', name, [`failed: ${reason}`], name);
+    derivedItem(PROBLEM, name, name, { reason: failedWith(reason) });
   try {
     const sshd = await readSshd(host);
     const dropIn = await dropInFor(host, sshd);
-    if (dropIn !== undefined && !items.some(({ args }) => args[0] === DROP_IN))
+    if (dropIn !== undefined && !items.some(({ key }) => key === DROP_IN))
       if (readText(host.root + DROP_IN) !== dropIn.content?.toString()) return [dropIn];
     const found = dropIn === undefined ? [] : [dropIn];
-    for (const { name, args } of keyFiles) {
-      const reason = await problemOfLogin(host, sshd, basename(args[0] ?? ''));
+    for (const { name, key } of keyFiles) {
+      const reason = await problemOfLogin(host, sshd, basename(key));
       if (reason !== undefined) found.push(problem(name, reason));
     }
     return found;
   } catch (error) {
     // An omitted file stays as it is. After the initramfs, the running system asks again.
     return [
-      derivedItem('omitted', NAME, [messageOf(error)], NAME),
+      leftOut(NAME, messageOf(error)),
       ...(host.isOffline ? [] : keyFiles.map(({ name }) => problem(name, messageOf(error)))),
     ];
   }

@@ -1,12 +1,11 @@
 /** Removes accounts, and keeps them in the state folder for an undo. That file has password hashes, so only root can read it. */
+import { FILE, parseItem, versionOf, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import { accountAt } from '@pact-journal/boot-files/internal/translation';
-import { versionOf } from '../../apply/versions.ts';
-import { parseItem, type BundleItem } from '../../bundle/bundle.ts';
 import { say } from '../../messages.ts';
+import { cached, type Scene } from '../../scene.ts';
 import type { ItemRecord, NodeRecords } from '../../state/records.ts';
 import { readJson, writeDurably } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import { cached, type Scene } from '../kind.ts';
 import { rowsOf } from './database.ts';
 import {
   joinLists,
@@ -40,8 +39,8 @@ const save = (host: Host, all: readonly RemovedAccount[]): void =>
 export const removedOn = (host: Host): readonly RemovedAccount[] =>
   (readJson(pathOn(host)) ?? []) as RemovedAccount[];
 
-const isAccountFile = ({ type, args }: BundleItem): boolean =>
-  type === 'file' && accountAt(args[0] ?? '') !== undefined;
+const isAccountFile = ({ type, key }: BundleItem): boolean =>
+  type === FILE.type && accountAt(key) !== undefined;
 
 /** The records as the last run has left them. Call it before the first step, because a step deletes the record of an ended item. */
 export const formerRecords = cached(({ records }: NodeRecords) => new Map(records));

@@ -4,7 +4,7 @@ import { existsSync, writeFileSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { makeOpenFolder } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import { failureOf, runProgram } from '../../system/programs.ts';
+import { failureOf } from '../../system/programs.ts';
 
 /** The values of each keyword, which is in lower case. */
 export type SshdSettings = ReadonlyMap<string, readonly string[]>;
@@ -40,8 +40,8 @@ export const hasSshd = (host: Host): boolean => host.isRoot && programOn(host) !
 
 /** Returns the options `-f` and `-o` of the running sshd. It has joined its arguments to one title. */
 function optionsOn({ root, isLive }: Host): readonly string[] {
-  const pid = isLive ? readText('/run/sshd.pid')?.trim() : undefined;
-  const title = readText(`/proc/${pid ?? 'none'}/cmdline`)?.replaceAll('\0', ' ') ?? '';
+  const pid = isLive ? readText(`${root}/run/sshd.pid`)?.trim() : undefined;
+  const title = readText(`${root}/proc/${pid ?? 'none'}/cmdline`)?.replaceAll('\0', ' ') ?? '';
   const options = (/^(?:sshd: )?\S*sshd( .*?)(?: \[listener\].*)?$/u.exec(title)?.[1] ?? '')
     .split(/ (?=-[a-z])/iu)
     .flatMap((option) => /^-[46Deq]*([fo])\s*(.*\S)/u.exec(option)?.slice(1) ?? [])
@@ -56,7 +56,7 @@ async function test(host: Host, args: readonly string[]): Promise<string> {
   const command = [...(root === '' ? [] : ['chroot', root]), programOn(host) ?? 'sshd', '-T'];
   const key: string[] = [];
   for (;;) {
-    const result = await runProgram(
+    const result = await host.programs.run(
       'sh',
       ['-c', 'exec "$@" 2>&1', 'sh', ...command, ...optionsOn(host), ...args, ...key],
       { isForSystem: true },

@@ -2,7 +2,6 @@
  * Edits the tables of accounts as vipw does. usermod and userdel cannot do only that: they change the owner of a user's files, and run
  * scripts of the image that delete crontabs.
  */
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import {
   chmodSync,
@@ -14,10 +13,9 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname } from 'node:path';
+import type { Scene } from '../../scene.ts';
 import { syncPath } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import { hasProgram, runProgram } from '../../system/programs.ts';
-import type { Scene } from '../kind.ts';
 import { replacePath } from '../paths/places.ts';
 import { forgetRows } from './database.ts';
 
@@ -32,10 +30,10 @@ export const tablesFrom = (rowsOf: (table: TableName) => string[][]): AccountTab
   Object.fromEntries(TABLES.map((table) => [table, rowsOf(table)])) as AccountTables;
 
 /** Node cannot take the lock that PAM and all account tools share. vipw holds it until its editor has read the end of our input. */
-async function withAccountsLocked({ isLive }: Host, work: () => Promise<void>): Promise<void> {
+async function withAccountsLocked({ isLive, programs }: Host, work: () => Promise<void>): Promise<void> {
   if (!isLive) return work();
   // SELinux lets vipw use only pipes.
-  const vipw = spawn('sh', ['-c', 'cat | { vipw; echo ended; } 2>&1 | cat'], {
+  const vipw = programs.start('sh', ['-c', 'cat | { vipw; echo ended; } 2>&1 | cat'], {
     detached: true,
     env: { ...process.env, LC_ALL: 'C', VISUAL: 'echo is-locked; read line; :' },
   });
@@ -43,7 +41,7 @@ async function withAccountsLocked({ isLive }: Host, work: () => Promise<void>): 
   let output = '';
   try {
     await new Promise<void>((resolve, reject) => {
-      vipw.stdout.setEncoding('utf8').on('data', (text: string) => {
+      vipw.stdout?.setEncoding('utf8').on('data', (text: string) => {
         output += text;
         if (/^is-locked$/mu.test(output)) resolve();
         else if (output.endsWith('ended\n')) reject(new Error(output.split('\n', 1).join()));
@@ -52,7 +50,7 @@ async function withAccountsLocked({ isLive }: Host, work: () => Promise<void>): 
     });
     await work();
   } finally {
-    vipw.stdin.end();
+    vipw.stdin?.end();
     await closed;
   }
 }
@@ -62,7 +60,7 @@ const textOf = (rows: readonly (readonly string[])[]): string =>
 
 /** `edit` changes the rows in place. A table that the node lacks stays missing. */
 export async function editTables(scene: Scene, edit: (tables: AccountTables) => void): Promise<void> {
-  const { root, isLive } = scene.host;
+  const { root, isLive, programs } = scene.host;
   const fileOf = (table: TableName): string => `${root}/etc/${table}`;
   await withAccountsLocked(scene.host, async () => {
     const present = TABLES.filter((table) => existsSync(fileOf(table)));
@@ -88,7 +86,7 @@ export async function editTables(scene: Scene, edit: (tables: AccountTables) => 
       forgetRows(scene.host);
     }
   });
-  if (isLive && hasProgram('nscd'))
-    for (const cache of ['passwd', 'group']) await runProgram('nscd', ['--invalidate', cache]);
-  if (isLive && hasProgram('sss_cache')) await runProgram('sss_cache', ['--users', '--groups']);
+  if (isLive && programs.has('nscd'))
+    for (const cache of ['passwd', 'group']) await programs.run('nscd', ['--invalidate', cache]);
+  if (isLive && programs.has('sss_cache')) await programs.run('sss_cache', ['--users', '--groups']);
 }

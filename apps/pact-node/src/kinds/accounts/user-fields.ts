@@ -3,10 +3,11 @@ import { existsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { UnixUser } from '@pact-journal/boot-files/internal/translation';
 import { listFolder } from '@pact-journal/host-capture/internal/readers';
+import type { Scene } from '../../scene.ts';
 import { statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import type { Scene } from '../kind.ts';
 import { accountTool, remoteRows, rowsOf } from './database.ts';
+import { USER } from './items.ts';
 import { removedOn } from './removed.ts';
 import { rowIn } from './rows.ts';
 import { editTables } from './tables.ts';
@@ -43,9 +44,7 @@ export function defaultsOf(host: Host, { name, system }: NamedUser): UserFields 
 export function freeUid({ host, bundle }: Scene, home: string): string {
   const used = [
     ...[...rowsOf(host, 'passwd').values(), ...rowsOf(host, 'group').values()].map((row) => Number(row[2])),
-    ...bundle.items.flatMap(({ type, args }) =>
-      type === 'user' ? ((JSON.parse(args[1] ?? '') as UnixUser).uid ?? []) : [],
-    ),
+    ...USER.all(bundle.items).flatMap(({ fields }) => fields.uid ?? []),
   ];
   const [folder, former] = [dirname(host.root + home), statOf(host.root + home)?.uid ?? 0];
   const ofRemoved = removedOn(host).map(({ rows }) => Number(rows.passwd?.[0]?.[2] ?? 0));

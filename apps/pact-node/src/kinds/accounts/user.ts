@@ -1,20 +1,24 @@
 /** Users. An account of the image keeps its ID and its undeclared fields. */
-import type { UnixUser } from '@pact-journal/boot-files/internal/translation';
-import { parseItem, type BundleItem } from '../../bundle/bundle.ts';
+import { parseItem, type BundleItem, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { say } from '../../messages.ts';
+import type { Scene } from '../../scene.ts';
 import { saveRecords } from '../../state/records.ts';
 import type { Host } from '../../system/host.ts';
-import { formerFields, NotApplied, presentFields, unless, type ItemKind, type Scene } from '../kind.ts';
+import { formerFields, NotApplied, presentFields, STAGES, unless, type ItemKind } from '../kind.ts';
 import {
   accountTool,
   FROM_DIRECTORY,
   isFromEarlierSysusers,
+  isNewUser,
   refuseIfItCanBeRemote,
   refuseUsedId,
   remoteRows,
   rowsOf,
 } from './database.ts';
+import { withAccounts } from './expand.ts';
 import { membersOf, recreateGroup } from './groups.ts';
+import { USER } from './items.ts';
+import { itemsOfSshd } from './keys.ts';
 import {
   bringBack,
   declaredVersion,
@@ -28,6 +32,7 @@ import {
   removedOn,
   type RemovedAccount,
 } from './removed.ts';
+import { runSysusers } from './sysusers.ts';
 import {
   defaultsOf,
   differing,
@@ -64,9 +69,6 @@ interface UserFacts {
 
 const originalOf = ({ state }: Pick<Scene, 'state'>, name: string): UserOriginal | undefined =>
   state.originals.get(`user ${name}`) as UserOriginal | undefined;
-
-export const isNewUser = (scene: Pick<Scene, 'state'>, name: string): boolean =>
-  originalOf(scene, name)?.account === null;
 
 /** Returns what an original has of the account. Earlier versions have kept only that, and nothing more is known after a manual removal. */
 function accountFrom(
@@ -114,7 +116,7 @@ const accountOf = (host: Host, name: string, fields: UserFields): UserOriginal['
 /** Returns the fields of a new user that have changed on the node, and that its last declaration has left open. */
 function gainedBy({ host, state }: Scene, item: BundleItem, name: string): UserFields {
   const { line = item.line } = formerRecords(state).get(item.id) ?? {};
-  const last = { ...(JSON.parse(parseItem(line).args[1] ?? '') as UnixUser), name, sysusersFile: undefined };
+  const last = { ...USER.read(parseItem(line))?.fields, name, sysusersFile: undefined };
   const [present = {}, defaults] = [fieldsOf(host, name), defaultsOf(host, last)];
   const declared = { ...last, gid: last.group, expiredate: last.locked };
   const options = differing(defaults, present).filter((option) => declared[option] === undefined);
@@ -163,11 +165,22 @@ async function putNewUser(scene: Scene, user: NamedUser, wanted: UserFields): Pr
     await accountTool(host, 'groupmod', ['--gid', uid ?? '', '--', name]);
 }
 
-/** Arguments: the name, the fields as JSON, and the ID of a file in sysusers.d. */
-export const userKind: ItemKind<{ readonly user: NamedUser }, UserFacts, UserOriginal | UserFields> = {
-  declare: ({ args: [name = '', json = '', sysusersFile] }) => ({
-    user: { ...(JSON.parse(json) as UnixUser), name, sysusersFile },
-  }),
+export const userKind: ItemKind<
+  { readonly user: NamedUser },
+  UserFacts,
+  UserOriginal | UserFields,
+  ItemOf<typeof USER>
+> = {
+  format: USER,
+  stage: STAGES.users,
+  // A package can bring a user without a declared ID.
+  stageOf: (item) => (USER.read(item)?.fields.uid === undefined ? STAGES.otherUsers : STAGES.users),
+  affectsAll: true,
+  staysIfLeftOut: () => true,
+  derive: withAccounts,
+  deriveFromResult: itemsOfSshd,
+  runJobs: runSysusers,
+  declare: ({ account, fields, sysusersFile }) => ({ user: { ...fields, name: account, sysusersFile } }),
   async observer(scene, all) {
     const { host } = scene;
     const remote = await remoteRows(

@@ -1,33 +1,50 @@
 /** What files in tmpfiles.d and modules-load.d do to the running system. systemd never takes that back. */
 import { chmodSync, existsSync, lchownSync, unlinkSync, writeFileSync, type Stats } from 'node:fs';
 import { dirname } from 'node:path';
+import { field, itemFormat, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { columnsOf, LOADED_PATHS } from '@pact-journal/boot-files/internal/translation';
 import { readText } from '@pact-journal/host-capture/internal/readers';
-import type { Bundle } from '../../bundle/bundle.ts';
-import { derivedItem, textOf, withDerived } from '../../bundle/derived.ts';
+import { contentOf, type Bundle } from '../../bundle/bundle.ts';
+import { derivedItem, withDerived } from '../../bundle/derived.ts';
+import { loadJob } from '../../jobs/commands.ts';
+import type { Scene } from '../../scene.ts';
 import { statOf } from '../../system/files.ts';
-import { mustRun, runProgram } from '../../system/programs.ts';
-import { NEEDS_REBOOT, NotApplied, unless, type ItemKind } from '../kind.ts';
+import type { Host } from '../../system/host.ts';
+import { mustRun } from '../../system/programs.ts';
+import { NEEDS_REBOOT, NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
 import { folderAt, removeIfEmpty } from '../paths/places.ts';
 
 const { modules: MODULES, tmpfiles: TMPFILES } = LOADED_PATHS;
 
-export function withEffects(bundle: Bundle): Bundle {
+/** The job of `file`, which has the line, makes the change. `letter`: its type. `sizeBytes`: of a new file. */
+const TMPFILE = itemFormat('tmpfile', {
+  path: field.text,
+  letter: field.text,
+  sizeBytes: field.count,
+  file: field.text,
+});
+const MODULE = itemFormat('module', { module: field.text });
+
+function withEffects({ bundle }: Scene): Bundle {
   const items = bundle.items.flatMap((item) => {
-    const [file = ''] = item.args;
+    const file = item.key;
     if (!(TMPFILES.test(file) || MODULES.test(file))) return [];
-    return textOf(bundle, item)
+    return contentOf(bundle, item)
       .split('\n')
       .map(columnsOf)
       .flatMap(([first = '', path = '', , , , , ...argument]) => {
+        const module = first.replaceAll('-', '_');
         if (MODULES.test(file))
-          return /^\w[\w-]*$/u.test(first)
-            ? derivedItem('module', item.name, [first.replaceAll('-', '_')])
-            : [];
+          return /^\w[\w-]*$/u.test(first) ? derivedItem(MODULE, item.name, module, { module }) : [];
         const isPlain =
           /^[dDvqQfFLpcbzw]\+?$/u.test(first) && /^\/[^%*?[\p{Cc}]+$/u.test(path) && !path.includes('/..');
-        const args = [path, first.charAt(0), String(Buffer.byteLength(argument.join(' '))), file];
-        return isPlain ? derivedItem('tmpfile', item.name, args) : [];
+        const fields = {
+          path,
+          letter: first.charAt(0),
+          sizeBytes: Buffer.byteLength(argument.join(' ')),
+          file,
+        };
+        return isPlain ? derivedItem(TMPFILE, item.name, path, fields) : [];
       });
   });
   return withDerived(bundle, items);
@@ -36,30 +53,27 @@ export function withEffects(bundle: Bundle): Bundle {
 /** Null if there was nothing. `value`: of a setting in /proc or /sys. */
 type TmpfileOriginal = (Pick<Stats, 'mode' | 'uid' | 'gid'> & { readonly value: string | undefined }) | null;
 
-/** Arguments: path, type, the size of a new file, and the file with the line. The job of that file makes the change. */
 export const tmpfileKind: ItemKind<
   { readonly made: string | undefined },
   Stats | undefined,
-  TmpfileOriginal
+  TmpfileOriginal,
+  ItemOf<typeof TMPFILE>
 > = {
-  declare: ({ args: [path, type] }) => ({ made: type === 'w' || type === 'z' ? undefined : path }),
+  format: TMPFILE,
+  stage: STAGES.units,
+  staysIfLeftOut: () => true,
+  declare: ({ path, letter }) => ({ made: letter === 'w' || letter === 'z' ? undefined : path }),
   observer:
     ({ host }) =>
-    (_, { args: [path = ''] }) =>
+    (_, { path }) =>
       statOf(host.root + path),
   isComparable: ({ host }) => host.isLive,
   fields: {
     made: (path, stat) => unless(path === undefined || stat !== undefined, `${String(path)} is missing`),
   },
-  circumstances({
-    item: {
-      args: [path = '', type, , file = ''],
-    },
-    observed: stat,
-    scene,
-  }) {
+  circumstances({ item: { path, letter, file }, observed: stat, scene }) {
     const text =
-      type === 'w' && /^\/(?:proc|sys)\//u.test(path) ? readText(scene.host.root + path) : undefined;
+      letter === 'w' && /^\/(?:proc|sys)\//u.test(path) ? readText(scene.host.root + path) : undefined;
     // A setting with choices shows the present one in brackets.
     const value = /\[(.*?)\]/u.exec(text ?? '')?.[1] ?? text;
     return {
@@ -70,21 +84,12 @@ export const tmpfileKind: ItemKind<
         ],
       ],
       newFolders: folderAt(scene, dirname(path)).missing,
-      jobs: [`load/${encodeURI(file)}`],
+      jobs: [loadJob(file)],
     };
   },
   put: () => undefined,
-  restore(
-    {
-      item: {
-        args: [path = '', , size],
-      },
-      declared: { made },
-      observed: stat,
-      scene,
-    },
-    [original],
-  ) {
+  restore({ item, declared: { made }, observed: stat, scene }, [original]) {
+    const path = scene.host.root + item.path;
     if (!scene.host.isLive || stat === undefined || original === undefined) return;
     if (original?.value !== undefined) writeFileSync(path, original.value);
     else if (original !== null) {
@@ -94,34 +99,39 @@ export const tmpfileKind: ItemKind<
     } else if (made === undefined) return;
     // What programs have written stays.
     else if (stat.isDirectory()) removeIfEmpty(path);
-    else if (!stat.isFile() || stat.size === Number(size)) unlinkSync(path);
+    else if (!stat.isFile() || stat.size === item.sizeBytes) unlinkSync(path);
   },
 };
 
 /** modprobe also knows aliases and built-in modules. SELinux can swallow its output, so only its status counts. */
-async function isLoaded(name: string): Promise<boolean> {
-  if (existsSync(`/sys/module/${name}`)) return true;
+async function isLoaded(host: Host, name: string): Promise<boolean> {
+  if (existsSync(`${host.root}/sys/module/${name}`)) return true;
   const succeeds = async (...options: readonly string[]): Promise<boolean> =>
-    (await runProgram('modprobe', ['--dry-run', ...options, name])).status === 0;
+    (await host.programs.run('modprobe', ['--dry-run', ...options, name])).status === 0;
   return !(await succeeds('--first-time')) && succeeds();
 }
 
-/** Argument: the name of a kernel module. */
-export const moduleKind: ItemKind<{ readonly name: string }, boolean, boolean> = {
-  declare: ({ args: [name = ''] }) => ({ name }),
+export const moduleKind: ItemKind<{ readonly name: string }, boolean, boolean, ItemOf<typeof MODULE>> = {
+  format: MODULE,
+  stage: STAGES.modules,
+  staysIfLeftOut: () => true,
+  derive: withEffects,
+  declare: ({ module }) => ({ name: module }),
   async observer({ host }, all) {
     const loaded = new Set<string>();
-    for (const { name } of all) if (host.root === '' && (await isLoaded(name))) loaded.add(name);
+    for (const { name } of all) if (host.root === '' && (await isLoaded(host, name))) loaded.add(name);
     return ({ name }) => loaded.has(name);
   },
   isComparable: ({ host }) => host.isLive,
   fields: { name: (name, isPresent) => unless(isPresent, `the module ${name} is not loaded`) },
   circumstances: ({ declared: { name }, observed }) => ({ present: [[`module ${name}`, observed]] }),
-  put: async ({ declared: { name } }) => void (await mustRun('modprobe', ['--use-blacklist', name])),
+  put: async ({ declared: { name }, scene: { host } }) =>
+    void (await mustRun(host, 'modprobe', ['--use-blacklist', name])),
   async restore({ declared: { name }, observed, scene: { host, state }, item }, [wasLoaded]) {
     if (!host.isLive || !observed || wasLoaded !== false) return;
     // After that reboot, something else needs the module.
     if (host.isBooting && state.records.get(item.id)?.progress === 'failed') return;
-    if ((await runProgram('modprobe', ['--remove', name])).status !== 0) throw new NotApplied(NEEDS_REBOOT);
+    if ((await host.programs.run('modprobe', ['--remove', name])).status !== 0)
+      throw new NotApplied(NEEDS_REBOOT);
   },
 };

@@ -1,13 +1,14 @@
 /** What the kernel has mounted. */
 import { realpathSync } from 'node:fs';
+import { MOUNT } from '@pact-journal/boot-files/internal/protocol';
 import {
   fstabFields,
   ifReadable,
   readText,
   unescapeOctal,
 } from '@pact-journal/host-capture/internal/readers';
+import { cached, type Scene } from '../../scene.ts';
 import { readLines } from '../../system/files.ts';
-import { cached, type Scene } from '../kind.ts';
 
 export interface Mounted {
   readonly source: string;
@@ -47,9 +48,9 @@ export const unmountedPoints = cached(
   (scene: Scene): readonly { readonly point: string; readonly id: string }[] => {
     if (mountTable(scene) === undefined) return [];
     return [
-      ...scene.bundle.items
-        .filter(({ type, args }) => type === 'mount' && args[2]?.endsWith('.swap') !== true)
-        .map(({ id, args: [point = ''] }) => ({ point, id })),
+      ...MOUNT.all(scene.bundle.items)
+        .filter(({ unit }) => unit?.endsWith('.swap') !== true)
+        .map(({ id, where }) => ({ point: where, id })),
       ...fstabPoints(scene).map((point) => ({ point, id: '' })),
     ].filter(({ point }) => mountAt(scene, point) === undefined);
   },

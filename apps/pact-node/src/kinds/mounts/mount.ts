@@ -1,31 +1,30 @@
-/**
- * Mounts and swap. Their unit files are separate items. Programs can use a mount, so a changed one needs a reboot.
- *
- * Arguments: the mount point or the swap device, the same as the kernel prints it, the unit that starts it or `-`, a pattern for
- * the type, the source or `-`, `ro` or `rw`, and a digest of the unit files.
- */
+/** Mounts and swap. Their unit files are separate items. Programs can use a mount, so a changed one needs a reboot. */
 import { statSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { digestOf, MOUNT, type ItemOf, type Reason } from '@pact-journal/boot-files/internal/protocol';
 import { FstabLine } from '@pact-journal/boot-files/internal/translation';
 import { fstabFields, ifReadable } from '@pact-journal/host-capture/internal/readers';
 import type { MountSpec } from '@pact-journal/journal-state';
-import { digestOf } from '../../state/records.ts';
+import { failedWith } from '../../messages.ts';
+import type { Scene } from '../../scene.ts';
 import { readLines, writeDurably } from '../../system/files.ts';
-import { mustRun, runProgram } from '../../system/programs.ts';
+import type { Host } from '../../system/host.ts';
+import { mustRun } from '../../system/programs.ts';
 import { showUnits, systemctl } from '../../units/systemd.ts';
 import { declarationsIn } from '../declarations.ts';
 import {
+  asReason,
   differenceOf,
   LATER,
   NEEDS_REBOOT,
   NotApplied,
+  STAGES,
   unless,
   type Comparisons,
   type ItemKind,
-  type Scene,
   type Sight,
 } from '../kind.ts';
 import { folderAt, removeEmptyFolders } from '../paths/places.ts';
+import { withUpperPaths } from './covers.ts';
 import { fstabPoints, mountAt, mountTable, resolved, type Mounted } from './mount-table.ts';
 import { missingOptions, optionsBack } from './options.ts';
 
@@ -48,8 +47,9 @@ export interface MountOriginal {
   readonly options?: readonly string[] | undefined;
 }
 
-type MountSight = Sight<DeclaredMount, MountFacts>;
+type MountSight = Sight<DeclaredMount, MountFacts, ItemOf<typeof MOUNT>>;
 
+const UNMOUNTED: Reason = { code: 'notMounted' };
 const TIMEOUT = { timeoutMs: 10_000 };
 
 /** The system mounts /proc and /dev/shm first, and a service changes their options. */
@@ -76,7 +76,7 @@ function hasSource(
   mounted: Mounted,
 ): boolean {
   const identity = (path: string): string | undefined => {
-    const stat = ifReadable(() => statSync(path));
+    const stat = ifReadable(() => statSync(scene.host.root + path));
     return stat && [stat.dev, stat.ino].join();
   };
   if (/(?:^|,)r?bind(?:,|$)/u.test(options))
@@ -122,9 +122,14 @@ function factsOf({ item, declared, scene }: Omit<MountSight, 'observed'>): Mount
 /** A copy of the scene has read nothing yet. */
 const lookAgain = (sight: MountSight): MountFacts => factsOf({ ...sight, scene: { ...sight.scene } });
 
-async function remount(where: string, options: readonly string[], isBind: boolean): Promise<void> {
+async function remount(
+  host: Host,
+  where: string,
+  options: readonly string[],
+  isBind: boolean,
+): Promise<void> {
   // Without bind, the options would change the file system behind a bind mount too.
-  await runProgram(
+  await host.programs.run(
     'mount',
     ['--options-source=mtab', '-o', ['remount', ...(isBind ? ['bind'] : []), ...options].join(), '--', where],
     TIMEOUT,
@@ -146,13 +151,16 @@ async function correct(sight: MountSight): Promise<void> {
   const former = readLines(endedPath(sight));
   if (mounted === undefined || !(isInEffect || isNew || former.length > 0))
     throw new NotApplied(NEEDS_REBOOT);
-  const other = SPEC_FIELDS.fs_type(spec.fs_type, mounted) ?? SPEC_FIELDS.source(spec.source, mounted);
+  const other = asReason(
+    SPEC_FIELDS.fs_type(spec.fs_type, mounted) ?? SPEC_FIELDS.source(spec.source, mounted),
+  );
   if (other !== undefined) throw new NotApplied(scene.host.isBooting ? other : NEEDS_REBOOT);
   // The kernel makes a damaged file system read-only.
   if (!spec.read_only && mounted.options.includes('ro') && mounted.source.startsWith('/dev/'))
     throw new NotApplied(NEEDS_REBOOT);
   const options = spec.options.split(',');
   await remount(
+    scene.host,
     where,
     [
       ...(former.length > 0 ? optionsBack(former, mounted) : []),
@@ -169,21 +177,24 @@ async function correct(sight: MountSight): Promise<void> {
 
 /** A file server that is off must not delay other commits, so this waits only for a moment. */
 async function start(sight: MountSight, unit: string): Promise<void> {
-  const stateOf = async (): Promise<string> => (await showUnits([unit]))(unit).ActiveState;
+  const { host } = sight.scene;
+  const stateOf = async (): Promise<string> => (await showUnits(host, [unit]))(unit).ActiveState;
   const was = await stateOf();
   sight.scene.inEffect.add(sight.item);
-  await mustRun('systemctl', ['--no-block', isRemount(unit) ? 'restart' : 'start', '--', unit]);
+  await mustRun(host, 'systemctl', ['--no-block', isRemount(unit) ? 'restart' : 'start', '--', unit]);
   let state = await stateOf();
   for (
     let pauses = was === 'activating' ? 0 : 20;
     pauses > 0 && state !== 'active' && state !== 'failed';
     pauses--
   ) {
-    await sleep(100);
+    await host.clock.sleep(0.1);
     state = await stateOf();
   }
   if (state !== 'active')
-    throw new NotApplied([state, was].includes('failed') ? 'failed: cannot mount it' : 'not mounted yet');
+    throw new NotApplied(
+      [state, was].includes('failed') ? failedWith('cannot mount it') : { code: 'mounting' },
+    );
 }
 
 /** Returns false if only a reboot ends the mount, for example because it is in use. */
@@ -201,36 +212,39 @@ async function end(sight: MountSight, { wasMounted, options }: MountOriginal): P
   ) {
     if (!scene.inEffect.hasAny(item)) return true;
     if (options === undefined || mounted === undefined) return wasMounted;
-    if (optionsBack(options, mounted).length > 0) await remount(where, optionsBack(options, mounted), false);
+    if (optionsBack(options, mounted).length > 0)
+      await remount(scene.host, where, optionsBack(options, mounted), false);
     if (optionsBack(options, lookAgain(sight).mounted ?? mounted).length > 0) return false;
     if (!isRemount(unit)) return true;
   } else if (isUp && mounted !== undefined) {
     if (scene.inEffect.has(item)) writeDurably(endedPath(sight), mounted.options.join('\n'));
     removeEmptyFolders(scene, `${where}/`);
-    if ((await runProgram('umount', ['--', where], TIMEOUT)).status !== 0) return false;
+    if ((await scene.host.programs.run('umount', ['--', where], TIMEOUT)).status !== 0) return false;
   }
   // systemd can still be trying to mount it. A stop must not take local-fs.target along.
-  await systemctl('stop', [unit], '--job-mode=ignore-dependencies');
-  await systemctl('reset-failed', [unit]);
+  await systemctl(scene.host, 'stop', [unit], '--job-mode=ignore-dependencies');
+  await systemctl(scene.host, 'reset-failed', [unit]);
   return isRemount(unit) || !lookAgain(sight).isUp;
 }
 
-export const mountKind: ItemKind<DeclaredMount, MountFacts, MountOriginal> = {
-  declare({ name, args: [where = '', , unit, type = '*', source = '-', access] }, { bundle }) {
+export const mountKind: ItemKind<DeclaredMount, MountFacts, MountOriginal, ItemOf<typeof MOUNT>> = {
+  format: MOUNT,
+  stage: STAGES.system,
+  redirects: ['restore'],
+  arrange: withUpperPaths,
+  declare({ name, where, unit, typePattern, source = '', isReadOnly }, { bundle }) {
     const whole = declarationsIn(bundle).mounts.get(name.slice('mounts '.length));
-    const line = new FstabLine(where, whole ?? { value: source === '-' ? '' : source });
-    const identity = isRemount(unit) ? { fs_type: '*', source: '' } : { fs_type: type, source: line.what };
+    const line = new FstabLine(where, whole ?? { value: source });
+    const identity = isRemount(unit)
+      ? { fs_type: '*', source: '' }
+      : { fs_type: typePattern, source: line.what };
     const options = line.options.filter((option) => option !== 'ro' && option !== 'rw').join();
-    return {
-      where,
-      unit: unit === '-' ? undefined : unit,
-      spec: { ...identity, options, read_only: access === 'ro' },
-    };
+    return { where, unit, spec: { ...identity, options, read_only: isReadOnly } };
   },
   observer: (scene) => (declared, item) => factsOf({ item, declared, scene }),
   isComparable: (scene) => mountTable(scene) !== undefined,
   fields: {
-    unit: (unit, { isUp }) => unless(isUp || unit === undefined, 'not mounted'),
+    unit: (unit, { isUp }) => unless(isUp || unit === undefined, UNMOUNTED),
     where: (_, { isUp, isInEffect }) => unless(!isUp || isInEffect, NEEDS_REBOOT),
     spec: (spec, { mounted }) => mounted && differenceOf(SPEC_FIELDS, spec, mounted),
   },
@@ -243,7 +257,7 @@ export const mountKind: ItemKind<DeclaredMount, MountFacts, MountOriginal> = {
         },
   async put(sight) {
     const { unit } = sight.declared;
-    if (!sight.scene.host.hasSystemd) throw new NotApplied('not mounted');
+    if (!sight.scene.host.hasSystemd) throw new NotApplied(UNMOUNTED);
     await (sight.observed.isUp || unit === undefined ? correct(sight) : start(sight, unit));
   },
   accept: ({ item, scene }) => scene.inEffect.add(item),

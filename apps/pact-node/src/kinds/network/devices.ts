@@ -2,7 +2,7 @@
 import { isIPv6 } from 'node:net';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { readLines } from '../../system/files.ts';
-import { runProgram } from '../../system/programs.ts';
+import type { Host } from '../../system/host.ts';
 
 /** As `ip -json -details address` prints it. */
 export interface Device {
@@ -44,14 +44,14 @@ export interface NetworkFacts {
   readonly searchDomains: readonly string[];
 }
 
-async function list<Row>(...args: readonly string[]): Promise<readonly Row[]> {
-  const { stdout } = await runProgram('ip', ['-json', ...args]);
+async function list<Row>(host: Host, ...args: readonly string[]): Promise<readonly Row[]> {
+  const { stdout } = await host.programs.run('ip', ['-json', ...args]);
   return stdout.startsWith('[') ? (JSON.parse(stdout) as Row[]) : [];
 }
 
-async function routesOf(family: '-4' | '-6'): Promise<readonly KernelRoute[]> {
+async function routesOf(host: Host, family: '-4' | '-6'): Promise<readonly KernelRoute[]> {
   const [everywhere, length] = family === '-4' ? ['0.0.0.0/0', '32'] : ['::/0', '128'];
-  return (await list<KernelRoute & { nexthops?: readonly Hop[] }>(family, 'route')).flatMap(
+  return (await list<KernelRoute & { nexthops?: readonly Hop[] }>(host, family, 'route')).flatMap(
     ({ dst, nexthops = [{}], ...route }) =>
       nexthops.map((hop) => ({
         ...route,
@@ -68,14 +68,16 @@ export function normalAddress(text: string): string {
 }
 
 /** Programs use /etc/resolv.conf. If it names a local resolver, the servers of that resolver count. */
-function resolverSettings(): Pick<NetworkFacts, 'nameServers' | 'searchDomains'> {
-  const lines = [...readLines('/etc/resolv.conf')];
+function resolverSettings({ root }: Host): Pick<NetworkFacts, 'nameServers' | 'searchDomains'> {
+  const lines = [...readLines(`${root}/etc/resolv.conf`)];
   if (
     lines.some((line) => /^nameserver\s+(?:127\.|::1)/u.test(line)) ||
-    /^hosts:.*\bresolve\b/mu.test(readText('/etc/nsswitch.conf') ?? '')
+    /^hosts:.*\bresolve\b/mu.test(readText(`${root}/etc/nsswitch.conf`) ?? '')
   )
     lines.push(
-      ...['/run/systemd/resolve/resolv.conf', '/run/NetworkManager/no-stub-resolv.conf'].flatMap(readLines),
+      ...['/run/systemd/resolve/resolv.conf', '/run/NetworkManager/no-stub-resolv.conf'].flatMap((path) =>
+        readLines(root + path),
+      ),
     );
   const valuesOf = (key: RegExp): readonly string[] =>
     lines.filter((line) => key.test(line)).flatMap((line) => line.trim().split(/\s+/u).slice(1));
@@ -85,12 +87,12 @@ function resolverSettings(): Pick<NetworkFacts, 'nameServers' | 'searchDomains'>
   };
 }
 
-export async function readNetwork(): Promise<NetworkFacts> {
+export async function readNetwork(host: Host): Promise<NetworkFacts> {
   const [devices, four, six] = await Promise.all([
-    list<Device>('-details', 'address'),
-    routesOf('-4'),
-    routesOf('-6'),
+    list<Device>(host, '-details', 'address'),
+    routesOf(host, '-4'),
+    routesOf(host, '-6'),
   ]);
   if (devices.length === 0) throw new Error('ip -json lists no interface');
-  return { devices, routes: [...four, ...six], ...resolverSettings() };
+  return { devices, routes: [...four, ...six], ...resolverSettings(host) };
 }

@@ -1,7 +1,8 @@
 /** Compares each field of a declared interface with the running system. */
 import { BlockList, isIPv6 } from 'node:net';
+import type { Reason } from '@pact-journal/boot-files/internal/protocol';
 import type { networkOf, PARAMETERS } from '@pact-journal/boot-files/internal/translation';
-import { differenceOf, unless, type Comparisons } from '../kind.ts';
+import { asReason, differenceOf, unless, type Comparisons } from '../kind.ts';
 import { normalAddress, type Device, type NetworkFacts } from './devices.ts';
 
 export type DeclaredLink = ReturnType<typeof networkOf>['links'][number];
@@ -180,13 +181,15 @@ export function linkDifference(
   link: DeclaredLink,
   links: readonly DeclaredLink[],
   network: NetworkFacts,
-): string | undefined {
+): Reason | undefined {
   const deviceNamed = (name: string): Device | undefined => deviceOf(name, [link, ...links], network.devices);
   const device = deviceNamed(link.name);
   if (device === undefined)
-    return unless(link.isOptional || link.activation !== undefined, 'the node has no such interface');
+    return asReason(
+      unless(link.isOptional || link.activation !== undefined, 'the node has no such interface'),
+    );
   const facts = { ...network, device, deviceNamed };
   return link.activation === undefined
     ? differenceOf(FIELDS, link, facts)
-    : FIELDS.activation(link.activation, facts);
+    : asReason(FIELDS.activation(link.activation, facts));
 }

@@ -1,17 +1,15 @@
-/**
- * Interfaces. Their files are separate items. A change could cut the node off, so it needs a reboot.
- *
- * Arguments: the name, the MAC address or `-`, the MTU or `-`, the addresses or `-`, `required` or `optional`, and a digest of the files.
- */
-import { setTimeout as sleep } from 'node:timers/promises';
+/** Interfaces. Their files are separate items. A change could cut the node off, so it needs a reboot. */
+import { INTERFACE, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { networkOf } from '@pact-journal/boot-files/internal/translation';
-import type { Bundle, BundleItem } from '../../bundle/bundle.ts';
-import { hasProgram, runProgram } from '../../system/programs.ts';
+import type { Bundle } from '../../bundle/bundle.ts';
+import { cached, type Scene } from '../../scene.ts';
+import type { Host } from '../../system/host.ts';
 import { isRunning, showUnits } from '../../units/systemd.ts';
 import { declarationsIn } from '../declarations.ts';
-import { cached, LATER, NEEDS_REBOOT, NotApplied, unless, type ItemKind, type Scene } from '../kind.ts';
+import { LATER, NEEDS_REBOOT, NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
 import { readNetwork, type NetworkFacts } from './devices.ts';
 import { linkDifference, type DeclaredLink } from './fields.ts';
+import { withResolver } from './resolver.ts';
 
 interface InterfaceFacts {
   readonly isInEffect: boolean;
@@ -23,38 +21,51 @@ const linksIn = cached((bundle: Bundle) => networkOf(declarationsIn(bundle).netw
 
 /** For an interface whose generated file is replaced by a declared one. */
 function linkOfLine({
-  args: [name = '', mac, mtu, addresses = '-', need],
-}: BundleItem): DeclaredLink | undefined {
+  device,
+  macAddress = '',
+  mtu = '',
+  addresses,
+  isOptional,
+}: ItemOf<typeof INTERFACE>): DeclaredLink | undefined {
   const attributes = [
-    `type=ethernet macaddress=${String(mac)} mtu=${String(mtu)} ip=none`,
-    ...addresses.split(' ').map((address) => `ip=${address}`),
-    need === 'optional' ? (addresses === '-' ? 'activation-mode=manual' : 'optional=yes') : '',
+    `type=ethernet macaddress=${macAddress} mtu=${mtu} ip=none`,
+    ...addresses.map((address) => `ip=${address}`),
+    isOptional ? (addresses.length === 0 ? 'activation-mode=manual' : 'optional=yes') : '',
   ];
-  return networkOf(new Map([[name, { value: attributes.join(' ').replaceAll('=-', '=') }]])).links[0];
+  return networkOf(new Map([[device, { value: attributes.join(' ') }]])).links[0];
 }
 
-const isComparable = ({ host }: Scene): boolean => host.isLive && hasProgram('ip');
+const isComparable = ({ host }: Scene): boolean => host.isLive && host.programs.has('ip');
 
 /** Makes the network service read its files, and activates a profile of NetworkManager. */
-export async function reloadNetwork(profile?: string): Promise<void> {
-  const unit = await showUnits(['systemd-networkd.service', 'NetworkManager.service']);
-  if (isRunning(unit('systemd-networkd.service'))) await runProgram('networkctl', ['reload']);
+async function reloadNetwork(host: Host, profile?: string): Promise<void> {
+  const unit = await showUnits(host, ['systemd-networkd.service', 'NetworkManager.service']);
+  if (isRunning(unit('systemd-networkd.service'))) await host.programs.run('networkctl', ['reload']);
   if (!isRunning(unit('NetworkManager.service'))) return;
-  await runProgram('nmcli', ['connection', 'reload']);
-  if (profile !== undefined) await runProgram('nmcli', ['--wait', '10', 'connection', 'up', profile]);
+  await host.programs.run('nmcli', ['connection', 'reload']);
+  if (profile !== undefined) await host.programs.run('nmcli', ['--wait', '10', 'connection', 'up', profile]);
 }
 
 export const interfaceKind: ItemKind<
   { readonly files: string | undefined; readonly link: DeclaredLink | undefined },
-  InterfaceFacts
+  InterfaceFacts,
+  never,
+  ItemOf<typeof INTERFACE>
 > = {
+  format: INTERFACE,
+  stage: STAGES.system,
+  derive: withResolver,
+  async runJobs({ host }, jobs) {
+    if (host.hasSystemd && jobs.some(({ verb, target }) => verb === 'system' && target === 'network'))
+      await reloadNetwork(host);
+  },
   declare: (item, { bundle }) => ({
-    files: item.args[5],
-    link: linksIn(bundle).find(({ name }) => name === item.args[0]) ?? linkOfLine(item),
+    files: item.files,
+    link: linksIn(bundle).find(({ name }) => name === item.device) ?? linkOfLine(item),
   }),
   async observer(scene) {
     const { host, bundle, inEffect } = scene;
-    const network = isComparable(scene) ? await readNetwork() : undefined;
+    const network = isComparable(scene) ? await readNetwork(host) : undefined;
     return (_, item) => ({
       isInEffect: host.isBooting ? inEffect.has(item) : inEffect.accepts(item),
       links: linksIn(bundle),
@@ -71,17 +82,21 @@ export const interfaceKind: ItemKind<
     const activates = host.hasSystemd && (host.isBooting || isRescue);
     if (activates) {
       inEffect.add(item);
-      const [name = '', , , addresses, need] = item.args;
-      await reloadNetwork(addresses === '-' && need === 'optional' ? undefined : `pact-${name}`);
+      await reloadNetwork(
+        host,
+        item.addresses.length === 0 && item.isOptional ? undefined : `pact-${item.device}`,
+      );
     }
     if (!inEffect.has(item)) throw new NotApplied(NEEDS_REBOOT);
     for (let pauses = activates ? 20 : 0; ; pauses--) {
-      const difference = link && linkDifference(link, links, await readNetwork());
-      if (difference === undefined) return;
+      const network = await readNetwork(host);
+      const difference = link && linkDifference(link, links, network);
+      if (link === undefined || difference === undefined) return;
       // An image without a resolver must not delay each boot.
-      if (pauses <= (/name server|search domain/u.test(difference) ? 16 : 0))
-        throw new NotApplied(difference);
-      await sleep(250);
+      const lacksOnlyResolver =
+        linkDifference({ ...link, dns: [], search: [] }, links, network) === undefined;
+      if (pauses <= (lacksOnlyResolver ? 16 : 0)) throw new NotApplied(difference);
+      await host.clock.sleep(0.25);
     }
   },
   accept: ({ item, scene }) => scene.inEffect.add(item),

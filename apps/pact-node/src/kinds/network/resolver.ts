@@ -1,26 +1,25 @@
 /** systemd-networkd passes name servers only to systemd-resolved. An image without a resolver gets a plain /etc/resolv.conf. */
-import { hash } from 'node:crypto';
 import { existsSync } from 'node:fs';
+import { FILE } from '@pact-journal/boot-files/internal/protocol';
 import { parseUnitFile } from '@pact-journal/host-capture/internal/readers';
-import { parseItem, SEPARATOR, type Bundle } from '../../bundle/bundle.ts';
-import type { NodeRecords } from '../../state/records.ts';
+import { contentOf, type Bundle } from '../../bundle/bundle.ts';
+import { openFile } from '../../bundle/derived.ts';
+import type { Scene } from '../../scene.ts';
 import { statOf } from '../../system/files.ts';
-import type { Host } from '../../system/host.ts';
 
 const PATH = '/etc/resolv.conf';
 const ID = 'file-resolver';
 
 /** Adds that file to the bundle, unless the image, a service or a declaration provides it. */
-export function withResolver(host: Host, bundle: Bundle, { records }: NodeRecords): Bundle {
+export function withResolver({ host, bundle, state: { records } }: Scene): Bundle {
   const isMissing =
-    host.hasSystemd && statOf(PATH) === undefined && !existsSync('/run/NetworkManager/resolv.conf');
-  if (!(isMissing || records.has(ID)) || bundle.items.some(({ args }) => args[0] === PATH)) return bundle;
+    host.hasSystemd &&
+    statOf(host.root + PATH) === undefined &&
+    !existsSync(`${host.root}/run/NetworkManager/resolv.conf`);
+  if (!(isMissing || records.has(ID)) || bundle.items.some(({ key }) => key === PATH)) return bundle;
   const links = bundle.items
-    .filter(({ name, args }) => name.startsWith('network ') && args[0]?.endsWith('.network'))
-    .map(({ name, args }) => ({
-      name,
-      file: parseUnitFile(bundle.contents.get(args[1] ?? '')?.toString() ?? ''),
-    }));
+    .filter(({ name, key }) => name.startsWith('network ') && key.endsWith('.network'))
+    .map((item) => ({ name: item.name, file: parseUnitFile(contentOf(bundle, item)) }));
   const valuesOf = (key: string): readonly string[] => [
     ...new Set(links.flatMap(({ file }) => file.all('Network', key))),
   ];
@@ -32,11 +31,10 @@ export function withResolver(host: Host, bundle: Bundle, { records }: NodeRecord
     ...(valuesOf('Domains').length === 0 ? [] : [`search ${valuesOf('Domains').join(' ')}`]),
   ];
   const content = Buffer.from(`${lines.join('\n')}\n`);
-  const sha256 = hash('sha256', content);
-  const item = parseItem([ID, 'file', first.name, '', PATH, sha256, '644', '0:0', 'public'].join(SEPARATOR));
+  const item = FILE.make({ id: ID, name: first.name, jobs: [] }, openFile(PATH, content));
   return {
     ...bundle,
     items: [...bundle.items, item],
-    contents: new Map(bundle.contents).set(sha256, content),
+    contents: new Map(bundle.contents).set(item.sha256, content),
   };
 }

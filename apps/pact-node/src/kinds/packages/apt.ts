@@ -4,7 +4,7 @@ import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import { derivedFile } from '../../bundle/derived.ts';
 import { say } from '../../messages.ts';
 import type { Host } from '../../system/host.ts';
-import { failureOf, mustRun, runProgram, type ProgramResult } from '../../system/programs.ts';
+import { failureOf, mustRun, type ProgramResult } from '../../system/programs.ts';
 import {
   isVersion,
   runToTheEnd,
@@ -38,7 +38,7 @@ const NATIVE =
 const inside = ({ root }: Host, command: readonly string[]): readonly string[] =>
   root === '' ? command : ['chroot', root, ...command];
 const ask = (host: Host, command: readonly string[]): Promise<ProgramResult> =>
-  runProgram('env', inside(host, command), { timeoutMs: 300_000, isForSystem: true });
+  host.programs.run('env', inside(host, command), { timeoutMs: 300_000, isForSystem: true });
 const errorsIn = (output: string): string =>
   output.match(/^(?:E: .*|dpkg: error.*\n?.*| .*(?:Depends|Conflicts|Breaks): .*)/gmu)?.join(' ') ??
   output.slice(-300);
@@ -94,11 +94,16 @@ function replacingOnly(changes: PackageWishes): readonly string[] {
 }
 
 export const apt: PackageManager = {
-  async installed({ root }) {
+  async installed(host) {
     const format = '${Package} ${Architecture} ${db:Status-Status} ${Version}\\n';
     const found = new Map<string, InstalledPackage>();
     for (const line of (
-      await mustRun('dpkg-query', [`--admindir=${root}/var/lib/dpkg`, '--show', '--showformat', format])
+      await mustRun(host, 'dpkg-query', [
+        `--admindir=${host.root}/var/lib/dpkg`,
+        '--show',
+        '--showformat',
+        format,
+      ])
     ).split('\n')) {
       const [plain = '', architecture = '', status = 'not-installed', version = ''] = line.split(' ');
       if (status === 'not-installed' || status === 'config-files') continue;
@@ -182,5 +187,6 @@ export const apt: PackageManager = {
     }
   },
 
-  files: async (names) => (await runProgram('dpkg-query', ['--listfiles', '--', ...names])).stdout,
+  files: async (host, names) =>
+    (await host.programs.run('dpkg-query', ['--listfiles', '--', ...names])).stdout,
 };

@@ -4,7 +4,7 @@ import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/tr
 import { derivedFile } from '../../bundle/derived.ts';
 import { say } from '../../messages.ts';
 import type { Host } from '../../system/host.ts';
-import { failureOf, hasProgram, mustRun, runProgram, type ProgramResult } from '../../system/programs.ts';
+import { failureOf, mustRun, type ProgramResult } from '../../system/programs.ts';
 import { runToTheEnd, withoutArchitecture, type InstalledPackage, type PackageManager } from './manager.ts';
 import { changesOfDnf } from './plans.ts';
 
@@ -22,7 +22,7 @@ const optionsOf = ({ root }: Host): readonly string[] =>
     ? OPTIONS
     : [...OPTIONS, `--installroot=${root}`, `--setopt=pluginconfpath=${root}/etc/dnf/plugins`];
 const ask = (host: Host, args: readonly string[]): Promise<ProgramResult> =>
-  runProgram('dnf', [...optionsOf(host), ...args], { timeoutMs: 300_000, isForSystem: true });
+  host.programs.run('dnf', [...optionsOf(host), ...args], { timeoutMs: 300_000, isForSystem: true });
 const errorsIn = (output: string): string | undefined =>
   output.match(/^(?:[Ee]rror(?!: Operation aborted)| ?Problem| {2}- |No match).*/gmu)?.join(' ');
 
@@ -38,17 +38,18 @@ function specsOf(name: string, versions: string): readonly string[] {
 }
 
 export const dnf: PackageManager = {
-  async installed({ root }) {
+  async installed(host) {
+    const { root } = host;
     const found = new Map<string, InstalledPackage>();
     // rpm would create a database in an empty folder.
     if (
-      !hasProgram('rpm') ||
+      !host.programs.has('rpm') ||
       !['/var/lib/rpm', '/usr/lib/sysimage/rpm', '/var/lib/dnf'].some((path) => existsSync(root + path))
     )
       return found;
     const format = '%{NAME} %{ARCH} %|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}\\n';
     for (const line of (
-      await mustRun('rpm', [`--root=${root}/`, '--query', '--all', '--queryformat', format])
+      await mustRun(host, 'rpm', [`--root=${root}/`, '--query', '--all', '--queryformat', format])
     ).split('\n')) {
       const [plain = '', architecture = '', version] = line.split(' ');
       if (version === undefined) continue;
@@ -103,5 +104,6 @@ export const dnf: PackageManager = {
     };
   },
 
-  files: async (names) => (await runProgram('rpm', ['--query', '--list', '--', ...names])).stdout,
+  files: async (host, names) =>
+    (await host.programs.run('rpm', ['--query', '--list', '--', ...names])).stdout,
 };

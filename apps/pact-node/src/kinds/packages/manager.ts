@@ -2,9 +2,8 @@
 import { existsSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { DerivedItem } from '../../bundle/derived.ts';
+import type { Scene } from '../../scene.ts';
 import type { Host } from '../../system/host.ts';
-import { hasProgram, runProgram } from '../../system/programs.ts';
-import type { Scene } from '../kind.ts';
 
 export interface InstalledPackage {
   /** The name that the manager uses in its plans. */
@@ -36,7 +35,7 @@ export interface PackageManager {
   /** Deletes what removed packages have left, unless that could delete data. */
   tidy?(scene: Scene, names: readonly string[]): Promise<void>;
   /** Returns the paths in these packages, one per line. */
-  files(names: readonly string[]): Promise<string>;
+  files(host: Host, names: readonly string[]): Promise<string>;
 }
 
 const TRANSACTION_SECONDS = 3_600;
@@ -64,7 +63,8 @@ export async function runToTheEnd(host: Host, command: readonly string[]): Promi
     'NEEDRESTART_SUSPEND=1',
     ...(host.isBooting || !host.isLive ? ['SYSTEMD_OFFLINE=1'] : []),
   ];
-  const scope = host.hasSystemd && hasProgram('systemd-run') ? ['systemd-run', '--scope', '--quiet'] : [];
+  const scope =
+    host.hasSystemd && host.programs.has('systemd-run') ? ['systemd-run', '--scope', '--quiet'] : [];
   // systemd-run would expand variables in its arguments.
   const detached = [
     'sh',
@@ -79,7 +79,7 @@ export async function runToTheEnd(host: Host, command: readonly string[]): Promi
     log,
     ...scope,
   ];
-  await runProgram(
+  await host.programs.run(
     'env',
     [...environment, ...detached, 'timeout', '--kill-after=60', String(TRANSACTION_SECONDS), ...command],
     { timeoutMs: Infinity, isForSystem: true },
@@ -88,7 +88,7 @@ export async function runToTheEnd(host: Host, command: readonly string[]): Promi
 }
 
 /** Waits for the transaction of a killed run. */
-export async function awaitTransaction({ run }: Host): Promise<void> {
+export async function awaitTransaction({ run, programs }: Host): Promise<void> {
   if (existsSync(`${run}/packages.log`))
-    await runProgram('flock', [`${run}/packages.log`, 'true'], { timeoutMs: Infinity });
+    await programs.run('flock', [`${run}/packages.log`, 'true'], { timeoutMs: Infinity });
 }

@@ -2,9 +2,9 @@
 import { hash } from 'node:crypto';
 import { readFileSync, rmSync } from 'node:fs';
 import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
+import type { Scene } from '../../scene.ts';
 import { copyPath, saveRecords } from '../../state/records.ts';
 import { statOf } from '../../system/files.ts';
-import type { Scene } from '../kind.ts';
 import { movePath } from '../paths/aside.ts';
 import { copyOriginals, type PathOriginal } from '../paths/originals.ts';
 
@@ -21,7 +21,7 @@ export async function followOriginals<Result>(scene: Scene, work: () => Promise<
   const { host, state } = scene;
   const paths = [...state.originals.keys()].filter((subject) => /^\/[^/]/u.test(subject));
   const before = new Map(paths.map((path) => [path, statOf(host.root + path)]));
-  const [startedMs, status] = [Date.now(), readText(`${host.root}/var/lib/dpkg/status`) ?? ''];
+  const [startedMs, status] = [host.clock.nowMs(), readText(`${host.root}/var/lib/dpkg/status`) ?? ''];
   const result = await work();
   for (const [path, old] of before) {
     const now = statOf(host.root + path);

@@ -1,24 +1,23 @@
-/** Packages. Arguments: the name, a version, `*` or `-`, and the role of the item if the node manages packages. */
+/** Packages. */
+import {
+  PACKAGE,
+  parseItem,
+  type BundleItem,
+  type ItemOf,
+  type Reason,
+} from '@pact-journal/boot-files/internal/protocol';
 import { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '@pact-journal/boot-files/internal/translation';
-import type { Bundle, BundleItem } from '../../bundle/bundle.ts';
+import type { Bundle } from '../../bundle/bundle.ts';
 import { derivedItem, withDerived } from '../../bundle/derived.ts';
-import { say } from '../../messages.ts';
-import { addJob, type NodeRecords } from '../../state/records.ts';
+import { failedWith, say } from '../../messages.ts';
+import { cached, groupedBy, type Scene } from '../../scene.ts';
+import { addJob } from '../../state/records.ts';
 import { statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { isDeclaredOff, isOwnUnit } from '../../units/memory.ts';
 import { isTask, listUnits, showUnits } from '../../units/systemd.ts';
-import { runProgram } from '../../system/programs.ts';
-import {
-  cached,
-  groupedBy,
-  LATER,
-  NotApplied,
-  unless,
-  type ItemKind,
-  type Scene,
-  type Sight,
-} from '../kind.ts';
+import { LATER, NotApplied, STAGES, unless, type ItemKind, type Sight } from '../kind.ts';
+import { leftOut, NOTE } from '../reports.ts';
 import { apt } from './apt.ts';
 import { dnf } from './dnf.ts';
 import { versionIn } from './history.ts';
@@ -34,9 +33,11 @@ import {
 import { followOriginals } from './originals.ts';
 import { historyOf, PackageTransaction } from './transaction.ts';
 
-type PackageSight = Sight<{ readonly wish: readonly [name: string, version: string] }, InstalledPackages>;
-
-export const ONLY_COMPARED = 'the policy does not manage packages';
+type PackageSight = Sight<
+  { readonly wish: readonly [name: string, version: string] },
+  InstalledPackages,
+  ItemOf<typeof PACKAGE>
+>;
 
 const managerOf = ({ root }: Host): PackageManager =>
   (statOf(`${root}/var/lib/dpkg/status`)?.size ?? 0) > 0 ? apt : dnf;
@@ -54,17 +55,19 @@ function differenceFrom(version: string, found: InstalledPackage | undefined): s
 }
 
 /** A managed version is a second item, so that the former version returns when only the pin ends. */
-export function withPackages(host: Host, bundle: Bundle, { records }: NodeRecords): Bundle {
+function withPackages({ host, bundle, state: { records } }: Scene): Bundle {
   const { managesPackages, peers, sequence, rollout } = bundle.header;
-  const packages = bundle.items.filter(({ type }) => type === 'package');
+  const packages = PACKAGE.all(bundle.items);
   // Only a member that sends packages names the peers.
-  const note = derivedItem('note', '', ['packages']);
+  const note = derivedItem(NOTE, '', 'packages', { topic: 'packages' });
   if (!managesPackages) {
     // The packages that a node sees first are no change. Nor is the end of their management.
     for (const { id, line, name } of packages) {
       const known = records.get(id);
       if (
-        (known === undefined ? !records.has(note.id) : known.line.endsWith('presence')) &&
+        (known === undefined
+          ? !records.has(note.id)
+          : PACKAGE.read(parseItem(known.line))?.role === 'presence') &&
         rollout?.names?.has(name) !== true
       )
         records.set(id, {
@@ -78,18 +81,23 @@ export function withPackages(host: Host, bundle: Bundle, { records }: NodeRecord
     return withDerived(bundle, peers === undefined ? [] : [note]);
   }
   const pins = new Map<string, string>();
-  const items = packages.flatMap(({ name: title, args: [name = '', version = ''] }): BundleItem[] => {
-    const problem = problemOfPackage(name, version === NOT_INSTALLED ? '' : version);
-    if (problem !== undefined) return [derivedItem('omitted', title, [problem], title)];
-    if (version === ANY_VERSION || version === NOT_INSTALLED)
-      return [derivedItem('package', title, [name, version, 'presence'])];
-    pins.set(name, version);
+  const items = packages.flatMap(({ name, packageName, version }): BundleItem[] => {
+    const problem = problemOfPackage(packageName, version === NOT_INSTALLED ? '' : version);
+    if (problem !== undefined) return [leftOut(name, problem)];
+    const presence = {
+      packageName,
+      version: version === NOT_INSTALLED ? version : ANY_VERSION,
+      role: 'presence',
+    };
+    const own = derivedItem(PACKAGE, name, packageName, presence);
+    if (version === presence.version) return [own];
+    pins.set(packageName, version);
     return [
-      derivedItem('package', title, [name, ANY_VERSION, 'presence']),
-      derivedItem('package', title, [name, version, 'version'], `${name} version`),
+      own,
+      derivedItem(PACKAGE, name, `${packageName} version`, { packageName, version, role: 'version' }),
     ];
   });
-  const rest = { ...bundle, items: bundle.items.filter(({ type }) => type !== 'package') };
+  const rest = { ...bundle, items: bundle.items.filter(({ type }) => type !== PACKAGE.type) };
   return withDerived(rest, [note, ...items, ...(pins.size === 0 ? [] : managerOf(host).pins(host, pins))]);
 }
 
@@ -102,7 +110,7 @@ function wishOf({
   observed,
   scene: { state },
 }: PackageSight): { readonly version: string; readonly rank: number } | undefined {
-  const [role = '', { isEnded = false, origin } = {}] = [item.args[2], state.records.get(item.id)];
+  const [role = '', { isEnded = false, origin } = {}] = [item.role, state.records.get(item.id)];
   const original = state.originals.get(`${role} of ${name}`) as string | undefined;
   const former = original === NOT_INSTALLED ? undefined : original;
   if (!isEnded)
@@ -123,11 +131,11 @@ async function watchServices(
 ): Promise<void> {
   const { host, bundle, state } = scene;
   const units =
-    (await managerOf(host).files([...changes.keys()])).match(
+    (await managerOf(host).files(host, [...changes.keys()])).match(
       /(?<=\/systemd\/system\/)[^/@\n]+\.service$/gmu,
     ) ?? [];
-  await runProgram('systemctl', ['daemon-reload']);
-  const [lookup, after] = [await showUnits(units), await listUnits()];
+  await host.programs.run('systemctl', ['daemon-reload']);
+  const [lookup, after] = [await showUnits(host, units), await listUnits(host)];
   for (const unit of units.map(lookup)) {
     const { Id } = unit;
     const hasRun =
@@ -153,22 +161,25 @@ async function watchServices(
 let failed:
   | {
       readonly wishes: string;
-      readonly reasons: PackageWishes;
+      readonly reasons: ReadonlyMap<string, Reason>;
       readonly pauseSeconds: number;
       readonly at: number;
     }
   | undefined;
 
 /** Returns the reasons of the failures, by the names of the packages. */
-async function change(newest: PackageSight, groups: readonly PackageWishes[]): Promise<PackageWishes> {
+async function change(
+  newest: PackageSight,
+  groups: readonly PackageWishes[],
+): Promise<ReadonlyMap<string, Reason>> {
   const { scene, observed } = newest;
   const { host, bundle } = scene;
   const all = groups.flatMap((group) => [...group]);
   // A commit can repair the repository.
   const wishes = JSON.stringify([all, bundle.header.stamp]);
   const last = failed?.wishes === wishes ? failed : undefined;
-  if (last !== undefined && process.uptime() < last.at + last.pauseSeconds) return last.reasons;
-  const [manager, units] = [managerOf(host), host.hasSystemd ? await listUnits() : undefined];
+  if (last !== undefined && host.clock.uptime() < last.at + last.pauseSeconds) return last.reasons;
+  const [manager, units] = [managerOf(host), host.hasSystemd ? await listUnits(host) : undefined];
   const transaction = new PackageTransaction(scene, manager, observed);
   const { changes, errors } = await followOriginals(scene, () => transaction.run(groups));
   if (units !== undefined && changes.size > 0) await watchServices(newest, changes, units);
@@ -183,7 +194,7 @@ async function change(newest: PackageSight, groups: readonly PackageWishes[]): P
       const cause = (transaction.refusals.get(name) ?? errors).replaceAll(/\s+/gu, ' ').trim();
       return difference === undefined || transaction.needed.has(name)
         ? []
-        : [[name, `failed: ${cause || difference}`]];
+        : [[name, failedWith(cause || difference)]];
     }),
   );
   failed =
@@ -193,7 +204,7 @@ async function change(newest: PackageSight, groups: readonly PackageWishes[]): P
           wishes,
           reasons,
           pauseSeconds: Math.min(2 * (last?.pauseSeconds ?? 30), 3_000),
-          at: process.uptime(),
+          at: host.clock.uptime(),
         };
   return reasons;
 }
@@ -211,21 +222,29 @@ const dependenciesOf = cached(
 );
 const isManaged = ({ bundle }: Scene): boolean => bundle.header.managesPackages;
 
-export const packageKind: ItemKind<PackageSight['declared'], InstalledPackages, string> = {
-  declare: ({ args: [name = '', version = ''] }) => ({ wish: [name, version] }),
+export const packageKind: ItemKind<
+  PackageSight['declared'],
+  InstalledPackages,
+  string,
+  ItemOf<typeof PACKAGE>
+> = {
+  format: PACKAGE,
+  stage: STAGES.packages,
+  // Packages come and go in one transaction.
+  endsInStage: true,
+  affectsAll: true,
+  // A capture removes no package.
+  comparedSince: (item, { compared }) =>
+    PACKAGE.read(item)?.version === NOT_INSTALLED ? undefined : compared,
+  derive: withPackages,
+  declare: ({ packageName, version }) => ({ wish: [packageName, version] }),
   async observer({ host }) {
     await awaitTransaction(host);
     const installed = await managerOf(host).installed(host);
     return () => installed;
   },
   fields: { wish: ([name, version], installed) => differenceFrom(version, installed.get(name)) },
-  circumstances({
-    item: {
-      args: [name = '', , role],
-    },
-    observed,
-    scene,
-  }) {
+  circumstances({ item: { packageName: name, role }, observed, scene }) {
     if (role === undefined) return { isOnlyCompared: true };
     const isDependency = role === 'presence' && dependenciesOf(scene).has(observed.get(name)?.name ?? '');
     // The initramfs has neither the network nor the services that packages need.
@@ -269,17 +288,9 @@ export const packageKind: ItemKind<PackageSight['declared'], InstalledPackages, 
     scene,
   }) {
     if (!isManaged(scene))
-      throw new NotApplied(`${differenceFrom(version, observed.get(name)) ?? ''}: ${ONLY_COMPARED}`);
+      throw new NotApplied({ code: 'unmanaged', detail: differenceFrom(version, observed.get(name)) ?? '' });
   },
-  async restore(
-    {
-      item: {
-        args: [name = '', version, role],
-      },
-      scene,
-    },
-    [original],
-  ) {
+  async restore({ item: { packageName: name, version, role }, scene }, [original]) {
     if (isManaged(scene) && role === 'presence' && version === ANY_VERSION && original === NOT_INSTALLED)
       await followOriginals(scene, async () => managerOf(scene.host).tidy?.(scene, [name]));
   },

@@ -1,9 +1,9 @@
 /** Changes packages in one transaction. */
-import { setTimeout as sleep } from 'node:timers/promises';
+import { PACKAGE } from '@pact-journal/boot-files/internal/protocol';
 import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import { messageOf, say } from '../../messages.ts';
+import type { Scene } from '../../scene.ts';
 import { readJson, writeDurably } from '../../system/files.ts';
-import type { Scene } from '../kind.ts';
 import { goBack, versionIn, type PastTransaction } from './history.ts';
 import {
   isVersion,
@@ -42,9 +42,10 @@ export class PackageTransaction {
     this.#manager = manager;
     this.#installed = installed;
     this.#declared = new Map(
-      scene.bundle.items
-        .filter(({ type }) => type === 'package')
-        .map(({ args: [name = '', version = ''] }) => [withoutArchitecture(name), version]),
+      PACKAGE.all(scene.bundle.items).map(({ packageName, version }) => [
+        withoutArchitecture(packageName),
+        version,
+      ]),
     );
   }
 
@@ -106,7 +107,7 @@ export class PackageTransaction {
       const seconds =
         Math.random() * Math.min((bundle.header.peers ?? 0) / NODES_PER_SECOND, SPREAD_SECONDS_MAX);
       if (seconds > 5) say(`packages wait ${seconds.toFixed(0)} s, to spread the load on the mirror`);
-      await sleep(1_000 * seconds);
+      await host.clock.sleep(seconds);
       await this.#manager.refresh(host);
     }
     const past = historyOf(host);

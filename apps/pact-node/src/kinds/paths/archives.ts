@@ -1,10 +1,9 @@
 /** Finds what came from the journal in another way than through this program: by an archive, or by a commit on the node. */
 import { basename } from 'node:path';
+import { bareItem, digestOf, FILE, UNIT, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import { listFolder, readText } from '@pact-journal/host-capture/internal/readers';
-import { parseItem, SEPARATOR, type BundleItem } from '../../bundle/bundle.ts';
-import { digestOf } from '../../state/records.ts';
+import { cached, type Scene } from '../../scene.ts';
 import { readLines, statOf, targetOf } from '../../system/files.ts';
-import { cached, type Scene } from '../kind.ts';
 import { fingerprintOf } from './places.ts';
 
 export const committedPaths = cached(({ host }: Scene) => new Set(readLines(`${host.state}/committed`)));
@@ -59,7 +58,7 @@ export function leftByArchives(scene: Scene): readonly BundleItem[] {
   const listed = new Set([...generated, ...secrets, ...delivered].map(([path]) => path));
   if (listed.size === 0) return [];
   const declared = new Set(
-    scene.bundle.items.flatMap(({ type, args }) => (type !== 'unit' || args[1] === 'masked' ? args[0] : [])),
+    scene.bundle.items.flatMap((item) => ((UNIT.read(item)?.state ?? 'masked') === 'masked' ? item.key : [])),
   );
   return [...listed]
     .filter(
@@ -67,6 +66,6 @@ export function leftByArchives(scene: Scene): readonly BundleItem[] {
     )
     .filter((path) => isGenerated(scene, path) || isDelivered(scene, path) || isSecretOfArchive(scene, path))
     .map((path) =>
-      parseItem([`file-${digestOf(path)}`, 'file', nameOf(path), 'system/units', path].join(SEPARATOR)),
+      bareItem({ id: `file-${digestOf(path)}`, name: nameOf(path), jobs: ['system/units'] }, FILE.type, path),
     );
 }

@@ -2,10 +2,10 @@
 import { mkdirSync, realpathSync, renameSync, rmSync } from 'node:fs';
 import { basename, dirname, join } from 'node:path';
 import { say } from '../../messages.ts';
+import type { Scene } from '../../scene.ts';
 import { statOf, syncPath } from '../../system/files.ts';
 import { stateFolderIn } from '../../system/host.ts';
 import { mustRun } from '../../system/programs.ts';
-import type { Scene } from '../kind.ts';
 import { isWithin, readFileSystems } from '../storage/file-systems.ts';
 
 /** Returns where a directory stays while a link takes its place. That is on the same file system. */
@@ -22,7 +22,7 @@ export async function movePath(scene: Scene, from: string, to: string): Promise<
   ];
   if (fixed.some((point) => isWithin(point, real)))
     throw new Error(`${from} contains a mount point or the state of pact-node`);
-  const target = statOf(to) === undefined ? to : `${formerDirectory(to)}-${String(Date.now())}`;
+  const target = statOf(to) === undefined ? to : `${formerDirectory(to)}-${String(scene.host.clock.nowMs())}`;
   mkdirSync(dirname(target), { recursive: true });
   try {
     renameSync(from, target);
@@ -32,6 +32,7 @@ export async function movePath(scene: Scene, from: string, to: string): Promise<
     const copy = join(dirname(target), '.pact-moving');
     rmSync(copy, { recursive: true, force: true });
     await mustRun(
+      scene.host,
       'sh',
       ['-c', 'cp -a "$1" "$2" && sync -f "${2%/*}/" || { rm -rf "$2"; exit 1; }', 'sh', from, copy],
       { timeoutMs: Infinity },

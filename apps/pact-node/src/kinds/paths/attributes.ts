@@ -1,7 +1,8 @@
 /** What files and directories have in common. */
 import type { Stats } from 'node:fs';
+import type { Scene } from '../../scene.ts';
 import { statOf } from '../../system/files.ts';
-import { unless, type Comparisons, type Scene } from '../kind.ts';
+import { unless, type Comparisons } from '../kind.ts';
 import { findMislabeled } from './labels.ts';
 import { findOwners, unknownOwner, type OwnerIds } from './owners.ts';
 

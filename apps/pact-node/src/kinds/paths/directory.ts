@@ -1,5 +1,6 @@
-/** Directories. Arguments: path, mode and owner. */
+/** Directories. */
 import { closeSync, constants, mkdirSync, openSync } from 'node:fs';
+import { DIRECTORY, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { statOf } from '../../system/files.ts';
 import { NotApplied, unless, type ItemKind } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
@@ -7,6 +8,7 @@ import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts
 import { touch } from './labels.ts';
 import { setAttributes, unknownOwner, type OwnerIds } from './owners.ts';
 import { circumstancesOf, prepareFolder } from './places.ts';
+import { PATH_RULES } from './rules.ts';
 
 /** Null if there was no directory. The new one then goes with the other new folders, unless programs have filled it. */
 export type DirectoryOriginal = (OwnerIds & { readonly mode: number }) | null;
@@ -20,12 +22,12 @@ function change(folder: string, mode: number, ids: OwnerIds | undefined): void {
   }
 }
 
-export const directoryKind: ItemKind<OwnedPath, PathFacts, DirectoryOriginal> = {
-  declare: ({ args: [path = '', mode = '', owner = ''] }) => ({
-    path,
-    mode: Number.parseInt(mode, 8),
-    owner,
-  }),
+export const directoryKind: ItemKind<OwnedPath, PathFacts, DirectoryOriginal, ItemOf<typeof DIRECTORY>> = {
+  ...PATH_RULES,
+  format: DIRECTORY,
+  owns: 'folder',
+  comesFirst: true,
+  declare: ({ path, mode, owner }) => ({ path, mode, owner }),
   observer: pathObserver,
   fields: { path: (_, { stat }) => unless(stat?.isDirectory() === true, CHANGED), ...ATTRIBUTE_FIELDS },
   circumstances({ item, declared: { path }, observed: { stat }, scene }) {

@@ -15,24 +15,25 @@ import {
 } from 'node:fs';
 import { dirname } from 'node:path';
 import { runInNewContext } from 'node:vm';
-import type { BundleItem } from '../../bundle/bundle.ts';
+import { EDIT, type BundleItem, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { readJson, statOf, syncPath, writeDurably } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import { hasProgram, mustRun, runProgram } from '../../system/programs.ts';
+import { mustRun } from '../../system/programs.ts';
 import { checkCandidate } from '../commands/declared.ts';
 import { formerFields, NotApplied, presentFields, unless, type ItemKind, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
 import { CHANGED } from './attributes.ts';
-import { edited, unedited, type EditedText, type EditRules } from './lines.ts';
+import { edited, unedited, type EditedText } from './lines.ts';
 import { copy } from './originals.ts';
 import { findOwners, setAttributes, unknownOwner } from './owners.ts';
 import { circumstancesOf, prepareFolder, removeTemporary, replacePath } from './places.ts';
+import { isSecret, PATH_RULES } from './rules.ts';
 
 type Attributes = Partial<Pick<Stats, 'mode' | 'uid' | 'gid'>>;
 
 interface DeclaredEdit {
   readonly path: string;
-  readonly mode: string;
+  readonly mode: number | undefined;
   readonly owner: string;
   /** Undefined if only attributes are declared. */
   readonly edit: ((text: string) => string) | undefined;
@@ -49,7 +50,7 @@ interface EditFacts {
 }
 
 type StoredEdit = EditedText & { readonly version: string; readonly isNew: boolean };
-type EditSight = Sight<DeclaredEdit, EditFacts>;
+type EditSight = Sight<DeclaredEdit, EditFacts, ItemOf<typeof EDIT>>;
 
 const FILE_BYTES_MAX = 16 * 1024 ** 2;
 const MATCH_TIMEOUT_MS = 5_000;
@@ -59,7 +60,8 @@ const storeOf = ({ scene, item }: Pick<EditSight, 'scene' | 'item'>): string => 
 const attributesOf = ({ mode, uid, gid }: Stats): Required<Attributes> => ({ mode: mode & 0o7777, uid, gid });
 
 function obstacleOf({ edit, mode }: DeclaredEdit, stat: Stats | undefined): string | undefined {
-  if (stat === undefined) return unless(edit !== undefined && mode !== '', 'the node has no such path');
+  if (stat === undefined)
+    return unless(edit !== undefined && mode !== undefined, 'the node has no such path');
   if (stat.isSymbolicLink()) return 'the path is a link: declare its target';
   return unless(
     edit === undefined || (stat.isFile() && stat.size <= FILE_BYTES_MAX),
@@ -93,17 +95,18 @@ async function write(
     observed: { stat, text: present },
     scene,
   } = sight;
-  const file = scene.host.root + path;
+  const [{ host }, file] = [scene, scene.host.root + path];
   prepareFolder(scene, path);
   if (stat !== undefined && text === present) {
     // A change of the owner removes the capabilities of a program.
-    const printed = stat.isFile() && hasProgram('getcap') ? (await runProgram('getcap', [file])).stdout : '';
+    const printed =
+      stat.isFile() && host.programs.has('getcap') ? (await host.programs.run('getcap', [file])).stdout : '';
     setOn(file, stat, wanted);
-    if (printed.startsWith(file)) await mustRun('setcap', [printed.slice(file.length).trim(), file]);
+    if (printed.startsWith(file)) await mustRun(host, 'setcap', [printed.slice(file.length).trim(), file]);
     return;
   }
   await replacePath(scene, path, async (temporary) => {
-    if (stat !== undefined) await copy(file, temporary);
+    if (stat !== undefined) await copy(host, file, temporary);
     if (stat !== undefined && !scene.host.isRoot) chmodSync(temporary, 0o600);
     const descriptor = openSync(
       temporary,
@@ -121,13 +124,13 @@ async function write(
   syncPath(dirname(file));
 }
 
-/** Arguments: as for a file, and the rules as JSON. The mode and each part of the owner can be empty. */
-export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null> = {
-  declare({ args: [path = '', sha256 = '', mode = '', owner = '', , json = ''] }, { bundle }) {
-    const [rules, content] = [
-      JSON.parse(json) as EditRules,
-      bundle.contents.get(sha256)?.toString('latin1') ?? '',
-    ];
+export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null, ItemOf<typeof EDIT>> = {
+  ...PATH_RULES,
+  format: EDIT,
+  owns: 'part',
+  staysIfLeftOut: (item) => !isSecret(item),
+  declare({ path, sha256, mode, owner, rules }, { bundle }) {
+    const content = bundle.contents.get(sha256)?.toString('latin1') ?? '';
     // A regular expression can take years.
     const edit = (text: string): string =>
       runInNewContext(
@@ -147,7 +150,7 @@ export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null> = {
       const [stat, edits] = [statOf(file), (readJson(storeOf({ scene, item })) ?? []) as StoredEdit[]];
       const wanted = ids && {
         ...formerFields<Attributes>(scene, item),
-        ...(mode && { mode: Number.parseInt(mode, 8) }),
+        ...(mode !== undefined && { mode }),
         ...(user && { uid: ids.uid }),
         ...(group && { gid: ids.gid }),
       };
@@ -158,7 +161,7 @@ export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null> = {
         wanted,
         edits,
         text: isRead ? readFileSync(file, 'latin1') : '',
-        version: [item.args[1], item.args[5]].join(),
+        version: [item.sha256, JSON.stringify(item.rules)].join(),
       };
     };
   },

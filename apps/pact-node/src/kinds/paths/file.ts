@@ -9,15 +9,26 @@ import {
   writeFileSync,
   type Stats,
 } from 'node:fs';
+import { ABSENT, FILE, LINK, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { statOf, targetOf } from '../../system/files.ts';
-import { checkCandidate } from '../commands/declared.ts';
+import { checkCandidate, withCommands } from '../commands/declared.ts';
 import { NotApplied, unless, type Circumstances, type ItemKind, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
+import { leftByArchives } from './archives.ts';
 import { formerDirectory, movePath } from './aside.ts';
 import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
-import { keepManualVersion, keepPath, restorePath, type PathOriginal } from './originals.ts';
+import { labelTouched } from './labels.ts';
+import { copyOriginals, keepManualVersion, keepPath, restorePath, type PathOriginal } from './originals.ts';
 import { setAttributes, unknownOwner } from './owners.ts';
-import { circumstancesOf, hasContent, prepareFolder, removeTemporary, replacePath } from './places.ts';
+import {
+  circumstancesOf,
+  hasContent,
+  prepareFolder,
+  removeEmptyFolders,
+  removeTemporary,
+  replacePath,
+} from './places.ts';
+import { isSecret, PATH_RULES } from './rules.ts';
 
 const IS_DIRECTORY = 'the path is a directory';
 
@@ -30,6 +41,7 @@ interface Found {
 }
 
 const SHARED = {
+  ...PATH_RULES,
   circumstances: ({
     item,
     declared: { path },
@@ -43,21 +55,29 @@ const SHARED = {
       stat?.isDirectory() === false ? { isUnknown: false } : null,
     ),
   keep: keepPath,
+  keepTogether: copyOriginals,
   accept: ({ declared, scene }: Sight<Place, Found>): void => removeTemporary(scene, declared.path),
   restore: restorePath,
 };
 
-/** Arguments: path, SHA-256, mode, owner, and `public` or `secret`. */
+/** Its hooks serve all kinds of paths. */
 export const fileKind: ItemKind<
   OwnedPath & { readonly content: Buffer | undefined },
   PathFacts & { readonly isEqual: boolean },
-  PathOriginal
+  PathOriginal,
+  ItemOf<typeof FILE>
 > = {
   ...SHARED,
-  declare: ({ args: [path = '', sha256 = '', mode = '644', owner = '0:0'] }, { bundle }) => ({
+  format: FILE,
+  staysIfLeftOut: (item) => !isSecret(item),
+  derive: withCommands,
+  leftOver: leftByArchives,
+  afterEndings: removeEmptyFolders,
+  afterSteps: labelTouched,
+  declare: ({ path, sha256, mode, owner }, { bundle }) => ({
     path,
     content: bundle.contents.get(sha256),
-    mode: Number.parseInt(mode, 8),
+    mode,
     owner,
   }),
   async observer(scene, all) {
@@ -102,14 +122,16 @@ export const fileKind: ItemKind<
   },
 };
 
-/** Arguments: path and target. */
 export const linkKind: ItemKind<
   Place & { readonly target: string },
   Found & { readonly target: string | undefined },
-  PathOriginal
+  PathOriginal,
+  ItemOf<typeof LINK>
 > = {
   ...SHARED,
-  declare: ({ args: [path = '', target = ''] }) => ({ path, target }),
+  format: LINK,
+  redirects: ['put', 'restore'],
+  declare: ({ path, target }) => ({ path, target }),
   observer:
     ({ host: { root } }) =>
     ({ path }) => ({ stat: statOf(root + path), target: targetOf(root + path) }),
@@ -133,10 +155,11 @@ export const linkKind: ItemKind<
   },
 };
 
-/** Argument: path. */
 export const absentKind: ItemKind<Place, Found, PathOriginal> = {
   ...SHARED,
-  declare: ({ args: [path = ''] }) => ({ path }),
+  format: ABSENT,
+  owns: 'absence',
+  declare: ({ key: path }) => ({ path }),
   observer:
     ({ host: { root } }) =>
     ({ path }) => ({ stat: statOf(root + path) }),

@@ -3,32 +3,39 @@ import { appendFileSync, existsSync, readdirSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { say } from '../../messages.ts';
+import { cached, type Scene } from '../../scene.ts';
 import { readLines, statOf } from '../../system/files.ts';
 import { stateFolderIn, type Host } from '../../system/host.ts';
-import { hasProgram, inBatches, runProgram } from '../../system/programs.ts';
-import { cached, type Scene } from '../kind.ts';
+import { inBatches } from '../../system/programs.ts';
 import { mountTable } from '../mounts/mount-table.ts';
 
 const hasSelinux = cached(
-  ({ isLive, root }: Host) =>
+  ({ isLive, root, programs }: Host) =>
     (isLive
-      ? existsSync('/sys/fs/selinux/enforce')
+      ? existsSync(`${root}/sys/fs/selinux/enforce`)
       : root === '' && /^SELINUX=(?:enforcing|permissive)/mu.test(readText('/etc/selinux/config') ?? '')) &&
-    hasProgram('matchpathcon'),
+    programs.has('matchpathcon'),
 );
 
 /** Checks many paths at once, because matchpathcon takes long to start. */
-async function matchLines(options: readonly string[], paths: readonly string[]): Promise<readonly string[]> {
+async function matchLines(
+  host: Host,
+  options: readonly string[],
+  paths: readonly string[],
+): Promise<readonly string[]> {
   let text = '';
   for (const batch of inBatches(paths))
-    text += (await runProgram('matchpathcon', [...options, ...batch])).stdout;
+    text += (await host.programs.run('matchpathcon', [...options, ...batch])).stdout;
   return text.split('\n');
 }
 
 /** Returns the paths for which the policy has a label, by that label. */
-async function labelsOf(paths: readonly string[]): Promise<ReadonlyMap<string, readonly string[]>> {
+async function labelsOf(
+  host: Host,
+  paths: readonly string[],
+): Promise<ReadonlyMap<string, readonly string[]>> {
   const labels = new Map<string, string[]>();
-  for (const line of await matchLines([], paths)) {
+  for (const line of await matchLines(host, [], paths)) {
     const [, path = '', label = '<<none>>'] = /^(.*)\t(\S+)$/u.exec(line) ?? [];
     if (label !== '<<none>>' && labels.get(label)?.push(path) === undefined) labels.set(label, [path]);
   }
@@ -44,24 +51,29 @@ export function touch(host: Host, path: string): void {
 export async function labelAs(host: Host, temporary: string, path: string): Promise<void> {
   if (!host.isLive || !hasSelinux(host)) return;
   const [label = ''] = await matchLines(
+    host,
     ['-n', '-m', statOf(temporary)?.isSymbolicLink() === true ? 'lnk_file' : 'file'],
     [path],
   );
-  await runProgram('chcon', ['-h', label, temporary]);
+  await host.programs.run('chcon', ['-h', label, temporary]);
 }
 
 export async function findMislabeled(
   scene: Scene,
   all: readonly { readonly path: string }[],
 ): Promise<ReadonlySet<string>> {
-  if (!scene.host.isLive || !hasSelinux(scene.host)) return new Set();
+  const { host } = scene;
+  if (!host.isLive || !hasSelinux(host)) return new Set();
   // A file system such as NFS has one label for all files.
   const canBeLabeled = (path: string): boolean =>
     mountTable(scene)?.get(path)?.options.includes('seclabel') ??
     (path !== '/' && canBeLabeled(dirname(path)));
   const paths = all.map(({ path }) => path).filter((path) => existsSync(path) && canBeLabeled(path));
-  const verdicts = new Set(await matchLines(['-V'], paths));
-  const labels = await labelsOf(paths.filter((path) => !verdicts.has(`${path} verified.`)));
+  const verdicts = new Set(await matchLines(host, ['-V'], paths));
+  const labels = await labelsOf(
+    host,
+    paths.filter((path) => !verdicts.has(`${path} verified.`)),
+  );
   return new Set([...labels.values()].flat());
 }
 
@@ -69,7 +81,7 @@ export async function findMislabeled(
 export async function labelTouched(host: Host): Promise<void> {
   const list = `${host.state}/unlabeled`;
   const chcon = async (...args: readonly string[]): Promise<void> => {
-    const { status, output } = await runProgram('chcon', args);
+    const { status, output } = await host.programs.run('chcon', args);
     if (status !== 0 && !host.isLive) say(`chcon failed: ${output.split('\n', 1).join()}`);
   };
   if (hasSelinux(host)) {
@@ -83,10 +95,10 @@ export async function labelTouched(host: Host): Promise<void> {
             ]
           : path,
       );
-    for (const [label, labeled] of await labelsOf(paths))
+    for (const [label, labeled] of await labelsOf(host, paths))
       for (const batch of inBatches(labeled)) await chcon('-h', label, ...batch);
     if (!host.isLive)
-      for (const label of (await labelsOf([host.state])).keys()) await chcon('-hR', label, host.state);
+      for (const label of (await labelsOf(host, [host.state])).keys()) await chcon('-hR', label, host.state);
   }
   if (existsSync(list)) rmSync(list);
 }

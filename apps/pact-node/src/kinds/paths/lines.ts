@@ -1,7 +1,5 @@
 /** Puts lines or a block into a text, and takes them out again. Pure. A text has one character per byte, so other lines keep their bytes. */
-import type { FileSpec } from '@pact-journal/journal-state';
-
-export type EditRules = Pick<FileSpec, 'edit' | 'replaces' | 'before' | 'after' | 'comment'>;
+import type { EditRules } from '@pact-journal/boot-files/internal/protocol';
 
 /** A text without and with an edit. */
 export interface EditedText {

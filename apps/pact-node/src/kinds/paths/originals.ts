@@ -13,28 +13,29 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { basename, dirname } from 'node:path';
-import { parseItem, SEPARATOR, type BundleItem } from '../../bundle/bundle.ts';
+import { digestOf, FILE, parseItem } from '@pact-journal/boot-files/internal/protocol';
 import { messageOf, say } from '../../messages.ts';
-import { copyPath, digestOf } from '../../state/records.ts';
+import type { Scene } from '../../scene.ts';
+import { copyPath } from '../../state/records.ts';
 import { statOf, syncPath, targetOf } from '../../system/files.ts';
 import { stateFolderIn, type Host } from '../../system/host.ts';
-import { hasProgram, inBatches, mustRun, runProgram } from '../../system/programs.ts';
-import { NotApplied, type Scene, type Sight } from '../kind.ts';
+import { inBatches, mustRun } from '../../system/programs.ts';
+import { hasMasked } from '../../units/memory.ts';
+import { NotApplied, type Sight } from '../kind.ts';
 import { subjectOf } from '../mounts/covers.ts';
-import { formerDirectory } from './aside.ts';
 import { committedPaths, isDelivered, isGenerated, isSecretOfArchive } from './archives.ts';
+import { formerDirectory } from './aside.ts';
 import { fingerprintOf, prepareFolder, removeEmptyFolders, removeTemporary, replacePath } from './places.ts';
+import { declaredFingerprint, isSecret } from './rules.ts';
 
 /** Null if there was nothing. Otherwise there is a copy. If `isUnknown`, that copy came from the journal too. */
 export type PathOriginal = { readonly isUnknown: boolean } | null;
 
 type PathSight = Sight<{ readonly path: string }, unknown>;
 
-export const isSecret = ({ args }: BundleItem): boolean => args[4] === 'secret';
-
 /** Node cannot read extended attributes, so only cp keeps ACLs and capabilities. */
-export async function copy(from: string, to: string): Promise<void> {
-  if (hasProgram('cp')) return void (await mustRun('cp', ['-a', '--', from, to]));
+export async function copy(host: Host, from: string, to: string): Promise<void> {
+  if (host.programs.has('cp')) return void (await mustRun(host, 'cp', ['-a', '--', from, to]));
   const stat = lstatSync(from);
   if (stat.isSymbolicLink()) symlinkSync(readlinkSync(from), to);
   else copyFileSync(from, to);
@@ -46,29 +47,30 @@ export function syncFile(file: string): void {
   if (lstatSync(file).isFile()) syncPath(file);
 }
 
-/** The copies are durable when this returns. Returns the reason for each path that it could not copy. */
+/** Copies the subjects that are paths. The copies are durable when this returns. Returns the error for each one that it could not copy. */
 export async function copyOriginals(
   host: Host,
-  paths: readonly string[],
+  subjects: readonly string[],
 ): Promise<ReadonlyMap<string, string>> {
   const failures = new Map<string, string>();
   const folder = `${host.state}/originals/new`;
-  for (const batch of inBatches(paths)) {
+  for (const batch of inBatches(subjects.filter((subject) => subject.startsWith('/')))) {
     rmSync(folder, { recursive: true, force: true });
     mkdirSync(folder, { recursive: true });
     // One process copies all that have different names.
     const together = new Map(batch.map((path) => [basename(path), host.root + path]));
-    if ((await runProgram('cp', ['-a', '--', ...together.values(), folder])).status !== 0) together.clear();
+    if ((await host.programs.run('cp', ['-a', '--', ...together.values(), folder])).status !== 0)
+      together.clear();
     for (const path of batch) {
       const kept = copyPath(host, path);
       try {
         if (statOf(kept) !== undefined) unlinkSync(kept);
         if (together.get(basename(path)) === host.root + path)
           renameSync(`${folder}/${basename(path)}`, kept);
-        else await copy(host.root + path, kept);
+        else await copy(host, host.root + path, kept);
         syncFile(kept);
       } catch (error) {
-        failures.set(path, `failed: ${messageOf(error)}`);
+        failures.set(path, messageOf(error));
       }
     }
     syncPath(dirname(folder));
@@ -77,18 +79,17 @@ export async function copyOriginals(
 }
 
 /** A file in a folder such as sudoers.d is an addition, unless a package has it. Any other file can have replaced one. */
-async function isAddition({ root }: Host, path: string): Promise<boolean> {
+async function isAddition({ root, programs }: Host, path: string): Promise<boolean> {
   return (
     dirname(path).endsWith('.d') &&
-    (await runProgram('dpkg-query', [`--admindir=${root}/var/lib/dpkg`, '--search', path])).status !== 0 &&
-    (await runProgram('rpm', [`--root=${root}/`, '--query', '--file', path])).status !== 0
+    (await programs.run('dpkg-query', [`--admindir=${root}/var/lib/dpkg`, '--search', path])).status !== 0 &&
+    (await programs.run('rpm', [`--root=${root}/`, '--query', '--file', path])).status !== 0
   );
 }
 
 function isOwnMask({ host, state }: Scene, path: string): boolean {
   if (dirname(path) !== '/etc/systemd/system' || targetOf(host.root + path) !== '/dev/null') return false;
-  const record = state.records.get(`unit-${digestOf(basename(path))}`);
-  return [record?.line, record?.replaces].some((line) => line?.endsWith(`${SEPARATOR}masked`));
+  return hasMasked(state.records.get(`unit-${digestOf(basename(path))}`));
 }
 
 /** What an archive has brought, or an administrator has committed on the node, is no original. */
@@ -115,14 +116,10 @@ export async function keepPath(
 export function keepManualVersion({ item, declared: { path }, scene: { host, state } }: PathSight): void {
   const applied = parseItem(state.records.get(item.id)?.replaces ?? '');
   const [file, isStore] = [host.root + path, host.state !== stateFolderIn(host.root)];
-  const isKept = isStore
-    ? ![applied, item].some(isSecret)
-    : applied.type === 'file' && applied.args[4] === 'public';
+  const isKept = isStore ? ![applied, item].some(isSecret) : FILE.read(applied)?.isSecret === false;
   if (!isKept || statOf(file)?.isFile() !== true) return;
   const others = isStore ? Array.from(state.records.values(), ({ line }) => parseItem(line)) : [];
-  const versions = [applied, item, ...others.filter(({ args }) => args[0] === path)].map(
-    ({ args }) => args[1],
-  );
+  const versions = [applied, item, ...others.filter(({ key }) => key === path)].map(declaredFingerprint);
   const present = fingerprintOf(file);
   if ([...versions, fingerprintOf(copyPath(host, subjectOf(item)))].includes(present)) return;
   const kept = `${host.state}/manual/${item.id}${isStore ? `-${String(present).slice(0, 12)}` : ''}`;
@@ -144,14 +141,17 @@ export async function restorePath(sight: PathSight, [original]: readonly PathOri
   // The file can have become a secret after its original was kept.
   if (original?.isUnknown === true && !isSecret(item)) {
     const present = fingerprintOf(file);
-    if (present === undefined || ![fingerprintOf(kept), item.args[1]].includes(present)) return;
-    throw new NotApplied('no longer declared, and its former version is unknown: replace or delete it');
+    if (present === undefined || ![fingerprintOf(kept), declaredFingerprint(item)].includes(present)) return;
+    throw new NotApplied({
+      code: 'ended',
+      detail: ', and its former version is unknown: replace or delete it',
+    });
   }
   keepManualVersion(sight);
   if (original?.isUnknown === false) {
     if (statOf(file)?.isDirectory() === true) removeEmptyFolders(scene, path);
     await replacePath(scene, path, async (temporary) => {
-      await copy(kept, temporary);
+      await copy(scene.host, kept, temporary);
       lutimesSync(temporary, new Date(), new Date());
       syncFile(temporary);
     });

@@ -1,8 +1,9 @@
 /** Owners such as `munge:munge`. */
 import { existsSync, fchmodSync, fchownSync } from 'node:fs';
+import type { Reason } from '@pact-journal/boot-files/internal/protocol';
+import { failedWith } from '../../messages.ts';
 import { readLines } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import { runProgram } from '../../system/programs.ts';
 
 export interface OwnerIds {
   readonly uid: number;
@@ -12,7 +13,7 @@ export interface OwnerIds {
 const isNumber = (name: string): boolean => /^\d+$/u.test(name);
 
 async function idsIn(
-  { root }: Host,
+  { root, programs }: Host,
   database: 'passwd' | 'group',
   names: readonly string[],
 ): Promise<ReadonlyMap<string, number>> {
@@ -24,7 +25,7 @@ async function idsIn(
   const named = names.filter((name) => !ids.has(name));
   if (named.length === 0) return ids;
   if (root !== '' && existsSync(`${root}/etc/${database}`)) read(readLines(`${root}/etc/${database}`));
-  else read((await runProgram('getent', [database, '--', ...named])).stdout.split('\n'));
+  else read((await programs.run('getent', [database, '--', ...named])).stdout.split('\n'));
   return ids;
 }
 
@@ -52,7 +53,8 @@ export async function findOwners(host: Host, all: readonly string[]): Promise<Re
   );
 }
 
-export const unknownOwner = (owner: string): string => `failed: the node does not know the owner ${owner}`;
+export const unknownOwner = (owner: string): Reason =>
+  failedWith(`the node does not know the owner ${owner}`);
 
 /** An owner from a directory service is unknown early in a boot. Until a later run, such a file belongs to root, and is not setuid. */
 export function setAttributes(descriptor: number, mode: number, ids: OwnerIds | 'same' | undefined): void {

@@ -11,14 +11,16 @@ import {
   unlinkSync,
 } from 'node:fs';
 import { dirname, resolve } from 'node:path';
+import { DIRECTORY, PURGE, type Reason } from '@pact-journal/boot-files/internal/protocol';
 import { ifReadable } from '@pact-journal/host-capture/internal/readers';
 import type { Bundle } from '../../bundle/bundle.ts';
+import { cached, type Scene } from '../../scene.ts';
 import { makeOpenFolder, statOf, targetOf } from '../../system/files.ts';
-import { cached, type Circumstances, type Scene } from '../kind.ts';
+import type { Circumstances } from '../kind.ts';
 import { unmountedPoints } from '../mounts/mount-table.ts';
 import { labelAs, touch } from './labels.ts';
 
-export const NOT_MOUNTED = 'its file system is not mounted';
+export const NOT_MOUNTED: Reason = { code: 'awaitsMount' };
 
 const chunk = Buffer.allocUnsafeSlow(65_536);
 
@@ -160,7 +162,7 @@ export function removeIfEmpty(folder: string): void {
 export function removeEmptyFolders(scene: Scene, below = ''): void {
   const { host, bundle, state } = scene;
   const declared = new Set(
-    bundle.items.flatMap(({ type, args }) => (type === 'directory' || type === 'purge' ? args[0] : [])),
+    bundle.items.flatMap(({ type, key }) => (type === DIRECTORY.type || type === PURGE.type ? key : [])),
   );
   for (const folder of [...state.folders].sort().reverse())
     if (folder.startsWith(below) && !declared.has(folder) && !readFolder(host.root, folder).isOutside)

@@ -1,23 +1,26 @@
-/** A directory without undeclared files. Argument: its path. */
+/** A directory without undeclared files.   */
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { digestOf, OMITTED, PURGE } from '@pact-journal/boot-files/internal/protocol';
 import { foldersOf } from '@pact-journal/boot-files/internal/translation';
 import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import { say } from '../../messages.ts';
-import { copyPath, digestOf, saveRecords } from '../../state/records.ts';
+import { cached, type Scene } from '../../scene.ts';
+import { copyPath, saveRecords } from '../../state/records.ts';
 import { statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import { cached, LATER, unless, type ItemKind, type Scene } from '../kind.ts';
+import { LATER, unless, type ItemKind } from '../kind.ts';
 import { locator } from '../storage/locate.ts';
 import { movePath } from './aside.ts';
 import { touch } from './labels.ts';
 import type { PathOriginal } from './originals.ts';
 import { circumstancesOf, folderAt, prepareFolder, removeIfEmpty } from './places.ts';
+import { PATH_RULES } from './rules.ts';
 
 /** A file that is left out, such as a broken template, is still declared. */
 const declaredIn = cached(({ bundle }: Scene) => {
-  const paths = bundle.items.map(({ type, name, args: [key = ''] }) =>
-    type === 'omitted' ? name.replace(/^files /u, '') : key,
+  const paths = bundle.items.map(({ type, name, key }) =>
+    type === OMITTED.type ? name.replace(/^files /u, '') : key,
   );
   return { paths: new Set(paths), folders: foldersOf(paths) };
 });
@@ -61,7 +64,10 @@ async function bringBack(scene: Scene, kept: string, path: string): Promise<void
 }
 
 export const purgeKind: ItemKind<{ readonly path: string }, readonly string[] | undefined, null> = {
-  declare: ({ args: [path = ''] }) => ({ path }),
+  ...PATH_RULES,
+  format: PURGE,
+  owns: 'folder',
+  declare: ({ key: path }) => ({ path }),
   observer:
     (scene) =>
     ({ path }) =>

@@ -1,13 +1,11 @@
 /** A boot from a clean image forgets all records. The stores tell which items the node still holds, so that they can end. */
 import { writeFileSync } from 'node:fs';
-import { uptime } from 'node:os';
 import { join } from 'node:path';
-import { parseItem } from '../../bundle/bundle.ts';
-import { itemFrom } from '../../bundle/derived.ts';
+import { isPath, parseItem, withHead } from '@pact-journal/boot-files/internal/protocol';
+import type { Scene } from '../../scene.ts';
 import { saveRecords, STORED } from '../../state/records.ts';
 import { readJson } from '../../system/files.ts';
-import { inBatches, runProgram } from '../../system/programs.ts';
-import type { Scene } from '../kind.ts';
+import { inBatches } from '../../system/programs.ts';
 import { lastingAmong, readFileSystems, type MountEntry } from './file-systems.ts';
 import { isOwnStore, locator, STORE_NAME } from './locate.ts';
 import { holds, recordsIn } from './store.ts';
@@ -15,7 +13,6 @@ import { holds, recordsIn } from './store.ts';
 /** A file server that is off must not delay each run. */
 const ANSWER_MS = 2_000;
 const RETRY_SECONDS = 600;
-const PATH_TYPES = new Set(['file', 'link', 'absent', 'directory', 'edit', 'purge']);
 const NEVER = Number.MAX_SAFE_INTEGER;
 
 const keyOf = ({ id, device, point }: MountEntry): string => `${id} ${device} ${point}`;
@@ -30,13 +27,13 @@ function addHeld(scene: Scene, { point }: MountEntry): boolean {
   const declared = new Set(bundle.items.map(({ id }) => id));
   const isKnown = (id: string): boolean => declared.has(id) || state.records.has(id);
   const held = Array.from(recordsIn(host, store).records.values(), ({ line }) => parseItem(line)).filter(
-    (item) => PATH_TYPES.has(item.type) && !isKnown(item.id) && holds(store, item, bundle.header.node),
+    (item) => isPath(item) && !isKnown(item.id) && holds(store, item, bundle.header.node),
   );
   const locate = locator(scene, []);
-  const ended = held.filter(({ args: [path = ''] }) => locate(path).store === store);
+  const ended = held.filter(({ key }) => locate(key).store === store);
   for (const item of ended) {
     // Another node can have written the line, so it must not bring a command.
-    const { line } = itemFrom({ ...item, jobs: item.jobs.filter((job) => /^re(?:load|start)\//u.test(job)) });
+    const { line } = withHead(item, { jobs: item.jobs.filter((job) => /^re(?:load|start)\//u.test(job)) });
     state.records.set(item.id, {
       line,
       origin: { since },
@@ -56,15 +53,17 @@ export async function recallHeldItems(scene: Scene): Promise<boolean> {
   const path = `${host.run}/stores.json`;
   const before = new Map(readJson(path) as [string, number][] | undefined);
   const due = new Map(mounts.map((mount) => [keyOf(mount), before.get(keyOf(mount)) ?? 0]));
-  const unread = mounts.filter((mount) => (due.get(keyOf(mount)) ?? 0) <= uptime());
+  const unread = mounts.filter((mount) => (due.get(keyOf(mount)) ?? 0) <= host.clock.uptime());
   if (unread.length === 0 && due.size === before.size) return false;
   let hasAdded = false;
   for (const batch of inBatches(unread))
     await Promise.all(
       batch.map(async (mount) => {
         // A call to a mount that hangs would block this process.
-        const { status } = await runProgram('stat', ['-f', '--', mount.point], { timeoutMs: ANSWER_MS });
-        due.set(keyOf(mount), status === 0 ? NEVER : uptime() + RETRY_SECONDS);
+        const { status } = await host.programs.run('stat', ['-f', '--', mount.point], {
+          timeoutMs: ANSWER_MS,
+        });
+        due.set(keyOf(mount), status === 0 ? NEVER : host.clock.uptime() + RETRY_SECONDS);
         if (status === 0 && addHeld(scene, mount)) hasAdded = true;
       }),
     );

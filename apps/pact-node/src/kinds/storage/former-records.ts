@@ -2,12 +2,22 @@
 import { mkdirSync, readFileSync, renameSync, rmSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { isDeepStrictEqual } from 'node:util';
+import {
+  ABSENT,
+  digestOf,
+  DIRECTORY,
+  EDIT,
+  FILE,
+  parseItem,
+  PURGE,
+} from '@pact-journal/boot-files/internal/protocol';
 import { listFolder } from '@pact-journal/host-capture/internal/readers';
-import { parseItem } from '../../bundle/bundle.ts';
 import { say } from '../../messages.ts';
-import { copyPath, digestOf, type ItemRecord } from '../../state/records.ts';
+import type { Scene } from '../../scene.ts';
+import { copyPath, type ItemRecord } from '../../state/records.ts';
 import { statOf, syncPath, writeDurably } from '../../system/files.ts';
-import { formerFields, type Scene } from '../kind.ts';
+import type { Host } from '../../system/host.ts';
+import { formerFields } from '../kind.ts';
 import { subjectOf, withoutCover } from '../mounts/covers.ts';
 import { movePath } from '../paths/aside.ts';
 import type { DirectoryOriginal } from '../paths/directory.ts';
@@ -16,6 +26,7 @@ import { copy, syncFile } from '../paths/originals.ts';
 import { findOwners } from '../paths/owners.ts';
 import { fingerprintOf, removeIfEmpty } from '../paths/places.ts';
 import { purgedPath } from '../paths/purge.ts';
+import { declaredFingerprint } from '../paths/rules.ts';
 import { isWithin } from './file-systems.ts';
 import { lookAgain, type StoredPath } from './shared-steps.ts';
 import { isReadOnly, withStoreLock } from './store-lock.ts';
@@ -30,34 +41,34 @@ function summaryOf(file: string): readonly unknown[] {
 async function wasAsDeclared(scene: Scene, { line, progress }: ItemRecord): Promise<boolean> {
   if (progress !== 'done') return false;
   const item = parseItem(line);
-  const [subject, [, first = '', second = '', third = '']] = [subjectOf(item), item.args];
+  const subject = subjectOf(item);
   const kept = scene.state.originals.get(subject) ? copyPath(scene.host, subject) : undefined;
   async function has(
     found: Partial<DirectoryOriginal> | undefined,
-    mode: string,
-    owner: string,
+    { mode, owner }: { readonly mode: number | undefined; readonly owner: string },
   ): Promise<boolean> {
     const [ids, [user, group]] = [(await findOwners(scene.host, [owner])).get(owner), owner.split(':')];
     return (
-      (!mode || ((found?.mode ?? -1) & 0o7777) === Number.parseInt(mode, 8)) &&
+      (mode === undefined || ((found?.mode ?? -1) & 0o7777) === mode) &&
       (!user || found?.uid === ids?.uid) &&
       (!group || found?.gid === ids?.gid)
     );
   }
-  if (item.type === 'absent') return kept === undefined;
-  if (item.type === 'edit') return has(formerFields(scene, item), second, third);
-  if (item.type === 'directory')
-    return has(scene.state.originals.get(`directory ${subject}`) as DirectoryOriginal, first, second);
-  if (kept === undefined || fingerprintOf(kept) !== first) return false;
-  return item.type === 'link' || has(statOf(kept), second, third);
+  const [edit, directory, file] = [EDIT.read(item), DIRECTORY.read(item), FILE.read(item)];
+  if (item.type === ABSENT.type) return kept === undefined;
+  if (edit) return has(formerFields(scene, item), edit);
+  if (directory)
+    return has(scene.state.originals.get(`directory ${subject}`) as DirectoryOriginal, directory);
+  if (kept === undefined || fingerprintOf(kept) !== (declaredFingerprint(item) ?? '')) return false;
+  return file === undefined || has(statOf(kept), file);
 }
 
 /** The copy is durable when this returns. */
-async function copyInto(store: string, from: string, to: string): Promise<void> {
-  const temporary = `${store}/originals/new`;
+async function copyInto(host: Host, from: string, to: string): Promise<void> {
+  const temporary = `${host.state}/originals/new`;
   for (const file of [temporary, to]) mkdirSync(dirname(file), { recursive: true });
   rmSync(temporary, { recursive: true, force: true });
-  await copy(from, temporary);
+  await copy(host, from, temporary);
   syncFile(temporary);
   renameSync(temporary, to);
   syncPath(dirname(to));
@@ -79,7 +90,7 @@ async function winsTie(
   const [winner, loser] = ownTime < otherTime ? [own, other] : [other, own];
   if (loser !== undefined && (winner === undefined || fingerprintOf(winner) !== fingerprintOf(loser))) {
     const kept = `${host.state}/manual/${item.id}-${digestOf(String(fingerprintOf(loser)))}`;
-    await copyInto(host.state, loser, kept);
+    await copyInto(host, loser, kept);
     say(`nodes have different originals of ${declared.path}: the newer one is now ${kept}`);
   }
   return ownTime < otherTime;
@@ -91,13 +102,13 @@ async function winsTie(
  */
 export async function moveToStore(stored: StoredPath, record: ItemRecord): Promise<void> {
   const { kind, item, store, scene: own } = stored;
-  const [shared, [path = '']] = [withoutCover(item), item.args];
+  const [shared, path] = [withoutCover(item), item.key];
   const subjects = record.subjects.filter((subject) => own.state.originals.has(subject));
   const inStore = (subject: string): string => subject.replace(subjectOf(item), () => path);
   const [kept, purged] = [copyPath(own.host, subjectOf(item)), purgedPath(own.host, path)];
   const hasCopy = subjects.includes(subjectOf(item)) && own.state.originals.get(subjectOf(item)) !== null;
   const hasEdits = statOf(editsPath(own.host, item)) !== undefined;
-  const folders = item.type === 'purge' ? listFolder(purged) : [];
+  const folders = item.type === PURGE.type ? listFolder(purged) : [];
   const { present = [] } = kind.circumstances?.(await lookAgain(stored, false)) ?? {};
   const differs =
     (hasCopy && !isDeepStrictEqual(summaryOf(kept), summaryOf(own.host.root + path))) ||
@@ -117,7 +128,7 @@ export async function moveToStore(stored: StoredPath, record: ItemRecord): Promi
       ? await winsTie(scene, stored, hasCopy ? kept : undefined)
       : record.began < (known?.began ?? Infinity);
     if (isOldest) {
-      if (hasCopy) await copyInto(store, kept, copyPath(host, path));
+      if (hasCopy) await copyInto(host, kept, copyPath(host, path));
       if (hasEdits) {
         mkdirSync(`${host.state}/edits`, { recursive: true });
         writeDurably(editsPath(host, shared), readFileSync(editsPath(own.host, item)));
@@ -145,7 +156,7 @@ export async function moveToStore(stored: StoredPath, record: ItemRecord): Promi
     removeIfEmpty(purged);
     rmSync(editsPath(own.host, item), { force: true });
   }
-  await withStoreLock(store, own.bundle.header.node, { isNeeded: () => true, work }).catch(
+  await withStoreLock(own.host, store, own.bundle.header.node, { isNeeded: () => true, work }).catch(
     (error: unknown) => {
       // A node that can only read there has changed nothing.
       if (!isReadOnly(error)) throw error;

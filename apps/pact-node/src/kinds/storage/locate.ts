@@ -2,8 +2,8 @@
 import { accessSync, constants, realpathSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { ifReadable } from '@pact-journal/host-capture/internal/readers';
+import type { Scene } from '../../scene.ts';
 import { statOf } from '../../system/files.ts';
-import type { Scene } from '../kind.ts';
 import { folderAt } from '../paths/places.ts';
 import { fileSystemAt, lastingAmong, readFileSystems, type MountEntry } from './file-systems.ts';
 

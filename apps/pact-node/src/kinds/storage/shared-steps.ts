@@ -1,15 +1,16 @@
 /** Changes and restores a path whose original is in a store. Other nodes can do the same at the same time. */
 import { closeSync, openSync } from 'node:fs';
 import { dirname } from 'node:path';
+import { EDIT, parseItem, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import { ifReadable } from '@pact-journal/host-capture/internal/readers';
-import { parseItem, type BundleItem } from '../../bundle/bundle.ts';
-import { messageOf, say } from '../../messages.ts';
+import { failedWith, messageOf, say } from '../../messages.ts';
+import type { Scene } from '../../scene.ts';
 import type { ItemRecord } from '../../state/records.ts';
-
-import { differenceOf, NotApplied, type ItemKind, type Scene, type Sight } from '../kind.ts';
+import { differenceOf, NotApplied, type ItemKind, type Sight } from '../kind.ts';
 import { withoutCover } from '../mounts/covers.ts';
 import { copyOriginals } from '../paths/originals.ts';
 import { fingerprintOf } from '../paths/places.ts';
+import { declaredFingerprint } from '../paths/rules.ts';
 import { isOwnStore } from './locate.ts';
 import { isReadOnly, withStoreLock } from './store-lock.ts';
 import { hold, holds, otherHolders, recordsIn, release, saveHeld, sceneOf, tidy } from './store.ts';
@@ -47,15 +48,16 @@ function appliedLine(
   { scene, declared }: StoreSight,
 ): string | undefined {
   const isThere =
-    progress === 'done' || parseItem(line).args[1] === (fingerprintOf(scene.host.root + declared.path) ?? '');
+    progress === 'done' ||
+    declaredFingerprint(parseItem(line)) === (fingerprintOf(scene.host.root + declared.path) ?? '');
   return isThere ? line : replaces;
 }
 
 /** An edit and a whole file would each take the other's result for the original. */
 function refuseConflict({ item, declared, scene }: StoreSight): void {
   for (const { line } of scene.state.records.values()) {
-    const { type, args } = parseItem(line);
-    if (args[0] === declared.path && type !== item.type && [type, item.type].includes('edit'))
+    const { type, key } = parseItem(line);
+    if (key === declared.path && type !== item.type && [type, item.type].includes(EDIT.type))
       throw new Error('another node declares this path in another way: change it for all nodes at once');
   }
 }
@@ -67,9 +69,9 @@ async function keepOriginals({ kind }: StoredPath, sight: StoreSight): Promise<I
   const { present = [], newFolders = [] } = kind.circumstances?.(sight) ?? {};
   for (const [subject, found] of present.filter(([each]) => !originals.has(each))) {
     const original = kind.keep === undefined || found === null ? found : await kind.keep(sight, found, false);
-    const copied = subject.startsWith('/') && original !== null ? [subject] : [];
+    const copied = original === null ? [] : [subject];
     const [failure] = (await copyOriginals(scene.host, copied)).values();
-    if (failure !== undefined) throw new Error(failure.replace(/^failed: /u, ''));
+    if (failure !== undefined) throw new Error(failure);
     originals.set(subject, original);
   }
   for (const folder of newFolders) folders.add(folder);
@@ -91,7 +93,7 @@ export async function putStored(path: StoredPath): Promise<void> {
   const { kind, store } = path;
   const { node } = path.scene.bundle.header;
   let isKept = false;
-  await withStoreLock(store, node, {
+  await withStoreLock(path.scene.host, store, node, {
     async isNeeded() {
       const { declared, observed } = await lookAgain(path, false);
       return differenceOf(kind.fields, declared, observed) !== undefined;
@@ -109,7 +111,7 @@ export async function putStored(path: StoredPath): Promise<void> {
   }).catch((error: unknown) => {
     if (isKept) throw error;
     const reason = messageOf(error).replace(/^E[A-Z]+: (.*?), \w+ '[^]*/u, '$1');
-    throw new NotApplied(`failed: cannot keep the former state in ${store}: ${reason}`);
+    throw new NotApplied(failedWith(`cannot keep the former state in ${store}: ${reason}`));
   });
   hold(store, withoutCover(path.item), node);
 }
@@ -138,7 +140,7 @@ export async function restoreStored(path: StoredPath): Promise<void> {
   const { kind, store, scene } = path;
   const [item, { node }] = [withoutCover(path.item), scene.bundle.header];
   if (await leavesToOthers(scene, store, item, FIRST_HOLDERS)) return;
-  await withStoreLock(store, node, {
+  await withStoreLock(scene.host, store, node, {
     isNeeded() {
       const { records } = recordsIn(scene.host, store);
       // A killed run can have left a store without records.

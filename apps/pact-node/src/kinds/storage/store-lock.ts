@@ -4,17 +4,17 @@
  */
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { digestOf } from '@pact-journal/boot-files/internal/protocol';
 import { ifReadable, listFolder, readText } from '@pact-journal/host-capture/internal/readers';
-import { digestOf } from '../../state/records.ts';
 import { statOf } from '../../system/files.ts';
+import type { Host } from '../../system/host.ts';
 import { removeIfEmpty } from '../paths/places.ts';
 
 const SIGN_MS = 2_000;
 /** A holder that has shown no sign for this long has lost its power. */
-const SILENT_MS = 30_000;
-const PATIENCE_MS = 120_000;
-const PAUSE_MS_MAX = 1_000;
+const SILENT_SECONDS = 30;
+const PATIENCE_SECONDS = 120;
+const PAUSE_SECONDS_MAX = 1;
 
 export interface LockedWork {
   /** Runs before each attempt and under the lock. Usually one node does the work for all. */
@@ -51,13 +51,14 @@ function take(store: string, node: string, token: string): boolean {
 
 /** Creates the store if it is missing, and removes it afterward if it is empty. */
 export async function withStoreLock(
+  { clock }: Host,
   store: string,
   node: string,
   { isNeeded, work }: LockedWork,
 ): Promise<void> {
-  const [lock, token, began] = [`${store}/lock`, `${digestOf(node)}.${randomUUID()}`, performance.now()];
+  const [lock, token, began] = [`${store}/lock`, `${digestOf(node)}.${randomUUID()}`, clock.uptime()];
   let seen = { sign: '', since: began };
-  for (let pause = 10; ; pause = Math.min(2 * pause, PAUSE_MS_MAX)) {
+  for (let pause = 0.01; ; pause = Math.min(2 * pause, PAUSE_SECONDS_MAX)) {
     // A node has only one run at a time, so its own lock is from a killed one.
     const leftOver = listFolder(lock).find((name) => name.startsWith(digestOf(node)));
     if (leftOver !== undefined) rmSync(`${lock}/${leftOver}`, { force: true });
@@ -65,11 +66,11 @@ export async function withStoreLock(
     if (take(store, node, token)) break;
     const [holder = token] = listFolder(lock);
     const sign = `${holder} ${String(statOf(`${lock}/${holder}`)?.mtimeMs)}`;
-    if (sign !== seen.sign) seen = { sign, since: performance.now() };
-    if (performance.now() - seen.since > SILENT_MS) rmSync(`${lock}/${holder}`, { force: true });
-    else if (performance.now() - began > PATIENCE_MS)
+    if (sign !== seen.sign) seen = { sign, since: clock.uptime() };
+    if (clock.uptime() - seen.since > SILENT_SECONDS) rmSync(`${lock}/${holder}`, { force: true });
+    else if (clock.uptime() - began > PATIENCE_SECONDS)
       throw new Error(`${readText(`${lock}/${holder}`) ?? 'another node'} holds ${lock}`);
-    await sleep(pause * (0.5 + Math.random()));
+    await clock.sleep(pause * (0.5 + Math.random()));
   }
   const confirm = (): void => {
     try {

@@ -3,8 +3,9 @@
  * of the items that a node has changed there, and the holders: the nodes that have applied each one.
  */
 import { mkdirSync, opendirSync, rmSync, writeFileSync } from 'node:fs';
+import { parseItem, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import { ifReadable, listFolder } from '@pact-journal/host-capture/internal/readers';
-import { parseItem, type BundleItem } from '../../bundle/bundle.ts';
+import type { Scene } from '../../scene.ts';
 import {
   loadRecords,
   noRecords,
@@ -14,7 +15,6 @@ import {
 } from '../../state/records.ts';
 import { statOf, syncPath } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
-import type { Scene } from '../kind.ts';
 import { removeEmptyFolders, removeIfEmpty } from '../paths/places.ts';
 import { isWithin } from './file-systems.ts';
 
@@ -96,7 +96,7 @@ export function tidy(scene: Scene): void {
   const needed = new Set(records.flatMap(({ subjects }) => subjects));
   for (const subject of state.originals.keys()) if (!needed.has(subject)) state.originals.delete(subject);
   removeEmptyFolders(scene);
-  const paths = records.map(({ line }) => parseItem(line).args[0] ?? '');
+  const paths = records.map(({ line }) => parseItem(line).key);
   for (const folder of state.folders)
     if (!paths.some((path) => isWithin(path, folder))) state.folders.delete(folder);
   if (records.length > 0) saveRecords(host, state);

@@ -1,7 +1,9 @@
 /** Lets a kind of path work on storage that outlasts the node, or that nodes share. The originals then stay on that storage. */
-import type { Bundle, BundleItem } from '../../bundle/bundle.ts';
+import type { BundleItem, Reason } from '@pact-journal/boot-files/internal/protocol';
+import type { Bundle } from '../../bundle/bundle.ts';
+import { cached, groupedBy, type Scene } from '../../scene.ts';
 import { STORED } from '../../state/records.ts';
-import { cached, groupedBy, type Comparisons, type ItemKind, type Scene, type Sight } from '../kind.ts';
+import type { Comparisons, ItemKind, KindHooks, KindRules, Sight } from '../kind.ts';
 import { withoutCover } from '../mounts/covers.ts';
 import { NOT_MOUNTED } from '../paths/places.ts';
 import { moveToStore } from './former-records.ts';
@@ -17,11 +19,14 @@ const declaredIds = cached(({ items }: Bundle) => new Set(items.map(({ id }) => 
 const isDeclared = ({ bundle }: Scene, { id }: BundleItem): boolean => declaredIds(bundle).has(id);
 
 /** The node's own original of a stored item is only the mount point. */
-export function withStores<Declared extends DeclaredPath, Observed, Original>(
-  kind: ItemKind<Declared, Observed, Original>,
-): ItemKind<Declared, Located<Observed>, Original | string> {
-  type Outer = Sight<Declared, Located<Observed>>;
-  const local = (sight: Outer): Sight<Declared, Observed> => ({ ...sight, observed: sight.observed.found });
+export function withStores<Declared extends DeclaredPath, Observed, Original, Item extends BundleItem>(
+  kind: ItemKind<Declared, Observed, Original, Item>,
+): ItemKind<Declared, Located<Observed>, Original | string, Item> {
+  type Outer = Sight<Declared, Located<Observed>, Item>;
+  const local = (sight: Outer): Sight<Declared, Observed, Item> => ({
+    ...sight,
+    observed: sight.observed.found,
+  });
   // The steps give a kind only values that it has made itself.
   const stored = (sight: Outer, store: string): StoredPath => ({
     ...sight,
@@ -30,6 +35,7 @@ export function withStores<Declared extends DeclaredPath, Observed, Original>(
   });
 
   return {
+    ...(kind as KindRules<Item> & KindHooks),
     declare: (item, scene) => kind.declare(item, scene),
     async observer(scene, all) {
       const locate = locator(
@@ -37,7 +43,7 @@ export function withStores<Declared extends DeclaredPath, Observed, Original>(
         all.map(({ path }) => path),
       );
       const storages = new Map(all.map((declared) => [declared, locate(declared.path)]));
-      const readers = new Map<string | undefined, (declared: Declared, item: BundleItem) => Observed>();
+      const readers = new Map<string | undefined, (declared: Declared, item: Item) => Observed>();
       for (const [store, some] of groupedBy(all, (declared) => storages.get(declared)?.store)) {
         const within = store === undefined ? scene : sceneOf(scene, store, recordsIn(scene.host, store));
         readers.set(store, await kind.observer(within, some));
@@ -52,12 +58,12 @@ export function withStores<Declared extends DeclaredPath, Observed, Original>(
       };
     },
     fields: Object.fromEntries(
-      Object.entries<(declared: unknown, observed: Observed) => string | undefined>(kind.fields as never).map(
-        ([name, compare]) => [
-          name,
-          (declared: unknown, { found }: Located<Observed>) => compare(declared, found),
-        ],
-      ),
+      Object.entries<(declared: unknown, observed: Observed) => Reason | string | undefined>(
+        kind.fields as never,
+      ).map(([name, compare]) => [
+        name,
+        (declared: unknown, { found }: Located<Observed>) => compare(declared, found),
+      ]),
     ) as Comparisons<Declared, Located<Observed>>,
     circumstances(sight) {
       const { item, observed, scene } = sight;

@@ -1,23 +1,21 @@
 /** The requests of this node, with its certificate. TLS and HTTP are loaded with the first one. */
-import { NODE_LEVEL, type BundleItem } from '../bundle/bundle.ts';
+import {
+  encodeProgress,
+  HEADERS,
+  type BundleItem,
+  type WaitProgress,
+} from '@pact-journal/boot-files/internal/protocol';
+import { NODE_LEVEL } from '../bundle/bundle.ts';
 import type { Download } from '../bundle/read.ts';
 import type { OwnCertificate } from '../identity/identity.ts';
+import type { WebAnswer, WebRequest } from '../journal/connection.ts';
+import { JournalError, MemberList, refusalOf, shuffled, type MemberRequest } from '../journal/members.ts';
+import { Pauses } from '../journal/patience.ts';
+import type { Reachability } from '../journal/probe.ts';
 import { messageOf } from '../messages.ts';
 import type { NodeSettings } from '../settings.ts';
+import { sleep } from '../system/clock.ts';
 import { bootId, type Host } from '../system/host.ts';
-import type { WebAnswer, WebRequest } from './connection.ts';
-import { JournalError, MemberList, refusalOf, shuffled, type MemberRequest } from './members.ts';
-import { Pauses, sleep } from './patience.ts';
-import type { Reachability } from './probe.ts';
-
-/** What a waiting node reports about itself. */
-export interface WaitProgress {
-  readonly stamp: string;
-  readonly applied: number | undefined;
-  readonly problems: string;
-  readonly rollout: string;
-  readonly booted?: number | undefined;
-}
 
 /** `refused`: the node needs another certificate, which the next fetch gets. */
 export type WaitResult = 'changed' | 'unchanged' | 'refused';
@@ -54,10 +52,10 @@ export class Journal {
 
   /** Returns `stored` itself if it is still current. */
   async fetchBundle(stored: Download | undefined): Promise<Download> {
-    const { download } = await import('./download.ts');
+    const { download } = await import('../journal/download.ts');
     const ask = async (request: WebRequest): Promise<WebAnswer> => {
       const answer = await this.#request({ ...request, followsAnswer: this.#follows('wait') });
-      const uptime = Number(answer.headers['pact-uptime']);
+      const uptime = Number(answer.headers[HEADERS.uptime]);
       this.memberUptimeSeconds = Number.isFinite(uptime) ? uptime : undefined;
       return answer;
     };
@@ -65,7 +63,7 @@ export class Journal {
   }
 
   async report(text: string, facts?: string): Promise<void> {
-    await this.#request({ path: '/boot/self/report', body: text, headers: { 'pact-facts': facts } }).catch(
+    await this.#request({ path: '/boot/self/report', body: text, headers: { [HEADERS.facts]: facts } }).catch(
       throwJournalError,
     );
     this.#last = { kind: 'report', uptime: process.uptime() };
@@ -77,7 +75,7 @@ export class Journal {
 
   /** Returns true if one of the nodes declares this path in the same way, and undefined if the members are too old to tell. */
   async isDeclaredBy(
-    { type, args: [path] }: BundleItem,
+    { type, key: path }: BundleItem,
     nodes: readonly string[],
   ): Promise<boolean | undefined> {
     try {
@@ -130,15 +128,7 @@ export class Journal {
 
   async #poll(url: string, progress: WaitProgress, signal: AbortSignal): Promise<WaitResult> {
     const identity = await this.#loadIdentity();
-    const headers = {
-      'if-match': `"${progress.stamp}"`,
-      'pact-level': NODE_LEVEL,
-      'pact-applied': progress.applied,
-      'pact-problems': progress.problems,
-      'pact-rollout': progress.rollout,
-      'pact-booted': progress.booted,
-      'pact-boot': bootId(this.#host) ?? '0',
-    };
+    const headers = encodeProgress({ ...progress, level: NODE_LEVEL, boot: bootId(this.#host) ?? '0' });
     const request = { path: '/boot/self/changes', headers, silentSeconds: POLL_SECONDS, signal };
     for (let followsAnswer = this.#follows('report'); ; followsAnswer = true) {
       const began = process.uptime();

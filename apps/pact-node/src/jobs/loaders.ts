@@ -1,18 +1,21 @@
 /** The programs that put a changed file into effect. */
 import { existsSync } from 'node:fs';
 import { LOADED_PATHS } from '@pact-journal/boot-files/internal/translation';
-import { statOf } from '../../system/files.ts';
-import { hasProgram } from '../../system/programs.ts';
+import { statOf } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
 
 /** Returns the command after a change of this path, or undefined if there is nothing to do. */
-type Loader = (path: string) => readonly string[] | undefined;
+type Loader = (host: Host, path: string) => readonly string[] | undefined;
 
 const LOADERS: readonly (readonly [RegExp, Loader])[] = [
-  [LOADED_PATHS.tmpfiles, (path) => (existsSync(path) ? ['systemd-tmpfiles', '--create', path] : undefined)],
+  [
+    LOADED_PATHS.tmpfiles,
+    ({ root }, path) => (existsSync(root + path) ? ['systemd-tmpfiles', '--create', path] : undefined),
+  ],
   [
     LOADED_PATHS.udev,
-    () =>
-      existsSync('/run/udev/control')
+    ({ root }) =>
+      existsSync(`${root}/run/udev/control`)
         ? ['sh', '-ec', 'udevadm control --reload; udevadm trigger; udevadm settle']
         : undefined,
   ],
@@ -20,14 +23,14 @@ const LOADERS: readonly (readonly [RegExp, Loader])[] = [
   [
     LOADED_PATHS.debianAuthorities,
     // Without --fresh, the links to a removed certificate stay. A site can declare the paths of both families of Linux.
-    (path) =>
-      hasProgram('update-ca-trust')
+    (host, path) =>
+      host.programs.has('update-ca-trust')
         ? undefined
-        : ['update-ca-certificates', ...(statOf(path)?.isFile() === true ? [] : ['--fresh'])],
+        : ['update-ca-certificates', ...(statOf(host.root + path)?.isFile() === true ? [] : ['--fresh'])],
   ],
   [
     LOADED_PATHS.rpmAuthorities,
-    () => (hasProgram('update-ca-certificates') ? undefined : ['update-ca-trust']),
+    (host) => (host.programs.has('update-ca-certificates') ? undefined : ['update-ca-trust']),
   ],
 ];
 

@@ -1,13 +1,15 @@
 /** What recording needs from other programs. Each of them reads its own configuration. */
 import { existsSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
-import { hasSshd, settingOf, settingsFor } from '../kinds/accounts/sshd.ts';
-import type { Host } from '../system/host.ts';
-import { hasProgram, runProgram } from '../system/programs.ts';
-import { startupFilesOf } from './callers.ts';
+import { startupFilesOf } from '../../sessions/callers.ts';
+import type { Host } from '../../system/host.ts';
+import { hasSshd, settingOf, settingsFor } from '../accounts/sshd.ts';
 
-async function journaldStores(): Promise<boolean> {
-  const { status, stdout } = await runProgram('systemd-analyze', ['cat-config', 'systemd/journald.conf']);
+async function journaldStores(host: Host): Promise<boolean> {
+  const { status, stdout } = await host.programs.run('systemd-analyze', [
+    'cat-config',
+    'systemd/journald.conf',
+  ]);
   return status === 0 && [...stdout.matchAll(/^\s*Storage\s*=\s*(\S+)/gmu)].at(-1)?.[1] !== 'none';
 }
 
@@ -18,10 +20,10 @@ const sshdLogsLogins = (host: Host): Promise<boolean> =>
   );
 
 /** sudo-rs has neither cvtsudoers nor this setting. */
-async function sudoOpensSessions(): Promise<boolean> {
-  const file = ['/etc/sudoers', '/usr/etc/sudoers'].find((path) => existsSync(path));
-  if (file === undefined || !hasProgram('cvtsudoers')) return true;
-  const { status, stdout } = await runProgram('cvtsudoers', ['--output-format=sudoers', '--', file]);
+async function sudoOpensSessions(host: Host): Promise<boolean> {
+  const file = ['/etc/sudoers', '/usr/etc/sudoers'].find((path) => existsSync(host.root + path));
+  if (file === undefined || !host.programs.has('cvtsudoers')) return true;
+  const { status, stdout } = await host.programs.run('cvtsudoers', ['--output-format=sudoers', '--', file]);
   const lines = stdout.replaceAll('\\\n', '').matchAll(/^(Defaults\S*)(?: .*)?[\s,](!?)pam_session\b/gmu);
   const lastByScope = new Map(Array.from(lines, ([, scope, negation]) => [scope, negation]));
   return status === 0 && ![...lastByScope.values()].includes('!');
@@ -29,18 +31,20 @@ async function sudoOpensSessions(): Promise<boolean> {
 
 /** Returns what the running system lacks. A program that cannot answer counts too. */
 export async function missingOn(host: Host): Promise<readonly string[]> {
-  const [, home = '', shell = ''] = /^root:.*:(.*):(.*)$/mu.exec(readText('/etc/passwd') ?? '') ?? [];
+  const [, home = '', shell = ''] =
+    /^root:.*:(.*):(.*)$/mu.exec(readText(`${host.root}/etc/passwd`) ?? '') ?? [];
   const needs = {
-    journald: host.hasSystemd && (await journaldStores()),
-    '/usr/bin/logger': existsSync('/usr/bin/logger'),
+    journald: host.hasSystemd && (await journaldStores(host)),
+    '/usr/bin/logger': existsSync(`${host.root}/usr/bin/logger`),
     'bash, zsh, tcsh or fish as the shell of root': startupFilesOf(shell).length > 0,
     'a bashrc in /etc that root reads':
       !shell.endsWith('/bash') ||
-      existsSync('/etc/bash.bashrc') ||
-      readText(`${home}/.bashrc`)?.includes('/etc/bashrc') === true,
+      existsSync(`${host.root}/etc/bash.bashrc`) ||
+      readText(`${host.root}${home}/.bashrc`)?.includes('/etc/bashrc') === true,
     'the LogLevel INFO of sshd': !hasSshd(host) || (await sshdLogsLogins(host)),
     'PAM sessions in sudo':
-      !existsSync('/usr/bin/sudo') || (existsSync('/etc/pam.d/sudo') && (await sudoOpensSessions())),
+      !existsSync(`${host.root}/usr/bin/sudo`) ||
+      (existsSync(`${host.root}/etc/pam.d/sudo`) && (await sudoOpensSessions(host))),
   };
   return Object.entries(needs).flatMap(([need, isMet]) => (isMet ? [] : need));
 }

@@ -1,0 +1,42 @@
+import { expect, it } from 'vitest';
+import { isFailure, reasonIn, textOf } from '../src/reasons.ts';
+
+// Released nodes and members send these texts.
+it.each([
+  ['services pact-node.service: failed: the change has cut the node off, so it has gone back', 'cutOff'],
+  ['services a.service: failed: the node has no such unit', 'noSuchUnit'],
+  ['services a.service: failed: the unit did not reload', 'unitFailed'],
+  ['files /a: failed: the command has ended with status 1: needs reboot', 'failed'],
+  ['reboot: failed: cannot reboot: the node has no hook idle', 'failed'],
+  ['services pact-node.service: recording needs journald: left out: records are incomplete', 'leftOut'],
+  ['files /a: needs a newer pact-node', 'tooOld'],
+  ['files /a: b: needs reboot', 'needsReboot'],
+  ['needs reboot', 'needsReboot'],
+  ['mounts /a: not mounted', 'notMounted'],
+  ['mounts /a: not mounted yet', 'mounting'],
+  ['files /a/b: its file system is not mounted', 'awaitsMount'],
+  ['files /a: no longer declared', 'ended'],
+  ['files /a: no longer declared, and its former version is unknown: replace or delete it', 'ended'],
+  ['files /a: held back', 'heldBack'],
+  ['packages a: is not installed: the policy does not manage packages', 'unmanaged'],
+  ['the node has an emergency', 'emergency'],
+  ['the node waits until it is idle', 'busy'],
+  ['is drained', 'drained'],
+  ['waits for its reboot', 'awaitsReboot'],
+  ['cannot reboot: needs a newer pact-node', 'cannotReboot'],
+  ['cannot take part without pact-node: needs reboot', 'subscriber'],
+  ['drains and reboots', 'rebooting'],
+  ['still applying', 'applying'],
+  ['not connected', 'absent'],
+  ['files /srv/needs reboot: changed on the node', 'differs'],
+  ['', 'differs'],
+])('reads %j as %s', (text, code) => {
+  const reason = reasonIn(text);
+  expect(reason.code).toBe(code);
+  expect(text.endsWith(textOf(reason))).toBe(true);
+  expect(isFailure(reason)).toBe(text.includes(': failed'));
+});
+
+it('keeps a detail as it is', () => {
+  expect(textOf({ code: 'failed', detail: "$& $' %" })).toBe("failed: $& $' %");
+});
