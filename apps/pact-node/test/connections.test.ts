@@ -8,6 +8,7 @@ import { initCerts } from '@pact-journal/journal-auth';
 import { beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { Journal } from '../src/follow/journal.ts';
 import type { NodeSettings } from '../src/settings.ts';
+import { SYSTEM_CLOCK } from '../src/system/clock.ts';
 import { hostAt } from '../src/system/host.ts';
 import { folderWith } from './scratch.ts';
 
@@ -82,7 +83,7 @@ it('reports and waits share the connection of a probe, until the identity change
 });
 
 it('checks its connection before a report and after a pause, but not right after an answer', async () => {
-  const uptime = vi.spyOn(process, 'uptime').mockReturnValue(100);
+  const uptime = vi.spyOn(SYSTEM_CLOCK, 'uptime').mockReturnValue(100);
   onTestFinished(() => uptime.mockRestore());
   const seen: string[] = [];
   const server = member()

@@ -14,7 +14,6 @@ import { Pauses } from '../journal/patience.ts';
 import type { Reachability } from '../journal/probe.ts';
 import { messageOf } from '../messages.ts';
 import type { NodeSettings } from '../settings.ts';
-import { sleep } from '../system/clock.ts';
 import { bootId, type Host } from '../system/host.ts';
 
 /** `refused`: the node needs another certificate, which the next fetch gets. */
@@ -66,7 +65,7 @@ export class Journal {
     await this.#request({ path: '/boot/self/report', body: text, headers: { [HEADERS.facts]: facts } }).catch(
       throwJournalError,
     );
-    this.#last = { kind: 'report', uptime: process.uptime() };
+    this.#last = { kind: 'report', uptime: this.#host.clock.uptime() };
   }
 
   async record(batch: string): Promise<void> {
@@ -96,19 +95,19 @@ export class Journal {
     const end = new AbortController();
     const abort = (): void => end.abort();
     signal?.addEventListener('abort', abort);
-    void sleep(seconds, end.signal).then(abort);
+    void this.#host.clock.sleep(seconds, end.signal).then(abort);
     const pauses = new Pauses();
     try {
       for (;;) {
-        const [url, began] = [this.#members.preferred, process.uptime()];
+        const [url, began] = [this.#members.preferred, this.#host.clock.uptime()];
         try {
           return await this.#poll(url, progress, end.signal);
         } catch (error) {
           if (end.signal.aborted) return 'unchanged';
           // After a long wait, only this member has failed, and the node moves at once.
-          if (process.uptime() - began >= LONG_WAIT_SECONDS) pauses.shorten();
+          if (this.#host.clock.uptime() - began >= LONG_WAIT_SECONDS) pauses.shorten();
           this.#members.avoid(url);
-          await sleep(pauses.after(messageOf(error)), end.signal);
+          await this.#host.clock.sleep(pauses.after(messageOf(error)), end.signal);
         }
       }
     } finally {
@@ -131,23 +130,23 @@ export class Journal {
     const headers = encodeProgress({ ...progress, level: NODE_LEVEL, boot: bootId(this.#host) ?? '0' });
     const request = { path: '/boot/self/changes', headers, silentSeconds: POLL_SECONDS, signal };
     for (let followsAnswer = this.#follows('report'); ; followsAnswer = true) {
-      const began = process.uptime();
+      const began = this.#host.clock.uptime();
       const answer = await this.#members.send(url, { ...request, followsAnswer, pair: identity.current() });
       if (answer.status === 412) {
-        this.#last = { kind: 'wait', uptime: process.uptime() };
+        this.#last = { kind: 'wait', uptime: this.#host.clock.uptime() };
         return 'changed';
       }
       if (answer.status === 401) return 'refused';
       if (answer.status !== 204) throw refusalOf(url, answer);
       // A proxy that answers at once must not cause a busy loop.
-      if (process.uptime() - began < 1) await sleep(1, signal);
+      if (this.#host.clock.uptime() - began < 1) await this.#host.clock.sleep(1, signal);
     }
   }
 
   #follows(kind: 'report' | 'wait'): boolean {
     const last = this.#last;
     this.#last = undefined;
-    return last?.kind === kind && process.uptime() - last.uptime < FRESH_SECONDS;
+    return last?.kind === kind && this.#host.clock.uptime() - last.uptime < FRESH_SECONDS;
   }
 
   async #request(request: MemberRequest): Promise<WebAnswer> {

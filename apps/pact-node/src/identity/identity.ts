@@ -52,7 +52,7 @@ export class OwnCertificate {
     if (present !== undefined && !this.#isDue(present) && !existsSync(this.#next.cert)) return present.pair;
     return this.#change(async (found) => {
       if (!this.#isDue(found)) return found.pair;
-      this.#renewAtUptime = process.uptime() + RENEW_RETRY_SECONDS;
+      this.#renewAtUptime = this.#host.clock.uptime() + RENEW_RETRY_SECONDS;
       return this.#ask({ path: '/boot/renew', pair: found.pair }).catch((error: unknown) => {
         if (!(error instanceof JournalError) || error.status !== 401)
           say(`cannot renew the certificate: ${messageOf(error)}`);
@@ -87,7 +87,10 @@ export class OwnCertificate {
   }
 
   #isDue({ expiresAtMs }: Found): boolean {
-    return expiresAtMs - Date.now() < RENEW_BEFORE_MS && process.uptime() >= this.#renewAtUptime;
+    return (
+      expiresAtMs - this.#host.clock.nowMs() < RENEW_BEFORE_MS &&
+      this.#host.clock.uptime() >= this.#renewAtUptime
+    );
   }
 
   /** Returns undefined unless the two files match, and belong to this machine. */

@@ -59,10 +59,10 @@ export class RecordOutbox {
     this.stored = { format: 1, node, spans: [], records: [], ...(isValid && found.node === node && found) };
     this.#sizeBytes = this.stored.records.reduce((sum, record) => sum + sizeOf(record), 0);
     if (isValid || (statOf(disk) ?? statOf(memory)) === undefined) return;
-    this.stored.readUntilMs = Date.now();
+    this.stored.readUntilMs = host.clock.nowMs();
     this.add({
       type: 'gap',
-      at: timeOf(Date.now()),
+      at: timeOf(host.clock.nowMs()),
       detail: `earlier records can be missing: ${disk} was lost, or its disk was full`,
     });
   }

@@ -1,11 +1,10 @@
 /** Follows journald during `watch`, and forwards the records. Without sessions, it has no timer. */
 import { existsSync } from 'node:fs';
-import { release, uptime } from 'node:os';
+import { release } from 'node:os';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { Bundle } from '../bundle/bundle.ts';
 import { JournalError } from '../journal/members.ts';
 import { messageOf, say } from '../messages.ts';
-import { sleep } from '../system/clock.ts';
 import { statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { pathIn } from './drift.ts';
@@ -21,8 +20,8 @@ const OPEN_SESSION_MS = 30_000;
 const RETRY_SECONDS_MAX = 30;
 
 /** In a container, the kernel is older than the first process. */
-const bootTimeMs = (): number =>
-  Date.now() - 1_000 * uptime() + 10 * Number(readText('/proc/1/stat')?.split(' ')[21] ?? 0);
+const bootTimeMs = ({ clock, root }: Host): number =>
+  clock.nowMs() - 1_000 * clock.uptime() + 10 * Number(readText(`${root}/proc/1/stat`)?.split(' ')[21] ?? 0);
 
 interface RecordSink {
   readonly host: Host;
@@ -31,6 +30,7 @@ interface RecordSink {
 
 export class Recorder {
   readonly #contact: RecordSink;
+  readonly #host: Host;
   readonly #compare: () => Promise<boolean>;
   readonly #people: People;
   readonly #outbox: RecordOutbox;
@@ -38,7 +38,7 @@ export class Recorder {
   readonly #boot = readText('/proc/sys/kernel/random/boot_id')?.replaceAll(/\W/gu, '') ?? '';
   #reading: AbortController | undefined;
   #reader: Promise<void> | undefined;
-  /** The uptime of the process at the last line. Infinity while the reader cannot take one. */
+  /** The uptime at the last line. Infinity while the reader cannot take one. */
   #lastLine = Infinity;
   #timer: NodeJS.Timeout | undefined;
   #isSoon = false;
@@ -50,6 +50,7 @@ export class Recorder {
   /** `compare` reports manual changes, and returns false if it should be called again. */
   constructor(contact: RecordSink, node: string, compare: () => Promise<boolean>) {
     this.#contact = contact;
+    this.#host = contact.host;
     this.#people = new People(contact.host);
     this.#compare = compare;
     this.#outbox = new RecordOutbox(contact.host, node);
@@ -73,7 +74,7 @@ export class Recorder {
     if (!isOn && stored.readUntilMs !== undefined) {
       this.#reading?.abort();
       this.#tracker.release(Infinity);
-      stored.endedMs = Date.now();
+      stored.endedMs = this.#host.clock.nowMs();
       this.#addGap(
         stored.endedMs,
         `the policy has ended the recording: it is complete until ${timeOf(stored.readUntilMs)}`,
@@ -90,9 +91,9 @@ export class Recorder {
     this.#reading?.abort();
     await this.#reader;
     stored.isShutDown =
-      (await this.#contact.host.programs.run('systemctl', ['is-system-running'])).stdout === 'stopping\n';
+      (await this.#host.programs.run('systemctl', ['is-system-running'])).stdout === 'stopping\n';
     if (stored.readUntilMs !== undefined) {
-      const nowMs = Date.now();
+      const nowMs = this.#host.clock.nowMs();
       // journald wakes its readers only four times per second.
       await this.#follow(stored.readUntilMs);
       stored.readUntilMs = nowMs;
@@ -111,16 +112,20 @@ export class Recorder {
     let canHaveGap = stored.readUntilMs !== undefined && stored.isShutDown !== true;
     stored.isShutDown = false;
     stored.readUntilMs ??= Math.max(
-      bootTimeMs(),
+      bootTimeMs(this.#host),
       stored.endedMs ?? 0,
-      statOf(SCRIPT_PATH)?.mtimeMs ?? Date.now(),
+      statOf(SCRIPT_PATH)?.mtimeMs ?? this.#host.clock.nowMs(),
     );
     if (stored.boot !== this.#boot)
-      this.#outbox.add({ type: 'boot', at: timeOf(bootTimeMs()), detail: `booted Linux ${release()}` });
+      this.#outbox.add({
+        type: 'boot',
+        at: timeOf(bootTimeMs(this.#host)),
+        detail: `booted Linux ${release()}`,
+      });
     stored.boot = this.#boot;
     for (; !signal.aborted; canHaveGap = true) {
       const sinceMs = stored.readUntilMs;
-      const oldestMs = canHaveGap ? await oldestMessageMs(this.#contact.host) : 0;
+      const oldestMs = canHaveGap ? await oldestMessageMs(this.#host) : 0;
       if (oldestMs > sinceMs && this.#reading?.signal === signal) {
         this.#addGap(
           sinceMs,
@@ -132,17 +137,17 @@ export class Recorder {
         say(`cannot read journald: ${messageOf(error)}`),
       );
       this.#lastLine = Infinity;
-      await sleep(RETRY_SECONDS_MAX, signal);
+      await this.#host.clock.sleep(RETRY_SECONDS_MAX, signal);
     }
   }
 
   async #follow(sinceMs: number, signal?: AbortSignal): Promise<void> {
     const { stored } = this.#outbox;
     // journalctl can take seconds to find its first line.
-    this.#lastLine = process.uptime() + 10;
-    for await (const line of followLog(this.#contact.host, stored.cursor, sinceMs, signal)) {
+    this.#lastLine = this.#host.clock.uptime() + 10;
+    for await (const line of followLog(this.#host, stored.cursor, sinceMs, signal)) {
       this.#lastLine = Infinity;
-      while (this.#outbox.isCrowded && this.#failures === 0) await sleep(1);
+      while (this.#outbox.isCrowded && this.#failures === 0) await this.#host.clock.sleep(1);
       if (signal?.aborted === true) return;
       // One bad line must not stop all later ones.
       const isNews = await this.#tracker
@@ -151,7 +156,11 @@ export class Recorder {
           this.#addGap(line.timeMs, `cannot read a line of journald: ${messageOf(error)}`),
         );
       if (this.#reading === undefined) return;
-      [stored.cursor, stored.readUntilMs, this.#lastLine] = [line.cursor, line.timeMs, process.uptime()];
+      [stored.cursor, stored.readUntilMs, this.#lastLine] = [
+        line.cursor,
+        line.timeMs,
+        this.#host.clock.uptime(),
+      ];
       if (isNews !== false) this.#schedule(true);
     }
   }
@@ -171,8 +180,8 @@ export class Recorder {
   /** Returns true if the reader has all lines up to now. */
   #catchUp(): boolean {
     const isIdle =
-      this.#reading !== undefined && 1_000 * (process.uptime() - this.#lastLine) > COLLECT_MS / 2;
-    if (isIdle) this.#outbox.stored.readUntilMs = Date.now();
+      this.#reading !== undefined && 1_000 * (this.#host.clock.uptime() - this.#lastLine) > COLLECT_MS / 2;
+    if (isIdle) this.#outbox.stored.readUntilMs = this.#host.clock.nowMs();
     return isIdle;
   }
 
@@ -193,8 +202,11 @@ export class Recorder {
   #sweep(): void {
     this.#tracker.sweep((span) => {
       if (span.boot !== this.#boot) return false;
-      return existsSync(`/proc/${span.pid}`) || Date.now() - (span.missingSinceMs ??= Date.now()) < 5_000;
-    }, Date.now());
+      return (
+        existsSync(`/proc/${span.pid}`) ||
+        this.#host.clock.nowMs() - (span.missingSinceMs ??= this.#host.clock.nowMs()) < 5_000
+      );
+    }, this.#host.clock.nowMs());
   }
 
   /** Finds the drift of a session now, and not at the hourly comparison. */
@@ -217,7 +229,9 @@ export class Recorder {
       } catch (error) {
         if (this.#failures === 0) say(`the records of sessions wait: ${messageOf(error)}`);
         this.#failures += 1;
-        await sleep(Math.min(RETRY_SECONDS_MAX, 2 ** this.#failures) * (0.5 + Math.random() / 2));
+        await this.#host.clock.sleep(
+          Math.min(RETRY_SECONDS_MAX, 2 ** this.#failures) * (0.5 + Math.random() / 2),
+        );
       }
     }
   }
@@ -234,7 +248,10 @@ export class Recorder {
           records.every(({ type }) => type === 'gap')
         )
           throw error;
-        this.#addGap(Date.now(), `${String(records.length)} records were dropped: ${error.message}`);
+        this.#addGap(
+          this.#host.clock.nowMs(),
+          `${String(records.length)} records were dropped: ${error.message}`,
+        );
       });
       this.#outbox.stored.batch = undefined;
     }
