@@ -1,5 +1,5 @@
 /** The command watch. */
-import { existsSync, rmSync } from 'node:fs';
+import { existsSync, rmSync, writeFileSync } from 'node:fs';
 import {
   digestOf,
   isFailure,
@@ -264,6 +264,9 @@ class Watcher {
     }
     if (this.#rebooter.isShuttingDown) return { progress, seconds: 15 };
     if (rollout !== undefined && !this.#isEmergency) {
+      // A node without a disk that boots during its wave has forgotten that it is drained.
+      if (hasHook(host, 'idle') && !existsSync(`${host.run}/wave.json`))
+        writeFileSync(`${host.state}/drained`, '');
       const check = await checkWave(host, rollout, outcome);
       if (check.state === 'passed') await resumeNode(host);
       else this.#prolongTrial();
