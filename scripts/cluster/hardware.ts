@@ -11,7 +11,7 @@ import {
 } from './cluster.ts';
 import type { NodeName } from './network.ts';
 import { eventually } from './processes.ts';
-import { declareHooks, startJob } from './rollouts.ts';
+import { startJob } from './rollouts.ts';
 
 const BOOT = 'cat /proc/sys/kernel/random/boot_id';
 const MTU = 'cat /sys/class/net/eth0/mtu';
@@ -37,7 +37,6 @@ export const HARDWARE: Checks = {
 export const REBOOTS: Checks = {
   async 'a change that needs a reboot goes through all compute nodes without killing a running job'(cluster) {
     const { admin } = cluster;
-    await declareHooks(cluster);
     await admin.on('ctl1', 'scontrol update NodeName=cpu003 State=DRAIN Reason=fan');
     const job = await startJob(cluster, 'cpu002');
     const boots = (): Promise<readonly string[]> =>
@@ -72,7 +71,6 @@ export const REBOOTS: Checks = {
 
   async 'a node that has rebooted into a bad change reboots again, and gets jobs'(cluster) {
     const { admin } = cluster;
-    await declareHooks(cluster);
     const content = `#!/bin/sh\n[ "$(${MTU})" != 1300 ]\n`;
     await admin.run(
       commit('cpu001', { files: { '/etc/pact/hooks/health': { content, mode: '0755' } } }, '--wait'),

@@ -1,9 +1,15 @@
 /** Staged rollouts. A slurm.conf that keeps slurmd from starting must stop at the first wave. */
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
-import { join } from 'node:path';
-import { quoted, root } from '../lib/workspace.mjs';
-import { assertOn, assertRanOn, awaitMembers, COMPUTE_NODES, type Checks, type Cluster } from './cluster.ts';
+import {
+  assertOn,
+  assertRanOn,
+  awaitMembers,
+  commit,
+  COMPUTE_NODES,
+  ROLLOUT,
+  type Checks,
+  type Cluster,
+} from './cluster.ts';
 import { MEMBERS } from './members.ts';
 import { NODE_NAMES, type NodeName } from './network.ts';
 import { eventually } from './processes.ts';
@@ -17,6 +23,11 @@ const START =
   'cp -r site broken && echo "SlurmdTimeot=300" >>broken/files/slurm.liquid && ' +
   'pact-journal apply broken --rollout 1,50%,100% --silent-after 10m -m "a typing error" && rm -r broken';
 
+/** Afterward, the clients of Slurm in this shell get no answer from the controller. */
+const DEAF =
+  '(cat /etc/slurm/slurm.conf; echo SlurmctldPort=1; echo MessageTimeout=1) >/run/deaf.conf; export SLURM_CONF=/run/deaf.conf';
+const ALL_HOOKS = ['idle', 'health', 'resume'].map((name) => `/etc/pact/hooks/${name}`).join(' && ');
+
 export const ROLLOUTS: Checks = {
   'a slurm.conf that keeps slurmd from starting reaches one node, and is undone while jobs run on the others':
     (cluster) => checkUndone(cluster, () => cluster.admin.run(START)),
@@ -25,7 +36,6 @@ export const ROLLOUTS: Checks = {
     cluster,
   ) {
     const { admin, members } = cluster;
-    await declareHooks(cluster);
     let leader = '';
     await checkUndone(cluster, async () => {
       // This job keeps the wave open until the leader is dead.
@@ -54,7 +64,6 @@ export const ROLLOUTS: Checks = {
 
   async 'the hooks find a node that Slurm knows by another name, and never take no answer for idle'(cluster) {
     const { admin } = cluster;
-    await declareHooks(cluster);
     const hook = (name: string, hostname: string): string =>
       `unshare --uts sh -c 'hostname ${hostname} && exec /etc/pact/hooks/${name}'`;
     const reasonIs = (reason: string): Promise<void> =>
@@ -76,27 +85,32 @@ export const ROLLOUTS: Checks = {
       await reasonIs('none');
     }
     await admin.on('ctl1', `scontrol update NodeName=cpu002 NodeHostname=cpu002 && scancel ${job}`);
-    await admin.on('cpu002', 'pact-node apply && /etc/pact/hooks/idle && /etc/pact/hooks/resume');
-    await admin.on('ctl1', '/etc/pact/hooks/idle && /etc/pact/hooks/resume');
-    const deaf = '(cat /etc/slurm/slurm.conf; echo SlurmctldPort=1; echo MessageTimeout=1) >/run/deaf.conf';
+    await admin.on('cpu002', `pact-node apply && ${ALL_HOOKS}`);
+    await assert.rejects(admin.on('cpu002', `${DEAF}; ${ALL_HOOKS}`), /Unable to contact slurm controller/u);
+  },
+
+  async 'the hooks let a rollout repair a machine without slurmd while the controller does not answer'(
+    cluster,
+  ) {
+    const { admin } = cluster;
+    await admin.on('ctl1', `${DEAF}; ${ALL_HOOKS}`);
+    await admin.on('cpu002', `systemctl stop slurmd; ${DEAF}; cd /etc/pact/hooks; $PWD/idle && $PWD/health`);
+    await admin.on('cpu002', '/etc/pact/hooks/idle');
+    await assert.rejects(admin.on('cpu002', '/etc/pact/hooks/resume'), /stays drained until slurmd runs/u);
+    await admin.on('cpu002', 'systemctl start slurmd && /etc/pact/hooks/resume');
+    await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
+  },
+
+  async 'the hooks undo a munge key that only one node has, although all of its units run'(cluster) {
+    const { admin } = cluster;
+    const key = { content: 'x'.repeat(64), mode: '0400', owner: 'munge:munge', restart: 'munge' };
     await assert.rejects(
-      admin.on('cpu002', `${deaf}; SLURM_CONF=/run/deaf.conf /etc/pact/hooks/idle`),
-      /Unable to contact slurm controller/u,
+      admin.run(commit('cpu002', { files: { '/etc/munge/munge.key': key } }, `${ROLLOUT} --wait`)),
+      /cpu002: failed: the hook health[^]*the Slurm controller does not answer/u,
     );
+    assertRanOn(await admin.on('ctl1', 'srun -N3 hostname'), COMPUTE_NODES);
   },
 };
-
-/** Declares the hooks of the guide, which drain and resume a node. */
-export async function declareHooks({ admin }: Cluster): Promise<void> {
-  const guide = readFileSync(join(root, 'docs/guides/rollouts.md'), 'utf8');
-  const [idle = '', resume = ''] = Array.from(guide.matchAll(/^```sh\n(#![^`]*)```$/gmu), ([, text]) => text);
-  const files = Object.entries({ idle, resume }).map(
-    ([name, content]) =>
-      `"/etc/pact/hooks/${name}" = { mode = "0755", content = ${JSON.stringify(content)} }`,
-  );
-  const hooks = quoted(['[files]', ...files].join('\n'));
-  await admin.run(`printf '%s\\n' ${hooks} | pact-journal commit -f - --format toml --global --wait`);
-}
 
 export async function startJob(cluster: Cluster, node: NodeName): Promise<string> {
   const job = await cluster.admin.on('ctl1', `sbatch --parsable -o /dev/null -w ${node} --wrap "sleep 1d"`);

@@ -60,6 +60,7 @@ export const VERDICTS: Checks = {
     await reboot(cluster, NODE);
     assert.match(await admin.run('pact-journal rollout status --wait'), /complete/u);
     await assertOn(cluster, [NODE], 'cat /sys/class/net/eth0/mtu', '1450');
+    await assertOn(cluster, ['ctl1'], `sinfo -h -n ${NODE} -o %E`, 'none');
     await admin.run(RESTORE_INTERFACE);
     await admin.run(`pact-journal unset kernel net.core.unknown --node ${NODE}`);
     await reboot(cluster, NODE);

@@ -1,4 +1,5 @@
 /** Notes what the policy makes of packages, what an undo cannot take back, and what some nodes cannot carry out. */
+import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';
 import type { journal } from '@pact-journal/journal-proto';
 import { formatScope, type ComputeNodeId, type Effect, type Steps } from '@pact-journal/journal-state';
 import { hostsOf, type Findings } from './findings.ts';
@@ -10,6 +11,9 @@ export type NodeContacts = ReadonlyMap<string, { readonly contact?: journal.Node
 
 const NAMES_MAX = 10;
 const ONLY_COMPARED = 'packages are only compared, because the policy does not have manage_packages';
+
+const IDLE_HOOK = '/etc/pact/hooks/idle';
+const CANNOT_DRAIN = `no way to drain: the rollout fails unless you declare ${IDLE_HOOK}, or the image has it`;
 
 const LASTING: Readonly<Partial<Record<Need, string>>> = {
   run: 'an undo runs a command again, but cannot take back what it has done',
@@ -35,6 +39,11 @@ const CANNOT: Readonly<Record<Need, string>> = {
 function managesPackages({ version }: Side, id: ComputeNodeId): boolean {
   const vcluster = version.assignment(id);
   return vcluster !== undefined && version.policy(vcluster).manage_packages === true;
+}
+
+function declaresIdleHook({ version }: Side, Node: ComputeNodeId): boolean {
+  const item = version.config({ Node }).item('files', IDLE_HOOK);
+  return item !== undefined && fileSpecOf(item).type !== 'absent';
 }
 
 /** Returns one note per text, with the nodes for which `textOf` returns it. */
@@ -68,6 +77,9 @@ export function* notesOf(
   return [
     ...(yield* notesBy('reboot', findings.needs, (need) =>
       need === 'reboot' ? 'each node drains and reboots, and once more after an undo' : undefined,
+    )),
+    ...(yield* notesBy('reboot', findings.needs, (need, id) =>
+      need === 'reboot' && !declaresIdleHook(after, id) ? CANNOT_DRAIN : undefined,
     )),
     ...(yield* newlyManaged(findings, before, after, rearranged)),
     ...(yield* notesBy('policy', findings.needs, (need, id) =>

@@ -1,0 +1,102 @@
+#!/bin/sh
+# The hooks of a rollout for Slurm. pact-node calls this script as idle, health and resume.
+set -e
+# A node in a folder, as with dev-node or --root, must not drain the machine that has the folder.
+[ "${0%/*}" = /etc/pact/hooks ] || exit 0
+
+# The checks that have succeeded before the change, one per line. Only these can fail it.
+CHECKS=/run/pact-slurm-checks
+PATIENCE_SECONDS=20
+
+fail() { echo "$*" >&2 && exit 1; }
+runs_slurmd() { pgrep -x slurmd >/dev/null; }
+is_compute_node() { runs_slurmd || systemctl --quiet is-enabled slurmd 2>/dev/null; }
+
+# Ends the hook if Slurm does not answer.
+node_matches() {
+  state=$(scontrol --all --oneliner show node "$1") || fail "cannot ask Slurm for $1: $state"
+  echo "$state" | grep -qE "$2"
+}
+is_drained_for_rollout() { node_matches "$1" ' Reason=pact-rollout( \[|$)'; }
+
+# Prints Slurm's names of this machine. A name is in "slurmd -N NAME", or it belongs to the NodeHostName.
+own_nodes() {
+  known=$(scontrol --all --oneliner show nodes) || fail "cannot ask Slurm for its nodes: $known"
+  host=$(uname -n)
+  found=$(pgrep -ax slurmd | sed -n 's/.* -[A-Za-z]*N *\([^ ]*\).*/\1/p')
+  for name in "${host%%.*}" "$host" $(getent hosts "$host") localhost; do
+    [ -n "$found" ] || found=$(echo "$known" | grep -F " NodeHostName=$name " | sed 's/^NodeName=\([^ ]*\).*/\1/')
+  done
+  if [ -z "$found" ] && runs_slurmd; then fail "slurmd runs, but Slurm has no node for $host"; fi
+  echo "$found"
+}
+
+# A change that disables slurmd needs no slurmd afterward.
+check() {
+  case $1 in
+    controller) scontrol --all --oneliner show partitions | grep -q ' TotalNodes=[1-9]' ||
+      fail 'the Slurm controller does not answer, or has no partition with nodes' ;;
+    slurmd) ! is_compute_node || scontrol show slurmd >/dev/null || fail 'slurmd does not answer' ;;
+    node=*) ! is_compute_node || ! sinfo --all --noheader --nodes="${1#*=}" --format=%T | grep -E 'inval|\*' ||
+      fail "the Slurm controller rejects ${1#*=}, or cannot reach it" ;;
+  esac
+}
+
+idle() {
+  nodes=
+  # Without slurmd, no job can arrive. So a rollout can repair such a node even if Slurm does not answer.
+  if is_compute_node; then nodes=$(own_nodes) || ! runs_slurmd || exit; fi
+  for node in $nodes; do
+    # A node that is drained or down already keeps its reason.
+    node_matches "$node" ' State=[^ ]*(DRAIN|DOWN)' || scontrol update NodeName="$node" State=DRAIN Reason=pact-rollout
+  done
+  # Jobs can take days, so an outage of the controller only prolongs the wait.
+  for node in $nodes; do
+    until jobs=$(squeue --all --noheader --nodelist="$node") && [ -z "$jobs" ]; do sleep 2; done
+  done
+  # A job can outlive its slurmd.
+  while steps=$(pgrep -f '^slurmstepd: \[[0-9]' || [ $? = 1 ]) || exit; [ -n "$steps" ]; do sleep 2; done
+
+  set -- controller
+  for node in $nodes; do set -- "$@" "node=$node"; done
+  if runs_slurmd; then set -- "$@" slurmd; fi
+  for each; do
+    if (check "$each") >/dev/null 2>&1; then echo "$each"; fi
+  done >"$CHECKS"
+}
+
+health() {
+  # After a reboot, only the controller knows that this node was in service.
+  if [ ! -e "$CHECKS" ]; then
+    is_compute_node && nodes=$(own_nodes) || exit 0
+    for node in $nodes; do
+      if is_drained_for_rollout "$node"; then printf 'controller\nnode=%s\n' "$node"; fi
+    done >"$CHECKS"
+  fi
+  # Daemons that have just restarted need a moment.
+  deadline=$(($(date +%s) + PATIENCE_SECONDS))
+  while read -r each; do
+    until problem=$(check "$each" 2>&1); do
+      [ "$(date +%s)" -lt "$deadline" ] || fail "$problem"
+      sleep 1
+    done
+  done <"$CHECKS"
+}
+
+resume() {
+  # A later wave can reboot the controller, which must not fail this node.
+  : >"$CHECKS"
+  is_compute_node || exit 0
+  nodes=$(own_nodes)
+  for node in $nodes; do
+    is_drained_for_rollout "$node" || continue
+    runs_slurmd || fail "$node stays drained until slurmd runs"
+    scontrol update NodeName="$node" State=RESUME
+  done
+}
+
+case ${0##*/} in
+  idle) idle ;;
+  health) health ;;
+  resume) resume ;;
+esac
