@@ -1,0 +1,109 @@
+/** Shares the changes among the rooms, in the namespaces that main.ts has created. The last line is `N passed, N failed`. */
+import assert from 'node:assert/strict';
+import { copyFileSync } from 'node:fs';
+import { seeded } from '../chaos/random.ts';
+import { startNetwork } from '../cluster/network.ts';
+import { enterSandbox } from '../cluster/sandbox.ts';
+import { ADMIN, writeCertificates } from '../undo/member.ts';
+import { drawGoodChange } from './good-changes.ts';
+import { writeKey } from './judge.ts';
+import { drawMistake } from './mistakes.ts';
+import { readOptions } from './options.ts';
+import { Room } from './room.ts';
+import { standingSite, type Change } from './site.ts';
+import { repair, tryChange, type Verdict } from './trials.ts';
+
+interface Result extends Verdict {
+  readonly name: string;
+  readonly title: string;
+}
+
+const isGood = ({ name, harm }: Result): boolean => name.startsWith('g') && harm === undefined;
+const isHarmful = ({ harm }: Result): boolean => harm !== undefined;
+
+/** Each of these fails the campaign. */
+const FAILURES: Readonly<Record<string, (result: Result) => boolean>> = {
+  'harmful changes passed': (result) => isHarmful(result) && result.end === 'passed',
+  'undos left the judge discontent': ({ afterUndo }) => afterUndo !== undefined,
+  'good changes were undone': (result) => isGood(result) && result.end === 'undone',
+  'good changes were refused': (result) => isGood(result) && result.end === 'refused',
+};
+const hasFailed = (result: Result): boolean => Object.values(FAILURES).some((test) => test(result));
+
+const { directory, args } = enterSandbox();
+const options = readOptions(args);
+const results: Result[] = [];
+const count = (test: (result: Result) => boolean): number => results.filter(test).length;
+const waiting = options.only && [...options.only];
+const begun = { m: 0, g: 0 };
+
+process.chdir(directory);
+startNetwork();
+const indexes = Array.from({ length: options.nodes }, (_, at) => at + 1);
+writeCertificates(indexes);
+copyFileSync(ADMIN.PACT_CA, 'image/etc/pact/server-ca.pem');
+const rooms = indexes.map((index) => new Room(index, directory));
+const first = rooms[0] ?? assert.fail('there is no node');
+await first.member.command(['init', `${directory}/site`]);
+const site = standingSite('site', writeKey());
+await Promise.all(rooms.map((room) => room.start(site)));
+const etc = await first.surveyEtc(site);
+console.log(`/etc has ${etc.length} paths, and the judge uses ${etc.filter(({ isUsed }) => isUsed).length}`);
+await Promise.all(rooms.map(work));
+
+for (const [title, test] of Object.entries(FAILURES))
+  for (const result of results.filter(test))
+    console.log(`${title}: --seed ${options.seed} --only ${result.name}: ${result.title}`);
+const harmless = results.filter((result) => !isGood(result) && !isHarmful(result));
+const ends = ['refused', 'passed', 'undone'].map(
+  (name) => `${harmless.filter(({ end }) => end === name).length} ${name}`,
+);
+console.log(`seed ${options.seed}, ${process.uptime().toFixed(0)} s`);
+console.log(`${count(isHarmful)} harmful changes, ${count(isGood)} good changes`);
+console.log(`${harmless.length} other mistakes: ${ends.join(', ')}`);
+for (const [title, test] of Object.entries(FAILURES)) console.log(`${count(test)} ${title}`);
+console.log(`${results.length - count(hasFailed)} passed, ${count(hasFailed)} failed`);
+process.exit(count(hasFailed) === 0 ? 0 : 1);
+
+/** Returns the name of the next change. Mistakes and good changes advance towards their targets together. */
+function nextName(): string | undefined {
+  if (waiting !== undefined) return waiting.shift();
+  const share = (done: number, target: number): number => (target === 0 ? 1 : done / target);
+  const m = Math.max(share(count(isHarmful), options.harmful), share(begun.m, options.mistakes));
+  const g = share(2 * begun.g, options.good);
+  if (Math.min(m, g) >= 1) return undefined;
+  return m <= g ? `m${(begun.m += 1)}` : `g${(begun.g += 1)}`;
+}
+
+async function work(room: Room): Promise<void> {
+  for (let name = nextName(); name !== undefined; name = nextName()) {
+    const random = seeded(`${options.seed}/${name}`);
+    const isMistake = name.startsWith('m');
+    const change = isMistake ? drawMistake(random, site, etc) : drawGoodChange(random, site);
+    const result = await judge(room, name, change);
+    if (isMistake || hasFailed(result) || isHarmful(result)) await repair(room, site, result);
+    else {
+      const back = await judge(room, name, { ...change, title: `back from ${change.title}`, site });
+      if (back.end !== 'passed' || isHarmful(back)) await room.start(site);
+    }
+  }
+}
+
+async function judge(room: Room, name: string, change: Change): Promise<Result> {
+  const startedMs = Date.now();
+  const result = { name, title: change.title, ...(await tryChange(room, change)) };
+  results.push(result);
+  const { end, harm, afterUndo, output } = result;
+  const seconds = ((Date.now() - startedMs) / 1000).toFixed(0);
+  const kind = isHarmful(result) ? 'harmful, ' : '';
+  const lines = [
+    `${hasFailed(result) ? 'FAIL' : 'ok  '}  ${name} ${kind}${end} (${seconds} s): ${change.title}`,
+  ];
+  if (hasFailed(result) || options.only !== undefined) {
+    if (harm !== undefined) lines.push(`judge${afterUndo === undefined ? '' : ', after the undo'}: ${harm}`);
+    lines.push(...output.trim().split('\n'));
+  } else if (end === 'undone') lines.push(/^ +cpu001: .*/mu.exec(output)?.[0].trim() ?? '');
+  console.log(lines.join('\n        '));
+  if (options.shell) await room.openShell();
+  return result;
+}
