@@ -188,6 +188,13 @@ const pure = [
     to: { dependencyTypes: ['core'] },
   },
   {
+    name: 'the-decisions-of-pact-node-are-pure',
+    comment: 'From the rest of the program, they import only types.',
+    severity: 'error',
+    from: { path: '^apps/pact-node/src/follow/decide/' },
+    to: { path: '^apps/pact-node/src/(?!follow/decide/)', dependencyTypesNot: ['type-only'] },
+  },
+  {
     name: 'journal-state-works-without-node',
     comment: 'What is only for Node is an entry of its own, on top of the rest.',
     severity: 'error',

@@ -7,6 +7,7 @@ const PURE = [
   'packages/raft-core/src/core/**/*.ts',
   'packages/raft/src/coordination/state/**/*.ts',
   'packages/journal-state/src/**/*.ts',
+  'apps/pact-node/src/follow/decide/**/*.ts',
 ];
 /** Entries of their own, which no pure file imports. */
 const ONLY_ON_NODE = ['packages/journal-state/src/node/**/*.ts'];

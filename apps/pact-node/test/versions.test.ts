@@ -2,7 +2,8 @@ import { FILE, parseItem } from '@pact-journal/boot-files/internal/protocol';
 import { expect, it } from 'vitest';
 import { recordOfDeclaration, recordOfEnd } from '../src/apply/versions.ts';
 
-import { beginTrial, inForce, keepChange } from '../src/follow/trial.ts';
+import { keepChange } from '../src/follow/decide/trials.ts';
+import { beginTrial, inForce } from '../src/follow/trial.ts';
 import type { ItemRecord } from '../src/state/records.ts';
 
 const headerAt = (sequence: number) => ({

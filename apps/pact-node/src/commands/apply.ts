@@ -7,7 +7,8 @@ import { readBundle, type Download } from '../bundle/read.ts';
 import { loadStored, noteFetched } from '../bundle/store.ts';
 import { applyDownload } from '../follow/configuration.ts';
 import { JournalContact, noteFallback } from '../follow/contact.ts';
-import { goBackForBoot, settleTrial } from '../follow/rescue.ts';
+import { known } from '../follow/decide/model.ts';
+import { Driver } from '../follow/driver.ts';
 import { loadTrials } from '../follow/trial.ts';
 import type { Invocation } from '../invocation.ts';
 import { patiently } from '../journal/patience.ts';
@@ -16,8 +17,6 @@ import { readSettings } from '../settings.ts';
 import { writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { makeOwnFolders } from '../system/lock.ts';
-
-const APPLY_PATIENCE_SECONDS = 20;
 
 function readDownload(path: string): Download {
   try {
@@ -57,21 +56,8 @@ export async function commandApply(invocation: Invocation): Promise<number> {
       }),
     );
   }
-  const contact = new JournalContact(invocation);
-  if (!host.isOffline) await settleTrial(contact, undefined);
-  const { journal, settings } = await contact.open();
-  const stored = loadStored(host);
-  const download = await patiently(APPLY_PATIENCE_SECONDS, () => journal.fetchBundle(stored));
-  let outcome = await applyDownload(host, download, {
-    task: 'correct',
-    confirmSeconds: settings.confirmSeconds,
-    stored,
-    askJournal: contact.askJournal,
-  });
-  if (download.bundle.header.mode !== 'emergency' && !host.isOffline)
-    outcome = (await settleTrial(contact, outcome)) ?? outcome;
-  await contact.report(outcome.differences);
-  return finish(host, outcome);
+  const { outcome } = await new Driver(invocation).run(host.isOffline ? 'offline' : 'apply');
+  return finish(host, known(outcome));
 }
 
 /** Waits for the journal without end, unless a disk has a configuration. */
@@ -92,7 +78,7 @@ async function fetchForBoot(invocation: Invocation): Promise<Download> {
     say(`using the last good configuration, because the journal does not answer: ${messageOf(error)}`);
     makeOwnFolders(host);
     noteFallback(host);
-    await goBackForBoot(host);
+    await new Driver(invocation).run('fallback');
     return stored;
   }
 }

@@ -23,7 +23,7 @@ export interface ApplyOptions {
   readonly askJournal?: ConvergeOptions['askJournal'];
 }
 
-const numberIn = (path: string): number | undefined => readLines(path).map(Number)[0];
+export const numberIn = (path: string): number | undefined => readLines(path).map(Number)[0];
 
 /** Returns the entry with which the node has got its first configuration, if it has booted from a clean image. */
 export const firstEntry = ({ run }: Host): number | undefined => numberIn(`${run}/fresh`);

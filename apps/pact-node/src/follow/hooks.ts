@@ -1,9 +1,10 @@
 /** The programs that a site can provide in /etc/pact/hooks for rollouts: idle, health and resume. */
-import { existsSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { messageOf, say } from '../messages.ts';
 import { statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import type { ProgramOptions } from '../system/programs.ts';
+import type { IdleCause } from './decide/model.ts';
 
 type HookName = 'idle' | 'health' | 'resume';
 
@@ -26,9 +27,8 @@ export async function runHook(
     : `the hook ${name} has ended with status ${String(status)}\n${output.slice(-OUTPUT_LENGTH_MAX)}`.trimEnd();
 }
 
-/** Runs `resume` if `idle` has run. Returns false if it must be tried again. */
+/** Returns false if it must be tried again. */
 export async function resumeNode(host: Host): Promise<boolean> {
-  if (!existsSync(`${host.state}/drained`)) return true;
   const failure = await runHook(host, 'resume');
   if (failure === undefined) rmSync(`${host.state}/drained`);
   else process.stderr.write(`${failure}\n`);
@@ -37,15 +37,15 @@ export async function resumeNode(host: Host): Promise<boolean> {
 
 /** One run of `idle`. It has no time limit. */
 export class IdleHook {
-  readonly rollout: number;
+  readonly cause: IdleCause;
   readonly #abort = new AbortController();
   readonly #ended = new AbortController();
   readonly #run: Promise<void>;
   failure: string | undefined;
 
-  constructor(host: Host, rollout: number, cause = `rollout-${String(rollout)}`) {
-    this.rollout = rollout;
-    say(`${cause}: waiting until this node is idle`);
+  constructor(host: Host, cause: IdleCause) {
+    this.cause = cause;
+    say(`${cause.isForReboot ? 'reboot' : `rollout-${String(cause.id)}`}: waiting until this node is idle`);
     this.#run = this.#start(host);
   }
 

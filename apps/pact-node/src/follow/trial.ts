@@ -1,46 +1,11 @@
-/** The changes that no contact with a member has confirmed yet, with all that is needed to take them back. */
+/** Stores the trials, and works out which items of a bundle are on trial or held back. */
 import { existsSync, rmSync } from 'node:fs';
-import {
-  isFailure,
-  parseItem,
-  withContent,
-  type BundleItem,
-} from '@pact-journal/boot-files/internal/protocol';
+import { parseItem, withContent, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import type { Difference } from '../apply/outcome.ts';
 import { isDeliveryRecord, type Bundle } from '../bundle/bundle.ts';
-import type { Origin } from '../state/records.ts';
 import { readJson, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
-
-interface ChangedItem {
-  readonly id: string;
-  readonly name: string;
-  /** The lines after and before the change. */
-  readonly tried?: string | undefined;
-  readonly former?: string | undefined;
-  /** Of the former file, in base64. */
-  readonly content?: string | undefined;
-}
-
-export interface TriedChange {
-  readonly origin: Origin;
-  readonly items: readonly ChangedItem[];
-  /** `reached`: a member has answered, but a unit is still starting. `back`: the node tries the former configuration. `kept`: that has not helped. */
-  readonly phase: 'applied' | 'reached' | 'back' | 'kept';
-  /** How long the node tries to reach a member. The change can replace that setting too. */
-  readonly seconds: number;
-  /** The node has booted with it, so its interfaces are in effect. */
-  readonly hasBooted: boolean;
-  readonly isSecondTry?: boolean;
-}
-
-export interface Trials {
-  readonly open?: TriedChange | undefined;
-  /** The changes that have cut the node off. */
-  readonly held?: readonly TriedChange[];
-  /** The items of kept changes that are not in effect yet. Their trial begins when they are, and for interfaces at the next boot. */
-  readonly unfinished?: readonly ChangedItem[];
-}
+import { awaitedNames, type ChangedItem, type Trials, type TriedChange } from './decide/trials.ts';
 
 const pathsOf = ({ state, run }: Host): readonly [disk: string, memory: string] => [
   `${state}/trial.json`,
@@ -126,17 +91,6 @@ export interface TrialStart {
   readonly differences?: readonly Difference[];
 }
 
-/** An interface that has come up is in effect, also if it differs. */
-const awaitedNames = (differences: readonly Difference[]): ReadonlySet<string> =>
-  new Set(
-    differences.flatMap(({ name, reason, origin }) =>
-      origin !== undefined &&
-      (isFailure(reason) || ['needsReboot', 'notMounted', 'mounting', 'awaitsMount'].includes(reason.code))
-        ? name
-        : [],
-    ),
-  );
-
 /** Returns the trials after a download. A change is held back until the journal changes one of its items. Pure. */
 export function beginTrial(
   trials: Trials,
@@ -170,20 +124,5 @@ export function beginTrial(
     open: items.some(({ name }) => name !== '')
       ? { origin, items, phase: 'applied', seconds, hasBooted }
       : undefined,
-  };
-}
-
-/** Ends the open trial, and keeps its change. Pure. */
-export function keepChange(
-  { open, held = [], unfinished = [] }: Trials,
-  differences: readonly Difference[],
-): Trials {
-  const [awaited, known] = [awaitedNames(differences), new Set(unfinished.map(({ id }) => id))];
-  return {
-    held,
-    unfinished: [
-      ...unfinished,
-      ...(open?.items.filter(({ id, name }) => awaited.has(name) && !known.has(id)) ?? []),
-    ],
   };
 }

@@ -1,0 +1,140 @@
+/**
+ * All decisions about trials, waves and reboots. A round of `watch` is:
+ *
+ *   settle the open trial, fetch, become idle, apply, settle the new trial, report, check the wave or reboot, resume, wait
+ *
+ * `apply` ends after the report.
+ */
+import {
+  hasEmergency,
+  known,
+  type FollowActions,
+  type FollowEvent,
+  type FollowState,
+  type ResultOf,
+  type Turn,
+} from './model.ts';
+import {
+  afterResume,
+  conclude,
+  failed,
+  FIRST_RETRY_SECONDS,
+  PASSED,
+  pauseForShutdown,
+  rest,
+} from './pause.ts';
+import { afterReboot, followOrder, isShuttingDown, noticeOrder } from './reboot.ts';
+import {
+  afterProbe,
+  afterRun,
+  afterSave,
+  afterUptime,
+  beginReaching,
+  goBackForBoot,
+  noteSettling,
+  proceed,
+  settle,
+} from './rescue.ts';
+import { afterUnits, applyWhenIdle, checkWave, judgeWave, recallDrain } from './wave.ts';
+
+export interface FollowDecision {
+  readonly state: FollowState;
+  readonly actions: FollowActions;
+}
+
+export const firstState = (task: FollowState['task']): FollowState => ({
+  task,
+  isReported: true,
+  trialEnds: 0,
+  shutdownEnds: 0,
+  retrySeconds: FIRST_RETRY_SECONDS,
+});
+
+/** The caller carries out the actions in their order, and passes the result of the last one as the next event. No action means the end. */
+export function decide(state: FollowState, event: FollowEvent): FollowDecision {
+  const turn: Turn = { state: { ...state }, facts: event.facts };
+  return { actions: actionsAfter(turn, event), state: turn.state };
+}
+
+function actionsAfter(turn: Turn, event: FollowEvent): FollowActions {
+  const { state } = turn;
+  if (state.task === 'fallback') return event.type === 'start' ? goBackForBoot(turn) : [];
+  switch (event.type) {
+    case 'start':
+      return beginRound(turn);
+    case 'runStored':
+      noteSettling(turn, event.outcome);
+      return afterRun(turn, event.outcome);
+    case 'probe':
+      return afterProbe(turn, event);
+    case 'restoreNetwork':
+      return beginReaching(turn);
+    case 'askUptime':
+      return afterUptime(turn, event);
+    case 'saveTrials':
+      return afterSave(turn);
+    case 'fetch':
+      return afterFetch(turn, event);
+    case 'apply':
+      return afterApply(turn, event);
+    case 'report':
+      return afterReport(turn, event);
+    case 'checkUnits':
+      return afterUnits(turn, event);
+    case 'checkHealth': {
+      const obstacle = event.failure === undefined ? undefined : failed(event.failure);
+      return event.wave ? judgeWave(turn, event.wave, obstacle) : conclude(turn, obstacle ?? PASSED);
+    }
+    case 'reboot':
+      return afterReboot(turn, event);
+    case 'resume':
+      return afterResume(turn, event);
+    case 'wait':
+      state.retrySeconds = event.hasChanged ? FIRST_RETRY_SECONDS : 2 * state.retrySeconds;
+      return beginRound(turn);
+    default:
+      throw new TypeError(`${event.type} cannot be the last action`);
+  }
+}
+
+const beginRound = (turn: Turn): FollowActions =>
+  turn.state.isFrozen === true ? proceed(turn, 'fetch') : settle(turn, 'fetch', turn.state.outcome);
+
+function afterFetch(turn: Turn, { header, applied }: ResultOf<'fetch'>): FollowActions {
+  if (header === undefined) return beginRound(turn);
+  const { state, facts } = turn;
+  state.header = header;
+  state.applied = applied;
+  if (state.task !== 'watch') return [{ type: 'apply', task: 'correct' }];
+  const { idle } = facts;
+  const cause =
+    idle?.isForReboot === true ? (hasEmergency(turn) ? undefined : header.reboot) : header.rollout;
+  const ended: FollowActions = idle === undefined || idle.id === cause?.id ? [] : [{ type: 'endIdle' }];
+  return [...ended, ...noticeOrder(turn), ...recallDrain(turn), ...applyWhenIdle(turn)];
+}
+
+function afterApply(turn: Turn, { outcome }: ResultOf<'apply'>): FollowActions {
+  const { state, facts } = turn;
+  state.outcome = outcome;
+  state.isFrozen = hasEmergency(turn);
+  if (state.isFrozen || (state.task === 'watch' && facts.trials.open?.phase !== 'applied'))
+    return proceed(turn, 'report');
+  noteSettling(turn, outcome);
+  return settle(turn, 'report', outcome);
+}
+
+function afterReport(turn: Turn, { isReported }: ResultOf<'report'>): FollowActions {
+  const { state } = turn;
+  if (state.task !== 'watch') return [];
+  state.isReported = isReported;
+  const jobs: FollowActions =
+    known(state.outcome).hasOwnJobs && !hasEmergency(turn) ? [{ type: 'runOwnJobs' }] : [];
+  return [...jobs, ...checkNode(turn)];
+}
+
+function checkNode(turn: Turn): FollowActions {
+  const { rollout, reboot } = known(turn.state.header);
+  if (reboot !== undefined && !hasEmergency(turn)) return followOrder(turn, reboot);
+  if (isShuttingDown(turn)) return pauseForShutdown(turn);
+  return rollout === undefined || hasEmergency(turn) ? rest(turn) : checkWave(turn, false);
+}

@@ -1,0 +1,154 @@
+/** What `decide` gets and returns. All times are seconds since the boot. */
+import type { BundleHeader, WaitProgress, WaveReport } from '@pact-journal/boot-files/internal/protocol';
+import type { RunOutcome } from '../../apply/outcome.ts';
+import type { Reachability } from '../../journal/probe.ts';
+import type { Trials, TriedChange } from './trials.ts';
+
+export interface WaveCheck {
+  readonly state: WaveReport['state'];
+  readonly text: string;
+}
+
+/** It outlasts a restart of this program. */
+export interface WaveMemory {
+  readonly id: number;
+  /** How often systemd had restarted each affected unit at the first look. */
+  readonly restarts: Readonly<Record<string, string>>;
+  /** It stays, so that the leader cannot miss it. */
+  readonly failure?: WaveCheck | undefined;
+  readonly healthySince?: number | undefined;
+}
+
+/** What the driver reads for each event. Other processes can change the files. */
+export interface Surroundings {
+  readonly now: number;
+  /** From 0 to 1. */
+  readonly random: number;
+  readonly boot: string | undefined;
+  readonly trials: Trials;
+  readonly wave: WaveMemory | undefined;
+  /** The entry with which the node has got its first configuration, if it has booted from a clean image. */
+  readonly firstEntry: number | undefined;
+  /** The rollout whose change the node has. */
+  readonly appliedRollout: number | undefined;
+  /** The hook `resume` is due. */
+  readonly isDrained: boolean;
+  /** The entry for which a reboot is due. A node that crashes applies the change only at its next boot, and needs one more. */
+  readonly rebootDue: number | undefined;
+  /** The earlier boot whose end the node has noticed. */
+  readonly rebootedFrom: string | undefined;
+  readonly hasIdleHook: boolean;
+  /** The last run of the hook `idle`, until `endIdle`. */
+  readonly idle:
+    (IdleCause & { readonly hasEnded: boolean; readonly failure: string | undefined }) | undefined;
+}
+
+export interface IdleCause {
+  readonly id: number;
+  readonly isForReboot: boolean;
+}
+
+/** A trial that the process is deciding. */
+export interface TrialAttempt {
+  readonly change: TriedChange;
+  /** What follows the trial. */
+  readonly then: 'fetch' | 'report';
+  readonly began: number;
+  /** `check`: the first probe after the way back. `turned`: the change has another phase now. */
+  readonly step: 'run' | 'check' | 'reach' | 'turned' | 'decided';
+  readonly reachingSince: number;
+  readonly deadline: number;
+  /** The time limit of the probe. */
+  readonly patience: number;
+  /** The probe has started after the deadline. */
+  readonly isLast: boolean;
+}
+
+/** It ends with the process. */
+export interface FollowState {
+  /** `offline` is `apply` without a trial. `fallback` is a boot that has found no member. */
+  readonly task: 'watch' | 'apply' | 'offline' | 'fallback';
+  readonly header?: BundleHeader | undefined;
+  /** The entry of the bundle that was stored before this one. */
+  readonly applied?: number | undefined;
+  /** The stored bundle has an emergency, so the change on trial has not been applied. */
+  readonly isFrozen?: boolean;
+  /** Of the last run. */
+  readonly outcome?: RunOutcome | undefined;
+  readonly attempt?: TrialAttempt | undefined;
+  readonly isReported: boolean;
+  /** The rollout for which the node has become idle. */
+  readonly idleFor?: number | undefined;
+  /** Until then, a contact does not end the trial of a change. */
+  readonly trialEnds: number;
+  /** Until then, the node must not get jobs, whatever the journal has decided since. */
+  readonly shutdownEnds: number;
+  readonly retrySeconds: number;
+}
+
+/** For each action, its arguments and its result. */
+interface Signatures {
+  /** Tries for these seconds. The result has no header if no member has answered. */
+  fetch: [{ patience: number }, { header?: BundleHeader | undefined; applied?: number | undefined }];
+  /** Stores and applies the fetched bundle, and begins its trial. */
+  apply: [{ task: 'follow' | 'correct' }, { outcome: RunOutcome }];
+  /** Brings the node to the side of the trial that is in force. Does nothing in an emergency. */
+  runStored: [{ undoes: number | undefined; isRescue: boolean }, { outcome: RunOutcome | undefined }];
+  /** Restarts or stops the units of this program, which can end the process. */
+  runOwnJobs: [object, object];
+  probe: [{ seconds: number; isLight: boolean }, { reach: Reachability }];
+  sleep: [{ seconds: number }, object];
+  restoreNetwork: [{ sequence: number }, object];
+  /** The result is 0 if no member answers. */
+  askUptime: [object, { seconds: number }];
+  /** Does nothing if another process has changed the trials since they were `seen`. */
+  saveTrials: [{ seen: Trials; trials: Trials }, object];
+  report: [{ outcome: RunOutcome }, { isReported: boolean }];
+  /** Waits for a commit. With `untilIdle`, the end of that hook ends the wait too. */
+  wait: [{ progress: WaitProgress; seconds: number; untilIdle?: boolean }, { hasChanged: boolean }];
+  /** Notes that the node is drained, and starts the hook in place of an earlier run. */
+  startIdle: [IdleCause, object];
+  endIdle: [object, object];
+  noteDrained: [object, object];
+  /** After a success, the node is no longer drained. */
+  resume: [object, { hasResumed: boolean }];
+  /** With `hasRebooted`, all declared units are affected. */
+  checkUnits: [
+    { units: RunOutcome['rolloutUnits']; hasRebooted: boolean; wave: WaveMemory },
+    { obstacle: WaveCheck | undefined; wave: WaveMemory },
+  ];
+  /** The result has the same `wave`. */
+  checkHealth: [{ wave?: WaveMemory }, { failure: string | undefined; wave: WaveMemory | undefined }];
+  saveWave: [{ wave: WaveMemory | undefined }, object];
+  noteRebootDue: [{ id: number }, object];
+  noteRebooted: [{ from: string }, object];
+  /** After a success, no reboot is due. */
+  reboot: [{ id: number }, { failure: string | undefined }];
+  say: [{ message: string }, object];
+}
+
+export type ActionType = keyof Signatures;
+export type FollowAction<Type extends ActionType = ActionType> = {
+  [Each in Type]: { readonly type: Each } & Readonly<Signatures[Each][0]>;
+}[Type];
+export type ResultOf<Type extends ActionType> = Readonly<Signatures[Type][1]>;
+export type FollowActions = readonly FollowAction[];
+
+/** The start of the process, or the result of the last action. */
+export type FollowEvent = { readonly facts: Surroundings } & (
+  { readonly type: 'start' } | { [Type in ActionType]: { readonly type: Type } & ResultOf<Type> }[ActionType]
+);
+
+/** One call of `decide`. Its steps change its own copy of the state. */
+export interface Turn {
+  readonly state: { -readonly [Field in keyof FollowState]: FollowState[Field] };
+  readonly facts: Surroundings;
+}
+
+/** Returns a part of the state that an earlier event must have set. */
+export function known<Value>(value: Value | undefined): Value {
+  if (value === undefined) throw new TypeError('an event has come before its action');
+  return value;
+}
+
+export const hasEmergency = ({ state }: Turn): boolean => state.header?.mode === 'emergency';

@@ -1,0 +1,86 @@
+/** Drains the node for its wave of a rollout, and judges it afterward. Only problems of the change count. */
+import { textOf } from '@pact-journal/boot-files/internal/protocol';
+import type { Difference } from '../../apply/outcome.ts';
+import {
+  hasEmergency,
+  known,
+  type FollowActions,
+  type ResultOf,
+  type Turn,
+  type WaveCheck,
+  type WaveMemory,
+} from './model.ts';
+import { CHECK_SECONDS, checking, conclude, failed, PASSED } from './pause.ts';
+import { LOCKOUT_SECONDS } from './rescue.ts';
+import { isUnfinished } from './trials.ts';
+
+export const WAITS_UNTIL_IDLE = checking('waits until it is idle');
+
+export const describe = ({ name, reason }: Difference): string => `${name}: ${textOf(reason)}`;
+
+export const problemsOf = ({ state }: Turn, rollout: number): readonly Difference[] =>
+  known(state.outcome).differences.filter(({ origin }) => origin?.rollout === rollout);
+
+/** A node without a disk that boots into its wave has forgotten whether `idle` has run. */
+export function recallDrain({ facts }: Turn): FollowActions {
+  const { appliedRollout = Infinity, firstEntry = -1, wave, hasIdleHook } = facts;
+  return hasIdleHook && firstEntry >= appliedRollout && wave?.id !== appliedRollout
+    ? [{ type: 'noteDrained' }]
+    : [];
+}
+
+/** Applies the fetched bundle, unless it begins a wave and the node is not idle yet. */
+export function applyWhenIdle(turn: Turn): FollowActions {
+  const { state, facts } = turn;
+  const { rollout, stamp, sequence } = known(state.header);
+  if (rollout === undefined || hasEmergency(turn) || facts.appliedRollout === rollout.id)
+    return [{ type: 'apply', task: 'follow' }];
+  const { id } = rollout;
+  const idle = facts.idle?.id === id && !facts.idle.isForReboot ? facts.idle : undefined;
+  if (idle?.hasEnded === true && idle.failure === undefined) state.idleFor = id;
+  if (!facts.hasIdleHook || state.idleFor === id) return [{ type: 'apply', task: 'follow' }];
+  const { state: verdict, text: output } =
+    idle?.failure === undefined ? WAITS_UNTIL_IDLE : failed(idle.failure);
+  const problems = [{ since: sequence, name: '', reason: { code: 'busy' } }] as const;
+  const wait = {
+    type: 'wait',
+    progress: { stamp, applied: state.applied, problems, check: { rollout: id, state: verdict, output } },
+    seconds: facts.now < state.trialEnds ? LOCKOUT_SECONDS : CHECK_SECONDS,
+    untilIdle: verdict === 'checking',
+  } as const;
+  return idle === undefined ? [{ type: 'startIdle', id, isForReboot: false }, wait] : [wait];
+}
+
+export function checkWave(turn: Turn, hasRebooted: boolean): FollowActions {
+  const { state, facts } = turn;
+  const { id } = known(state.header?.rollout);
+  const wave = facts.wave?.id === id ? facts.wave : { id, restarts: {} };
+  return wave.failure === undefined
+    ? [{ type: 'checkUnits', units: known(state.outcome).rolloutUnits, hasRebooted, wave }]
+    : conclude(turn, wave.failure);
+}
+
+export function afterUnits(turn: Turn, { obstacle, wave }: ResultOf<'checkUnits'>): FollowActions {
+  const problems = problemsOf(turn, wave.id).map((each) =>
+    (isUnfinished(each.reason) ? checking : failed)(describe(each)),
+  );
+  const found = obstacle === undefined ? problems : [obstacle, ...problems];
+  if (found.length === 0) return [{ type: 'checkHealth', wave }];
+  return judgeWave(turn, wave, found.find(({ state }) => state === 'failed') ?? found[0]);
+}
+
+/** Without an obstacle, the change is in effect and the node is healthy. */
+export function judgeWave(turn: Turn, wave: WaveMemory, obstacle: WaveCheck | undefined): FollowActions {
+  const { now } = turn.facts;
+  const { healthySince = now } = wave;
+  const next: WaveMemory = {
+    ...wave,
+    failure: obstacle?.state === 'failed' ? obstacle : undefined,
+    healthySince: obstacle === undefined ? healthySince : undefined,
+  };
+  const hasPassed = now - healthySince >= known(turn.state.header?.rollout).healthySeconds;
+  return [
+    { type: 'saveWave', wave: next },
+    ...conclude(turn, obstacle ?? (hasPassed ? PASSED : checking('is healthy so far'))),
+  ];
+}
