@@ -3,7 +3,7 @@ export type * from './view.ts';
 export { JournalState } from './journal-state.ts';
 export type { JournalStateOptions } from './journal-state.ts';
 export type { ApplyOutcome, StateChanges } from './apply/outcome.ts';
-export { addedInVersion3, isForSeveralNodes } from './parse/features.ts';
+export { addedInVersion3, isForSeveralNodes } from './apply/features.ts';
 export type { NodeReport } from './apply/report.ts';
 export { RULES_NEWEST } from './parse/rules.ts';
 export { appendChecked } from './apply/previous.ts';
@@ -36,16 +36,10 @@ export {
   scopeOfNodes,
   scopesIn,
 } from './parse/scope.ts';
-export {
-  CONFIG_STATES,
-  decodeCommand,
-  encodeCommand,
-  parseCommand,
-  parseEnvelope,
-  parseNewOperation,
-} from './parse/command.ts';
+export { CONFIG_STATES, parseNewOperation } from './parse/command.ts';
+export { decodeCommand, encodeCommand, parseEnvelope } from './apply/envelope.ts';
 export { RECORD_TYPES } from './parse/entry.ts';
-export { authorOf } from './apply/requests.ts';
+export { authorOf, parseCommand } from './apply/commands.ts';
 export { isSystem } from './policy/system.ts';
 export { entrySeq, isEntrySeq } from './parse/fields.ts';
 export { ImportBuilder } from './import/import-builder.ts';
@@ -76,9 +70,11 @@ export type { DriftedNode } from './deprecated.ts';
 /** @internal */
 export { RULES_FOR_LARGE_SITES, RULES_FOR_LONG_HISTORIES, RULES_FOR_SITES } from './parse/rules.ts';
 /** @internal */
-export { exceedsSmallLimits, sizeLimits } from './parse/sizes.ts';
+export { exceedsSmallLimits } from './apply/large.ts';
 /** @internal */
-export { addedInVersion5 } from './parse/features.ts';
+export { sizeLimits } from './parse/sizes.ts';
+/** @internal */
+export { addedInVersion5 } from './apply/features.ts';
 /** @internal */
 export {
   entryIn,
@@ -194,7 +190,9 @@ export { HistoryReadError, isColdSection } from './past/cold-store.ts';
 /** @internal */
 export type { EvictOptions, HistoryOptions, HistorySource } from './past/cold-store.ts';
 /** @internal */
-export { addedInVersion7, addedInVersion10, deltasOf } from './parse/features.ts';
+export { addedInVersion7, addedInVersion10 } from './apply/features.ts';
+/** @internal */
+export { deltasOf } from './parse/features.ts';
 /** @internal */
 export { RULES_FOR_MANAGED_NODES } from './parse/rules.ts';
 /** @internal */

@@ -2,7 +2,7 @@
 import { expect, it } from 'vitest';
 import { encodeCommand, JournalState, RULES_NEWEST, type CommandEnvelope } from '../src/index.ts';
 import { commandTextIn } from '../src/parse/command-text.ts';
-import { parseCommand } from '../src/parse/command.ts';
+import { parseCommand } from '../src/apply/commands.ts';
 import { recordDigest } from '../src/table-digest.ts';
 import { aCommit, vcluster } from '../src/testing/index.ts';
 

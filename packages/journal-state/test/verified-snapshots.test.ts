@@ -10,7 +10,7 @@ import {
 } from '../src/index.ts';
 import type { JournalCommand, NodeCertificate } from '../src/index.ts';
 import { nativeSha256 } from '../src/node/index.ts';
-import { COMMAND_TYPES } from '../src/parse/command.ts';
+import { COMMAND_TYPES } from '../src/apply/commands.ts';
 import {
   aCommit,
   aDelta,

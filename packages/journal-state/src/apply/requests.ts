@@ -2,15 +2,14 @@
 import { canonicalJson } from '../canonical.ts';
 import { JournalStateError } from '../errors.ts';
 import { parseCaller, parseRequestId } from '../parse/command.ts';
-import { show } from '../parse/fields.ts';
-import type { JsonRecord } from '../parse/fields.ts';
-import { payerOf } from '../tables/history-usage.ts';
-import { keptResult } from '../tables/requests.ts';
-import type { Request, RequestRecord } from '../tables/requests.ts';
-import { recordDigest } from '../table-digest.ts';
-import type { Tables } from '../tables/tables.ts';
-import type { Author, ConfigEntry, JournalCommand } from '../types.ts';
+import { show, type JsonRecord } from '../parse/fields.ts';
 import { RULES_WITH_LEVELS } from '../parse/rules.ts';
+import { recordDigest } from '../table-digest.ts';
+import { payerOf } from '../tables/history-usage.ts';
+import { keptResult, type Request, type RequestRecord } from '../tables/requests.ts';
+import type { Tables } from '../tables/tables.ts';
+import type { ConfigEntry, JournalCommand } from '../types.ts';
+import { authorOf } from './commands.ts';
 
 /**
  * Returns the request ID of an envelope with the data that identifies a repeat, or undefined if it has none. `command`
@@ -60,46 +59,6 @@ function isResultOf(entry: ConfigEntry, command: JournalCommand): boolean {
     canonicalJson([parent, scope, state_delta, ttl_seconds]) ===
       canonicalJson([entry.parent, entry.scope, entry.state_delta, entry.ttl_seconds])
   );
-}
-
-/** Returns who sends a command, or undefined if the command does not contain it. */
-export function authorOf(command: JournalCommand): Author | undefined {
-  switch (command.type) {
-    case 'AppendEntry':
-      return command.entry.author;
-    case 'RecordOperation':
-      return command.operation.author;
-    case 'CommitChange':
-    case 'SetPolicy':
-    case 'StepRollout':
-    case 'StoreContent':
-    case 'SetSecretKey':
-    case 'EraseContent':
-      return command.author;
-    case 'DecideApproval':
-      return command.approver;
-    case 'AssignNode':
-    case 'AssignNodes':
-    case 'SetGroup':
-    case 'RegisterNode':
-    case 'RevokeNode':
-    case 'RevokeUser':
-      return command.author;
-    case 'ArchiveOperations':
-    case 'EnrollNode':
-    case 'MarkNodes':
-    case 'MoveCursor':
-    case 'PublishAuthority':
-    case 'RaiseFeatureLevel':
-    case 'RecordActivity':
-    case 'RecordCertificates':
-    case 'RenewCertificate':
-    case 'ReportNodes':
-    case 'ResealContents':
-    case 'SetOverlay':
-    case 'UpdateNodeState':
-      return undefined;
-  }
 }
 
 /** Returns false if both requests have the digest of their command, and these differ. */

@@ -42,7 +42,7 @@ export const RULES_WITH_LEVELS = 4;
 /** Before this version, a command that `addedInVersion5` describes is malformed. */
 export const RULES_FOR_SITES = 5;
 
-/** Version 6. `checkSiteLevel` in the server refuses its commands at lower levels. */
+/** Version 6. The leader refuses its commands at lower levels. */
 export const RULES_FOR_LARGE_SITES = 6;
 
 /** Version 7. From this level on, a member can keep the history on disk. */

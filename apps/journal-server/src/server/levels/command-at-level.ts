@@ -3,26 +3,15 @@ import { status } from '@grpc/grpc-js';
 import { VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
 import {
   addedInVersion3,
-  addedInVersion5,
-  addedInVersion7,
-  addedInVersion10,
   authorOf,
-  DELTA_KINDS,
-  deltasOf,
-  exceedsSmallLimits,
-  isForSeveralNodes,
-  RULES_FOR_LARGE_SITES,
-  RULES_FOR_LONG_HISTORIES,
-  RULES_FOR_MANAGED_NODES,
-  RULES_FOR_SITES,
   RULES_NEWEST,
-  usesRollouts,
   type CommandEnvelope,
   type DeltaItem,
   type JournalCommand,
   type JournalState,
   type NewConfigEntry,
 } from '@pact-journal/journal-state';
+import { missingFeature } from '@pact-journal/journal-state/internal/commands';
 import { RpcError } from '@pact-journal/rpc-server';
 import { nodeIdentity } from '@pact-journal/journal-auth/internal/access';
 import { validationError } from '../rpc/grpc-status.ts';
@@ -46,7 +35,7 @@ export function commandAtLevel(
   if (level > FIRST_LEVEL) return { ...withStoredSpellings(envelope, journal), rules: level };
   const { caller: _unknownThere, command, ...rest } = envelope;
   const lowered = { ...rest, command: atFirstLevel(byNode(command), journal), rules: level };
-  checkFirstLevel(lowered.command, members);
+  requireLevel(lowered.command, FIRST_LEVEL, members);
   if (command.type === 'AppendEntry' && command.check_previous === true && !journal.knowsRequest(lowered)) {
     const result = journal.check(command, envelope.time);
     if (result?.type === 'ValidationError' && result.code === 'previousChanged')
@@ -57,72 +46,35 @@ export function commandAtLevel(
 
 /** Refuses a command that a leader at the first level would not understand. This is certain on a follower too. */
 export function checkForFirstLeader(command: JournalCommand, members: () => readonly MemberLevel[]): void {
-  checkFirstLevel(byNode(command), members);
+  requireLevel(byNode(command), FIRST_LEVEL, members);
 }
 
 /** Returns true if `commandAtLevel` refuses the command because of this level. */
 export function needsHigherLevel(command: JournalCommand, level: number): boolean {
-  return (
-    (level < RULES_FOR_MANAGED_NODES && featureOfLevel10(command) !== undefined) ||
-    (level < RULES_FOR_LONG_HISTORIES && addedInVersion7(command) !== undefined) ||
-    (level < RULES_FOR_LARGE_SITES && addedInVersion6(command) !== undefined) ||
-    (level < RULES_FOR_SITES && addedInVersion5(command) !== undefined) ||
-    (level < SECOND_LEVEL && featureOfSecondLevel(byNode(command)) !== undefined)
-  );
+  return missingFeature(byNode(command), level, 'leader') !== undefined;
 }
 
-const addedInVersion6 = (command: JournalCommand): string | undefined =>
-  usesRollouts(command) ?? exceedsSmallLimits(command);
-
-/** `apply` takes an account for a file. An older member would deliver it as one. */
-function featureOfLevel10(command: JournalCommand): string | undefined {
-  const hasAccount = deltasOf(command).some(({ files }) =>
-    files.some(({ key, value }) => value !== null && /^\/etc\/pact\/(?:users|groups)\//u.test(key)),
-  );
-  return hasAccount ? 'declare users and Unix groups' : addedInVersion10(command);
-}
-
-export function checkSiteLevel(
+/** Leaves out the second level, because the leader can write some of its commands in a form of the first one. */
+export const checkSiteLevel = (
   command: JournalCommand,
   level: number,
   members: () => readonly MemberLevel[],
-): void {
-  requireLevel(RULES_FOR_MANAGED_NODES, level, featureOfLevel10(command), members);
-  requireLevel(RULES_FOR_LONG_HISTORIES, level, addedInVersion7(command), members);
-  if (level < RULES_FOR_LARGE_SITES)
-    requireLevel(RULES_FOR_LARGE_SITES, level, addedInVersion6(command), members);
-  requireLevel(RULES_FOR_SITES, level, addedInVersion5(command), members);
-}
+): void => requireLevel(command, level, members, Math.max(level, SECOND_LEVEL));
 
-function checkFirstLevel(command: JournalCommand, members: () => readonly MemberLevel[]): void {
-  checkSiteLevel(command, FIRST_LEVEL, members);
-  requireLevel(SECOND_LEVEL, FIRST_LEVEL, featureOfSecondLevel(command), members);
-}
-
-/** `feature`: what the command does that needs the level, or undefined. */
 function requireLevel(
-  needed: number,
+  command: JournalCommand,
   level: number,
-  feature: string | undefined,
   members: () => readonly MemberLevel[],
+  above = level,
 ): void {
-  if (feature === undefined || level >= needed) return;
-  const levels = `needs feature level ${String(needed)} to ${feature}, but has level ${String(level)}`;
+  const missing = missingFeature(command, above, 'leader');
+  if (missing === undefined) return;
+  const levels = `needs feature level ${String(missing.level)} ${missing.purpose}, but has level ${String(level)}`;
   throw new RpcError(
     status.FAILED_PRECONDITION,
-    `the cluster ${levels}: ${stepsToLevel(needed, members())}`,
+    `the cluster ${levels}: ${stepsToLevel(missing.level, members())}`,
     { [VALIDATION_CODE_KEY]: 'featureLevelTooLow' },
   );
-}
-
-function featureOfSecondLevel(command: JournalCommand): string | undefined {
-  if (isForSeveralNodes(command)) return 'change several nodes at once';
-  const added = addedInVersion3(command);
-  if (added !== undefined || command.type !== 'AppendEntry') return added;
-  if (command.replace === true) return 'replace all values of a scope';
-  const items = DELTA_KINDS.flatMap((kind) => command.entry.state_delta?.[kind] ?? []);
-  if (items.some(({ action }) => action === 'Unset')) return 'unset a value';
-  return items.some(({ cleared }) => cleared !== undefined) ? 'clear an attribute of a mount' : undefined;
 }
 
 /** A repeated request must stay the same command, and the first one may have come through an older leader. */

@@ -1,14 +1,11 @@
 /** Refuses commands that are certain to fail, before they get into the log. */
 import {
-  COMMAND_SIZE_BYTES_MAX,
-  ENTRY_SIZE_BYTES_MAX,
   JournalState,
-  SIZE_LIMITS,
   type CommandEnvelope,
   type CommandResult,
-  type JournalCommand,
   type ValidationCode,
 } from '@pact-journal/journal-state';
+import { sizeBytesMaxOf } from '@pact-journal/journal-state/internal/commands';
 import type { JournalMachine } from './journal-machine.ts';
 
 type Refusal = Extract<CommandResult, { readonly type: 'ValidationError' }>;
@@ -28,13 +25,6 @@ const QUOTAS: ReadonlySet<ValidationCode> = new Set<ValidationCode>([
   'historyQuotaExceeded',
 ]);
 
-const LARGE_COMMANDS: Partial<Record<JournalCommand['type'], number>> = {
-  CommitChange: SIZE_LIMITS.changeBytes,
-  StepRollout: SIZE_LIMITS.changeBytes,
-  StoreContent: COMMAND_SIZE_BYTES_MAX,
-  ResealContents: COMMAND_SIZE_BYTES_MAX,
-};
-
 /** Maximum size that the journal adds to a command, in bytes. */
 const ADDED_SIZE_BYTES = 256;
 
@@ -50,7 +40,7 @@ export function precheck(
   if (command.type === 'SetOverlay' || command.type === 'MoveCursor') return undefined;
   const sizeBytes = encoded.length + ADDED_SIZE_BYTES;
   // At a lower feature level, `commandAtLevel` has already refused the larger changes and contents.
-  const sizeMax = LARGE_COMMANDS[command.type] ?? ENTRY_SIZE_BYTES_MAX;
+  const sizeMax = sizeBytesMaxOf(command);
   if (sizeBytes > sizeMax) return tooLarge(sizeBytes, sizeMax);
   const reason = leads ? unrecorded.refusal(envelope) : undefined;
   if (reason !== undefined) return { type: 'ValidationError', code: 'historyQuotaExceeded', reason };

@@ -1,0 +1,229 @@
+/** The version of the rules that a command needs. */
+import { base64DecodedLength } from '../base64.ts';
+import { restoredKeys } from '../parse/delta.ts';
+import { AUDIT_CURSOR, deltasOf, isSharedCapabilityChange } from '../parse/features.ts';
+import { hasManagedFields, hasSiteFields } from '../parse/file-spec.ts';
+import { inherits } from '../parse/interface.ts';
+import { nodeSetOf } from '../parse/node-set.ts';
+import { usesReboots, usesRollouts } from '../parse/rollout.ts';
+import { RULES_BEFORE_NODE_LISTS, RULES_FOR_LARGE_SITES, RULES_NEWEST } from '../parse/rules.ts';
+import { isNodeList } from '../parse/scope.ts';
+import { sizeLimits } from '../parse/sizes.ts';
+import { DELTA_KINDS, type DeltaItem, type DeltaKind, type JournalCommand } from '../types.ts';
+import { authorOf, rowOf, type LevelReader, type Since } from './commands.ts';
+import { exceedsSmallLimits, longListIn } from './large.ts';
+
+interface Feature {
+  readonly level: number;
+  /** Returns what the command does with the feature, or false. Digests contain these words, as parts of refusals. */
+  readonly usedBy: (command: JournalCommand) => string | false | undefined;
+  readonly ignoredBy: readonly LevelReader[];
+}
+
+export interface MissingFeature {
+  readonly level: number;
+  /** Such as `to use templates`. */
+  readonly purpose: string;
+}
+
+const SEVERAL_NODES = 'change several nodes at once';
+/** The leader refuses what an older member would apply in another way. */
+const ONLY_LEADER = ['apply', 'default'] as const;
+
+const feature = (
+  level: number,
+  words: string,
+  isUsed: (command: JournalCommand) => boolean,
+  ignoredBy: readonly LevelReader[] = [],
+): Feature => ({ level, usedBy: (command) => isUsed(command) && words, ignoredBy });
+
+/** Only looks at a single entry. A change of several scopes has a later version than these features. */
+const hasItem =
+  (isUsed: (item: DeltaItem) => boolean, kinds: readonly DeltaKind[] = DELTA_KINDS) =>
+  (command: JournalCommand): boolean =>
+    command.type === 'AppendEntry' && kinds.some((kind) => command.entry.state_delta?.[kind].some(isUsed));
+
+const hasFile =
+  (isUsed: (item: DeltaItem) => boolean) =>
+  (command: JournalCommand): boolean =>
+    deltasOf(command).some(({ files }) => files.some(isUsed));
+
+const hasTemplate = ({ spec, previous_spec }: DeltaItem): boolean =>
+  (spec !== undefined && 'template' in spec) || (previous_spec !== undefined && 'template' in previous_spec);
+
+/** Returns true if the command changes several nodes at once. Such commands need version 3 of the rules. */
+export function isForSeveralNodes(command: JournalCommand): boolean {
+  return (
+    command.type === 'AssignNodes' || (command.type === 'AppendEntry' && isNodeList(command.entry.scope))
+  );
+}
+
+const { contentBytes, listedNodes } = sizeLimits(RULES_FOR_LARGE_SITES);
+
+/** Within a level, the first one that a command uses names it in a refusal. */
+const FEATURES: readonly Feature[] = [
+  feature(3, SEVERAL_NODES, isForSeveralNodes),
+  feature(
+    3,
+    'name the node that reports what its author did',
+    (command) =>
+      (command.type === 'AppendEntry' || command.type === 'RecordOperation') &&
+      authorOf(command)?.reported_by !== undefined,
+  ),
+  feature(
+    3,
+    'store the registry of nodes',
+    (command) => command.type === 'RecordOperation' && command.operation.operation_type === 'Enrollment',
+  ),
+  feature(3, 'use templates', hasItem(hasTemplate, ['files'])),
+  feature(
+    3,
+    'set a value only if it is missing',
+    hasItem(({ if_missing }) => if_missing === true),
+  ),
+  feature(
+    3,
+    'restore single keys',
+    (command) =>
+      command.type === 'AppendEntry' &&
+      command.entry.entry_type === 'Rollback' &&
+      restoredKeys(command.entry.state_delta) !== undefined,
+  ),
+  feature(3, 'remove nodes', (command) => 'remove' in command && command.remove === true),
+  feature(
+    3,
+    'replace all values of a scope',
+    (command) => 'replace' in command && command.replace === true,
+    ONLY_LEADER,
+  ),
+  feature(
+    3,
+    'unset a value',
+    hasItem(({ action }) => action === 'Unset'),
+    ONLY_LEADER,
+  ),
+  feature(
+    3,
+    'clear an attribute of a mount',
+    hasItem(({ cleared }) => cleared !== undefined),
+    ONLY_LEADER,
+  ),
+
+  feature(
+    5,
+    'use Liquid templates, lists as variables, links, directories, absent files, or units to reload',
+    hasItem(hasSiteFields, ['files']),
+  ),
+  feature(
+    5,
+    'inherit the attributes of an interface',
+    hasItem(({ value }) => inherits(value), ['network']),
+  ),
+
+  feature(
+    6,
+    'enroll a node with a proof',
+    (command) => command.type === 'EnrollNode' && command.proof !== undefined,
+    ['leader'],
+  ),
+  { level: 6, usedBy: usesRollouts, ignoredBy: [] },
+  // The older rules have their own refusals for a size, and read a host list as a name.
+  { level: 6, usedBy: exceedsSmallLimits, ignoredBy: ['apply'] },
+
+  feature(
+    7,
+    'record one operation for several nodes',
+    (command) => command.type === 'RecordOperation' && nodeSetOf(command.operation.scope) !== undefined,
+    ['apply'],
+  ),
+  feature(
+    7,
+    `change more than ${String(listedNodes)} nodes at once`,
+    (command) => longListIn(command, RULES_FOR_LARGE_SITES) !== undefined,
+  ),
+  feature(7, 'encrypt secrets', (command) => command.type === 'StoreContent' && command.sealed !== undefined),
+  feature(
+    7,
+    `store a file of more than ${String(contentBytes)} bytes`,
+    (command) => command.type === 'StoreContent' && base64DecodedLength(command.data) > contentBytes,
+    ['apply'],
+  ),
+
+  // `apply` takes an account for a file. An older member would deliver it as one.
+  feature(
+    10,
+    'declare users and Unix groups',
+    hasFile(({ key, value }) => value !== null && /^\/etc\/pact\/(?:users|groups)\//u.test(key)),
+    ONLY_LEADER,
+  ),
+  feature(
+    10,
+    'record the hardware of several nodes',
+    (command) => command.type === 'AppendEntry' && isSharedCapabilityChange(command.entry),
+  ),
+  feature(10, 'reboot nodes', usesReboots),
+  feature(
+    10,
+    'manage packages',
+    (command) => command.type === 'SetPolicy' && command.policy.manage_packages === true,
+  ),
+  feature(
+    10,
+    'export audit records',
+    (command) => command.type === 'MoveCursor' && command.cursor.name === AUDIT_CURSOR,
+  ),
+  feature(
+    10,
+    'record sessions',
+    (command) => command.type === 'SetPolicy' && Boolean(command.policy.record_sessions),
+  ),
+  feature(10, 'use checks, commands, edits of files, or purged directories', hasFile(hasManagedFields)),
+];
+
+/** Returns what the command does with the features of exactly this level. */
+export function featuresOf(command: JournalCommand, level: number, reader: LevelReader): readonly string[] {
+  const [since, words, ...ignoredBy]: Since = rowOf(command).since ?? [0, ''];
+  const own = since === level && !ignoredBy.includes(reader) ? [words] : [];
+  const rows = FEATURES.filter((each) => each.level === level && !each.ignoredBy.includes(reader));
+  return [...own, ...rows.flatMap(({ usedBy }) => usedBy(command) || [])];
+}
+
+/** Returns a feature of the command that this level lacks. `apply` names the oldest one, and the others the newest one. */
+export function missingFeature(
+  command: JournalCommand,
+  present: number,
+  reader: LevelReader,
+): MissingFeature | undefined {
+  for (let step = 1; step <= RULES_NEWEST - present; step += 1) {
+    const level = reader === 'apply' ? present + step : RULES_NEWEST + 1 - step;
+    const [words] = featuresOf(command, level, reader);
+    if (words === undefined) continue;
+    const isList = reader === 'apply' && words === SEVERAL_NODES;
+    return { level, purpose: isList ? 'for a change of several nodes' : `to ${words}` };
+  }
+  return undefined;
+}
+
+/** Returns the version of the rules for a new command that contains none. */
+export const rulesFor = (command: JournalCommand): number =>
+  missingFeature(command, RULES_BEFORE_NODE_LISTS, 'default')?.level ?? RULES_BEFORE_NODE_LISTS;
+
+/** Returns what a command does that also needs version 3 of the rules, or undefined for other commands. */
+export function addedInVersion3(command: JournalCommand): string | undefined {
+  return featuresOf(command, 3, 'default').find((words) => words !== SEVERAL_NODES);
+}
+
+/** Returns what a command does that older members would refuse or misread, or undefined. */
+export function addedInVersion5(command: JournalCommand): string | undefined {
+  return featuresOf(command, 5, 'default')[0];
+}
+
+/** Returns what a command does that needs version 7 of the rules, or undefined. @internal */
+export function addedInVersion7(command: JournalCommand): string | undefined {
+  return featuresOf(command, 7, 'default')[0];
+}
+
+/** Returns what a command does that needs version 10 of the rules, or undefined. @internal */
+export function addedInVersion10(command: JournalCommand): string | undefined {
+  return featuresOf(command, 10, 'default')[0];
+}
