@@ -89,6 +89,17 @@ export default tseslint.config(
     rules: { '@typescript-eslint/no-use-before-define': ['error', { functions: false }] },
   },
   {
+    files: ['apps/pact-node/src/**/*.ts'],
+    rules: {
+      'no-restricted-properties': [
+        'error',
+        { object: 'process', property: 'uptime', message: 'The time comes from host.clock.' },
+        { object: 'Date', property: 'now', message: 'The time comes from host.clock.' },
+      ],
+    },
+    ignores: ['apps/pact-node/src/system/clock.ts'],
+  },
+  {
     // Only `require` loads one of two modules at once in a bundle.
     files: ['packages/raft/src/bundlers/node-cron.ts'],
     rules: { '@typescript-eslint/no-require-imports': 'off' },

@@ -66,8 +66,10 @@ async function fetchForBoot(invocation: Invocation): Promise<Download> {
   const stored = loadStored(host);
   try {
     const { journal, settings } = await new JournalContact(invocation).open();
-    const download = await patiently(stored === undefined ? Infinity : settings.fallbackSeconds, () =>
-      journal.fetchBundle(stored),
+    const download = await patiently(
+      host.clock,
+      stored === undefined ? Infinity : settings.fallbackSeconds,
+      () => journal.fetchBundle(stored),
     );
     // Without a stored bundle, the node has nothing that an outdated one could take back.
     if (stored === undefined) noteFetched(host);

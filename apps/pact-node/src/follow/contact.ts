@@ -82,18 +82,18 @@ export class JournalContact {
 
   /** A run can ask about many items, and must not wait for silent members each time. */
   readonly askJournal: AskJournal = async (item, nodes) => {
-    if (this.#unanswered !== undefined && process.uptime() < this.#unanswered.until)
+    if (this.#unanswered !== undefined && this.host.clock.uptime() < this.#unanswered.until)
       throw this.#unanswered.error;
     try {
       return await (await this.open()).journal.isDeclaredBy(item, nodes);
     } catch (error) {
-      this.#unanswered = { error, until: process.uptime() + ASK_AGAIN_SECONDS };
+      this.#unanswered = { error, until: this.host.clock.uptime() + ASK_AGAIN_SECONDS };
       throw error;
     }
   };
 
   #facts(): string | undefined {
-    const facts = process.uptime() >= this.#factsDue ? readFacts(this.host.root) : undefined;
+    const facts = this.host.clock.uptime() >= this.#factsDue ? readFacts(this.host.root) : undefined;
     return facts && formatFacts(facts);
   }
 
@@ -111,7 +111,8 @@ export class JournalContact {
         ),
         this.#facts(),
       );
-      if (process.uptime() >= this.#factsDue) this.#factsDue = process.uptime() + FACTS_SECONDS;
+      if (this.host.clock.uptime() >= this.#factsDue)
+        this.#factsDue = this.host.clock.uptime() + FACTS_SECONDS;
       return true;
     } catch (error) {
       say(`cannot report: ${messageOf(error)}`);

@@ -91,7 +91,8 @@ export class Driver implements Handlers {
     const { journal } = await this.contact.open();
     const stored = loadStored(this.host);
     const current = (await isCurrent?.(stored)) === true ? stored : undefined;
-    const download = current ?? (await patiently(patience, () => journal.fetchBundle(stored)));
+    const download =
+      current ?? (await patiently(this.host.clock, patience, () => journal.fetchBundle(stored)));
     this.fetched = { download, stored };
     return { header: download.bundle.header, applied: stored?.bundle.header.sequence };
   }

@@ -1,6 +1,6 @@
 /** Repeats requests. All times are monotonic, because the clock can jump during a boot. */
 import { say } from '../messages.ts';
-import { sleep } from '../system/clock.ts';
+import type { NodeClock } from '../system/clock.ts';
 import { JournalError, nextPause, PAUSE_SECONDS_MAX } from './members.ts';
 
 /** Random pauses that grow to 15 s on average. */
@@ -23,15 +23,15 @@ export class Pauses {
 }
 
 /** Repeats an attempt that throws JournalError. After the seconds, throws the last one. */
-export async function patiently<T>(seconds: number, attempt: () => Promise<T>): Promise<T> {
-  const [deadline, pauses] = [process.uptime() + seconds, new Pauses()];
+export async function patiently<T>(clock: NodeClock, seconds: number, attempt: () => Promise<T>): Promise<T> {
+  const [deadline, pauses] = [clock.uptime() + seconds, new Pauses()];
   for (;;) {
     try {
       return await attempt();
     } catch (error) {
-      const left = deadline - process.uptime();
+      const left = deadline - clock.uptime();
       if (!(error instanceof JournalError) || left <= 0) throw error;
-      await sleep(Math.min(pauses.after(error.message), Math.ceil(left)));
+      await clock.sleep(Math.min(pauses.after(error.message), Math.ceil(left)));
     }
   }
 }

@@ -10,7 +10,7 @@ export interface NodeClock {
   sleep(seconds: number, signal?: AbortSignal): Promise<void>;
 }
 
-export function sleep(seconds: number, signal?: AbortSignal): Promise<void> {
+function sleep(seconds: number, signal?: AbortSignal): Promise<void> {
   return new Promise((resolve) => {
     const end = (): void => {
       clearTimeout(timer);
