@@ -96,6 +96,11 @@ export const ROLLOUTS: Checks = {
     await admin.on('ctl1', `${DEAF}; ${ALL_HOOKS}`);
     await admin.on('cpu002', `systemctl stop slurmd; ${DEAF}; cd /etc/pact/hooks; $PWD/idle && $PWD/health`);
     await admin.on('cpu002', '/etc/pact/hooks/idle');
+    const withoutResume = 'mount --bind /dev/null /etc/pact/hooks/resume && /etc/pact/hooks/health';
+    await assert.rejects(
+      admin.on('cpu002', `unshare --mount sh -c '${withoutResume}'`),
+      /would stay drained/u,
+    );
     await assert.rejects(admin.on('cpu002', '/etc/pact/hooks/resume'), /stays drained until slurmd runs/u);
     await admin.on('cpu002', 'systemctl start slurmd && /etc/pact/hooks/resume');
     await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');

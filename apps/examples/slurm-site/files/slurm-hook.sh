@@ -73,6 +73,7 @@ health() {
       if is_drained_for_rollout "$node"; then printf 'controller\nnode=%s\n' "$node"; fi
     done >"$CHECKS"
   fi
+  if grep -q ^node= "$CHECKS" && [ ! -x /etc/pact/hooks/resume ]; then fail 'without the hook resume, this node would stay drained'; fi
   # Daemons that have just restarted need a moment.
   deadline=$(($(date +%s) + PATIENCE_SECONDS))
   while read -r each; do
