@@ -1,5 +1,6 @@
 /** Changes of all kinds that do no harm. The way back from each one is a good change too. */
-import { pick, type Random } from '../chaos/random.ts';
+import assert from 'node:assert/strict';
+import { seeded } from '../chaos/random.ts';
 import { appended, declared, edited, listener, SITE_FILE, type Change, type Site } from './site.ts';
 
 /** `n` is a number from 1 to 999. */
@@ -47,6 +48,8 @@ const EDITS: Readonly<Record<string, Edit>> = {
   'a sysctl': (site, n) => declared(site, 'kernel', 'net.core.somaxconn', { value: 5000 + n }),
   'a mount': (site, n) =>
     declared(site, 'mounts', '/local', { source: 'tmpfs', type: 'tmpfs', options: `size=${n}m` }),
+  'an MTU': (site, n) =>
+    appended(site, SITE_FILE, `[vclusters.compute.network.eth0]\nmtu = ${1400 + (n % 100)}`),
   'a package': (site) => declared(site, 'packages', 'site-tools', { version: '1' }),
   'a package with a daemon': (site) => declared(site, 'packages', 'site-agent', { version: '*' }),
   'a daemon': (site, n) => service(unit(site, 'extra.service', listener(8000 + n)), 'extra', 'enabled'),
@@ -79,13 +82,12 @@ const EDITS: Readonly<Record<string, Edit>> = {
   'an administrator less': (site) => edited(site, SITE_FILE, '2003, groups = ["sudo"]', '2003'),
 };
 
-export function drawGoodChange(random: Random, site: Site): Change {
-  const n = 1 + Math.floor(random() * 999);
-  // An interface changes only with a reboot, which takes long.
-  if (random() < 0.03) {
-    const mtu = `[vclusters.compute.network.eth0]\nmtu = ${1400 + (n % 100)}`;
-    return { title: 'an MTU', site: appended(site, SITE_FILE, mtu), needsReboot: true };
-  }
-  const [title, edit] = pick(random, Object.entries(EDITS));
-  return { title, site: edit(site, n) };
+/** Consecutive numbers go through all edits. */
+export function drawGoodChange(seed: number, number: number, site: Site): Change {
+  const order = Object.entries(EDITS)
+    .map(([title, edit]) => ({ title, edit, rank: seeded(`${seed}/${title}`)() }))
+    .sort((a, b) => a.rank - b.rank);
+  const { title, edit } = order[number % order.length] ?? assert.fail();
+  const n = 1 + Math.floor(seeded(`${seed}/g${number}`)() * 999);
+  return { title, site: edit(site, n), needsReboot: title === 'an MTU' };
 }

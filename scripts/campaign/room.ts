@@ -11,7 +11,7 @@ import { run } from '../lib/workspace.mjs';
 import { Member } from '../undo/member.ts';
 import { complaintAbout } from './judge.ts';
 import type { EtcPath } from './mistakes.ts';
-import { NODE, SITE_FILE, type Change, type Site } from './site.ts';
+import { NODE, type Change, type Site } from './site.ts';
 
 const ROLLOUT = ['--rollout=1', '--healthy-for=2s', '--wave-timeout=3m', '--wait'];
 const ENVIRONMENT = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin', TERM: process.env['TERM'] };
@@ -80,8 +80,8 @@ export class Room {
     );
   }
 
-  /** Lists the node's own paths in /etc. The times of access show which files the judge and its daemons read. */
-  async surveyEtc(site: Site): Promise<readonly EtcPath[]> {
+  /** Lists /etc. The times of access show which files the judge and its daemons read. */
+  async surveyEtc(): Promise<readonly EtcPath[]> {
     const find = 'find /etc -path /etc/pact -prune -o -path /etc/systemd/network -prune -o';
     await this.run(`systemctl stop pact-node cron; ${find} -type f -exec touch -a -d @0 {} +
       systemctl restart ssh munge slurmctld slurmd`);
@@ -93,11 +93,10 @@ export class Room {
       .split('\n')
       .sort()
       .map((line) => ({ path: line.slice(1), isFolder: line.startsWith('d') }))
-      .filter(({ path }) => !site[SITE_FILE]?.includes(`"${path}"`))
       .map(({ path, isFolder }) => {
         const text = isFolder ? '\0' : readFileSync(`/proc/${this.#init}/root${path}`, 'latin1');
         const isUsed = used.some((each) => each === path || dirname(each) === path);
-        return { path, isFolder, isUsed, text: text.includes('\0') ? undefined : text };
+        return { path, isFolder, isUsed, text: /\0|-----BEGIN/u.test(text) ? undefined : text };
       });
   }
 

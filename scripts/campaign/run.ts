@@ -11,7 +11,7 @@ import { drawMistake } from './mistakes.ts';
 import { readOptions } from './options.ts';
 import { Room } from './room.ts';
 import { standingSite, type Change } from './site.ts';
-import { repair, tryChange, type Verdict } from './trials.ts';
+import { repair, screen, tryChange, type Verdict } from './trials.ts';
 
 interface Result extends Verdict {
   readonly name: string;
@@ -47,7 +47,7 @@ const first = rooms[0] ?? assert.fail('there is no node');
 await first.member.command(['init', `${directory}/site`]);
 const site = standingSite('site', writeKey());
 await Promise.all(rooms.map((room) => room.start(site)));
-const etc = await first.surveyEtc(site);
+const etc = await first.surveyEtc();
 console.log(`/etc has ${etc.length} paths, and the judge uses ${etc.filter(({ isUsed }) => isUsed).length}`);
 await Promise.all(rooms.map(work));
 
@@ -55,7 +55,7 @@ for (const [title, test] of Object.entries(FAILURES))
   for (const result of results.filter(test))
     console.log(`${title}: --seed ${options.seed} --only ${result.name}: ${result.title}`);
 const harmless = results.filter((result) => !isGood(result) && !isHarmful(result));
-const ends = ['refused', 'passed', 'undone'].map(
+const ends = ['screened', 'refused', 'passed', 'undone'].map(
   (name) => `${harmless.filter(({ end }) => end === name).length} ${name}`,
 );
 console.log(`seed ${options.seed}, ${process.uptime().toFixed(0)} s`);
@@ -79,7 +79,9 @@ async function work(room: Room): Promise<void> {
   for (let name = nextName(); name !== undefined; name = nextName()) {
     const random = seeded(`${options.seed}/${name}`);
     const isMistake = name.startsWith('m');
-    const change = isMistake ? drawMistake(random, site, etc) : drawGoodChange(random, site);
+    const change = isMistake
+      ? drawMistake(random, site, etc)
+      : drawGoodChange(options.seed, Number(name.slice(1)), site);
     const result = await judge(room, name, change);
     if (isMistake || hasFailed(result) || isHarmful(result)) await repair(room, site, result);
     else {
@@ -91,7 +93,14 @@ async function work(room: Room): Promise<void> {
 
 async function judge(room: Room, name: string, change: Change): Promise<Result> {
   const startedMs = Date.now();
-  const result = { name, title: change.title, ...(await tryChange(room, change)) };
+  // A replay always gets its rollout.
+  const byHand = options.only === undefined ? change.byHand : undefined;
+  const knownHarm = byHand && (await screen(room, site, byHand));
+  const verdict: Verdict =
+    byHand && knownHarm === undefined
+      ? { end: 'screened', output: '' }
+      : await tryChange(room, change, knownHarm);
+  const result = { name, title: change.title, ...verdict };
   results.push(result);
   const { end, harm, afterUndo, output } = result;
   const seconds = ((Date.now() - startedMs) / 1000).toFixed(0);

@@ -10,6 +10,8 @@ export interface Change {
   readonly title: string;
   readonly site: Site;
   readonly needsReboot?: boolean;
+  /** The same change without the journal: a shell command that changes one path, and the units to restart. */
+  readonly byHand?: { readonly path: string; readonly script: string; readonly restart: readonly string[] };
 }
 
 export const NODE = 'cpu001';
