@@ -36,6 +36,8 @@ check() {
   case $1 in
     controller) scontrol --all --oneliner show partitions | grep -q ' TotalNodes=[1-9]' ||
       fail 'the Slurm controller does not answer, or has no partition with nodes' ;;
+    users) setpriv --reuid=65534 --regid=65534 --clear-groups scontrol show partitions >/dev/null ||
+      fail 'only root can use Slurm' ;;
     slurmd) ! is_compute_node || scontrol show slurmd >/dev/null || fail 'slurmd does not answer' ;;
     node=*) ! is_compute_node || ! sinfo --all --noheader --nodes="${1#*=}" --format=%T | grep -E 'inval|\*' ||
       fail "the Slurm controller rejects ${1#*=}, or cannot reach it" ;;
@@ -57,7 +59,7 @@ idle() {
   # A job can outlive its slurmd.
   while steps=$(pgrep -f '^slurmstepd: \[[0-9]' || [ $? = 1 ]) || exit; [ -n "$steps" ]; do sleep 2; done
 
-  set -- controller
+  set -- controller users
   for node in $nodes; do set -- "$@" "node=$node"; done
   if runs_slurmd; then set -- "$@" slurmd; fi
   for each; do
