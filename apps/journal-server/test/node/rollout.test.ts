@@ -128,7 +128,7 @@ it('each path gives a node the version of its wave, also for templates that read
   await pact('set', 'files', '/etc/racks', '--content', template, '--template', '--vcluster', 'b', '--wait');
   const idle = '#!/bin/sh\ntouch "$0.began"\nuntil [ -e "$0.over" ]; do sleep 0.1; done\n';
   first.put('/etc/pact/hooks/idle', idle, 0o755);
-  first.put('/etc/pact/hooks/resume', '#!/bin/sh\ntouch "$0.done"\n', 0o755);
+  first.put('/etc/pact/hooks/resume', '#!/bin/sh\n[ -e "$0.works" ] && touch "$0.done"\n', 0o755);
   const [old, changed] = ['b1=none;b2=none;', 'b1=none;b2=7;'];
   const variable = ['set', 'files', '/etc/pact/variables/rack', '--content', '7'];
   await pact(...variable, '--node', 'b2', '--rollout', '1', ...QUICK);
@@ -146,6 +146,11 @@ it('each path gives a node the version of its wave, also for templates that read
   expect(first.read('/etc/racks')).toBe(old);
 
   first.put('/etc/pact/hooks/idle.over', '');
+  await vi.waitFor(
+    async () => expect(await pact('rollout', 'status')).toContain('b1: checking: the hook resume fails'),
+    PATIENCE_MS,
+  );
+  first.put('/etc/pact/hooks/resume.works', '');
   await vi.waitFor(
     async () => expect(await pact('rollout', 'status')).toContain('b1: passed\n  b2: pending'),
     PATIENCE_MS,

@@ -84,9 +84,9 @@ export function rest(turn: Turn): FollowActions {
   return facts.wave === undefined ? next : [{ type: 'saveWave', wave: undefined }, ...next];
 }
 
-/** With reboots, a node passes only when it can get jobs again. */
+/** A node passes only when it can get jobs again. */
 export function afterResume(turn: Turn, { hasResumed }: ResultOf<'resume'>): FollowActions {
   const { rollout, reboot } = known(turn.state.header);
   if (reboot === undefined && rollout === undefined) return pause(turn, !hasResumed || hasWork(turn));
-  return pauseWith(turn, hasResumed || reboot === undefined ? PASSED : checking('the hook resume fails'));
+  return pauseWith(turn, hasResumed ? PASSED : checking('the hook resume fails'));
 }
