@@ -7,6 +7,7 @@ export default defineConfig(
     'internal-commands': 'src/internal/commands.ts',
     'internal-nesting': 'src/internal/nesting.ts',
     'internal-reasons': 'src/internal/reasons.ts',
+    'internal-signs': 'src/internal/signs.ts',
     testing: 'src/testing/index.ts',
     properties: 'src/properties/index.ts',
     node: 'src/node/index.ts',

@@ -26,9 +26,11 @@ KexAlgorithms curve25519-sha256
 export class Admin {
   /** The blocks of the guide that have not run. main.ts has run the first one. */
   readonly unusedBlocks = new Set(BLOCK_NAMES.filter((name) => name !== BASE_IMAGE));
+  readonly directory: string;
   readonly #options: { readonly cwd: string; readonly env: NodeJS.ProcessEnv };
 
   constructor(directory: string) {
+    this.directory = directory;
     const [bin, key, config] = [
       join(directory, 'bin'),
       join(directory, '.ssh/id_ed25519'),

@@ -22,6 +22,15 @@ export function inNewCgroup(directory: string, name: string): string[] {
   return ['-ec', `${moves}exec "$@"`, 'sh'];
 }
 
+/** Returns the CPU time of all processes of a container's first boot, in seconds. */
+export function cpuSecondsOf(directory: string, name: string): number {
+  const path = PARENTS.map((parent) => join(parent, basename(directory), `${name}-1`, 'cpu.stat')).find(
+    existsSync,
+  );
+  if (path === undefined) throw new Error('this machine has no cgroup2 that counts the CPU time');
+  return Number(/^usage_usec (\d+)/mu.exec(readFileSync(path, 'utf8'))?.[1]) / 1e6;
+}
+
 /** Removes all cgroups of this test. Their processes must have ended. */
 export function removeCgroups(directory: string): void {
   for (const parent of PARENTS) remove(join(parent, basename(directory)));

@@ -5,6 +5,7 @@
  * `--shell` opens the administrator's shell in the cluster, after the last check or the first failure.
  * `--only REGEXP` starts the nodes, and then runs only the checks whose titles match.
  * `--login-cost` runs no checks, and measures what recording adds to a login.
+ * `--signs-cost` runs no checks, and measures what the vital signs add to a change.
  * `--vm` makes one node a virtual machine with dracut, NetworkManager, SELinux and a TPM.
  */
 import { join } from 'node:path';

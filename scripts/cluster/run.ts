@@ -13,6 +13,7 @@ import { RUNNING_NODES } from './running-nodes.ts';
 import { enterSandbox } from './sandbox.ts';
 import { CHANGES, FIRST_START, POWER_CUT } from './scenarios.ts';
 import { LOGIN_COST, SESSIONS } from './sessions.ts';
+import { SIGNS, SIGNS_COST } from './signs.ts';
 import { SITE_LIFE } from './site-life.ts';
 import { VERDICTS } from './verdicts.ts';
 import { VM_LEASE, VM_NODE, vmChecks } from './vm-checks.ts';
@@ -24,17 +25,18 @@ const options = readOptions(args);
 const container = (name: NodeName): Container => new Container(name, NODES[name].mac, directory);
 
 const vm = options.vm ? new VirtualMachine(VM_NODE, directory) : undefined;
+const costs = { ...(options['login-cost'] && LOGIN_COST), ...(options['signs-cost'] && SIGNS_COST) };
 const CHECKS = Object.entries({
   ...FIRST_START,
   ...CHANGES,
   // Without KVM, each commit takes the virtual machine a minute.
-  ...(vm ? {} : { ...WAYS_BACK, ...VERDICTS, ...SITE_LIFE, ...ROLLOUTS, ...RUNNING_NODES }),
+  ...(vm ? {} : { ...WAYS_BACK, ...VERDICTS, ...SIGNS, ...SITE_LIFE, ...ROLLOUTS, ...RUNNING_NODES }),
   ...HARDWARE,
   ...(vm ? {} : { ...REBOOTS, ...SESSIONS }),
   ...POWER_CUT,
   ...(vm && vmChecks(vm)),
-}).filter(([title]) => title in FIRST_START || (!options['login-cost'] && options.only.test(title)));
-if (options['login-cost']) CHECKS.push(...Object.entries(LOGIN_COST));
+}).filter(([title]) => title in FIRST_START || (Object.keys(costs).length === 0 && options.only.test(title)));
+CHECKS.push(...Object.entries(costs));
 
 startNetwork();
 const dhcp = startDhcp(directory, vm ? VM_LEASE : {});

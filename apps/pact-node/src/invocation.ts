@@ -1,6 +1,7 @@
 /** Reads the arguments of the program. */
 import { realpathSync } from 'node:fs';
 import { resolve } from 'node:path';
+import { isSignName } from '@pact-journal/boot-files/internal/protocol';
 import { ExitError } from './messages.ts';
 import { hostAt, type Host } from './system/host.ts';
 
@@ -8,6 +9,7 @@ export const USAGE = `Usage: pact-node COMMAND [OPTION]...
 
   diff [PATH]...         show how this node differs from its configuration. Changes nothing, and needs no network
   commit PATH... -m WHY  commit files as they are on this node, under your own identity
+  signs                  list what works on this node now. Changes nothing
   apply                  fetch the configuration, apply it, and undo manual changes
   boot                   the same while the node boots. It waits for the journal, and activates the network
   fetch                  for the initramfs: only wait for the configuration, and leave it in /run/pact-node/download
@@ -17,6 +19,7 @@ export const USAGE = `Usage: pact-node COMMAND [OPTION]...
   --root DIR     work on the system in this directory, for example an image. No service starts
   --bundle FILE  for apply: use this download instead of asking the journal
   --offline      for apply: the system has not started yet, as in a chroot of the initramfs
+  --accept-loss SIGN  for apply: this lost vital sign is no longer a problem. Repeatable
   --token-file FILE  for commit: your token. Default: the variable PACT_TOKEN, or else a login with a code
   --secret, --no-secret  for commit: who can read the content. Default: secret unless every user can read the file
 
@@ -24,7 +27,7 @@ For apply, GPUs and packages that the node only compares do not count as differe
 Exit status: 0 if nothing differs, 1 if something differs, 2 for wrong arguments or settings, 3 if the journal does
 not answer or refuses.`;
 
-const COMMANDS = ['diff', 'commit', 'apply', 'boot', 'fetch', 'watch'] as const;
+const COMMANDS = ['diff', 'commit', 'signs', 'apply', 'boot', 'fetch', 'watch'] as const;
 export type Subcommand = (typeof COMMANDS)[number];
 
 export interface Invocation {
@@ -35,13 +38,14 @@ export interface Invocation {
   readonly bundle: string | undefined;
   /** Absolute, and without the root. Links are not resolved. */
   readonly paths: readonly string[];
+  readonly accepts?: readonly string[];
   readonly message?: string | undefined;
   readonly tokenFile?: string | undefined;
   /** Who can read a committed content. */
   readonly access?: 'secret' | 'public' | undefined;
 }
 
-const WITH_VALUE = ['--config', '--root', '--bundle', '--token-file', '-m', '--message'];
+const WITH_VALUE = ['--config', '--root', '--bundle', '--token-file', '--accept-loss', '-m', '--message'];
 
 const wrong = (what: string): ExitError => new ExitError(2, `${what}: see --help`);
 
@@ -49,7 +53,7 @@ const wrong = (what: string): ExitError => new ExitError(2, `${what}: see --help
 export function parseArguments(args: readonly string[]): readonly [Subcommand, Invocation] | undefined {
   const [name = '', ...rest] = args;
   const values = new Map<string, string | undefined>();
-  const paths: string[] = [];
+  const [paths, accepts]: [string[], string[]] = [[], []];
   let [root, isOffline, wantsHelp] = ['', false, ['--help', '-h', 'help'].includes(name)];
   let access: Invocation['access'];
   for (let word = rest.shift(); word !== undefined; word = rest.shift()) {
@@ -57,6 +61,7 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
       const value = rest.shift();
       if (value === undefined) throw wrong(`${word} needs a value`);
       if (word === '--root') root = realRoot(value);
+      else if (word === '--accept-loss') accepts.push(signOf(value));
       else values.set(word === '-m' ? '--message' : word, value === '' ? undefined : value);
     } else if (word === '--help' || word === '-h') wantsHelp = true;
     else if (word === '--secret') access = 'secret';
@@ -71,7 +76,17 @@ export function parseArguments(args: readonly string[]): readonly [Subcommand, I
   const [message, tokenFile] = [values.get('--message'), values.get('--token-file')];
   return [
     command,
-    { host, hasRootOption: args.includes('--root'), config, bundle, paths, message, tokenFile, access },
+    {
+      host,
+      hasRootOption: args.includes('--root'),
+      config,
+      bundle,
+      paths,
+      accepts,
+      message,
+      tokenFile,
+      access,
+    },
   ];
 }
 
@@ -81,6 +96,12 @@ function commandOf(name: string, paths: readonly string[]): Subcommand {
   if (paths.length > 0 && command !== 'diff' && command !== 'commit')
     throw wrong(`${command} takes no paths`);
   return command;
+}
+
+function signOf(word: string): string {
+  if (!isSignName(word))
+    throw wrong(`--accept-loss: ${word} is no name of a vital sign, such as login:alice`);
+  return word;
 }
 
 function pathOf(word: string): string {

@@ -9,6 +9,7 @@ const COMMANDS: Record<Subcommand, () => Promise<(invocation: Invocation) => Pro
   fetch: async () => (await import('./commands/apply.ts')).commandFetch,
   commit: async () => (await import('./commands/commit.ts')).commandCommit,
   diff: async () => (await import('./commands/diff.ts')).commandDiff,
+  signs: async () => (await import('./commands/signs.ts')).commandSigns,
   watch: async () => (await import('./commands/watch.ts')).commandWatch,
 };
 

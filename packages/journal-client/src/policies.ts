@@ -60,6 +60,7 @@ export class PolicyCalls extends OverlayCalls {
       requiredRollout: '',
       managePackages: false,
       recordSessions: { texts: [] },
+      ignoredSigns: { texts: [] },
       ...policyToWire(policy),
     };
     const request = { vclusterId, policy: wire, author: identityToWire(author), message };

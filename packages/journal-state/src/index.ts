@@ -194,7 +194,7 @@ export { addedInVersion7, addedInVersion10 } from './apply/features.ts';
 /** @internal */
 export { deltasOf } from './parse/features.ts';
 /** @internal */
-export { RULES_FOR_MANAGED_NODES } from './parse/rules.ts';
+export { RULES_FOR_MANAGED_NODES, RULES_FOR_VITAL_SIGNS } from './parse/rules.ts';
 /** @internal */
 export type { Decrypt, SecretCommand } from './secret-types.ts';
 /** @internal */

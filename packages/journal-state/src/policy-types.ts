@@ -36,4 +36,6 @@ export interface VClusterPolicy {
   readonly manage_packages?: true;
   /** Nodes record the sessions of root, of sudo and of these Unix groups. Never empty. */
   readonly record_sessions?: readonly string[];
+  /** The loss of these vital signs fails no change, such as `sudo` or `unit:cron.service`. Never empty. */
+  readonly ignored_signs?: readonly string[];
 }

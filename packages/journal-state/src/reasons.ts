@@ -13,6 +13,7 @@ const WORDS = {
   tooOld: 'needs a newer pact-node',
   needsReboot: 'needs reboot',
   notMounted: 'not mounted',
+  starting: 'still starts',
   mounting: 'not mounted yet',
   awaitsMount: 'its file system is not mounted',
   ended: 'no longer declared%',

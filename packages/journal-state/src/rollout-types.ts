@@ -71,6 +71,8 @@ export interface RolloutStatus {
     readonly rebooting?: true;
     readonly others: readonly { readonly reason: string; readonly count: number; readonly names: string }[];
   };
+  /** A host list of the affected nodes whose `pact-node` is too old to check its vital signs. Missing after an undo. */
+  readonly without_signs?: string;
   /** The affected nodes, by state and output. After the end: those that have failed, or all of a complete rollout. */
   readonly nodes: readonly {
     readonly state: RolloutNodeState;

@@ -104,6 +104,46 @@ it('set neither turns lines into a whole file, nor the reverse', async () => {
   expect(await specOf('/etc/c')).toEqual({ type: 'directory' });
 });
 
+it('sends an accepted loss only with its change, and the ignored signs always', async () => {
+  await pact('node assign s[1-2] signs --create');
+  const [own, other] = ['s1', 's2'].map((name) => new ScriptedNode(name, cluster.node(1).place.grpc)) as [
+    ScriptedNode,
+    ScriptedNode,
+  ];
+  const { sequence } = JSON.parse(
+    await pact('set kernel vm.b 1 --node s1 --json --accept-loss port:tcp/22 --accept-loss sudo -m why'),
+  ) as { sequence: number };
+  expect(await pact(`show ${String(sequence)}`)).toContain('why [accept-loss: port:tcp/22 sudo]');
+  await Promise.all([own.fetch(sequence - 1), other.fetch(sequence - 1)]);
+  expect([own.header['accept'], other.header['accept']]).toEqual(['port:tcp/22 sudo', undefined]);
+  await pact('policy set signs --set ignored_signs=["unit:cron.service"]');
+  await own.fetch(sequence);
+  expect([own.header['accept'], own.header['ignore']]).toEqual([undefined, 'unit:cron.service']);
+  expect(await refusal('set kernel vm.b 2 --node s1 --accept-loss logins')).toContain(
+    'the kinds are login, sudo',
+  );
+  expect(await refusal('policy set signs --set ignored_signs=["logins"]')).toContain('KIND:SUBJECT');
+});
+
+it('a rollout carries its accepted losses, and names the nodes without vital signs', async () => {
+  await pact('node assign t[1-2] trial --create');
+  const [present, older] = ['t1', 't2'].map((name) => new ScriptedNode(name, cluster.node(1).place.grpc)) as [
+    ScriptedNode,
+    ScriptedNode,
+  ];
+  await Promise.all([present.fetch(), older.fetch()]);
+  present.poll({ 'pact-level': '11' });
+  older.poll({ 'pact-level': '10' });
+  await vi.waitFor(async () => expect(await pact('node show t2')).toContain('current'), 20_000);
+  await pact('set kernel vm.c 1 --vcluster trial --rollout 100% --accept-loss login:ada');
+  await vi.waitFor(async () => {
+    await present.fetch();
+    expect(present.header['accept']).toBe('login:ada');
+    expect(await pact('rollout status')).toContain('\n  t2: cannot check its vital signs');
+  }, 20_000);
+  await pact('rollout abort');
+}, 60_000);
+
 it('an approver sees the commands of a secret file, whichever part changes', async () => {
   await pact('node assign s1 safe --create');
   await pact('set files /etc/s --content hidden1 --secret --vcluster safe --run', ['["a","b c"]']);

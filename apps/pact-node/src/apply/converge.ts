@@ -14,6 +14,7 @@ import { InEffect } from '../state/in-effect.ts';
 import { isCommand, loadRecords, type Job, type Origin } from '../state/records.ts';
 import type { Host } from '../system/host.ts';
 import { isOwnUnit, UnitMemory } from '../units/memory.ts';
+import { startSkipped } from '../units/skipped.ts';
 import { runUnitJobs } from '../units/starting.ts';
 import { prepareUnits } from '../units/stopping.ts';
 import { CommandJobs } from './command-jobs.ts';
@@ -24,12 +25,15 @@ import type { RunOutcome } from './outcome.ts';
 import { plan, type PlannedStep } from './plan.ts';
 import { runSystemJobs } from './system-jobs.ts';
 import { outcomeOf } from './verdict.ts';
+import { beforeSteps, withSigns } from './vital-signs.ts';
 
 export interface ConvergeOptions {
   /** `look` changes nothing, `follow` applies changed declarations, and `correct` also undoes manual changes. */
   readonly task: 'look' | 'follow' | 'correct';
   readonly undoes?: number | undefined;
   readonly isRescue?: boolean;
+  /** The administrator accepts the loss of these vital signs. */
+  readonly accepts?: readonly string[] | undefined;
   readonly askJournal?: AskJournal | undefined;
 }
 
@@ -38,6 +42,8 @@ const ROUNDS_MAX = 4;
 async function afterSteps(host: Host): Promise<void> {
   for (const kind of KINDS_BY_STAGE) await kind.afterSteps?.(host);
 }
+
+const leftOutOf = ({ items }: Bundle): number => items.filter((item) => kindOf(item).leavesOut).length;
 
 class Run {
   readonly #options: ConvergeOptions;
@@ -196,6 +202,7 @@ class Run {
     const { tried } = this.#executor;
     for (;;) {
       const steps = this.#plan();
+      await beforeSteps(this.#scene, steps, this.#findingsOf(this.#scene.bundle.items), this.#options.undoes);
       await this.#executor.recordIntent(steps);
       await this.#prepareUnits(steps);
       const ready = steps.filter(({ action, finding }) => action !== 'wait' && !tried.has(finding.item.id));
@@ -295,8 +302,13 @@ class Run {
       const hasChanged = (await this.#execute()) || state.jobs.size > 0;
       if (host.isLive) await afterSteps(host).catch(() => (isStored = false));
       const hasRunUnits = !(hasChanged && (await isOutdated())) && (await this.#runJobs());
-      if (hasChanged || hasRunUnits)
-        await this.#observe((item) => hasRunUnits || !ownsPath(item) || this.#changes.has(item.id));
+      const hasWorked = [...this.#changes.values()].some(({ finding }) => finding.item.name !== '');
+      const asksAgain = host.hasSystemd && !host.isBooting && (hasWorked || this.#options.task === 'correct');
+      const hasStarted = asksAgain && (await startSkipped(this.#scene, this.#memory, this.#origin));
+      // On a running system, one file can change how all others look, as nsswitch.conf does with their owners.
+      const isWide = hasRunUnits || hasStarted || (hasWorked && host.isLive);
+      if (hasChanged || isWide)
+        await this.#observe((item) => isWide || !ownsPath(item) || this.#changes.has(item.id));
       if (this.#noteHarm() || hasChanged) isStored = this.#executor.recordResult();
       if (!host.isLive) await afterSteps(host);
       this.#printChanges();
@@ -352,7 +364,15 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     // A run without changes has not asked.
     const isOutdated = answers.length > 0 && (await askAgain());
     // The run can have mounted a file system with items from before the boot.
-    const hasMore = round === 1 && ((await recall()) || hasUncovered);
-    if (!canWrite || !(isOutdated || hasMore)) return outcome;
+    // It can also have brought what a derived item lacked.
+    const lacked = answers.length > 0 ? leftOutOf(derived) : 0;
+    const hasLacked = lacked > 0 && leftOutOf(await derive({ ...scene, bundle: declared })) < lacked;
+    const hasMore = round === 1 && ((await recall()) || hasUncovered || hasLacked);
+    if (canWrite && (isOutdated || hasMore)) continue;
+    return withSigns({ host, bundle }, outcome, {
+      canWrite,
+      undoes: options.undoes,
+      accepts: options.accepts ?? [],
+    });
   }
 }

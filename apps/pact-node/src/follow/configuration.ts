@@ -20,6 +20,7 @@ export interface ApplyOptions {
   readonly confirmSeconds: number;
   /** The stored bundle, if the caller has read it already. */
   readonly stored?: Download | undefined;
+  readonly accepts?: ConvergeOptions['accepts'];
   readonly askJournal?: ConvergeOptions['askJournal'];
 }
 
@@ -84,6 +85,7 @@ export function applyDownload(
     const outcome = await runBundle(host, bundle, {
       task: mode === 'enforce' ? 'correct' : task,
       undoes,
+      accepts: options.accepts,
       askJournal,
     });
     noteRollout(host, rollout?.id);

@@ -1,6 +1,6 @@
 /** The way to the journal, by the present settings. A change can replace them. */
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { VERSION_PATH } from '@pact-journal/boot-files/internal/protocol';
+import { isSignName, VERSION_PATH } from '@pact-journal/boot-files/internal/protocol';
 import { formatFacts, readFacts } from '@pact-journal/host-capture/internal/readers';
 import { sortedOnce, type Difference } from '../apply/outcome.ts';
 import type { Invocation } from '../invocation.ts';
@@ -25,13 +25,16 @@ interface OpenContact {
 }
 
 /** A report has names, never contents. */
+/** A report can name only items, so a vital sign counts as a part of this program. */
 function reportOf({ root }: Host, names: readonly string[]): string {
   const version = readLines(root + VERSION_PATH).flatMap((line) =>
     /^\d+$/u.test(line) ? `version ${line}` : [],
   );
   let bytes = 0;
   // Hundreds of captured packages must not hide a failed service.
-  const fitting = sortedOnce(names)
+  const fitting = sortedOnce(
+    names.map((name) => (isSignName(name) ? `services pact-node.service: misses ${name}` : name)),
+  )
     .toSorted((a, b) => Number(a.startsWith('packages ')) - Number(b.startsWith('packages ')))
     .slice(0, REPORTED_NAMES_MAX)
     .filter((name) => (bytes += Buffer.byteLength(name)) <= REPORTED_BYTES_MAX);
@@ -107,7 +110,7 @@ export class JournalContact {
       await journal.report(
         reportOf(
           this.host,
-          differences.map(({ name }) => name),
+          differences.flatMap(({ name, reason }) => (reason.code === 'starting' ? [] : name)),
         ),
         this.#facts(),
       );

@@ -41,6 +41,7 @@ export class Driver implements Handlers {
   protected readonly host: Host;
   protected readonly contact: JournalContact;
   readonly #canReboot: boolean;
+  readonly #accepts: Invocation['accepts'];
   #idle: IdleHook | undefined;
   /** From `fetch` until `wait`. */
   protected fetched: { readonly download: Download; readonly stored: Download | undefined } | undefined;
@@ -48,6 +49,7 @@ export class Driver implements Handlers {
   constructor(invocation: Invocation) {
     this.host = invocation.host;
     this.contact = new JournalContact(invocation);
+    this.#accepts = invocation.accepts;
     this.#canReboot = this.host.hasSystemd && invocation.hasRootOption !== true;
   }
 
@@ -101,7 +103,13 @@ export class Driver implements Handlers {
     const [{ download, stored }, { askJournal }] = [known(this.fetched), this.contact];
     const { confirmSeconds } = (await this.contact.open()).settings;
     return {
-      outcome: await applyDownload(this.host, download, { task, confirmSeconds, stored, askJournal }),
+      outcome: await applyDownload(this.host, download, {
+        task,
+        confirmSeconds,
+        stored,
+        askJournal,
+        accepts: this.#accepts,
+      }),
     };
   }
 

@@ -28,7 +28,10 @@ const requirementsOf = (unit: UnitFacts): readonly string[] =>
   isStopped(unit) ? unitsIn(unit, REQUIREMENTS) : [];
 
 /** Returns those that a declaration keeps from running: they need a unit that is off or gone, or conflict with one that runs. */
-async function findBlocked({ host, bundle }: Scene, units: readonly string[]): Promise<readonly string[]> {
+export async function findBlocked(
+  { host, bundle }: Pick<Scene, 'host' | 'bundle'>,
+  units: readonly string[],
+): Promise<readonly string[]> {
   const lookup = await showUnits(host, units, (unit) =>
     isStopped(unit) ? unitsIn(unit, [...REQUIREMENTS, ...RIVALS]) : [],
   );

@@ -24,6 +24,8 @@ const PROPERTIES = [
     'Job',
     'NRestarts',
     'InvocationID',
+    'MainPID',
+    'Result',
   ] as const),
   ...(['Type', 'RemainAfterExit', 'BusName', 'Transient', 'Triggers', 'RefuseManualStart'] as const),
   ...([
@@ -42,11 +44,11 @@ const PROPERTIES = [
 
 type Property = (typeof PROPERTIES)[number];
 
-/** A property that this systemd lacks is empty. */
-export type UnitFacts = Readonly<Record<Property, string>>;
+/** A property that this systemd lacks is empty. `isWaiting`: it is inactive, and a socket, a timer or a path can start it. */
+export type UnitFacts = Readonly<Record<Property, string>> & { readonly isWaiting?: boolean };
 export type UnitLookup = (unit: string) => UnitFacts;
 
-const NOTHING = Object.fromEntries(PROPERTIES.map((name) => [name, ''])) as UnitFacts;
+const NOTHING = Object.fromEntries(PROPERTIES.map((name) => [name, ''])) as Record<Property, string>;
 /** Longer than systemd's own default limit for a start or a stop. */
 const JOB_TIMEOUT_MS = 100_000;
 
@@ -57,7 +59,7 @@ function parseFacts(block: string): UnitFacts {
   const facts: Record<string, string> = { ...NOTHING };
   for (const [, name = '', value = ''] of block.matchAll(/^(\w+)=(.*)/gmu))
     facts[name] = (facts[name] ?? '') + value;
-  return facts as UnitFacts;
+  return facts as Record<Property, string>;
 }
 
 async function showInto(host: Host, known: Map<string, UnitFacts>, units: readonly string[]): Promise<void> {
@@ -93,6 +95,13 @@ export async function showUnits(
     for (const batch of inBatches(next)) await showInto(host, known, batch);
     for (const facts of next.map(lookup)) if (!known.has(facts.Id)) known.set(facts.Id, facts);
   }
+  const idle = [...known].filter(([, facts]) => facts.ActiveState === 'inactive' && facts.TriggeredBy !== '');
+  const triggers = idle
+    .flatMap(([, facts]) => unitsIn(facts, ['TriggeredBy']))
+    .filter((unit) => !known.has(unit));
+  for (const batch of inBatches([...new Set(triggers)])) await showInto(host, known, batch);
+  for (const [unit, facts] of idle)
+    known.set(unit, { ...facts, isWaiting: unitsIn(facts, ['TriggeredBy']).map(lookup).some(isArmed) });
   return lookup;
 }
 
@@ -109,13 +118,18 @@ export function reachedFrom(
 
 export async function listUnits(
   host: Host,
-): Promise<Readonly<Record<'running' | 'failed', readonly string[]>>> {
+): Promise<Readonly<Record<'running' | 'withProcess' | 'failed' | 'unloadable', readonly string[]>>> {
   const options = ['--type=service,socket,timer,path,target', '--plain', '--no-legend', '--full'];
   const { stdout } = await host.programs.run('systemctl', ['list-units', ...options]);
-  const rows = [...stdout.matchAll(/^[* ]*(\S+) +\S+ +(\S+ +\S+)/gmu)];
+  const rows = [...stdout.matchAll(/^[* ]*(\S+) +(\S+ +\S+ +\S+)/gmu)];
   const having = (states: RegExp): readonly string[] =>
     rows.flatMap(([, unit = '', state = '']) => (states.test(state) ? unit : []));
-  return { running: having(/^(?:active|reloading) /u), failed: having(/^failed | auto-restart/u) };
+  return {
+    running: having(/ (?:active|reloading) /u),
+    withProcess: having(/ running$/u),
+    failed: having(/ failed | auto-restart/u),
+    unloadable: having(/^(?:bad-setting|error) /u),
+  };
 }
 
 /** Does nothing without units. */
@@ -161,9 +175,20 @@ export const hasQuit = ({
 export const isTask = ({ Type, RemainAfterExit }: UnitFacts): boolean =>
   Type === 'oneshot' && RemainAfterExit !== 'yes';
 
+/** systemd has not started it the last time, because a condition did not hold. */
+export const isSkipped = (unit: UnitFacts): boolean =>
+  unit.ActiveState === 'inactive' &&
+  ((unit.ConditionResult === 'no' && Number(unit.ConditionTimestampMonotonic) > 0) ||
+    unit.Result === 'exec-condition');
+
+/** Early in a boot, a trigger has not started yet. */
+const isArmed = (trigger: UnitFacts): boolean =>
+  isRunning(trigger) ||
+  hasJob(trigger) ||
+  isSkipped(trigger) ||
+  (trigger.UnitFileState === 'enabled' && !hasEverStarted(trigger));
+
 /** It has done its work, does not apply to this node, or starts on demand. */
 export const mayBeInactive = (unit: UnitFacts): boolean =>
   unit.ActiveState === 'inactive' &&
-  ((isTask(unit) && hasEverStarted(unit)) ||
-    (unit.ConditionResult === 'no' && Number(unit.ConditionTimestampMonotonic) > 0) ||
-    unit.TriggeredBy !== '');
+  ((isTask(unit) && hasEverStarted(unit)) || isSkipped(unit) || unit.isWaiting === true);

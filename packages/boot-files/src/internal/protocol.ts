@@ -3,6 +3,7 @@
  * pact-journal. These names can change in any release.
  */
 export * from '@pact-journal/journal-state/internal/reasons';
+export * from '@pact-journal/journal-state/internal/signs';
 export * as field from '../protocol/fields.ts';
 export * from '../protocol/header.ts';
 export * from '../protocol/http.ts';

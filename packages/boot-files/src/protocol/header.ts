@@ -1,4 +1,5 @@
 /** The entry `header` of a bundle. Each line has a name and a value. */
+import { coversSign } from '@pact-journal/journal-state/internal/signs';
 
 export interface BundleHeader {
   /** Encoded as in a URL. */
@@ -29,7 +30,16 @@ export interface BundleHeader {
   readonly gpus?: readonly (readonly [index: string, entry: number, value: string])[] | undefined;
   /** The newest entry that has declared a package. Undefined if the policy manages packages. */
   readonly compared?: number | undefined;
+  /** The vital signs that the policy turns off. */
+  readonly ignoredSigns?: readonly string[] | undefined;
+  /** The vital signs that the changes in this bundle may end. */
+  readonly acceptedLosses?: readonly string[] | undefined;
 }
+
+export const acceptsLoss = (
+  { ignoredSigns = [], acceptedLosses = [] }: BundleHeader,
+  name: string,
+): boolean => coversSign([...ignoredSigns, ...acceptedLosses], name);
 
 export interface NamedPart {
   readonly hash: string;
@@ -66,6 +76,12 @@ const always = <Value extends string | number>(
   encode: (value) => ({ [name]: value }),
   decode: (lines) => decode(lines.get(name) ?? ''),
 });
+const words = (name: string): HeaderField<readonly string[] | undefined> =>
+  line<readonly string[]>(
+    name,
+    (all) => all.join(' '),
+    (text) => text.split(' '),
+  );
 const flag = (name: string, word: string): HeaderField<boolean> => ({
   encode: (isSet) => (isSet ? { [name]: word } : {}),
   decode: (lines) => lines.get(name) === word,
@@ -114,6 +130,8 @@ const FIELDS: { readonly [Field in keyof Required<BundleHeader>]: HeaderField<Bu
     (text) => JSON.parse(decodeURI(text)) as NonNullable<BundleHeader['gpus']>,
   ),
   compared: line('compared', Number, Number),
+  ignoredSigns: words('ignore'),
+  acceptedLosses: words('accept'),
 };
 const NAMES = Object.keys(FIELDS) as readonly (keyof BundleHeader)[];
 

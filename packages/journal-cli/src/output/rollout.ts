@@ -22,6 +22,9 @@ export function rolloutHeadline({
   return `${name}: ${state}${progress}${reason === '' ? '' : `; waits for ${reason}`}`;
 }
 
+export const withoutSigns = (names: string): string =>
+  `${names}: cannot check its vital signs: needs a newer pact-node`;
+
 export function printRollout({ globals, out }: CliContext, status: RolloutStatus): void {
   if (globals.json) return out.json(status);
   const { author, message, nodes, scopes, undo } = status;
@@ -39,4 +42,5 @@ export function printRollout({ globals, out }: CliContext, status: RolloutStatus
     out.line(`  ${names}: ${state}${first === '' ? '' : `: ${first}`}`);
     for (const line of more) out.line(`    ${line}`);
   }
+  if (status.without_signs !== undefined) out.line(`  ${withoutSigns(status.without_signs)}`);
 }

@@ -1,6 +1,12 @@
 /** The one way of a change: a command reads and checks it, and this plans it, or commits it and waits. */
 import type { AppendOptions, JournalClient } from '@pact-journal/journal-client';
 import type { NewConfigEntry, RolloutPlan } from '@pact-journal/journal-state';
+import {
+  isSignName,
+  SIGN_KINDS,
+  SIGN_NAMES_MAX,
+  withAcceptedLosses,
+} from '@pact-journal/journal-state/internal/signs';
 import type { MissingFile } from '@pact-journal/site-config/internal/files';
 import type { Command } from 'commander';
 import type { CliContext } from '../context.ts';
@@ -19,6 +25,20 @@ export interface WayFlags extends AuthorFlags, PreviewFlags, RolloutFlags, WaitF
   readonly dryRun?: boolean;
 }
 
+function addLoss(name: string, earlier: readonly string[] = []): readonly string[] {
+  if (!isSignName(name))
+    throw new CliError(
+      'usage',
+      `--accept-loss: ${JSON.stringify(name)} is not KIND or KIND:SUBJECT, such as login:alice: the kinds are ${SIGN_KINDS.join(', ')}`,
+    );
+  if (earlier.length === SIGN_NAMES_MAX)
+    throw new CliError(
+      'usage',
+      `--accept-loss: at most ${String(SIGN_NAMES_MAX)} names: a kind alone accepts all of it`,
+    );
+  return [...earlier, name];
+}
+
 /** `planned`: what `--plan` shows. */
 export function addWayOptions(
   command: Command,
@@ -27,7 +47,16 @@ export function addWayOptions(
   command
     .option('-m, --message <text>', 'reason for the change')
     .option('--dry-run', planned)
-    .hook('preAction', () => void rolloutPlanOf(command.opts()));
+    .option(
+      '--accept-loss <sign>',
+      'this change may end a vital sign, such as port:tcp/22; repeatable',
+      addLoss,
+    )
+    .hook('preAction', () => {
+      const { acceptLoss, ...flags } = command.opts<WayFlags & { readonly acceptLoss?: readonly string[] }>();
+      rolloutPlanOf(flags);
+      if (acceptLoss) command.setOptionValue('message', withAcceptedLosses(flags.message, acceptLoss));
+    });
   return addAuthorOptions(addWaitOptions(addRolloutOptions(addMarkdownOption(command))));
 }
 

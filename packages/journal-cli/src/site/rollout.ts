@@ -7,7 +7,7 @@ import { Option, type Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';
 import { parseCount, parseDuration } from '../input/parse.ts';
-import { printRollout, rolloutHeadline } from '../output/rollout.ts';
+import { printRollout, rolloutHeadline, withoutSigns } from '../output/rollout.ts';
 
 /** Durations are in seconds. */
 export interface RolloutFlags {
@@ -27,7 +27,7 @@ const OUTAGE_MS_MAX = 120_000;
 const UNDO_MS_MAX = 60_000;
 const FIRST_LOOK_MS_MAX = 3_000;
 /** Reasons that often end without a person. */
-const TRANSIENT: readonly ReasonCode[] = ['applying', 'absent', 'mounting', 'cutOff'];
+const TRANSIENT: readonly ReasonCode[] = ['applying', 'absent', 'mounting', 'starting', 'cutOff'];
 
 const OPTION_OF_FIELD: Readonly<Record<string, string>> = {
   healthy_seconds: '--healthy-for in seconds',
@@ -123,6 +123,7 @@ export async function warnAboutSubscribers(
       status.nodes.every(({ output }) => reasonIn(output).code === 'subscriber')
     )
       continue;
+    if (status.without_signs !== undefined) out.warn(withoutSigns(status.without_signs));
     for (const { names, output } of status.nodes)
       if (['subscriber', 'cannotReboot'].includes(reasonIn(output).code)) out.warn(`${names}: ${output}`);
     return;

@@ -132,6 +132,8 @@ function progressIn(groups: readonly wire.NodesInProgress[]): Progress {
     if (progress === APPLIED) applied += nodeIds.length;
     else others.set(reason, [...(others.get(reason) ?? []), ...nodeIds].sort());
   }
-  const isApplying = groups.some(({ progress }) => progress === APPLYING);
+  const isApplying = groups.some(
+    ({ progress, problem }) => progress === APPLYING || reasonIn(problem).code === 'starting',
+  );
   return { applied, total, isApplying, others: new Map([...others].sort(([a], [b]) => (a < b ? -1 : 1))) };
 }

@@ -38,6 +38,7 @@ export function policyToWire(policy: VClusterPolicy): WirePolicy {
     ...(policy.required_rollout === undefined ? {} : { requiredRollout: policy.required_rollout }),
     ...(policy.manage_packages && { managePackages: true }),
     ...(policy.record_sessions && { recordSessions: { texts: [...policy.record_sessions] } }),
+    ...(policy.ignored_signs && { ignoredSigns: { texts: [...policy.ignored_signs] } }),
   };
 }
 
@@ -78,6 +79,7 @@ export function policyFromWire(wire: WirePolicy | undefined, at = 'policy'): VCl
     ...(policy.requiredRollout ? { required_rollout: policy.requiredRollout } : {}),
     ...(policy.managePackages ? { manage_packages: true } : {}),
     ...(policy.recordSessions?.texts.length ? { record_sessions: policy.recordSessions.texts } : {}),
+    ...(policy.ignoredSigns?.texts.length ? { ignored_signs: policy.ignoredSigns.texts } : {}),
   };
 }
 

@@ -178,6 +178,12 @@ const FEATURES: readonly Feature[] = [
     (command) => command.type === 'SetPolicy' && Boolean(command.policy.record_sessions),
   ),
   feature(10, 'use checks, commands, edits of files, or purged directories', hasFile(hasManagedFields)),
+
+  feature(
+    11,
+    'turn vital signs off',
+    (command) => command.type === 'SetPolicy' && Boolean(command.policy.ignored_signs),
+  ),
 ];
 
 /** Returns what the command does with the features of exactly this level. */

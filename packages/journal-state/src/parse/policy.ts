@@ -1,4 +1,5 @@
 import { TEXT_SIZE_BYTES_MAX, UINT32_MAX } from '../limits.ts';
+import { parseSignName, SIGN_NAMES_MAX } from './signs.ts';
 import { parseWaves } from './waves.ts';
 import type { EnforcementMode, RoleBinding, VClusterId, VClusterPolicy } from '../types.ts';
 import {
@@ -47,6 +48,12 @@ function recordedGroups(json: unknown, path: string): readonly string[] | undefi
   return groups.length === 0 ? undefined : groups;
 }
 
+function ignoredSigns(json: unknown, path: string): readonly string[] | undefined {
+  const names = [...new Set(arrayOf(parseSignName, 'an array such as ["sudo"]')(json ?? [], path))];
+  if (names.length > SIGN_NAMES_MAX) refuseSize(path, `${String(SIGN_NAMES_MAX)} signs`);
+  return names.length === 0 ? undefined : names;
+}
+
 const roleBinding = objectOf<RoleBinding>({
   allowed_actions: orDefault([], listOfWords),
   principals: orDefault([], listOfWords),
@@ -65,6 +72,7 @@ const policy = objectOf<VClusterPolicy>({
   enforcement_mode: (json, path) => ((json ?? '') === '' ? 'observe' : oneOf(json, path, ENFORCEMENT_MODES)),
   exec_whitelist: orDefault([], listOfWords),
   federation_template: orNull(words),
+  ignored_signs: ignoredSigns,
   manage_packages: (json, path) => boolean(json ?? false, path) || undefined,
   policy_id: (json, path) => textOrNull(json, path, TEXT_SIZE_BYTES_MAX) ?? '',
   record_sessions: recordedGroups,

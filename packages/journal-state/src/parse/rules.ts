@@ -27,8 +27,9 @@
  * - 9: a commit or a rollback does not end the drift that a node has reported.
  * - 10: a file can have a check and a command, or be an edit of the image's file. A directory can be purged.
  *   A policy can manage packages and record sessions. A rollout can reboot nodes. A change of the hardware can name several nodes.
+ * - 11: a policy can turn vital signs off.
  */
-export const RULES_NEWEST = 10;
+export const RULES_NEWEST = 11;
 
 /** Before this version, a command that changes several nodes or removes nodes is malformed. */
 export const RULES_FOR_SEVERAL_NODES = 3;
@@ -56,6 +57,9 @@ export const RULES_FOR_LASTING_DRIFT = 9;
 
 /** Before this version, a command that `addedInVersion10` describes is malformed. @internal */
 export const RULES_FOR_MANAGED_NODES = 10;
+
+/** Version 11. A `pact-node` with this level checks its vital signs. @internal */
+export const RULES_FOR_VITAL_SIGNS = 11;
 
 /** Returns the feature level that a version of the rules belongs to. Every release that knows version 1 also knows 3. */
 export function levelOfRules(rules: number): number {

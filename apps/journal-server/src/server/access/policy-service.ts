@@ -148,6 +148,7 @@ function setPolicyOf(
     requiredRollout: request.policy.requiredRollout ?? present.required_rollout,
     managePackages: request.policy.managePackages ?? present.manage_packages,
     recordSessions: request.policy.recordSessions ?? { texts: [...(present.record_sessions ?? [])] },
+    ignoredSigns: request.policy.ignoredSigns ?? { texts: [...(present.ignored_signs ?? [])] },
     vclusterId: vcluster_id,
   };
   return {

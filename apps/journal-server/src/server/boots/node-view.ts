@@ -12,6 +12,7 @@ import {
 } from '@pact-journal/boot-files/internal/protocol';
 import { journalOfWave, type EnforcementMode, type JournalState } from '@pact-journal/journal-state';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
+import { AcceptedLosses } from './accepted-losses.ts';
 import type { WaveFiles } from './wave-files.ts';
 import type { BundleRequest } from './responses.ts';
 
@@ -35,6 +36,7 @@ export class NodeView {
   readonly #options: NodeViewOptions;
   /** A capture has hundreds of packages, so nodes with the same scopes share the result of `#compared`. */
   readonly #newestPackages = new WeakMap<JournalState, { revision: string; byScopes: Map<string, number> }>();
+  readonly #accepted = new AcceptedLosses();
   #openedMs: number | undefined;
   #patches = { erasedCount: 0, patcher: new Patcher() };
 
@@ -126,6 +128,7 @@ export class NodeView {
       reboot,
       gpus: this.#gpus(nodeId),
       compared: this.#compared(nodeId),
+      acceptedLosses: this.#accepted.of(this.#options.journal(), nodeId, appliedBy(exchange)),
     };
     const ifNoneMatch = appliedBy(exchange) <= this.sequence ? exchange.header('if-none-match') : undefined;
     const { parts, hasCache, takesPatches, pieces } = decodeWishes(exchange);
@@ -228,11 +231,15 @@ export class NodeView {
   }
 
   /** Returns what the policy turns on. */
-  #duties(nodeId: string): Pick<BundleHeader, 'managesPackages' | 'recordedGroups'> {
+  #duties(nodeId: string): Pick<BundleHeader, 'managesPackages' | 'recordedGroups' | 'ignoredSigns'> {
     const journal = this.#options.journal();
     const vcluster = journal.assignment(nodeId);
     const policy = vcluster === undefined ? undefined : journal.policy(vcluster);
-    return { managesPackages: policy?.manage_packages === true, recordedGroups: policy?.record_sessions };
+    return {
+      managesPackages: policy?.manage_packages === true,
+      recordedGroups: policy?.record_sessions,
+      ignoredSigns: policy?.ignored_signs,
+    };
   }
 
   #mode(nodeId: string): EnforcementMode | 'emergency' {

@@ -41,7 +41,7 @@ const REFUSALS: Readonly<Record<number, string>> = {
 const REFUSAL_LEAD_MS = 1_500;
 
 /** Problems of `pact-node` that only postpone a change. */
-const POSTPONED: readonly ReasonCode[] = ['needsReboot', 'emergency'];
+const POSTPONED: readonly ReasonCode[] = ['needsReboot', 'emergency', 'starting'];
 
 /** A node without a lasting connection is silent if it has not booted or reported within `withinMs`. */
 export function conditionOf(

@@ -5,6 +5,7 @@ import {
   appendChecked,
   CANNOT_TAKE_PART,
   entrySeq,
+  foldNames,
   RULES_FOR_LONG_HISTORIES,
   parseNewEntry,
   parseRolloutPlan,
@@ -19,6 +20,7 @@ import type { NodeFacts } from '../fleet/condition.ts';
 import type { Contacts } from '../boots/contacts.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import type { RolloutDriver } from './rollout-driver.ts';
+import { OlderNodes } from './older-nodes.ts';
 import { ownFollowers } from './sightings.ts';
 import type { UndoWatch } from './undo-watch.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
@@ -73,6 +75,13 @@ export function rolloutService(
     if (typeof change === 'string') throw invalid(change);
     return change;
   };
+  const olderNodes = new OlderNodes(fleet);
+  const withoutSigns = async (id: number, active: ActiveRollout | undefined): Promise<readonly string[]> => {
+    const older = await olderNodes.list(state().rollouts.ids.at(-1) ?? id);
+    if (older.size === 0) return [];
+    const affected = (active && driver.verdictOf(active)?.nodes) ?? state().rollouts.places(id);
+    return [...older].filter((nodeId) => affected.has(nodeId)).sort();
+  };
   return {
     startRollout: rpc.write(methods.startRollout, async (request, { requestId, author }) =>
       submit(await staged(startOf(request, author)), requestId),
@@ -123,7 +132,9 @@ export function rolloutService(
           status = await runWithPauses(rollouts.statusSteps(id, undefined, isShown, explain));
         }
         const undo = status?.state === 'undone' ? await undos.statusOf(id, isShown, filter) : undefined;
-        if (status !== undefined) found.push({ ...status, ...(undo && { undo }) });
+        const older = status?.state === 'undone' ? [] : (await withoutSigns(id, active)).filter(isShown);
+        const notes = { ...(undo && { undo }), ...(older.length > 0 && { without_signs: foldNames(older) }) };
+        if (status !== undefined) found.push({ ...status, ...notes });
         if (active === undefined && endedLeft > 0) endedLeft -= 1;
       }
       if (sequence !== undefined && found.length === 0)

@@ -27,7 +27,9 @@ const PROBLEM = [
   '|needs (?:a newer )?pact-node',
   '|left out|needs reboot|does not run|runs|not mounted(?: yet)?|the node has no such (?:interface|GPU)))?',
 ].join('');
-const SUMMARY = new RegExp(String.raw`^(?:(?:${FIXED})(?=\n|$)|${PROBLEM})`, 'u');
+/** A vital sign, and its sentence without the cause. */
+const LOSS = String.raw`[a-z]+:\S+: (?:still starts|failed: .+? before (?:this|the undone) change, and now (?:cannot|does not|is not))`;
+const SUMMARY = new RegExp(String.raw`^(?:(?:${FIXED})(?=\n|$)|${PROBLEM}|${LOSS})`, 'u');
 const SUMMARY_LENGTH_MAX = 300;
 
 /** Returns the beginning of a text up to the first output of a program. It can be empty. */

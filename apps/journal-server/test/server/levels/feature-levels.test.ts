@@ -146,3 +146,14 @@ test('a member stops at a command of a later level, instead of refusing it', () 
     `log entry 7 has feature level ${String(RULES_NEWEST + 1)}, but this version reads levels up to`,
   );
 });
+
+test('a policy that turns vital signs off needs level 11', () => {
+  const policy = aPolicy('ml', { ignored_signs: ['sudo'] });
+  const envelope = anEnvelope({
+    type: 'SetPolicy',
+    author: anIdentity(),
+    policy,
+    vcluster_id: policy.vcluster_id,
+  });
+  expect(() => commandAtLevel(envelope, 10, new JournalState(), () => [])).toThrow('needs feature level 11');
+});

@@ -35,7 +35,7 @@ export interface Trials {
 
 /** The item only waits for something. */
 export const isUnfinished = ({ code }: Reason): boolean =>
-  code === 'needsReboot' || code === 'mounting' || code === 'awaitsMount';
+  code === 'needsReboot' || code === 'mounting' || code === 'awaitsMount' || code === 'starting';
 
 /** An interface that has come up is in effect, also if it differs. */
 export const awaitedNames = (differences: readonly Difference[]): ReadonlySet<string> =>

@@ -50,6 +50,11 @@ function optionsOn({ root, isLive }: Host): readonly string[] {
   return [...(isOfVendor ? ['-f', VENDOR_CONFIGURATION] : []), ...options];
 }
 
+export const commandOfSshd = (host: Host): readonly string[] => [
+  programOn(host) ?? 'sshd',
+  ...optionsOn(host),
+];
+
 /** Returns the output of `sshd -T`. That also needs a host key and a folder, which an sshd can lack before its first start. */
 async function test(host: Host, args: readonly string[]): Promise<string> {
   const { root, run } = host;

@@ -1,4 +1,5 @@
 /** Users. An account of the image keeps its ID and its undeclared fields. */
+import { existsSync } from 'node:fs';
 import { parseItem, type BundleItem, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
@@ -63,6 +64,7 @@ interface UserFacts {
   readonly present: UserFields | undefined;
   readonly wanted: UserFields;
   readonly isRemote: boolean;
+  readonly hasShell: boolean;
   /** The removed account to which the declaration belongs. */
   readonly removed: RemovedAccount | undefined;
 }
@@ -220,12 +222,13 @@ export const userKind: ItemKind<
         present,
         wanted: Object.fromEntries(OPTIONS.map((option) => [option, declared[option] ?? others[option]])),
         isRemote: remote.has(name),
+        hasShell: !host.isLive || shell === undefined || existsSync(shell),
       };
     };
   },
   isComparable: ({ host }) => host.isRoot,
   fields: {
-    user({ name, absent = false }, { present, wanted, removed }) {
+    user({ name, absent = false, shell }, { present, wanted, removed, hasShell }) {
       if (absent || present === undefined)
         return unless(
           absent === (present === undefined),
@@ -235,7 +238,8 @@ export const userKind: ItemKind<
       const [option] = differing(wanted, present);
       if (option === 'expiredate')
         return `the user ${name} is ${wanted.expiredate === '1' ? 'not ' : ''}locked`;
-      return option && `the user ${name} has the ${option} ${JSON.stringify(present[option])}`;
+      if (option === undefined) return unless(hasShell, `the node has no shell ${String(shell)}`);
+      return `the user ${name} has the ${option} ${JSON.stringify(present[option])}`;
     },
   },
   circumstances({ declared: { user }, observed: { present, wanted, isRemote }, scene }) {

@@ -123,7 +123,11 @@ export interface VClusterPolicy {
     | boolean
     | undefined;
   /** Nodes record the sessions of root, of sudo and of these Unix groups. Empty: none. If an update lacks it, it stays. */
-  recordSessions?: TextList | undefined;
+  recordSessions?:
+    | TextList
+    | undefined;
+  /** The loss of these vital signs fails no change. If an update lacks it, it stays. */
+  ignoredSigns?: TextList | undefined;
 }
 
 /** A role, its members and its rights. */
@@ -569,6 +573,7 @@ function createBaseVClusterPolicy(): VClusterPolicy {
     requiredRollout: undefined,
     managePackages: undefined,
     recordSessions: undefined,
+    ignoredSigns: undefined,
   };
 }
 
@@ -639,6 +644,9 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
     }
     if (message.recordSessions !== undefined) {
       TextList.encode(message.recordSessions, writer.uint32(818).fork()).join();
+    }
+    if (message.ignoredSigns !== undefined) {
+      TextList.encode(message.ignoredSigns, writer.uint32(826).fork()).join();
     }
     return writer;
   },
@@ -832,6 +840,14 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
             message.recordSessions = TextList.decode(reader, reader.uint32());
             continue;
           }
+          case 103: {
+            if (tag !== 826) {
+              break;
+            }
+
+            message.ignoredSigns = TextList.decode(reader, reader.uint32());
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -874,6 +890,9 @@ export const VClusterPolicy: MessageFns<VClusterPolicy> = {
     message.managePackages = object.managePackages ?? undefined;
     message.recordSessions = (object.recordSessions !== undefined && object.recordSessions !== null)
       ? TextList.fromPartial(object.recordSessions)
+      : undefined;
+    message.ignoredSigns = (object.ignoredSigns !== undefined && object.ignoredSigns !== null)
+      ? TextList.fromPartial(object.ignoredSigns)
       : undefined;
     return message;
   },

@@ -3,7 +3,11 @@ import { defaultPolicy, DELTA_KINDS } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../../errors.ts';
 import { boolean, isList, misspells, refuse, type Table } from './values.ts';
 
-const DEFAULTS: Table = { ...defaultPolicy('any'), manage_packages: false };
+const DEFAULTS: Table = { ...defaultPolicy('any'), manage_packages: false, ignored_signs: [] };
+const EXAMPLES: Readonly<Record<string, string>> = {
+  role_bindings: '[{"role":"ops","principals":["ann"]}]',
+  ignored_signs: '["sudo","unit:cron.service"]',
+};
 
 /** Returns the fields with their types. `parsePolicy` then checks names and ranges. Errors begin with `name`. */
 export function typedPolicyFields(fields: Table, name: string): Table {
@@ -24,8 +28,7 @@ function typed(field: string, value: unknown, where: string): unknown {
   }
   if (field.endsWith('_categories')) return categories(value, where);
   if (!isList(usual) || isList(value)) return value;
-  const example = field === 'role_bindings' ? '[{"role":"ops","principals":["ann"]}]' : '["ps","dmesg"]';
-  return refuse(value, where, `a list such as ${example}`);
+  return refuse(value, where, `a list such as ${EXAMPLES[field] ?? '["ps","dmesg"]'}`);
 }
 
 /** Agents can have other categories, but a misspelled kind would never match. */

@@ -1,0 +1,115 @@
+/** Connects a run with the vital signs: the reading before its first step, and the losses in its outcome. */
+import { isFailure, signName } from '@pact-journal/boot-files/internal/protocol';
+import { failedWith, messageOf, say } from '../messages.ts';
+import type { Scene } from '../scene.ts';
+import { checkSigns, type SignCheck } from '../signs/after.ts';
+import { hasSigns, recordSigns } from '../signs/before.ts';
+import { SIGNS } from '../signs/table.ts';
+import type { Origin } from '../state/records.ts';
+import type { ItemFinding } from './observe.ts';
+import type { Difference, RunOutcome } from './outcome.ts';
+import type { PlannedStep } from './plan.ts';
+
+/** A node that cannot read its signs must still follow the journal, because that brings the undo. */
+function complain(error: unknown): string {
+  const text = `cannot check the vital signs: ${messageOf(error)}`;
+  say(text);
+  return text;
+}
+
+/** Call this before steps run. The repair of a manual change, another attempt and a rescue are no new change. */
+export async function beforeSteps(
+  scene: Scene,
+  steps: readonly PlannedStep[],
+  findings: readonly ItemFinding[],
+  undoneRollout: number | undefined,
+): Promise<void> {
+  const { sequence } = scene.bundle.header;
+  const fresh = steps.filter(
+    ({ action, finding, inverse: { record } }) =>
+      (action === 'put' || action === 'restore') &&
+      finding.item.name !== '' &&
+      record.origin.since === sequence,
+  );
+  if (fresh.length === 0 || scene.isRescue || !hasSigns(scene.host)) return;
+  const origins = fresh.map(({ inverse }) => inverse.record.origin);
+  const undone = origins.flatMap(({ undoes }) => undoes ?? []);
+  const takenBack = undone.length === origins.length ? [...new Set(undone)] : [];
+  const origin: Origin = {
+    since: sequence,
+    rollout: origins.find(({ rollout }) => rollout !== undefined)?.rollout,
+    undoes: undoneRollout ?? takenBack[0],
+  };
+  await recordSigns(SIGNS, scene, {
+    origin,
+    takenBack,
+    undoneRollout,
+    changed: fresh.map(({ finding: { item } }) => `${item.type} ${item.key}`),
+    differing: findings.flatMap(({ item, difference }) => (difference === undefined ? [] : item.name)),
+  }).catch(complain);
+}
+
+const UNIT_PREFIX = 'services ';
+
+/** Returns the name under which an administrator accepts that an item differs. */
+const lossOf = (name: string): string =>
+  name.startsWith(UNIT_PREFIX)
+    ? signName('unit', name.slice(UNIT_PREFIX.length))
+    : signName('item', name.slice(name.indexOf(' ') + 1));
+
+/** Adds the lost signs, and takes the blame for accepted losses from their change. */
+export async function withSigns(
+  node: Pick<Scene, 'host' | 'bundle'>,
+  outcome: RunOutcome,
+  check: SignCheck,
+): Promise<RunOutcome> {
+  const verdict = hasSigns(node.host) ? await checkSigns(SIGNS, node, check).catch(complain) : undefined;
+  if (verdict === undefined) return outcome;
+  if (typeof verdict === 'string') {
+    const { sequence, rollout } = node.bundle.header;
+    const failure = {
+      name: 'services pact-node.service',
+      reason: failedWith(verdict),
+      origin: { since: sequence, rollout: rollout?.id },
+    };
+    return { ...outcome, differences: [...outcome.differences, failure], isPending: true };
+  }
+  const { missing, changed, wave, isAccepted } = verdict;
+  const items = outcome.differences.map((difference): Difference => {
+    const { name, reason, isOnlyCompared = false } = difference;
+    // The sign of a unit tells a failure from a stop by hand.
+    const isHarmed =
+      !isOnlyCompared && !name.startsWith(UNIT_PREFIX) && wave?.differed.includes(name) === false;
+    const origin = difference.origin ?? (isHarmed ? wave.origin : undefined);
+    // An item that the node cannot apply is no loss.
+    const isLoss = reason.code === 'differs' || reason.code === 'unitFailed';
+    return {
+      ...difference,
+      origin: origin && isLoss && isAccepted(lossOf(name), origin) ? undefined : origin,
+    };
+  });
+  const reported = new Set(
+    items.flatMap(({ name, origin }) => (origin ? `${lossOf(name)} ${String(origin.since)}` : [])),
+  );
+  const signs = missing
+    .filter(({ name, origin }) => !reported.has(`${name} ${String(origin.since)}`))
+    .map(({ name, origin, sentence }): Difference => ({
+      name,
+      origin,
+      reason: sentence === undefined ? { code: 'starting' } : { code: 'failed', detail: sentence },
+    }));
+  const isWatched = (unit: string): boolean =>
+    !isAccepted(signName('unit', unit), { since: node.bundle.header.rollout?.id ?? 0 });
+  // A report begins with the most likely cause: an item of the change or a unit that has failed, and then a lost sign.
+  const isCause = ({ name, reason }: Difference): boolean =>
+    isFailure(reason) &&
+    (name.startsWith(UNIT_PREFIX) ||
+      changed.some((each) => name.endsWith(each.slice(each.indexOf(' ') + 1))));
+  const { started, named } = outcome.rolloutUnits;
+  return {
+    ...outcome,
+    differences: [...items.filter(isCause), ...signs, ...items.filter((each) => !isCause(each))],
+    isPending: outcome.isPending || missing.length > 0,
+    rolloutUnits: { started: started.filter(isWatched), named: named.filter(isWatched) },
+  };
+}

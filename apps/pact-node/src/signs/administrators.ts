@@ -1,0 +1,103 @@
+/** Finds the local accounts that the files of sudo name. sudo itself then decides about them. */
+import { readdirSync } from 'node:fs';
+import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
+import { rowsOf } from '../kinds/accounts/database.ts';
+import { cached } from '../scene.ts';
+import { missingModuleIn } from './pam.ts';
+import { runInRoom } from './room.ts';
+import { ACCESS_PATHS, answersFor, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from './sign.ts';
+
+/** Probes cost CPU time, so one administrator stands for all, unless the change is about access. */
+const ADMINISTRATORS_MAX = 5;
+const CANDIDATES_MAX = 10;
+
+function wordsOfSudoers(): ReadonlySet<string> {
+  const names = ifReadable(() => readdirSync('/etc/sudoers.d')) ?? [];
+  const texts = ['/etc/sudoers', ...names.map((name) => `/etc/sudoers.d/${name}`)].map(readText);
+  // A rule names its users before the first equals sign, and an alias after it.
+  const lists = texts
+    .join('\n')
+    .replaceAll('\\\n', ' ')
+    .matchAll(/^[ \t]*(?:User_Alias(.*)|(?!Defaults|#)(.*?)=)/gmu);
+  return new Set(Array.from(lists, (list) => (list[1] ?? list[2])?.match(/%?[\w.@-]+/gu) ?? []).flat());
+}
+
+export const namedInSudoers = cached(({ host }: SignReading): readonly string[] => {
+  const words = wordsOfSudoers();
+  const groups = [...rowsOf(host, 'group')].filter(([name]) => words.has(`%${name}`)).map(([, row]) => row);
+  const members = new Set(groups.flatMap((row) => row[3]?.split(',') ?? []));
+  return [...rowsOf(host, 'passwd')].flatMap(([name, row]) =>
+    name !== 'root' && (words.has(name) || members.has(name) || groups.some((group) => group[2] === row[3]))
+      ? name
+      : [],
+  );
+});
+
+/** The change alters the declaration of this account, or of its memberships. */
+export const isRedeclared = ({ changed }: SignReading, user: string): boolean =>
+  changed.has(`user ${user}`) || changed.has(`member ${user}`);
+
+export const isRemoved = (reading: SignReading, user: string): boolean =>
+  isRedeclared(reading, user) && !rowsOf(reading.host, 'passwd').has(user);
+
+export interface SudoResult {
+  /** A rule lets the user run any command. */
+  readonly isAllowed: boolean;
+  readonly loss: Loss | undefined;
+}
+
+/** A user without rights must not run sudo, because that is an incident. With -k, sudo does not remember the authentication. */
+const SCRIPT = `cd / && setpriv --bounding-set=-audit_write sudo -n -l -U "$1" true && echo pact-allowed &&
+setpriv --bounding-set=-audit_write --reuid="$2" --regid="$3" --init-groups sudo -k "$4" true </dev/null`;
+
+async function runSudo(reading: SignReading, user: string): Promise<SudoResult> {
+  const { host } = reading;
+  const [, , uid = '', gid = ''] = rowsOf(host, 'passwd').get(user) ?? [];
+  const hasPassword = /^[^!*]/u.test(rowsOf(host, 'shadow').get(user)?.[1] ?? '');
+  const args = [user, uid, gid, hasPassword ? '-S' : '-n'];
+  const { status, stdout, output, log } = await runInRoom(reading, { service: 'sudo', script: SCRIPT, args });
+  const isAllowed = stdout.includes('pact-allowed');
+  if (status === 0 || status === TIMED_OUT) return { isAllowed, loss: status === 0 ? undefined : NO_ANSWER };
+  const message = /^sudo: (?!unable to (?:resolve|send))(.*)/mu.exec(output)?.[1];
+  return {
+    isAllowed,
+    loss: lost(missingModuleIn(log) ?? message ?? (isAllowed ? 'sudo fails' : 'no rule allows it')),
+  };
+}
+
+const sudoResults = cached((_: SignReading) => new Map<string, Promise<SudoResult>>());
+
+/** The real sudo runs `true` for the user in a room, where a right password is assumed. */
+export function trySudo(reading: SignReading, user: string): Promise<SudoResult> {
+  const result = sudoResults(reading).get(user) ?? runSudo(reading, user);
+  sudoResults(reading).set(user, result);
+  return result;
+}
+
+/** Returns false if the change has only units, kernel settings, and files in /etc that decide nothing about access. */
+export const isAboutAccess = ({ changed }: SignReading): boolean =>
+  [...changed].some(
+    (each) =>
+      !/^(?:unit |sysctl |cmdline |(?:file|link|edit|absent) \/etc\/)/u.test(each) ||
+      /keys|shells|bashrc|environment/u.test(each) ||
+      ACCESS_PATHS.some((path) => each.includes(` ${path}`)),
+  );
+
+/** Those that the change names come first. */
+export const administrators = cached(async (reading: SignReading): Promise<readonly string[]> => {
+  if (!reading.host.programs.has('sudo')) return [];
+  const isNamed = (user: string): number =>
+    Number([...reading.changed].some((each) => each.endsWith(` ${user}`) || each.endsWith(`/${user}`)));
+  const candidates = namedInSudoers(reading).toSorted((a, b) => isNamed(b) - isNamed(a));
+  const most = isAboutAccess(reading) ? ADMINISTRATORS_MAX : 1;
+  const found: string[] = [];
+  for (let next = 0; next < Math.min(candidates.length, CANDIDATES_MAX) && found.length < most;) {
+    const asked = candidates.slice(next, (next += most - found.length));
+    const allowed = await answersFor(
+      asked,
+      async (user) => (await trySudo(reading, user)).isAllowed || undefined,
+    );
+    found.push(...allowed.keys());
+  }
+  return found;
+});

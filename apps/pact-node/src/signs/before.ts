@@ -1,0 +1,115 @@
+/** Records what works before a change. */
+import { acceptsLoss, coversSign, signName, type SignKind } from '@pact-journal/boot-files/internal/protocol';
+import type { Scene } from '../scene.ts';
+import { messageOf, say } from '../messages.ts';
+import type { Origin } from '../state/records.ts';
+import { bootId, type Host } from '../system/host.ts';
+import { FORMAT, loadSigns, saveSigns, type ExpectedSign, type SignMemory } from './memory.ts';
+import type { SignReading, SignTable } from './sign.ts';
+
+export interface ChangeAhead {
+  readonly origin: Origin;
+  /** See `SignReading`. */
+  readonly changed: readonly string[];
+  /** The entries that it takes back, if it does nothing else. */
+  readonly takenBack: readonly number[];
+  /** The rollout that it undoes. */
+  readonly undoneRollout: number | undefined;
+  /** The names of the items that differ now. */
+  readonly differing: readonly string[];
+}
+
+type Found = Pick<ExpectedSign, 'kind' | 'subject' | 'facts'>;
+
+/** What takes longer counts as broken. The readings after the change wait longer, so a busy node raises no alarm. */
+const TIMEOUT_MS = 5_000;
+
+/** An image has no signs, and the services of a boot wait for this program. */
+export const hasSigns = (host: Host): boolean => host.hasSystemd && host.isRoot && !host.isBooting;
+
+/** Returns what works now, by the names of the signs. */
+export async function readSigns(
+  table: SignTable,
+  { host, bundle }: Pick<Scene, 'host' | 'bundle'>,
+  changed: readonly string[] = [],
+): Promise<ReadonlyMap<string, Found>> {
+  const reading: SignReading = { host, bundle, changed: new Set(changed), timeoutMs: TIMEOUT_MS };
+  const { ignoredSigns = [] } = bundle.header;
+  const found = await Promise.all(
+    Object.entries(table).map(async ([kind, sign]) => {
+      try {
+        const subjects = ignoredSigns.includes(kind) ? [] : await sign.record(reading);
+        return Array.from(
+          subjects,
+          ([subject, facts]) => [signName(kind as SignKind, subject), { kind, subject, facts }] as const,
+        );
+      } catch (error) {
+        say(`cannot read the sign ${kind}: ${messageOf(error)}`);
+        return [];
+      }
+    }),
+  );
+  return new Map(found.flat().filter(([name]) => !coversSign(ignoredSigns, name)));
+}
+
+/** Returns the signs of earlier changes that are missing. A change that takes back their cause must bring them back. */
+function openSigns(
+  { signs }: SignMemory,
+  { origin, takenBack }: ChangeAhead,
+  isWatched: boolean,
+): readonly (readonly [string, ExpectedSign])[] {
+  return Object.entries(signs).flatMap(([name, sign]) => {
+    if (sign.state === 'present' && !isWatched) return [];
+    const isCause = takenBack.includes(sign.origin.since);
+    return [
+      [
+        name,
+        {
+          ...sign,
+          origin: isCause ? origin : sign.origin,
+          state: sign.state === 'present' ? 'awaited' : sign.state,
+        },
+      ],
+    ];
+  });
+}
+
+/** Call this before each step that changes the node. Only the first call for a change reads the signs. */
+export async function recordSigns(
+  table: SignTable,
+  scene: Pick<Scene, 'host' | 'bundle'>,
+  change: ChangeAhead,
+): Promise<void> {
+  const { host, bundle } = scene;
+  const { origin, takenBack, undoneRollout = Infinity } = change;
+  const last = loadSigns(host);
+  if (last?.origin.since === origin.since) {
+    const changed = [...new Set([...last.changed, ...change.changed])];
+    if (changed.length > last.changed.length) saveSigns(host, { ...last, changed });
+    return;
+  }
+  const { rollout } = bundle.header;
+  const isInWave = last?.wave !== undefined && last.wave.origin.rollout === (rollout?.id ?? undoneRollout);
+  const signs = new Map(
+    last && openSigns(last, change, isInWave && host.clock.uptime() < (last.wave.ends ?? Infinity)),
+  );
+  const keptChanges = signs.size > 0 || isInWave ? (last?.changed ?? []) : [];
+  for (const [name, found] of await readSigns(table, scene, change.changed)) {
+    const gainedAt = last && (name in last.signs ? last.signs[name]?.gainedAt : last.origin.since);
+    // A way back can take away what its change has brought.
+    if (gainedAt !== undefined && (takenBack.includes(gainedAt) || gainedAt >= undoneRollout))
+      signs.delete(name);
+    else signs.set(name, { ...found, origin, state: 'unread', gainedAt });
+  }
+  const begins = origin.rollout === undefined ? undefined : { origin, differed: change.differing };
+  saveSigns(host, {
+    format: FORMAT,
+    origin,
+    changed: [...new Set([...keptChanges, ...change.changed])],
+    signs: Object.fromEntries([...signs].filter(([name]) => !acceptsLoss(bundle.header, name))),
+    accepted: last?.accepted ?? {},
+    boot: bootId(host),
+    bootEnds: last?.boot === bootId(host) ? last?.bootEnds : undefined,
+    wave: isInWave && rollout !== undefined ? last.wave : begins,
+  });
+}

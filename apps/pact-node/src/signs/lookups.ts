@@ -1,0 +1,169 @@
+/** The lookup of users, groups and host names. getent asks the real libraries, as a user without privileges. */
+import { isIP } from 'node:net';
+import { hostname } from 'node:os';
+import { withContent } from '@pact-journal/boot-files/internal/protocol';
+import { listFolder, readText } from '@pact-journal/host-capture/internal/readers';
+import { rowsOf } from '../kinds/accounts/database.ts';
+import { cached } from '../scene.ts';
+import { namedInSudoers } from './administrators.ts';
+import { mounted } from './mounts.ts';
+import {
+  accessStamp,
+  INTENDED,
+  lost,
+  NO_ANSWER,
+  TIMED_OUT,
+  type Loss,
+  type SignReading,
+  type Sign,
+} from './sign.ts';
+
+type Database = 'passwd' | 'group' | 'ahosts';
+
+const NAMES_MAX = 12;
+const SCANNED_BYTES_MAX = 65_536;
+const NOBODY = ['--reuid=65534', '--regid=65534', '--clear-groups'];
+
+const getent = ({ host, timeoutMs }: SignReading, database: Database, names: readonly string[]) =>
+  host.programs.run('setpriv', [...NOBODY, 'getent', database, '--', ...names], { timeoutMs });
+
+/** One process answers for all names of a reading. Only if it fails does each name get its own. */
+const batches = cached((_: SignReading) => new Map<Database, Promise<{ readonly status: number }>>());
+
+async function statusOf(
+  reading: SignReading,
+  database: Database,
+  name: string,
+  all: readonly string[],
+): Promise<number> {
+  const batch = batches(reading).get(database) ?? getent(reading, database, all);
+  batches(reading).set(database, batch);
+  return (await batch).status === 0 ? 0 : (await getent(reading, database, [name])).status;
+}
+
+interface Lookup {
+  readonly database: Database;
+  readonly noun: string;
+  names(reading: SignReading): Promise<readonly string[]> | readonly string[];
+  /** The node's own file has the name, so no server is needed. */
+  isLocal(reading: SignReading, name: string): boolean;
+  /** The change declares that a name of the node's own file goes. */
+  isEnded(reading: SignReading, name: string): boolean;
+}
+
+const lookupSign = (lookup: Lookup): Sign<{ readonly isLocal: boolean }> => ({
+  stamp: accessStamp,
+  words: (name) => [`the ${lookup.noun} ${name} was known`, 'is not'],
+  async record(reading) {
+    const names = [...new Set(await lookup.names(reading))].slice(0, NAMES_MAX);
+    const statuses = await Promise.all(names.map((name) => statusOf(reading, lookup.database, name, names)));
+    return new Map(
+      names
+        .filter((_, at) => statuses[at] === 0)
+        .map((name) => [name, { isLocal: lookup.isLocal(reading, name) }]),
+    );
+  },
+  async check(reading, name, { isLocal }, all): Promise<Loss | undefined> {
+    const status = await statusOf(reading, lookup.database, name, all);
+    if (status === 0) return undefined;
+    if (status === TIMED_OUT) return NO_ANSWER;
+    const file = `/etc/${lookup.database.replace(/^a/u, '')}`;
+    if (!isLocal) return { state: 'elsewhere', cause: 'the name service does not find it' };
+    if (lookup.isLocal(reading, name))
+      return lost(`${file} has it, so check its mode and /etc/nsswitch.conf`);
+    return lookup.isEnded(reading, name) ? INTENDED : lost(`${file} lacks it`);
+  },
+});
+
+const declared = ({ bundle }: SignReading, type: string): readonly string[] =>
+  bundle.items.flatMap((item) => (item.type === type ? item.key : []));
+
+/** A group can go with its user, and both with their package. */
+const isAccountEnded = ({ changed }: SignReading, name: string): boolean =>
+  changed.has(`user ${name}`) ||
+  changed.has(`group ${name}`) ||
+  [...changed].some((each) => each.startsWith('package '));
+
+/** The users who are logged in stand for the directory service. */
+const loggedIn = cached(async (reading: SignReading): Promise<readonly (readonly string[])[]> => {
+  const ids = listFolder('/run/user').filter((name) => /^\d+$/u.test(name));
+  const { stdout = '' } = ids.length === 0 ? {} : await getent(reading, 'passwd', ids.slice(0, 3));
+  const rows = stdout.split('\n').map((line) => line.split(':'));
+  return rows.filter(([name = '']) => name !== '' && !rowsOf(reading.host, 'passwd').has(name));
+});
+
+export const userSign = lookupSign({
+  database: 'passwd',
+  noun: 'user',
+  names: async (reading) => [
+    'root',
+    ...(await loggedIn(reading)).map(([name = '']) => name),
+    ...namedInSudoers(reading).slice(0, 2),
+    ...declared(reading, 'user').filter((name) => rowsOf(reading.host, 'passwd').has(name)),
+  ],
+  isLocal: ({ host }, name) => rowsOf(host, 'passwd').has(name),
+  isEnded: isAccountEnded,
+});
+
+export const groupSign = lookupSign({
+  database: 'group',
+  noun: 'group',
+  names: async (reading) => [
+    'root',
+    ...(await loggedIn(reading)).map(([, , , gid = '']) => gid),
+    ...[...declared(reading, 'group'), ...declared(reading, 'user')].filter((name) =>
+      rowsOf(reading.host, 'group').has(name),
+    ),
+  ],
+  isLocal: ({ host }, name) => rowsOf(host, 'group').has(name),
+  isEnded: isAccountEnded,
+});
+
+const namesIn = (text: string): readonly string[] =>
+  text.replaceAll(/#.*/gu, '').match(/[a-z][\w.-]*\w/giu) ?? [];
+const inHostsFile = cached(
+  (_: SignReading) =>
+    new Set(
+      namesIn(
+        (readText('/etc/hosts') ?? '').replaceAll(/^\s*\S+/gmu, (first) => (first.includes('#') ? '#' : '')),
+      ),
+    ),
+);
+
+/** The names that the node needs: its own, its file servers, and the hosts that its declared settings mention. */
+const neededHosts = cached((reading: SignReading): ReadonlySet<string> => {
+  const { items, contents } = reading.bundle;
+  const texts = items.flatMap((item) => {
+    const { path = '', sha256 = '', isSecret = true } = withContent(item) ?? {};
+    const isSetting = !isSecret && /^\/etc\/(?!hosts$|pact\/|ssh\/|motd|issue)/u.test(path);
+    return isSetting ? (contents.get(sha256)?.toString('latin1', 0, SCANNED_BYTES_MAX) ?? []) : [];
+  });
+  const servers = Array.from(
+    mounted(reading).values(),
+    ({ source }) => /^([^/@:]+):\//u.exec(source)?.[1] ?? '',
+  );
+  return new Set([
+    'localhost',
+    hostname(),
+    ...servers.filter((name) => name !== '' && isIP(name) === 0),
+    ...namesIn(
+      readText('/etc/pact/node.conf')
+        ?.match(/^MEMBERS=(.*)/mu)?.[1]
+        ?.replaceAll(/\w+:\/\//gu, '') ?? '',
+    ),
+    ...texts.flatMap(namesIn).filter((name) => name.includes('.') || !/^[a-z]{1,2}$/iu.test(name)),
+  ]);
+});
+
+export const hostSign = lookupSign({
+  database: 'ahosts',
+  noun: 'host',
+  names(reading) {
+    const domains = namesIn(readText('/etc/resolv.conf')?.match(/^(?:search|domain)(.*)/mu)?.[1] ?? '');
+    return [...neededHosts(reading)].filter(
+      (name) => inHostsFile(reading).has(name) || domains.some((domain) => name.endsWith(`.${domain}`)),
+    );
+  },
+  isLocal: (reading, name) => inHostsFile(reading).has(name),
+  isEnded: (reading, name) => !neededHosts(reading).has(name),
+});

@@ -1,0 +1,71 @@
+/** The ports on which the main process of a service listens. A user's job can be in the same unit, and does not count. */
+import { readlinkSync } from 'node:fs';
+import { ifReadable, listFolder, readText } from '@pact-journal/host-capture/internal/readers';
+import { cached } from '../scene.ts';
+import { isRunning, showUnits, type UnitFacts } from '../units/systemd.ts';
+import { INTENDED, lost, STARTING, type SignReading, type Sign } from './sign.ts';
+import { ageOf, daemons } from './units.ts';
+
+interface Listener {
+  /** Such as `tcp/22`. */
+  readonly port: string;
+  readonly inode: string;
+  /** Other machines can reach it. */
+  readonly isOpen: boolean;
+}
+
+/** A service can take this long to open its port. */
+const START_SECONDS = 60;
+/** The states of /proc/net: LISTEN, and for UDP, not connected. */
+const TABLES = { tcp: '0A', tcp6: '0A', udp: '07', udp6: '07' };
+const LOOPBACK = /^(?:\w{6}7F|0{24}01000000|0{16}FFFF0000\w{6}7F)$/u;
+
+/** Leaves out the ports that the kernel or RPC choose at random, and the ports of DHCP clients. */
+const listeners = cached((_: SignReading): readonly Listener[] => {
+  const [low = 32_768, high = 60_999] =
+    readText('/proc/sys/net/ipv4/ip_local_port_range')?.match(/\d+/gu)?.map(Number) ?? [];
+  return Object.entries(TABLES).flatMap(([table, listening]) =>
+    (readText(`/proc/net/${table}`) ?? '').split('\n').flatMap((line) => {
+      const [, local = '', , state, , , , , , inode = ''] = line.trim().split(/ +/u);
+      const [address = '', hexadecimal = ''] = local.split(':');
+      const [protocol, number] = [table.slice(0, 3), Number.parseInt(hexadecimal, 16)];
+      const isRandom =
+        (number >= Math.max(low, 32_768) && number <= high) ||
+        (protocol === 'udp' && (number === 68 || (number > 514 && number < 1_024)));
+      return state === listening && !isRandom
+        ? { port: `${protocol}/${String(number)}`, inode, isOpen: !LOOPBACK.test(address) }
+        : [];
+    }),
+  );
+});
+
+function listenersOf(reading: SignReading, { MainPID }: UnitFacts): readonly Listener[] {
+  const folder = `/proc/${MainPID}/fd`;
+  const files = new Set(
+    listFolder(folder).map((name) => ifReadable(() => readlinkSync(`${folder}/${name}`))),
+  );
+  return listeners(reading).filter(({ inode }) => files.has(`socket:[${inode}]`));
+}
+
+export const portSign: Sign<{ readonly unit: string; readonly isOpen: boolean }> = {
+  stamp: () => undefined,
+  words: (port) => [`a service listened on ${port}`, 'does not'],
+  async record(reading) {
+    const found = (await daemons(reading)).flatMap((unit) =>
+      listenersOf(reading, unit).map(({ port, isOpen }) => [port, { unit: unit.Id, isOpen }] as const),
+    );
+    return new Map(found.toSorted(([, a], [, b]) => Number(a.isOpen) - Number(b.isOpen)));
+  },
+  async check(reading, port, before, all) {
+    const present = listeners(reading).filter((each) => each.port === port);
+    if (present.some(({ isOpen }) => isOpen || !before.isOpen)) return undefined;
+    if (present.length > 0) return lost(`${before.unit} listens only on the loopback address`);
+    const unit = (await showUnits(reading.host, [before.unit]))(before.unit);
+    // The sign of the unit reports that.
+    if (!isRunning(unit))
+      return unit.ActiveState === 'activating' && unit.NRestarts === '0' ? STARTING : INTENDED;
+    const other = listenersOf(reading, unit).find((each) => !all.includes(each.port));
+    if (other !== undefined) return lost(`${before.unit} listens on ${other.port}`);
+    return ageOf(unit) < START_SECONDS ? STARTING : lost(`${before.unit} has not opened it`);
+  },
+};

@@ -1,0 +1,79 @@
+/**
+ * Runs a probe in its own namespaces. It sees the real files, but its logs and temporary files are private, its network has no
+ * way in, and all its processes end with it.
+ */
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { readText } from '@pact-journal/host-capture/internal/readers';
+import { copyOfStack } from './pam.ts';
+import type { SignReading } from './sign.ts';
+
+export interface RoomProbe {
+  /** The only PAM service that exists in the room. */
+  readonly service: string;
+  /** For sh, in a folder with `files`. */
+  readonly script: string;
+  readonly args: readonly string[];
+  readonly files?: Readonly<Record<string, string>>;
+}
+
+export interface ProbeResult {
+  readonly status: number;
+  readonly stdout: string;
+  readonly output: string;
+  /** The messages that would have gone to the system log, if the reading explains. */
+  readonly log: readonly string[];
+}
+
+const PRIVATE_FOLDERS = [
+  '/run/systemd/journal',
+  '/var/log',
+  '/var/spool',
+  '/tmp',
+  '/run/sudo',
+  '/var/lib/sudo',
+];
+
+/**
+ * systemd-socket-activate prints a line when it listens. /proc/1/fd/9 is the real network. Without audit_write, no audit record
+ * shows the probe.
+ */
+const ENTER = `cd "$1" && shift && exec 9</proc/self/ns/net unshare --mount --propagation slave --net --pid --fork --kill-child --mount-proc sh room "$@"`;
+const PRELUDE = 'mount -n -a -T fstab || exit\nexport SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_LEVEL=info\n';
+const withLog = (script: string): string =>
+  `{ systemd-socket-activate --datagram -l /run/systemd/journal/dev-log sh -c 'exec cat <&3 >log' 2>&1 & } | {
+read -r _ || exit
+${script}
+exit
+}`;
+
+export async function runInRoom(
+  { host, timeoutMs, explains }: SignReading,
+  probe: RoomProbe,
+): Promise<ProbeResult> {
+  const folder = mkdtempSync(`${host.run}/probe-`);
+  try {
+    const mounts = [
+      ...PRIVATE_FOLDERS.filter((path) => existsSync(path)).map(
+        (path) => `probe ${path} tmpfs mode=${path === '/tmp' ? '1777' : '755'}`,
+      ),
+      `${folder}/pam /etc/pam.d none bind`,
+    ];
+    const files = {
+      ...probe.files,
+      fstab: `${mounts.join('\n')}\n`,
+      room: PRELUDE + (explains ? withLog(probe.script) : probe.script),
+    };
+    mkdirSync(`${folder}/pam`);
+    for (const [name, text] of Object.entries(files))
+      writeFileSync(`${folder}/${name}`, text, { mode: 0o600 });
+    for (const [name, text] of copyOfStack(host.root, probe.service))
+      writeFileSync(`${folder}/pam/${name}`, text);
+    const result = await host.programs.run('sh', ['-c', ENTER, 'sh', folder, ...probe.args], { timeoutMs });
+    const log = (readText(`${folder}/log`) ?? '').split(
+      /<\d+>\w{3} [ \d]\d [\d:]{8} +[\w-]+(?:\[\d+\])?: +/u,
+    );
+    return { ...result, log: log.map((line) => line.trim()).filter((line) => line !== '') };
+  } finally {
+    rmSync(folder, { recursive: true, force: true });
+  }
+}

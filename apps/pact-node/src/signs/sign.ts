@@ -1,0 +1,92 @@
+/** A vital sign is something that works on a node. Its module asks the real programs, and knows nothing of rollouts or reports. */
+import { listFolder } from '@pact-journal/host-capture/internal/readers';
+import type { Bundle } from '../bundle/bundle.ts';
+import { statOf } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
+
+/** One look at the node. The signs share what they read during it. */
+export interface SignReading {
+  readonly host: Host;
+  readonly bundle: Bundle;
+  /** The type and the key of each item that the change alters or ends, such as `user alice`. */
+  readonly changed: ReadonlySet<string>;
+  /** How long a probe can take. */
+  readonly timeoutMs: number;
+  /** A loss is likely, so the probes also collect their logs. */
+  readonly explains?: boolean;
+}
+
+export interface Loss {
+  /**
+   * - `lost`: it does not work.
+   * - `elsewhere`: it does not work, and the outage of another server can be the cause.
+   * - `starting`: it can still come back by itself.
+   * - `intended`: the change declares the loss, or it is normal.
+   */
+  readonly state: 'lost' | 'elsewhere' | 'starting' | 'intended';
+  readonly cause: string;
+}
+
+export const lost = (cause: string): Loss => ({ state: 'lost', cause });
+export const INTENDED: Loss = { state: 'intended', cause: '' };
+export const STARTING: Loss = { state: 'starting', cause: '' };
+export const NO_ANSWER: Loss = { state: 'elsewhere', cause: 'there is no answer' };
+
+/** The status of a program that has reached its time limit. */
+export const TIMED_OUT = 124;
+
+/** A subject is what the sign is about, such as a unit or a user. `Facts` are stored as JSON. No method changes the node. */
+export interface Sign<Facts> {
+  /** During the healthy time, the sign is read again whenever this text changes. Without one, it is read at each look. */
+  stamp(): string | undefined;
+  /** Returns the halves of "root could log in before this change, and now cannot". */
+  words(subject: string): readonly [before: string, now: string];
+  /** Returns the subjects that work now. */
+  record(reading: SignReading): Promise<ReadonlyMap<string, Facts>>;
+  /** Returns undefined if the subject still works. */
+  check(
+    reading: SignReading,
+    subject: string,
+    facts: Facts,
+    all: readonly string[],
+  ): Promise<Loss | undefined>;
+}
+
+/** By their kinds. A sign gets only the facts that it has recorded itself. */
+export type SignTable = Readonly<Record<string, Sign<unknown>>>;
+
+/** Asks about all subjects at the same time, and keeps those with an answer. */
+export async function answersFor<Answer>(
+  subjects: Iterable<string>,
+  ask: (subject: string) => Promise<Answer | undefined>,
+): Promise<ReadonlyMap<string, Answer>> {
+  const answers = await Promise.all(
+    Array.from(new Set(subjects), async (subject) => [subject, await ask(subject)] as const),
+  );
+  return new Map(answers.flatMap(([subject, answer]) => (answer === undefined ? [] : [[subject, answer]])));
+}
+
+export const lastLineOf = (text: string): string => text.trim().split('\n').at(-1)?.trim() ?? '';
+
+/** The paths that decide about logins, sudo and lookups. A folder stands for the files in it. */
+export const ACCESS_PATHS = [
+  ...[
+    'passwd',
+    'group',
+    'shadow',
+    'nsswitch.conf',
+    'hosts',
+    'resolv.conf',
+    'nologin',
+    'hosts.allow',
+    'hosts.deny',
+  ],
+  ...['pam.d', 'security', 'security/limits.d', 'sudoers', 'sudoers.d', 'profile', 'profile.d'],
+  ...['ssh', 'ssh/sshd_config.d', 'ssh/authorized_keys', 'ssh/pact-keys'],
+].map((name) => `/etc/${name}`);
+
+export const accessStamp = (): string =>
+  [...ACCESS_PATHS, '/run/nologin', '/usr/bin/sudo']
+    .flatMap((path) => [path, ...listFolder(path).map((name) => `${path}/${name}`)])
+    .map((path) => statOf(path)?.ctimeMs)
+    .join();

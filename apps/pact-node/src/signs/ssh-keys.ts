@@ -1,0 +1,39 @@
+/** Reads the public keys of a user, and tells a key that a change withdraws from one that it damages. */
+import { rowsOf } from '../kinds/accounts/database.ts';
+import { settingOf, type SshdSettings } from '../kinds/accounts/sshd.ts';
+import type { SignReading } from './sign.ts';
+
+const KEY = /(?:^|\s)((?:ssh|ecdsa|sk)-[\w@.-]+)[ \t]+(AAAA[\w+/]+=*)/gmu;
+
+export function keyFilesOf({ host }: SignReading, settings: SshdSettings, user: string): readonly string[] {
+  const [, , uid = '', , , home = ''] = rowsOf(host, 'passwd').get(user) ?? [];
+  const tokens: Readonly<Record<string, string>> = { '%%': '%', '%h': home, '%u': user, '%U': uid };
+  return settingOf(settings, 'authorizedkeysfile')
+    .split(' ')
+    .map((path) => path.replaceAll(/%./gu, (token) => tokens[token] ?? token))
+    .map((path) => (path.startsWith('/') ? path : `${home}/${path}`));
+}
+
+/** Returns the lines that are no comments. A home can hang, so another process reads them, with the rights of the user. */
+export async function readKeyFiles(
+  { host, timeoutMs }: SignReading,
+  user: string,
+  paths: readonly string[],
+): Promise<string> {
+  const [, , uid = '', gid = ''] = rowsOf(host, 'passwd').get(user) ?? [];
+  const asUser = [`--reuid=${uid}`, `--regid=${gid}`, '--clear-groups'];
+  const { stdout } = await host.programs.run('setpriv', [...asUser, 'head', '-c', '100000', '--', ...paths], {
+    timeoutMs,
+  });
+  return stdout.replaceAll(/^[ \t]*#.*/gmu, '');
+}
+
+/** Returns each key as its type and its data. */
+export const keysIn = (text: string): readonly string[] =>
+  Array.from(text.matchAll(KEY), (key) => key.slice(1).join(' '));
+
+/** Keys of one type begin alike, but their ends are random. A typing error leaves one of the last two pieces as it is. */
+export function hasTraceOf(text: string, key: string): boolean {
+  const end = key.replace(/=+$/u, '').slice(-40);
+  return text.includes(end.slice(0, 20)) || text.includes(end.slice(20));
+}

@@ -1,0 +1,135 @@
+/** A change that takes a vital sign away fails, although the site has no check for it. */
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { cpuSecondsOf } from './cgroups.ts';
+import { assertOn, commit, ROLLOUT, type Checks, type Cluster } from './cluster.ts';
+import { eventually } from './processes.ts';
+
+const NODE = 'cpu001';
+const KINDS = ['login', 'sudo', 'unit', 'port', 'mount', 'user', 'group', 'host', 'item'];
+
+const roll = (values: object, flags = ''): string => commit(NODE, values, `${ROLLOUT} --wait ${flags}`);
+const line = (path: string, text: string, more = {}): object => ({
+  files: { [path]: { lines: [text], ...more } },
+});
+
+async function addAdministrator({ admin }: Cluster): Promise<void> {
+  const ssh_keys = [await admin.run('cat .ssh/id_ed25519.pub')];
+  const files = { '/etc/sudoers.d/ada': { content: 'ada ALL=(ALL) NOPASSWD: ALL\n', mode: '0440' } };
+  await admin.run(commit(NODE, { users: { ada: { uid: 2077, ssh_keys } }, files }, '--wait'));
+}
+
+async function assertUndone({ admin }: Cluster, values: object, sentence: RegExp): Promise<void> {
+  const { succeeded, output } = await admin.try(roll(values));
+  assert.ok(!succeeded, output);
+  assert.match(output, sentence);
+  assert.match(output, /undone on 1 of 1/u);
+}
+
+export const SIGNS: Checks = {
+  async 'signs: a rollout that ends logins, sudo, lookups or a unit is undone'(cluster) {
+    await addAdministrator(cluster);
+    await assertUndone(
+      cluster,
+      line('/etc/pam.d/common-account', 'account required pam_acess.so'),
+      /root could log in before this change, and now cannot: pam_acess\.so is missing/u,
+    );
+    await assertUndone(
+      cluster,
+      { files: { '/usr/bin/sudo': { mode: '0755' } } },
+      /ada could use sudo .*setuid/u,
+    );
+    await assertUndone(
+      cluster,
+      line('/etc/nsswitch.conf', 'passwd: sss', { replaces: '^passwd:' }),
+      /root could log in/u,
+    );
+    await assertUndone(
+      cluster,
+      { users: { hpcuser: { shell: '/bin/bsah' } } },
+      /node has no shell \/bin\/bsah/u,
+    );
+    const content = '[Unit]\nConditionPathExists=/etc/crontap\n';
+    const files = { '/etc/systemd/system/cron.service.d/if.conf': { content, restart: 'cron' } };
+    await assertUndone(cluster, { files }, /cron\.service ran before this change.*condition/u);
+    await assertOn(cluster, [NODE], 'systemctl is-active cron; pact-node diff', 'active');
+    assert.equal(await cluster.admin.run(`ssh ada@${NODE} sudo id -un`), 'root');
+  },
+
+  async 'signs: a loss after a commit shows until it is accepted, and a probe leaves no trace'(cluster) {
+    const { admin } = cluster;
+    await addAdministrator(cluster);
+    await admin.on(NODE, 'journalctl -qn0 --cursor-file=/run/cursor');
+    const closed = { files: { '/etc/nologin': { content: 'closed\n' } } };
+    await assert.rejects(
+      admin.run(commit(NODE, closed, '--wait-timeout 5s')),
+      /login:ada: failed: ada could log in/u,
+    );
+    await eventually(async () =>
+      assert.match(await admin.run('pact-journal node list'), /misses login:ada/u),
+    );
+    assert.doesNotMatch(
+      await admin.on(NODE, 'journalctl --cursor-file=/run/cursor'),
+      /(?:sshd|sudo).*\bada\b/u,
+    );
+    await admin.run(`pact-journal unset files /etc/nologin --node ${NODE} --wait-timeout 1m`);
+    await admin.run(roll(closed, '--accept-loss login:ada'));
+    const withdrawn = await admin.run(`pact-journal unset users ada --node ${NODE} --wait`);
+    assert.match(withdrawn, /applied on 1 of 1/u);
+    await admin.run(`pact-journal unset files /etc/nologin /etc/sudoers.d/ada --node ${NODE} --wait`);
+  },
+
+  async 'signs: a unit starts as soon as its condition holds'(cluster) {
+    const content =
+      '[Unit]\nConditionPathExists=/etc/late\n[Service]\nExecStart=sleep inf\n[Install]\nWantedBy=multi-user.target\n';
+    const files = { '/etc/systemd/system/late.service': { content } };
+    await cluster.admin.run(commit(NODE, { files, services: { late: 'enabled' } }, '--wait'));
+    await cluster.admin.run(commit(NODE, { files: { '/etc/late': { content: '' } } }, '--wait'));
+    await assertOn(cluster, [NODE], 'systemctl is-active late', 'active');
+    await cluster.admin.run(`pact-journal unset services late --node ${NODE} --wait`);
+    await cluster.admin.run(
+      `pact-journal unset files /etc/late /etc/systemd/system/late.service --node ${NODE} --wait`,
+    );
+  },
+};
+
+const ROUNDS = 5;
+const WAITING_MS = 30_000;
+
+/** Counts all processes of the node, also systemd and sshd. The rounds alternate with a policy that turns all signs off. */
+export const SIGNS_COST: Checks = {
+  async 'the cost of the vital signs'(cluster) {
+    const { admin } = cluster;
+    await addAdministrator(cluster);
+    const cost = async (work: () => Promise<unknown>): Promise<number> => {
+      const before = cpuSecondsOf(admin.directory, NODE);
+      await work();
+      await sleep(2_000);
+      return cpuSecondsOf(admin.directory, NODE) - before;
+    };
+    const samples = new Map<string, readonly number[]>();
+    for (let round = 0; round < 2 * ROUNDS; round += 1) {
+      const isOn = round % 2 === 0;
+      await admin.run(
+        `pact-journal policy set compute --set 'ignored_signs=${JSON.stringify(isOn ? [] : KINDS)}'`,
+      );
+      await sleep(3_000);
+      const change = (name: string, flags: string): Promise<string> =>
+        admin.run(commit(NODE, { files: { '/etc/motd': { content: `${name} ${String(round)}\n` } } }, flags));
+      const costs = {
+        'a commit': await cost(() => change('commit', '--wait')),
+        'a rollout': await cost(() => change('rollout', '--rollout 1 --wait')),
+        ...(round < 2 && { '30 s of waiting': await cost(() => sleep(WAITING_MS)) }),
+      };
+      for (const [name, seconds] of Object.entries(costs))
+        samples.set(name + String(isOn), [...(samples.get(name + String(isOn)) ?? []), seconds]);
+    }
+    for (const name of ['a commit', 'a rollout', '30 s of waiting']) {
+      const [off = 0, on = 0] = [false, true].map((isOn) => {
+        const sorted = samples.get(name + String(isOn))?.toSorted((a, b) => a - b) ?? [];
+        return sorted[Math.floor(sorted.length / 2)];
+      });
+      console.log(`${name}: ${off.toFixed(2)} s of CPU without the signs, and ${on.toFixed(2)} s with them`);
+    }
+  },
+};
