@@ -34,8 +34,11 @@ it('500 changes end each topic in each way', () => {
   expect(new Set(pairs).size).toBe(Object.keys(TOPICS).length * ENDINGS.length);
 });
 
-it.each(globSync('scripts/{campaign,undo}/*.ts', { cwd: root }))('%s imports nothing that it judges', (file) => {
-  expect(readFileSync(`${root}/${file}`, 'utf8')).not.toMatch(
-    /from '[^']*(?:pact-node|host-capture|boot-files)/u,
-  );
-});
+it.each(globSync('scripts/{campaign,undo}/*.ts', { cwd: root }))(
+  '%s imports nothing that it judges',
+  (file) => {
+    expect(readFileSync(`${root}/${file}`, 'utf8')).not.toMatch(
+      /from '[^']*(?:pact-node|host-capture|boot-files)/u,
+    );
+  },
+);

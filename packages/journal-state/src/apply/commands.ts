@@ -27,7 +27,7 @@ import { optional, parseRolloutPlan, parseRolloutStep, parseSequence } from '../
 import { nodesIn, parseNodes } from '../parse/scope.ts';
 import { base64, parseContentHash, parseKeyId, parseResealed, parseSealed } from '../parse/secrets.ts';
 import { USER_NAME, USER_NAME_RULE } from '../principals.ts';
-import { Tables } from '../tables/tables.ts';
+import type { Tables } from '../tables/tables.ts';
 import type { Author, JournalCommand } from '../types.ts';
 import { recordActivity } from './activity.ts';
 import type { Appended } from './append.ts';

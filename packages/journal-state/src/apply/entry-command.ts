@@ -1,5 +1,5 @@
 /** The command `AppendEntry`, with its options. */
-import { Tables } from '../tables/tables.ts';
+import type { Tables } from '../tables/tables.ts';
 import type { JournalCommand } from '../types.ts';
 import type { Appended } from './append.ts';
 import { proposedType } from './approval.ts';

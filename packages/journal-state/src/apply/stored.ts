@@ -9,7 +9,7 @@ import { AUDIT_CURSOR } from '../parse/features.ts';
 import { refuse } from '../parse/fields.ts';
 import { RULES_WITH_LEVELS } from '../parse/rules.ts';
 import { payerOf } from '../tables/history-usage.ts';
-import { Tables } from '../tables/tables.ts';
+import type { Tables } from '../tables/tables.ts';
 import type { BootOverlay, ConfigState, ExportCursor, NewAdminOperation } from '../types.ts';
 import { NO_CHANGES, NO_VCLUSTERS, type StateChanges } from './outcome.ts';
 import { checkHistory, checkName } from './quota.ts';
