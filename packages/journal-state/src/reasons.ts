@@ -9,6 +9,8 @@ const WORDS = {
   noSuchUnit: 'failed: the node has no such unit',
   unitFailed: 'failed: the unit %',
   failed: 'failed: %',
+  // The shell script of early releases can give no cause, and the limit of a header can cut one off.
+  failedSomehow: 'failed%',
   leftOut: 'left out: %',
   tooOld: 'needs a newer pact-node',
   needsReboot: 'needs reboot',

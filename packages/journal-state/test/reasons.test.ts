@@ -8,6 +8,8 @@ it.each([
   ['services a.service: failed: the unit did not reload', 'unitFailed'],
   ['files /a: failed: the command has ended with status 1: needs reboot', 'failed'],
   ['reboot: failed: cannot reboot: the node has no hook idle', 'failed'],
+  ['files /a: failed', 'failedSomehow'],
+  ['files /a: failed:', 'failedSomehow'],
   ['services pact-node.service: recording needs journald: left out: records are incomplete', 'leftOut'],
   ['files /a: needs a newer pact-node', 'tooOld'],
   ['files /a: b: needs reboot', 'needsReboot'],

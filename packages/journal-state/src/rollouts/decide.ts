@@ -1,5 +1,6 @@
 /** Decides how far the nodes of a rollout are, and what its next step is. The leader calls this about once a second. */
 import { foldNames } from '../parse/fold-names.ts';
+import { textOf } from '../reasons.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import { timestampToMs } from '../timestamp.ts';
 import type {
@@ -68,7 +69,7 @@ const BUSY_MS_MAX = 15_000;
 const UNSURE_SHARE = 0.01;
 
 /** The output of a subscriber. */
-export const CANNOT_TAKE_PART = 'cannot take part without pact-node: needs reboot';
+export const CANNOT_TAKE_PART = textOf({ code: 'subscriber' });
 export const NOT_REBOOTED = 'was not rebooted';
 const ONLY_SUBSCRIBERS =
   'no node can try the change without pact-node: commit it without --rollout, and remove required_rollout if the policy has it';
