@@ -11,7 +11,7 @@ import { readLines } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { withLock } from '../system/lock.ts';
 import { gpuDifferences } from './gpus.ts';
-import { saveNetwork } from './network-snapshot.ts';
+import { saveNetwork } from './network/snapshot.ts';
 import { beginTrial, inForce, loadTrials, runsUnits, saveTrials, withheldDifferences } from './trial.ts';
 
 export interface ApplyOptions {

@@ -25,7 +25,7 @@ import {
   type WaveMemory,
 } from './decide/model.ts';
 import { hasHook, IdleHook, resumeNode, runHook } from './hooks.ts';
-import { restoreNetwork } from './network-snapshot.ts';
+import { noteCutOff, restoreNetwork } from './network/snapshot.ts';
 import { loadTrials, saveTrials } from './trial.ts';
 import { checkUnits } from './wave-units.ts';
 
@@ -137,8 +137,12 @@ export class Driver implements Handlers {
     return this.host.clock.sleep(seconds);
   }
 
-  restoreNetwork({ sequence }: FollowAction<'restoreNetwork'>): Promise<void> {
-    return restoreNetwork(this.host, sequence);
+  noteCutOff({ sequence }: FollowAction<'noteCutOff'>): Promise<void> {
+    return noteCutOff(this.host, sequence);
+  }
+
+  async restoreNetwork({ sequence }: FollowAction<'restoreNetwork'>): Done<'restoreNetwork'> {
+    return { failures: await restoreNetwork(this.host, sequence) };
   }
 
   async askUptime(): Done<'askUptime'> {

@@ -68,7 +68,7 @@ function commandLineOf(
   isForSystem: boolean,
 ): readonly [string, readonly string[]] {
   const needsPipe =
-    (isForSystem || ['ip', 'modprobe', 'nft', 'rpm'].includes(program)) &&
+    (isForSystem || /^(?:ip|ip6?tables.*|modprobe|nft|rpm)$/u.test(program)) &&
     existsSync('/sys/fs/selinux/enforce');
   const script = `umask 022; cd /; ${needsPipe ? THROUGH_PIPE.replace('"$@"', isForSystem ? '$& 2>&1' : '$&') : 'exec "$@"'}`;
   return needsPipe || isForSystem ? ['sh', ['-c', script, 'sh', program, ...args]] : [program, args];

@@ -72,6 +72,10 @@ const BUGS: Readonly<Record<string, readonly [decider: typeof decide, rule: stri
     (state, event) => decide({ ...state, shutdownEnds: 0 }, event),
     'shuts down|twice',
   ],
+  'a failure to restore the network is overlooked': [
+    (state, event) => decide(state, event.type === 'restoreNetwork' ? { ...event, failures: [] } : event),
+    'for an outage',
+  ],
   'a failure of idle is overlooked': [
     changingFacts(({ idle }) => ({ idle: idle && { ...idle, failure: undefined } })),
     'under jobs',

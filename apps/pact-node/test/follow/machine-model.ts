@@ -64,6 +64,7 @@ export class MachineModel {
   isExcused = false;
   #idleFor = new Set<string>();
   #rebootedFor = new Set<number>();
+  #isRestored = true;
   #flips = { of: '', count: 0 };
 
   constructor(random: () => number) {
@@ -208,16 +209,23 @@ export class MachineModel {
         assert.ok(!beginsWave || this.#hasBecomeIdle({ id, isForReboot: false }), 'a wave begins under jobs');
         return { outcome: this.take(bundle, false) };
       },
-      runStored: ({ undoes }) => ({
-        outcome: this.disk.stored?.header.mode === 'emergency' ? undefined : this.#run(undoes),
-      }),
+      runStored: ({ undoes }) => {
+        this.#isRestored = true;
+        return { outcome: this.disk.stored?.header.mode === 'emergency' ? undefined : this.#run(undoes) };
+      },
       runOwnJobs: () => undefined,
       probe: () => ({ reach: !this.isConnected ? 'unreached' : this.#fails() ? 'busy' : 'reached' }),
       sleep: () => undefined,
-      restoreNetwork: () => undefined,
+      noteCutOff: () => undefined,
+      restoreNetwork: () => {
+        this.#isRestored = !this.#fails();
+        return { failures: this.#isRestored ? [] : ['nft fails'] };
+      },
       askUptime: () => ({ seconds: this.isConnected ? this.now - (this.journal.upSince ?? 0) : 0 }),
       saveTrials: ({ trials }) => {
-        this.isExcused ||= trials.open?.phase === 'kept';
+        const isOutage = trials.open?.phase === 'kept';
+        assert.ok(!isOutage || this.#isRestored, 'the node takes its own failure for an outage');
+        this.isExcused ||= isOutage;
         this.disk.trials = trials;
       },
       report: () => ({ isReported: this.isConnected }),

@@ -26,10 +26,10 @@ import {
 import { afterReboot, followOrder, isShuttingDown, noticeOrder } from './reboot.ts';
 import {
   afterProbe,
+  afterRestore,
   afterRun,
   afterSave,
   afterUptime,
-  beginReaching,
   goBackForBoot,
   noteSettling,
   proceed,
@@ -68,7 +68,7 @@ function actionsAfter(turn: Turn, event: FollowEvent): FollowActions {
     case 'probe':
       return afterProbe(turn, event);
     case 'restoreNetwork':
-      return beginReaching(turn);
+      return afterRestore(turn, event);
     case 'askUptime':
       return afterUptime(turn, event);
     case 'saveTrials':

@@ -62,6 +62,9 @@ export interface TrialAttempt {
   readonly patience: number;
   /** The probe has started after the deadline. */
   readonly isLast: boolean;
+  readonly hasLostContact?: boolean;
+  /** The way back has left a part of the network as the change has made it. */
+  readonly isIncomplete?: boolean;
 }
 
 /** It ends with the process. */
@@ -98,7 +101,9 @@ interface Signatures {
   runOwnJobs: [object, object];
   probe: [{ seconds: number; isLight: boolean }, { reach: Reachability }];
   sleep: [{ seconds: number }, object];
-  restoreNetwork: [{ sequence: number }, object];
+  /** Records the routes and the firewall, so that later changes by other programs can stay. */
+  noteCutOff: [{ sequence: number }, object];
+  restoreNetwork: [{ sequence: number }, { failures: readonly string[] }];
   /** The result is 0 if no member answers. */
   askUptime: [object, { seconds: number }];
   /** Does nothing if another process has changed the trials since they were `seen`. */

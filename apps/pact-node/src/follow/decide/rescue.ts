@@ -73,7 +73,17 @@ export function afterRun(turn: Turn, outcome: RunOutcome | undefined): FollowAct
   return outcome.hasOwnJobs ? [{ type: 'runOwnJobs' }, probe] : [probe];
 }
 
-export function beginReaching(turn: Turn): FollowActions {
+export function afterRestore(turn: Turn, { failures }: ResultOf<'restoreNetwork'>): FollowActions {
+  update(turn, { isIncomplete: failures.length > 0 });
+  return [
+    ...failures.map(
+      (failure) => ({ type: 'say', message: `cannot restore the network: ${failure}` }) as const,
+    ),
+    ...beginReaching(turn),
+  ];
+}
+
+function beginReaching(turn: Turn): FollowActions {
   const { now } = turn.facts;
   update(turn, {
     step: 'reach',
@@ -101,13 +111,20 @@ export function afterProbe(turn: Turn, { reach }: ResultOf<'probe'>): FollowActi
   if (reach === 'reached') return change.phase === 'back' ? afterReturn(turn) : confirm(turn);
   const isBusy = reach === 'busy';
   const waitsLonger = isBusy && now < reachingSince + BUSY_SECONDS_MAX;
-  if (isLast && !waitsLonger) return giveUp(turn);
+  const isLate = isLast && !waitsLonger;
+  if (isLate && attempt.isIncomplete !== true) return giveUp(turn);
+  // The change can still be the cause, so the node stays without it until a member answers.
+  if (isLate && turn.state.task !== 'watch') return proceed(turn, attempt.then);
+  if (isLate) return [{ type: 'sleep', seconds: (0.5 + random) * 10 }, probeAt(turn, now)];
+  const isFirst = attempt.hasLostContact !== true && change.phase !== 'back';
+  const note: FollowActions = isFirst ? [{ type: 'noteCutOff', sequence: change.origin.since }] : [];
   const { deadline } = update(turn, {
+    hasLostContact: true,
     patience: isBusy ? Math.min(2 * patience, PROBE_SECONDS_MAX) : PROBE_SECONDS,
     deadline: waitsLonger ? now + change.seconds : attempt.deadline,
   });
   const next = Math.min(deadline, now + (0.5 + random) * (isBusy ? 10 : 2));
-  return [{ type: 'sleep', seconds: next - now }, probeAt(turn, next)];
+  return [...note, { type: 'sleep', seconds: next - now }, probeAt(turn, next)];
 }
 
 function confirm(turn: Turn): FollowActions {
