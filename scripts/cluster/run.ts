@@ -2,6 +2,7 @@
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Admin } from './admin.ts';
+import { badBootAfterCommit, badBootInRollout } from './bad-boots.ts';
 import type { Cluster } from './cluster.ts';
 import { Container } from './container.ts';
 import { HARDWARE, REBOOTS } from './hardware.ts';
@@ -32,9 +33,9 @@ const CHECKS = Object.entries({
   // Without KVM, each commit takes the virtual machine a minute.
   ...(vm ? {} : { ...WAYS_BACK, ...VERDICTS, ...SIGNS, ...SITE_LIFE, ...ROLLOUTS, ...RUNNING_NODES }),
   ...HARDWARE,
-  ...(vm ? {} : { ...REBOOTS, ...SESSIONS }),
+  ...(vm ? {} : { ...REBOOTS, ...SESSIONS, ...badBootInRollout('cpu003') }),
   ...POWER_CUT,
-  ...(vm && vmChecks(vm)),
+  ...(vm && { ...vmChecks(vm), ...badBootInRollout(VM_NODE), ...badBootAfterCommit(VM_NODE) }),
 }).filter(([title]) => title in FIRST_START || (Object.keys(costs).length === 0 && options.only.test(title)));
 CHECKS.push(...Object.entries(costs));
 

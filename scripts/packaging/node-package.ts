@@ -20,6 +20,8 @@ const LAYOUT = {
 
 const UNITS = ['pact-node-boot.service', 'pact-node.service'];
 const WANTS = '/etc/systemd/system/multi-user.target.wants';
+const GUARD = 'pact-node-guard.service';
+const GUARD_WANTS = 'usr/lib/systemd/system/sysinit.target.wants';
 
 /** Builds the program, and fills the new folder `files`. */
 export function stageNode(files: string, version: string): SystemPackage {
@@ -33,6 +35,9 @@ export function stageNode(files: string, version: string): SystemPackage {
   for (const folder of ['usr/sbin', 'usr/lib/systemd/system-preset'])
     mkdirSync(join(files, folder), { recursive: true });
   symlinkSync('../lib/pact-node/pact-node', join(files, 'usr/sbin/pact-node'));
+  // This link also reaches nodes that are upgraded.
+  mkdirSync(join(files, GUARD_WANTS));
+  symlinkSync(`../${GUARD}`, join(files, GUARD_WANTS, GUARD));
   // At the first boot of an image, RHEL disables every unit that has no preset.
   const presets = UNITS.map((unit) => `enable ${unit}\n`).join('');
   writeFileSync(join(files, 'usr/lib/systemd/system-preset/50-pact-node.preset'), presets);
@@ -59,7 +64,7 @@ for unit in ${units}; do ln -sf "/usr/lib/systemd/system/$unit" ${WANTS}/; done`
       afterInstall: `[ -d /run/systemd/system ] || exit 0
 systemctl daemon-reload
 systemctl try-restart pact-node.service`,
-      beforeRemove: `[ ! -d /run/systemd/system ] || systemctl stop ${units}
+      beforeRemove: `[ ! -d /run/systemd/system ] || systemctl stop ${units} ${GUARD}
 for unit in ${units}; do rm -f "${WANTS}/$unit"; done`,
       afterRemove: '[ ! -d /run/systemd/system ] || systemctl daemon-reload',
     },

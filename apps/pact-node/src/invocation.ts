@@ -13,6 +13,7 @@ export const USAGE = `Usage: pact-node COMMAND [OPTION]...
   apply                  fetch the configuration, apply it, and undo manual changes
   boot                   the same while the node boots. It waits for the journal, and activates the network
   fetch                  for the initramfs: only wait for the configuration, and leave it in /run/pact-node/download
+  guard                  for the early boot: if the node does not come up with a change, go back and reboot
   watch                  apply each commit when it arrives. The policy decides about manual changes
 
   --config FILE  the settings. Default: /etc/pact/node.conf
@@ -27,7 +28,7 @@ For apply, GPUs and packages that the node only compares do not count as differe
 Exit status: 0 if nothing differs, 1 if something differs, 2 for wrong arguments or settings, 3 if the journal does
 not answer or refuses.`;
 
-const COMMANDS = ['diff', 'commit', 'signs', 'apply', 'boot', 'fetch', 'watch'] as const;
+const COMMANDS = ['diff', 'commit', 'signs', 'apply', 'boot', 'fetch', 'guard', 'watch'] as const;
 export type Subcommand = (typeof COMMANDS)[number];
 
 export interface Invocation {

@@ -15,11 +15,19 @@ export interface NodeSettings {
   readonly caFile: string;
   readonly fallbackSeconds: number;
   readonly confirmSeconds: number;
+  readonly bootSeconds: number;
 }
 
 type Variables = Record<string, string | undefined>;
 
-const DEFAULTS = { MEMBERS: '', CACHES: '', CA: '', FALLBACK_SECONDS: '60', CONFIRM_SECONDS: '30' };
+export const DEFAULTS = {
+  MEMBERS: '',
+  CACHES: '',
+  CA: '',
+  FALLBACK_SECONDS: '60',
+  CONFIRM_SECONDS: '30',
+  BOOT_SECONDS: '600',
+};
 const PLAIN_LINE = /^[ \t]*(?:#.*|(\w+)=(?:"([^"$`\\]*)"|'([^']*)'|([\w.,:/@-]*))(?:[ \t]+(?:#.*)?)?)?$/u;
 
 /** Runs the file, and prints the variables in the arguments and the exported ones. */
@@ -75,6 +83,7 @@ export async function readSettings({
     caFile: values['CA'] ?? '',
     fallbackSeconds: seconds('FALLBACK_SECONDS'),
     confirmSeconds: seconds('CONFIRM_SECONDS'),
+    bootSeconds: seconds('BOOT_SECONDS'),
   };
 }
 

@@ -66,6 +66,7 @@ function settingsOf(ports: readonly number[], ca = 'server-ca'): NodeSettings {
     caches: [],
     caFile: `${root}/certs/${ca}.pem`,
     fallbackSeconds: 0,
+    bootSeconds: 600,
     confirmSeconds: 0,
   };
 }

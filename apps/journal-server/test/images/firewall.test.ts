@@ -58,6 +58,13 @@ beforeEach(async () => {
     });
 });
 
+/** iptables-restore also creates the chains without rules, and can change the order of tables. */
+const rules = (): readonly string[] =>
+  sh(STATE)
+    .replaceAll(/\tchain [A-Z]+ \{\n.*policy accept;\n\t\}\n/gu, '')
+    .match(/.+/gu)
+    ?.sort() ?? [];
+
 /** Returns the failures. `later` runs after the node has lost its contact. */
 async function rescue(change: string, later = ':'): Promise<readonly string[]> {
   await saveNetwork(host, 7);
@@ -80,6 +87,16 @@ it.each([
     `iptables -A ${RECENT}`,
     'nft add rule ip filter INPUT tcp dport { 1, 9443 } drop',
   ],
+  [
+    'a chain of nft in a table of iptables',
+    `iptables -A ${RECENT}`,
+    "nft 'add chain ip filter cut { type filter hook input priority 0; policy drop; }'",
+  ],
+  [
+    'a new chain and a deleted one',
+    'iptables -N site; iptables -A site -j ACCEPT; iptables -A INPUT -j site',
+    'iptables -F; iptables -X; iptables -N cut; iptables -A cut -j DROP; iptables -A INPUT -j cut',
+  ],
   ['a rule of the legacy iptables', `iptables-legacy -A ${RECENT}`, `iptables-legacy -I ${DROP}`],
   [
     'a rule in a table of nft with a name of iptables',
@@ -87,9 +104,10 @@ it.each([
     'nft add rule ip filter input drop',
   ],
 ])('takes back %s', async (_, start, change) => {
-  const before = sh(`${start}; ${STATE}`);
+  sh(start);
+  const before = rules();
   expect(await rescue(change)).toEqual([]);
-  expect(sh(STATE).split('\n').sort()).toEqual(before.split('\n').sort());
+  expect(rules()).toEqual(before);
 });
 
 it('opens the first tables of iptables again', async () => {
@@ -114,8 +132,8 @@ it('keeps what other programs do after the contact is lost, and does not load ot
     'recent',
     '10.0.0.3',
   ]);
-  expect(sh('nft list tables; ip route')).toBe(
-    'table ip filter\ntable inet site\ntable ip jobs\nblackhole 10.9.9.0/24 \n',
+  expect(sh('nft list tables | sort; ip route')).toBe(
+    'table inet site\ntable ip filter\ntable ip jobs\nblackhole 10.9.9.0/24 \n',
   );
   expect(sh('nft --handle list table inet site')).toBe(site);
   sh(`iptables -D ${RECENT}`);

@@ -10,6 +10,7 @@ import { say } from '../messages.ts';
 import { readLines } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { withLock } from '../system/lock.ts';
+import { noteForBoot } from './boot-guard.ts';
 import { gpuDifferences } from './gpus.ts';
 import { saveNetwork } from './network/snapshot.ts';
 import { beginTrial, inForce, loadTrials, runsUnits, saveTrials, withheldDifferences } from './trial.ts';
@@ -72,6 +73,12 @@ export function applyDownload(
         await saveNetwork(host, sequence);
       saveTrials(host, begun);
     }
+    if (seconds > 0)
+      noteForBoot(
+        host,
+        begun.open?.items === trials.open?.items ? undefined : begun.open,
+        bundle.header.reboot,
+      );
     storeBundle(host, bytes);
     const isClean = !existsSync(host.root + VERSION_PATH);
     if (mode === 'emergency' && !(isBoot && (isClean || existsSync(`${host.run}/fresh`)))) {

@@ -11,6 +11,7 @@ import { say } from '../messages.ts';
 import { readJson, readLines, syncPath, writeDurably } from '../system/files.ts';
 import { bootId, type Host } from '../system/host.ts';
 import { makeOwnFolders, withLock } from '../system/lock.ts';
+import { noteForBoot } from './boot-guard.ts';
 import { appliedRollout, applyDownload, firstEntry, numberIn, runBundle } from './configuration.ts';
 import { JournalContact } from './contact.ts';
 import { decide, firstState } from './decide/decide.ts';
@@ -30,14 +31,17 @@ import { loadTrials, saveTrials } from './trial.ts';
 import { checkUnits } from './wave-units.ts';
 
 type Done<Type extends ActionType> = Promise<ResultOf<Type>>;
-type Handlers = {
-  readonly [Type in ActionType]: (
+/** Only `guard` gets these actions. */
+type BootAction = 'beginBoot' | 'lookAtBoot' | 'confirmBoot' | 'takeBackBoot' | 'rebootNow';
+type Handlers<Types extends ActionType> = {
+  readonly [Type in Types]: (
     action: FollowAction<Type>,
   ) => keyof ResultOf<Type> extends never ? unknown : Done<Type>;
 };
+export type BootHandlers = Handlers<BootAction>;
 
 /** It has a method for each action. `watch` overrides some. */
-export class Driver implements Handlers {
+export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
   protected readonly host: Host;
   protected readonly contact: JournalContact;
   readonly #canReboot: boolean;
@@ -59,7 +63,7 @@ export class Driver implements Handlers {
     while (decision.actions.length > 0) {
       let event: object = {};
       for (const action of decision.actions) {
-        const result = await (this[action.type] as (action: FollowAction) => unknown)(action);
+        const result = await (this[action.type as keyof Driver] as (action: FollowAction) => unknown)(action);
         event = { ...(result as object), type: action.type };
       }
       decision = decide(decision.state, { ...event, facts: this.#facts() } as FollowEvent);
@@ -154,8 +158,11 @@ export class Driver implements Handlers {
   }
 
   saveTrials({ seen, trials }: FollowAction<'saveTrials'>): Promise<void> {
-    return withLock(this.host, 'lock', () => {
-      if (isDeepStrictEqual(loadTrials(this.host), seen)) saveTrials(this.host, trials);
+    const { host } = this;
+    return withLock(host, 'lock', () => {
+      if (!isDeepStrictEqual(loadTrials(host), seen)) return;
+      if (seen.open?.phase === 'back') noteForBoot(host, trials.open);
+      saveTrials(host, trials);
     });
   }
 
@@ -219,14 +226,14 @@ export class Driver implements Handlers {
     return withLock(this.host, 'lock', async () => {
       rmSync(`${this.host.state}/reboot`);
       syncPath(this.host.state);
-      const failure = await this.#reboot(`rebooting for entry ${String(id)}`);
+      const failure = await this.restart(`rebooting for entry ${String(id)}`);
       if (failure !== undefined) this.noteRebootDue({ id });
       return { failure };
     });
   }
 
   /** Returns the output of a failure. */
-  async #reboot(message: string): Promise<string | undefined> {
+  protected async restart(message: string): Promise<string | undefined> {
     if (!this.#canReboot)
       return void say('reboot this system now: pact-node does so only with systemd, and never with --root');
     say(message);

@@ -3,6 +3,7 @@ import { existsSync, rmSync } from 'node:fs';
 import { parseItem, withContent, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import type { Difference } from '../apply/outcome.ts';
 import { isDeliveryRecord, type Bundle } from '../bundle/bundle.ts';
+import { failedWith } from '../messages.ts';
 import { readJson, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { awaitedNames, type ChangedItem, type Trials, type TriedChange } from './decide/trials.ts';
@@ -77,8 +78,15 @@ export const inForce = (bundle: Bundle, trials: Trials): Bundle =>
   );
 
 export const withheldDifferences = (trials: Trials): readonly Difference[] =>
-  withheldBy(trials).flatMap(({ origin, items }) => [
-    { name: 'services pact-node.service', reason: { code: 'cutOff' }, origin },
+  withheldBy(trials).flatMap(({ origin, items, bootFailure }) => [
+    {
+      name: 'services pact-node.service',
+      reason:
+        bootFailure === undefined
+          ? { code: 'cutOff' }
+          : failedWith(`the node did not come up with the change, so it has gone back: ${bootFailure}`),
+      origin,
+    },
     ...items.flatMap(({ name }) => (name === '' ? [] : { name, reason: { code: 'heldBack' as const } })),
   ]);
 
@@ -109,11 +117,16 @@ export function beginTrial(
     return isBoot && open ? { ...trials, open: { ...open, hasBooted: true } } : trials;
 
   const declared = byId(next);
+  // The rollout of a failed boot must not pass without another one.
+  const isFailing = ({ bootFailure, origin }: TriedChange): boolean =>
+    bootFailure !== undefined && origin.rollout !== undefined && origin.rollout === next.header.rollout?.id;
+  const isUnchanged = ({ items }: TriedChange): boolean =>
+    items.every(({ id, name, tried }) => name === '' || declared.get(id)?.line === tried);
   const held = (trials.held ?? []).filter(
-    ({ items }) =>
-      !releases && items.every(({ id, name, tried }) => name === '' || declared.get(id)?.line === tried),
+    (change) => !releases && (isFailing(change) || isUnchanged(change)),
   );
-  const unconfirmed = open?.phase === 'reached' ? undefined : open;
+  // A new bundle proves a contact.
+  const unconfirmed = isNew && open?.phase === 'reached' ? undefined : open;
   const confirmed = without(inForce(stored, trials), [...(unconfirmed?.items ?? []), ...due]);
   const items = changesBetween(confirmed, inForce(next, { held }));
   const origin = { since: next.header.sequence, rollout: next.header.rollout?.id };

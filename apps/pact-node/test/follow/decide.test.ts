@@ -24,7 +24,16 @@ function firstFailure(decider: typeof decide, seen = new Set<string>()): string 
 test('no node oscillates, reboots twice for one step, or stays drained', () => {
   const seen = new Set<string>();
   expect(firstFailure(decide, seen)).toBeUndefined();
-  for (const text of ['is held back', 'has not helped', 'once more', 'reboot ', 'noteRebooted', 'crash'])
+  for (const text of [
+    'is held back',
+    'has not helped',
+    'once more',
+    'reboot ',
+    'noteRebooted',
+    'emergency mode',
+    'has not ended',
+    'crash',
+  ])
     expect([...seen].join('\n')).toContain(text);
 });
 
@@ -75,6 +84,18 @@ const BUGS: Readonly<Record<string, readonly [decider: typeof decide, rule: stri
   'a failure to restore the network is overlooked': [
     (state, event) => decide(state, event.type === 'restoreNetwork' ? { ...event, failures: [] } : event),
     'for an outage',
+  ],
+  'a boot that hangs counts as good': [
+    (state, event) =>
+      decide(
+        state,
+        event.type === 'lookAtBoot' && event.stage === 'starting' ? { ...event, stage: 'up' } : event,
+      ),
+    'stays down',
+  ],
+  'a bad boot is repeated with its change': [
+    changingActions((action) => (action.type === 'takeBackBoot' ? { type: 'rebootNow' } : action)),
+    'twice for one bad boot',
   ],
   'a failure of idle is overlooked': [
     changingFacts(({ idle }) => ({ idle: idle && { ...idle, failure: undefined } })),

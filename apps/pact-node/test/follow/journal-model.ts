@@ -11,6 +11,8 @@ export const EFFECTS = [
   'fails',
   'needsReboot',
   'sickens',
+  'breaksBoot',
+  'hangsBoot',
 ] as const;
 export const PATHS = ['/etc/fstab', '/etc/motd', '/etc/nftables.conf'] as const;
 
@@ -72,12 +74,15 @@ export class JournalModel {
 
   /** Refuses a change that overlaps the rollout. */
   commit(path: string, effect: string): void {
+    // Without reboots, only the files that the early boot reads are tried at a boot.
+    if (effect.endsWith('Boot') && path !== '/etc/fstab') return;
     if (this.rollout?.change[path] === undefined)
       this.files = { ...this.files, [path]: `${effect} ${String((this.sequence += 1))}` };
   }
 
   startRollout(path: string, effect: string, reboots: boolean, now: number): void {
     if (this.rollout !== undefined || this.returning !== undefined || this.#seen.boot === '') return;
+    if (effect.endsWith('Boot') && path !== '/etc/fstab' && !reboots) return;
     const id = (this.sequence += 1);
     const change = { [path]: `${effect} ${String(id)}` };
     this.rollout = { id, change, since: now, ...(reboots && { boot: this.#seen.boot }) };

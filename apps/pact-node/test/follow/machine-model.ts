@@ -10,6 +10,7 @@ import type {
   Surroundings,
   WaveMemory,
 } from '../../src/follow/decide/model.ts';
+import { addChange, beginBoot, confirmBoot, holdBoot, type BootTrial } from '../../src/follow/boot-trial.ts';
 import type { Trials } from '../../src/follow/decide/trials.ts';
 import { beginTrial, inForce, withheldDifferences } from '../../src/follow/trial.ts';
 import type { Origin } from '../../src/state/records.ts';
@@ -20,6 +21,7 @@ interface Disk {
   files: Files;
   origins: Record<string, Origin>;
   trials: Trials;
+  bootTrial: BootTrial;
   stored?: Bundle;
   appliedRollout?: number | undefined;
   isDrained?: boolean;
@@ -39,11 +41,12 @@ interface Memory {
 }
 
 const CONFIRM_SECONDS = 30;
+const BOOT_SECONDS = 120;
 const LATE_SECONDS = 15;
 /** Apply, go back, try again, go back, keep. */
 const FLIPS_MAX = 5;
 
-const emptyDisk = (): Disk => ({ files: {}, origins: {}, trials: {} });
+const emptyDisk = (): Disk => ({ files: {}, origins: {}, trials: {}, bootTrial: {} });
 
 export class MachineModel {
   readonly journal = new JournalModel();
@@ -65,6 +68,7 @@ export class MachineModel {
   #idleFor = new Set<string>();
   #rebootedFor = new Set<number>();
   #isRestored = true;
+  #wentBackFor = new Set<number | undefined>();
   #flips = { of: '', count: 0 };
 
   constructor(random: () => number) {
@@ -79,6 +83,10 @@ export class MachineModel {
         (content.startsWith('cutsLate ') &&
           this.now >= (this.memory.written[path] ?? -Infinity) + LATE_SECONDS),
     );
+  }
+
+  get staysDown(): boolean {
+    return ['breaksBoot', 'hangsBoot'].some((effect) => hasEffect(this.memory.bootedWith, effect));
   }
 
   get isConnected(): boolean {
@@ -118,7 +126,12 @@ export class MachineModel {
     const start = { seconds: CONFIRM_SECONDS, isBoot, releases: false };
     // A contact and a further change together confirm a trial.
     if (disk.trials.open?.phase === 'reached' && tag !== disk.stored?.header.tag) this.#excuseLateCut();
+    const former = disk.trials.open?.items;
     disk.trials = beginTrial(disk.trials, disk.stored ?? bundle, bundle, start);
+    const { open } = disk.trials;
+    if (open !== undefined && open.items !== former)
+      disk.bootTrial = addChange(disk.bootTrial, open, bundle.header.reboot);
+    if (!isBoot) disk.bootTrial = { ...disk.bootTrial, boot: String(this.boots) };
     if (disk.stored === undefined) memory.firstEntry = sequence;
     disk.stored = bundle;
     if (mode === 'emergency' && !(isBoot && memory.firstEntry !== undefined)) {
@@ -226,7 +239,10 @@ export class MachineModel {
         const isOutage = trials.open?.phase === 'kept';
         assert.ok(!isOutage || this.#isRestored, 'the node takes its own failure for an outage');
         this.isExcused ||= isOutage;
-        this.disk.trials = trials;
+        const { disk } = this;
+        const change = disk.trials.open?.phase === 'back' ? trials.open : undefined;
+        if (change !== undefined) disk.bootTrial = addChange(disk.bootTrial, change, undefined);
+        disk.trials = trials;
       },
       report: () => ({ isReported: this.isConnected }),
       wait: ({ progress }) => ({
@@ -263,6 +279,40 @@ export class MachineModel {
         this.disk.rebootDue = undefined;
         this.memory.isShuttingDown = true;
         return { failure: undefined };
+      },
+      beginBoot: () => {
+        const { disk } = this;
+        const trial = beginBoot(disk.bootTrial, disk.trials, String(this.boots));
+        if (trial.wentBack === String(this.boots)) return { phase: 'back', seconds: BOOT_SECONDS };
+        if (trial.trying === undefined || disk.stored?.header.mode === 'emergency')
+          return { phase: 'none', seconds: 0 };
+        disk.bootTrial = trial;
+        return { phase: 'trying', seconds: BOOT_SECONDS, order: disk.stored?.header.reboot };
+      },
+      lookAtBoot: () => ({
+        stage: hasEffect(this.memory.bootedWith, 'breaksBoot')
+          ? 'emergency'
+          : this.staysDown
+            ? 'starting'
+            : 'up',
+        failedUnits: [],
+      }),
+      confirmBoot: () => void (this.disk.bootTrial = confirmBoot(this.disk.bootTrial, this.disk.trials)),
+      takeBackBoot: ({ failure }) => {
+        const { disk } = this;
+        const trials = disk.stored && holdBoot(disk.bootTrial, disk.trials, disk.stored, failure);
+        if (trials === undefined) return { mustReboot: false };
+        disk.trials = trials;
+        this.#run(trials.held?.at(-1)?.origin.since);
+        disk.bootTrial = { boot: String(this.boots), wentBack: String(this.boots) };
+        return { mustReboot: true };
+      },
+      rebootNow: () => {
+        const entry = this.disk.stored?.header.sequence;
+        assert.ok(this.staysDown || this.isDrained, 'the node reboots under jobs');
+        assert.ok(!this.#wentBackFor.has(entry), 'the node reboots twice for one bad boot');
+        this.#wentBackFor.add(entry);
+        this.memory.isShuttingDown = true;
       },
       say: () => undefined,
     };

@@ -32,6 +32,8 @@ export class Simulation {
   #isCalm = false;
   #ending: Ending['cause'] | undefined;
   #actions = 0;
+  /** The first configuration of the disk does not boot, so there is none to return to. */
+  #hasBootedBlindly = false;
   /** What has happened, for the count of cases and for failures. */
   readonly log: string[] = [];
 
@@ -115,7 +117,12 @@ export class Simulation {
     const { rollout } = journal;
     if (progress.check?.state === 'passed' && progress.check.rollout === rollout?.id) {
       const files = rollout.boot === undefined ? disk.files : memory.bootedWith;
-      const isBad = ['cuts', 'fails', 'sickens'].some((effect) => hasEffect(rollout.change, effect));
+      const isBad = [
+        'cuts',
+        'fails',
+        'sickens',
+        ...(rollout.boot === undefined ? [] : ['breaksBoot', 'hangsBoot']),
+      ].some((effect) => hasEffect(rollout.change, effect));
       const hasChange = Object.entries(rollout.change).every(([path, content]) => files[path] === content);
       assert.ok(hasChange && !isBad, 'the node passes without a working change');
     }
@@ -172,6 +179,21 @@ export class Simulation {
     if (!machine.hasDisk && rollout === undefined && reboot === undefined) machine.isDrained = false;
     // The initramfs writes the files before the system starts.
     machine.memory.bootedWith = machine.disk.files;
+    if (stored === undefined) this.#hasBootedBlindly = machine.staysDown;
+  }
+
+  /** On a real node, `watch` runs next to the guard as soon as the system is up. */
+  #guard(): void {
+    const machine = this.#machine;
+    if (machine.hasDisk) this.#runProcess('guard');
+    if (machine.memory.isShuttingDown === true) this.#pass(Infinity);
+    if (!machine.staysDown) return;
+    const hasWayBack = machine.hasDisk && !this.#hasBootedBlindly;
+    assert.ok(!hasWayBack || machine.disk.stored?.header.mode === 'emergency', 'the node stays down');
+    // A person repairs the journal, and switches the node off and on.
+    this.#pass(Infinity, () => this.#isCalm);
+    this.#pass(500);
+    throw new Ending('reboot');
   }
 
   run(): void {
@@ -182,6 +204,7 @@ export class Simulation {
         isBooted &&= cause === 'crash';
         if (!isBooted) this.#boot();
         isBooted = true;
+        this.#guard();
         this.#pass(5);
         this.#runProcess('watch');
         assert.fail('watch has ended');

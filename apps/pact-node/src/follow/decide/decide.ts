@@ -5,6 +5,7 @@
  *
  * `apply` ends after the report.
  */
+import { afterBeginning, afterBootProbe, afterLook, afterTakingBack } from './boot.ts';
 import {
   hasEmergency,
   known,
@@ -61,12 +62,12 @@ function actionsAfter(turn: Turn, event: FollowEvent): FollowActions {
   if (state.task === 'fallback') return event.type === 'start' ? goBackForBoot(turn) : [];
   switch (event.type) {
     case 'start':
-      return beginRound(turn);
+      return state.task === 'guard' ? [{ type: 'beginBoot' }] : beginRound(turn);
     case 'runStored':
       noteSettling(turn, event.outcome);
       return afterRun(turn, event.outcome);
     case 'probe':
-      return afterProbe(turn, event);
+      return state.task === 'guard' ? afterBootProbe(turn, event) : afterProbe(turn, event);
     case 'restoreNetwork':
       return afterRestore(turn, event);
     case 'askUptime':
@@ -92,6 +93,15 @@ function actionsAfter(turn: Turn, event: FollowEvent): FollowActions {
     case 'wait':
       state.retrySeconds = event.hasChanged ? FIRST_RETRY_SECONDS : 2 * state.retrySeconds;
       return beginRound(turn);
+    case 'beginBoot':
+      return afterBeginning(turn, event);
+    case 'lookAtBoot':
+      return afterLook(turn, event);
+    case 'takeBackBoot':
+      return afterTakingBack(event);
+    case 'confirmBoot':
+    case 'rebootNow':
+      return [];
     default:
       throw new TypeError(`${event.type} cannot be the last action`);
   }
@@ -103,6 +113,8 @@ const beginRound = (turn: Turn): FollowActions =>
 function afterFetch(turn: Turn, { header, applied }: ResultOf<'fetch'>): FollowActions {
   if (header === undefined) return beginRound(turn);
   const { state, facts } = turn;
+  // A commit can also arrive between two waits.
+  if (header.stamp !== state.header?.stamp) state.retrySeconds = FIRST_RETRY_SECONDS;
   state.header = header;
   state.applied = applied;
   if (state.task !== 'watch') return [{ type: 'apply', task: 'correct' }];

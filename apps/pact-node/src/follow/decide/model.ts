@@ -69,8 +69,8 @@ export interface TrialAttempt {
 
 /** It ends with the process. */
 export interface FollowState {
-  /** `offline` is `apply` without a trial. `fallback` is a boot that has found no member. */
-  readonly task: 'watch' | 'apply' | 'offline' | 'fallback';
+  /** `offline` is `apply` without a trial. `fallback` is a boot that has found no member. `guard` watches a boot. */
+  readonly task: 'watch' | 'apply' | 'offline' | 'fallback' | 'guard';
   readonly header?: BundleHeader | undefined;
   /** The entry of the bundle that was stored before this one. */
   readonly applied?: number | undefined;
@@ -87,6 +87,9 @@ export interface FollowState {
   /** Until then, the node must not get jobs, whatever the journal has decided since. */
   readonly shutdownEnds: number;
   readonly retrySeconds: number;
+  /** The node was idle when it rebooted for a rollout. */
+  readonly wasIdle?: boolean;
+  readonly bootLimit?: { readonly seconds: number; readonly ends: number };
 }
 
 /** For each action, its arguments and its result. */
@@ -129,6 +132,17 @@ interface Signatures {
   noteRebooted: [{ from: string }, object];
   /** After a success, no reboot is due. */
   reboot: [{ id: number }, { failure: string | undefined }];
+  /** `back`: an earlier process has taken the change back in this boot. `seconds`: how long the boot can take. */
+  beginBoot: [object, { phase: 'none' | 'trying' | 'back'; seconds: number; order?: BundleHeader['reboot'] }];
+  /** `working`: a unit runs that can rightly take long. `rescue`: an administrator has asked for that mode. */
+  lookAtBoot: [
+    object,
+    { stage: 'starting' | 'working' | 'up' | 'emergency' | 'rescue'; failedUnits: readonly string[] },
+  ];
+  confirmBoot: [object, object];
+  /** Holds the change of this boot back, restores the files, and ends its trial. */
+  takeBackBoot: [{ failure: string }, { mustReboot: boolean }];
+  rebootNow: [object, object];
   say: [{ message: string }, object];
 }
 

@@ -23,11 +23,13 @@ export interface TriedChange {
   /** The node has booted with it, so its interfaces are in effect. */
   readonly hasBooted: boolean;
   readonly isSecondTry?: boolean;
+  /** How the boot with it has failed. */
+  readonly bootFailure?: string;
 }
 
 export interface Trials {
   readonly open?: TriedChange | undefined;
-  /** The changes that have cut the node off. */
+  /** The changes that have cut the node off, or kept it from booting. */
   readonly held?: readonly TriedChange[];
   /** The items of kept changes that are not in effect yet. Their trial begins when they are, and for interfaces at the next boot. */
   readonly unfinished?: readonly ChangedItem[];

@@ -1,0 +1,65 @@
+/** Stores the trial of the next boot, and observes a boot. */
+import { existsSync } from 'node:fs';
+import type { BundleHeader } from '@pact-journal/boot-files/internal/protocol';
+import { messageOf, say } from '../messages.ts';
+import { readJson, writeDurably } from '../system/files.ts';
+import { bootId, type Host } from '../system/host.ts';
+import { addChange, type BootChange, type BootTrial } from './boot-trial.ts';
+import type { ResultOf } from './decide/model.ts';
+
+const FORMAT = 1;
+/** These can rightly take long. */
+const SLOW_UNITS = /^(?:pact-node-boot|systemd-fsck.*|systemd-quotacheck.*|selinux-autorelabel)\.service$/u;
+
+const pathOf = ({ state }: Host): string => `${state}/boot.json`;
+
+/** A file in another format counts as empty. */
+export function loadBootTrial(host: Host): BootTrial {
+  const { format, ...trial } = (readJson(pathOf(host)) ?? {}) as BootTrial & { readonly format?: number };
+  return format === FORMAT ? trial : {};
+}
+
+/** The caller holds the lock. */
+export const saveBootTrial = (host: Host, trial: BootTrial): void =>
+  writeDurably(pathOf(host), JSON.stringify({ format: FORMAT, ...trial }));
+
+/**
+ * Only a running system creates the file. So a boot that finds it has a disk, and a reboot cannot lose the way back. The caller
+ * holds the lock.
+ */
+export function noteForBoot(
+  host: Host,
+  change: BootChange | undefined,
+  reboot?: BundleHeader['reboot'],
+): void {
+  const exists = existsSync(pathOf(host));
+  if (exists ? change === undefined : !host.hasSystemd) return;
+  const trial = loadBootTrial(host);
+  const added = change === undefined ? trial : addChange(trial, change, reboot);
+  const boot = host.hasSystemd ? bootId(host) : trial.boot;
+  try {
+    if (added !== trial || boot !== trial.boot) saveBootTrial(host, { ...added, boot });
+  } catch (error) {
+    say(`cannot prepare the way back for the next boot: ${messageOf(error)}`);
+  }
+}
+
+export async function lookAtBoot({ programs }: Host): Promise<ResultOf<'lookAtBoot'>> {
+  const list = ['list-units', '--plain', '--no-legend', '--full', '--state=active,activating,failed'];
+  const units = (await programs.run('systemctl', list)).stdout
+    .split('\n')
+    .map((line) => line.trim().split(/\s+/u));
+  const namesOf = (wanted: string): readonly string[] =>
+    units.flatMap(([name = '', , state]) => (state === wanted ? name : []));
+  const active = new Set(namesOf('active'));
+  const stages = [
+    ['rescue', active.has('rescue.service')],
+    ['up', active.has('pact-node.service') || active.has('multi-user.target')],
+    ['emergency', active.has('emergency.service')],
+    ['working', namesOf('activating').some((name) => SLOW_UNITS.test(name))],
+  ] as const;
+  return {
+    stage: stages.find(([, holds]) => holds)?.[0] ?? 'starting',
+    failedUnits: namesOf('failed').slice(0, 3),
+  };
+}
