@@ -3,12 +3,12 @@ import { execFileSync } from 'node:child_process';
 import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it } from 'vitest';
+import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { buildAptRepository, buildDnfRepository } from '../../../../scripts/lib/test-packages.ts';
 import { declaring } from '../node/declaring.ts';
 import { inside, installDebian } from './debian.ts';
 
-const { applies, commit, ends, image, name, pact } = declaring();
+const { applies, attempt, commit, ends, image, name, pact } = declaring();
 const PACKAGES = [
   ...['1-1', '2-1'].flatMap((version) => [
     { name: 'libtool9', version },
@@ -148,6 +148,42 @@ describe.each(['apt', 'dnf'])('%s', { timeout: 240_000 }, (manager) => {
       'spare 1-1',
       'manual',
     ]);
+  });
+
+  it('refuses a wave if a repository lacks a version that it replaces, unless that is accepted', async () => {
+    byHand('install tool=1-1 libtool9=1-1');
+    const pruned = mkdtempSync(join(tmpdir(), 'pact-packages-'));
+    onTestFinished(() => rmSync(pruned, { recursive: true }));
+    const kept = PACKAGES.filter(
+      (each) => /tool|spare/u.test(each.name) && `${each.name} ${each.version}` !== 'libtool9 1-1',
+    );
+    (manager === 'apt' ? buildAptRepository : buildDnfRepository)(pruned, kept);
+    if (manager === 'apt') cpSync(pruned, image().at('/repository'), { recursive: true });
+    else
+      image().put('/etc/yum.repos.d/site.repo', `[site]\nname=site\nbaseurl=file://${pruned}\ngpgcheck=0\n`);
+    await manage();
+    image().watch();
+    await pact('set', 'files', '/etc/a', '--content=x', '--vcluster', name(), '--wait', '--wait-timeout=1m');
+    const roll = async (...args: string[]): Promise<string> =>
+      (
+        await attempt(
+          'set',
+          'packages',
+          ...args,
+          '--vcluster',
+          name(),
+          '--rollout=1',
+          '--healthy-for=1s',
+          '--wait',
+        )
+      ).stdout;
+    expect(await roll('tool', '2-1')).toMatch(
+      /undone on 1 of 1[^]*packages libtool9: failed: no repository has the installed version.*: 1-1\. Add it, or pass --accept-loss package:libtool9/u,
+    );
+    expect(installed()).toBe('libtool9 1-1, spare 1-1, tool 1-1');
+    expect(await roll('spare', '2-1')).toContain('complete');
+    expect(await roll('tool', '2-1', '--accept-loss=package:libtool9')).toContain('complete');
+    expect(installed()).toBe('libtool9 2-1, spare 2-1, tool 2-1');
   });
 
   it('installs the older dependencies that a package needs', async () => {

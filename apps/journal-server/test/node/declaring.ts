@@ -1,5 +1,6 @@
 /** Gives each test of a file a node with an image, in a virtual cluster of the same name. */
 import { afterAll, beforeAll, beforeEach, expect } from 'vitest';
+import { runHere } from '../cli/run-cli.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 import { admin, Image } from './image.ts';
 
@@ -35,6 +36,8 @@ export function declaring() {
 
   return {
     pact,
+    /** Like `pact`, for a command that can fail. */
+    attempt: (...args: string[]) => runHere(['--endpoint', cluster.localSocket(1), ...args]),
     /** Runs a command of pact-node that must end with this status. */
     ends,
     /** Returns a function that rolls the commit back, and applies that. */

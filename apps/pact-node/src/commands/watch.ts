@@ -66,6 +66,10 @@ class Watcher extends Driver {
     }
   }
 
+  override checkWayBack(): Promise<ResultOf<'checkWayBack'>> {
+    return this.#withSignsOfLife(super.checkWayBack());
+  }
+
   override apply(action: FollowAction<'apply'>): Promise<ResultOf<'apply'>> {
     return this.#withSignsOfLife(super.apply(action));
   }

@@ -7,7 +7,8 @@ import type { Download } from '../bundle/read.ts';
 import { loadStored } from '../bundle/store.ts';
 import type { Invocation } from '../invocation.ts';
 import { patiently } from '../journal/patience.ts';
-import { say } from '../messages.ts';
+import { KINDS_BY_STAGE } from '../kinds/table.ts';
+import { messageOf, say } from '../messages.ts';
 import { readJson, readLines, syncPath, writeDurably } from '../system/files.ts';
 import { bootId, type Host } from '../system/host.ts';
 import { makeOwnFolders, withLock } from '../system/lock.ts';
@@ -101,6 +102,17 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
       current ?? (await patiently(this.host.clock, patience, () => journal.fetchBundle(stored)));
     this.fetched = { download, stored };
     return { header: download.bundle.header, applied: stored?.bundle.header.sequence };
+  }
+
+  async checkWayBack(): Done<'checkWayBack'> {
+    const { download, stored } = known(this.fetched);
+    if (stored === undefined) return { refusal: undefined };
+    return withLock(this.host, 'lock', async () => {
+      const losses: string[] = [];
+      for (const kind of KINDS_BY_STAGE)
+        losses.push(...((await kind.findLosses?.(this.host, stored.bundle, download.bundle)) ?? []));
+      return { refusal: losses.length === 0 ? undefined : losses.join('\n') };
+    }).catch((error: unknown) => ({ refusal: `cannot check the way back: ${messageOf(error)}` }));
   }
 
   async apply({ task }: FollowAction<'apply'>): Done<'apply'> {

@@ -156,6 +156,8 @@ export interface KindHooks {
   arrange?(scene: Scene): Bundle;
   /** Returns the items that must end, although they have no record. */
   leftOver?(scene: Scene): readonly BundleItem[];
+  /** Runs before a wave, and changes no item. Returns a text for each thing that an undo of the next bundle could not restore. */
+  findLosses?(host: Host, stored: Bundle, next: Bundle): Promise<readonly string[]>;
   afterEndings?(scene: Scene): void;
   /** Runs its own ones among the jobs that concern no single unit. */
   runJobs?(scene: Scene, jobs: readonly Job[]): Promise<void>;

@@ -97,6 +97,10 @@ const BUGS: Readonly<Record<string, readonly [decider: typeof decide, rule: stri
     changingActions((action) => (action.type === 'takeBackBoot' ? { type: 'rebootNow' } : action)),
     'twice for one bad boot',
   ],
+  'a refusal is overlooked': [
+    (state, event) => decide(state, event.type === 'checkWayBack' ? { ...event, refusal: undefined } : event),
+    'without a way back',
+  ],
   'a failure of idle is overlooked': [
     changingFacts(({ idle }) => ({ idle: idle && { ...idle, failure: undefined } })),
     'under jobs',

@@ -13,6 +13,7 @@ export const EFFECTS = [
   'sickens',
   'breaksBoot',
   'hangsBoot',
+  'isFinal',
 ] as const;
 export const PATHS = ['/etc/fstab', '/etc/motd', '/etc/nftables.conf'] as const;
 

@@ -189,6 +189,11 @@ export class MachineModel {
     };
   }
 
+  #isFinal(): boolean {
+    const bundle = this.#fetched ?? assert.fail('the node has no bundle');
+    return Object.values(filesOf(bundle)).includes(`isFinal ${String(bundle.header.rollout?.id)}`);
+  }
+
   #fails(): boolean {
     return this.isFlaky && this.#random() < 0.15;
   }
@@ -215,11 +220,13 @@ export class MachineModel {
         this.#fetched = this.isConnected ? this.journal.bundle : undefined;
         return { header: this.#fetched?.header, applied: this.disk.stored?.header.sequence };
       },
+      checkWayBack: () => ({ refusal: this.#isFinal() ? 'no way back' : undefined }),
       apply: () => {
         const bundle = this.#fetched ?? assert.fail('the node applies without a bundle');
         const { rollout: { id } = { id: this.disk.appliedRollout }, mode } = bundle.header;
         const beginsWave = id !== undefined && id !== this.disk.appliedRollout && mode !== 'emergency';
         assert.ok(!beginsWave || this.#hasBecomeIdle({ id, isForReboot: false }), 'a wave begins under jobs');
+        assert.ok(!beginsWave || !this.#isFinal(), 'a wave begins without a way back');
         return { outcome: this.take(bundle, false) };
       },
       runStored: ({ undoes }) => {

@@ -22,6 +22,7 @@ const PROBLEM = [
   String.raw`|the (?:check|command) (?:has ended with status \d{1,3}|did not end within \d+ s)|the ID conflicts with the node`,
   '|the account comes from a directory service|that would remove other packages|the node has no such path',
   '|the node did not come up with the change, so it has gone back',
+  '|no repository has the installed version, so an undo could not restore it',
   '|the kernel has no such setting|the path is (?:not )?a directory))?',
   '|is (?:not )?installed(?:: the policy does not manage packages)?|has the version|needs a newer pact-node',
   '|differs, and the node is not connected',

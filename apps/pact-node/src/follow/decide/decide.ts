@@ -76,6 +76,9 @@ function actionsAfter(turn: Turn, event: FollowEvent): FollowActions {
       return afterSave(turn);
     case 'fetch':
       return afterFetch(turn, event);
+    case 'checkWayBack':
+      state.wayBack = { id: known(state.header?.rollout).id, refusal: event.refusal };
+      return applyWhenIdle(turn);
     case 'apply':
       return afterApply(turn, event);
     case 'report':

@@ -80,6 +80,8 @@ export interface FollowState {
   readonly outcome?: RunOutcome | undefined;
   readonly attempt?: TrialAttempt | undefined;
   readonly isReported: boolean;
+  /** The result of `checkWayBack` for a rollout. */
+  readonly wayBack?: { readonly id: number; readonly refusal: string | undefined };
   /** The rollout for which the node has become idle. */
   readonly idleFor?: number | undefined;
   /** Until then, a contact does not end the trial of a change. */
@@ -96,6 +98,8 @@ export interface FollowState {
 interface Signatures {
   /** Tries for these seconds. The result has no header if no member has answered. */
   fetch: [{ patience: number }, { header?: BundleHeader | undefined; applied?: number | undefined }];
+  /** Returns why an undo of the fetched bundle could not restore the node. */
+  checkWayBack: [object, { refusal: string | undefined }];
   /** Stores and applies the fetched bundle, and begins its trial. */
   apply: [{ task: 'follow' | 'correct' }, { outcome: RunOutcome }];
   /** Brings the node to the side of the trial that is in force. Does nothing in an emergency. */

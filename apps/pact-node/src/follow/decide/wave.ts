@@ -29,26 +29,32 @@ export function recallDrain({ facts }: Turn): FollowActions {
     : [];
 }
 
-/** Applies the fetched bundle, unless it begins a wave and the node is not idle yet. */
+/** Applies the fetched bundle, unless it begins a wave and the node has no way back or is not idle yet. */
 export function applyWhenIdle(turn: Turn): FollowActions {
   const { state, facts } = turn;
   const { rollout, stamp, sequence } = known(state.header);
   if (rollout === undefined || hasEmergency(turn) || facts.appliedRollout === rollout.id)
     return [{ type: 'apply', task: 'follow' }];
   const { id } = rollout;
+  if (state.wayBack?.id !== id) return [{ type: 'checkWayBack' }];
+  const { refusal } = state.wayBack;
   const idle = facts.idle?.id === id && !facts.idle.isForReboot ? facts.idle : undefined;
   if (idle?.hasEnded === true && idle.failure === undefined) state.idleFor = id;
-  if (!facts.hasIdleHook || state.idleFor === id) return [{ type: 'apply', task: 'follow' }];
-  const { state: verdict, text: output } =
-    idle?.failure === undefined ? WAITS_UNTIL_IDLE : failed(idle.failure);
-  const problems = [{ since: sequence, name: '', reason: { code: 'busy' } }] as const;
+  if (refusal === undefined && (!facts.hasIdleHook || state.idleFor === id))
+    return [{ type: 'apply', task: 'follow' }];
+  const failure = refusal ?? idle?.failure;
+  const { state: verdict, text: output } = failure === undefined ? WAITS_UNTIL_IDLE : failed(failure);
+  const problems =
+    refusal === undefined ? ([{ since: sequence, name: '', reason: { code: 'busy' } }] as const) : [];
   const wait = {
     type: 'wait',
     progress: { stamp, applied: state.applied, problems, check: { rollout: id, state: verdict, output } },
     seconds: facts.now < state.trialEnds ? LOCKOUT_SECONDS : CHECK_SECONDS,
     untilIdle: verdict === 'checking',
   } as const;
-  return idle === undefined ? [{ type: 'startIdle', id, isForReboot: false }, wait] : [wait];
+  return idle === undefined && refusal === undefined
+    ? [{ type: 'startIdle', id, isForReboot: false }, wait]
+    : [wait];
 }
 
 export function checkWave(turn: Turn, hasRebooted: boolean): FollowActions {

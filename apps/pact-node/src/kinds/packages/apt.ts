@@ -167,6 +167,12 @@ export const apt: PackageManager = {
     }
   },
 
+  async offered(host, names) {
+    const { stdout } = await ask(host, ['apt-cache', 'madison', '--', ...names]);
+    const rows = stdout.matchAll(/^ *([^\s:]+)\S* \| +(?:0:)?(\S+) \| .* Packages$/gmu);
+    return new Set(Array.from(rows, ([, name, version]) => [name, version].join(' ')));
+  },
+
   /** The script of a package can delete its data in a purge, and a changed configuration file is data too. */
   async tidy(scene, names) {
     const { host } = scene;

@@ -104,6 +104,15 @@ export const dnf: PackageManager = {
     };
   },
 
+  /** A kernel stays installed next to its successor. */
+  async offered(host, names) {
+    const query = ['--quiet', 'repoquery', '--queryformat', '%{name} %{evr}'];
+    const available = await ask(host, [...query, '--available', ...names]);
+    return new Set(
+      `${available.stdout}\n${(await ask(host, [...query, '--installonly'])).stdout}`.split('\n'),
+    );
+  },
+
   files: async (host, names) =>
     (await host.programs.run('rpm', ['--query', '--list', '--', ...names])).stdout,
 };

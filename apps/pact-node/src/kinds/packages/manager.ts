@@ -1,9 +1,11 @@
 /** What apt and dnf have in common. */
 import { existsSync } from 'node:fs';
+import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { DerivedItem } from '../../bundle/derived.ts';
 import type { Scene } from '../../scene.ts';
 import type { Host } from '../../system/host.ts';
+import { unless } from '../kind.ts';
 
 export interface InstalledPackage {
   /** The name that the manager uses in its plans. */
@@ -32,6 +34,8 @@ export interface PackageManager {
     wishes: PackageWishes,
     installed: InstalledPackages,
   ): Promise<{ readonly changes: PackageWishes; run(): Promise<string> }>;
+  /** Returns the versions that the node can return to, as `NAME VERSION` without an architecture or the epoch 0. */
+  offered(host: Host, names: readonly string[]): Promise<ReadonlySet<string>>;
   /** Deletes what removed packages have left, unless that could delete data. */
   tidy?(scene: Scene, names: readonly string[]): Promise<void>;
   /** Returns the paths in these packages, one per line. */
@@ -47,6 +51,18 @@ export const isVersion = (wanted: string, version: string): boolean =>
       ? each.startsWith(wanted.slice(0, -1))
       : [each, each.replace(/-[^-]*$/u, '')].includes(wanted.replace(/^0:/u, '')),
   );
+
+export function differenceFrom(version: string, found: InstalledPackage | undefined): string | undefined {
+  if (version === NOT_INSTALLED) return unless(found === undefined, 'is installed');
+  if (found === undefined) return 'is not installed';
+  const isRight = version
+    .split(',')
+    .every((wanted) => found.versions.some((each) => isVersion(wanted, each)));
+  return (
+    unless(isRight, `has the version ${found.versions.join()}`) ??
+    unless(found.isWhole, 'is only partly installed')
+  );
+}
 
 export const withoutArchitecture = (name: string): string =>
   name.replace(/:.*|\.(?:noarch|x86_64|i686|aarch64|ppc64le|s390x|riscv64)$/u, '');

@@ -16,22 +16,22 @@ import { statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { isDeclaredOff, isOwnUnit } from '../../units/memory.ts';
 import { isTask, listUnits, showUnits } from '../../units/systemd.ts';
-import { LATER, NotApplied, STAGES, unless, type ItemKind, type Sight } from '../kind.ts';
+import { LATER, NotApplied, STAGES, type ItemKind, type Sight } from '../kind.ts';
 import { leftOut, NOTE } from '../reports.ts';
 import { apt } from './apt.ts';
 import { dnf } from './dnf.ts';
 import { versionIn } from './history.ts';
 import {
   awaitTransaction,
-  isVersion,
+  differenceFrom,
   withoutArchitecture,
-  type InstalledPackage,
   type InstalledPackages,
   type PackageManager,
   type PackageWishes,
 } from './manager.ts';
 import { followOriginals } from './originals.ts';
 import { historyOf, PackageTransaction } from './transaction.ts';
+import { findLostVersions } from './way-back.ts';
 
 type PackageSight = Sight<
   { readonly wish: readonly [name: string, version: string] },
@@ -41,18 +41,6 @@ type PackageSight = Sight<
 
 const managerOf = ({ root }: Host): PackageManager =>
   (statOf(`${root}/var/lib/dpkg/status`)?.size ?? 0) > 0 ? apt : dnf;
-
-function differenceFrom(version: string, found: InstalledPackage | undefined): string | undefined {
-  if (version === NOT_INSTALLED) return unless(found === undefined, 'is installed');
-  if (found === undefined) return 'is not installed';
-  const isRight = version
-    .split(',')
-    .every((wanted) => found.versions.some((each) => isVersion(wanted, each)));
-  return (
-    unless(isRight, `has the version ${found.versions.join()}`) ??
-    unless(found.isWhole, 'is only partly installed')
-  );
-}
 
 /** A managed version is a second item, so that the former version returns when only the pin ends. */
 function withPackages({ host, bundle, state: { records } }: Scene): Bundle {
@@ -230,6 +218,7 @@ export const packageKind: ItemKind<
 > = {
   format: PACKAGE,
   stage: STAGES.packages,
+  findLosses: (host, stored, next) => findLostVersions(host, managerOf(host), stored, next),
   // Packages come and go in one transaction.
   endsInStage: true,
   affectsAll: true,

@@ -1,5 +1,5 @@
 /** Changes packages in one transaction. */
-import { PACKAGE } from '@pact-journal/boot-files/internal/protocol';
+import { PACKAGE, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import { messageOf, say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
@@ -23,6 +23,17 @@ const HISTORY_MAX = 200;
 const historyPath = ({ state }: Scene['host']): string => `${state}/packages.json`;
 export const historyOf = (host: Scene['host']): readonly PastTransaction[] =>
   (readJson(historyPath(host)) ?? []) as PastTransaction[];
+
+export async function refreshInTurn(
+  host: Scene['host'],
+  manager: PackageManager,
+  { peers = 0 }: BundleHeader,
+): Promise<void> {
+  const seconds = Math.random() * Math.min(peers / NODES_PER_SECOND, SPREAD_SECONDS_MAX);
+  if (seconds > 5) say(`packages wait ${seconds.toFixed(0)} s, to spread the load on the mirror`);
+  await host.clock.sleep(seconds);
+  await manager.refresh(host);
+}
 
 export class PackageTransaction {
   readonly #scene: Scene;
@@ -103,13 +114,8 @@ export class PackageTransaction {
   ): Promise<{ readonly changes: PackageWishes; readonly errors: string }> {
     const [{ host, bundle }, installed] = [this.#scene, this.#installed];
     const all = new Map(groups.flatMap((group) => [...group]));
-    if ([...all.values()].some((version) => version !== NOT_INSTALLED)) {
-      const seconds =
-        Math.random() * Math.min((bundle.header.peers ?? 0) / NODES_PER_SECOND, SPREAD_SECONDS_MAX);
-      if (seconds > 5) say(`packages wait ${seconds.toFixed(0)} s, to spread the load on the mirror`);
-      await host.clock.sleep(seconds);
-      await this.#manager.refresh(host);
-    }
+    if ([...all.values()].some((version) => version !== NOT_INSTALLED))
+      await refreshInTurn(host, this.#manager, bundle.header);
     const past = historyOf(host);
     const isFree = (name: string, version: string): boolean =>
       !all.has(withoutArchitecture(name)) &&
