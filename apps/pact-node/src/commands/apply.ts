@@ -5,6 +5,7 @@ import { differenceLines, type RunOutcome } from '../apply/outcome.ts';
 import { runOwnJobs } from '../apply/system-jobs.ts';
 import { readBundle, type Download } from '../bundle/read.ts';
 import { loadStored, noteFetched } from '../bundle/store.ts';
+import { noteBootsWithChanges } from '../follow/boot-guard.ts';
 import { applyDownload } from '../follow/configuration.ts';
 import { JournalContact, noteFallback } from '../follow/contact.ts';
 import { known } from '../follow/decide/model.ts';
@@ -71,6 +72,7 @@ async function fetchForBoot(invocation: Invocation): Promise<Download> {
       stored === undefined ? Infinity : settings.fallbackSeconds,
       () => journal.fetchBundle(stored),
     );
+    noteBootsWithChanges(host);
     // Without a stored bundle, the node has nothing that an outdated one could take back.
     if (stored === undefined) noteFetched(host);
     return download;

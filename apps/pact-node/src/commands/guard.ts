@@ -1,7 +1,7 @@
 /** The command guard. It starts early in a boot, and also runs in emergency mode. */
 import { accessSync, constants } from 'node:fs';
 import { loadStored } from '../bundle/store.ts';
-import { loadBootTrial, lookAtBoot, saveBootTrial } from '../follow/boot-guard.ts';
+import { loadBootTrial, lookAtBoot, noteBootsWithChanges, saveBootTrial } from '../follow/boot-guard.ts';
 import { beginBoot, confirmBoot, holdBoot } from '../follow/boot-trial.ts';
 import { runBundle } from '../follow/configuration.ts';
 import type { FollowAction, ResultOf } from '../follow/decide/model.ts';
@@ -75,8 +75,10 @@ class Guard extends Driver implements BootHandlers {
 export async function commandGuard(invocation: Invocation): Promise<number> {
   if (!invocation.host.hasSystemd || invocation.hasRootOption === true)
     throw new ExitError(2, 'guard works only on a system that boots with systemd');
+  const { boot } = loadBootTrial(invocation.host);
   // No system has run from this disk yet, so a reboot could lose the way back.
-  if (loadBootTrial(invocation.host).boot === undefined) return 0;
+  if (boot === undefined) return 0;
+  if (boot !== bootId(invocation.host)) noteBootsWithChanges(invocation.host);
   // The change can have broken the settings.
   const { bootSeconds = Number(DEFAULTS.BOOT_SECONDS), confirmSeconds } =
     (await readSettings(invocation).catch(() => undefined)) ?? {};

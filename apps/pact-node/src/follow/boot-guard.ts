@@ -1,9 +1,10 @@
 /** Stores the trial of the next boot, and observes a boot. */
-import { existsSync } from 'node:fs';
+import { existsSync, writeFileSync } from 'node:fs';
 import type { BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { messageOf, say } from '../messages.ts';
 import { readJson, writeDurably } from '../system/files.ts';
 import { bootId, type Host } from '../system/host.ts';
+import { makeOwnFolders } from '../system/lock.ts';
 import { addChange, type BootChange, type BootTrial } from './boot-trial.ts';
 import type { ResultOf } from './decide/model.ts';
 
@@ -42,6 +43,14 @@ export function noteForBoot(
   } catch (error) {
     say(`cannot prepare the way back for the next boot: ${messageOf(error)}`);
   }
+}
+
+export const bootsWithChanges = ({ run }: Host): boolean => existsSync(`${run}/boots-with-changes`);
+
+/** Call this if a boot has reached a member, or has found a disk. */
+export function noteBootsWithChanges(host: Host): void {
+  makeOwnFolders(host);
+  writeFileSync(`${host.run}/boots-with-changes`, '');
 }
 
 export async function lookAtBoot({ programs }: Host): Promise<ResultOf<'lookAtBoot'>> {

@@ -12,7 +12,7 @@ import { messageOf, say } from '../messages.ts';
 import { readJson, readLines, syncPath, writeDurably } from '../system/files.ts';
 import { bootId, type Host } from '../system/host.ts';
 import { makeOwnFolders, withLock } from '../system/lock.ts';
-import { noteForBoot } from './boot-guard.ts';
+import { bootsWithChanges, noteForBoot } from './boot-guard.ts';
 import { appliedRollout, applyDownload, firstEntry, numberIn, runBundle } from './configuration.ts';
 import { JournalContact } from './contact.ts';
 import { decide, firstState } from './decide/decide.ts';
@@ -81,6 +81,7 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
       trials: loadTrials(host),
       wave: readJson(`${host.run}/wave.json`) as WaveMemory | undefined,
       firstEntry: firstEntry(host),
+      bootsWithChanges: bootsWithChanges(host),
       appliedRollout: appliedRollout(host),
       isDrained: existsSync(`${host.state}/drained`),
       rebootDue: numberIn(`${host.state}/reboot`),

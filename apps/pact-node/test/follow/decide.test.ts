@@ -1,7 +1,8 @@
 /** The decisions about trials, waves and reboots, against a model of the journal and the machine. */
 import { expect, test } from 'vitest';
-import { decide } from '../../src/follow/decide/decide.ts';
+import { decide, firstState } from '../../src/follow/decide/decide.ts';
 import type { FollowAction, Surroundings } from '../../src/follow/decide/model.ts';
+import { MachineModel } from './machine-model.ts';
 import { Simulation } from './simulation.ts';
 
 const RUNS = 600;
@@ -35,6 +36,19 @@ test('no node oscillates, reboots twice for one step, or stays drained', () => {
     'crash',
   ])
     expect([...seen].join('\n')).toContain(text);
+});
+
+test('a boot from the bundle in an image counts as the reboot, because the next one would be the same', () => {
+  const machine = new MachineModel(() => 1);
+  const header = { ...machine.journal.bundle.header, reboot: { id: 9, phase: 'forward', boot: 'earlier' } };
+  const isDue = (bootsWithChanges: boolean): boolean =>
+    decide(firstState('watch'), {
+      type: 'fetch',
+      header,
+      applied: 1,
+      facts: { ...machine.facts, bootsWithChanges },
+    }).actions.some(({ type }) => type === 'noteRebootDue');
+  expect([isDue(false), isDue(true)]).toEqual([false, true]);
 });
 
 const changingActions =
@@ -100,6 +114,10 @@ const BUGS: Readonly<Record<string, readonly [decider: typeof decide, rule: stri
   'a refusal is overlooked': [
     (state, event) => decide(state, event.type === 'checkWayBack' ? { ...event, refusal: undefined } : event),
     'without a way back',
+  ],
+  'a failure of resume is overlooked': [
+    (state, event) => decide(state, event.type === 'resume' ? { ...event, hasResumed: true } : event),
+    'while it is drained|stays drained',
   ],
   'a failure of idle is overlooked': [
     changingFacts(({ idle }) => ({ idle: idle && { ...idle, failure: undefined } })),

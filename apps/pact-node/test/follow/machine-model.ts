@@ -103,6 +103,7 @@ export class MachineModel {
       trials: disk.trials,
       wave: memory.wave,
       firstEntry: memory.firstEntry,
+      bootsWithChanges: true,
       appliedRollout: disk.appliedRollout,
       isDrained: disk.isDrained === true,
       rebootDue: disk.rebootDue,
@@ -264,6 +265,12 @@ export class MachineModel {
       noteDrained: () => void (this.disk.isDrained = true),
       resume: () => {
         assert.ok(this.memory.isShuttingDown !== true, 'the node gets jobs while it shuts down');
+        const { sequence } = this.disk.stored?.header ?? {};
+        const isBroken = this.#outcome().differences.some(
+          ({ reason, origin }) =>
+            reason.code === 'failed' && origin?.undoes !== undefined && origin.since === sequence,
+        );
+        assert.ok(!isBroken, 'the node gets jobs after a failed undo');
         if (!this.#fails()) this.disk.isDrained = this.isDrained = false;
         return { hasResumed: this.disk.isDrained !== true };
       },

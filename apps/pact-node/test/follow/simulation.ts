@@ -125,6 +125,7 @@ export class Simulation {
       ].some((effect) => hasEffect(rollout.change, effect));
       const hasChange = Object.entries(rollout.change).every(([path, content]) => files[path] === content);
       assert.ok(hasChange && !isBad, 'the node passes without a working change');
+      assert.ok(!machine.isDrained, 'the node passes while it is drained');
     }
     this.#pass(seconds, () => {
       if (machine.isConnected) journal.hear(progress, String(machine.boots), machine.now);

@@ -29,6 +29,8 @@ export interface Surroundings {
   readonly wave: WaveMemory | undefined;
   /** The entry with which the node has got its first configuration, if it has booted from a clean image. */
   readonly firstEntry: number | undefined;
+  /** A reboot would keep a change, because the node has a disk or this boot has reached a member. */
+  readonly bootsWithChanges: boolean;
   /** The rollout whose change the node has. */
   readonly appliedRollout: number | undefined;
   /** The hook `resume` is due. */

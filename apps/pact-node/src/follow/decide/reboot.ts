@@ -21,9 +21,9 @@ export function noticeOrder(turn: Turn): FollowActions {
   const { state, facts } = turn;
   const [{ reboot: order }, { rebootDue, rebootedFrom }] = [known(state.header), facts];
   if (order === undefined || isShuttingDown(turn)) return [];
-  // The leader can name a boot that had already ended. The present one counts only if it has applied the change.
+  // The leader can name a boot that had already ended. If the present one lacks the change, it began too early.
   const lacksChange =
-    order.phase === 'forward' && state.applied !== undefined && facts.appliedRollout !== order.id;
+    order.phase === 'forward' && facts.bootsWithChanges && facts.appliedRollout !== order.id;
   if (order.boot === facts.boot || lacksChange)
     return order.phase === 'wait' || rebootDue === order.id ? [] : [{ type: 'noteRebootDue', id: order.id }];
   // Without a disk, the node has forgotten that it is drained.
