@@ -21,6 +21,7 @@ const IMAGE = {
   '/usr/lib/systemd/system/solo.service': UNIT,
   '/usr/lib/systemd/system/user.service': `Requires=base.service\n${UNIT}`,
 };
+const SCRATCH = fs.existsSync('/dev/shm') ? '/dev/shm' : tmpdir();
 const WRITES = 'chmod copyFile fchmod fchown lchown link mkdir rename rm rmdir symlink unlink writeFile';
 
 /** The steps until the kill. After it, each further one fails too, so the process changes nothing more. */
@@ -48,7 +49,7 @@ calls['fsyncSync'] = () => undefined;
 syncBuiltinESMExports();
 
 export class Machine {
-  readonly #root = fs.realpathSync(fs.mkdtempSync(join(tmpdir(), 'pact-engine-')));
+  readonly #root = fs.realpathSync(fs.mkdtempSync(join(SCRATCH, 'pact-engine-')));
   readonly #systemd = new ModelSystemd(this.#root);
   #seconds = 0;
 
