@@ -40,12 +40,15 @@ export async function beforeSteps(
     rollout: origins.find(({ rollout }) => rollout !== undefined)?.rollout,
     undoes: undoneRollout ?? takenBack[0],
   };
+  const changing = new Set(fresh.map(({ finding }) => finding.item.id));
   await recordSigns(SIGNS, scene, {
     origin,
     takenBack,
     undoneRollout,
     changed: fresh.map(({ finding: { item } }) => `${item.type} ${item.key}`),
-    differing: findings.flatMap(({ item, difference }) => (difference === undefined ? [] : item.name)),
+    differing: findings.flatMap(({ item, difference }) =>
+      difference === undefined || changing.has(item.id) ? [] : item.name,
+    ),
   }).catch(complain);
 }
 
@@ -96,7 +99,9 @@ export async function withSigns(
     .map(({ name, origin, sentence }): Difference => ({
       name,
       origin,
-      reason: sentence === undefined ? { code: 'starting' } : { code: 'failed', detail: sentence },
+      ...(sentence === undefined
+        ? { reason: { code: 'starting' }, isOnlyCompared: true }
+        : { reason: failedWith(sentence) }),
     }));
   const isWatched = (unit: string): boolean =>
     !isAccepted(signName('unit', unit), { since: node.bundle.header.rollout?.id ?? 0 });

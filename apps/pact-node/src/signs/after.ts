@@ -173,7 +173,8 @@ export async function checkSigns(
   return {
     missing,
     changed: memory.changed,
-    wave: isWatched ? wave : undefined,
+    // A node that has passed gets jobs, and their prologs can change files.
+    wave: now < (wave?.ends ?? Infinity) - LOOK_SECONDS ? wave : undefined,
     isAccepted: (name, { since }) =>
       coversSign(
         [

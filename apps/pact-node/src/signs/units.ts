@@ -62,6 +62,8 @@ async function lossOf(reading: SignReading, unit: UnitFacts): Promise<Loss | und
   if (isRunning(unit)) return undefined;
   if (hasFailed(unit)) return lost((await lastMessageOf(reading, Id)) || 'it has failed');
   if (isStarting(unit) || unit.ActiveState === 'deactivating') return STARTING;
+  // A unit that only prepares something, as after an update, need not run again.
+  if (unit.Type === 'oneshot') return INTENDED;
   if (isSkipped(unit)) return lost('systemd skips it, because one of its conditions does not hold');
   const shouldRun = UnitFileState === 'enabled' && !isWaiting && BusName === '';
   if (!shouldRun || (hasEverStarted(unit) && !hasQuit(unit))) return INTENDED;
