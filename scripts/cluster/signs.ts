@@ -93,7 +93,7 @@ export const SIGNS: Checks = {
   },
 };
 
-const ROUNDS = 5;
+const ROUNDS = 3;
 const WAITING_MS = 30_000;
 
 /** Counts all processes of the node, also systemd and sshd. The rounds alternate with a policy that turns all signs off. */

@@ -3,6 +3,7 @@
  * its children for a first apply, one change and a comparison, with a real member. The baseline is an empty Node process plus
  * `rsync --checksum`. The peers are Debian's `puppet apply` and `cf-agent`, which read local files. A peer gets no further round of a size after
  * `--peer-seconds` of CPU. Meanwhile, one `watch` per size waits for at least `--idle` seconds. It needs root, mmdebstrap and systemd-nspawn.
+ * `--signs` instead measures what the vital signs add to a change.
  */
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -25,9 +26,17 @@ import {
   writeIdentity,
   type Contender,
 } from './contenders.ts';
+import { measureSigns } from './signs.ts';
 import { settle, startWatcher, usageOf, type Usage } from './watcher.ts';
 
-const DEFAULTS = { files: '500,5000', rounds: 5, idle: 90, 'peer-seconds': 30, 'skip-peers': false };
+const DEFAULTS = {
+  files: '500,5000',
+  rounds: 5,
+  idle: 90,
+  'peer-seconds': 30,
+  'skip-peers': false,
+  signs: false,
+};
 const CASES = ['first_apply', 'one_change', 'comparison'] as const;
 const TIMES_BASELINE_MAX = 5;
 const PRIVATE_MIB_MAX = 40;
@@ -56,6 +65,7 @@ export async function run(args: readonly string[]): Promise<BenchReport> {
   if (![...sizes, options.rounds].every((each) => Number.isInteger(each) && each > 0))
     throw new Error('--files, --rounds: pass whole numbers above 0');
   if (process.getuid?.() !== 0) throw new Error('this benchmark starts a container: run it as root');
+  if (options.signs) return measureSigns();
   process.umask(0o022);
   const folder = mkdtempSync(join(tmpdir(), 'pact-bench-node-'));
   let [container, members]: [DebianShell?, Members?] = [];
