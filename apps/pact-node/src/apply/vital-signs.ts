@@ -1,5 +1,5 @@
 /** Connects a run with the vital signs: the reading before its first step, and the losses in its outcome. */
-import { isFailure, signName } from '@pact-journal/boot-files/internal/protocol';
+import { isFailure, parseItem, signName } from '@pact-journal/boot-files/internal/protocol';
 import { failedWith, messageOf, say } from '../messages.ts';
 import type { Scene } from '../scene.ts';
 import { checkSigns, type SignCheck } from '../signs/after.ts';
@@ -17,7 +17,7 @@ function complain(error: unknown): string {
   return text;
 }
 
-/** Call this before steps run. The repair of a manual change, another attempt and a rescue are no new change. */
+/** Call this before steps run. The repair of a manual change and a rescue are no new change. */
 export async function beforeSteps(
   scene: Scene,
   steps: readonly PlannedStep[],
@@ -26,25 +26,33 @@ export async function beforeSteps(
 ): Promise<void> {
   const { sequence } = scene.bundle.header;
   const fresh = steps.filter(
-    ({ action, finding, inverse: { record } }) =>
-      (action === 'put' || action === 'restore') &&
+    ({ action, finding, jobs, inverse: { record } }) =>
+      (action === 'accept' ? jobs.length > 0 : action !== 'wait') &&
       finding.item.name !== '' &&
       record.origin.since === sequence,
   );
   if (fresh.length === 0 || scene.isRescue || !hasSigns(scene.host)) return;
   const origins = fresh.map(({ inverse }) => inverse.record.origin);
   const undone = origins.flatMap(({ undoes }) => undoes ?? []);
-  const takenBack = undone.length === origins.length ? [...new Set(undone)] : [];
+  const changing = new Set(fresh.map(({ finding }) => finding.item.id));
+  // The end of one item does not take back the other items of its entry.
+  const staying = new Set(
+    [...scene.state.records].flatMap(([id, { line, origin: own }]) =>
+      changing.has(id) || parseItem(line).name === '' ? [] : own.since,
+    ),
+  );
+  const takenBack =
+    undone.length === origins.length ? [...new Set(undone)].filter((entry) => !staying.has(entry)) : [];
   const origin: Origin = {
     since: sequence,
     rollout: origins.find(({ rollout }) => rollout !== undefined)?.rollout,
     undoes: undoneRollout ?? takenBack[0],
   };
-  const changing = new Set(fresh.map(({ finding }) => finding.item.id));
   await recordSigns(SIGNS, scene, {
     origin,
     takenBack,
     undoneRollout,
+    isRetry: fresh.some(({ inverse }) => inverse.record.progress === 'failed'),
     changed: fresh.map(({ finding: { item } }) => `${item.type} ${item.key}`),
     differing: findings.flatMap(({ item, difference }) =>
       difference === undefined || changing.has(item.id) ? [] : item.name,

@@ -55,8 +55,15 @@ async function runSudo(reading: SignReading, user: string): Promise<SudoResult> 
   const [, , uid = '', gid = ''] = rowsOf(host, 'passwd').get(user) ?? [];
   const hasPassword = /^[^!*]/u.test(rowsOf(host, 'shadow').get(user)?.[1] ?? '');
   const args = [user, uid, gid, hasPassword ? '-S' : '-n'];
-  const { status, stdout, output, log } = await runInRoom(reading, { service: 'sudo', script: SCRIPT, args });
+  const { status, stdout, output, log } = await runInRoom(reading, {
+    service: 'sudo',
+    script: SCRIPT,
+    programs: [],
+    args,
+  });
   const isAllowed = stdout.includes('pact-allowed');
+  // A probe has no terminal.
+  if (output.includes('must have a tty')) return { isAllowed: true, loss: undefined };
   if (status === 0 || status === TIMED_OUT) return { isAllowed, loss: status === 0 ? undefined : NO_ANSWER };
   const message = /^sudo: (?!unable to (?:resolve|send))(.*)/mu.exec(output)?.[1];
   return {

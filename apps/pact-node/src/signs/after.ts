@@ -2,11 +2,19 @@
 import { isDeepStrictEqual } from 'node:util';
 import { digestOf, coversSign } from '@pact-journal/boot-files/internal/protocol';
 import { groupedBy, type Scene } from '../scene.ts';
-import { messageOf } from '../messages.ts';
+import { messageOf, say } from '../messages.ts';
 import type { Origin } from '../state/records.ts';
 import { bootId } from '../system/host.ts';
 import { loadSigns, saveSigns, type ExpectedSign, type SignMemory, type Wave } from './memory.ts';
-import { lost, STARTING, type Loss, type SignReading, type SignTable } from './sign.ts';
+import {
+  CannotProbe,
+  INTENDED,
+  lost,
+  STARTING,
+  type Loss,
+  type SignReading,
+  type SignTable,
+} from './sign.ts';
 
 export interface MissingSign {
   readonly name: string;
@@ -56,7 +64,11 @@ async function findLosses(
   const byKind = groupedBy(Object.values(memory.signs), ({ kind }) => kind);
   const check = async ({ kind, subject, facts }: ExpectedSign): Promise<Loss | undefined> =>
     table[kind]?.check(reading, subject, facts, byKind.get(kind)?.map((each) => each.subject) ?? []);
-  const failure = (error: unknown): Loss => lost(messageOf(error));
+  const failure = (error: unknown): Loss => {
+    if (!(error instanceof CannotProbe)) return lost(messageOf(error));
+    say(`cannot check a vital sign: ${error.message}`);
+    return INTENDED;
+  };
   return new Map(
     await Promise.all(due.map(async ([name, sign]) => [name, await check(sign).catch(failure)] as const)),
   );

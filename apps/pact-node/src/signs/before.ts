@@ -15,6 +15,8 @@ export interface ChangeAhead {
   readonly takenBack: readonly number[];
   /** The rollout that it undoes. */
   readonly undoneRollout: number | undefined;
+  /** A step has failed before, and can succeed now. */
+  readonly isRetry?: boolean;
   /** The names of the items that differ now. */
   readonly differing: readonly string[];
 }
@@ -83,7 +85,9 @@ export async function recordSigns(
   const { host, bundle } = scene;
   const { origin, takenBack, undoneRollout = Infinity } = change;
   const last = loadSigns(host);
-  if (last?.origin.since === origin.since) {
+  const isNewAttempt =
+    change.isRetry === true && !Object.values(last?.signs ?? {}).some(({ state }) => state === 'unread');
+  if (last?.origin.since === origin.since && !isNewAttempt) {
     const changed = [...new Set([...last.changed, ...change.changed])];
     if (changed.length > last.changed.length) saveSigns(host, { ...last, changed });
     return;

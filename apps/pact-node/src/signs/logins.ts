@@ -3,7 +3,7 @@ import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
 import { rowsOf } from '../kinds/accounts/database.ts';
 import { KEYS_FOLDER } from '../kinds/accounts/logins.ts';
-import { hasSshd, settingsFor, type SshdSettings } from '../kinds/accounts/sshd.ts';
+import { hasSshd, settingOf, settingsFor, type SshdSettings } from '../kinds/accounts/sshd.ts';
 import { cached } from '../scene.ts';
 import { messageOf } from '../messages.ts';
 import { statOf } from '../system/files.ts';
@@ -25,7 +25,12 @@ const KEYS_MAX = 20;
 const askSshd = cached(async (reading: SignReading): Promise<SshdSettings | string> => {
   try {
     const settings = await settingsFor(reading.host, 'root');
-    for (const address of settings.get('listenaddress') ?? [])
+    // hosts.deny can refuse the loopback address.
+    const addresses = settings.get('listenaddress') ?? [];
+    for (const address of [
+      ...addresses,
+      ...addresses.map((each) => each.replace('0.0.0.0:', `${ownAddress()}:`)),
+    ])
       if (await offersKeyExchange(reading, address)) return settings;
     return `sshd does not answer on port ${settings.get('port')?.join(' or ') ?? '22'}`;
   } catch (error) {
@@ -48,6 +53,12 @@ const ownAddress = (): string =>
   Object.values(networkInterfaces())
     .flat()
     .find((each) => each?.family === 'IPv4' && !each.internal)?.address ?? '127.0.0.1';
+
+/** A probe must not run the command that sshd forces on a user. */
+async function isForced({ host }: SignReading, ofRoot: SshdSettings, user: string): Promise<boolean> {
+  const settings = user === 'root' ? ofRoot : await settingsFor(host, user);
+  return !['', 'none'].includes(settingOf(settings, 'forcecommand'));
+}
 
 /** A declaration can lock an account, give it a shell that refuses logins, or end its keys. */
 function isClosed(reading: SignReading, user: string): boolean {
@@ -78,7 +89,8 @@ export const loginSign: Sign<Login> = {
       const keyFiles = keyFilesOf(reading, settings, user);
       const keys = keysIn(await readKeyFiles(reading, user, keyFiles)).slice(0, KEYS_MAX);
       // Without a key or a recent login, nothing shows that the user has a way in.
-      if (keys.length === 0 && !clients.has(user)) return undefined;
+      if ((keys.length === 0 && !clients.has(user)) || (await isForced(reading, settings, user)))
+        return undefined;
       const client = clients.get(user) ?? clients.get('root') ?? ownAddress();
       const { loss, acceptedKeys, programs } = await tryLogin(reading, settings, { user, client, keys });
       const works = loss === undefined && (acceptedKeys.length > 0 || clients.has(user));
@@ -89,6 +101,7 @@ export const loginSign: Sign<Login> = {
     if (isClosed(reading, user)) return INTENDED;
     const settings = await askSshd(reading);
     if (typeof settings === 'string') return lost(settings);
+    if (await isForced(reading, settings, user)) return INTENDED;
     const text = await readKeyFiles(reading, user, [
       ...new Set([...keyFilesOf(reading, settings, user), ...before.keyFiles]),
     ]);

@@ -2,6 +2,7 @@
 import { accessSync, constants, existsSync } from 'node:fs';
 import { basename, resolve } from 'node:path';
 import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
+import { CannotProbe } from './sign.ts';
 
 /** These modules only decide. Others can count failures, create homes, adopt processes or record a session. */
 const HARMLESS = new Set(
@@ -16,7 +17,7 @@ const MODULE_FOLDERS = ['x86_64', 'aarch64', 'powerpc64le', 'riscv64']
   .flatMap((folder) => [`/${folder}/security`, `/usr/${folder}/security`]);
 
 const RULE = /^([ \t]*-?(\w+)[ \t]+(?:\[[^\]\n]*\]|\w+)[ \t]+)(\S+\.so)(?=\s|$)(.*)$/gmu;
-const INCLUSION = /^[ \t]*(?:@include|-?\w+[ \t]+(?:include|substack))[ \t]+([^\s/]+)/gimu;
+const INCLUSION = /^[ \t]*(?:@include|-?\w+[ \t]+(?:include|substack))[ \t]+(?:\/etc\/pam\.d\/)?(\S+)/gimu;
 
 const stackOf = (root: string, name: string): string | undefined =>
   STACK_FOLDERS.map((folder) => readText(`${root}${folder}/${name}`)).find((text) => text !== undefined);
@@ -37,6 +38,7 @@ export function copyOfStack(root: string, service: string): ReadonlyMap<string, 
   const files = new Map([[service, stackOf(root, service) ?? stackOf(root, 'other') ?? '']]);
   for (const [name, text] of files) {
     for (const [, included = ''] of text.matchAll(INCLUSION)) {
+      if (included.includes('/')) throw new CannotProbe(`the PAM stack includes ${included}`);
       const stack = files.has(included) ? undefined : stackOf(root, included);
       if (stack !== undefined) files.set(included, stack);
     }

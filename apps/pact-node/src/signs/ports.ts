@@ -20,24 +20,30 @@ const START_SECONDS = 60;
 const TABLES = { tcp: '0A', tcp6: '0A', udp: '07', udp6: '07' };
 const LOOPBACK = /^(?:\w{6}7F|0{24}01000000|0{16}FFFF0000\w{6}7F)$/u;
 
-/** Leaves out the ports that the kernel or RPC choose at random, and the ports of DHCP clients. */
-const listeners = cached((_: SignReading): readonly Listener[] => {
-  const [low = 32_768, high = 60_999] =
-    readText('/proc/sys/net/ipv4/ip_local_port_range')?.match(/\d+/gu)?.map(Number) ?? [];
-  return Object.entries(TABLES).flatMap(([table, listening]) =>
+/** The kernel chooses ports at random from this number on. */
+const firstRandomPort = cached((_: SignReading) =>
+  Number.parseInt(readText('/proc/sys/net/ipv4/ip_local_port_range') ?? '32768', 10),
+);
+const numberOf = (port: string): number => Number(port.slice('tcp/'.length));
+
+/** RPC chooses reserved ports for UDP, and a DHCP client ends with its lease. A wide range can contain fixed ports for TCP. */
+function isFleeting(reading: SignReading, port: string): boolean {
+  const [number, first] = [numberOf(port), firstRandomPort(reading)];
+  return port.startsWith('udp')
+    ? number >= first || number === 68 || (number > 514 && number < 1_024)
+    : number >= Math.max(first, 32_768);
+}
+
+const listeners = cached((_: SignReading): readonly Listener[] =>
+  Object.entries(TABLES).flatMap(([table, listening]) =>
     (readText(`/proc/net/${table}`) ?? '').split('\n').flatMap((line) => {
       const [, local = '', , state, , , , , , inode = ''] = line.trim().split(/ +/u);
       const [address = '', hexadecimal = ''] = local.split(':');
-      const [protocol, number] = [table.slice(0, 3), Number.parseInt(hexadecimal, 16)];
-      const isRandom =
-        (number >= Math.max(low, 32_768) && number <= high) ||
-        (protocol === 'udp' && (number === 68 || (number > 514 && number < 1_024)));
-      return state === listening && !isRandom
-        ? { port: `${protocol}/${String(number)}`, inode, isOpen: !LOOPBACK.test(address) }
-        : [];
+      const port = `${table.slice(0, 3)}/${String(Number.parseInt(hexadecimal, 16))}`;
+      return state === listening ? { port, inode, isOpen: !LOOPBACK.test(address) } : [];
     }),
-  );
-});
+  ),
+);
 
 function listenersOf(reading: SignReading, { MainPID }: UnitFacts): readonly Listener[] {
   const folder = `/proc/${MainPID}/fd`;
@@ -52,7 +58,9 @@ export const portSign: Sign<{ readonly unit: string; readonly isOpen: boolean }>
   words: (port) => [`a service listened on ${port}`, 'does not'],
   async record(reading) {
     const found = (await daemons(reading)).flatMap((unit) =>
-      listenersOf(reading, unit).map(({ port, isOpen }) => [port, { unit: unit.Id, isOpen }] as const),
+      listenersOf(reading, unit)
+        .filter(({ port }) => !isFleeting(reading, port))
+        .map(({ port, isOpen }) => [port, { unit: unit.Id, isOpen }] as const),
     );
     return new Map(found.toSorted(([, a], [, b]) => Number(a.isOpen) - Number(b.isOpen)));
   },
@@ -64,7 +72,11 @@ export const portSign: Sign<{ readonly unit: string; readonly isOpen: boolean }>
     // The sign of the unit reports that.
     if (!isRunning(unit))
       return unit.ActiveState === 'activating' && unit.NRestarts === '0' ? STARTING : INTENDED;
-    const other = listenersOf(reading, unit).find((each) => !all.includes(each.port));
+    const others = listenersOf(reading, unit).filter((each) => !all.includes(each.port));
+    const canBeRandom = (each: string): boolean =>
+      each.startsWith('tcp') && numberOf(each) >= firstRandomPort(reading);
+    if (canBeRandom(port) && others.some((each) => canBeRandom(each.port))) return INTENDED;
+    const other = others.find((each) => !isFleeting(reading, each.port));
     if (other !== undefined) return lost(`${before.unit} listens on ${other.port}`);
     return ageOf(unit) < START_SECONDS ? STARTING : lost(`${before.unit} has not opened it`);
   },

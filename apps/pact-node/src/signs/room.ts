@@ -1,15 +1,17 @@
 /**
- * Runs a probe in its own namespaces. It sees the real files, but its logs and temporary files are private, its network has no
- * way in, and all its processes end with it.
+ * Runs a probe in its own namespaces. It sees the real files, but its logs and temporary files are private, and all its processes end with it.
  */
 import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { copyOfStack } from './pam.ts';
-import type { SignReading } from './sign.ts';
+import { CannotProbe, lastLineOf, TIMED_OUT, type SignReading } from './sign.ts';
 
 export interface RoomProbe {
   /** The only PAM service that exists in the room. */
   readonly service: string;
+  /** It gets its own network, and /proc/1/fd/9 is the real one. */
+  readonly hasOwnNetwork?: boolean;
+  readonly programs: readonly string[];
   /** For sh, in a folder with `files`. */
   readonly script: string;
   readonly args: readonly string[];
@@ -33,12 +35,10 @@ const PRIVATE_FOLDERS = [
   '/var/lib/sudo',
 ];
 
-/**
- * systemd-socket-activate prints a line when it listens. /proc/1/fd/9 is the real network. Without audit_write, no audit record
- * shows the probe.
- */
-const ENTER = `cd "$1" && shift && exec 9</proc/self/ns/net unshare --mount --propagation slave --net --pid --fork --kill-child --mount-proc sh room "$@"`;
-const PRELUDE = 'mount -n -a -T fstab || exit\nexport SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_LEVEL=info\n';
+const ENTER = `cd "$1" && net=$2 && shift 2 && exec 9</proc/self/ns/net unshare --mount --propagation slave $net --pid --fork --kill-child --mount-proc sh room "$@"`;
+const ENTERED = 'pact-entered';
+const PRELUDE = `mount -n -a -T fstab && echo ${ENTERED} || exit\nexport SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_LEVEL=info\n`;
+/** systemd-socket-activate prints a line when it listens. */
 const withLog = (script: string): string =>
   `{ systemd-socket-activate --datagram -l /run/systemd/journal/dev-log sh -c 'exec cat <&3 >log' 2>&1 & } | {
 read -r _ || exit
@@ -46,10 +46,15 @@ ${script}
 exit
 }`;
 
+/** Throws CannotProbe if the node cannot build the room. The scripts drop audit_write, so no audit record shows them. */
 export async function runInRoom(
   { host, timeoutMs, explains }: SignReading,
   probe: RoomProbe,
 ): Promise<ProbeResult> {
+  const missing = [...probe.programs, 'setpriv', 'systemd-socket-activate'].find(
+    (name) => !host.programs.has(name),
+  );
+  if (missing !== undefined) throw new CannotProbe(`the node has no ${missing}`);
   const folder = mkdtempSync(`${host.run}/probe-`);
   try {
     const mounts = [
@@ -68,7 +73,13 @@ export async function runInRoom(
       writeFileSync(`${folder}/${name}`, text, { mode: 0o600 });
     for (const [name, text] of copyOfStack(host.root, probe.service))
       writeFileSync(`${folder}/pam/${name}`, text);
-    const result = await host.programs.run('sh', ['-c', ENTER, 'sh', folder, ...probe.args], { timeoutMs });
+    const result = await host.programs.run(
+      'sh',
+      ['-c', ENTER, 'sh', folder, probe.hasOwnNetwork ? '--net' : '', ...probe.args],
+      { timeoutMs },
+    );
+    if (result.status !== TIMED_OUT && !result.stdout.includes(ENTERED))
+      throw new CannotProbe(lastLineOf(result.output));
     const log = (readText(`${folder}/log`) ?? '').split(
       /<\d+>\w{3} [ \d]\d [\d:]{8} +[\w-]+(?:\[\d+\])?: +/u,
     );

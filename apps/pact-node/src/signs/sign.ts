@@ -27,6 +27,9 @@ export interface Loss {
   readonly cause: string;
 }
 
+/** The node lacks what a probe needs, so the sign is unknown. */
+export class CannotProbe extends Error {}
+
 export const lost = (cause: string): Loss => ({ state: 'lost', cause });
 export const INTENDED: Loss = { state: 'intended', cause: '' };
 export const STARTING: Loss = { state: 'starting', cause: '' };

@@ -69,6 +69,8 @@ export async function tryLogin(
   const { status, stdout, output, log } = await runInRoom(reading, {
     service: settingOf(settings, 'pamservicename') || 'sshd',
     script: SCRIPT,
+    hasOwnNetwork: true,
+    programs: ['ssh', 'ssh-keygen', 'ip', 'nsenter'],
     files: {
       ...Object.fromEntries(keys.map((key, at) => [`${String(at)}.pub`, `${key}\n`])),
       command: `${SHELL_PROBE('a command')}; exec "$SHELL" -l\n`,
