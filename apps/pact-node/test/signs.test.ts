@@ -155,6 +155,16 @@ describe('vital signs', () => {
     ]);
   });
 
+  test('before the reboot of a wave, only a loss that no reboot can end counts', async () => {
+    const node = new ModelNode();
+    node.subjects.set('b', undefined);
+    write(node.host.root, { '/proc/sys/kernel/random/boot_id': 'abc' });
+    const header = { ...WAVE, reboot: { id: 10, phase: 'forward', boot: 'abc' } };
+    expect(await node.change(header, { a: BROKEN, b: { ...BROKEN, outlastsReboot: true } })).toEqual([
+      'unit:b lost by 10',
+    ]);
+  });
+
   test('the signs outlast the reboot of a wave, and have time to come back', async () => {
     const node = new ModelNode();
     await node.change(WAVE, {});

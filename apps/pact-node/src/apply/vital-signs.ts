@@ -74,7 +74,11 @@ export async function withSigns(
   outcome: RunOutcome,
   check: SignCheck,
 ): Promise<RunOutcome> {
-  const verdict = hasSigns(node.host) ? await checkSigns(SIGNS, node, check).catch(complain) : undefined;
+  const isUnsettled =
+    outcome.isSettling || outcome.differences.some(({ reason }) => reason.code === 'mounting');
+  const verdict = hasSigns(node.host)
+    ? await checkSigns(SIGNS, node, { ...check, isUnsettled }).catch(complain)
+    : undefined;
   if (verdict === undefined) return outcome;
   if (typeof verdict === 'string') {
     const { sequence, rollout } = node.bundle.header;

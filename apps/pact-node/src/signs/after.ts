@@ -35,6 +35,8 @@ export interface SignVerdict {
 
 export interface SignCheck {
   readonly canWrite: boolean;
+  /** A unit or a mount can still be on its way, so the healthy time can begin later. */
+  readonly isUnsettled?: boolean;
   /** The rollout that this run has undone. */
   readonly undoes: number | undefined;
   /** The administrator accepts these losses of all earlier changes. */
@@ -124,7 +126,9 @@ function updated(
     accepted: { ...memory.accepted, ...Object.fromEntries(names.map((name) => [name, header.sequence])) },
     boot: bootId(host),
     bootEnds: hasBooted ? host.clock.uptime() + BOOT_SECONDS : memory.bootEnds,
-    wave: isInWave ? memory.wave && { ...memory.wave, ...(hasBooted && { ends: undefined }) } : undefined,
+    wave: isInWave
+      ? memory.wave && { ...memory.wave, ...(hasBooted && { ends: undefined, watchEnds: undefined }) }
+      : undefined,
   };
 }
 
@@ -141,13 +145,12 @@ export async function checkSigns(
   const { wave, bootEnds = 0 } = memory;
   const { rollout, reboot, ignoredSigns = [] } = bundle.header;
   const now = host.clock.uptime();
-  const isWatched = wave !== undefined && now < (wave.ends ?? Infinity);
+  const isWatched = wave !== undefined && now < Math.max(wave.ends ?? Infinity, wave.watchEnds ?? 0);
   const stamps = isWatched ? stampsOf(table) : wave?.stamps;
   const hasMoved = (kind: string): boolean => isWatched && (stamps?.[kind] ?? '') !== wave.stamps?.[kind];
   const awaitsReboot = reboot?.phase === 'forward' && reboot.boot === bootId(host);
   const due = Object.entries(memory.signs).filter(
-    ([, { kind, state }]) =>
-      !(awaitsReboot && NEED_REBOOT.has(kind)) && (state !== 'present' || hasMoved(kind)),
+    ([, { kind, state }]) => state !== 'present' || hasMoved(kind),
   );
   const losses = await confirmedLosses(table, node, memory, due);
   const signs = new Map(Object.entries(memory.signs));
@@ -155,6 +158,8 @@ export async function checkSigns(
   for (const [name, sign] of due) {
     const { kind, subject, state, origin } = sign;
     const found = losses.get(name);
+    if (awaitsReboot && NEED_REBOOT.has(kind) && found !== undefined && found.outlastsReboot !== true)
+      continue;
     const loss = isDown(found) && state !== 'lost' && now < bootEnds ? STARTING : found;
     // What has survived the change, and then fails with another server, is no loss of the change.
     const isExcused = state === 'present' && loss?.state === 'elsewhere';
@@ -170,15 +175,15 @@ export async function checkSigns(
       missing.push({ name, origin, sentence });
     }
   }
+  const ends = host.clock.uptime() + (rollout?.healthySeconds ?? 0) + LOOK_SECONDS;
   const next: SignMemory = {
     ...memory,
     signs: Object.fromEntries(signs),
     wave: wave && {
       ...wave,
       stamps,
-      ends: missing.some(({ sentence }) => sentence === undefined)
-        ? undefined
-        : (wave.ends ?? host.clock.uptime() + (rollout?.healthySeconds ?? 0) + LOOK_SECONDS),
+      watchEnds: check.isUnsettled === true ? ends : wave.watchEnds,
+      ends: missing.some(({ sentence }) => sentence === undefined) ? undefined : (wave.ends ?? ends),
     },
   };
   if (check.canWrite && !isDeepStrictEqual(JSON.parse(JSON.stringify(next)), stored)) saveSigns(host, next);

@@ -68,6 +68,7 @@ const lookupSign = (lookup: Lookup): Sign<{ readonly isLocal: boolean }> => ({
     if (status === 0) return undefined;
     if (status === TIMED_OUT) return NO_ANSWER;
     const file = `/etc/${lookup.database.replace(/^a/u, '')}`;
+    if (lookup.database === 'ahosts' && !isLocal && lookup.isEnded(reading, name)) return INTENDED;
     if (!isLocal) return { state: 'elsewhere', cause: 'the name service does not find it' };
     if (lookup.isLocal(reading, name))
       return lost(`${file} has it, so check its mode and /etc/nsswitch.conf`);

@@ -38,6 +38,8 @@ export interface Wave {
   readonly differed: readonly string[];
   /** The uptime at which the healthy time is over. Undefined until it has begun. */
   readonly ends?: number | undefined;
+  /** The signs are watched until this uptime too, because a slow unit or mount can delay the healthy time. */
+  readonly watchEnds?: number | undefined;
   /** Digests of the stamps at the last look, by the kinds. */
   readonly stamps?: Readonly<Record<string, string | undefined>> | undefined;
 }

@@ -25,6 +25,8 @@ export interface Loss {
    */
   readonly state: 'lost' | 'elsewhere' | 'starting' | 'intended';
   readonly cause: string;
+  /** It also counts while the node waits for the reboot of a rollout. */
+  readonly outlastsReboot?: boolean;
 }
 
 /** The node lacks what a probe needs, so the sign is unknown. */

@@ -64,7 +64,8 @@ async function lossOf(reading: SignReading, unit: UnitFacts): Promise<Loss | und
   if (isStarting(unit) || unit.ActiveState === 'deactivating') return STARTING;
   // A unit that only prepares something, as after an update, need not run again.
   if (unit.Type === 'oneshot') return INTENDED;
-  if (isSkipped(unit)) return lost('systemd skips it, because one of its conditions does not hold');
+  if (isSkipped(unit))
+    return { ...lost('systemd skips it, because one of its conditions does not hold'), outlastsReboot: true };
   const shouldRun = UnitFileState === 'enabled' && !isWaiting && BusName === '';
   if (!shouldRun || (hasEverStarted(unit) && !hasQuit(unit))) return INTENDED;
   if ((await findBlocked(reading, [Id])).length > 0) return INTENDED;
