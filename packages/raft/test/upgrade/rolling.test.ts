@@ -153,6 +153,7 @@ it('a deep value of the release stops no upgraded member, and a client of the re
 
   const upgraded = await group.start(1);
   const client = await group.connect({}, release);
+  expect(await client.map('m').get('before')).toBe(1);
   await expect(client.map('m').set('k', JSON.parse(nested(300)) as never)).rejects.toMatchObject({
     code: 'invalidArgument',
   });
