@@ -20,6 +20,7 @@ interface Login {
 }
 
 const KEYS_MAX = 20;
+const OWNERS_MAX = 3;
 
 /** Returns why no login can work, or else the settings of sshd. */
 const askSshd = cached(async (reading: SignReading): Promise<SshdSettings | string> => {
@@ -54,6 +55,13 @@ const ownAddress = (): string =>
     .flat()
     .find((each) => each?.family === 'IPv4' && !each.internal)?.address ?? '127.0.0.1';
 
+/** Returns the users, also ordinary ones, whose file of keys the change alters. */
+const ownersOfChangedKeys = ({ host, changed }: SignReading): readonly string[] =>
+  [...changed]
+    .flatMap((each) => /keys\/([^/]+)$/u.exec(each)?.[1] ?? [])
+    .filter((user) => rowsOf(host, 'passwd').has(user))
+    .slice(0, OWNERS_MAX);
+
 /** A probe must not run the command that sshd forces on a user. */
 async function isForced({ host }: SignReading, ofRoot: SshdSettings, user: string): Promise<boolean> {
   const settings = user === 'root' ? ofRoot : await settingsFor(host, user);
@@ -70,7 +78,7 @@ function isClosed(reading: SignReading, user: string): boolean {
     user !== 'root' &&
     (isRemoved(reading, user) ||
       (isRedeclared(reading, user) && isLocked) ||
-      (changed.has(`file ${keys}`) && statOf(keys) === undefined))
+      (changed.has(`file ${keys}`) && !changed.has(`absent ${keys}`) && statOf(keys) === undefined))
   );
 }
 
@@ -85,7 +93,7 @@ export const loginSign: Sign<Login> = {
       isAboutAccess(reading) ? administrators(reading) : [],
     ]);
     if (typeof settings === 'string') return new Map();
-    return answersFor(['root', ...others], async (user) => {
+    return answersFor(['root', ...others, ...ownersOfChangedKeys(reading)], async (user) => {
       const keyFiles = keyFilesOf(reading, settings, user);
       const keys = keysIn(await readKeyFiles(reading, user, keyFiles)).slice(0, KEYS_MAX);
       // Without a key or a recent login, nothing shows that the user has a way in.
