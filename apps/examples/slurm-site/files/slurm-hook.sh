@@ -70,10 +70,12 @@ idle() {
 health() {
   # After a reboot, only the controller knows that this node was in service.
   if [ ! -e "$CHECKS" ]; then
-    is_compute_node && nodes=$(own_nodes) || exit 0
+    is_compute_node || exit 0
+    # A node that cannot ask the controller could never resume.
+    nodes=$(own_nodes) || echo controller >"$CHECKS"
     for node in $nodes; do
       if is_drained_for_rollout "$node"; then printf 'controller\nnode=%s\n' "$node"; fi
-    done >"$CHECKS"
+    done >>"$CHECKS"
   fi
   if grep -q ^node= "$CHECKS" && [ ! -x /etc/pact/hooks/resume ]; then fail 'without the hook resume, this node would stay drained'; fi
   # Daemons that have just restarted need a moment.
