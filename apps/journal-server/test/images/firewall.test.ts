@@ -46,6 +46,7 @@ beforeEach(async () => {
     root,
     run: cwd,
     programs: {
+      ...real.programs,
       has: (name) => ['sbin', 'bin'].some((folder) => existsSync(`${debian}/usr/${folder}/${name}`)),
       run: (program, args, options) => real.programs.run('nsenter', [...inside, program, ...args], options),
     },
