@@ -133,7 +133,8 @@ function progressIn(groups: readonly wire.NodesInProgress[]): Progress {
     else others.set(reason, [...(others.get(reason) ?? []), ...nodeIds].sort());
   }
   const isApplying = groups.some(
-    ({ progress, problem }) => progress === APPLYING || reasonIn(problem).code === 'starting',
+    ({ progress, problem }) =>
+      progress === APPLYING || (progress === PROBLEM && reasonIn(problem).code === 'starting'),
   );
   return { applied, total, isApplying, others: new Map([...others].sort(([a], [b]) => (a < b ? -1 : 1))) };
 }
