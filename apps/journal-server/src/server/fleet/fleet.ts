@@ -29,6 +29,8 @@ export const NODES_PER_STEP = 256;
 export class Fleet {
   readonly #options: FleetOptions;
   #shared: Promise<FleetFacts> | undefined;
+  /** The rollouts whose nodes rebooted for an undo when the shared facts were collected. */
+  #returning = '';
   readonly #indexes = new WeakMap<FleetFacts, Promise<ReadonlyMap<string, NodeFacts>>>();
   /** The last sorted names. They rarely change. */
   #sorted: { readonly names: readonly string[]; readonly order: readonly number[] } = {
@@ -42,7 +44,13 @@ export class Fleet {
 
   /** Returns all nodes, whatever the caller can read. It works in short steps. */
   all(): Promise<FleetFacts> {
-    if (this.#shared !== undefined) return this.#shared;
+    // Facts from before the last reboot of an undo would show a node that still needs it.
+    const returning = this.#options
+      .journal()
+      .rollouts.returning.map(({ id }) => id)
+      .join();
+    if (this.#shared !== undefined && returning === this.#returning) return this.#shared;
+    this.#returning = returning;
     const startedMs = performance.now();
     const forget = (): void => {
       this.#shared = undefined;
