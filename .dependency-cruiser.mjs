@@ -1,11 +1,11 @@
 /**
  * The direction of imports. Arrows point down only:
  *
- *   journal-server -> { journal-cli, host-capture, journal-backup, journal-auth, site-config }
+ *   journal-server -> journal -> { journal-cli, host-capture, journal-backup, journal-auth, site-config }
  *                  -> { boot-stream, boot-files, raft-grpc, wal-storage, journal-client }
  *                  -> { overlay-builder, raft-core, journal-proto, rpc-server } -> { journal-state, outgoing-http, zstd } -> utilities
  *
- * raft-core and journal-state know nothing of anybody: the server adapts one to the other.
+ * raft-core and journal-state know nothing of anybody: the package journal adapts one to the other.
  */
 
 /** Package -> the workspace packages it may import. */
@@ -42,6 +42,20 @@ const MAY_IMPORT = {
     'raft-grpc',
     'rpc-server',
     'utilities',
+  ],
+  journal: [
+    'boot-files',
+    'boot-stream',
+    'host-capture',
+    'journal-auth',
+    'journal-proto',
+    'journal-state',
+    'overlay-builder',
+    'raft-core',
+    'raft-grpc',
+    'rpc-server',
+    'utilities',
+    'wal-storage',
   ],
   'site-config': ['boot-files', 'host-capture', 'journal-state'],
   'journal-cli': [
@@ -88,27 +102,37 @@ const layers = Object.entries(LAYERS)
   }));
 
 const SERVER = `${APP}server/`;
-/** The folders of the server, from top to bottom. All of them can import `facts.ts`. */
-const SERVER_FOLDERS = [
-  'wiring console loki-export metrics',
-  'nodes hardware rollouts fleet boots queries entries effect audit access enrollment threads secrets members data-protection',
-  'services history index raft levels clock health traces rpc alarms lifecycle',
+/** The folders and files of the server, from top to bottom. */
+const SERVER_PARTS = [
+  'run server features wiring console loki-export members nodes hardware rollouts fleet audit boots enrollment threads',
+  'secrets data-protection member metrics history index raft health traces rpc alarms lifecycle',
 ].flatMap((row) => row.split(' '));
 
-const serverFolders = [
-  ...[...SERVER_FOLDERS, 'facts'].map((name, at, all) => ({
-    name: `server-${name}-imports-nothing-above-it`,
+/** Each part imports only itself and those after it. */
+const inOrder = (name, base, parts, exceptions = []) => [
+  ...parts.map((part, at) => ({
+    name: `${name}-${part}-imports-nothing-above-it`,
     severity: 'error',
-    from: { path: `${SERVER}${name}[/.]` },
-    to: { path: SERVER, pathNot: `${SERVER}(${all.slice(at).join('|')})[/.]` },
+    from: { path: `${base}${part}[/.]` },
+    to: { path: base, pathNot: [`${base}(${parts.slice(at).join('|')})[/.]`, ...exceptions] },
   })),
   {
-    name: 'each-server-folder-has-a-place-in-the-order',
+    name: `each-part-of-${name}-has-a-place-in-the-order`,
     severity: 'error',
     from: {},
-    to: { path: `${SERVER}[^/]+/`, pathNot: `${SERVER}(${SERVER_FOLDERS.join('|')})/` },
+    to: { path: base, pathNot: `${base}(${parts.join('|')})[/.]` },
   },
 ];
+
+const serverFolders = inOrder('server', SERVER, SERVER_PARTS, [`${SERVER}secrets/key-ring[.]ts$`]);
+
+const JOURNAL_PARTS = [
+  'index internal start-journal journal-feature create-member commit-checks',
+  'boots queries entries services member writes effect cluster levels machine rpc observers',
+].flatMap((row) => row.split(' '));
+const journalOrder = inOrder('journal', '^packages/journal/src/', JOURNAL_PARTS, [
+  '^packages/journal/src/member/',
+]);
 
 const NODE = '^apps/pact-node/src/';
 /** The folders and files of pact-node, from top to bottom. */
@@ -118,18 +142,7 @@ const NODE_PARTS = [
 ].flatMap((row) => row.split(' '));
 
 const nodeOrder = [
-  ...NODE_PARTS.map((name, at) => ({
-    name: `pact-node-${name}-imports-nothing-above-it`,
-    severity: 'error',
-    from: { path: `${NODE}${name}[/.]` },
-    to: { path: NODE, pathNot: `${NODE}(${NODE_PARTS.slice(at).join('|')})[/.]` },
-  })),
-  {
-    name: 'each-part-of-pact-node-has-a-place-in-the-order',
-    severity: 'error',
-    from: {},
-    to: { path: NODE, pathNot: `${NODE}(${NODE_PARTS.join('|')})[/.]` },
-  },
+  ...inOrder('pact-node', NODE, NODE_PARTS),
   {
     name: 'the-engine-of-pact-node-imports-no-single-kind',
     severity: 'error',
@@ -208,6 +221,7 @@ export default {
     ...directions,
     ...layers,
     ...serverFolders,
+    ...journalOrder,
     ...nodeOrder,
     ...pure,
     ...stateOrder,

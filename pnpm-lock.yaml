@@ -366,6 +366,9 @@ importers:
 
   apps/examples:
     dependencies:
+      '@pact-journal/journal':
+        specifier: workspace:*
+        version: link:../../packages/journal
       '@pact-journal/raft':
         specifier: workspace:*
         version: link:../../packages/raft
@@ -375,6 +378,9 @@ importers:
       '@pact-journal/raft-grpc':
         specifier: workspace:*
         version: link:../../packages/raft-grpc
+      '@pact-journal/rpc-server':
+        specifier: workspace:*
+        version: link:../../packages/rpc-server
       '@pact-journal/wal-storage':
         specifier: workspace:*
         version: link:../../packages/wal-storage
@@ -382,6 +388,12 @@ importers:
         specifier: 'catalog:'
         version: 9.13.3
     devDependencies:
+      '@pact-journal/boot-stream':
+        specifier: workspace:*
+        version: link:../../packages/boot-stream
+      '@pact-journal/journal-client':
+        specifier: workspace:*
+        version: link:../../packages/journal-client
       '@types/oidc-provider':
         specifier: 'catalog:'
         version: 9.12.1
@@ -409,6 +421,9 @@ importers:
       '@pact-journal/host-capture':
         specifier: workspace:*
         version: link:../../packages/host-capture
+      '@pact-journal/journal':
+        specifier: workspace:*
+        version: link:../../packages/journal
       '@pact-journal/journal-auth':
         specifier: workspace:*
         version: link:../../packages/journal-auth
@@ -454,9 +469,6 @@ importers:
       commander:
         specifier: 'catalog:'
         version: 15.1.0
-      diff:
-        specifier: 'catalog:'
-        version: 10.0.1
       fast-json-stable-stringify:
         specifier: 'catalog:'
         version: 2.1.0
@@ -491,6 +503,9 @@ importers:
       '@types/oidc-provider':
         specifier: 'catalog:'
         version: 9.12.1
+      diff:
+        specifier: 'catalog:'
+        version: 10.0.1
       fauxqs:
         specifier: 'catalog:'
         version: 2.4.1(typescript@5.9.3)
@@ -588,6 +603,58 @@ importers:
       '@pact-journal/journal-state':
         specifier: workspace:*
         version: link:../journal-state
+
+  packages/journal:
+    dependencies:
+      '@bufbuild/protobuf':
+        specifier: 'catalog:'
+        version: 2.17.0
+      '@grpc/grpc-js':
+        specifier: 'catalog:'
+        version: 1.14.7
+      '@pact-journal/boot-files':
+        specifier: workspace:*
+        version: link:../boot-files
+      '@pact-journal/boot-stream':
+        specifier: workspace:*
+        version: link:../boot-stream
+      '@pact-journal/host-capture':
+        specifier: workspace:*
+        version: link:../host-capture
+      '@pact-journal/journal-auth':
+        specifier: workspace:*
+        version: link:../journal-auth
+      '@pact-journal/journal-proto':
+        specifier: workspace:*
+        version: link:../journal-proto
+      '@pact-journal/journal-state':
+        specifier: workspace:*
+        version: link:../journal-state
+      '@pact-journal/overlay-builder':
+        specifier: workspace:*
+        version: link:../overlay-builder
+      '@pact-journal/raft-core':
+        specifier: workspace:*
+        version: link:../raft-core
+      '@pact-journal/raft-grpc':
+        specifier: workspace:*
+        version: link:../raft-grpc
+      '@pact-journal/rpc-server':
+        specifier: workspace:*
+        version: link:../rpc-server
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
+      '@pact-journal/wal-storage':
+        specifier: workspace:*
+        version: link:../wal-storage
+      diff:
+        specifier: 'catalog:'
+        version: 10.0.1
+    devDependencies:
+      '@pact-journal/journal-client':
+        specifier: workspace:*
+        version: link:../journal-client
 
   packages/journal-auth:
     dependencies:

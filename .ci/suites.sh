@@ -38,7 +38,7 @@ suite quick run="tests_there 'npm test'" uses=user tests='apps/ packages/ script
 
 suite system-auth run=system_tests uses=user machine='curl faketime openssl swtpm tpm2-tools wget' \
   tests="apps/pact-node/test/clock.test.ts $tests/auth/ $tests/server/secrets/ packages/journal-auth/" \
-  inputs="apps/pact-node/ $parts/enrollment/ $parts/secrets/ $parts/effect/ $parts/rollouts/ packages/outgoing-http/"
+  inputs="apps/pact-node/ $parts/enrollment/ $parts/secrets/ packages/journal/src/effect/ $parts/rollouts/ packages/outgoing-http/"
 suite system-backup run=system_tests uses='user minio' \
   tests="$tests/backup/ $tests/rust-journal/ $tests/server/data-protection/ $tests/server/history/" \
   inputs="packages/journal-backup/ packages/outgoing-http/ $parts/data-protection/ $parts/history/ $parts/index/"
@@ -48,14 +48,14 @@ suite system-boots run=system_tests uses=user \
   inputs="apps/bench/src/power-cut/ apps/pact-node/ packages/boot-stream/ packages/overlay-builder/ $parts/boots/ $parts/fleet/ $parts/rollouts/ $server/deploy/pact- apps/examples/slurm-site/ docs/guides/"
 suite system-cli run=system_tests uses=user machine='ansible-core clustershell curl git openssl' \
   tests="$tests/cli/ $tests/dev/ packages/journal-cli/ packages/site-config/" \
-  inputs="$src/dev/ $parts/effect/ $parts/rollouts/ apps/examples/slurm-site/ docs/getting-started/ docs/guides/ docs/reference/"
+  inputs="$src/dev/ packages/journal/src/effect/ $parts/rollouts/ apps/examples/slurm-site/ docs/getting-started/ docs/guides/ docs/reference/"
 suite system-console run=system_tests uses=user machine=chromium \
   tests="$tests/console/" inputs="apps/console/ $parts/console/ $parts/fleet/ $src/dev/demo/"
 suite system-deploy run=system_tests uses=user machine='curl faketime haproxy openssl python3 systemd' \
   tests="$tests/deploy/" inputs="$server/deploy/ docs/getting-started/ docs/operations/"
 suite system-members run=system_tests uses=user machine=faketime \
   tests="$tests/server/access/ $tests/server/clock/ $tests/server/lifecycle/ $tests/server/queries/ $tests/server/raft/ $tests/server/rpc/ $tests/server/services/" \
-  inputs="$raft $parts/clock/ $parts/index/"
+  inputs="$raft packages/journal/src/ $parts/index/"
 suite system-monitoring run=system_tests uses=user machine='faketime prometheus util-linux' \
   tests="$tests/loki/ $tests/telemetry/ $tests/server/alarms/" \
   inputs="$src/loki/ $parts/loki-export/ $parts/alarms/ $parts/health/ $parts/metrics/ $parts/traces/ $server/deploy/prometheus/ $server/deploy/grafana/ packages/outgoing-http/ docs/operations/"
@@ -64,7 +64,7 @@ suite system-libraries run=system_tests uses='user user-zstd' machine='g++ git m
   inputs="$raft CONTRIBUTING.md apps/bench/ scripts/build-native.mjs scripts/fuzz.mjs scripts/prose.mjs scripts/readers/"
 
 suite upgrade run=upgrade_tests uses=user machine='curl faketime git openssl systemd' tests="$tests/upgrade/ packages/raft/test/upgrade/" \
-  inputs="apps/pact-node/ $server/deploy/pact- proto/ packages/journal-state/src/ packages/journal-client/src/ packages/raft/src/ $raft $parts/levels/ scripts/lib/release-setup.ts scripts/lib/built-release.ts"
+  inputs="apps/pact-node/ $server/deploy/pact- proto/ packages/journal-state/src/ packages/journal-client/src/ packages/raft/src/ $raft packages/journal/src/levels/ scripts/lib/release-setup.ts scripts/lib/built-release.ts"
 
 suite conformance run='npm run --silent conformance' uses=workspace folder=../shared/raft-conformance \
   inputs='packages/raft-core/ scripts/conformance.mjs'
@@ -76,7 +76,7 @@ suite chaos run='npm run --silent chaos -- --faults 11 --tick-ms 160' uses=works
   inputs="scripts/chaos/ packages/raft/src/ $raft $parts/raft/"
 # Six of these seeds each find one of the plants. scripts/test/soak.test.ts names what else they must contain.
 suite soak run="in_checkout 'npm run --silent soak -- --seed 703,1726,623,558,34,36,241,253,374,2444 --steps 40 --shorten 60'" uses=user machine=git after=first-start \
-  inputs="scripts/soak/ scripts/chaos/ apps/pact-node/src/ packages/journal-backup/src/export/ packages/journal-state/src/ $parts/secrets/ $parts/rollouts/ $parts/effect/"
+  inputs="scripts/soak/ scripts/chaos/ apps/pact-node/src/ packages/journal-backup/src/export/ packages/journal-state/src/ $parts/secrets/ $parts/rollouts/ packages/journal/src/effect/"
 suite cluster run='npm run --silent test:cluster' uses='debian workspace' host='clustershell dnsmasq-base iproute2 rsync' \
   inputs="apps/pact-node/ scripts/cluster/ scripts/packaging/ apps/examples/slurm-site/ docs/getting-started/first-cluster.md"
 suite undo run='npm run --silent test:undo -- --changes 40' uses='debian workspace' host=iproute2 \

@@ -17,7 +17,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { capture, pinnedNode, root, workspaceEnv } from '../lib/workspace.mjs';
 import { Background } from './background.ts';
 import { writeMachines } from './machines.ts';
@@ -29,6 +29,7 @@ const SIZE_KIB_MAX = {
   'boot-files': 360,
   'boot-stream': 150,
   'host-capture': 115,
+  journal: 500,
   'journal-auth': 400,
   'journal-backup': 400,
   'journal-cli': 650,
@@ -312,6 +313,8 @@ export async function dryRun() {
   checkLinks(project);
   await buildTrace(project);
   const examples = writeExamples(project);
+  for (const path of ['src/journal.ts', 'test/own-journal.ts'])
+    cpSync(join(root, 'apps', 'examples', path), join(project, basename(path)));
   writeMachines(join(project, 'machines'));
   checkTypes(project, background);
   const all = nodes();
@@ -322,6 +325,7 @@ export async function dryRun() {
     checkOn(major, node, ['load.mjs', 'trace.mjs', ...scripts], project);
   }
   check('the examples of the READMEs', all[24], ['server.mjs', ...examples], { cwd: project });
+  check('three members of the journal example', all[24], ['own-journal.ts'], { cwd: project });
   const jest = [join('node_modules', 'jest', 'bin', 'jest.js'), 'jest.test.cjs'];
   check('Jest loads each entry point', all[24], jest, { cwd: project });
   const vitest = [join('node_modules', 'vitest', 'vitest.mjs'), 'run', 'vitest.test.mjs'];

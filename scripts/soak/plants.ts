@@ -16,7 +16,7 @@ export const PLANTS: Readonly<Record<string, readonly Edit[]>> = {
       'if (true) return [];',
     ],
     [
-      `${SERVER}/secrets/secrecy-guard.ts`,
+      'packages/journal/src/writes/secrecy-guard.ts',
       'if (state.secrets.count === 0) return [];',
       'if (true) return [];',
     ],

@@ -54,12 +54,12 @@ const NUMBERS: Readonly<Record<string, readonly (readonly [string, string, numbe
     ['has taken, for at least # seconds', 'PAUSE_MS.min', SECOND],
     ['seconds and at most # hours', 'PAUSE_MS.max', 60 * MINUTE],
   ],
-  [`${SERVER}/effect/findings.ts`]: [
+  'packages/journal/src/effect/findings.ts': [
     ['more than # headings', 'PARTS_MAX'],
     ['headings, or # MiB', 'SHOWN_BYTES_MAX', MIB],
     ['host list is cut after # characters', 'HOST_LIST_LENGTH_MAX'],
   ],
-  [`${SERVER}/effect/line-diff.ts`]: [
+  'packages/journal/src/effect/line-diff.ts': [
     ['span more than # MiB', 'COMPARED_BYTES_MAX', MIB],
     ['a diff of more than # KiB', 'SHOWN_BYTES_MAX', KIB],
   ],
@@ -74,7 +74,7 @@ const NUMBERS: Readonly<Record<string, readonly (readonly [string, string, numbe
   ],
   [`${SERVER}/index/history-index.ts`]: [['a warning and tries again after # seconds', 'RETRY_MS', SECOND]],
   [`${SERVER}/index/index-writer.ts`]: [['less than # MiB free or fails', 'FREE_BYTES_MIN', MIB]],
-  [`${SERVER}/levels/level-wait.ts`]: [['then waits up to # seconds', 'WAIT_MS_MAX', SECOND]],
+  'packages/journal/src/levels/level-wait.ts': [['then waits up to # seconds', 'WAIT_MS_MAX', SECOND]],
   [`${SERVER}/metrics/event-loop-delay.ts`]: [['cover the last # seconds', 'PERIOD_MS', SECOND]],
   [`${SERVER}/traces/span-queue.ts`]: [['# seconds for the collector', 'CLOSE_MS_MAX', SECOND]],
 };

@@ -17,6 +17,7 @@ const packages = [
   'journal-state',
   'journal-proto',
   'host-capture',
+  'journal',
   'journal-backup',
   'journal-auth',
   'site-config',

@@ -1,30 +1,40 @@
 /** One journal server, from start to stop. */
-import { RULES_FOR_LONG_HISTORIES, timestampToMs } from '@pact-journal/journal-state';
+import { join } from 'node:path';
+import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state';
 import { loadHttpClient } from '@pact-journal/outgoing-http';
 import type { RaftError } from '@pact-journal/raft-core';
 import { Security } from '@pact-journal/journal-auth/internal/tls';
 import { reasonOf } from '@pact-journal/utilities';
+import {
+  createMember,
+  JournalClock,
+  JournalMachine,
+  runLeaderJobs,
+} from '@pact-journal/journal/internal/member';
 import { formatAddress, type Address, type ServerConfig } from '../config/index.ts';
-import { logAlarms } from './alarms/alarm-log.ts';
 import { Alarms } from './alarms/alarms.ts';
-import { watchClock } from './clock/clock-watch.ts';
 import { localPaths } from './health/endpoints.ts';
 import { HistoryRepairs } from './history/history-guard.ts';
 import { keepHistory, type History } from './history/history.ts';
 import { HistoryIndex } from './index/history-index.ts';
 import type { ServerError } from './lifecycle/errors.ts';
-import { Checkpoints } from './raft/checkpoints.ts';
 import { listenPlain } from './boots/plain-port.ts';
-import { plainPlaces, plainWaitingPlaces, portLimits } from './rpc/port-limits.ts';
+import { portLimits } from './rpc/port-limits.ts';
 import { listenHttp, type HttpEndpoint } from './health/http.ts';
-import { JournalClock } from './clock/journal-clock.ts';
-import { JournalMachine } from './raft/journal-machine.ts';
 import { checkListeners, listenersOf, listenError, type Listener } from './lifecycle/listening.ts';
 import { openLocalSocket } from './rpc/local-socket.ts';
 import type { Logger } from './lifecycle/log.ts';
 import type { ReadyLine } from './lifecycle/ready-line.ts';
 import { OwnMembership } from './raft/own-membership.ts';
-import { createParts, type Parts } from './parts.ts';
+import { DiskUsage } from './alarms/disk-usage.ts';
+import { BootFailureLog } from './boots/boot-failures.ts';
+import { createFeatures, type Features } from './features.ts';
+import type { ServerHost, ServerMember } from './member.ts';
+import { ServerMetrics } from './metrics/metrics.ts';
+import { watchIsolation } from './raft/isolation.ts';
+import { KeyRing } from './secrets/key-ring.ts';
+import { rendererFor } from './threads/renderer.ts';
+import { capacityChecks } from './wiring/capacity.ts';
 import { RaftGroup } from './raft/raft-group.ts';
 import { watchRaft } from './metrics/raft-watch.ts';
 import { startError } from './lifecycle/start-errors.ts';
@@ -79,6 +89,10 @@ const SNAPSHOT_MS_MAX = 5_000;
 /** Minimum time for running responses when connections close, in milliseconds. */
 const CLOSE_MS_MIN = 250;
 
+/** Resolves when all work has ended, or after `ms`. */
+const within = (ms: number, work: readonly unknown[]): Promise<unknown> =>
+  Promise.race([Promise.all(work), new Promise((resolve) => setTimeout(resolve, ms).unref())]);
+
 export class RunningServer {
   readonly log: Logger;
   /** Resolves when consensus or storage has failed. Never rejects. */
@@ -98,7 +112,9 @@ export class RunningServer {
   readonly #repairs: HistoryRepairs;
   #history: History | undefined;
   #index: HistoryIndex | undefined;
-  #parts: Parts | undefined;
+  #member: ServerMember | undefined;
+  #features: Features | undefined;
+  #endJobs = (): void => undefined;
   #tracing: Tracing | undefined;
   #http: HttpEndpoint | undefined;
   #plainPort: HttpEndpoint | undefined;
@@ -132,11 +148,10 @@ export class RunningServer {
       const who = security.enforced ? 'everyone on the network can read the traffic' : EVERYBODY;
       log.warn(`INSECURE: ${who}, because --insecure is set`);
     }
-    const checkpoints = new Checkpoints();
     const hasBucket = config.backup.url.startsWith('s3://');
     if (hasBucket || config.loki.url !== '' || config.tracing.otlpUrl !== '') await loadHttpClient();
     if (config.tracing.otlpUrl !== '') this.#tracing = new Tracing(config, version, log);
-    const machine = new JournalMachine({ log, checkpoints, tracing: this.#tracing });
+    const machine = new JournalMachine({ log, tracing: this.#tracing });
     const group = await RaftGroup.start({
       config,
       machine,
@@ -166,42 +181,11 @@ export class RunningServer {
       isWanted: () => group.level.levels.current >= RULES_FOR_LONG_HISTORIES && !machine.hasPreview,
       log,
     });
-    const membership = new OwnMembership({
-      node: group.node,
-      dataDir: config.node.dataDir,
-      // An empty member is not in the list of members yet.
-      isJoining: config.cluster.join.length > 0 || group.node.status().groupId === '',
-      log,
-    });
-    const parts = createParts({
-      config,
-      version,
-      log,
-      machine,
-      tracing: this.#tracing,
-      checkpoints,
-      group,
-      history,
-      index: this.#index,
-      membership,
-      restart: (between) => {
-        this.#restart({ between });
-      },
-      alarms: this.#alarms,
-      clock: this.#clock,
-      security,
-      startedMs: this.#startedMs,
-      stopping: () => this.#stopped !== undefined,
-      fatal: () => this.#fatal,
-    });
-    this.#parts = parts;
-    watchClock({
-      clock: this.#clock,
-      newestMs: () => timestampToMs(machine.state.clock) ?? 0,
-      alarms: this.#alarms,
-      signal: this.#signal,
-    });
-    logAlarms({ alarms: parts.alarms, log, signal: this.#signal });
+    const member = this.#createMember({ group, history, index: this.#index, machine, security });
+    this.#member = member;
+    const features = createFeatures(member);
+    this.#features = features;
+    this.#endJobs = runLeaderJobs(member, features.all);
     const failed = (error: RaftError): void => {
       this.#fatal = error.message;
       const between = history.guard.recoveryFrom(error);
@@ -213,19 +197,65 @@ export class RunningServer {
       founders: founders(config, version)?.members ?? [],
       joins: config.cluster.join.length > 0,
     });
-    watchRaft(group.node, parts.metrics, log, failed);
-    this.#watchMembership(membership, parts);
-    parts.metrics.snapshotOf(await group.snapshotTimeMs());
-    await parts.secrets.start();
-    await parts.hardware.start(this.#signal);
-    await this.#listen(parts, security);
-    void parts.undos.run(this.#signal);
-    if (membership.state !== 'removed') parts.clientPort.health.setServing(true);
+    watchRaft(group.node, member.metrics, log, failed);
+    this.#watchMembership(member.membership, features);
+    member.metrics.snapshotOf(await group.snapshotTimeMs());
+    for (const { start } of features.all) await start?.();
+    await this.#listen(member, features);
+    if (member.membership.state !== 'removed') features.clientPort.health.setServing(true);
     await group.joinIfNew();
   }
 
-  async #listen(parts: Parts, security: Security): Promise<void> {
-    const { routes, clientPort, console: page } = parts;
+  #createMember(
+    opened: Pick<ServerHost, 'group' | 'history' | 'index' | 'machine' | 'security'>,
+  ): ServerMember {
+    const { group, history, security } = opened;
+    const [config, log] = [this.#config, this.log];
+    const { dataDir } = config.node;
+    // An empty member is not in the list of members yet.
+    const isJoining = config.cluster.join.length > 0 || group.node.status().groupId === '';
+    const membership = new OwnMembership({ node: group.node, dataDir, isJoining, log });
+    const isolation = watchIsolation(group.node);
+    const [metrics, failures] = [new ServerMetrics(), new BootFailureLog(log)];
+    const features = (): Features['all'] => this.#features?.all ?? [];
+    const host: ServerHost = {
+      ...{ ...opened, config, log, membership, metrics, rendererFor },
+      version: this.#version,
+      tracing: this.#tracing,
+      alarms: this.#alarms,
+      clock: this.#clock,
+      signal: this.#signal,
+      startedMs: this.#startedMs,
+      keys: new KeyRing(config.storage.secretKeyDir || join(dataDir, 'secret-keys')),
+      usage: new DiskUsage(dataDir, () => group.logStore.shortage === 'diskFull'),
+      maxMessageBytes: config.limits.maxMessageSize,
+      rebuildDelayMs: config.overlay.rebuildDelay,
+      observer: metrics.call.bind(metrics),
+      onOverlay: (event) => {
+        metrics.overlay(event);
+        failures.overlay(event);
+      },
+      allAlarms: () => [...this.#alarms.list(), ...features().flatMap(({ alarms }) => alarms?.() ?? [])],
+      refusal: () => {
+        const outsider =
+          membership.state === 'joining' && history.isPreviewing() ? undefined : membership.refusal;
+        return features().reduce((reason, { refusal }) => reason ?? refusal?.(), outsider) ?? isolation();
+      },
+      restart: (between) => this.#restart({ between }),
+      isStopping: () => this.#stopped !== undefined,
+      fatal: () => this.#fatal,
+    };
+    const member: ServerMember = createMember({
+      ...host,
+      ...capacityChecks(host, () => member.leaderClient),
+    });
+    security.onRenewal(() => member.leaderClient.renew());
+    return member;
+  }
+
+  async #listen(member: ServerMember, features: Features): Promise<void> {
+    const { security } = member;
+    const { boots, clientPort, console: page, endpoints: routes } = features;
     const listeners = listenersOf(this.#config);
     const { metrics, grpc: clients } = this.#config.listen;
     this.#http = await listenHttp({
@@ -251,8 +281,8 @@ export class RunningServer {
     await clientPort.server.listen(clients.host, clients.port).catch(async (error: unknown) => {
       throw await listenError(listeners.grpc, error);
     });
-    parts.nodeView.opened();
-    this.#plainPort = await this.#listenPlain(parts, security);
+    boots.view.opened();
+    this.#plainPort = await this.#listenPlain(member, features);
     this.#localSocket = await openLocalSocket({
       dataDir: this.#config.node.dataDir,
       nodeId: this.#config.node.id,
@@ -262,38 +292,31 @@ export class RunningServer {
   }
 
   async #listenPlain(
-    { httpBoots, bootHold, addresses, bootServer, clientPort }: Parts,
-    security: Security,
+    member: ServerMember,
+    { boots, clientPort }: Features,
   ): Promise<HttpEndpoint | undefined> {
     const address = this.#config.listen.bootHttp;
     if (address === undefined) return undefined;
     return listenPlain({
-      address,
-      httpBoots,
-      bootHold,
-      addresses,
-      caches: this.#config.listen.bootCaches,
-      security,
+      ...{ ...boots, address, member },
       workers: clientPort.workers.options,
-      maxConnections: plainPlaces(this.#config),
-      maxWaiting: plainWaitingPlaces(),
-      maxDurationMs: bootServer.limits.bootDurationMsMax,
+      maxDurationMs: boots.bootServer.limits.bootDurationMsMax,
     }).catch(async (error: unknown) => {
       throw await listenError(plainListener(address), error);
     });
   }
 
   /** Moves clients to other members if this one is removed, because it receives no more commits. */
-  #watchMembership(membership: OwnMembership, { clientPort, bootServer, waits }: Parts): void {
+  #watchMembership(membership: OwnMembership, { boots, clientPort, endAppends }: Features): void {
     const { id } = this.#config.node;
     membership.listen({
       onRemoved: () => {
         const message = `member ${String(id)} was removed from the cluster: stop it and delete its data directory. Never use its id again`;
         this.#alarms.raise('removed', message);
         clientPort.health.setServing(false);
-        bootServer.endRefused();
-        waits.endRefused();
-        void clientPort.drain();
+        boots.bootServer.endRefused();
+        boots.waits.endRefused();
+        void endAppends();
       },
       onReadmitted: () => {
         this.#alarms.clear('removed');
@@ -313,7 +336,7 @@ export class RunningServer {
       throw new Error('assertion failed: a server is opened before it is asked whether it is ready');
     // With a full disk, it cannot become the leader, but it serves reads and boots.
     if (group.isSoleVoter())
-      await Promise.race([group.leads().then(() => this.#parts?.jobs.raiseLevel()), group.waitsForRoom]);
+      await Promise.race([group.leads().then(() => this.#features?.raiseLevel()), group.waitsForRoom]);
     const { node, listen } = this.#config;
     const { role } = group.facts();
     return {
@@ -338,39 +361,28 @@ export class RunningServer {
 
   async #stop(): Promise<void> {
     this.#stopSignal.abort(new Error('the server is stopping'));
-    const parts = this.#parts;
-    parts?.clientPort.health.setServing(false);
-    parts?.jobs.end();
-    parts?.secrets.stop();
+    const { all = [], clientPort } = this.#features ?? {};
+    clientPort?.health.setServing(false);
+    this.#endJobs();
     const deadlineMs = performance.now() + this.#config.limits.drainTimeout;
-    const boots = parts?.bootServer.drain();
-    parts?.waits.close();
-    parts?.earlyRendering.close();
-    await Promise.race([
-      Promise.all([parts?.enrollment.close(), parts?.hardware.save()]),
-      new Promise((resolve) => setTimeout(resolve, RECORD_MS_MAX).unref()),
-    ]);
+    const leftMs = (): number => Math.max(CLOSE_MS_MIN, deadlineMs - performance.now());
+    await within(
+      RECORD_MS_MAX,
+      all.map(({ stop }) => stop?.()),
+    );
     // First transfer leadership, so that clients find the new leader while this member still responds.
     await this.#handOver();
-    parts?.dataProtection.beginStop();
-    if (parts !== undefined) {
-      const leftMs = (): number => Math.max(CLOSE_MS_MIN, deadlineMs - performance.now());
-      await Promise.race([
-        Promise.all([boots, parts.clientPort.drain()]),
-        new Promise((resolve) => setTimeout(resolve, leftMs()).unref()),
-      ]);
-      parts.clientPort.health.endWatches();
-      await parts.clientPort.server.close(leftMs());
-      await this.#plainPort?.close();
-      await this.#localSocket?.close(0);
-      parts.leaderClient.close();
-      await parts.overlays.close();
-      await parts.dataProtection.backup.stop(leftMs());
-    }
-    await Promise.race([
-      this.#history?.pace.stop(),
-      new Promise((resolve) => setTimeout(resolve, SNAPSHOT_MS_MAX).unref()),
-    ]);
+    await within(
+      leftMs(),
+      all.map(({ drain }) => drain?.()),
+    );
+    clientPort?.health.endWatches();
+    await clientPort?.server.close(leftMs());
+    await this.#plainPort?.close();
+    await this.#localSocket?.close(0);
+    await this.#member?.close();
+    for (const { close } of all) await close?.(leftMs());
+    await within(SNAPSHOT_MS_MAX, [this.#history?.pace.stop()]);
     await this.#index?.close();
     await this.#group?.node.stop();
     await this.#tracing?.close();

@@ -6,7 +6,7 @@ import { JournalClient } from '@pact-journal/journal-client';
 import { config, enrollment, journal, newEntryToWire } from '@pact-journal/journal-proto';
 import { aCommit, anEntry, anIdentity, vcluster } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeAll, expect, it, onTestFinished } from 'vitest';
-import { encodeEntry } from '../../src/server/entries/for-pact.ts';
+import { encodeEntry } from '@pact-journal/journal/internal/member';
 import { callPath, clientOf } from '../support/raw-call.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 

@@ -9,8 +9,7 @@ import { expect, test, vi } from 'vitest';
 import { LagClock } from '@pact-journal/journal-backup/internal/backup';
 import { loadConfig } from '../../src/config/index.ts';
 import { Alarms } from '../../src/server/alarms/alarms.ts';
-import { Checkpoints } from '../../src/server/raft/checkpoints.ts';
-import { JournalMachine } from '../../src/server/raft/journal-machine.ts';
+import { JournalMachine } from '@pact-journal/journal/internal/member';
 import { BackupExport } from '../../src/server/data-protection/backup-export.ts';
 import { failureLine, runHere } from '../cli/run-cli.ts';
 import { usePlaces, verified, WAIT, withCluster } from './exporting-cluster.ts';
@@ -142,7 +141,6 @@ test('a leader that cannot start the export reports the reason and retries', asy
     config,
     group: { node: reading, snapshots, logStore },
     machine,
-    checkpoints: new Checkpoints(),
     alarms,
     log: pino({ level: 'silent' }),
     moveCursor: () => Promise.resolve(),

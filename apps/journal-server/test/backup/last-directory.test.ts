@@ -17,7 +17,7 @@ import { NO_NODE, toLogIndex, toNodeId, toTerm, type SnapshotMeta } from '@pact-
 import { openWalStorage } from '@pact-journal/wal-storage';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { verifyDataDirectory } from '@pact-journal/journal-backup/internal/backup';
-import { JournalMachine } from '../../src/server/raft/journal-machine.ts';
+import { JournalMachine } from '@pact-journal/journal/internal/member';
 import { failureLine, runHere } from '../cli/run-cli.ts';
 
 const home = mkdtempSync(join(tmpdir(), 'pact-last-'));

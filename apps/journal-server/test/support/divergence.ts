@@ -3,7 +3,7 @@ import { encodeCommand } from '@pact-journal/journal-state';
 import { anEnvelope } from '@pact-journal/journal-state/testing';
 import { toLogIndex, toTerm } from '@pact-journal/raft-core';
 import { DirectorySnapshotStore, DiskFileSystem } from '@pact-journal/wal-storage';
-import { JournalMachine } from '../../src/server/raft/journal-machine.ts';
+import { JournalMachine } from '@pact-journal/journal/internal/member';
 
 /**
  * Simulates a flipped bit in memory or a bug: writes a snapshot of a different state, with correct checksums and

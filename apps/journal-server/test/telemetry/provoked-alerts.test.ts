@@ -12,7 +12,7 @@ import { JournalClient } from '@pact-journal/journal-client';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import { initCerts } from '@pact-journal/journal-auth';
 import { localSocketPath } from '@pact-journal/utilities';
-import { DEFECT_MESSAGE } from '../../src/server/rpc/rpc.ts';
+import { DEFECT_MESSAGE } from '@pact-journal/journal/internal/member';
 import { runHere, type CliResult } from '../cli/run-cli.ts';
 import { ScriptedNode } from '../server/rollouts/scripted-node.ts';
 import { alertRules } from '../support/alert-rules.ts';

@@ -1,6 +1,6 @@
 /** Tests `/ready`, which shows if a node should get traffic. */
 import { afterEach, describe, expect, test } from 'vitest';
-import type { ClusterFacts } from '../../src/server/facts.ts';
+import type { ClusterFacts } from '@pact-journal/journal/internal/member';
 import { readiness, type ReadinessSources } from '../../src/server/health/readiness.ts';
 import { TestCluster, type TestNode } from '../support/test-cluster.ts';
 

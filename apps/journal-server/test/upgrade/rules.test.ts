@@ -6,7 +6,7 @@ import { restoreFrom } from '@pact-journal/journal-state/testing';
 import { RpcError } from '@pact-journal/rpc-server';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { commandAtLevel } from '../../src/server/levels/command-at-level.ts';
+import { commandAtLevel } from '@pact-journal/journal/internal/member';
 import { loadRelease } from './support/programs.ts';
 
 const release = await loadRelease();

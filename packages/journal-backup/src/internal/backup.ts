@@ -17,7 +17,6 @@ export { piecesOf, type BackupSnapshotRecord } from '../format/snapshot-record.t
 export { archivedOperations, archiveSegment, listArchive } from '../history/archive.ts';
 export { recordedArchive, verifyArchiveEnds } from '../history/archive-ends.ts';
 export { CHAIN_START, segmentOf, type ChainEnd } from '../history/chains.ts';
-export { applyLogEntry } from '../log-entry.ts';
 export { planRestore, reachOf, type Reach, type RestorePlan } from '../plan.ts';
 export { Replay, type Target } from '../replay.ts';
 export { inspectSource, rehearseRestore, restore, type Restored, type RestoreSource } from '../restore.ts';

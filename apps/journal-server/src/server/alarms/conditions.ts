@@ -2,9 +2,9 @@
 import { formatScope, type JournalState, type Scope } from '@pact-journal/journal-state';
 import type { CertificateFacts } from '@pact-journal/journal-auth/internal/tls';
 import type { ProviderOutage } from '@pact-journal/journal-auth/internal/tokens';
+import type { DiskFacts } from '@pact-journal/journal/internal/member';
 import type { OverdueExport } from '../../confirmation-clock.ts';
 import type { Alarm } from './alarms.ts';
-import type { DiskFacts } from '../facts.ts';
 
 const DAY_MS = 86_400_000;
 /** Warn a month before a certificate expires. */

@@ -2,7 +2,7 @@
 import { opendir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { DiskFacts } from '../facts.ts';
+import type { DiskFacts } from '@pact-journal/journal/internal/member';
 
 /** The size is measured at most this often, in milliseconds, because that is slow for a large log. */
 const WALKED_FOR_MS = 10_000;

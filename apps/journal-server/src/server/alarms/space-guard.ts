@@ -5,8 +5,8 @@
  */
 import { status } from '@grpc/grpc-js';
 import type { Alarms } from './alarms.ts';
-import type { ClusterFacts, DiskFacts, MemberFacts } from '../facts.ts';
 import { RpcError } from '@pact-journal/rpc-server';
+import type { ClusterFacts, DiskFacts, MemberFacts } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';
 
 const MIB = 2 ** 20;

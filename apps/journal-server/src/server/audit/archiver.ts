@@ -13,8 +13,8 @@ import {
   type AdminOperation,
   type ArchivedRange,
 } from '@pact-journal/journal-state';
+import type { JournalMachine } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';
-import type { JournalMachine } from '../raft/journal-machine.ts';
 
 const DAY_MS = 86_400_000;
 /** One command archives at most this many segments, so that a long first run keeps its progress. */

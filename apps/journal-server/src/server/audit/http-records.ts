@@ -7,13 +7,11 @@ import { parseActivityBatch, RULES_FOR_MANAGED_NODES, type ActivityBatch } from 
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
 import { reasonOf } from '@pact-journal/utilities';
 import { TOO_DEEP, tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
+import { invalid, notPossible } from '@pact-journal/journal/internal/member';
 import type { RegistryWriter } from '../enrollment/registry-writer.ts';
-import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
-import { invalid, notPossible, type ServiceContext } from '../services/context.ts';
-
-export interface HttpRecordsOptions extends HttpResponseContext, Pick<ServiceContext, 'access' | 'journal'> {
-  readonly writer: Pick<RegistryWriter, 'submit'>;
-}
+import { answerAs, type HttpResponse } from '../rpc/http-response.ts';
+import { nodeOf } from '../boots/http-boots.ts';
+import type { ServerMember } from '../member.ts';
 
 /** The batches of one command. */
 interface Shipment {
@@ -46,24 +44,27 @@ function parseBatch(node_id: string, body: string): ActivityBatch {
 }
 
 export class HttpRecords {
-  readonly #options: HttpRecordsOptions;
+  readonly #member: ServerMember;
+  readonly #writer: RegistryWriter;
   /** The commands that are not proposed yet. */
   readonly #shipments: Shipment[] = [];
   readonly #waiting = new Set<string>();
   #last: Promise<void> | undefined;
 
-  constructor(options: HttpRecordsOptions) {
-    this.#options = options;
+  constructor(member: ServerMember, writer: RegistryWriter) {
+    this.#member = member;
+    this.#writer = writer;
   }
 
   /** Answers with 204 when the audit log contains the records. Until then, the node keeps them. */
-  serve(request: GetRequest<Caller>, nodeId: string): void {
+  serve(request: GetRequest<Caller>): boolean {
+    const nodeId = nodeOf(request, '/records');
     const counted = journal.AuditServiceDefinition.recordOperation.path;
-    answerAs(counted, request, this.#store(request, nodeId), this.#options);
+    return nodeId !== undefined && answerAs(counted, request, this.#store(request, nodeId), this.#member);
   }
 
   async #store(request: GetRequest<Caller>, nodeId: string): Promise<HttpResponse> {
-    const { access, journal: state } = this.#options;
+    const { access, journal: state } = this.#member;
     const caller = access.callerOf(request.identity);
     access.authorize(caller, path, { nodes: [{ nodeId }], differences: [] }, request);
     if (caller.kind === 'user')
@@ -93,7 +94,7 @@ export class HttpRecords {
       const batches: ActivityBatch[] = [];
       const committed: Promise<void> = Promise.all([this.#last, sleep(COLLECT_MS)])
         .finally(() => this.#shipments.shift())
-        .then(() => this.#options.writer.submit({ type: 'RecordActivity', batches }))
+        .then(() => this.#writer.submit({ type: 'RecordActivity', batches }))
         .finally(() => {
           if (this.#last === committed) this.#last = undefined;
         });

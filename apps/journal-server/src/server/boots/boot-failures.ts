@@ -2,8 +2,8 @@
 import type { BootCallEnd } from '@pact-journal/boot-stream';
 import type { OverlayEvent } from '@pact-journal/overlay-builder';
 import { RepeatLog } from '@pact-journal/journal-auth/internal/helpers';
+import { DEFECT_MESSAGE } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';
-import { DEFECT_MESSAGE } from '../rpc/rpc.ts';
 
 const MESSAGES = {
   buildFailed: 'cannot build a boot overlay',

@@ -2,11 +2,12 @@
 import { HEADERS } from '@pact-journal/boot-files/internal/protocol';
 import { RETRY_AFTER_KEY, statusOf, type BootCallEnd, type BootServer } from '@pact-journal/boot-stream';
 import { isBootFilesError, type ArchiveOptions } from '@pact-journal/boot-files';
-import { OK, respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-server';
+import { OK, respondStatus, RpcError, type HttpExchange, type GetRequest } from '@pact-journal/rpc-server';
 import type { TaskListener } from '@pact-journal/rpc-server/internal/network';
 import { status } from '@grpc/grpc-js';
 import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
-import { revokedNode } from '@pact-journal/journal-auth/internal/access';
+import { revokedNode, type Caller } from '@pact-journal/journal-auth/internal/access';
+import type { JournalState } from '@pact-journal/journal-state';
 import type { WaveFiles } from './wave-files.ts';
 import { BootMemory } from './boot-memory.ts';
 import type { ChangeWaits } from './change-waits.ts';
@@ -14,6 +15,7 @@ import { appliedBy, type NodeView } from './node-view.ts';
 import { REPORT_SCRIPT_PATH, sendReportScript } from './report-script.ts';
 import { withBody, type ArchiveResponse } from './responses.ts';
 import { BOOT_FORMATS, type BootEncoder, type PlannedBoot } from './formats.ts';
+import type { Contacts } from './contacts.ts';
 
 export interface HttpBootsOptions {
   readonly bootServer: BootServer;
@@ -22,11 +24,8 @@ export interface HttpBootsOptions {
   readonly waits: Pick<ChangeWaits, 'fetched' | 'follower'>;
   /** Returns why this member must not serve boots, or undefined. */
   readonly refusal: () => string | undefined;
-  readonly onBooted: (nodeId: string) => void;
-  readonly onRefused: (nodeId: string, statusCode: number) => void;
-  /** Returns true if a node was decommissioned. */
-  readonly isRevoked: (nodeId: string) => boolean;
-  readonly isInEmergency: (nodeId: string) => boolean;
+  readonly contacts: Pick<Contacts, 'booted' | 'refused'>;
+  readonly journal: () => JournalState;
   /** Called for every request that has ended. `isUpdate`: the node was already running. Must not throw. */
   readonly onEnd: (end: BootCallEnd, isUpdate?: boolean) => void;
 }
@@ -66,7 +65,7 @@ export class HttpBoots {
   /** Answers the request, now or later. */
   serve({ exchange, ownNode, share, authorize, onlyPublic, isPerson }: HttpBoot): void {
     if (exchange.path === REPORT_SCRIPT_PATH) return sendReportScript(exchange);
-    const { bootServer, isRevoked, onEnd } = this.#options;
+    const { bootServer, contacts, onEnd } = this.#options;
     const startedMs = performance.now();
     let end: Pick<BootCallEnd, 'statusCode' | 'defect'> = { statusCode: status.CANCELLED, defect: undefined };
     let isUpdate = false;
@@ -77,14 +76,14 @@ export class HttpBoots {
     const fail = (error: unknown): void => {
       end = respondError(exchange, error);
       if (caller !== undefined && isPerson !== true && end.statusCode !== undefined)
-        this.#options.onRefused(caller, end.statusCode);
+        contacts.refused(caller, end.statusCode);
     };
     try {
       const target = parsePath(exchange.path, ownNode);
       caller = ownNode;
       const check = (): void => {
         authorize(target.nodeId);
-        if (isRevoked(target.nodeId)) throw revokedNode(target.nodeId);
+        if (this.#isRevoked(target.nodeId)) throw revokedNode(target.nodeId);
       };
       check();
       caller = target.nodeId;
@@ -92,7 +91,7 @@ export class HttpBoots {
       const onBuilt: TaskListener['onBuilt'] = (code) => {
         end = { statusCode: OK.code, defect: undefined };
         if (target.isBundle && code === 200) this.#options.waits.fetched(target.nodeId);
-        if (isPerson !== true) this.#options.onBooted(target.nodeId);
+        if (isPerson !== true) contacts.booted(target.nodeId);
       };
       const boot = waiting(exchange, share);
       const answer = async ({ name, plan, build }: PlannedBoot): Promise<void> => {
@@ -140,7 +139,7 @@ export class HttpBoots {
   }
 
   async #sendPart(exchange: HttpExchange): Promise<void> {
-    const { view, isRevoked } = this.#options;
+    const { view } = this.#options;
     const hash = exchange.path.slice(PART_PATHS.length);
     const nodeId = decoded(exchange.header(HEADERS.node) ?? '');
     if (nodeId === undefined || nodeId === '')
@@ -151,7 +150,7 @@ export class HttpBoots {
     // Everybody who reaches a cache can ask, so the answer does not tell which nodes exist.
     const pieces = await view
       .prepare(nodeId, appliedBy(exchange))
-      .then(() => (isRevoked(nodeId) ? undefined : view.publicPart(nodeId, hash)))
+      .then(() => (this.#isRevoked(nodeId) ? undefined : view.publicPart(nodeId, hash)))
       .catch((error: unknown) => {
         if (!isBootFilesError(error)) throw error;
       });
@@ -166,10 +165,15 @@ export class HttpBoots {
   }
 
   async #plan(exchange: HttpExchange, target: Target, options: ArchiveOptions): Promise<PlannedBoot> {
-    const { files, view, isInEmergency } = this.#options;
+    const { files, journal, view } = this.#options;
+    const isInEmergency = (id: string): boolean => journal().nodeState(id) === 'Emergency';
     const { nodeId, isBundle, encode } = target;
     await (isBundle ? view.prepareBundle(nodeId, appliedBy(exchange)) : files.of(nodeId).prepare(nodeId));
     return encode({ nodeId, exchange, options, files: files.of(nodeId), view, isInEmergency });
+  }
+
+  #isRevoked(nodeId: string): boolean {
+    return this.#options.journal().registry.get(nodeId)?.state === 'Revoked';
   }
 }
 
@@ -211,6 +215,10 @@ export function nodeIn(path: string, ending: string, ownNode: string | undefined
   const name = decoded(path.slice(BOOT_PATHS.length, -ending.length));
   return name === OWN_NODE && ownNode !== undefined ? ownNode : name || undefined;
 }
+
+/** Like `nodeIn`, for a request in which `self` stands for the node that has sent it. */
+export const nodeOf = ({ identity, path }: GetRequest<Caller>, ending: string): string | undefined =>
+  nodeIn(path, ending, identity?.kind === 'node' ? identity.nodeId : undefined);
 
 function decoded(text: string): string | undefined {
   try {

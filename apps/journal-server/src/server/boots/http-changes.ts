@@ -6,7 +6,7 @@ import type { Access, Caller } from '@pact-journal/journal-auth/internal/access'
 import type { Sessions } from '../enrollment/sessions.ts';
 import type { Contacts } from './contacts.ts';
 import type { ChangeWaits } from './change-waits.ts';
-import { nodeIn } from './http-boots.ts';
+import { nodeOf } from './http-boots.ts';
 
 export interface HttpChangesOptions {
   readonly access: Access;
@@ -21,7 +21,7 @@ export function serveChanges(
   { access, sessions, waits, contacts }: HttpChangesOptions,
 ): boolean {
   const { address, identity } = request;
-  const nodeId = nodeIn(request.path, '/changes', identity?.kind === 'node' ? identity.nodeId : undefined);
+  const nodeId = nodeOf(request, '/changes');
   if (nodeId === undefined) return false;
   try {
     access.authorizeBoot({ method: 'StreamBootConfig', nodeId, vclusterId: '', identity, address });

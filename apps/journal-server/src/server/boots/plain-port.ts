@@ -7,27 +7,21 @@ import { respondStatus, RpcError, type HttpExchange } from '@pact-journal/rpc-se
 import { listenWithoutTls } from '@pact-journal/rpc-server/internal/plain';
 import type { WorkerOptions } from '@pact-journal/rpc-server/internal/network';
 import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
-import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import type { Address } from '../../config/index.ts';
 import { inNetworks } from '../rpc/networks.ts';
 import { REQUEST_HEADERS_BYTES_MAX, REQUEST_TIMEOUT_MS, type HttpEndpoint } from '../health/http.ts';
-import { limitsOf } from '../rpc/port-limits.ts';
+import type { ServerMember } from '../member.ts';
+import { limitsOf, plainPlaces, plainWaitingPlaces } from '../rpc/port-limits.ts';
 import type { AddressIndex } from './address-index.ts';
-import type { BootHold } from './boot-hold.ts';
+import { holdRequest } from './boot-hold.ts';
 import { PART_PATHS, type HttpBoots } from './http-boots.ts';
 
 export interface PlainPortOptions {
+  readonly member: ServerMember;
   readonly address: Address;
   readonly httpBoots: HttpBoots;
-  readonly bootHold: BootHold;
   readonly addresses: AddressIndex;
-  /** The addresses and networks of the caches that may fetch public parts. */
-  readonly caches: readonly string[];
-  readonly security: Pick<Security, 'refused' | 'tooManyConnections'>;
   readonly workers: WorkerOptions | undefined;
-  readonly maxConnections: number;
-  /** Connections that can wait for a place. */
-  readonly maxWaiting: number;
   /** How long a boot may take, in milliseconds. */
   readonly maxDurationMs: number;
 }
@@ -38,19 +32,20 @@ const MAC_IN_PATH = /(?<=^\/boot\/)[\da-f]{2}(?:(?::|%3a|-)[\da-f]{2}){5}(?=\/|\
 
 /** Starts to listen. Rejects with the system error if it cannot. */
 export async function listenPlain(options: PlainPortOptions): Promise<HttpEndpoint> {
-  const { address, maxConnections, maxDurationMs, maxWaiting, security, workers } = options;
-  const limits = limitsOf(maxConnections);
+  const { address, maxDurationMs, workers } = options;
+  const { config, security } = options.member;
+  const limits = limitsOf(plainPlaces(config));
   const close = await listenWithoutTls(address, {
     ...limits,
     maxDurationMs,
-    maxWaiting,
+    maxWaiting: plainWaitingPlaces(),
     workers,
     maxHeaderBytes: REQUEST_HEADERS_BYTES_MAX,
     isExempt: (peer) => limits.isExempt?.(peer) === true || isCache(peer, options),
     handshakeTimeoutMs: REQUEST_TIMEOUT_MS,
     onRefused: security.tooManyConnections('boot port'),
     handle: (request, proven) => {
-      const isPart = options.caches.length > 0 && request.path.startsWith(PART_PATHS);
+      const isPart = config.listen.bootCaches.length > 0 && request.path.startsWith(PART_PATHS);
       (isPart ? servePart : serve)(request, request.header(':method'), options, proven);
     },
   });
@@ -60,7 +55,7 @@ export async function listenPlain(options: PlainPortOptions): Promise<HttpEndpoi
 function serve(
   exchange: HttpExchange,
   method: string | undefined,
-  { httpBoots, bootHold, addresses, security }: PlainPortOptions,
+  { httpBoots, addresses, member }: PlainPortOptions,
   proven: () => void,
 ): void {
   const { address = '', path } = exchange;
@@ -80,7 +75,7 @@ function serve(
       proven();
       return;
     }
-    security.refused({ reason: 'scopeForbidden', method: `(GET ${path})`, address });
+    member.security.refused({ reason: 'scopeForbidden', method: `(GET ${path})`, address });
     const [name, which] =
       macAddress !== undefined
         ? ['NODE', `a node with the MAC address ${macAddress}`]
@@ -105,10 +100,11 @@ function serve(
   };
   const isAllowed = (nodeId: string): boolean => addresses.declares(nodeId, address);
   // The address can belong to another node after the member has caught up.
-  withOwnNode((ownNode) => bootHold.request(exchange, ownNode, isAllowed, () => withOwnNode(send)));
+  withOwnNode((ownNode) => holdRequest(member, exchange, ownNode, isAllowed, () => withOwnNode(send)));
 }
 
-const isCache = (address: string, { caches }: PlainPortOptions): boolean => inNetworks(caches)(address);
+const isCache = (address: string, { member }: PlainPortOptions): boolean =>
+  inNetworks(member.config.listen.bootCaches)(address);
 
 function servePart(
   exchange: HttpExchange,
@@ -116,12 +112,12 @@ function servePart(
   options: PlainPortOptions,
   proven: () => void,
 ): void {
-  const { httpBoots, security } = options;
+  const { httpBoots, member } = options;
   const { address = '', path } = exchange;
   if (method !== 'GET' && method !== 'HEAD')
     return respondStatus(exchange, { code: status.NOT_FOUND, message: `use GET for ${PART_PATHS}` });
   if (!isCache(address, options)) {
-    security.refused({ reason: 'scopeForbidden', method: `(GET ${path})`, address });
+    member.security.refused({ reason: 'scopeForbidden', method: `(GET ${path})`, address });
     const message = `${address} is not a cache: add it to listen.boot_caches`;
     return respondStatus(exchange, { code: status.PERMISSION_DENIED, message });
   }

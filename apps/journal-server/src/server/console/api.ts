@@ -24,8 +24,7 @@ import type {
 } from '@pact-journal/journal-state';
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { noAnswerReason } from '@pact-journal/rpc-server/internal/network';
-import { invalid } from '../services/context.ts';
-import { readableBy } from '../services/readable.ts';
+import { invalid, readableBy } from '@pact-journal/journal/internal/member';
 import type * as answers from './answers.ts';
 import type { ApiSources } from './api-sources.ts';
 import type { ServiceCalls } from './calls.ts';
@@ -110,7 +109,7 @@ async function clusterAnswer(
 async function pulseAnswer(
   calls: ServiceCalls,
   _parameters: URLSearchParams,
-  { context }: ApiSources,
+  context: ApiSources,
 ): Promise<answers.PulseAnswer> {
   const { nodeId, leaderId, members } = await calls.unary(cluster.getStatus, {});
   return {
@@ -190,16 +189,13 @@ function memberAnswer(
 }
 
 /** Returns the number of nodes per virtual cluster and state, for the virtual clusters that the caller can read. */
-async function readableSummaries(
-  calls: ServiceCalls,
-  { context, summaries }: ApiSources,
-): Promise<readonly StateSummary[]> {
+async function readableSummaries(calls: ServiceCalls, context: ApiSources): Promise<readonly StateSummary[]> {
   const caller = await calls.authorize(nodes.listNodes, { deviatingOnly: false, outdatedOnly: false });
   const isReadable = readableBy(caller, context);
-  if (isReadable === undefined) return summaries();
-  return summaries().filter(
-    ({ vcluster_id: VCluster }) => VCluster !== null && isReadable({ scope: { VCluster } }),
-  );
+  if (isReadable === undefined) return context.summaries();
+  return context
+    .summaries()
+    .filter(({ vcluster_id: VCluster }) => VCluster !== null && isReadable({ scope: { VCluster } }));
 }
 
 /** Passes the JSON of the entries on, because parsing a long list of nodes would block the member. */
@@ -288,7 +284,7 @@ async function vclustersAnswer(
 async function configAnswer(
   calls: ServiceCalls,
   parameters: URLSearchParams,
-  { context }: ApiSources,
+  context: ApiSources,
 ): Promise<answers.ConfigAnswer> {
   const [scope, asOf] = [scopeIn(parameters) ?? 'Global', numberIn(parameters, 'as_of')];
   const found = await calls.list(query.getEffectiveConfig, { scope: scopeToWire(scope), asOf });

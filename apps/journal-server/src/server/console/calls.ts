@@ -11,7 +11,7 @@ import {
   type RpcServerOptions,
 } from '@pact-journal/rpc-server';
 import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
-import type { RpcHost } from '../rpc/rpc.ts';
+import type { RpcHost } from '@pact-journal/journal/internal/member';
 
 const TIMEOUT = '5S';
 const WITHOUT_AUTHENTICATION: Admission<Caller | undefined> = {

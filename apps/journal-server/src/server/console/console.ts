@@ -4,19 +4,17 @@ import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { StateSummary } from '@pact-journal/journal-state';
 import { httpStatusOf } from '@pact-journal/rpc-server';
-import { authenticates, type ServerConfig } from '../../config/index.ts';
+import { invalid } from '@pact-journal/journal/internal/member';
+import { authenticates } from '../../config/index.ts';
 import { isThisMachine, json, type HttpAnswer } from '../health/http.ts';
 import type { ApiSources } from './api-sources.ts';
 import { API_ROUTES } from './api.ts';
 import { ServiceCalls, type ServiceCallsOptions } from './calls.ts';
 import { isOwnHost } from './hosts.ts';
 import { ProviderLogin } from './login.ts';
-import { invalid } from '../services/context.ts';
 import { pageAnswer } from './page.ts';
 
-export interface ConsoleOptions extends ServiceCallsOptions, Omit<ApiSources, 'summaries'> {
-  readonly config: ServerConfig;
-}
+type ConsoleOptions = ServiceCallsOptions & Omit<ApiSources, 'summaries'>;
 
 const LOGIN_PATH = '/api/login';
 const BODY_BYTES_MAX = 8 * 1024;
@@ -84,7 +82,7 @@ export class Console {
     if (this.#counted === undefined || performance.now() - this.#counted.timeMs > SUMMARIES_MS)
       this.#counted = {
         timeMs: performance.now(),
-        summaries: this.#options.context.journal().stateSummaries(),
+        summaries: this.#options.journal().stateSummaries(),
       };
     return this.#counted.summaries;
   }

@@ -2,12 +2,10 @@
 import { configStateFromWire, fromJson, journal, nodeFromWire } from '@pact-journal/journal-proto';
 import { rolloutName, type JournalState } from '@pact-journal/journal-state';
 import { isSiteConfigError, nodesNamed, parseHostList } from '@pact-journal/site-config/internal/host-list';
+import { invalid, notFound, readableBy, runWithPauses } from '@pact-journal/journal/internal/member';
 import { conditionOf, CONDITIONS, WITHIN_MS, type NodeFacts } from '../fleet/condition.ts';
 import { NODES_PER_STEP, nodesAfter } from '../fleet/fleet.ts';
 import { outputFilter, type OutputFilter } from '../secrets/node-output.ts';
-import { invalid, notFound } from '../services/context.ts';
-import { runWithPauses } from '../rpc/pages.ts';
-import { readableBy } from '../services/readable.ts';
 import type * as answers from './answers.ts';
 import type { ApiSources } from './api-sources.ts';
 import type { ServiceCalls } from './calls.ts';
@@ -25,7 +23,7 @@ export async function fleetAnswer(
   sources: ApiSources,
 ): Promise<answers.FleetAnswer> {
   const { nodes, silentMembers } = await selected(calls, parameters, sources);
-  const groups = sources.context.journal().groups();
+  const groups = sources.journal().groups();
   const map = fleetMap(nodes, groups, parameters.get('by') ?? '', withinIn(parameters));
   return { ...(await runWithPauses(map)), silent_members: silentMembers };
 }
@@ -49,7 +47,7 @@ export async function nodesAnswer(
       if (at % NODES_PER_STEP === 0) yield;
       const verdict = conditionOf(facts, withinMs, filter);
       if (condition !== null && (verdict.condition !== condition || facts.isDecommissioned)) continue;
-      const enrollment = sources.context.journal().registry.get(facts.summary.node_id);
+      const enrollment = sources.journal().registry.get(facts.summary.node_id);
       const registered = enrollment === undefined ? {} : { enrollment_state: enrollment.state };
       if (
         rows.push({ ...facts.summary, ...registered, ...verdict, heard_ago_ms: facts.contact?.agoMs }) > PAGE
@@ -65,7 +63,7 @@ export async function nodesAnswer(
 export async function nodeAnswer(
   calls: ServiceCalls,
   parameters: URLSearchParams,
-  { context }: ApiSources,
+  context: ApiSources,
 ): Promise<answers.NodeAnswer> {
   const request = { nodeId: parameters.get('node') ?? '' };
   const explained = await calls.unary(journal.FleetServiceDefinition.explainNode, request);
@@ -87,7 +85,7 @@ export async function nodeAnswer(
 export async function rolloutsAnswer(
   calls: ServiceCalls,
   _parameters: URLSearchParams,
-  { context }: ApiSources,
+  context: ApiSources,
 ): Promise<answers.RolloutsAnswer> {
   const { listRollouts } = journal.RolloutServiceDefinition;
   const request = { ended: 1 };
@@ -102,7 +100,7 @@ export async function rolloutsAnswer(
 async function selected(
   calls: ServiceCalls,
   parameters: URLSearchParams,
-  { context, fleet }: ApiSources,
+  context: ApiSources,
 ): Promise<{
   readonly nodes: readonly NodeFacts[];
   readonly silentMembers: readonly number[];
@@ -118,7 +116,7 @@ async function selected(
     isReadable === undefined ? true : isReadable({ scope: { VCluster } }),
   );
   const hasName = await runWithPauses(filter);
-  const { nodes, silentMembers } = await fleet.all();
+  const { nodes, silentMembers } = await context.fleet.all();
   function* matching(): Generator<void, NodeFacts[], undefined> {
     const found: NodeFacts[] = [];
     for (const [at, facts] of nodes.entries()) {

@@ -1,8 +1,8 @@
 /** Protects unsecured servers from web sites that a person visits on the same machine. */
 import { isIP } from 'node:net';
 import { hostname } from 'node:os';
+import type { MemberFacts } from '@pact-journal/journal/internal/member';
 import { parseAddress } from '../../config/index.ts';
-import type { MemberFacts } from '../facts.ts';
 
 /**
  * Returns false if the name could belong to another web site. Its owner can let the name point to this machine, and the

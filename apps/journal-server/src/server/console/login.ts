@@ -8,8 +8,8 @@ import { readDocument } from '@pact-journal/journal-auth/internal/tokens';
 import * as openid from 'openid-client';
 import { reasonOf } from '@pact-journal/utilities';
 import { tokenParameters } from '@pact-journal/rpc-server/internal/network';
+import { invalid } from '@pact-journal/journal/internal/member';
 import type { ServerConfig } from '../../config/index.ts';
-import { invalid } from '../services/context.ts';
 
 type Auth = ServerConfig['auth'];
 

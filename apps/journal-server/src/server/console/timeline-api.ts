@@ -1,7 +1,7 @@
 /** The timeline of one compute node, for the console. */
 import { fromJson, journal, operationFromWire, scopeToWire } from '@pact-journal/journal-proto';
 import { timelineOf, type ConfigEntry } from '@pact-journal/journal-state';
-import { requiredId } from '../services/context.ts';
+import { requiredId } from '@pact-journal/journal/internal/member';
 import type { TimelineAnswer } from './answers.ts';
 import type { ApiSources } from './api-sources.ts';
 import type { ServiceCalls } from './calls.ts';
@@ -21,7 +21,7 @@ export async function findEntries(
 export async function timelineAnswer(
   calls: ServiceCalls,
   parameters: URLSearchParams,
-  { context }: ApiSources,
+  context: ApiSources,
 ): Promise<TimelineAnswer> {
   const Node = requiredId(parameters.get('node') ?? '', 'node');
   const scope = scopeToWire({ Node });

@@ -27,10 +27,9 @@ import {
   openStore,
 } from '@pact-journal/journal-backup/internal/backup';
 import { reasonOf } from '@pact-journal/utilities';
+import { checkpointOf, type JournalMachine } from '@pact-journal/journal/internal/member';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
-import { checkpointOf, type Checkpoints } from '../raft/checkpoints.ts';
-import type { JournalMachine } from '../raft/journal-machine.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import { BackupGuard } from './backup-guard.ts';
 import { ExportTerm } from './export-term.ts';
@@ -70,7 +69,6 @@ export interface BackupExportOptions {
   readonly config: Pick<ServerConfig, 'backup' | 'cluster' | 'node' | 'limits'>;
   readonly group: ExportedGroup;
   readonly machine: JournalMachine;
-  readonly checkpoints: Checkpoints;
   readonly alarms: Alarms;
   readonly log: Logger;
   /** The snapshots of the other members. */
@@ -456,7 +454,7 @@ export class BackupExport {
 }
 
 /** Returns the log of the cluster, with the known states at its indexes. */
-function committedLog({ group, machine, checkpoints }: BackupExportOptions): CommittedLog {
+function committedLog({ group, machine }: BackupExportOptions): CommittedLog {
   const { node, logStore } = group;
   // Reading the full status is too slow for every batch.
   let applied: number = node.status().appliedIndex;
@@ -474,7 +472,7 @@ function committedLog({ group, machine, checkpoints }: BackupExportOptions): Com
     checkpoint: (atOrBefore) =>
       atOrBefore === applied && !machine.hasFailed
         ? checkpointOf(applied, machine.state)
-        : checkpoints.atOrBefore(atOrBefore),
+        : machine.checkpoints.atOrBefore(atOrBefore),
     onApplied: (listener) => {
       listeners.add(listener);
       return () => listeners.delete(listener);

@@ -1,14 +1,12 @@
 /** BackupService: creates restore points, and reports the status of the export. */
 import { journal } from '@pact-journal/journal-proto';
 import { status } from '@grpc/grpc-js';
-import type { NotLeaderError } from '@pact-journal/raft-core';
 import { isBackupError } from '@pact-journal/journal-backup';
 import { isTemporary } from '@pact-journal/journal-backup/internal/backup';
-import { wasForwarded } from '../rpc/leader-client.ts';
 import { RpcError } from '@pact-journal/rpc-server';
+import { notPossible, wasForwarded, type ServiceMethods } from '@pact-journal/journal/internal/member';
 import type { BackupExport } from './backup-export.ts';
-import { notPossible, type ServiceContext } from '../services/context.ts';
-import type { ServiceMethods } from '../rpc/rpc.ts';
+import type { ServerMember } from '../member.ts';
 
 const methods = journal.BackupServiceDefinition;
 /** How long clients may repeat an export that fails, in milliseconds. */
@@ -17,11 +15,9 @@ const PATIENCE_MS = 60_000;
 const SERIES_MS = 300_000;
 
 export function backupService(
-  { rpc }: ServiceContext,
-  nodeId: number,
+  { facts, rpc, whoLeads }: ServerMember,
   backup: BackupExport,
   refusal: () => string | undefined,
-  whoLeads: () => NotLeaderError | undefined,
 ): ServiceMethods<typeof methods> {
   const failures = new StoreFailures();
   return {
@@ -45,7 +41,7 @@ export function backupService(
       const now = backup.status();
       const ms = now.lastSnapshot?.getTime();
       return {
-        nodeId,
+        nodeId: facts().nodeId,
         url: now.url,
         exporting: now.exporting,
         exportedIndex: now.exportedIndex,

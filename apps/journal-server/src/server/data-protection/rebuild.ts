@@ -4,22 +4,15 @@ import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import type { StoredSnapshot } from '@pact-journal/raft-core';
 import { reasonOf } from '@pact-journal/utilities';
-import type { LeaderClient } from '../rpc/leader-client.ts';
 import { RpcError } from '@pact-journal/rpc-server';
-import { statusOf } from '../rpc/grpc-status.ts';
-import type { RaftGroup } from '../raft/raft-group.ts';
-import { notPossible } from '../services/context.ts';
+import { notPossible, statusOf } from '@pact-journal/journal/internal/member';
+import type { ServerMember } from '../member.ts';
 
 const SNAPSHOT_TIMEOUT_MS = 10 * 60_000;
 
 /** A leader that has just started can need this long to respond. In milliseconds. */
 const PATIENCE_MS = 20_000;
 const RETRY_INTERVAL_MS = 250;
-
-export interface RebuildOptions {
-  readonly group: RaftGroup;
-  readonly leaderClient: Pick<LeaderClient, 'ask'>;
-}
 
 export interface FetchedState {
   readonly stored: StoredSnapshot;
@@ -31,7 +24,7 @@ export interface FetchedState {
  * `FAILED_PRECONDITION` if this member is the leader or there is no leader, and `UNAVAILABLE` if the leader does not
  * respond.
  */
-export async function fetchLeaderState(options: RebuildOptions, signal: AbortSignal): Promise<FetchedState> {
+export async function fetchLeaderState(options: ServerMember, signal: AbortSignal): Promise<FetchedState> {
   const giveUpMs = performance.now() + PATIENCE_MS;
   for (;;) {
     try {
@@ -50,10 +43,7 @@ export async function fetchLeaderState(options: RebuildOptions, signal: AbortSig
   }
 }
 
-async function fetchOnce(
-  { group, leaderClient }: RebuildOptions,
-  signal: AbortSignal,
-): Promise<FetchedState> {
+async function fetchOnce({ group, leaderClient }: ServerMember, signal: AbortSignal): Promise<FetchedState> {
   const { leaderId, members, nodeId, appliedIndex } = group.facts();
   if (leaderId === nodeId)
     throw notPossible(

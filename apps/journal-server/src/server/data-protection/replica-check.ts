@@ -5,32 +5,13 @@
  */
 import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
-import type { CampaignPriority } from '@pact-journal/raft-core';
-import type { Alarms } from '../alarms/alarms.ts';
-import { MARK_INTERVAL, type Checkpoints, type DigestMark } from '../raft/checkpoints.ts';
-import type { ClusterFacts, MemberFacts } from '../facts.ts';
-import type { LeaderClient } from '../rpc/leader-client.ts';
-import type { JournalMachine } from '../raft/journal-machine.ts';
-import { UNNAMED_GROUP } from '../levels/group-level.ts';
-import type { Logger } from '../lifecycle/log.ts';
-
-export interface ReplicaCheckOptions {
-  readonly facts: () => ClusterFacts;
-  readonly machine: JournalMachine;
-  readonly checkpoints: Checkpoints;
-  readonly leaderClient: Pick<LeaderClient, 'ask'>;
-  readonly alarms: Alarms;
-  readonly log: Logger;
-  readonly transferLeadership: (to: number) => Promise<void>;
-  readonly setCampaignPriority: (priority: CampaignPriority) => void;
-  /** Returns the members whose log contradicts this one's. Their state differs without a fault. */
-  readonly contradicting: () => readonly number[];
-  /** Called if another member reports that this one was removed before a log index. */
-  readonly removed: (index: number) => void;
-  /** Called after each round with the members that have a `backup.url`. */
-  readonly onBackups?: (memberIds: readonly number[]) => void;
-  readonly intervalMs: number;
-}
+import {
+  MARK_INTERVAL,
+  UNNAMED_GROUP,
+  type DigestMark,
+  type MemberFacts,
+} from '@pact-journal/journal/internal/member';
+import type { ServerMember } from '../member.ts';
 
 const CALL_TIMEOUT_MS = 2_000;
 /** Maximum number of indexes for which digests are kept. */
@@ -43,7 +24,8 @@ const SELF = 'digestMismatch';
 const OTHERS = 'replicaDiffers';
 
 export class ReplicaCheck {
-  readonly #options: ReplicaCheckOptions;
+  readonly #member: ServerMember;
+  readonly #onBackups: (memberIds: readonly number[]) => void;
   /** Received digests, by log index and member. */
   readonly #known = new Map<number, Map<number, string>>();
   readonly #stopListening: () => void;
@@ -56,9 +38,11 @@ export class ReplicaCheck {
   #comparedIndex = 0;
   #stopped = false;
 
-  constructor(options: ReplicaCheckOptions) {
-    this.#options = options;
-    this.#stopListening = options.machine.onReplaced(() => this.#begin());
+  /** `onBackups` is called after each round with the members that have a `backup.url`. */
+  constructor(member: ServerMember, onBackups: (memberIds: readonly number[]) => void) {
+    this.#member = member;
+    this.#onBackups = onBackups;
+    this.#stopListening = member.machine.onReplaced(() => this.#begin());
     this.#schedule();
   }
 
@@ -79,13 +63,13 @@ export class ReplicaCheck {
 
   /** Call it when this member becomes the leader. If its state is wrong, it transfers leadership. */
   handOn(): void {
-    const { log, transferLeadership, facts } = this.#options;
+    const { log, group, facts } = this.#member;
     const [to] = this.#soundPeers.filter((id) =>
       facts().members.some((member) => member.id === id && member.role !== 'learner'),
     );
     if (this.#refusal === undefined || to === undefined || facts().role !== 'leader') return;
     log.warn({ to }, 'transferring leadership, because the state of this member is wrong');
-    transferLeadership(to).catch((error: unknown) => {
+    group.transferLeadership(to).catch((error: unknown) => {
       log.warn({ err: error, to }, 'cannot transfer leadership: trying again');
     });
   }
@@ -100,7 +84,7 @@ export class ReplicaCheck {
     if (this.#stopped) return;
     this.#timer = setTimeout(() => {
       void this.#compareNow().finally(() => this.#schedule());
-    }, this.#options.intervalMs);
+    }, this.#member.config.storage.digestInterval);
     this.#timer.unref();
   }
 
@@ -108,28 +92,30 @@ export class ReplicaCheck {
   #begin(): void {
     this.#known.clear();
     this.#refusal = undefined;
-    this.#options.setCampaignPriority('normal');
+    this.#member.group.node.setCampaignPriority('normal');
     this.#differing = [];
-    this.#options.alarms.clear(SELF);
-    this.#options.alarms.clear(OTHERS);
+    this.#member.alarms.clear(SELF);
+    this.#member.alarms.clear(OTHERS);
   }
 
   async #compareNow(): Promise<void> {
-    const { facts, checkpoints, removed } = this.#options;
+    const { facts, group, machine, membership } = this.#member;
+    const { checkpoints } = machine;
     const { nodeId, groupId, members } = facts();
-    const contradicting = this.#options.contradicting();
+    // If the log of a member contradicts this one's, its state differs without a fault.
+    const contradicting: readonly number[] = group.node.status().participation.conflicting;
     const others = members.filter(
       ({ id, grpc }) => id !== nodeId && grpc !== '' && !contradicting.includes(id),
     );
-    if (others.length === 0 || this.#stopped) return this.#options.onBackups?.([]);
+    if (others.length === 0 || this.#stopped) return this.#onBackups([]);
     const after = Math.max(0, checkpoints.lastIndex - MARKED_BACK);
     const answers = await Promise.all(others.map((member) => this.#ask(member, after)));
-    this.#options.onBackups?.(answers.flatMap((answer) => (answer?.hasBackup === true ? answer.nodeId : [])));
+    this.#onBackups(answers.flatMap((answer) => (answer?.hasBackup === true ? answer.nodeId : [])));
     for (const mark of checkpoints.marksAfter(after)) this.#note(nodeId, mark);
     for (const answer of answers) {
       // A member with another journal under the same name has no fault. It can have the only copy of its entries.
       if (answer === undefined || !hasJournal(answer, groupId)) continue;
-      if (answer.removed) removed(answer.appliedIndex);
+      if (answer.removed) membership.removed(answer.appliedIndex);
       for (const mark of answer.marks) this.#note(answer.nodeId, mark);
       // Use its present digest too, if this member has recorded its own at the same index.
       const mine = this.#digestAt(answer.appliedIndex);
@@ -143,14 +129,14 @@ export class ReplicaCheck {
   }
 
   #digestAt(index: number): string | undefined {
-    const { facts, machine, checkpoints } = this.#options;
+    const { facts, machine } = this.#member;
     if (facts().appliedIndex === index) return machine.state.digest();
-    const known = checkpoints.atOrBefore(index);
+    const known = machine.checkpoints.atOrBefore(index);
     return known?.index === index ? known.digest : undefined;
   }
 
   async #ask(member: MemberFacts, after: number): Promise<journal.GetDigestResponse | undefined> {
-    const { facts, machine, leaderClient } = this.#options;
+    const { facts, machine, leaderClient } = this.#member;
     const { nodeId, appliedIndex } = facts();
     const { entryCount, headHash } = machine.state;
     const request = { marksAfter: after, asker: { nodeId, appliedIndex, entries: entryCount, headHash } };
@@ -161,7 +147,7 @@ export class ReplicaCheck {
       // Another alarm reports members that do not respond.
       const refused = isRefusal(error) && !this.#refusing.has(member.id);
       if (isRefusal(error)) this.#refusing.add(member.id);
-      this.#options.log[refused ? 'warn' : 'debug'](
+      this.#member.log[refused ? 'warn' : 'debug'](
         { err: error, node_id: member.id },
         'a member refuses to send its digest, so its state is not compared',
       );
@@ -199,7 +185,7 @@ export class ReplicaCheck {
     }
     if (undecided === undefined) return;
     const message = `the states of the members differ at log index ${String(undecided)}: start all members, so that they can find the wrong one`;
-    this.#options.alarms.raise(OTHERS, message);
+    this.#member.alarms.raise(OTHERS, message);
   }
 
   /**
@@ -212,11 +198,11 @@ export class ReplicaCheck {
     if (counts.size === 1) return [...counts.keys()][0];
     const majority = [...counts].find(([, count]) => count * 2 > members)?.[0];
     if (majority !== undefined || digests.size < members) return majority;
-    return digests.get(this.#options.facts().leaderId);
+    return digests.get(this.#member.facts().leaderId);
   }
 
   #conclude(nodeId: number, index: number, sound: readonly number[], diverged: readonly number[]): void {
-    const { alarms } = this.#options;
+    const { alarms } = this.#member;
     const self = diverged.includes(nodeId);
     this.#soundPeers = sound.filter((id) => id !== nodeId);
     this.#differing = diverged.filter((id) => id !== nodeId);
@@ -224,7 +210,7 @@ export class ReplicaCheck {
     if (self) {
       const message = `the state of member ${String(nodeId)} differs from ${nodes(sound)} at log index ${String(index)}, so it boots no compute nodes and cannot be the leader: rebuild it with "pact-journal member rebuild ${String(nodeId)}"`;
       this.#refusal = message;
-      this.#options.setCampaignPriority('low');
+      this.#member.group.node.setCampaignPriority('low');
       alarms.raise(SELF, message);
     } else if (this.#refusal !== undefined && diverged.length === 0) {
       // Only a new state fixes this one, even if the digests are equal later.

@@ -16,9 +16,7 @@ import {
 import { RpcError } from '@pact-journal/rpc-server';
 import { nodeUri } from '@pact-journal/journal-auth/internal/tls';
 import { keyHashOf, serialNumber } from '@pact-journal/journal-auth/internal/node-certificates';
-import { statusOf } from '../rpc/grpc-status.ts';
-import type { LagGuard } from '../rpc/lag-guard.ts';
-import { invalid } from '../services/context.ts';
+import { invalid, statusOf, type LagGuard } from '@pact-journal/journal/internal/member';
 import { SideThread } from '../threads/side-thread.ts';
 import type { SigningFunctions } from '../threads/signing-worker.ts';
 import { weighEvidence, WRONG_ADDRESS, type Applicant, type Verdict } from './evidence.ts';

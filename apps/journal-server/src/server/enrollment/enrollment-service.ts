@@ -6,20 +6,24 @@ import {
   type HardwareIdentity,
   type Identity,
 } from '@pact-journal/journal-state';
-import type { NotLeaderError } from '@pact-journal/raft-core';
-import type { EnrollmentParts } from './enrollment.ts';
-import { statusOf } from '../rpc/grpc-status.ts';
-import type { CallContext, ServiceMethods } from '../rpc/rpc.ts';
 import {
   approvalRequired,
   invalid,
   notFound,
   notPossible,
+  readableBy,
   requiredId,
-  type ServiceContext,
-} from '../services/context.ts';
-import { readableBy } from '../services/readable.ts';
-import { withLimits } from '../rpc/request-limits.ts';
+  statusOf,
+  withLimits,
+  type CallContext,
+  type ServiceMethods,
+} from '@pact-journal/journal/internal/member';
+import type { NodeCertificates } from './certificates.ts';
+import type { IssuedCertificates } from './issued-certificates.ts';
+import type { RegistryWriter } from './registry-writer.ts';
+import type { Sessions } from './sessions.ts';
+import type { UnknownMachines } from './unknown-machines.ts';
+import type { ServerMember } from '../member.ts';
 
 const methods = withLimits(enrollment.EnrollmentServiceDefinition, {
   batchRegisterNodes: { size: 'large', hasManyItems: true },
@@ -32,19 +36,20 @@ const NODE_ID = /^[A-Za-z0-9._:-]{1,253}$/;
 /** Registrations that wait for their commit at the same time. */
 const REGISTRATIONS_AT_ONCE = 256;
 
-export interface EnrollmentServiceOptions {
-  readonly clusterId: string;
-  readonly parts: EnrollmentParts;
-  /** Returns an error that names the leader, or undefined if this member leads. */
-  readonly whoLeads: () => NotLeaderError | undefined;
+export interface EnrollmentParts {
+  readonly certificates: NodeCertificates;
+  readonly issued: IssuedCertificates;
+  readonly sessions: Sessions;
+  readonly unknown: UnknownMachines;
+  readonly writer: RegistryWriter;
 }
 
 export function enrollmentService(
-  context: ServiceContext,
-  { clusterId, parts, whoLeads }: EnrollmentServiceOptions,
+  context: ServerMember,
+  { certificates, sessions }: EnrollmentParts,
 ): ServiceMethods<typeof methods> {
-  const { rpc, writer, journal: state } = context;
-  const { certificates, sessions } = parts;
+  const { catchUp, rpc, whoLeads, writer, journal: state } = context;
+  const clusterId = context.config.cluster.id;
 
   /** Other members can be behind, so only the leader decides by the present state. */
   const requireLeader = (): void => {
@@ -61,7 +66,7 @@ export function enrollmentService(
     };
     const known = find();
     if (known !== undefined) return known;
-    await parts.catchUp();
+    await catchUp();
     const owner = find();
     if (owner === undefined) throw notFound('no node has a certificate with this serial');
     return owner;

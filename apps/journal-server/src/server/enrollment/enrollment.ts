@@ -1,19 +1,8 @@
 /** Creates and connects the parts that register compute nodes and issue their certificates. */
 import { randomUUID } from 'node:crypto';
-import { journal as journalProto } from '@pact-journal/journal-proto';
-import {
-  RULES_FOR_LARGE_SITES,
-  timestampToMs,
-  type JournalState,
-  type Timestamp,
-} from '@pact-journal/journal-state';
-import type { ServerConfig } from '../../config/index.ts';
-import type { ClusterFacts } from '../facts.ts';
-import type { Logger } from '../lifecycle/log.ts';
-import type { LagGuard } from '../rpc/lag-guard.ts';
-import type { LeaderClient } from '../rpc/leader-client.ts';
-import type { LeaderHold } from '../rpc/leader-hold.ts';
-import type { ClientWriter } from '../services/node-names.ts';
+import { enrollment as enrollmentProto, journal as journalProto } from '@pact-journal/journal-proto';
+import { RULES_FOR_LARGE_SITES, timestampToMs, type JournalState } from '@pact-journal/journal-state';
+import { byPath } from '@pact-journal/journal/internal/member';
 import { NodeCertificates } from './certificates.ts';
 import { FailedAttempts } from './failed-attempts.ts';
 import { IssuedCertificates } from './issued-certificates.ts';
@@ -24,49 +13,25 @@ import { RegistryWriter } from './registry-writer.ts';
 import { withoutRepeatedRecords } from './repeated-records.ts';
 import { Sessions } from './sessions.ts';
 import { UnknownMachines } from './unknown-machines.ts';
+import { enrollmentService, type EnrollmentParts } from './enrollment-service.ts';
+import { HttpCertificates } from './http-certificates.ts';
+import { memberService } from './member-service.ts';
+import { userService } from './user-service.ts';
+import type { Feature, ServerMember } from '../member.ts';
 
-export interface EnrollmentOptions {
-  readonly config: Pick<ServerConfig, 'cluster' | 'node'>;
-  readonly journal: () => JournalState;
-  readonly facts: () => ClusterFacts;
-  readonly writer: ClientWriter;
-  readonly leaderClient: LeaderClient;
-  readonly leaderHold: LeaderHold;
-  readonly catchUp: () => Promise<unknown>;
-  readonly lag: LagGuard;
-  /** Returns the addresses that a node itself declares, in the form `10.0.0.5/24`. */
-  readonly addresses: (nodeId: string) => readonly string[];
-  readonly featureLevel: () => number;
-  /** Returns why this member must not boot compute nodes, or undefined. */
-  readonly refusal: () => string | undefined;
-  readonly now: () => Timestamp;
-  readonly log: Logger;
-}
-
-export interface EnrollmentParts {
-  readonly certificates: NodeCertificates;
-  readonly issued: IssuedCertificates;
-  readonly authority: OwnAuthority;
-  readonly sessions: Sessions;
-  readonly unknown: UnknownMachines;
-  readonly writer: RegistryWriter;
-  readonly presence: Presence;
-  /** Resolves when this member has applied everything that was committed before the call. */
-  readonly catchUp: () => Promise<unknown>;
-  /** Tries once to commit the records that wait, and ends the work in the background. Never rejects. */
-  readonly close: () => Promise<unknown>;
-}
-
-export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
-  const { catchUp, config, facts, journal, leaderClient, leaderHold, log, now } = options;
-  const leads = (): boolean => facts().role === 'leader';
-  const local = withoutRepeatedRecords({ writer: options.writer, journal, leads, catchUp });
+/** `addresses` returns those that a node itself declares, in the form `10.0.0.5/24`. */
+export function enrollment(
+  member: ServerMember,
+  addresses: (nodeId: string) => readonly string[],
+): Feature & EnrollmentParts {
+  const { catchUp, config, facts, journal, leaderClient, leaderHold, log, now } = member;
+  const local = withoutRepeatedRecords(member);
   const writer = new RegistryWriter(local, leaderClient, leaderHold);
   const registry = (): JournalState['registry'] => journal().registry;
   const sessions = new Sessions({ facts, leaderClient });
   const [clusterId, memberId] = [config.cluster.id, config.node.id];
-  const hasProofs = (): boolean => options.featureLevel() >= RULES_FOR_LARGE_SITES;
-  const canDecideAlone = (): boolean => hasProofs() && options.refusal() === undefined;
+  const hasProofs = (): boolean => member.featureLevel() >= RULES_FOR_LARGE_SITES;
+  const canDecideAlone = (): boolean => hasProofs() && member.refusal() === undefined;
   const attempts = new FailedAttempts({
     record: (detail) => {
       const principal = `member:${String(memberId)}`;
@@ -106,38 +71,48 @@ export function createEnrollment(options: EnrollmentOptions): EnrollmentParts {
     log,
   });
   const unknown = new UnknownMachines(registry);
+  const certificates = new NodeCertificates({
+    ...{ ...member, addresses, attempts, authority, canDecideAlone, clusterId, hasProofs },
+    ...{ issued, registry, sessions, unknown, writer },
+  });
+  const presence = new Presence({
+    registry,
+    sessions: () => sessions.all(),
+    submit: (command) => member.writer.submit(command, undefined),
+    nowMs: () => timestampToMs(now()) ?? 0,
+    log,
+  });
+  followRegistry(member, authority);
+  const parts = { certificates, issued, sessions, unknown, writer };
+  const overHttp = new HttpCertificates(member, certificates);
   return {
-    unknown,
-    certificates: new NodeCertificates({
-      clusterId,
-      registry,
-      authority,
-      writer,
-      attempts,
-      unknown,
-      lag: options.lag,
-      addresses: options.addresses,
-      hasProofs,
-      canDecideAlone,
-      issued,
-      sessions,
-      now,
-    }),
-    issued,
-    authority,
-    sessions,
-    writer,
-    presence: new Presence({
-      registry,
-      sessions: () => sessions.all(),
-      submit: (command) => options.writer.submit(command, undefined),
-      nowMs: () => timestampToMs(now()) ?? 0,
-      log,
-    }),
-    catchUp,
-    close: () => {
+    ...parts,
+    methods: {
+      ...byPath(enrollmentProto.EnrollmentServiceDefinition, enrollmentService(member, parts)),
+      ...byPath(journalProto.MemberServiceDefinition, memberService(member, parts)),
+      ...byPath(journalProto.UserServiceDefinition, userService(member)),
+    },
+    routes: { POST: (request) => overHttp.serve(request) },
+    jobs: [presence],
+    // Tries once to commit the records that wait.
+    stop: () => {
       authority.close();
       return Promise.all([issued.close(), attempts.close()]);
     },
   };
+}
+
+/** Ends the connections of revoked callers, and trusts new authorities. */
+function followRegistry({ machine, security }: ServerMember, own: OwnAuthority): void {
+  machine.onChanges((changes) => {
+    if (changes.some(({ revoked, revokedUser }) => (revoked ?? revokedUser) !== undefined))
+      security.endRevoked();
+    if (!changes.some(({ authority }) => authority === true)) return;
+    security.nameAuthorities();
+    own.prepare();
+  });
+  machine.onReplaced(() => {
+    security.endRevoked();
+    security.nameAuthorities();
+  });
 }

@@ -5,51 +5,47 @@ import { enrollment } from '@pact-journal/journal-proto';
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
 import { channelBindingOf } from '@pact-journal/rpc-server/internal/network';
 import { bindingIn } from '@pact-journal/journal-auth/internal/node-certificates';
-import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import { ENROLL_PATH, RENEW_PATH } from '@pact-journal/journal-auth/internal/wire';
-import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
-import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
-import { invalid } from '../services/context.ts';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import { invalid } from '@pact-journal/journal/internal/member';
+import { answerAs, type HttpResponse } from '../rpc/http-response.ts';
 import type { NodeCertificates } from './certificates.ts';
 import type { Applicant } from './evidence.ts';
+import type { ServerMember } from '../member.ts';
 
 const { enroll, renewCert } = enrollment.EnrollmentServiceDefinition;
-
-export interface HttpCertificatesOptions extends HttpResponseContext {
-  readonly access: Access;
-  readonly security: Pick<Security, 'bind'>;
-  readonly certificates: NodeCertificates;
-}
 
 const BODY_BYTES_MAX = 8 * 1024;
 const INTERFACES_MAX = 64;
 const FIRST_UNPRIVILEGED_PORT = 1024;
 
-export const isCertificatePath = (path: string): boolean => path === ENROLL_PATH || path === RENEW_PATH;
-
 export class HttpCertificates {
-  readonly #options: HttpCertificatesOptions;
+  readonly #member: ServerMember;
+  readonly #certificates: NodeCertificates;
 
-  constructor(options: HttpCertificatesOptions) {
-    this.#options = options;
+  constructor(member: ServerMember, certificates: NodeCertificates) {
+    this.#member = member;
+    this.#certificates = certificates;
   }
 
-  /** Answers with the certificate of the node, followed by the one of its authority. */
-  serve(request: GetRequest<Caller>): void {
-    if (request.path === ENROLL_PATH) answerAs(enroll.path, request, this.#enroll(request), this.#options);
-    else answerAs(renewCert.path, request, this.#renew(request), this.#options);
+  /** Answers with the certificate of the node, followed by the one of its authority. Returns false for other paths. */
+  serve(request: GetRequest<Caller>): boolean {
+    if (request.path === ENROLL_PATH)
+      return answerAs(enroll.path, request, this.#enroll(request), this.#member);
+    return (
+      request.path === RENEW_PATH && answerAs(renewCert.path, request, this.#renew(request), this.#member)
+    );
   }
 
   /** If the new key has signed the binding of this connection, the node continues on it. A copy of the request has another binding. */
   async #enroll(request: GetRequest<Caller>): Promise<HttpResponse> {
-    const { certificates, security } = this.#options;
     const applicant = await applicantOf(request);
     const { connection } = request;
     const binding = connection && (connection.binding ?? channelBindingOf(connection.socket));
     const signed = bindingIn(Buffer.from(applicant.csr));
     // A TPM signs the same request again, on any connection, and that signature counts only once.
     const isCopy = signed !== undefined && signed !== binding && applicant.tpm === undefined;
-    const enrolled = await certificates.enroll({ ...applicant, isRoot: applicant.isRoot && !isCopy });
+    const enrolled = await this.#certificates.enroll({ ...applicant, isRoot: applicant.isRoot && !isCopy });
     if (connection?.destroyed !== false) return chainOf(enrolled);
     const { nodeId, certSerial: serial, keyHash, certExpiresAt } = enrolled;
     const node = {
@@ -58,20 +54,22 @@ export class HttpCertificates {
       expiresAtMs: Date.parse(certExpiresAt),
       issued: { serial, keyHash },
     } as const;
-    const isBound = signed !== undefined && signed === binding && security.bind(connection.socket, node);
+    const isBound =
+      signed !== undefined && signed === binding && this.#member.security.bind(connection.socket, node);
     return chainOf(enrolled, isBound ? { [HEADERS.bound]: 'yes' } : {});
   }
 
   async #renew(request: GetRequest<Caller>): Promise<HttpResponse> {
-    const { access, certificates } = this.#options;
-    const caller = access.callerOf(request.identity);
+    const caller = this.#member.access.callerOf(request.identity);
     if (caller.kind !== 'node' || caller.issued === undefined)
       throw new RpcError(
         status.UNAUTHENTICATED,
         'use the certificate that the journal has issued to the node',
       );
     const csr = derOf(await request.body(BODY_BYTES_MAX));
-    return chainOf(await certificates.renew(caller.nodeId, caller.issued.serial, csr, { canProve: true }));
+    return chainOf(
+      await this.#certificates.renew(caller.nodeId, caller.issued.serial, csr, { canProve: true }),
+    );
   }
 }
 

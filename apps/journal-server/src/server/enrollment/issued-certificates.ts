@@ -8,8 +8,8 @@ import { RETRY_AFTER_KEY } from '@pact-journal/boot-stream';
 import type { journal } from '@pact-journal/journal-proto';
 import type { Enrollment, IssuedCertificate, NodeRegistry } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
+import { validationError } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';
-import { validationError } from '../rpc/grpc-status.ts';
 import { parseChange, type MemberChange } from './registry-writer.ts';
 
 export interface IssuedCertificatesOptions {

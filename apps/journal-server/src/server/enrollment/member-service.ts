@@ -1,15 +1,14 @@
 /** MemberService: calls between members, for the registry of compute nodes. */
 import { journal } from '@pact-journal/journal-proto';
-import type { EnrollmentParts } from './enrollment.ts';
-import type { ServiceMethods } from '../rpc/rpc.ts';
-import type { ServiceContext } from '../services/context.ts';
-import { withLimits } from '../rpc/request-limits.ts';
+import { withLimits, type ServiceMethods } from '@pact-journal/journal/internal/member';
+import type { EnrollmentParts } from './enrollment-service.ts';
+import type { ServerMember } from '../member.ts';
 
 const methods = withLimits(journal.MemberServiceDefinition, { changeRegistry: { size: 'large' } });
 
 export function memberService(
-  { rpc }: Pick<ServiceContext, 'rpc'>,
-  { issued, sessions, writer }: Pick<EnrollmentParts, 'issued' | 'sessions' | 'writer'>,
+  { rpc }: ServerMember,
+  { issued, sessions, writer }: EnrollmentParts,
 ): Pick<ServiceMethods<typeof methods>, 'changeRegistry' | 'listIssued' | 'listSessions'> {
   return {
     changeRegistry: rpc.unary(methods.changeRegistry, (request) => writer.receive(request)),

@@ -3,11 +3,13 @@ import { journal, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
 import { parseCommand, VALIDATION_CODES, type JournalCommand } from '@pact-journal/journal-state';
 import { isNotLeaderError } from '@pact-journal/raft-core';
 import { isRpcError } from '@pact-journal/rpc-server';
-import { validationError } from '../rpc/grpc-status.ts';
-import type { LeaderClient } from '../rpc/leader-client.ts';
-import type { LeaderHold } from '../rpc/leader-hold.ts';
-import type { ClientWriter } from '../services/node-names.ts';
-import { invalid } from '../services/context.ts';
+import {
+  invalid,
+  validationError,
+  type JournalWriter,
+  type LeaderClient,
+  type LeaderHold,
+} from '@pact-journal/journal/internal/member';
 
 const TYPES = [
   'EnrollNode',
@@ -22,12 +24,12 @@ const TYPES = [
 export type MemberChange = Extract<JournalCommand, { readonly type: (typeof TYPES)[number] }>;
 
 export class RegistryWriter {
-  readonly #writer: Pick<ClientWriter, 'submit'>;
+  readonly #writer: Pick<JournalWriter, 'submit'>;
   readonly #leaderClient: Pick<LeaderClient, 'tell'>;
   readonly #leaderHold: LeaderHold;
 
   constructor(
-    writer: Pick<ClientWriter, 'submit'>,
+    writer: Pick<JournalWriter, 'submit'>,
     leaderClient: Pick<LeaderClient, 'tell'>,
     leaderHold: LeaderHold,
   ) {

@@ -4,21 +4,14 @@
  */
 import type { IssuedCertificate, JournalState, NodeRegistry } from '@pact-journal/journal-state';
 import { TimeSlicer } from '@pact-journal/utilities';
-import type { ClientWriter } from '../services/node-names.ts';
-
-export interface RepeatedRecordsOptions {
-  readonly writer: Pick<ClientWriter, 'submit'>;
-  readonly journal: () => JournalState;
-  readonly leads: () => boolean;
-  /** Resolves when this member has applied everything that was committed before the call. */
-  readonly catchUp: () => Promise<unknown>;
-}
+import type { JournalWriter } from '@pact-journal/journal/internal/member';
+import type { ServerMember } from '../member.ts';
 
 /** Twice the records that one member can hold. */
 const SEARCHED_OPERATIONS_MAX = 400_000;
 
 /** Returns a writer that leaves out the certificates that the audit log already has. */
-export function withoutRepeatedRecords(options: RepeatedRecordsOptions): Pick<ClientWriter, 'submit'> {
+export function withoutRepeatedRecords(options: ServerMember): Pick<JournalWriter, 'submit'> {
   const { catchUp, journal, leads, writer } = options;
   let previous: Promise<unknown> = Promise.resolve();
   return {

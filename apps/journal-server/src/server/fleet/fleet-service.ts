@@ -1,20 +1,31 @@
 /** FleetService: how the compute nodes are doing. */
 import { journal } from '@pact-journal/journal-proto';
 import { DELTA_KINDS, type JournalState, type Scope } from '@pact-journal/journal-state';
-import type { ServiceMethods } from '../rpc/rpc.ts';
+import {
+  byPath,
+  readableBy,
+  requiredId,
+  runWithPauses,
+  unknownNode,
+  type Readable,
+  type ServiceMethods,
+} from '@pact-journal/journal/internal/member';
 import { outputFilter, type OutputFilter } from '../secrets/node-output.ts';
-import { requiredId, unknownNode, type ServiceContext } from '../services/context.ts';
-import { runWithPauses } from '../rpc/pages.ts';
-import { readableBy, type Readable } from '../services/readable.ts';
 import { conditionOf } from './condition.ts';
 import type { Contacts } from '../boots/contacts.ts';
-import { NODES_PER_STEP, nodesAfter, type Fleet, type FleetFacts } from './fleet.ts';
+import { NODES_PER_STEP, nodesAfter, Fleet, type FleetFacts } from './fleet.ts';
+import type { Feature, ServerMember } from '../member.ts';
 
 const methods = journal.FleetServiceDefinition;
 const NODES_PER_MESSAGE = 10_000;
 
-export function fleetService(
-  context: ServiceContext,
+export function fleetFeature(member: ServerMember, contacts: Contacts): Feature & { readonly fleet: Fleet } {
+  const fleet = new Fleet({ ...member, contacts });
+  return { fleet, methods: byPath(methods, fleetService(member, fleet, contacts)) };
+}
+
+function fleetService(
+  context: ServerMember,
   fleet: Fleet,
   contacts: Pick<Contacts, 'list'>,
 ): ServiceMethods<typeof methods> {

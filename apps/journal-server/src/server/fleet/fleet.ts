@@ -1,8 +1,8 @@
 /** Combines the journal's nodes with what all members have heard from them. */
 import { journal } from '@pact-journal/journal-proto';
 import type { JournalState, NodeSummary } from '@pact-journal/journal-state';
+import { READ_TURNS, runWithPauses } from '@pact-journal/journal/internal/member';
 import type { OtherMembersOptions } from '../rpc/other-members.ts';
-import { READ_TURNS, runWithPauses } from '../rpc/pages.ts';
 import { newerContact, type NodeFacts } from './condition.ts';
 import { NEVER_MS, type Contacts } from '../boots/contacts.ts';
 import { naturalKey, naturalOrder } from './natural-order.ts';

@@ -1,22 +1,38 @@
 /** HardwareService: the facts of compute nodes, and the machines that are no nodes yet. */
 import { journal } from '@pact-journal/journal-proto';
 import { reasonOf } from '@pact-journal/utilities';
+import {
+  byPath,
+  invalid,
+  readableBy,
+  withLimits,
+  type ServiceMethods,
+} from '@pact-journal/journal/internal/member';
 import type { UnknownMachines } from '../enrollment/unknown-machines.ts';
-import { otherMembers, type OtherMembersOptions } from '../rpc/other-members.ts';
-import { withLimits } from '../rpc/request-limits.ts';
-import type { ServiceMethods } from '../rpc/rpc.ts';
-import { invalid, type ServiceContext } from '../services/context.ts';
-import { readableBy } from '../services/readable.ts';
+import { otherMembers } from '../rpc/other-members.ts';
 import { NODES_PER_PAGE } from './fact-table.ts';
-import type { Hardware } from './hardware.ts';
+import { Hardware } from './hardware.ts';
+import type { Feature, ServerMember } from '../member.ts';
 
 const methods = withLimits(journal.HardwareServiceDefinition, { shareFacts: { size: 'large' } });
 
-export function hardwareService(
-  context: ServiceContext,
+export function hardwareFeature(
+  member: ServerMember,
+  unknown: UnknownMachines,
+): Feature & { readonly hardware: Hardware } {
+  const hardware = new Hardware(member);
+  return {
+    hardware,
+    methods: byPath(methods, hardwareService(member, hardware, unknown)),
+    start: () => hardware.start(member.signal),
+    stop: () => hardware.save(),
+  };
+}
+
+function hardwareService(
+  context: ServerMember,
   hardware: Hardware,
   unknown: UnknownMachines,
-  members: OtherMembersOptions,
 ): ServiceMethods<typeof methods> {
   const { rpc, journal: state } = context;
   const { table } = hardware;
@@ -44,7 +60,7 @@ export function hardwareService(
       return {};
     }),
     listUnknownMachines: rpc.unary(methods.listUnknownMachines, async ({ onlyThisMember }) => {
-      const others = onlyThisMember ? [] : otherMembers(members);
+      const others = onlyThisMember ? [] : otherMembers(context);
       const answers = await Promise.all(
         others.map((ask) => ask(methods.listUnknownMachines, { onlyThisMember: true })),
       );

@@ -7,26 +7,13 @@ import { readFile } from 'node:fs/promises';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import { factsIn, formatFacts } from '@pact-journal/host-capture/internal/readers';
 import { journal } from '@pact-journal/journal-proto';
-import { nodesIn, RULES_FOR_MANAGED_NODES, type JournalState } from '@pact-journal/journal-state';
+import { nodesIn, RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state';
 import { ignoreMissing, reasonOf, replaceFileDurably } from '@pact-journal/utilities';
-import type { ClusterFacts } from '../facts.ts';
-import type { Logger } from '../lifecycle/log.ts';
-import type { JournalWriter } from '../raft/writer.ts';
-import type { OtherMembersOptions } from '../rpc/other-members.ts';
-import { runWithPauses } from '../rpc/pages.ts';
 import { capabilityChanges } from './capability-changes.ts';
 import { FactTable, NODES_PER_PAGE, type FactRow } from './fact-table.ts';
-
-export interface HardwareOptions extends OtherMembersOptions {
-  readonly path: string;
-  readonly facts: () => ClusterFacts;
-  readonly journal: () => JournalState;
-  readonly writer: Pick<JournalWriter, 'submit'>;
-  readonly catchUp: () => Promise<unknown>;
-  readonly featureLevel: () => number;
-  readonly clock: { now(): number };
-  readonly log: Logger;
-}
+import { join } from 'node:path';
+import { runWithPauses } from '@pact-journal/journal/internal/member';
+import type { ServerMember } from '../member.ts';
 
 const REST_MS_MIN = 500;
 const REST_MS_MAX = 10_000;
@@ -56,7 +43,8 @@ async function drain(
 
 export class Hardware {
   readonly table = new FactTable();
-  readonly #options: HardwareOptions;
+  readonly #options: ServerMember;
+  readonly #path: string;
   /** By member. */
   #unsent = new Map<number, Set<string>>();
   /** `settled`: the facts that match the journal, so that a repeated report reads no history. */
@@ -66,8 +54,9 @@ export class Hardware {
   #savedRevision = 0;
   #saving: Promise<void> = Promise.resolve();
 
-  constructor(options: HardwareOptions) {
+  constructor(options: ServerMember) {
     this.#options = options;
+    this.#path = join(options.config.node.dataDir, 'hardware.jsonl');
   }
 
   /** Takes the header `pact-facts`. Returns false if it is malformed. Ignores unknown nodes. */
@@ -91,7 +80,7 @@ export class Hardware {
 
   /** Reads the file, and works in the background until the signal aborts. Never rejects. */
   async start(signal: AbortSignal): Promise<void> {
-    const { log, path } = this.#options;
+    const [path, { log }] = [this.#path, this.#options];
     try {
       for (const line of (await readFile(path, 'utf8').catch(ignoreMissing))?.match(/.+/gu) ?? []) {
         this.receive(line);
@@ -118,7 +107,7 @@ export class Hardware {
 
   /** Writes the file if facts have changed. Never rejects. */
   save(): Promise<void> {
-    const { log, path } = this.#options;
+    const [path, { log }] = [this.#path, this.#options];
     return (this.#saving = this.#saving.then(async () => {
       if (this.#savedRevision === this.table.revision) return;
       this.#savedRevision = this.table.revision;

@@ -1,6 +1,6 @@
 /** The responses of the HTTP port. */
+import type { ClusterFacts } from '@pact-journal/journal/internal/member';
 import { authenticates, parseAddress, type ServerConfig } from '../../config/index.ts';
-import type { ClusterFacts } from '../facts.ts';
 import { json, type HttpRoute, type TextAnswer } from './http.ts';
 
 export interface EndpointSources {

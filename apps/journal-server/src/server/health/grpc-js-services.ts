@@ -2,7 +2,7 @@
 import { EventEmitter } from 'node:events';
 import type { MethodDefinition, ServiceDefinition, UntypedServiceImplementation } from '@grpc/grpc-js';
 import { decodeMessage, OK, RpcError, type RpcMethod } from '@pact-journal/rpc-server';
-import { SMALL_REQUEST_BYTES_MAX } from '../rpc/request-limits.ts';
+import { SMALL_REQUEST_BYTES_MAX } from '@pact-journal/journal/internal/member';
 
 type Method = MethodDefinition<unknown, unknown>;
 type Handler = (call: object, answer?: (error: Failure | null, message: unknown) => void) => void;

@@ -1,6 +1,6 @@
 /** Checks whether a member can receive traffic. */
 import type { Participation } from '@pact-journal/raft-core';
-import type { ClusterFacts } from '../facts.ts';
+import type { ClusterFacts } from '@pact-journal/journal/internal/member';
 
 /** A learner never votes, so it is ready while it joins. */
 const NOT_VOTING: ReadonlySet<Participation['waiting']> = new Set(['dataLost', 'starting'] as const);

@@ -3,12 +3,12 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { HistoryReadError } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/utilities';
 import { DiskFileSystem, isColdChunkIntact, type ColdChunk } from '@pact-journal/wal-storage';
+import type { JournalMachine } from '@pact-journal/journal/internal/member';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import { section } from '../alarms/runbook.ts';
 import { ServerError } from '../lifecycle/errors.ts';
 import type { Logger } from '../lifecycle/log.ts';
-import type { JournalMachine } from '../raft/journal-machine.ts';
 import { repairChunk, type ChunkCopies } from './chunk-repair.ts';
 import { takeNewerSnapshot } from './newer-snapshot.ts';
 

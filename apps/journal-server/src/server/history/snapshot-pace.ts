@@ -5,8 +5,8 @@
 import { setImmediate } from 'node:timers/promises';
 import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state';
 import type { RaftNode } from '@pact-journal/raft-core';
+import type { JournalMachine } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';
-import type { JournalMachine } from '../raft/journal-machine.ts';
 
 const MIB = 1024 * 1024;
 /** A snapshot is due when it would free this much memory. */

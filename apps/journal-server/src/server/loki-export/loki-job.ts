@@ -1,30 +1,34 @@
 /** Creates the task that sends journal entries to Loki. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { AUDIT_RECORDS, LokiShipper, type LokiObserver, type LokiShipperOptions } from '../../loki/index.ts';
-import type { ServerConfig } from '../../config/index.ts';
-import type { JournalMachine } from '../raft/journal-machine.ts';
-import type { Logger } from '../lifecycle/log.ts';
-import type { RaftGroup } from '../raft/raft-group.ts';
-import type { ReplicaSource } from '../boots/replica-source.ts';
-import type { JournalWriter } from '../raft/writer.ts';
+import { AUDIT_RECORDS, LokiShipper, type LokiShipperOptions } from '../../loki/index.ts';
+import { journal } from '@pact-journal/journal-proto';
+import { byPath, type ReplicaSource } from '@pact-journal/journal/internal/member';
+import { unconfirmed } from '../alarms/conditions.ts';
+import { lokiService } from './loki-service.ts';
+import type { Feature, ServerMember } from '../member.ts';
 
 const AUDIT_POLL_MS = 500;
 
-export interface LokiJobOptions {
-  readonly config: ServerConfig;
-  readonly machine: JournalMachine;
-  readonly group: RaftGroup;
-  readonly log: Logger;
+export function lokiExport(
+  member: ServerMember,
+  source: ReplicaSource,
+): Feature & { readonly loki: LokiShipper | undefined } {
+  const loki = createShipper(member, source);
+  return {
+    loki,
+    methods: byPath(journal.LokiServiceDefinition, lokiService(member, loki)),
+    jobs: loki === undefined ? [] : [loki],
+    alarms: () => unconfirmed('lokiFailing', loki?.overdue()),
+  };
 }
 
 /** Returns undefined if Loki is not configured. */
-export function createLoki(
-  { config, machine, group, log }: LokiJobOptions,
-  parts: { readonly source: ReplicaSource; readonly writer: JournalWriter; readonly observer: LokiObserver },
+function createShipper(
+  { config, group, log, machine, metrics, writer }: ServerMember,
+  source: ReplicaSource,
 ): LokiShipper | undefined {
   const { url, tenant, username, passwordFile, tokenFile, ca, timeout, ...limits } = config.loki;
   if (url === '') return undefined;
-  const { source, writer, observer } = parts;
   const options: LokiShipperOptions = {
     target: { url, tenant, username, passwordFile, tokenFile, ca, timeoutMs: timeout },
     clusterId: config.cluster.id,
@@ -41,7 +45,7 @@ export function createLoki(
       if (elsewhere !== undefined) throw elsewhere;
     },
     moveCursor: (cursor) => writer.submit({ type: 'MoveCursor', cursor }, undefined),
-    observer,
+    observer: metrics.loki,
     log,
   };
   const companion = new LokiShipper({

@@ -1,24 +1,22 @@
 /** LokiService: sends earlier entries to Loki again. */
 import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
-import type { NotLeaderError } from '@pact-journal/raft-core';
 import { RpcError } from '@pact-journal/rpc-server';
+import { invalid, notPossible, type ServiceMethods } from '@pact-journal/journal/internal/member';
 import type { LokiShipper } from '../../loki/index.ts';
-import type { ServiceMethods } from '../rpc/rpc.ts';
-import { invalid, notPossible, type ServiceContext } from '../services/context.ts';
+import type { ServerMember } from '../member.ts';
 
 const methods = journal.LokiServiceDefinition;
 
 export function lokiService(
-  context: ServiceContext,
+  context: ServerMember,
   loki: LokiShipper | undefined,
-  whoLeads: () => NotLeaderError | undefined,
 ): ServiceMethods<typeof methods> {
   return {
     resendEntries: context.rpc.leader(
       methods.resendEntries,
       async ({ fromSequence, toSequence }, { call }) => {
-        const elsewhere = whoLeads();
+        const elsewhere = context.whoLeads();
         if (elsewhere !== undefined) throw elsewhere;
         if (loki === undefined) throw notPossible('Loki is not configured on the leader: set loki.url');
         const { entryCount } = context.journal();

@@ -2,9 +2,8 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftError } from '@pact-journal/raft-core';
 import { reasonOf } from '@pact-journal/utilities';
-import type { ClusterFacts, MemberFacts } from '../facts.ts';
+import type { ClusterFacts, LeaderClient, MemberFacts } from '@pact-journal/journal/internal/member';
 import type { MemberMove } from '../raft/membership-changes.ts';
-import type { LeaderClient } from '../rpc/leader-client.ts';
 import { OtherHoldings, type OwnHoldings } from './holdings.ts';
 
 /** A handover can take longer than a call. After this time it continues in the background, and the caller repeats. */

@@ -3,10 +3,13 @@ import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import { isRpcError, RpcError } from '@pact-journal/rpc-server';
 import { reasonOf } from '@pact-journal/utilities';
-import type { MemberFacts } from '../facts.ts';
-import type { LeaderClient } from '../rpc/leader-client.ts';
-import type { ServiceMethods } from '../rpc/rpc.ts';
-import { notPossible, type ServiceContext } from '../services/context.ts';
+import {
+  notPossible,
+  type LeaderClient,
+  type MemberFacts,
+  type ServiceMethods,
+} from '@pact-journal/journal/internal/member';
+import type { ServerMember } from '../member.ts';
 
 const methods = journal.MemberServiceDefinition;
 const ASK_TIMEOUT_MS = 5_000;
@@ -31,7 +34,7 @@ export interface OwnHoldings {
 }
 
 export function holdingsMethods(
-  { rpc }: Pick<ServiceContext, 'rpc'>,
+  { rpc }: Pick<ServerMember, 'rpc'>,
   own: OwnHoldings,
 ): Pick<ServiceMethods<typeof methods>, 'getHoldings' | 'checkHoldings'> {
   return {

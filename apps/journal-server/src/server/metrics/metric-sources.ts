@@ -3,9 +3,9 @@ import type { JournalView } from '@pact-journal/journal-state';
 import type { OverlayStats } from '@pact-journal/overlay-builder';
 import type { RaftStatus } from '@pact-journal/raft-core';
 import type { SubscriptionStats } from '@pact-journal/boot-stream';
+import type { ClusterFacts, DiskFacts } from '@pact-journal/journal/internal/member';
 import type { LokiLag } from '../../loki/index.ts';
 import type { Alarm } from '../alarms/alarms.ts';
-import type { ClusterFacts, DiskFacts } from '../facts.ts';
 
 export interface MetricSources {
   readonly facts: () => ClusterFacts;

@@ -1,7 +1,7 @@
 /** Registers the metrics that are read at each scrape. */
 import type { BuildReason } from '@pact-journal/overlay-builder';
+import type { DiskFacts } from '@pact-journal/journal/internal/member';
 import { Gauge, type Registry } from 'prom-client';
-import type { DiskFacts } from '../facts.ts';
 import { counted, watched } from './metric-kinds.ts';
 import type { MetricSources } from './metric-sources.ts';
 import { registerOperatorMetrics } from './operator-metrics.ts';

@@ -4,17 +4,14 @@ import { identityToWire, journal, newEntryToWire, REQUEST_ID_KEY } from '@pact-j
 import { entrySeq, type Identity } from '@pact-journal/journal-state';
 import { IncomingCall, RpcError, type GetRequest, type RpcMethod } from '@pact-journal/rpc-server';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
-import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
-import { unknownNode, type ServiceContext } from '../services/context.ts';
+import { unknownNode } from '@pact-journal/journal/internal/member';
+import { answerAs, type HttpResponse } from '../rpc/http-response.ts';
 import { nodeIn } from '../boots/http-boots.ts';
 import { manualChangesIn } from './manual-changes.ts';
+import type { ServerMember } from '../member.ts';
 
-export interface HttpCommitsOptions extends HttpResponseContext, Pick<ServiceContext, 'access' | 'journal'> {
-  /** The services of this member. They check the rights, and forward to the leader. */
-  readonly methods: Readonly<Record<string, RpcMethod<Caller>>>;
-  /** Resolves when this member has applied everything that was committed before the call. */
-  readonly catchUp: () => Promise<unknown>;
-}
+/** The services of this member. They check the rights, and forward to the leader. */
+export type Methods = Readonly<Record<string, RpcMethod<Caller>>>;
 
 const { appendEntry } = journal.ConfigServiceDefinition;
 const BODY_BYTES_MAX = 24 * 1024 * 1024;
@@ -22,18 +19,20 @@ const BODY_BYTES_MAX = 24 * 1024 * 1024;
 const UNNAMED: Identity = { principal: 'unknown', principal_type: 'Human', role: 'pact-platform-admin' };
 
 /** Returns false if the request is not for this path. */
-export function serveCommit(request: GetRequest<Caller>, options: HttpCommitsOptions): boolean {
+export function serveCommit(request: GetRequest<Caller>, member: ServerMember, methods: Methods): boolean {
   const nodeId = nodeIn(request.path, '/commit', undefined);
-  if (nodeId !== undefined) answerAs(appendEntry.path, request, commit(request, nodeId, options), options);
-  return nodeId !== undefined;
+  return (
+    nodeId !== undefined &&
+    answerAs(appendEntry.path, request, commit(request, nodeId, member, methods), member)
+  );
 }
 
 async function commit(
   request: GetRequest<Caller>,
   Node: string,
-  options: HttpCommitsOptions,
+  { access, catchUp, journal: state }: ServerMember,
+  methods: Methods,
 ): Promise<HttpResponse> {
-  const { access, catchUp, journal: state, methods } = options;
   const caller = access.callerOf(request.identity);
   if (caller.kind === 'node')
     throw new RpcError(status.PERMISSION_DENIED, 'a node cannot commit: use the token of an administrator');

@@ -5,13 +5,11 @@ import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { journal } from '@pact-journal/journal-proto';
 import { journalOfWave, type FileSpec, type JournalState } from '@pact-journal/journal-state';
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
+import { invalid } from '@pact-journal/journal/internal/member';
 import { z } from 'zod';
-import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
-import { invalid, type ServiceContext } from '../services/context.ts';
-
-export interface HttpDeclaredOptions extends HttpResponseContext, Pick<ServiceContext, 'access' | 'journal'> {
-  readonly catchUp: () => Promise<unknown>;
-}
+import { answerAs, type HttpResponse } from '../rpc/http-response.ts';
+import { nodeOf } from '../boots/http-boots.ts';
+import type { ServerMember } from '../member.ts';
 
 const BODY_BYTES_MAX = 512 * 1024;
 const NODES_MAX = 500;
@@ -44,28 +42,22 @@ function declares(state: JournalState, Node: string, path: string, type: string)
 async function answer(
   request: GetRequest<Caller>,
   nodeId: string,
-  options: HttpDeclaredOptions,
+  member: ServerMember,
 ): Promise<HttpResponse> {
   const { address, identity } = request;
-  options.access.authorizeBoot({ method: 'StreamBootConfig', nodeId, vclusterId: '', identity, address });
+  member.access.authorizeBoot({ method: 'StreamBootConfig', nodeId, vclusterId: '', identity, address });
   if (identity?.kind === 'user')
     throw new RpcError(status.PERMISSION_DENIED, 'only the node can ask this: use its certificate');
   const { type, path, nodes } = parseQuestion(String(await request.body(BODY_BYTES_MAX)));
   // After an outdated yes, no node would restore the path.
-  await options.catchUp();
-  const isDeclared = nodes.some((node) => declares(options.journal(), node, path, type));
+  await member.lag.catchUp();
+  const isDeclared = nodes.some((node) => declares(member.journal(), node, path, type));
   return [200, { 'content-type': 'text/plain' }, [Buffer.from(isDeclared ? 'yes\n' : 'no\n')]];
 }
 
-export function serveDeclared(
-  request: GetRequest<Caller>,
-  nodeId: string,
-  options: HttpDeclaredOptions,
-): void {
-  answerAs(
-    journal.NodeServiceDefinition.reportNodes.path,
-    request,
-    answer(request, nodeId, options),
-    options,
-  );
+/** Returns false if the request is not for this path. */
+export function serveDeclared(request: GetRequest<Caller>, member: ServerMember): boolean {
+  const nodeId = nodeOf(request, '/declared');
+  const { path } = journal.NodeServiceDefinition.reportNodes;
+  return nodeId !== undefined && answerAs(path, request, answer(request, nodeId, member), member);
 }

@@ -11,18 +11,18 @@ import {
 } from '@pact-journal/journal-state';
 import { RpcError, type GetRequest } from '@pact-journal/rpc-server';
 import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
-import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { Contacts } from '../boots/contacts.ts';
-import { answerAs, type HttpResponse, type HttpResponseContext } from '../rpc/http-response.ts';
+import { answerAs, type HttpResponse } from '../rpc/http-response.ts';
 import { nodeIn } from '../boots/http-boots.ts';
 import type { Hardware } from '../hardware/hardware.ts';
 import type { ReportQueue } from './report-queue.ts';
+import type { ServerMember } from '../member.ts';
 
 /** The same rights are necessary as for this method. */
 const { path } = journal.NodeServiceDefinition.reportNodes;
 
-export interface HttpReportsOptions extends HttpResponseContext {
-  readonly access: Access;
+interface Receivers {
   readonly queue: ReportQueue;
   readonly hardware: Pick<Hardware, 'report'>;
   readonly contacts: Pick<Contacts, 'reported'>;
@@ -31,37 +31,32 @@ export interface HttpReportsOptions extends HttpResponseContext {
 /** The largest report that the journal accepts fits. */
 const BODY_BYTES_MAX = 32 * 1024;
 
-export class HttpReports {
-  readonly #options: HttpReportsOptions;
+/** Answers the request when the journal contains the report, or with 202 if it must wait for a majority. Other paths get 404. */
+export function serveReport(request: GetRequest<Caller>, member: ServerMember, receivers: Receivers): true {
+  return answerAs(path, request, store(request, member, receivers), member);
+}
 
-  constructor(options: HttpReportsOptions) {
-    this.#options = options;
-  }
-
-  /** Answers the request when the journal contains the report, or with 202 if it must wait for a majority. */
-  serve(request: GetRequest<Caller>): void {
-    answerAs(path, request, this.#store(request), this.#options);
-  }
-
-  async #store(request: GetRequest<Caller>): Promise<HttpResponse> {
-    const { access, queue } = this.#options;
-    const caller = access.callerOf(request.identity);
-    const nodeId = nodeIn(request.path, '/report', caller.kind === 'node' ? caller.nodeId : undefined);
-    if (nodeId === undefined)
-      throw new RpcError(status.NOT_FOUND, `there is no such path: use POST ${BOOT_PATHS}NODE/report`);
-    access.authorize(caller, path, { nodes: [{ nodeId }], differences: [] }, request);
-    if (caller.kind === 'user')
-      throw new RpcError(status.PERMISSION_DENIED, 'only the node can report: use its certificate');
-    this.#options.contacts.reported(nodeId);
-    const outcome = await queue.store(parseReport(nodeId, String(await request.body(BODY_BYTES_MAX))));
-    const facts = request.header(HEADERS.facts);
-    if (facts !== undefined && !this.#options.hardware.report(nodeId, facts))
-      throw new RpcError(
-        status.INVALID_ARGUMENT,
-        'the header pact-facts lacks a fact, or has an impossible number',
-      );
-    return [outcome === 'committed' ? 204 : 202, {}, []];
-  }
+async function store(
+  request: GetRequest<Caller>,
+  { access }: ServerMember,
+  { contacts, hardware, queue }: Receivers,
+): Promise<HttpResponse> {
+  const caller = access.callerOf(request.identity);
+  const nodeId = nodeIn(request.path, '/report', caller.kind === 'node' ? caller.nodeId : undefined);
+  if (nodeId === undefined)
+    throw new RpcError(status.NOT_FOUND, `there is no such path: use POST ${BOOT_PATHS}NODE/report`);
+  access.authorize(caller, path, { nodes: [{ nodeId }], differences: [] }, request);
+  if (caller.kind === 'user')
+    throw new RpcError(status.PERMISSION_DENIED, 'only the node can report: use its certificate');
+  contacts.reported(nodeId);
+  const outcome = await queue.store(parseReport(nodeId, String(await request.body(BODY_BYTES_MAX))));
+  const facts = request.header(HEADERS.facts);
+  if (facts !== undefined && !hardware.report(nodeId, facts))
+    throw new RpcError(
+      status.INVALID_ARGUMENT,
+      'the header pact-facts lacks a fact, or has an impossible number',
+    );
+  return [outcome === 'committed' ? 204 : 202, {}, []];
 }
 
 /** Parses lines such as `version 120` and `files /etc/motd`. */

@@ -7,9 +7,7 @@ import {
   type JournalState,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import { hashOf } from '../secrets/store-command.ts';
-import { invalid } from '../services/context.ts';
-import { runWithPauses } from '../rpc/pages.ts';
+import { hashOf, invalid, runWithPauses } from '@pact-journal/journal/internal/member';
 
 export interface NewContent {
   readonly path: string;

@@ -10,27 +10,22 @@ import {
   type Scope,
 } from '@pact-journal/journal-state';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
-import type { ChangeWaits, Follower } from '../boots/change-waits.ts';
-import type { Contacts } from '../boots/contacts.ts';
-import { isOlderNode, lesserClient } from '../effect/needs.ts';
+import {
+  invalid,
+  isOlderNode,
+  lesserClient,
+  notFound,
+  readableBy,
+} from '@pact-journal/journal/internal/member';
+import type { Follower } from '../boots/change-waits.ts';
 import type { Fleet } from '../fleet/fleet.ts';
 import { isTemplate, isTemplateInput, itemsIn } from '../rollouts/own-items.ts';
 import { outputFilter } from '../secrets/node-output.ts';
-import type { ClusterControl } from '../members/cluster-service.ts';
-import { invalid, notFound, type ServiceContext } from '../services/context.ts';
-import { readableBy } from '../services/readable.ts';
 import { unreportedIn } from './unreported.ts';
+import type { Followers } from '../boots/followers.ts';
+import type { ServerMember } from '../member.ts';
 
 const { NodeProgress } = journal;
-
-export interface ProgressOptions {
-  readonly waits: Pick<ChangeWaits, 'followers'>;
-  readonly contacts: Pick<Contacts, 'subscribers'>;
-  readonly fleet: Pick<Fleet, 'byName'>;
-  readonly control: Pick<ClusterControl, 'facts' | 'leaderClient'>;
-  /** Resolves when this member has applied everything that was committed before the call. */
-  readonly catchUp: () => Promise<unknown>;
-}
 
 type Progress = Omit<journal.NodesInProgress, 'nodeIds'>;
 
@@ -64,14 +59,15 @@ const NEEDS_REBOOT: Progress = {
 export async function progressOf(
   { sequences, onlyThisMember }: journal.GetProgressRequest,
   caller: Caller,
-  context: Pick<ServiceContext, 'access' | 'journal'>,
-  { waits, contacts, fleet, control, catchUp }: ProgressOptions,
+  context: ServerMember,
+  { waits, contacts }: Followers,
+  fleet: Fleet,
 ): Promise<journal.GetProgressResponse> {
   if (sequences.length > SEQUENCES_MAX)
     throw invalid(`sequences: at most ${String(SEQUENCES_MAX)} are allowed`);
   const first = sequences.length === 0 ? -1 : Math.min(...sequences);
   if (!onlyThisMember && (sequences.length === 0 || Math.max(...sequences) >= context.journal().entryCount))
-    await catchUp();
+    await context.catchUp();
   const last = sequences.length === 0 ? context.journal().entryCount - 1 : Math.max(...sequences);
   const change = { first, last, ...effectOf(context.journal(), sequences) };
   const found = new Map<string, Progress>();
@@ -88,7 +84,7 @@ export async function progressOf(
 
   if (!onlyThisMember) {
     const reached = reachedNodes(context.journal(), sequences);
-    for (const { nodeIds, ...progress } of await askOthers(control, sequences))
+    for (const { nodeIds, ...progress } of await askOthers(context, sequences))
       for (const nodeId of nodeIds) if (isNewer(progress, found.get(nodeId))) found.set(nodeId, progress);
     for (const [nodeId, { throughTemplate }] of found)
       if (!reached.has(nodeId) && !throughTemplate) found.delete(nodeId);
@@ -122,7 +118,7 @@ async function creditBoots(
   found: Map<string, Progress>,
   last: number,
   state: JournalState,
-  fleet: ProgressOptions['fleet'],
+  fleet: Fleet,
 ): Promise<void> {
   let nodes: Awaited<ReturnType<Fleet['byName']>> | undefined;
   for (const [nodeId, { problem }] of found) {
@@ -191,7 +187,7 @@ function isNewer(one: Progress, other: Progress | undefined): boolean {
 
 /** The nodes of a member that does not answer count as not connected, until they have moved. */
 async function askOthers(
-  { facts, leaderClient }: ProgressOptions['control'],
+  { facts, leaderClient }: ServerMember,
   sequences: number[],
 ): Promise<readonly journal.NodesInProgress[]> {
   const { members, nodeId } = facts();

@@ -12,15 +12,13 @@ import {
 } from '@pact-journal/journal-state';
 import { isNotLeaderError, isRaftError, type NotLeaderError } from '@pact-journal/raft-core';
 import { RpcError } from '@pact-journal/rpc-server';
+import { statusOf, type JournalWriter, type LagGuard } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';
-import { statusOf } from '../rpc/grpc-status.ts';
-import type { LagGuard } from '../rpc/lag-guard.ts';
-import type { ClientWriter } from '../services/node-names.ts';
 
 export type ReportNodes = Extract<JournalCommand, { readonly type: 'ReportNodes' }>;
 
 export interface ReportQueueOptions {
-  readonly writer: Pick<ClientWriter, 'submit'>;
+  readonly writer: Pick<JournalWriter, 'submit'>;
   /** Sends a command to the leader. */
   readonly forward: (command: ReportNodes, reason: NotLeaderError) => Promise<unknown>;
   /** Returns the present state of this member. */

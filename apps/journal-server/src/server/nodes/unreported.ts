@@ -6,7 +6,7 @@ import {
   type ItemEffect,
   type JournalState,
 } from '@pact-journal/journal-state';
-import { needsOf } from '../effect/needs.ts';
+import { needsOf } from '@pact-journal/journal/internal/member';
 
 /** Returns the problem of a node, or undefined. `client`: a present `pact-node`, an older one, or none. */
 export type Unreported = (nodeId: string, client: 'present' | 'older' | 'none') => string | undefined;

@@ -9,7 +9,7 @@ import {
   type RaftErrorCode,
   type RaftNode,
 } from '@pact-journal/raft-core';
-import type { MemberFacts, NewMember } from '../facts.ts';
+import type { MemberFacts, NewMember } from '@pact-journal/journal/internal/member';
 import { raftMember } from './members.ts';
 
 /**

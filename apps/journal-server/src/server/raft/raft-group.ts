@@ -4,7 +4,6 @@ import { rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { COMMAND_SIZE_BYTES_MAX, type CommandResult } from '@pact-journal/journal-state';
 import {
-  NotLeaderError,
   RaftNode,
   toLogIndex,
   toNodeId,
@@ -24,15 +23,20 @@ import {
 import { openWalStorage, type DirectorySnapshotStore, type WalStorage } from '@pact-journal/wal-storage';
 import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import { makeDirectory } from '@pact-journal/utilities';
+import {
+  GroupLevel,
+  JournalGroup,
+  levelOf,
+  type JournalClock,
+  type JournalMachine,
+  type MemberLevel,
+  type SnapshotFacts,
+} from '@pact-journal/journal/internal/member';
 import { formatAddress, type ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
-import { CommitTimes } from '../clock/commit-times.ts';
-import type { ClusterFacts, SnapshotFacts } from '../facts.ts';
 import { ServerError } from '../lifecycle/errors.ts';
 import { refuseForeignDirectory } from '../lifecycle/foreign-directory.ts';
 import { refuseOtherMember } from '../lifecycle/other-member.ts';
-import type { JournalMachine } from './journal-machine.ts';
-import type { JournalClock } from '../clock/journal-clock.ts';
 import { askForMembers, askToJoin } from './joining.ts';
 import type { Voters } from './leader-watch.ts';
 import type { Logger } from '../lifecycle/log.ts';
@@ -41,9 +45,7 @@ import { founders, ownAddress, readdress, selfMember } from './members.ts';
 import { MembershipChanges } from './membership-changes.ts';
 import { portLimits, limitsOf } from '../rpc/port-limits.ts';
 import { PeerEventLog } from './peer-events.ts';
-import { factsOf } from './raft-facts.ts';
-import { readdressed, type Readdress } from './readdressed-transport.ts';
-import { GroupLevel } from '../levels/group-level.ts';
+import { readdressed } from './readdressed-transport.ts';
 import type { SilentMember } from './silent-members.ts';
 
 export interface RaftGroupOptions {
@@ -60,22 +62,16 @@ export interface RaftGroupOptions {
   readonly signal: AbortSignal;
 }
 
-export class RaftGroup {
-  readonly node: RaftNode<CommandResult>;
+export class RaftGroup extends JournalGroup {
   readonly changes: MembershipChanges;
-  readonly level: GroupLevel;
   readonly #config: ServerConfig;
   readonly snapshots: DirectorySnapshotStore;
   readonly logStore: Pick<WalStorage['log'], 'firstIndex' | 'entries' | 'shortage' | 'endFile' | 'purge'>;
   /** Resolves when a write waits for room on the disk or for a file descriptor for the first time. */
   readonly waitsForRoom: Promise<void>;
-  readonly #readdress: Readdress;
   readonly #self: Member;
-  /** A copy of the role, because reading the full status is too slow for every write. */
-  #leading: boolean;
   readonly #joiner: Parameters<typeof askToJoin>[0];
   readonly #transport: GrpcTransport;
-  readonly #commitTimes = new CommitTimes();
 
   private constructor(
     node: RaftNode<CommandResult>,
@@ -88,25 +84,17 @@ export class RaftGroup {
     options: RaftGroupOptions,
   ) {
     const { config, version } = options;
-    this.node = node;
+    super(node, level, config.cluster.id, readdress(config));
     this.snapshots = storage.snapshots;
     this.logStore = storage.log;
     this.waitsForRoom = waitsForRoom;
     this.#transport = transport;
-    this.level = level;
     this.#config = config;
-    this.#readdress = readdress(config);
     this.#self = selfMember(config, version);
-    this.#leading = node.status().role === 'leader';
     node.on('roleChange', ({ role }) => {
-      this.#leading = role === 'leader';
-      this.#commitTimes.clear();
       // The new leader may commit what was proposed here. This member learns of it only when it can write its log again.
       const shortage = this.shortage();
-      if (!this.#leading && shortage !== undefined) node.abandonProposals(0, shortage);
-    });
-    node.on('applied', ({ toIndex }) => {
-      if (this.#leading) this.#commitTimes.record(performance.now(), toIndex);
+      if (role !== 'leader' && shortage !== undefined) node.abandonProposals(0, shortage);
     });
     this.#joiner = joinerOf(options);
     this.changes = new MembershipChanges(node, {
@@ -157,7 +145,11 @@ export class RaftGroup {
     const waitsForRoom = new Promise<void>((resolve) => {
       outOfRoom = resolve;
     });
-    const level = new GroupLevel(config, version, machine, () => storage.snapshots.latest()?.meta.groupId);
+    const level = new GroupLevel(
+      { id, version, holds: config.cluster.holdFeatureLevel },
+      machine,
+      () => storage.snapshots.latest()?.meta.groupId,
+    );
     const storage: WalStorage = openWalStorage({
       dataDir,
       clusterId: config.cluster.id,
@@ -205,7 +197,7 @@ export class RaftGroup {
       logRetentionEntries: config.storage.retainedEntries,
       logRetentionBytes: config.storage.snapshotIntervalSize,
     });
-    level.attach(node, transport);
+    level.attach(node, (peer) => levelOfPeer(peer, transport));
     logDataLoss(node, log);
     if (isNew && bootstrap?.members.length === 1) await firstStart(node);
     const compareVoters = (): void => {
@@ -217,16 +209,6 @@ export class RaftGroup {
       compareVoters();
     });
     return new RaftGroup(node, { transport, storage, waitsForRoom, level }, options);
-  }
-
-  facts(): ClusterFacts {
-    return factsOf({
-      status: this.node.status(),
-      clusterId: this.#config.cluster.id,
-      readdress: this.#readdress,
-      levelOf: (id) => this.level.member(id),
-      committedForMs: (index) => this.#commitTimes.committedForMs(index, performance.now()),
-    });
   }
 
   /**
@@ -262,7 +244,7 @@ export class RaftGroup {
     return this.node
       .status()
       .members.filter(({ id }) => id !== this.#self.id)
-      .map(this.#readdress);
+      .map(this.readdress);
   }
 
   /** Refused callers at the Raft port, by reason. */
@@ -289,21 +271,13 @@ export class RaftGroup {
     });
   }
 
-  /** Returns why this member cannot store entries, and what to do. Returns undefined if it can store them. */
-  shortage(): string | undefined {
+  override shortage(): string | undefined {
     const { shortage } = this.logStore;
     if (shortage === undefined) return undefined;
     const { id, dataDir } = this.#config.node;
     return shortage === 'diskFull'
       ? `the disk of member ${String(id)} (${dataDir}) is full: free some space`
       : `no file descriptor is left on member ${String(id)}: increase the limit for open files`;
-  }
-
-  /** Returns undefined while this member is the leader. This case is fast. */
-  whoLeads(): NotLeaderError | undefined {
-    if (this.#leading) return undefined;
-    const { leaderId, leader } = this.node.status();
-    return new NotLeaderError(leaderId, leader, 'appending');
   }
 
   /** Requests to join the configured cluster, unless this member is already in it. */
@@ -334,7 +308,7 @@ export class RaftGroup {
 
   /** Does nothing if `to` is already the leader. */
   async transferLeadership(to: number | undefined): Promise<void> {
-    if (to === this.#self.id && this.#leading) return;
+    if (to === this.#self.id && this.whoLeads() === undefined) return;
     await this.node.transferLeadership(to === undefined ? undefined : toNodeId(to));
   }
 
@@ -363,7 +337,7 @@ export class RaftGroup {
   /** On the leader: stores the configured addresses in the cluster if they have changed. */
   async persistAddresses(): Promise<void> {
     const changed = this.node.status().members.flatMap((member): readonly Member[] => {
-      const { id, address, attributes } = this.#readdress(member);
+      const { id, address, attributes } = this.readdress(member);
       const same =
         address === member.address &&
         attributes['grpc'] === member.attributes['grpc'] &&
@@ -372,6 +346,12 @@ export class RaftGroup {
     });
     for (const member of changed) await this.node.updateMember(member);
   }
+}
+
+function levelOfPeer(id: number, transport: GrpcTransport): MemberLevel {
+  const { features, connected = false } = transport.stats(toNodeId(id)) ?? {};
+  const [version, holds] = [features?.softwareVersion ?? '', features?.holds ?? false];
+  return { id, version, level: features && levelOf(features), holds, isConnected: connected };
 }
 
 function withoutReserved(attributes: Member['attributes']): Member['attributes'] {

@@ -10,8 +10,8 @@ import {
   type RolloutVerdict,
   type Sighting,
 } from '@pact-journal/journal-state';
+import { runWithPauses } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';
-import { runWithPauses } from '../rpc/pages.ts';
 import type { FailureOutputs } from '../secrets/failure-outputs.ts';
 import { updateSightings, type SightingsOptions } from './sightings.ts';
 import type { WaveFiles } from '../boots/wave-files.ts';

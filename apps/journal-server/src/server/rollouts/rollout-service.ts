@@ -15,6 +15,14 @@ import {
   type JournalCommand,
   type RolloutStatus,
 } from '@pact-journal/journal-state';
+import {
+  invalid,
+  notFound,
+  readableBy,
+  runWithPauses,
+  withLimits,
+  type ServiceMethods,
+} from '@pact-journal/journal/internal/member';
 import type { ChangeWaits } from '../boots/change-waits.ts';
 import type { NodeFacts } from '../fleet/condition.ts';
 import type { Contacts } from '../boots/contacts.ts';
@@ -23,14 +31,9 @@ import type { RolloutDriver } from './rollout-driver.ts';
 import { OlderNodes } from './older-nodes.ts';
 import { ownFollowers } from './sightings.ts';
 import type { UndoWatch } from './undo-watch.ts';
-import type { ServiceMethods } from '../rpc/rpc.ts';
 import { outputFilter } from '../secrets/node-output.ts';
-import type { ClusterControl } from '../members/cluster-service.ts';
-import { invalid, notFound } from '../services/context.ts';
-import { runWithPauses } from '../rpc/pages.ts';
-import { readableBy } from '../services/readable.ts';
-import type { SecretsContext } from '../secrets/context.ts';
-import { withLimits } from '../rpc/request-limits.ts';
+import type { ServerMember } from '../member.ts';
+import type { FailureOutputs } from '../secrets/failure-outputs.ts';
 
 const methods = withLimits(journal.RolloutServiceDefinition, {
   previewRollout: { size: 'largest' },
@@ -48,13 +51,13 @@ export interface RolloutServiceOptions {
   readonly waits: Pick<ChangeWaits, 'contacts'>;
   readonly contacts: Pick<Contacts, 'subscribers'>;
   readonly fleet: Pick<Fleet, 'byName'>;
+  readonly outputs: FailureOutputs;
   readonly undos: Pick<UndoWatch, 'statusOf'>;
-  readonly control: Pick<ClusterControl, 'featureLevel' | 'whoLeads'>;
 }
 
 export function rolloutService(
-  context: SecretsContext,
-  { driver, waits, contacts, fleet, undos, control }: RolloutServiceOptions,
+  context: ServerMember,
+  { driver, waits, contacts, fleet, outputs, undos }: RolloutServiceOptions,
 ): ServiceMethods<typeof methods> {
   const { rpc, writer, journal: state } = context;
   const submit = async (
@@ -103,13 +106,13 @@ export function rolloutService(
       const step = STEPS.get(action);
       if (step === undefined) throw invalid('action: must be pause, resume or abort');
       const author = proven ?? identityFromWire(request.author);
-      const hasNames = caller.kind === 'user' && control.featureLevel() >= RULES_FOR_LONG_HISTORIES;
+      const hasNames = caller.kind === 'user' && context.featureLevel() >= RULES_FOR_LONG_HISTORIES;
       const reason = `aborted by ${(hasNames ? caller.name : undefined) ?? author.principal}${message ? `: ${message}` : ''}`;
       const rollout = step === 'undo' ? { id, reason, step } : { id, step };
       return submit({ author, rollout, type: 'StepRollout' }, requestId);
     }),
     listRollouts: rpc.leader(methods.listRollouts, async ({ sequence, ended }, { caller }) => {
-      const elsewhere = control.whoLeads();
+      const elsewhere = context.whoLeads();
       if (elsewhere !== undefined) throw elsewhere;
       const { rollouts } = state();
       const isReadable = readableBy(caller, context);
@@ -123,7 +126,7 @@ export function rolloutService(
         const isShown = (Node: string): boolean => isReadable?.({ scope: { Node } }) !== false;
         const filter = outputFilter(caller, context);
         // Without a pause, an active rollout cannot end before its status is read.
-        const outputOf = active ? filter : await context.secrets.outputs.readerOf(id, filter);
+        const outputOf = active ? filter : await outputs.readerOf(id, filter);
         let status = await runWithPauses(
           rollouts.statusSteps(id, active && driver.verdictOf(active), isShown, outputOf),
         );

@@ -1,13 +1,13 @@
 /** Follows the undone rollouts on each member, for their status and for the alarm `undoUnconfirmed`. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { foldNames, rolloutName, type JournalState, type RolloutStatus } from '@pact-journal/journal-state';
+import { runWithPauses } from '@pact-journal/journal/internal/member';
 import type { Alarm } from '../alarms/alarms.ts';
 import type { NodeFacts } from '../fleet/condition.ts';
 import type { Contacts } from '../boots/contacts.ts';
 import { NODES_PER_STEP, type Fleet } from '../fleet/fleet.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import type { OutputFilter } from '../secrets/node-output.ts';
-import { runWithPauses } from '../rpc/pages.ts';
 import { Undo, type Doubt } from './undo.ts';
 
 export interface UndoWatchOptions {

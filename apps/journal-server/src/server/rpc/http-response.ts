@@ -2,23 +2,18 @@ import { status } from '@grpc/grpc-js';
 import { RETRY_AFTER_KEY } from '@pact-journal/boot-stream';
 import { respondStatus, type HttpExchange } from '@pact-journal/rpc-server';
 import { isAuthError } from '@pact-journal/journal-auth/internal/access';
-import type { CallObserver, RpcHost } from './rpc.ts';
+import type { JournalMember } from '@pact-journal/journal/internal/member';
 
 /** The arguments of `respond`. */
 export type HttpResponse = Parameters<HttpExchange['respond']>;
 
-export interface HttpResponseContext {
-  readonly rpc: Pick<RpcHost, 'failure'>;
-  readonly observer: CallObserver;
-}
-
-/** Answers a request of a client without gRPC. Metrics and logs count it as a call of the method with this path. */
+/** Answers a request of a client without gRPC. Metrics and logs count it as a call of the method with this path. Returns true, like a route that has answered. */
 export function answerAs(
   path: string,
   exchange: HttpExchange,
   answer: Promise<HttpResponse>,
-  { rpc, observer }: HttpResponseContext,
-): void {
+  { rpc, observer }: Pick<JournalMember, 'observer' | 'rpc'>,
+): true {
   const startedMs = performance.now();
   answer.then(
     (response) => {
@@ -32,4 +27,5 @@ export function answerAs(
       respondStatus(exchange, known, retryAfterMs === undefined ? undefined : Number(retryAfterMs));
     },
   );
+  return true;
 }

@@ -1,7 +1,6 @@
 /** Asks all other members for what only they know about compute nodes. */
 import type { MethodDefinition } from '@grpc/grpc-js';
-import type { ClusterFacts } from '../facts.ts';
-import type { LeaderClient } from './leader-client.ts';
+import type { ClusterFacts, LeaderClient } from '@pact-journal/journal/internal/member';
 
 /** How long another member may take to answer, in milliseconds. */
 const ASK_TIMEOUT_MS = 2_000;

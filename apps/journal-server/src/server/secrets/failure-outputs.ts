@@ -3,19 +3,16 @@
  * are a secret content, so they are encrypted and can be erased. Its last entry has only summaries and the hash.
  */
 import { randomUUID } from 'node:crypto';
-import {
-  entrySeq,
-  SYSTEM_IDENTITY,
-  type JournalCommand,
-  type JournalState,
-} from '@pact-journal/journal-state';
+import { entrySeq, SYSTEM_IDENTITY, type JournalCommand } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/utilities';
-import type { Logger } from '../lifecycle/log.ts';
-import type { JournalWriter, WriteReceipt } from '../raft/writer.ts';
-import type { KeyRing } from './key-ring.ts';
+import {
+  hashOf,
+  runWithPauses,
+  storeCommand,
+  type WriteReceipt,
+} from '@pact-journal/journal/internal/member';
 import { summaryOf, type OutputFilter } from './node-output.ts';
-import { hashOf, storeCommand } from './store-command.ts';
-import { runWithPauses } from '../rpc/pages.ts';
+import type { ServerMember } from '../member.ts';
 
 type Step = Extract<JournalCommand, { readonly type: 'StepRollout' }>;
 type Failures = NonNullable<Step['rollout']['failures']>;
@@ -28,23 +25,16 @@ interface StoredOutputs {
   readonly salt: string;
 }
 
-export interface FailureOutputsOptions {
-  readonly journal: () => JournalState;
-  readonly keys: KeyRing;
-  readonly log: Logger;
-  readonly writer: Pick<JournalWriter, 'submit'>;
-}
-
 const REFERENCE = /\(output: (sha256:[0-9a-f]{64})\)$/u;
 
 const hashIn = (failures: Failures): string | undefined =>
   failures.map(({ output }) => REFERENCE.exec(output)?.[1]).find(Boolean);
 
 export class FailureOutputs {
-  readonly #options: FailureOutputsOptions;
+  readonly #options: ServerMember;
   #storing: Promise<unknown> = Promise.resolve();
 
-  constructor(options: FailureOutputsOptions) {
+  constructor(options: ServerMember) {
     this.#options = options;
   }
 

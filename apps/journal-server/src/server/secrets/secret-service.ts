@@ -3,11 +3,17 @@ import { status, type MethodDefinition } from '@grpc/grpc-js';
 import { identityFromWire, journal } from '@pact-journal/journal-proto';
 import { RpcError } from '@pact-journal/rpc-server';
 import { reasonOf } from '@pact-journal/utilities';
-import type { ServiceMethods } from '../rpc/rpc.ts';
+import {
+  byPath,
+  invalid,
+  notFound,
+  notPossible,
+  type ServiceMethods,
+} from '@pact-journal/journal/internal/member';
 import { KEY_BYTES, keyIdOf } from './key-ring.ts';
-import type { ClusterControl } from '../members/cluster-service.ts';
-import { invalid, notFound, notPossible } from '../services/context.ts';
-import type { SecretsContext } from './context.ts';
+import type { BackupExport } from '../data-protection/backup-export.ts';
+import { Secrets } from './secrets.ts';
+import type { Feature, ServerMember } from '../member.ts';
 
 const methods = journal.SecretServiceDefinition;
 const ASK_TIMEOUT_MS = 5_000;
@@ -19,17 +25,29 @@ function checkedKey(key: Uint8Array): string {
   return keyIdOf(key);
 }
 
-export function secretService(
-  { rpc, writer, secrets, checkLevel, journal: state }: SecretsContext,
-  control: Pick<ClusterControl, 'facts' | 'leaderClient'>,
-  backupUrl: () => string,
+export function secretsFeature(
+  member: ServerMember,
+  backup: BackupExport,
+): Feature & { readonly secrets: Secrets } {
+  const secrets = new Secrets(member, backup);
+  return {
+    secrets,
+    methods: byPath(methods, secretService(member, secrets, backup)),
+    start: () => secrets.start(),
+  };
+}
+
+function secretService(
+  { checkLevel, facts, journal: state, leaderClient, requireLeader, rpc, writer }: ServerMember,
+  secrets: Secrets,
+  backup: BackupExport,
 ): ServiceMethods<typeof methods> {
   const askOthers = <Request, Response>(method: MethodDefinition<Request, Response>, request: Request) => {
-    const { members, nodeId } = control.facts();
+    const { members, nodeId } = facts();
     const others = members.filter(({ id }) => id !== nodeId);
     return Promise.all(
       others.map((member) =>
-        control.leaderClient.ask(member, method, request, ASK_TIMEOUT_MS).then(
+        leaderClient.ask(member, method, request, ASK_TIMEOUT_MS).then(
           (answer) => ({ id: member.id, answer, failure: undefined }),
           (error: unknown) => ({ id: member.id, answer: undefined, failure: reasonOf(error) }),
         ),
@@ -72,7 +90,7 @@ export function secretService(
         author: author ?? identityFromWire(request.author),
         key_id,
       } as const;
-      await secrets.requireLeader();
+      await requireLeader();
       await checkLevel(command);
       const { failures } = await addKey(request.key, false);
       if (failures.length > 0)
@@ -90,14 +108,14 @@ export function secretService(
       return { key: Buffer.from(key) };
     }),
     getSecretStatus: rpc.leader(methods.getSecretStatus, async ({ onlyThisMember }) => {
-      if (!onlyThisMember) await secrets.requireLeader();
+      if (!onlyThisMember) await requireLeader();
       const answers = onlyThisMember
         ? []
         : await askOthers(methods.getSecretStatus, { onlyThisMember: true });
       const finishedRemovals = await secrets.purge.finished();
       const members = [
         {
-          id: control.facts().nodeId,
+          id: facts().nodeId,
           answered: true,
           missingKeyIds: [...secrets.missingKeys()],
           finishedRemovals,
@@ -121,7 +139,7 @@ export function secretService(
             .slice(0, LISTED_MAX)
             .map((hash) => ({ hash, keyId })),
         ),
-        backupUrl: backupUrl(),
+        backupUrl: backup.status().url,
         removals: stored.removals,
       };
     }),

@@ -2,37 +2,17 @@
  * Keeps secrets encrypted. Each member gets the keys that it lacks, and removes old copies from its disk. The leader
  * encrypts the secrets that the present key has not encrypted. All of it follows from the state, so it continues after a crash.
  */
-import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { journal } from '@pact-journal/journal-proto';
 import { decodeBase64With, type SecretCommand } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/utilities';
 import type { BackupExport } from '../data-protection/backup-export.ts';
 import { otherMembers } from '../rpc/other-members.ts';
-import { FIRST_LEVEL } from '../levels/feature-levels.ts';
 import { FailureOutputs } from './failure-outputs.ts';
-import type { ServerConfig } from '../../config/index.ts';
-import type { Alarms } from '../alarms/alarms.ts';
-import type { Logger } from '../lifecycle/log.ts';
-import type { JournalMachine } from '../raft/journal-machine.ts';
-import type { RaftGroup } from '../raft/raft-group.ts';
-import type { JournalWriter } from '../raft/writer.ts';
-import type { LeaderClient } from '../rpc/leader-client.ts';
 import { DiskPurge } from './disk-purge.ts';
-import { keyIdOf, KeyRing } from './key-ring.ts';
+import { keyIdOf, type KeyRing } from './key-ring.ts';
 import { nativeBase64 } from './native-base64.ts';
-import { SecrecyGuard } from './secrecy-guard.ts';
-
-export interface SecretsOptions {
-  readonly alarms: Alarms;
-  readonly backup: Pick<BackupExport, 'hurry' | 'status'>;
-  readonly config: ServerConfig;
-  readonly group: RaftGroup;
-  readonly leaderClient: LeaderClient;
-  readonly log: Logger;
-  readonly machine: JournalMachine;
-  readonly writer: JournalWriter;
-}
+import type { ServerMember } from '../member.ts';
 
 const ROUND_MS = 500;
 const RETRY_MS = 5_000;
@@ -45,22 +25,24 @@ const EXPORT_POLL_MS = 100;
 
 export class Secrets {
   readonly keys: KeyRing;
-  readonly guard: SecrecyGuard;
   readonly outputs: FailureOutputs;
   readonly purge: DiskPurge;
-  readonly #options: SecretsOptions;
-  readonly #stopping = new AbortController();
+  readonly #member: ServerMember;
+  readonly #backup: BackupExport;
   #removals = 0;
 
-  constructor(options: SecretsOptions) {
-    const { config, group, log, machine, writer } = options;
-    const { dataDir } = config.node;
-    this.#options = options;
-    this.keys = new KeyRing(config.storage.secretKeyDir || join(dataDir, 'secret-keys'));
-    const leads = (): boolean => group.whoLeads() === undefined;
-    this.guard = new SecrecyGuard({ journal: () => machine.state, keys: this.keys, leads, writer });
-    this.outputs = new FailureOutputs({ journal: () => machine.state, keys: this.keys, log, writer });
-    this.purge = new DiskPurge({ dataDir, group, exported: (index) => this.#exported(index) });
+  /** Its work in the background ends with the signal of the member. */
+  constructor(member: ServerMember, backup: BackupExport) {
+    const { config, group, machine } = member;
+    this.#member = member;
+    this.#backup = backup;
+    this.keys = member.keys;
+    this.outputs = new FailureOutputs(member);
+    this.purge = new DiskPurge({
+      dataDir: config.node.dataDir,
+      group,
+      exported: (index) => this.#exported(index),
+    });
     decodeBase64With(nativeBase64);
     const attach = (): void => {
       machine.state.secrets.decryptWith(this.keys.decrypt);
@@ -72,45 +54,23 @@ export class Secrets {
   /** Resolves when this member has read the keys on its disk. */
   async start(): Promise<void> {
     await this.keys.loadAll((error) => {
-      this.#options.log.warn(`cannot read a key for secret files: ${reasonOf(error)}`);
+      this.#member.log.warn(`cannot read a key for secret files: ${reasonOf(error)}`);
     });
     void this.#repeat('get the keys for secret files', () => this.findKeys());
     void this.#repeat('encrypt secrets, or remove old copies', () => this.#clean());
   }
 
-  /** It does not wait for a command or a snapshot, because they end only with the Raft node. */
-  stop(): void {
-    this.#stopping.abort();
-  }
-
-  /** Returns false if the leader can be too old to know contents. The writer then names the members to upgrade. */
-  hasContents(): boolean {
-    return this.#options.group.level.levels.current > FIRST_LEVEL;
-  }
-
-  hasLeader(): boolean {
-    return this.#options.group.whoLeads()?.leaderId !== 0;
-  }
-
-  /** Resolves when this member leads and has applied all commits. Otherwise rejects with `NotLeaderError`, so the call is forwarded. */
-  async requireLeader(): Promise<void> {
-    const { group } = this.#options;
-    if (group.whoLeads() === undefined) await group.node.linearizableRead();
-    const elsewhere = group.whoLeads();
-    if (elsewhere !== undefined) throw elsewhere;
-  }
-
   /** Returns the keys that this member needs and lacks. */
   missingKeys(): readonly string[] {
-    const needed = this.#options.machine.state.secrets.keys().map(({ key_id }) => key_id);
+    const needed = this.#member.machine.state.secrets.keys().map(({ key_id }) => key_id);
     return needed.filter((keyId) => this.keys.get(keyId) === undefined);
   }
 
   async #repeat(what: string, round: () => Promise<void>): Promise<void> {
-    const { signal } = this.#stopping;
+    const { signal } = this.#member;
     while (!signal.aborted) {
       await round().catch(async (error: unknown) => {
-        if (!signal.aborted) this.#options.log.warn(`cannot ${what}, and will try again: ${reasonOf(error)}`);
+        if (!signal.aborted) this.#member.log.warn(`cannot ${what}, and will try again: ${reasonOf(error)}`);
         await this.#pause(RETRY_MS);
       });
       await this.#pause(ROUND_MS);
@@ -118,15 +78,15 @@ export class Secrets {
   }
 
   #pause(ms: number): Promise<void> {
-    return sleep(ms, undefined, { signal: this.#stopping.signal, ref: false }).catch(() => undefined);
+    return sleep(ms, undefined, { signal: this.#member.signal, ref: false }).catch(() => undefined);
   }
 
   /** Gets the missing keys from the other members and from the disk, and updates the alarm. */
   async findKeys(): Promise<void> {
-    const { alarms, group, leaderClient } = this.#options;
+    const { alarms } = this.#member;
     try {
       for (const keyId of this.missingKeys()) {
-        const asked = otherMembers({ facts: () => group.facts(), leaderClient }).map((ask) =>
+        const asked = otherMembers(this.#member).map((ask) =>
           ask(journal.SecretServiceDefinition.getSecretKey, { keyId }),
         );
         const found = (await Promise.all(asked)).find((answer) => answer && keyIdOf(answer.key) === keyId);
@@ -144,8 +104,8 @@ export class Secrets {
   }
 
   async #clean(): Promise<void> {
-    const { group, machine, writer } = this.#options;
-    while (group.whoLeads() === undefined && !this.#stopping.signal.aborted) {
+    const { group, machine, writer } = this.#member;
+    while (group.whoLeads() === undefined && !this.#member.signal.aborted) {
       const command = await this.#nextReseal();
       if (command === undefined) break;
       await writer.submit(command, undefined);
@@ -159,7 +119,7 @@ export class Secrets {
   }
 
   async #nextReseal(): Promise<SecretCommand | undefined> {
-    const { state } = this.#options.machine;
+    const { state } = this.#member.machine;
     const { secrets } = state;
     const { keyId } = secrets;
     if (keyId === undefined || this.keys.get(keyId) === undefined) return undefined;
@@ -179,14 +139,14 @@ export class Secrets {
   }
 
   async #exported(index: number): Promise<void> {
-    const { backup, group } = this.#options;
+    const [backup, { group }] = [this.#backup, this.#member];
     backup.hurry();
     for (let waitedMs = 0; waitedMs < EXPORT_WAIT_MS; waitedMs += EXPORT_POLL_MS) {
       const { url, exportedIndex = 0, failure } = backup.status();
       // During an election, this member can be the next one to export.
       const isFollower = (group.whoLeads()?.leaderId ?? 0) !== 0;
       if (url === '' || isFollower || failure !== undefined || exportedIndex >= index) return;
-      await sleep(EXPORT_POLL_MS, undefined, { signal: this.#stopping.signal, ref: false });
+      await sleep(EXPORT_POLL_MS, undefined, { signal: this.#member.signal, ref: false });
     }
   }
 }

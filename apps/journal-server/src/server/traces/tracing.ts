@@ -7,10 +7,10 @@
 import { hash, randomBytes } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import type { IncomingCall } from '@pact-journal/rpc-server';
+import { wasForwarded } from '@pact-journal/journal/internal/member';
 import type { ServerConfig } from '../../config/index.ts';
 import type { OverdueExport } from '../../confirmation-clock.ts';
 import type { Logger } from '../lifecycle/log.ts';
-import { wasForwarded } from '../rpc/leader-client.ts';
 import { collectorOf, type Span, type SpanAttributes } from './otlp.ts';
 import { SpanQueue } from './span-queue.ts';
 

@@ -1,62 +1,97 @@
-/** Connects the parts to the metrics and the health checks. */
+/** The alarms, the metrics and the health checks of the whole member. */
+import type { BootServer } from '@pact-journal/boot-stream';
+import { timestampToMs } from '@pact-journal/journal-state';
+import type { LokiShipper } from '../../loki/index.ts';
+import { logAlarms } from '../alarms/alarm-log.ts';
+import type { Alarm } from '../alarms/alarms.ts';
+import { watchClock } from '../alarms/clock-watch.ts';
+import {
+  DiskWatch,
+  endingCertificates,
+  staleEmergencies,
+  tooLargeOverlays,
+  unavailableProvider,
+  unconfirmed,
+} from '../alarms/conditions.ts';
+import { QuotaWatch } from '../alarms/quota-watch.ts';
 import { endpointRoutes } from '../health/endpoints.ts';
 import type { HttpRoute } from '../health/http.ts';
 import { readiness } from '../health/readiness.ts';
-import { registerDataProtection } from '../data-protection/metrics.ts';
+import type { Feature, ServerMember } from '../member.ts';
 import { watched } from '../metrics/metric-kinds.ts';
-import type { PartsOptions } from './options.ts';
-import type { Clients, Served } from './clients.ts';
+import type { ClientPort } from './client-port.ts';
 
-/** Returns the routes of the metrics port. */
-export function monitor(
-  options: PartsOptions,
-  { metrics, writes, dataProtection, boots, loki, alarms, clientPort }: Served & Pick<Clients, 'clientPort'>,
-): ReadonlyMap<string, HttpRoute> {
-  const { config, group, machine, clock, security, version } = options;
-  const { node } = group;
+/** `endpoints` are the routes of the metrics port. */
+export function monitoring(
+  member: ServerMember,
+  bootServer: BootServer,
+  clientPort: ClientPort,
+  loki: LokiShipper | undefined,
+): Feature & { readonly endpoints: ReadonlyMap<string, HttpRoute> } {
+  const { allAlarms, clock, config, group, journal, metrics } = member;
   metrics.scrape({
-    facts: () => group.facts(),
-    raft: () => node.status(),
-    journal: () => machine.state,
-    overlays: () => boots.overlays.manager.stats(),
-    boots: () => boots.bootServer.stats(),
+    ...member,
+    raft: () => group.node.status(),
+    overlays: () => member.overlays.stats(),
+    boots: () => bootServer.stats(),
     workers: () => clientPort.server.workerStats(),
-    staleEmergencies: () => machine.state.emergencies(clock.timestamp()).filter(({ stale }) => stale).length,
+    staleEmergencies: () =>
+      journal()
+        .emergencies(member.now())
+        .filter(({ stale }) => stale).length,
     refusedCallers: () => group.refusedCallers,
-    authFailures: () => security.refusalCounts,
-    disk: () => writes.usage.facts(),
+    authFailures: () => member.security.refusalCounts,
+    disk: () => member.usage.facts(),
     loki: () => loki?.lag(clock.now()),
-    alarms,
+    alarms: allAlarms,
     pendingSizeBytesMax: config.raft.maxPendingSize,
-    version,
   });
   metrics.add((registry) => {
-    registerDataProtection(registry, dataProtection.backup, dataProtection.check);
     watched(
       registry,
       'pact_index_pending_records',
       'Old entries and audit records that are not in the index of this member yet. Searches read them one by one.',
-      () => options.index.pendingRecords,
+      () => member.index.pendingRecords,
     );
   });
-  machine.onChanges((changes) => {
-    metrics.changed(changes);
+  member.machine.onChanges((changes) => metrics.changed(changes));
+  watchClock({ ...member, newestMs: () => timestampToMs(journal().clock) ?? 0 });
+  const unreadiness = readiness({
+    ...member,
+    stopping: member.isStopping,
+    waiting: () => group.node.status().participation.waiting,
+    caughtUp: member.catchUp,
+    timeoutMs: config.limits.readyTimeout,
   });
-  return endpointRoutes({
-    facts: () => group.facts(),
-    entries: () => machine.state.entryCount,
-    config,
-    version,
-    fatal: options.fatal,
-    unreadiness: readiness({
-      facts: () => group.facts(),
-      stopping: options.stopping,
-      fatal: options.fatal,
-      refusal: boots.refusal,
-      waiting: () => node.status().participation.waiting,
-      caughtUp: () => node.linearizableRead(),
-      timeoutMs: config.limits.readyTimeout,
+  return {
+    start: () => logAlarms({ ...member, alarms: allAlarms }),
+    alarms: watchConditions(member),
+    endpoints: endpointRoutes({
+      ...member,
+      unreadiness,
+      entries: () => journal().entryCount,
+      metrics: () => metrics.render(),
     }),
-    metrics: () => metrics.render(),
-  });
+  };
+}
+
+function watchConditions({
+  journal,
+  machine,
+  now,
+  overlays,
+  security,
+  tracing,
+  usage,
+}: ServerMember): () => readonly Alarm[] {
+  const [disk, quotas] = [new DiskWatch(), new QuotaWatch()];
+  return () => [
+    ...staleEmergencies(journal().emergencies(now()), journal().audit.names.shown),
+    ...disk.alarms(usage.last, Date.now()),
+    ...quotas.alarms([...journal().crowdedQuotas(now()), ...machine.unrecorded.crowded(now())], Date.now()),
+    ...unconfirmed('tracesFailing', tracing?.overdue()),
+    ...tooLargeOverlays(overlays.tooLarge()),
+    ...unavailableProvider(security.providerOutage),
+    ...endingCertificates(security.certificates(), Date.now()),
+  ];
 }

@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Member, RaftNode } from '@pact-journal/raft-core';
 import { describe, expect, test } from 'vitest';
-import { CommitTimes } from '../../../src/server/clock/commit-times.ts';
+import { CommitTimes } from '@pact-journal/journal/internal/member';
 import { Alarms } from '../../../src/server/alarms/alarms.ts';
 import { DiskWatch, endingCertificates } from '../../../src/server/alarms/conditions.ts';
 import { DiskUsage } from '../../../src/server/alarms/disk-usage.ts';
@@ -13,6 +13,8 @@ import { LeaderWatch } from '../../../src/server/raft/leader-watch.ts';
 import { watchParticipation } from '../../../src/server/raft/member-participation.ts';
 import { SilentMembers } from '../../../src/server/raft/silent-members.ts';
 import { SECTIONS } from '../../../src/server/alarms/runbook.ts';
+import { QuotaWatch } from '../../../src/server/alarms/quota-watch.ts';
+import type { QuotaUse } from '@pact-journal/journal-state';
 
 const GIB = 2 ** 30;
 const now = Date.parse('2026-11-24T12:00:00Z');
@@ -167,4 +169,25 @@ describe('lag in time', () => {
     expect(Math.abs(lagOf(360_000) - 3_600_000)).toBeLessThanOrEqual(250);
     expect(lagOf(count)).toBeGreaterThanOrEqual(3_600_000);
   });
+});
+
+test('the alarm lists the fullest quotas, and has the time when the first one was nearly used up', () => {
+  const use = (of: string, used: number): QuotaUse => ({ of, what: 'declared items', used, limit: 100 });
+  const watch = new QuotaWatch();
+  expect(watch.alarms([use('node a', 80)], 1_000)).toMatchObject([{ since: new Date(1_000) }]);
+  expect(
+    watch.alarms(
+      ['a', 'b', 'c', 'd'].map((name, more) => use(`node ${name}`, 90 + more)),
+      2_000,
+    ),
+  ).toEqual([
+    {
+      code: 'quotaNearlyUsed',
+      message:
+        'node d has 93 of 100 declared items; node c has 92 of 100 declared items; node b has 91 of 100 declared items and 1 others: the journal refuses changes beyond a quota',
+      since: new Date(1_000),
+    },
+  ]);
+  expect(watch.alarms([], 3_000)).toEqual([]);
+  expect(watch.alarms([use('node a', 80)], 4_000)).toMatchObject([{ since: new Date(4_000) }]);
 });

@@ -2,7 +2,7 @@
 import { pino } from 'pino';
 import { afterEach, expect, test, vi } from 'vitest';
 import { Alarms } from '../../../src/server/alarms/alarms.ts';
-import type { ClusterFacts } from '../../../src/server/facts.ts';
+import type { ClusterFacts } from '@pact-journal/journal/internal/member';
 import { SpaceGuard, reserveBytes } from '../../../src/server/alarms/space-guard.ts';
 
 const MIB = 2 ** 20;

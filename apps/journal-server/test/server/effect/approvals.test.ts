@@ -18,7 +18,7 @@ import {
   vcluster,
 } from '@pact-journal/journal-state/testing';
 import { expect, it } from 'vitest';
-import { hashOf, LIQUID, Site } from './site.ts';
+import { hashOf, LIQUID, Site } from '../../../../../packages/journal/test/effect/site.ts';
 
 const author = anIdentity();
 const append = (entry: NewConfigEntry): JournalCommand => ({ type: 'AppendEntry', entry });

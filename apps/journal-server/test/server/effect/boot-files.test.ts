@@ -8,8 +8,14 @@ import { parseHostList } from '@pact-journal/site-config/internal/host-list';
 import { applyPatch } from 'diff';
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { NODES, proposedBy, randomCommand, SECRET, type Pick } from './random-changes.ts';
-import { Site } from './site.ts';
+import {
+  NODES,
+  proposedBy,
+  randomCommand,
+  SECRET,
+  type Pick,
+} from '../../../../../packages/journal/test/effect/random-changes.ts';
+import { Site } from '../../../../../packages/journal/test/effect/site.ts';
 
 /** The files in a tar, by path. */
 function untar(tar: Buffer): ReadonlyMap<string, Buffer> {

@@ -2,10 +2,9 @@
 import { renderedSteps } from '@pact-journal/boot-files/internal/translation';
 import { aCommit } from '@pact-journal/journal-state/testing';
 import { expect, it, onTestFinished, vi } from 'vitest';
-import { proposedEffect } from '../../../src/server/effect/describe.ts';
-import { runWithPauses } from '../../../src/server/rpc/pages.ts';
+import { proposedEffect, runWithPauses } from '@pact-journal/journal/internal/member';
 import { rendererFor } from '../../../src/server/threads/renderer.ts';
-import { hashOf, LIQUID, Site } from './site.ts';
+import { hashOf, LIQUID, Site } from '../../../../../packages/journal/test/effect/site.ts';
 
 /** The threads that a large site has from the start. */
 const threads = rendererFor({ nodeCount: 1_000 }, 'questions');

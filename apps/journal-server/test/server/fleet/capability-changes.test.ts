@@ -4,7 +4,7 @@ import { expect, it } from 'vitest';
 import { UnknownMachines } from '../../../src/server/enrollment/unknown-machines.ts';
 import { capabilityChanges } from '../../../src/server/hardware/capability-changes.ts';
 import { FactTable, type FactRow } from '../../../src/server/hardware/fact-table.ts';
-import { runWithPauses } from '../../../src/server/rpc/pages.ts';
+import { runWithPauses } from '@pact-journal/journal/internal/member';
 
 const at = (hour: number): number => Date.UTC(2026, 0, 1, hour);
 const textOf = (gpus: number): string =>

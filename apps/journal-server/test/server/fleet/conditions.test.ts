@@ -7,7 +7,7 @@ import { fleetMap } from '../../../src/server/console/fleet-map.ts';
 import { conditionOf, type NodeFacts } from '../../../src/server/fleet/condition.ts';
 import { Contacts } from '../../../src/server/boots/contacts.ts';
 import { naturalOrder } from '../../../src/server/fleet/natural-order.ts';
-import { runWithPauses } from '../../../src/server/rpc/pages.ts';
+import { runWithPauses } from '@pact-journal/journal/internal/member';
 
 const CONTACT = {
   nodeId: 'n1',

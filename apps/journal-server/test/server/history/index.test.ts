@@ -16,7 +16,7 @@ import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 import { openDatabase } from '../../../src/server/index/database.ts';
 import { HistoryIndex } from '../../../src/server/index/history-index.ts';
-import { isRecordedLongAgo } from '../../../src/server/audit/late-operations.ts';
+import { isRecordedLongAgo } from '@pact-journal/journal/internal/member';
 
 vi.mock('../../../../../packages/journal-state/src/limits.ts', async (original) => ({
   ...(await original<object>()),

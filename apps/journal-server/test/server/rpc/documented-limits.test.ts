@@ -11,9 +11,12 @@ import {
   REQUEST_HEADERS_BYTES_MAX,
   REQUEST_TIMEOUT_MS,
 } from '../../../src/server/health/http.ts';
-import { requestBytesMax, SMALL_REQUEST_NUMBERS_MAX } from '../../../src/server/rpc/request-limits.ts';
-import { methods as policyMethods } from '../../../src/server/access/policy-service.ts';
-import { methods as configMethods } from '../../../src/server/entries/config-service.ts';
+import {
+  requestBytesMax,
+  SMALL_REQUEST_NUMBERS_MAX,
+  policyMethods,
+  configMethods,
+} from '@pact-journal/journal/internal/member';
 
 const PAGE = new URL('../../../../../docs/reference/limits.md', import.meta.url);
 

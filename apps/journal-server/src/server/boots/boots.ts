@@ -1,0 +1,84 @@
+/** Boots over gRPC and HTTP, and the long polls of `pact-node`. */
+import { status } from '@grpc/grpc-js';
+import type { BootCallEnd } from '@pact-journal/boot-stream';
+import type { journal } from '@pact-journal/journal-proto';
+import { bootFeature } from '@pact-journal/journal/internal/member';
+import type { Sessions } from '../enrollment/sessions.ts';
+import type { Feature, ServerMember, BootRoute } from '../member.ts';
+import { AddressIndex } from './address-index.ts';
+import { BootFailureLog } from './boot-failures.ts';
+import { BootLoad } from './boot-load.ts';
+import type { Followers } from './followers.ts';
+import { HttpBoots } from './http-boots.ts';
+import { serveChanges } from './http-changes.ts';
+
+export interface BootParts extends Followers, Pick<ReturnType<typeof bootFeature>, 'bootServer' | 'source'> {
+  readonly httpBoots: HttpBoots;
+  readonly addresses: AddressIndex;
+  readonly load: () => journal.GetBootLoadResponse;
+}
+
+const EVERYTHING = [{ kind: 'everything' }] as const;
+
+export function boots(
+  member: ServerMember,
+  { contacts, files, view, waits }: Followers,
+  sessions: Sessions,
+): Feature & BootParts {
+  const { access, config, journal, metrics, refusal, tracing } = member;
+  const failures = new BootFailureLog(member.log);
+  const load: BootLoad = new BootLoad(() => bootServer.stats().bootsActive);
+  const onEnd = (end: BootCallEnd, isUpdate = false): void => {
+    const { method, statusCode, durationMs } = end;
+    if (method === 'StreamBootConfig') {
+      const code = status[statusCode] ?? String(statusCode);
+      metrics.boot(code, durationMs);
+      if (!isUpdate) load.ended(durationMs, code !== 'OK');
+      tracing?.ended('boot', durationMs, undefined, { code });
+    }
+    metrics.call(`/pact.stream.BootConfigService/${method}`, statusCode, durationMs);
+    failures.call(end);
+  };
+  const { maxConcurrentBootStreams: bootStreamsMax, maxSubscribers: subscribersMax } = config.limits;
+  const overGrpc = bootFeature(
+    member,
+    { bootStreamsMax, subscribersMax },
+    {
+      onAllowed: ({ identity, method, nodeId }) => {
+        if (method === 'StreamBootConfig' && identity?.kind !== 'user') contacts.booted(nodeId);
+      },
+      onBootRefused: ({ identity, nodeId }, statusCode) => {
+        if (identity?.kind !== 'user')
+          contacts.refused(identity?.kind === 'node' ? identity.nodeId : nodeId, statusCode);
+      },
+      onSubscribe: ({ identity, nodeId }, response) => {
+        // Users can watch a node too.
+        if (nodeId === '' || (identity !== undefined && identity.kind !== 'node')) return;
+        response.onceClosed(sessions.open(nodeId));
+        response.onceClosed(contacts.subscribed(nodeId));
+      },
+      onCallEnd: onEnd,
+    },
+  );
+  const { bootServer } = overGrpc;
+  const httpBoots = new HttpBoots({ bootServer, contacts, files, journal, onEnd, refusal, view, waits });
+  const polls = { access, contacts, sessions, waits };
+  const GET: BootRoute = (exchange) => {
+    if (serveChanges(exchange, polls)) return true;
+    const { address, identity, share } = exchange;
+    const authorize = (nodeId: string): void => {
+      access.authorizeBoot({ method: 'StreamBootConfig', nodeId, vclusterId: '', identity, address });
+    };
+    const ownNode = identity?.kind === 'node' ? identity.nodeId : undefined;
+    // A role for a virtual cluster does not allow to read secret files.
+    const onlyPublic = ownNode === undefined && !access.canRead(access.callerOf(identity), EVERYTHING);
+    httpBoots.serve({ exchange, ownNode, share, authorize, onlyPublic, isPerson: identity?.kind === 'user' });
+    return true;
+  };
+  return {
+    ...{ ...overGrpc, contacts, files, httpBoots, view, waits },
+    routes: { GET },
+    addresses: new AddressIndex(journal, files),
+    load: () => load.report(bootServer.stats()),
+  };
+}

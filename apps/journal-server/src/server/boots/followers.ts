@@ -1,0 +1,74 @@
+/** What the compute nodes must have, and which of them wait for a change. */
+import type { Feature, ServerMember } from '../member.ts';
+import { clientPlaces } from '../rpc/port-limits.ts';
+import { ChangeWaits } from './change-waits.ts';
+import { Contacts } from './contacts.ts';
+import { EarlyRendering } from './early-rendering.ts';
+import { NodeView } from './node-view.ts';
+import { WaveFiles } from './wave-files.ts';
+
+export interface Followers {
+  readonly files: WaveFiles;
+  readonly view: NodeView;
+  readonly waits: ChangeWaits;
+  readonly contacts: Contacts;
+}
+
+export function followers({
+  catchUp,
+  config,
+  group,
+  journal,
+  log,
+  machine,
+  refusal,
+}: ServerMember): Feature & Followers {
+  const files = new WaveFiles(journal);
+  const view = new NodeView({ files, journal, catchUp });
+  // Each waiting node has a connection, and booting nodes need some too.
+  const waitsMax = Math.min(config.limits.maxSubscribers, Math.ceil((clientPlaces(config) * 7) / 8));
+  const waits = new ChangeWaits({ view, refusal, waitsMax });
+  tellChanges(machine, waits);
+  for (const event of ['participationChange', 'leaderChange'] as const)
+    group.node.on(event, () => waits.endRefused());
+  const early = new EarlyRendering({
+    journal,
+    files: files.committed,
+    onError: (err) => log.warn({ err }, 'cannot render the templates ahead of time'),
+  });
+  machine.onChanges(() => early.changed());
+  machine.onReplaced(() => early.changed());
+  const stop = (): void => {
+    waits.close();
+    early.close();
+  };
+  return { files, view, waits, contacts: new Contacts(journal, waits), stop };
+}
+
+/** Reports, audit records and certificates change no configuration, so they cost the waiting nodes nothing. */
+function tellChanges(machine: ServerMember['machine'], waits: ChangeWaits): void {
+  let known = { revision: '', sharedRevision: '' };
+  machine.onChanges((changes) => {
+    const { revision, sharedRevision } = machine.state.inventory;
+    const entries = changes.flatMap(({ entry }) =>
+      entry && entry.entry_type !== 'DriftDetected' ? entry : [],
+    );
+    // Most values of a single node cannot reach the others.
+    const nodes = entries.flatMap(({ change, entry_type, scope }) =>
+      entry_type === 'Commit' &&
+      change === undefined &&
+      scope !== 'Global' &&
+      'Node' in scope &&
+      machine.state.rollouts.active.length === 0
+        ? scope.Node
+        : [],
+    );
+    if (nodes.length > 0 && nodes.length === entries.length && sharedRevision === known.sharedRevision)
+      for (const nodeId of nodes) waits.changedOnly(nodeId);
+    else if (revision !== known.revision || entries.length > 0) waits.changed();
+    known = { revision, sharedRevision };
+  });
+  machine.onReplaced(() => {
+    waits.changed();
+  });
+}

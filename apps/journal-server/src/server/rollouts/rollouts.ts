@@ -1,0 +1,29 @@
+/** Staged rollouts: their methods, the leader's steps, and the watch over each undo. */
+import { journal } from '@pact-journal/journal-proto';
+import { byPath } from '@pact-journal/journal/internal/member';
+import type { Followers } from '../boots/followers.ts';
+import type { Fleet } from '../fleet/fleet.ts';
+import type { Feature, ServerMember } from '../member.ts';
+import type { FailureOutputs } from '../secrets/failure-outputs.ts';
+import { RolloutDriver } from './rollout-driver.ts';
+import { rolloutService } from './rollout-service.ts';
+import { UndoWatch } from './undo-watch.ts';
+
+export function rollouts(
+  member: ServerMember,
+  nodes: Followers,
+  fleet: Fleet,
+  outputs: FailureOutputs,
+): Feature {
+  const driver = new RolloutDriver({ ...member, ...nodes, outputs });
+  const undos = new UndoWatch({ ...member, ...nodes, fleet });
+  return {
+    methods: byPath(
+      journal.RolloutServiceDefinition,
+      rolloutService(member, { ...nodes, driver, fleet, outputs, undos }),
+    ),
+    jobs: [driver],
+    alarms: () => undos.alarms,
+    start: () => void undos.run(member.signal),
+  };
+}

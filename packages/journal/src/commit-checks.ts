@@ -1,0 +1,31 @@
+/** Everything that can refuse a command before it reaches the Raft log, in the order in which it runs. */
+import type { OverlayCompressor } from '@pact-journal/overlay-builder';
+import { FIRST_LEVEL } from './levels/feature-levels.ts';
+import type { JournalMember } from './member/member.ts';
+import { checkContents } from './writes/content-check.ts';
+import { checkMounts, checkNodes } from './writes/node-names.ts';
+import { OverlayLimit } from './writes/overlay-limit.ts';
+import { precheckOf } from './writes/precheck.ts';
+import type { CommitCheck } from './writes/writer.ts';
+
+type Checked = Pick<
+  JournalMember,
+  'diskCheck' | 'featureLevel' | 'journal' | 'leads' | 'levelWait' | 'machine' | 'memoryCheck' | 'secrecy'
+>;
+
+/** A follower forwards the command, so it leaves the checks that need the newest state to the leader. */
+export function commitChecks(member: Checked, compressor: OverlayCompressor): readonly CommitCheck[] {
+  const { featureLevel, journal, leads, levelWait, machine, secrecy } = member;
+  const overlayLimit = new OverlayLimit(journal, compressor);
+  return [
+    { ofCallers: (command) => checkNodes(command, (name) => journal().nodeState(name) !== undefined) },
+    { ofCallers: checkMounts },
+    { first: (command) => (leads() || featureLevel() > FIRST_LEVEL ? levelWait.before(command) : undefined) },
+    { first: (command) => (leads() ? overlayLimit.check(command) : undefined) },
+    { inOrder: (command) => (leads() ? checkContents(journal, command) : undefined) },
+    precheckOf(machine, leads),
+    { last: (propose, envelope) => secrecy.check(propose, envelope) },
+    member.memoryCheck ?? {},
+    member.diskCheck ?? {},
+  ];
+}

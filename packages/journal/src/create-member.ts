@@ -1,0 +1,131 @@
+/** Builds the parts that all features share: the path of a call, and the path of a command to the Raft log. */
+import { Access } from '@pact-journal/journal-auth/internal/access';
+import {
+  authorOf,
+  encodeCommand,
+  RULES_FOR_LONG_HISTORIES,
+  type CommandEnvelope,
+} from '@pact-journal/journal-state';
+import { WorkerCompressor } from '@pact-journal/overlay-builder';
+import { createOverlays } from './boots/overlays.ts';
+import { commitChecks } from './commit-checks.ts';
+import { checkSiteLevel } from './levels/command-at-level.ts';
+import { FIRST_LEVEL } from './levels/feature-levels.ts';
+import { LevelWait } from './levels/level-wait.ts';
+import type { MemberHost, MemberParts } from './member/member.ts';
+import { ClientForms } from './rpc/client-forms.ts';
+import { LagGuard } from './rpc/lag-guard.ts';
+import { LeaderClient } from './rpc/leader-client.ts';
+import { LeaderHold } from './rpc/leader-hold.ts';
+import { ReadGate } from './rpc/read-gate.ts';
+import { RpcHost } from './rpc/rpc.ts';
+import { withoutPasswords } from './writes/mask.ts';
+import { SecrecyGuard } from './writes/secrecy-guard.ts';
+import { JournalWriter } from './writes/writer.ts';
+
+/** The readable names in the credentials of callers, by principal. The next command of a caller stores a new name. */
+type CallerNames = Map<string, string>;
+type Basics = Pick<
+  MemberParts,
+  'catchUp' | 'facts' | 'featureLevel' | 'journal' | 'leads' | 'now' | 'plainMounts' | 'whoLeads'
+>;
+
+export function createMember<Supplied extends MemberHost>(host: Supplied): Supplied & MemberParts {
+  const { clock, group, machine, log } = host;
+  const { level, node } = group;
+  const base: Supplied & Basics = {
+    ...host,
+    journal: () => machine.state,
+    now: () => clock.timestamp(),
+    facts: () => group.facts(),
+    leads: () => group.whoLeads() === undefined,
+    whoLeads: () => group.whoLeads(),
+    catchUp: () => node.linearizableRead(),
+    featureLevel: () => level.levels.current,
+    plainMounts: () => level.levels.current === FIRST_LEVEL,
+  };
+  const levelWait = new LevelWait({ current: base.featureLevel, members: () => level.members(), log });
+  const noteLeader = ({ leaderId }: { readonly leaderId: number }): void => {
+    if (leaderId !== 0) levelWait.foundLeader();
+  };
+  node.on('leaderChange', noteLeader);
+  noteLeader(node.status());
+  const names: CallerNames = new Map();
+  const compressor = new WorkerCompressor();
+  const secrecy = new SecrecyGuard({
+    ...base,
+    writer: { submit: (...command) => writer.submit(...command) },
+  });
+  const checks = commitChecks({ ...base, levelWait, secrecy }, compressor);
+  const writer: JournalWriter = new JournalWriter(node, encoderOf(host, names), base.now, host, checks);
+  const calls = createCalls(base, names);
+  return {
+    ...base,
+    ...calls,
+    levelWait,
+    secrecy,
+    writer,
+    overlays: createOverlays({ ...base, writer }, compressor),
+    requireLeader: async () => {
+      if (base.leads()) await base.catchUp();
+      const elsewhere = group.whoLeads();
+      if (elsewhere !== undefined) throw elsewhere;
+    },
+    checkLevel: async (command) => {
+      await levelWait.before(command);
+      checkSiteLevel(command, base.featureLevel(), () => level.members());
+    },
+    close: () => {
+      calls.leaderClient.close();
+      return compressor.close();
+    },
+  };
+}
+
+function encoderOf(
+  { group, machine }: MemberHost,
+  names: CallerNames,
+): (envelope: CommandEnvelope) => Uint8Array {
+  return (envelope) => {
+    const writable = group.level.writable(envelope, group.whoLeads());
+    const { command, rules = 0 } = writable;
+    // An older leader would record a repeated request differently, and refuse it.
+    if (rules < RULES_FOR_LONG_HISTORIES) return encodeCommand({ ...writable, rules });
+    const principal = authorOf(command)?.principal ?? '';
+    const name = names.get(principal);
+    const isNew = name !== undefined && name !== machine.state.audit.names.get(principal);
+    return encodeCommand({
+      ...writable,
+      command: withoutPasswords(command),
+      ...(isNew && { author_name: name }),
+    });
+  };
+}
+
+function createCalls(
+  base: MemberHost & Basics,
+  names: CallerNames,
+): Pick<MemberParts, 'access' | 'forms' | 'lag' | 'leaderClient' | 'leaderHold' | 'rpc'> {
+  const { group, journal, maxMessageBytes, security } = base;
+  const { node } = group;
+  const access = new Access({
+    enforced: security.enforced,
+    view: journal,
+    isRevoked: (nodeId) => journal().registry.get(nodeId)?.state === 'Revoked',
+    isRevokedUser: (principal) => journal().registry.isRevokedUser(principal),
+    onRefusal: security.refused,
+    onName: (principal, name) => names.set(principal, name),
+  });
+  const leaderClient = new LeaderClient({
+    nodeId: node.id,
+    maxMessageSize: maxMessageBytes,
+    readdress: group.readdress,
+    channel: (memberId) => security.memberChannel(memberId),
+    shortage: () => group.shortage(),
+  });
+  const lag = new LagGuard(node);
+  const parts = { access, lag, leaderClient, leaderHold: new LeaderHold({ ...base, node }) };
+  const readGate = new ReadGate({ raft: () => node.status(), entryCount: () => journal().entryCount, lag });
+  const rpc = new RpcHost({ ...base, ...parts, readGate, requestSizeBytesMax: maxMessageBytes });
+  return { ...parts, rpc, forms: new ClientForms(base.plainMounts) };
+}

@@ -1,0 +1,173 @@
+/** `ChangeService.DescribeEffect`: reads the request and the rights of the caller. The folder `effect` does the work. */
+import { status } from '@grpc/grpc-js';
+import { changeIn, restoringTargets } from '@pact-journal/journal-auth/internal/roles';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
+import { DELTA_KINDS, isNodeList, parsePolicy, scopeOfNodes, type Steps } from '@pact-journal/journal-state';
+import type {
+  Effect,
+  EntryScope,
+  EntrySeq,
+  JournalState,
+  NewConfigEntry,
+  Proposed,
+  StateDelta,
+} from '@pact-journal/journal-state';
+import { nativeSha256 } from '@pact-journal/journal-state/node';
+import { RpcError } from '@pact-journal/rpc-server';
+import { effectBetween, proposedEffect, storedEffect, type Reader } from './describe.ts';
+import type { Findings } from './findings.ts';
+import { unsupportedNotes, type NodeContacts } from './notes.ts';
+import type { ContentToStore, Rights } from './side.ts';
+import type { ServiceMethods } from '../rpc/rpc.ts';
+import { noEntry, invalid, notFound } from '../rpc/errors.ts';
+import type { JournalMember } from '../member/member.ts';
+import { runWithPauses } from '../rpc/pages.ts';
+import { entryInSteps } from './preview.ts';
+import { withLimits } from '../rpc/request-limits.ts';
+
+const methods = withLimits(journal.ChangeServiceDefinition, { describeEffect: { size: 'largest' } });
+/** Each one can keep rendered templates in memory. */
+const RUNNING_MAX = 16;
+/** A template can take quadratic time. The response must also leave before the deadline of the call. */
+const COMPARING_MS_MAX = 20_000;
+const DEADLINE_SHARE = 0.7;
+const NODES_PER_STEP = 10_000;
+
+export function effectMethod(
+  context: JournalMember,
+  contacts: () => Promise<NodeContacts>,
+): ServiceMethods<typeof methods>['describeEffect'] {
+  const { access, rendererFor, rpc } = context;
+  let running = 0;
+  return rpc.unary(methods.describeEffect, async (request, { caller, call }) => {
+    if (running >= RUNNING_MAX)
+      throw new RpcError(
+        status.RESOURCE_EXHAUSTED,
+        'the member describes too many changes at once: try again',
+      );
+    let isCancelled = false;
+    call.onCancel(() => {
+      isCancelled = true;
+    });
+    const startMs = performance.now();
+    const endMs = startMs + Math.min(COMPARING_MS_MAX, (call.deadlineMs - startMs) * DEADLINE_SHARE);
+    const state = context.journal();
+    const rights = rightsOf(caller, context);
+    let needs: Findings['needs'] = new Map();
+    const reader: Reader = {
+      onNeeds: (found) => {
+        needs = found;
+      },
+      state,
+      rights,
+      reboots: request.reboot,
+      *readsRestored(change) {
+        for (const scope of rights.readsEverything ? [] : inSlices(change.scope)) {
+          if (!access.canRead(caller, restoringTargets({ ...change, scope }, state))) return false;
+          yield;
+        }
+        return true;
+      },
+      renderer: () => rendererFor(state, 'questions'),
+      isLate: () => isCancelled || performance.now() > endMs,
+    };
+    running += 1;
+    try {
+      const effect = await runWithPauses(stepsOf(reader, request));
+      if (needs.size === 0) return { effect: toJson(effect) };
+      const unsupported = await runWithPauses(unsupportedNotes(needs, await contacts()));
+      return { effect: toJson({ ...effect, notes: [...(effect.notes ?? []), ...unsupported] }) };
+    } finally {
+      running -= 1;
+    }
+  });
+}
+
+function* inSlices(scope: EntryScope): Generator<EntryScope, void, undefined> {
+  if (!isNodeList(scope)) yield scope;
+  else
+    for (let at = 0; at < scope.Nodes.length; at += NODES_PER_STEP)
+      yield scopeOfNodes(scope.Nodes.slice(at, at + NODES_PER_STEP));
+}
+
+function* stepsOf(reader: Reader, request: journal.DescribeEffectRequest): Steps<Effect> {
+  const { state } = reader;
+  const { sequence, between } = request;
+  const changes = yield* proposedIn(state, request);
+  if ([sequence, between, changes[0]].filter((each) => each !== undefined).length !== 1)
+    throw invalid('expected one of these: sequence, between, or a proposed change');
+  if (between !== undefined)
+    return yield* effectBetween(
+      reader,
+      { scope: scopeFromWire(between.leftScope, 'left_scope'), asOf: between.leftAsOf },
+      { scope: scopeFromWire(between.rightScope, 'right_scope'), asOf: between.rightAsOf },
+    );
+  if (sequence === undefined)
+    return yield* proposedEffect(reader, changes, new Map(request.contents.map(contentOf)));
+  const entry = state.entry(sequence as EntrySeq);
+  if (entry === undefined) throw notFound(noEntry(sequence, state.entryCount));
+  return yield* storedEffect(reader, entry);
+}
+
+function* proposedIn(
+  state: JournalState,
+  request: journal.DescribeEffectRequest,
+): Steps<readonly Proposed[]> {
+  const { changes, entries, policy, replace, vclusterId } = request;
+  const plain = { entry_type: 'Commit', parent: null, scope: 'Global', state_delta: null } as const;
+  const proposed: Proposed[] = changes.map((change) => ({ ...plain, change: changeIn({ change }) }));
+  for (const json of entries) {
+    const entry = yield* entryInSteps(json, 'entries');
+    proposed.push(asComplete(state.wholeEntry(replace ? state.replacingEntry(entry) : entry)));
+  }
+  if (policy !== undefined)
+    proposed.push({ ...plain, policy: parsePolicy(fromJson(policy, 'policy'), vclusterId) });
+  for (const { change, entry_type, parent } of proposed) {
+    const restored = entry_type === 'Rollback' ? (parent ?? Infinity) : (change?.undoes ?? -1);
+    if (restored >= state.entryCount) throw invalid('the entry to go back to does not exist');
+  }
+  return proposed;
+}
+
+/** A whole `Modify` must not be completed again, because its empty attributes would get the present values. */
+function asComplete(entry: NewConfigEntry): NewConfigEntry {
+  const { state_delta: delta } = entry;
+  if (delta === null) return entry;
+  const kinds = DELTA_KINDS.map((kind) => [
+    kind,
+    delta[kind].map((item) => (item.action === 'Modify' ? { ...item, action: 'Add' } : item)),
+  ]);
+  return { ...entry, state_delta: Object.fromEntries(kinds) as StateDelta };
+}
+
+function contentOf({ hash, content, secret }: journal.ProposedContent): readonly [string, ContentToStore] {
+  if (content !== undefined && `sha256:${String(nativeSha256(content))}` !== hash)
+    throw invalid('contents: a content does not match its hash');
+  return [hash, { content, secret }];
+}
+
+/** A node needs a role for its present virtual cluster, and for the one in the version. */
+function rightsOf(caller: Caller, { access, journal: state }: JournalMember): Rights {
+  const readsEverything = access.canRead(caller, [{ kind: 'everything' }]);
+  const known = new Map<string, boolean>();
+  const readsVCluster = (id: string): boolean => {
+    if (!known.has(id)) known.set(id, access.canRead(caller, [{ kind: 'vcluster', id }]));
+    return known.get(id) === true;
+  };
+  return {
+    readsEverything,
+    readsScope: (scope) =>
+      scope !== 'Global' && 'VCluster' in scope
+        ? readsVCluster(scope.VCluster)
+        : access.canRead(caller, [{ kind: 'global' }]),
+    readsNode: (id, vcluster) => {
+      if (readsEverything) return true;
+      const present = state().assignment(id);
+      if (caller.kind === 'node' && caller.nodeId !== id) return false;
+      return (
+        present !== undefined && readsVCluster(present) && (vcluster === undefined || readsVCluster(vcluster))
+      );
+    },
+  };
+}

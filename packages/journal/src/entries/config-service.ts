@@ -1,0 +1,114 @@
+/** ConfigService: the service that compute nodes and other clients of the pact system use. */
+import {
+  entryToWire,
+  entryTypeFromWire,
+  journal,
+  newEntryFromWire,
+  optionalScopeFromWire,
+  overlayToWire,
+} from '@pact-journal/journal-proto';
+import { isNodeList, type EntryFilter, type EntrySeq } from '@pact-journal/journal-state';
+import { entryAuthor, type Caller } from '@pact-journal/journal-auth/internal/access';
+import {
+  approvalRequired,
+  authored,
+  claimedBy,
+  notFound,
+  requiredId,
+  unknownNode,
+  noEntry,
+} from '../rpc/errors.ts';
+import type { JournalMember } from '../member/member.ts';
+import { encodeEntry, isFromPact, recordRefusal, withAdviceForFiles } from './for-pact.ts';
+import { map } from '../rpc/pages.ts';
+import { readableEntries } from '../services/readable.ts';
+import type { ServiceMethods } from '../rpc/rpc.ts';
+import { withLimits } from '../rpc/request-limits.ts';
+
+export const methods = withLimits(journal.ConfigServiceDefinition, {
+  appendEntry: { size: 'largest', hasManyItems: true },
+});
+
+/** The command line `pact` sends this name if its user names no node. */
+const ALL_NODES = 'local';
+
+export function configService(context: JournalMember): ServiceMethods<typeof methods> {
+  const { forms, rpc, writer, journal: state, overlays } = context;
+  return {
+    appendEntry: rpc.write(
+      methods.appendEntry,
+      async (request, { requestId, author, caller }) => {
+        const type = request.entry && entryTypeFromWire(request.entry.entryType, 'entry.entry_type');
+        const claimed = claimedBy(request.entry?.author, 'entry.author');
+        const entry = newEntryFromWire(request.entry, authored(entryAuthor(caller, author, type, claimed)));
+        const { sequence, pendingApproval } = await writer
+          .append({ entry, type: 'AppendEntry' }, requestId)
+          .catch(withAdviceForFiles);
+        if (pendingApproval && isFromPact(entry)) throw approvalRequired(sequence);
+        return { sequence };
+      },
+      { onRefusal: ({ entry }, call) => recordRefusal(entry, call, context) },
+    ),
+    getEntry: rpc.unary({ ...methods.getEntry, responseSerialize: encodeEntry }, (request) => {
+      const entry = state().entry(request.sequence as EntrySeq);
+      if (entry === undefined) throw notFound(noEntry(request.sequence, state().entryCount));
+      return entryToWire(entry);
+    }),
+    getNodeState: rpc.unary(methods.getNodeState, (request, { caller }) => {
+      const nodeId = requiredId(request.nodeId, 'node_id');
+      const configState = state().nodeState(nodeId);
+      if (configState !== undefined) return { nodeId, configState };
+      if (nodeId !== ALL_NODES) throw unknownNode(nodeId);
+      return { nodeId: 'all nodes', configState: summaryFor(caller, context) };
+    }),
+    listEntries: rpc.stream({ ...methods.listEntries, responseSerialize: encodeEntry }, (request, caller) => {
+      const filter = filterOf(request);
+      const { scope } = filter;
+      // Older clients do not know entries for several nodes. The reader of one node gets them with this node.
+      return map(readableEntries(filter, caller, context), (entry) =>
+        entryToWire(scope !== undefined && isNodeList(entry.scope) ? { ...entry, scope } : entry),
+      );
+    }),
+    getOverlay: rpc.unary(methods.getOverlay, async (request, { call }) => {
+      const vclusterId = requiredId(request.vclusterId, 'vcluster_id');
+      const overlay = await overlays.current(vclusterId);
+      forms.noteOverlay(call, overlay.version);
+      return overlayToWire({ ...overlay, version: overlay.version as EntrySeq });
+    }),
+  };
+}
+
+/** Returns the number of nodes per state, such as "12 Committed, 1 Drifted". Counts only nodes that the caller can read. */
+function summaryFor(caller: Caller, { access, journal }: JournalMember): string {
+  const counts = new Map<string, number>();
+  for (const { vcluster_id: id, states } of journal().stateSummaries()) {
+    const target = id === null ? ({ kind: 'everything' } as const) : ({ kind: 'vcluster', id } as const);
+    if (!access.canRead(caller, [target], 'follow')) continue;
+    for (const [name, count] of Object.entries(states)) counts.set(name, (counts.get(name) ?? 0) + count);
+  }
+  const found = [...counts].filter(([, count]) => count > 0);
+  return found.length === 0
+    ? 'no nodes'
+    : found.map(([name, count]) => `${String(count)} ${name}`).join(', ');
+}
+
+function filterOf(request: journal.ListEntriesRequest): EntryFilter {
+  const scope = optionalScopeFromWire(request.scope);
+  return {
+    ...(scope === undefined ? {} : { scope }),
+    ...bounds(request.fromSequence, request.toSequence, request.limit),
+  };
+}
+
+/** Returns the bounds of a filter, without the missing ones. */
+export function bounds(
+  from: number | undefined,
+  to: number | undefined,
+  limit: number | undefined,
+): EntryFilter {
+  return {
+    ...(from === undefined ? {} : { from_sequence: from as EntrySeq }),
+    ...(to === undefined ? {} : { to_sequence: to as EntrySeq }),
+    ...(limit === undefined ? {} : { limit }),
+  };
+}

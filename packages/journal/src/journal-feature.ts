@@ -1,0 +1,52 @@
+/** The journal itself: the methods that commit, read and fetch files, and the duties of the leader. */
+import { journal, policy } from '@pact-journal/journal-proto';
+import { overlayService } from './boots/overlay-service.ts';
+import { rebuildJob } from './boots/overlays.ts';
+import type { NodeContacts } from './effect/notes.ts';
+import { AppendService } from './entries/append-service.ts';
+import { changeService } from './entries/change-service.ts';
+import { configService } from './entries/config-service.ts';
+import { LevelRaiser } from './levels/level-raiser.ts';
+import type { JournalFeature } from './member/feature.ts';
+import type { JournalMember } from './member/member.ts';
+import { fileService } from './queries/file-service.ts';
+import { queryService } from './queries/query-service.ts';
+import { byPath } from './rpc/rpc.ts';
+import { auditService } from './services/audit-service.ts';
+import { identityService } from './services/identity-service.ts';
+import { nodeService } from './services/node-service.ts';
+import { policyService } from './services/policy-service.ts';
+import { Expirer } from './writes/expirer.ts';
+
+/** `contacts`: the programs that the nodes run, for the notes of a plan. `hasProvider`: users can log in at an OpenID provider. */
+export function journalFeature(
+  member: JournalMember,
+  contacts: () => Promise<NodeContacts>,
+  hasProvider: boolean,
+): Required<Omit<JournalFeature, 'stop'>> & { readonly raiser: LevelRaiser } {
+  const { level } = member.group;
+  const appends = new AppendService(member);
+  const raiser = new LevelRaiser({
+    ...member,
+    levels: level.levels,
+    members: () => level.members(),
+    applied: () => member.journal().level.applied,
+  });
+  return {
+    raiser,
+    jobs: [raiser, rebuildJob(member), new Expirer(member)],
+    drain: () => appends.drain(),
+    methods: {
+      ...byPath(journal.JournalAppendServiceDefinition, appends),
+      ...byPath(journal.ConfigServiceDefinition, configService(member)),
+      ...byPath(journal.ChangeServiceDefinition, changeService(member, contacts)),
+      ...byPath(journal.NodeServiceDefinition, nodeService(member)),
+      ...byPath(policy.PolicyServiceDefinition, policyService(member, hasProvider)),
+      ...byPath(journal.AuditServiceDefinition, auditService(member)),
+      ...byPath(journal.FileServiceDefinition, fileService(member)),
+      ...byPath(journal.JournalQueryServiceDefinition, queryService(member)),
+      ...byPath(journal.OverlayServiceDefinition, overlayService(member)),
+      ...byPath(journal.IdentityServiceDefinition, identityService(member)),
+    },
+  };
+}

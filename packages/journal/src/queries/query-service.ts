@@ -1,0 +1,288 @@
+/** JournalQueryService: queries to the state of this member. */
+import {
+  firstRelease,
+  journal,
+  deltaKindFromWire,
+  fromJson,
+  optionalScopeFromWire,
+  scopeFromWire,
+  toJson,
+  type BlamedItem,
+} from '@pact-journal/journal-proto';
+import {
+  deltaSize,
+  DELTA_KINDS,
+  diffConfigs,
+  emptyDelta,
+  nodesIn,
+  parseRolloutPlan,
+  type ComputeNodeId,
+  type ConfigEntry,
+  type Declaration,
+  type EffectiveConfig,
+  type EntrySeq,
+  type JournalState,
+  type KeyChange,
+  type Scope,
+  type StateDelta,
+} from '@pact-journal/journal-state';
+import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import { noEntry, notFound, requiredId, unknownNode, unknownVCluster } from '../rpc/errors.ts';
+import type { JournalMember } from '../member/member.ts';
+import { map, PAUSE, pages, pausing, runWithPauses, take, withPauses, type Pause } from '../rpc/pages.ts';
+import { entryInSteps, previewSteps } from '../effect/preview.ts';
+import {
+  groupsReadableBy,
+  newest,
+  readableBy,
+  readableEntries,
+  readableScopes,
+} from '../services/readable.ts';
+import { filterOf, searchMethods } from './search-methods.ts';
+import { listMethod } from './query-lists.ts';
+import { withBothForms } from '../rpc/client-forms.ts';
+import type { ServiceMethods } from '../rpc/rpc.ts';
+import { withLimits } from '../rpc/request-limits.ts';
+
+const methods = withLimits(journal.JournalQueryServiceDefinition, {
+  previewEntry: { size: 'large', hasManyItems: true },
+});
+const ENTRIES_PER_MESSAGE = 256;
+const ITEMS_PER_MESSAGE = 2_000;
+
+/** Converts an entry of the first release to JSON, before the table of roles reads it. */
+const previewEntry = {
+  ...methods.previewEntry,
+  requestDeserialize: (bytes: Buffer): journal.PreviewEntryRequest & { readonly isFirstRelease: boolean } => {
+    const { entry, ...rest } = methods.previewEntry.requestDeserialize(bytes);
+    const isFirstRelease = firstRelease.isNewEntry(entry);
+    return { entry: isFirstRelease ? firstRelease.newEntryAsJson(entry) : entry, ...rest, isFirstRelease };
+  },
+};
+
+export function queryService(context: JournalMember): ServiceMethods<typeof methods> {
+  const { forms, rpc, journal: state, now } = context;
+  return {
+    ...searchMethods(context),
+    getJournalEntry: rpc.unary(withBothForms(methods.getJournalEntry), ({ sequence }, { caller, call }) => {
+      const entry = state().entry(sequence as EntrySeq);
+      if (entry === undefined) throw notFound(noEntry(sequence, state().entryCount));
+      const ownValues = valuesThatMove(context, entry, caller);
+      const { bytes, first } = forms.single(call, firstRelease.entry, entry);
+      return { entry: bytes, first, ownValues: ownValues && toJson(ownValues) };
+    }),
+    listJournalEntries: listMethod(
+      context,
+      methods.listJournalEntries,
+      'entries',
+      (request, { caller, encoder }) => {
+        const found = readableEntries(filterOf(request, state()), caller, context);
+        const field = isWholeChain(request) ? firstRelease.hashedEntry : firstRelease.entry;
+        return map(entryPages(found, encoder(field)), (entries) => ({ entries }));
+      },
+    ),
+    getEffectiveConfig: listMethod(
+      context,
+      methods.getEffectiveConfig,
+      'items',
+      function* ({ scope, asOf }, { call, encoder }) {
+        const now = state();
+        const latest = now.entryCount === 0 ? undefined : now.entryCount - 1;
+        const config = yield* pausing(configSteps(now, scopeFromWire(scope), asOf));
+        const field = forms.hasOverlay(call, asOf) ? firstRelease.overlayItem : firstRelease.item;
+        const items = map(effectiveItems(now, config), encoder(field));
+        const answered = asOf ?? latest;
+        const messages = map(pages(items, ITEMS_PER_MESSAGE), (page) => ({
+          items: page,
+          asOf: answered,
+        }));
+        yield* orOne(messages, { items: [], asOf: answered });
+      },
+    ),
+    listDeclarations: rpc.stream(methods.listDeclarations, ({ scope }, caller) => {
+      const wanted = optionalScopeFromWire(scope);
+      checkKnown(state(), wanted ?? 'Global');
+      const isReadable = wanted === undefined ? readableBy(caller, context) : undefined;
+      const scopes = isReadable === undefined ? undefined : readableScopes(caller, state());
+      const found = scopes === undefined ? state().declarations(wanted) : declarationsIn(state(), scopes);
+      const declarations = map(take(found, Infinity, isReadable), toJson);
+      return map(pages(declarations, ITEMS_PER_MESSAGE), (page) => ({ declarations: page }));
+    }),
+    diff: rpc.unary(withBothForms(methods.diff), async (request, { call }) => {
+      const leftScope = scopeFromWire(request.leftScope, 'left_scope');
+      const rightScope = scopeFromWire(request.rightScope, 'right_scope');
+      const left = await runWithPauses(configSteps(state(), leftScope, request.leftAsOf));
+      const right = await runWithPauses(configSteps(state(), rightScope, request.rightAsOf));
+      const { bytes, first } = forms.single(call, firstRelease.delta, diffConfigs(left, right));
+      return { delta: bytes, first };
+    }),
+    getHistory: listMethod(
+      context,
+      methods.getHistory,
+      'entries',
+      ({ kind, key, scope, limit }, { caller, encoder }) => {
+        const deltaKind = deltaKindFromWire(kind);
+        const wanted = optionalScopeFromWire(scope);
+        const isReadable = wanted === undefined ? readableBy(caller, context) : undefined;
+        const filter = { scope: wanted, limit: isReadable === undefined ? limit : undefined };
+        const all = withPauses(state().search.keyChangeSteps(deltaKind, requiredId(key, 'key'), filter));
+        const isGroupReadable = groupsReadableBy(caller, context);
+        const changes =
+          isReadable === undefined
+            ? all
+            : newest(all, limit ?? Infinity, (change) =>
+                change.group === undefined ? isReadable(change) : isGroupReadable(change.group),
+              );
+        const found = map(changes, (change) => entryOfChange(state(), deltaKind, key, change));
+        return map(entryPages(found, encoder(firstRelease.entry)), (entries) => ({ entries }));
+      },
+    ),
+    previewEntry: rpc.unary(previewEntry, async (request, { call }) => {
+      forms.noteEntry(call, request.isFirstRelease);
+      const entry = await runWithPauses(entryInSteps(request.entry, 'entry'));
+      const staged = request.rollout && {
+        rollout: parseRolloutPlan(fromJson(request.rollout, 'rollout'), 'rollout'),
+      };
+      await context.checkLevel({ type: 'AppendEntry', entry, ...staged });
+      const now = state();
+      const steps = previewSteps(now, request.replace ? now.replacingEntry(entry) : entry, staged);
+      const { delta, nodes, ...preview } = await runWithPauses(steps);
+      const changes = nodes.map((change) => ({ ...change, delta: toJson(change.delta) }));
+      const encode = request.isFirstRelease ? firstRelease.delta.encode : toJson;
+      return { ...preview, delta: encode(delta), nodes: changes };
+    }),
+    listEmergencies: listMethod(
+      context,
+      methods.listEmergencies,
+      'emergencies',
+      ({ staleOnly }, { caller, encoder }) => {
+        const found = state()
+          .emergencies(now())
+          .filter(readableBy(caller, context) ?? (() => true));
+        const wanted = found.filter(({ stale }) => stale || !staleOnly);
+        return [{ emergencies: wanted.map(encoder(firstRelease.emergency)) }];
+      },
+    ),
+  };
+}
+
+/**
+ * Returns the values that each compute node keeps if the pending move is approved. Returns undefined if the entry requests no move
+ * or was decided, and for callers who can neither read the nodes nor approve the move. The journal refuses the approval
+ * after a change of a node. The comparison must not reveal a virtual cluster that the caller cannot read.
+ */
+function valuesThatMove(
+  { access, journal, now }: JournalMember,
+  entry: ConfigEntry,
+  caller: Caller,
+): Readonly<Record<ComputeNodeId, StateDelta>> | undefined {
+  const { assignment, scope, sequence } = entry;
+  if (assignment === undefined || assignment.removed === true) return undefined;
+  const state = journal();
+  if (!state.approvals(now()).some((pending) => pending.sequence === sequence)) return undefined;
+  const nodes = nodesIn(scope);
+  const canApprove =
+    nodes.every((id) => state.nodeDelta(id).version <= sequence) && access.mayApprove(caller, entry);
+  const canReadNodes = (): boolean =>
+    access.canRead(
+      caller,
+      nodes.map((id) => ({ kind: 'node', id })),
+    );
+  if (!canApprove && !canReadNodes()) return undefined;
+  const { to } = assignment;
+  const readable = to !== null && access.canRead(caller, [{ kind: 'vcluster', id: to }]) ? to : null;
+  const values = nodes.map((id) => [id, state.nodeDifferences(id, readable)] as const);
+  return Object.fromEntries(values.filter(([, delta]) => deltaSize(delta) > 0));
+}
+
+/** Returns true for the request of `verify`, which computes the hash of each entry. */
+function isWholeChain({ toSequence, entryTypes, ...others }: journal.ListJournalEntriesRequest): boolean {
+  const isFiltered = entryTypes.length > 0 || Object.values(others).some((value) => value !== undefined);
+  return toSequence !== undefined && !isFiltered;
+}
+
+function* declarationsIn(state: JournalState, scopes: readonly Scope[]): Generator<Declaration> {
+  for (const scope of scopes) yield* state.declarations(scope);
+}
+
+/** Splits entries into messages. */
+function entryPages(
+  entries: Iterable<ConfigEntry | Pause>,
+  encode: (entry: ConfigEntry) => Uint8Array,
+): Iterable<Uint8Array[] | Pause> {
+  return pages(map(entries, encode), ENTRIES_PER_MESSAGE);
+}
+
+/** Throws for an unknown name, because an empty result would hide a misspelled one. */
+export function checkKnown(state: JournalState, scope: Scope): void {
+  if (scope === 'Global') return;
+  if ('Node' in scope && state.nodeState(scope.Node) === undefined) throw unknownNode(scope.Node);
+  if ('VCluster' in scope && !state.knowsVCluster(scope.VCluster)) throw unknownVCluster(scope.VCluster);
+}
+
+/** Returns the configuration of a scope, now or after an entry. A node has the change of its wave. */
+function* configSteps(
+  state: JournalState,
+  scope: Scope,
+  asOf: number | undefined,
+): Generator<void, EffectiveConfig, undefined> {
+  // A removed node is unknown now, but not its past.
+  const [past] = asOf === undefined ? [] : state.entries({ scope, limit: 1 });
+  if (past === undefined) checkKnown(state, scope);
+  const committed =
+    asOf === undefined
+      ? state.effectiveConfig(scope)
+      : yield* state.effectiveConfigSteps(scope, asOf as EntrySeq);
+  return state.rollouts.configWithWave(committed, scope, asOf);
+}
+
+function* effectiveItems(state: JournalState, config: EffectiveConfig): Generator<BlamedItem> {
+  const entries = new Map<EntrySeq, Pick<ConfigEntry, 'timestamp' | 'author'>>();
+  for (const kind of DELTA_KINDS) {
+    for (const [key, { value, spec, set_by }] of config[kind]) {
+      const entry = entries.get(set_by) ?? state.entry(set_by);
+      if (entry === undefined)
+        throw new Error(`assertion failed: ${kind} ${key} was set by an entry that exists`);
+      const { author, timestamp } = entry;
+      entries.set(set_by, { author, timestamp });
+      const set = { set_at: entry.timestamp, set_author: entry.author, set_by };
+      yield { key, kind, ...set, ...(spec === undefined ? {} : { spec }), value };
+    }
+  }
+}
+
+/** Returns the entry with only one key in its delta. The action is `Remove` if the scope no longer has the key. */
+function entryOfChange(
+  state: JournalState,
+  kind: (typeof DELTA_KINDS)[number],
+  key: string,
+  change: KeyChange,
+): ConfigEntry {
+  const entry = state.entry(change.sequence);
+  if (entry === undefined) throw new Error(`assertion failed: entry ${String(change.sequence)} exists`);
+  // With sorted keys, an entry with many nodes is encoded several times as fast.
+  const item = {
+    action: change.action,
+    key,
+    previous: null,
+    ...(change.spec === undefined ? {} : { spec: change.spec }),
+    value: change.value,
+  };
+  const { change: _otherScopes, ...plain } = entry;
+  const state_delta = { ...emptyDelta(), [kind]: [item] };
+  const inGroup =
+    change.group === undefined
+      ? {}
+      : { change: { groups: [], moves: [], values: [{ scope: { Group: change.group }, state_delta }] } };
+  return { ...plain, ...inGroup, scope: change.scope, state_delta };
+}
+
+/** Yields the items, or `otherwise` if there are none. An empty response then still contains its position. */
+function* orOne<Item>(items: Iterable<Item | Pause>, otherwise: Item): Generator<Item | Pause> {
+  let some = false;
+  for (const item of items) {
+    some ||= item !== PAUSE;
+    yield item;
+  }
+  if (!some) yield otherwise;
+}

@@ -1,0 +1,149 @@
+import { JournalState, RULES_NEWEST, type JournalCommand } from '@pact-journal/journal-state';
+import {
+  aCommit,
+  aPolicy,
+  anEnvelope,
+  anIdentity,
+  nodes,
+  vcluster,
+} from '@pact-journal/journal-state/testing';
+import { describe, expect, test } from 'vitest';
+import { commandAtLevel } from '../../src/levels/command-at-level.ts';
+import { FeatureLevels, type MemberLevel } from '../../src/levels/feature-levels.ts';
+
+const self = { id: 1, version: '0.2.0', holds: false };
+const member = (over: Partial<MemberLevel>): MemberLevel => ({
+  ...{ id: 2, version: '0.1.0', level: RULES_NEWEST, holds: false, isConnected: true },
+  ...over,
+});
+const levelsAt = (applied: number, hasGroupId = false): FeatureLevels =>
+  new FeatureLevels({ self, applied: () => applied, hasGroupId: () => hasGroupId });
+
+describe('the level', () => {
+  test.each([
+    ['an equal member', {}, RULES_NEWEST],
+    ['a later version', { level: RULES_NEWEST + 1 }, RULES_NEWEST],
+    ['the second release', { level: 3 }, 3],
+    ['the first release', { level: 0 }, 0],
+    ['a member that holds it', { holds: true }, 0],
+    ['a member that is away', { isConnected: false }, 0],
+  ])('with %s', (_what, other, expected) => {
+    const levels = levelsAt(0);
+    levels.raise([levels.self, member(other)]);
+    expect(levels.current).toBe(expected);
+  });
+
+  test('never decreases, and is at least 3 in a cluster with a group id', () => {
+    const levels = levelsAt(RULES_NEWEST);
+    levels.raise([levels.self, member({ level: 0 })]);
+    expect([levels.current, levelsAt(0, true).current]).toEqual([RULES_NEWEST, 3]);
+  });
+
+  test('decides which peers are refused', () => {
+    const first = { softwareVersion: '0.1.0', level: undefined, holds: false, predatesHello: true };
+    const second = { ...first, predatesHello: false };
+    expect(levelsAt(0).refusal(2, first, () => false)).toBeUndefined();
+    expect(levelsAt(3).refusal(2, second, () => true)).toBeUndefined();
+    expect(levelsAt(0).refusal(2, first, () => true)).toContain('without data');
+    expect(levelsAt(4).refusal(2, second, () => false)).toBe(
+      'member 2 runs version 0.1.0 with feature level 3, but member 1 runs version 0.2.0 at feature level 4: upgrade member 2',
+    );
+  });
+});
+
+test('a large file needs level 6', () => {
+  const store = { type: 'StoreContent', author: anIdentity(), data: 'AAAA'.repeat(400_000) } as const;
+  const at = (level: number): unknown =>
+    commandAtLevel(anEnvelope(store), level, new JournalState(), () => []);
+  expect(() => at(5)).toThrow(
+    'needs feature level 6 to store a file of more than 1048576 bytes, but has level 5',
+  );
+  expect(at(6)).toMatchObject({ rules: 6 });
+});
+
+test('rollouts need level 6, and so does a policy that requires them', () => {
+  const rollout = { healthy_seconds: 1, silent_seconds: 9, timeout_seconds: 9, waves: '1' };
+  const policy = aPolicy('ml', { required_rollout: '1' });
+  for (const command of [
+    { type: 'AppendEntry', entry: aCommit('Global'), rollout },
+    { type: 'SetPolicy', author: anIdentity(), policy, vcluster_id: 'ml' },
+  ] as const)
+    for (const level of [0, 5])
+      expect(() => commandAtLevel(anEnvelope(command), level, new JournalState(), () => [])).toThrow(
+        /needs feature level 6 to (roll out a change|require rollouts)/u,
+      );
+});
+
+test.each<JournalCommand>([
+  { type: 'AppendEntry', entry: aCommit('Global', { files: { '/etc/pact/users/a': 'sha256:1' } }) },
+  {
+    type: 'AppendEntry',
+    entry: aCommit('Global', { files: { '/a': { value: 'sha256:1', spec: { run: ['a'] } } } }),
+  },
+  {
+    type: 'SetPolicy',
+    author: anIdentity(),
+    policy: aPolicy('ml', { manage_packages: true }),
+    vcluster_id: 'ml',
+  },
+])('accounts, commands and managed packages need level 10 (%#)', (command) => {
+  expect(() => commandAtLevel(anEnvelope(command), 9, new JournalState(), () => [])).toThrow(
+    'needs feature level 10',
+  );
+});
+
+describe('a command at level 0', () => {
+  const ml = vcluster('ml');
+  const members = [member({ level: 0 }), member({ id: 3, level: undefined }), member({ id: 4, holds: true })];
+  const append = (...args: Parameters<typeof aCommit>) =>
+    ({ type: 'AppendEntry', entry: aCommit(...args) }) as const;
+
+  function written(command: JournalCommand): unknown {
+    const journal = new JournalState();
+    journal.apply({ ...anEnvelope(append(ml, { services: { sshd: 'enabled' } })), rules: 0 });
+    return commandAtLevel({ ...anEnvelope(command), caller: 'ada' }, 0, journal, () => members);
+  }
+
+  test('has no field that the first release refuses', () => {
+    const move = { type: 'AssignNode', node_id: 'n1', vcluster_id: 'ml' } as const;
+    expect(written({ ...move, author: anIdentity(), message: 'why' })).toEqual({
+      ...anEnvelope(move),
+      rules: 0,
+    });
+  });
+
+  test('gets its stored spelling and its condition from the leader', () => {
+    const change = (previous: string): JournalCommand => ({
+      ...append(ml, { services: { 'sshd.service': { value: 'masked', previous } } }),
+      check_previous: true,
+    });
+    expect(written(change('enabled'))).toMatchObject({
+      command: append(ml, { services: { sshd: { value: 'masked', previous: 'enabled' } } }),
+    });
+    expect(() => written(change('disabled'))).toThrow('"sshd" is "enabled"');
+  });
+
+  test.each([
+    ['change several nodes at once', append(nodes('n1', 'n2'))],
+    ['unset a value', append(ml, { services: { sshd: { action: 'Unset' } } })],
+    ['unset a value', { ...append(ml, { services: { munge: 'enabled' } }), replace: true }],
+    ['set a value only if it is missing', append(ml, { kernel: { a: { value: '1', if_missing: true } } })],
+    ['store the contents of files', { type: 'StoreContent', author: anIdentity(), data: '' }],
+  ] as const)('is refused with the members to upgrade if it would %s', (feature, command) => {
+    expect(() => written(command)).toThrow(
+      `the cluster needs feature level 3 to ${feature}, but has level 0: upgrade member 2 (version 0.1.0), ` +
+        'start member 3 with this version, turn off cluster.hold_feature_level on member 4',
+    );
+  });
+});
+
+test('a policy that turns vital signs off needs level 11', () => {
+  const policy = aPolicy('ml', { ignored_signs: ['sudo'] });
+  const envelope = anEnvelope({
+    type: 'SetPolicy',
+    author: anIdentity(),
+    policy,
+    vcluster_id: policy.vcluster_id,
+  });
+  expect(() => commandAtLevel(envelope, 10, new JournalState(), () => [])).toThrow('needs feature level 11');
+});

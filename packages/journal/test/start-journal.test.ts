@@ -1,0 +1,166 @@
+import { readFileSync } from 'node:fs';
+import { status } from '@grpc/grpc-js';
+import { BootClient } from '@pact-journal/boot-stream';
+import type { User } from '@pact-journal/journal-auth';
+import { JournalClient } from '@pact-journal/journal-client';
+import { encodeCommand, RULES_NEWEST, type CommandResult } from '@pact-journal/journal-state';
+import { anIdentity } from '@pact-journal/journal-state/testing';
+import { isNotLeaderError, RaftNode, systemClock, toNodeId } from '@pact-journal/raft-core';
+import { MemoryLogStore, MemoryNetwork, MemorySnapshotStore } from '@pact-journal/raft-core/testing';
+import { RpcError, RpcServer } from '@pact-journal/rpc-server';
+import { expect, onTestFinished, test } from 'vitest';
+import {
+  createJournalMachine,
+  startJournal,
+  type RunningJournal,
+  type JournalOptions,
+} from '../src/index.ts';
+import { commitOf } from './support.ts';
+
+interface Running extends Pick<JournalOptions, 'machine'> {
+  readonly node: RaftNode<CommandResult>;
+  readonly journal: RunningJournal;
+  readonly address: string;
+}
+
+/** Returns the leader first. */
+async function startGroup(
+  options: Omit<JournalOptions, 'machine' | 'node'>,
+): Promise<[Running, Running, Running]> {
+  const network = new MemoryNetwork({ clock: systemClock });
+  const members = [1, 2, 3].map((id) => ({ id: toNodeId(id), address: String(id), attributes: {} }));
+  const group = await Promise.all(
+    members.map(async ({ id }): Promise<Running> => {
+      const machine = createJournalMachine();
+      const stores = { logStore: new MemoryLogStore(), snapshotStore: new MemorySnapshotStore() };
+      const transport = network.transport(id);
+      const node = await RaftNode.start({
+        id,
+        bootstrap: { members },
+        stateMachine: machine,
+        transport,
+        ...stores,
+      });
+      const journal = startJournal({ ...options, machine, node });
+      const server = new RpcServer(journal.service);
+      const { port } = await server.listen('127.0.0.1', 0);
+      onTestFinished(() =>
+        journal
+          .stop()
+          .then(() => server.close())
+          .then(() => node.stop()),
+      );
+      return { address: `127.0.0.1:${String(port)}`, journal, machine, node };
+    }),
+  );
+  await expect.poll(() => group.some(({ node }) => node.status().role === 'leader')).toBe(true);
+  const rank = ({ node }: Running): number => (node.status().role === 'leader' ? 0 : 1);
+  const sorted = group.toSorted((a, b) => rank(a) - rank(b)) as [Running, Running, Running];
+  for (const { address, node } of group)
+    await sorted[0].node.updateMember({
+      id: node.id,
+      address: String(node.id),
+      attributes: { grpc: address },
+    });
+  await Promise.all(group.map(({ node }) => node.linearizableRead()));
+  return sorted;
+}
+
+function clientOf({ address }: Running, token?: string): JournalClient {
+  const client = new JournalClient({ endpoints: [address], ...(token !== undefined && { token }) });
+  onTestFinished(() => client.close());
+  return client;
+}
+
+test('a follower forwards a commit, and the leader stores the overlay that each member boots from', async () => {
+  const [leader, follower, other] = await startGroup({ admit: 'everyone' });
+  await clientOf(follower).assignNode('n1', 'ml');
+  const { sequence } = await clientOf(follower).commit(
+    { vcluster: 'ml' },
+    { kernel: { 'vm.swappiness': '10' } },
+  );
+  await expect.poll(() => other.machine.state.overlay('ml')?.version).toBe(sequence);
+  const boots = new BootClient({ endpoints: [other.address] });
+  onTestFinished(() => boots.close());
+  expect((await boots.boot({ nodeId: 'n1' })).config.kernel).toMatchObject({
+    'vm.swappiness': { value: '10' },
+  });
+  expect(leader.machine.state.level.applied).toBe(RULES_NEWEST);
+});
+
+test('a program commits on the leader, once per request ID', async () => {
+  const [leader, follower] = await startGroup({ admit: 'everyone' });
+  const command = { type: 'AppendEntry', entry: commitOf('vm.x', '1', 'Global') } as const;
+  for (const _ of [1, 2])
+    expect(await leader.journal.commit(command, 'once')).toEqual({ sequence: 0, pendingApproval: false });
+  expect(leader.machine.state.entryCount).toBe(1);
+  await expect(follower.journal.commit(command)).rejects.toSatisfy(isNotLeaderError);
+  const anonymous = { ...command.entry, author: { ...anIdentity(), principal: '' } };
+  await expect(leader.journal.commit({ ...command, entry: anonymous })).rejects.toBeInstanceOf(RpcError);
+});
+
+test('the roles of the identities from admit decide, also through a follower', async () => {
+  const roles: Record<string, string> = { 'Bearer ops': 'pact-ops-ml', 'Bearer viewer': 'pact-viewer-ml' };
+  const [leader, follower] = await startGroup({
+    admit: ({ headers }) => {
+      const role = roles[headers.authorization ?? ''];
+      if (role === undefined)
+        return { type: 'refused', status: new RpcError(status.UNAUTHENTICATED, 'unknown token') };
+      const identity: User = {
+        kind: 'user',
+        principal: role,
+        principalType: 'Human',
+        roles: [role],
+        expiresAtMs: Infinity,
+      };
+      return { type: 'admitted', identity, expiresAtMs: Infinity };
+    },
+  });
+  const changes = { kernel: { 'vm.swappiness': '10' } };
+  await clientOf(follower, 'ops').commit({ vcluster: 'ml' }, changes);
+  await expect(clientOf(follower, 'ops').commit('global', changes)).rejects.toThrow(/not allowed/u);
+  await expect(clientOf(follower, 'viewer').commit({ vcluster: 'ml' }, changes)).rejects.toThrow(
+    /not allowed/u,
+  );
+  await expect(clientOf(follower).config({ vcluster: 'ml' })).rejects.toThrow(/unknown token/u);
+  expect([...leader.machine.state.entries({})].map(({ author }) => author.principal)).toEqual([
+    'pact-ops-ml',
+  ]);
+});
+
+test('a journal stays at the level of its options, and refuses what needs a higher one', async () => {
+  const [leader] = await startGroup({ admit: 'everyone', featureLevel: 4 });
+  await expect.poll(() => leader.machine.state.level.applied).toBe(4);
+  const command = { type: 'RevokeUser', author: anIdentity(), name: 'ada' } as const;
+  await expect(leader.journal.commit(command)).rejects.toThrow(
+    /has level 4: upgrade all members, and then pass that featureLevel to startJournal$/u,
+  );
+});
+
+test('wrong options are refused with their name', async () => {
+  const [{ machine, node }] = await startGroup({ admit: 'everyone' });
+  const start = (options: object): RunningJournal =>
+    startJournal({ node, machine: createJournalMachine(), admit: 'everyone', ...options });
+  expect(() => start({ admit: undefined })).toThrow(/^admit: /u);
+  expect(() => start({ machine })).toThrow(/^machine: /u);
+  expect(() => start({ machine: {} })).toThrow(/^machine: /u);
+  expect(() => start({ node: undefined })).toThrow(/^node: /u);
+  expect(() => start({ featureLevel: RULES_NEWEST + 1 })).toThrow(/^featureLevel: /u);
+});
+
+test('the machine stops at a command of a later version, even if it knows neither its type nor its fields', () => {
+  const known = encodeCommand({ command: { type: 'RaiseFeatureLevel' }, time: '2026-11-30T08:00:00.000Z' });
+  const later = {
+    ...(JSON.parse(Buffer.from(known).toString()) as object),
+    command: { type: 'New' },
+    a: 1,
+    rules: RULES_NEWEST + 1,
+  };
+  const entry = { index: 7, term: 1, data: Buffer.from(JSON.stringify(later)) };
+  expect(() => createJournalMachine().apply([entry as never])).toThrow(/^log entry 7 needs a newer version/u);
+});
+
+test('the README prints the example that the tests run', () => {
+  const read = (path: string): string => readFileSync(new URL(path, import.meta.url), 'utf8');
+  expect(read('../README.md')).toContain(read('../../../apps/examples/src/journal.ts'));
+});
