@@ -25,7 +25,7 @@ import { readableEntries } from '../services/readable.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 
-export const methods = withLimits(journal.ConfigServiceDefinition, {
+export const methods: typeof journal.ConfigServiceDefinition = withLimits(journal.ConfigServiceDefinition, {
   appendEntry: { size: 'largest', hasManyItems: true },
 });
 

@@ -19,7 +19,7 @@ export class GroupLevel {
   readonly announcement: FeatureOptions;
   readonly #machine: { readonly state: JournalState };
   #node: RaftNode<CommandResult> | undefined;
-  #peer: (id: number) => MemberLevel = (id) => ({
+  #describe: (id: number) => MemberLevel = (id) => ({
     id,
     version: '',
     level: undefined,
@@ -47,14 +47,14 @@ export class GroupLevel {
     };
   }
 
-  /** Call it when the node has started. The storage and the transport need the level before that. `peer` describes another member. */
-  attach(node: RaftNode<CommandResult>, peer: (id: number) => MemberLevel): void {
+  /** Call it when the node has started. The storage and the transport need the level before that. `describe` also gets the own ID. */
+  attach(node: RaftNode<CommandResult>, describe: (id: number) => MemberLevel): void {
     this.#node = node;
-    this.#peer = peer;
+    this.#describe = describe;
   }
 
   member(id: number): MemberLevel {
-    return id === this.levels.self.id ? this.levels.self : this.#peer(id);
+    return this.#describe(id);
   }
 
   members(): readonly MemberLevel[] {

@@ -36,7 +36,7 @@ import type { JournalMember } from '../member/member.ts';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { withLimits } from '../rpc/request-limits.ts';
 
-export const methods = withLimits(policy.PolicyServiceDefinition, {
+export const methods: typeof policy.PolicyServiceDefinition = withLimits(policy.PolicyServiceDefinition, {
   evaluate: { size: 'large' },
   updatePolicy: { size: 'large' },
 });

@@ -9,7 +9,7 @@ import type { JournalMember } from '../member/member.ts';
 import { wasForwarded } from '../rpc/leader-client.ts';
 import type { CallContext, ServiceMethods, UnaryHandler } from '../rpc/rpc.ts';
 
-const methods = journal.ClusterServiceDefinition;
+const methods: typeof journal.ClusterServiceDefinition = journal.ClusterServiceDefinition;
 const LEADER_TIMEOUT_MS = 1_000;
 
 /** What only the program around the journal knows. */

@@ -197,7 +197,7 @@ export class RaftGroup extends JournalGroup {
       logRetentionEntries: config.storage.retainedEntries,
       logRetentionBytes: config.storage.snapshotIntervalSize,
     });
-    level.attach(node, (peer) => levelOfPeer(peer, transport));
+    level.attach(node, (each) => (each === id ? level.levels.self : levelOfPeer(each, transport)));
     logDataLoss(node, log);
     if (isNew && bootstrap?.members.length === 1) await firstStart(node);
     const compareVoters = (): void => {
