@@ -100,6 +100,36 @@ export default tseslint.config(
     ignores: ['apps/pact-node/src/system/clock.ts'],
   },
   {
+    files: ['apps/pact-node/src/{apply,follow,jobs,kinds,state,units}/**/*.ts'],
+    rules: {
+      'no-restricted-globals': [
+        'error',
+        ...['setTimeout', 'setInterval', 'performance'].map((name) => ({ name, message: 'Use host.clock.' })),
+      ],
+      'no-restricted-imports': [
+        'error',
+        'node:os',
+        'node:child_process',
+        'node:timers',
+        'node:timers/promises',
+      ],
+      'no-restricted-syntax': [
+        'error',
+        { selector: 'TSEnumDeclaration', message: 'Use a union of string literals.' },
+        { selector: 'NewExpression[callee.name="Date"][arguments.length=0]', message: 'Use host.clock.' },
+        {
+          selector: `CallExpression[callee.name=/Sync$|^read|^listFolder$|^statOf$|^targetOf$/]:matches(${[
+            'arguments.0.value',
+            'arguments.0.quasis.0.value.raw',
+          ]
+            .map((text) => `[${text}=/^\\x2F/]`)
+            .join()})`,
+          message: 'A path begins with host.root, host.state, host.run or host.kernel.proc.',
+        },
+      ],
+    },
+  },
+  {
     // Only `require` loads one of two modules at once in a bundle.
     files: ['packages/raft/src/bundlers/node-cron.ts'],
     rules: { '@typescript-eslint/no-require-imports': 'off' },

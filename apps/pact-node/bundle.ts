@@ -2,6 +2,7 @@
  * `bundle.ts [FOLDER]`: builds the program from the sources of the workspace, by default into dist/. It is CommonJS, which
  * starts faster. A module behind `import()` runs only when it is needed, and the large libraries are separate files.
  */
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { build, type BuildOptions } from 'esbuild';
@@ -27,7 +28,7 @@ const options = {
 } satisfies BuildOptions;
 
 const results = await Promise.all([
-  build({ ...options, entryPoints: { login: LOGIN, diff: 'diff' } }),
+  build({ ...options, entryPoints: { login: LOGIN, diff: 'diff', start: 'src/start.ts' } }),
   build({
     ...options,
     entryPoints: { 'pact-node': 'src/main.ts' },
@@ -35,6 +36,7 @@ const results = await Promise.all([
     external: ['./login.cjs', './diff.cjs'],
   }),
 ]);
+execFileSync(process.execPath, ['--random-seed=1', join(import.meta.dirname, 'compile.ts'), options.outdir]);
 const modules = results
   .flatMap(({ metafile }) => Object.values(metafile.outputs))
   .flatMap(({ inputs }) => Object.keys(inputs).map((path) => resolve(import.meta.dirname, path)));

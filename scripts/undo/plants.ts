@@ -36,7 +36,7 @@ export function plantedSource({ file, text, replacement }: PlantedBug): string {
 /** Builds the program into `output`, from a copy of its sources in the new folder `scratch`. */
 export function buildPlanted(bug: PlantedBug, scratch: string, output: string): void {
   const copy = join(scratch, 'apps/pact-node');
-  for (const name of ['src', 'bundle.ts', 'package.json'])
+  for (const name of ['src', 'bundle.ts', 'compile.ts', 'package.json'])
     cpSync(join(APP, name), join(copy, name), { recursive: true });
   symlinkSync(join(APP, 'node_modules'), join(copy, 'node_modules'));
   for (const name of ['node_modules', 'scripts']) symlinkSync(join(root, name), join(scratch, name));

@@ -12,7 +12,12 @@ it('a declared field without a comparison does not compile, even an optional one
 
 describe('mount options', () => {
   const NFS = 'rw,relatime,vers=4.2,rsize=262144,wsize=262144,hard,proto=tcp,timeo=600,retrans=2,sec=sys';
-  const mounted = (type: string, options: string) => ({ source: '', type, options: options.split(',') });
+  const mounted = (type: string, options: string) => ({
+    source: '',
+    type,
+    options: options.split(','),
+    memoryBytes: 2 ** 30,
+  });
 
   it.each([
     [

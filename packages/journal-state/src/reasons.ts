@@ -61,7 +61,7 @@ function exactReason(text: string): Reason {
   return { code: 'differs', detail: text };
 }
 
-/** The only function that reads the messages of nodes, from all releases. The name of an item can precede the reason. */
+/** Maps the messages of nodes from all releases to codes. No other module reads them. The name of an item can precede the reason. */
 export function reasonIn(text: string): Reason {
   // A name can contain the separator too.
   for (let rest = text; ; rest = rest.slice(rest.indexOf(': ') + 2)) {
@@ -73,3 +73,86 @@ export function reasonIn(text: string): Reason {
 
 /** Returns the kind and the key with which a problem begins, or its whole text if it concerns no item. */
 export const nameIn = (problem: string): string => problem.split(': ', 1).join();
+
+export const isAbout = (problem: string, name: string): boolean => problem.startsWith(`${name}: `);
+
+/** A pattern for the words of a code, up to its detail. If `details` match the beginning of that, they are included. */
+function wordsPattern(code: ReasonCode, ...details: readonly string[]): string {
+  const [start = '', end = ''] = WORDS[code].split('%');
+  return details.length === 0 ? start.replace(/: $/u, '') : `${start}(?:${details.join('|')})${end}`;
+}
+
+/** Lists the details that contain no output of a program. One that is missing here is only hidden from more readers. */
+function summaryPattern(): RegExp {
+  const status = String.raw`has ended with status \d{1,3}`;
+  const alone = [
+    ...(
+      [
+        'emergency',
+        'busy',
+        'awaitsReboot',
+        'rebooting',
+        'absent',
+        'applying',
+        'subscriber',
+        'needsReboot',
+      ] as const
+    ).map((code) => wordsPattern(code)),
+    wordsPattern('cannotReboot', `: ${WORDS.tooOld}`, ': the node has no hook idle', ''),
+    String.raw`the hook (?:idle|health|resume) ${status}|[\w:.@\\-]+ (?:does not run|starts)|silent for \d+ s`,
+    `cannot change packages(?:: ${WORDS.tooOld})?|waits until it is idle|is healthy so far|reboots|was not rebooted`,
+    'applies the change|did not pass in time|other output|took no part in the rollout',
+  ];
+  const ofItem = [
+    wordsPattern('unitFailed', 'does not run|did not (?:stop|restart|reload)'),
+    wordsPattern(
+      'failed',
+      String.raw`the (?:check|command) (?:${status}|did not end within \d+ s)|cannot mount it|the ID conflicts with the node`,
+      'the node (?:does not know the owner|has no such path|did not come up with the change, so it has gone back)',
+      'the kernel (?:refuses the value|has no such setting)|the path is (?:not )?a directory|that would remove other packages',
+      'the account comes from a directory service|no repository has the installed version, so an undo could not restore it',
+    ),
+    wordsPattern('unmanaged', 'is (?:not )?installed'),
+    ...(
+      [
+        'cutOff',
+        'noSuchUnit',
+        'failed',
+        'tooOld',
+        'leftOut',
+        'needsReboot',
+        'mounting',
+        'notMounted',
+      ] as const
+    ).map((code) => wordsPattern(code)),
+    'is (?:not )?installed|has the version|differs, and the node is not connected|needs pact-node',
+    'does not run|runs|the node has no such (?:interface|GPU)',
+  ];
+  const lost = wordsPattern(
+    'failed',
+    '.+? before (?:this|the undone) change, and now (?:cannot|does not|is not)',
+  );
+  return new RegExp(
+    String.raw`^(?:(?:${alone.join('|')})(?=\n|$)|(?:${NAME_KINDS.join('|')}) .+?(?=: )(?:: (?:${ofItem.join('|')}))?|[a-z]+:\S+: (?:${WORDS.starting}|${lost}))`,
+    'u',
+  );
+}
+
+const SUMMARY_LENGTH_MAX = 300;
+let summary: RegExp | undefined;
+
+/** Returns the beginning of a text up to the first output of a program, which can quote a secret. It can be empty. */
+export const summaryOf = (text: string): string =>
+  (summary ??= summaryPattern()).exec(text)?.[0].slice(0, SUMMARY_LENGTH_MAX) ?? '';
+
+/** In an entry, this follows a summary. It names the secret content that has the whole text. */
+export const OUTPUT_REFERENCE = /\(output: (sha256:[0-9a-f]{64})\)$/u;
+
+const NAME_KINDS = ['mounts', 'files', 'network', 'services', 'kernel', 'packages', 'gpu'] as const;
+
+/** The name of an item is the kind of its declaration and its key. Returns undefined for another kind. */
+export const keyIn = (name: string, kind: (typeof NAME_KINDS)[number]): string | undefined =>
+  name.startsWith(`${kind} `) ? name.slice(kind.length + 1) : undefined;
+
+export const isOfKind = (name: string, ...kinds: readonly (typeof NAME_KINDS)[number][]): boolean =>
+  kinds.some((kind) => keyIn(name, kind) !== undefined);

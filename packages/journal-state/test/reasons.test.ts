@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { isFailure, reasonIn, textOf } from '../src/reasons.ts';
+import { isFailure, reasonIn, summaryOf, textOf } from '../src/reasons.ts';
 
 // Released nodes and members send these texts.
 it.each([
@@ -41,4 +41,18 @@ it.each([
 
 it('keeps a detail as it is', () => {
   expect(textOf({ code: 'failed', detail: "$& $' %" })).toBe("failed: $& $' %");
+});
+
+it.each([
+  ['files /a: failed: the check has ended with status 1', ': swordfish'],
+  ['files /a: failed', ': swordfish'],
+  ['files /a', ': swordfish: the policy does not manage packages'],
+  ['files /a: left out', ': swordfish'],
+  ['services a.service: failed: the unit does not run', ': swordfish'],
+  ['packages a: is not installed: the policy does not manage packages', ''],
+  ['the hook health has ended with status 1', '\nswordfish'],
+  ['cannot reboot', '\nswordfish'],
+  ['', 'not connected: swordfish'],
+])('keeps %j, and hides %j', (summary, output) => {
+  expect(summaryOf(summary + output)).toBe(summary);
 });

@@ -167,6 +167,7 @@ it('an abort ends an idle hook that ignores signals, and the node follows commit
   await watching();
   await set('/etc/motd', 'never', '--rollout', '1');
   await expect.poll(() => image.read('/idle')).toMatch(/\d/u);
+  image.put('/resumed', 'no');
   await admin(cluster, 'rollout', 'abort');
   expect((await set('/etc/issue', 'later', '--wait')).code).toBe(0);
   expect([image.read('/resumed'), image.read('/etc/motd')]).toEqual(['yes', undefined]);

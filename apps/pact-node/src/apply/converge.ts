@@ -1,6 +1,6 @@
 /** One run: observe, plan, execute, and observe again, until no step is left. The caller holds the lock. */
 import { isDeepStrictEqual } from 'node:util';
-import { parseItem, textOf, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
+import { isOfKind, parseItem, textOf, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../bundle/bundle.ts';
 import { withDerived } from '../bundle/derived.ts';
 import { isUsersJob } from '../jobs/commands.ts';
@@ -43,7 +43,8 @@ async function afterSteps(host: Host): Promise<void> {
   for (const kind of KINDS_BY_STAGE) await kind.afterSteps?.(host);
 }
 
-const leftOutOf = ({ items }: Bundle): number => items.filter((item) => kindOf(item).leavesOut).length;
+const leftOutOf = ({ items }: Bundle): readonly BundleItem[] =>
+  items.filter((item) => kindOf(item).leavesOut);
 
 class Run {
   readonly #options: ConvergeOptions;
@@ -71,12 +72,11 @@ class Run {
     this.#commands = new CommandJobs(scene);
     this.#origin = { since: -1, undoes: options.undoes };
     this.#declaredIds = new Set(bundle.items.map(({ id }) => id));
-    const omitted = new Set(
-      bundle.items.flatMap((item) => (kindOf(item).leavesOut === true ? item.name : [])),
-    );
-    const ended = [...state.records].flatMap(([id, { line, coveredBy }]) =>
-      this.#declaredIds.has(id) || coveredBy !== undefined ? [] : parseItem(line),
-    );
+    const omitted = new Set(leftOutOf(bundle).map(({ name }) => name));
+    const ended: BundleItem[] = [];
+    state.records.forEach(({ line, coveredBy }, id) => {
+      if (!this.#declaredIds.has(id) && coveredBy === undefined) ended.push(parseItem(line));
+    });
     // A partial bundle lacks the secrets, which must stay.
     this.#ended = bundle.header.isPartial
       ? []
@@ -92,18 +92,22 @@ class Run {
       ...this.#scene,
       pausedUnits: new Set(isBusy ? [...owed.keys()].filter((unit) => before.has(unit)) : []),
     };
-    for (const [id, finding] of await observe(
-      scene,
-      [...scene.bundle.items, ...this.#ended].filter(isWanted),
-    ))
-      this.#findings.set(id, this.#options.task === 'look' ? finding : await this.#executor.adopt(finding));
+    const found = await observe(scene, [...scene.bundle.items, ...this.#ended].filter(isWanted));
+    for (const finding of found) this.#findings.set(finding.item.id, finding);
+    if (this.#options.task !== 'look') await this.#executor.adopt(found, this.#findings);
+  }
+
+  #isStillRight(item: BundleItem): boolean {
+    const finding = this.#findings.get(item.id);
+    if (finding === undefined || (finding.difference ?? finding.obstacle) !== undefined) return false;
+    return kindOf(item).isAsSeen?.(finding.sight) === true;
   }
 
   #findingsOf(items: readonly BundleItem[]): readonly ItemFinding[] {
     return items.map(({ id }) => this.#findings.get(id)).filter((finding) => finding !== undefined);
   }
 
-  #plan(): readonly PlannedStep[] {
+  #plan(declared: readonly ItemFinding[]): readonly PlannedStep[] {
     const { bundle, state } = this.#scene;
     return plan({
       ...state,
@@ -111,7 +115,7 @@ class Run {
       undoes: this.#options.undoes,
       repairsFrom: this.#origin.undoes,
       corrects: this.#options.task === 'correct',
-      declared: this.#findingsOf(bundle.items),
+      declared,
       ended: this.#findingsOf(this.#ended),
       wereRight: this.#wereRight,
       tried: this.#executor.tried,
@@ -162,8 +166,7 @@ class Run {
     const paths = new Map(
       named
         .filter(
-          ({ finding: { item } }) =>
-            item.name.startsWith('files ') && ownsPath(item) && !retried.has(item.id),
+          ({ finding: { item } }) => isOfKind(item.name, 'files') && ownsPath(item) && !retried.has(item.id),
         )
         .map((step) => [step.finding.item.key, goes(step)]),
     );
@@ -181,9 +184,9 @@ class Run {
     await this.#executor.run(steps);
     if (stage === STAGES.endings) for (const kind of KINDS_BY_STAGE) kind.afterEndings?.(this.#scene);
     this.#ended = this.#ended.filter(({ id }) => records.has(id));
-    const changed = steps.flatMap(({ action, finding }) =>
-      action === 'accept' || finding.item.name === '' ? [] : finding.item,
-    );
+    const changed = steps
+      .filter(({ action, finding }) => action !== 'accept' && finding.item.name !== '')
+      .map(({ finding }) => finding.item);
     if (stage === STAGES.last || (changed.length === 0 && stage !== STAGES.endings)) return;
     const isWide = changed.some((item) => kindOf(item).affectsAll);
     const moved = changed
@@ -201,8 +204,9 @@ class Run {
   async #execute(): Promise<boolean> {
     const { tried } = this.#executor;
     for (;;) {
-      const steps = this.#plan();
-      await beforeSteps(this.#scene, steps, this.#findingsOf(this.#scene.bundle.items), this.#options.undoes);
+      const declared = this.#findingsOf(this.#scene.bundle.items);
+      const steps = this.#plan(declared);
+      await beforeSteps(this.#scene, steps, declared, this.#options.undoes);
       await this.#executor.recordIntent(steps);
       await this.#prepareUnits(steps);
       const ready = steps.filter(({ action, finding }) => action !== 'wait' && !tried.has(finding.item.id));
@@ -297,8 +301,8 @@ class Run {
     await this.#observe(() => true);
     const manual = await noteDrift(this.#scene, this.#findingsOf(bundle.items));
     if (!isLook) {
-      for (const [id, { difference }] of this.#findings)
-        if (difference === undefined) this.#wereRight.add(id);
+      for (const { item, difference } of this.#findings.values())
+        if (difference === undefined) this.#wereRight.add(item.id);
       const hasChanged = (await this.#execute()) || state.jobs.size > 0;
       if (host.isLive) await afterSteps(host).catch(() => (isStored = false));
       const hasRunUnits = !(hasChanged && (await isOutdated())) && (await this.#runJobs());
@@ -308,7 +312,9 @@ class Run {
       // On a running system, one file can change how all others look, as nsswitch.conf does with their owners.
       const isWide = hasRunUnits || hasStarted || (hasWorked && host.isLive);
       if (hasChanged || isWide)
-        await this.#observe((item) => isWide || !ownsPath(item) || this.#changes.has(item.id));
+        await this.#observe(
+          (item) => !ownsPath(item) || this.#changes.has(item.id) || (isWide && !this.#isStillRight(item)),
+        );
       if (this.#noteHarm() || hasChanged) isStored = this.#executor.recordResult();
       if (!host.isLive) await afterSteps(host);
       this.#printChanges();
@@ -365,8 +371,8 @@ export async function converge(host: Host, declared: Bundle, options: ConvergeOp
     const isOutdated = answers.length > 0 && (await askAgain());
     // The run can have mounted a file system with items from before the boot.
     // It can also have brought what a derived item lacked.
-    const lacked = answers.length > 0 ? leftOutOf(derived) : 0;
-    const hasLacked = lacked > 0 && leftOutOf(await derive({ ...scene, bundle: declared })) < lacked;
+    const lacked = answers.length > 0 ? leftOutOf(derived).length : 0;
+    const hasLacked = lacked > 0 && leftOutOf(await derive({ ...scene, bundle: declared })).length < lacked;
     const hasMore = round === 1 && ((await recall()) || hasUncovered || hasLacked);
     if (canWrite && (isOutdated || hasMore)) continue;
     return withSigns({ host, bundle }, outcome, {

@@ -26,16 +26,16 @@ export class Executor {
     this.#scene = scene;
   }
 
-  /** Lets the kind update the record of an item. If it cannot, the item must wait. */
-  async adopt(finding: ItemFinding): Promise<ItemFinding> {
-    if (finding.obstacle !== undefined) return finding;
-    try {
-      if ((await kindOf(finding.item).adopt?.(finding.sight)) === true) this.#isUnsaved = true;
-      return finding;
-    } catch (error) {
-      const obstacle = failedWith(messageOf(error));
-      return { item: finding.item, sight: finding.sight, obstacle, difference: obstacle };
-    }
+  /** Lets the kinds update the records of these items. If one cannot, its item must wait. */
+  async adopt(found: readonly ItemFinding[], findings: Map<string, ItemFinding>): Promise<void> {
+    for (const { item, sight, obstacle } of found)
+      try {
+        const adoption = obstacle === undefined && (kindOf(item).adopt?.(sight) ?? false);
+        if (adoption !== false && (await adoption)) this.#isUnsaved = true;
+      } catch (error) {
+        const reason = failedWith(messageOf(error));
+        findings.set(item.id, { item, sight, obstacle: reason, difference: reason });
+      }
   }
 
   /** Stores the inverse and the jobs of each step. A step fails if that is impossible. */
@@ -189,7 +189,8 @@ export class Executor {
   /** Stores what is done, and drops what the records no longer need. Returns false if it cannot write. */
   recordResult(): boolean {
     const { host, state } = this.#scene;
-    const needed = new Set([...state.records.values()].flatMap(({ subjects }) => subjects));
+    const needed = new Set<string>();
+    for (const { subjects } of state.records.values()) for (const subject of subjects) needed.add(subject);
     for (const subject of state.originals.keys()) if (!needed.has(subject)) state.originals.delete(subject);
     const isCovered = (folder: string): boolean =>
       [...state.records.values()].some(

@@ -13,23 +13,19 @@ export interface ItemFinding extends Circumstances {
   readonly sight: Sight<object, unknown>;
 }
 
-/** Returns the findings by the IDs of the items. An item that cannot be read has an obstacle, and does not affect the others. */
-export async function observe(
-  scene: Scene,
-  items: readonly BundleItem[],
-): Promise<ReadonlyMap<string, ItemFinding>> {
-  const byKind = groupedBy(items, kindOf);
-  const findings = new Map<string, ItemFinding>();
+/** An item that cannot be read has an obstacle, and does not affect the others. */
+export async function observe(scene: Scene, items: readonly BundleItem[]): Promise<readonly ItemFinding[]> {
+  const findings: ItemFinding[] = [];
   const fail = (item: BundleItem, error: unknown): void => {
     const obstacle = failedWith(messageOf(error));
-    findings.set(item.id, {
+    findings.push({
       item,
       obstacle,
       difference: obstacle,
       sight: { item, scene, declared: {}, observed: null },
     });
   };
-  for (const [kind, ofKind] of byKind) {
+  for (const [kind, ofKind] of groupedBy(items, kindOf)) {
     try {
       const all = ofKind
         .map((item) => kind.format.read(item) ?? item)
@@ -46,7 +42,7 @@ export async function observe(
           const difference =
             circumstances?.obstacle ??
             (isComparable ? differenceOf(kind.fields, declared, sight.observed) : undefined);
-          findings.set(item.id, { item, sight, difference, ...circumstances });
+          findings.push({ item, sight, difference, ...circumstances });
         } catch (error) {
           fail(item, error);
         }

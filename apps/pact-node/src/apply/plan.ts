@@ -135,9 +135,10 @@ function planDeclaration(
 export function plan(situation: Situation): readonly PlannedStep[] {
   const endings = planEndings(situation);
   const handedOver = new Set(endings.flatMap(({ inverse }) => inverse.record.subjects));
-  const steps = situation.declared.flatMap((finding) =>
-    situation.tried.has(finding.item.id) ? [] : (planDeclaration(finding, situation, handedOver) ?? []),
-  );
+  const steps = situation.declared
+    .filter(({ item }) => !situation.tried.has(item.id))
+    .map((finding) => planDeclaration(finding, situation, handedOver))
+    .filter((step) => step !== undefined);
   // A path below these leads to another place afterward, so it must be observed again first.
   const moving = [...endings, ...steps].filter(movesPaths).map(({ finding }) => `${finding.item.key}/`);
   const rankOf = ({ stage, finding }: PlannedStep): number =>

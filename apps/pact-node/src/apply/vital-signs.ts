@@ -1,5 +1,5 @@
 /** Connects a run with the vital signs: the reading before its first step, and the losses in its outcome. */
-import { isFailure, parseItem, signName } from '@pact-journal/boot-files/internal/protocol';
+import { isFailure, isOfKind, parseItem, signName } from '@pact-journal/boot-files/internal/protocol';
 import { failedWith, messageOf, say } from '../messages.ts';
 import type { Scene } from '../scene.ts';
 import { checkSigns, type SignCheck } from '../signs/after.ts';
@@ -60,13 +60,9 @@ export async function beforeSteps(
   }).catch(complain);
 }
 
-const UNIT_PREFIX = 'services ';
-
 /** Returns the name under which an administrator accepts that an item differs. */
 const lossOf = (name: string): string =>
-  name.startsWith(UNIT_PREFIX)
-    ? signName('unit', name.slice(UNIT_PREFIX.length))
-    : signName('item', name.slice(name.indexOf(' ') + 1));
+  signName(isOfKind(name, 'services') ? 'unit' : 'item', name.slice(name.indexOf(' ') + 1));
 
 /** Adds the lost signs, and takes the blame for accepted losses from their change. */
 export async function withSigns(
@@ -94,7 +90,7 @@ export async function withSigns(
     const { name, reason, isOnlyCompared = false } = difference;
     // The sign of a unit tells a failure from a stop by hand.
     const isHarmed =
-      !isOnlyCompared && !name.startsWith(UNIT_PREFIX) && wave?.differed.includes(name) === false;
+      !isOnlyCompared && !isOfKind(name, 'services') && wave?.differed.includes(name) === false;
     const origin = difference.origin ?? (isHarmed ? wave.origin : undefined);
     // An item that the node cannot apply is no loss.
     const isLoss = reason.code === 'differs' || reason.code === 'unitFailed';
@@ -120,8 +116,7 @@ export async function withSigns(
   // A report begins with the most likely cause: an item of the change or a unit that has failed, and then a lost sign.
   const isCause = ({ name, reason }: Difference): boolean =>
     isFailure(reason) &&
-    (name.startsWith(UNIT_PREFIX) ||
-      changed.some((each) => name.endsWith(each.slice(each.indexOf(' ') + 1))));
+    (isOfKind(name, 'services') || changed.some((each) => name.endsWith(each.slice(each.indexOf(' ') + 1))));
   const { started, named } = outcome.rolloutUnits;
   return {
     ...outcome,

@@ -50,12 +50,17 @@ export function derivedFile(
 /** Of several items with one ID, the first one counts. A declared path wins over a derived file. */
 export function withDerived(bundle: Bundle, derived: readonly DerivedItem[]): Bundle {
   if (derived.length === 0) return bundle;
-  const [items, contents] = [new Map(bundle.items.map((item) => [item.id, item])), new Map(bundle.contents)];
-  const paths = new Set(bundle.items.map(({ key }) => key));
+  const [ids, keys] = [new Set(derived.map(({ id }) => id)), new Set(derived.map(({ key }) => key))];
+  const rivals = bundle.items.filter(({ id, key }) => ids.has(id) || keys.has(key));
+  const [taken, paths] = [new Set(rivals.map(({ id }) => id)), new Set(rivals.map(({ key }) => key))];
+  const items = [...bundle.items];
+  let contents: Map<string, Buffer> | undefined;
   for (const { content, ...item } of derived) {
-    if (items.has(item.id) || (content !== undefined && paths.has(item.key))) continue;
-    items.set(item.id, item);
-    if (content !== undefined) contents.set(withContent(item)?.sha256 ?? '', content);
+    if (taken.has(item.id) || (content !== undefined && paths.has(item.key))) continue;
+    taken.add(item.id);
+    items.push(item);
+    if (content !== undefined)
+      (contents ??= new Map(bundle.contents)).set(withContent(item)?.sha256 ?? '', content);
   }
-  return { ...bundle, items: [...items.values()], contents };
+  return { ...bundle, items, contents: contents ?? bundle.contents };
 }

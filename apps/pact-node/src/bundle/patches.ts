@@ -24,8 +24,9 @@ export function applyPatches(answer: Unpacked, old: Envelope): Envelope {
   const partAt = (prefix: string): Buffer[] =>
     [...old.parts].flatMap(([name, part]) => (name.startsWith(prefix) ? [part] : []));
   for (const { name, content } of answer.patches.filter((patch) => patch !== ownPatch)) {
-    const dictionary = Buffer.concat(name.split('-').flatMap(partAt));
-    const options = { dictionary, maxOutputLength: Math.max(...envelope.sizes.values()) };
+    const [bases, maxOutputLength] = [name.split('-').flatMap(partAt), Math.max(...envelope.sizes.values())];
+    const dictionary = bases.length === 1 ? bases[0] : Buffer.concat(bases);
+    const options = { dictionary, maxOutputLength, chunkSize: maxOutputLength + 1_024 };
     const part = zstdDecompressSync(content, options);
     const digest = hash('sha256', part);
     if (!envelope.sizes.has(digest)) throw new Error('the result has a wrong hash');

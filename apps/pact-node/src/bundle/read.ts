@@ -35,9 +35,9 @@ export const readBundle = (bytes: Buffer): Bundle => openEnvelope(readEnvelope(b
 
 const readEnvelope = (bytes: Buffer): Envelope => envelopeOf(unpackGzip(bytes));
 
-/** Unused pages cost nothing, and a result in one chunk is not copied. */
+/** A result in one chunk is not copied. Unused pages cost no memory, but V8 collects garbage for them. */
 export const unpackGzip = (bytes: Buffer): Unpacked =>
-  unpack(gunzipSync(bytes, { chunkSize: 32 * 1024 ** 2 }));
+  unpack(gunzipSync(bytes, { chunkSize: Math.min(1_024 + 32 * bytes.length, 32 * 1024 ** 2) }));
 
 export function unpack(tar: Buffer): Unpacked {
   const [files, parts] = [new Map<string, Buffer>(), new Map<string, Buffer>()];
@@ -72,7 +72,9 @@ export function openEnvelope(envelope: Envelope): Bundle {
     [...texts.keys()]
       .filter((name) => name.startsWith(folder))
       .sort()
-      .flatMap((name) => String(texts.get(name)).split('\n'))
+      .map((name) => String(texts.get(name)))
+      .join('\n')
+      .split('\n')
       .filter((line) => line !== '');
   for (const line of linesIn('joins/')) {
     const [hash = '', ...names] = line.trim().split(' ');

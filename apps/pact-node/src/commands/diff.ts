@@ -1,7 +1,7 @@
 /** The command diff. */
 import { isUtf8 } from 'node:buffer';
 import { existsSync, readFileSync } from 'node:fs';
-import { FILE, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
+import { FILE, keyIn, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { differenceLines, type Difference } from '../apply/outcome.ts';
 import type { Bundle } from '../bundle/bundle.ts';
 import { loadStored, storedBundlePath } from '../bundle/store.ts';
@@ -18,10 +18,9 @@ const SHOWN_BYTES_MAX = 32 * 1024 * 1024;
 const DIFF_TIMEOUT_MS = 5_000;
 
 function placeOf(name: string, key: string): string {
-  const declared = name.slice(name.indexOf(' ') + 1);
-  if (/^(?:files|mounts) \//u.test(name)) return declared;
-  if (!name.startsWith('kernel ')) return key;
-  return `/proc/sys/${settingOf(declared)}`;
+  const [path, setting] = [keyIn(name, 'files') ?? keyIn(name, 'mounts'), keyIn(name, 'kernel')];
+  if (path?.startsWith('/') === true) return path;
+  return setting === undefined ? key : `/proc/sys/${settingOf(setting)}`;
 }
 
 /** Keeps the differences at and below the paths. An item that has ended is only among the differences. */

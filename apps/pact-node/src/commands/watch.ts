@@ -1,6 +1,6 @@
 /** The command watch. It adds the recording of sessions and of manual changes to the rounds of the driver. */
 import { existsSync } from 'node:fs';
-import { digestOf } from '@pact-journal/boot-files/internal/protocol';
+import { digestOf, isOfKind } from '@pact-journal/boot-files/internal/protocol';
 import { differenceLines, type RunOutcome } from '../apply/outcome.ts';
 import type { Bundle } from '../bundle/bundle.ts';
 import { loadStored, takeFetched } from '../bundle/store.ts';
@@ -25,7 +25,7 @@ const collectSoon = (): NodeJS.Timeout =>
 
 const driftOf = ({ differences }: RunOutcome): string =>
   differences
-    .flatMap(({ name, origin }) => (origin === undefined && name.startsWith('files ') ? name : []))
+    .flatMap(({ name, origin }) => (origin === undefined && isOfKind(name, 'files') ? name : []))
     .join();
 
 /** An outdated bundle must not reboot a node for a rollout that has ended, or undo a repair in an emergency that has begun. */
@@ -81,9 +81,9 @@ class Watcher extends Driver {
     const done = new AbortController();
     const send = async (): Promise<unknown> =>
       (await this.contact.open()).journal.waitForChange(atWork, SIGN_SECONDS / 2, done.signal);
-    const timer = setInterval(() => void send(), 1_000 * SIGN_SECONDS);
+    const stop = this.host.clock.every(SIGN_SECONDS, send);
     return work.finally(() => {
-      clearInterval(timer);
+      stop();
       done.abort();
     });
   }

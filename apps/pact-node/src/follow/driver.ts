@@ -9,7 +9,7 @@ import type { Invocation } from '../invocation.ts';
 import { patiently } from '../journal/patience.ts';
 import { KINDS_BY_STAGE } from '../kinds/table.ts';
 import { messageOf, say } from '../messages.ts';
-import { readJson, readLines, syncPath, writeDurably } from '../system/files.ts';
+import { readJson, readLines, statOf, syncPath, writeDurably } from '../system/files.ts';
 import { bootId, type Host } from '../system/host.ts';
 import { makeOwnFolders, withLock } from '../system/lock.ts';
 import { bootsWithChanges, noteForBoot } from './boot-guard.ts';
@@ -84,6 +84,7 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
       bootsWithChanges: bootsWithChanges(host),
       appliedRollout: appliedRollout(host),
       isDrained: existsSync(`${host.state}/drained`),
+      hasRunIdle: statOf(`${host.state}/drained`)?.size === 0,
       rebootDue: numberIn(`${host.state}/reboot`),
       rebootedFrom: readLines(`${host.run}/rebooted`)[0],
       hasIdleHook: hasHook(host, 'idle'),
@@ -202,7 +203,7 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
 
   noteDrained(): void {
     makeOwnFolders(this.host);
-    writeFileSync(`${this.host.state}/drained`, '');
+    if (!existsSync(`${this.host.state}/drained`)) writeFileSync(`${this.host.state}/drained`, 'perhaps\n');
   }
 
   async resume(): Done<'resume'> {
@@ -232,6 +233,7 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
   }
 
   noteRebooted({ from }: FollowAction<'noteRebooted'>): void {
+    makeOwnFolders(this.host);
     writeFileSync(`${this.host.run}/rebooted`, from);
   }
 

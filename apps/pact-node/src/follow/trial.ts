@@ -1,6 +1,11 @@
 /** Stores the trials, and works out which items of a bundle are on trial or held back. */
 import { existsSync, rmSync } from 'node:fs';
-import { parseItem, withContent, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
+import {
+  isOfKind,
+  parseItem,
+  withContent,
+  type BundleItem,
+} from '@pact-journal/boot-files/internal/protocol';
 import type { Difference } from '../apply/outcome.ts';
 import { isDeliveryRecord, type Bundle } from '../bundle/bundle.ts';
 import { failedWith } from '../messages.ts';
@@ -111,7 +116,7 @@ export function beginTrial(
   const isNew = stored.header.tag !== next.header.tag || (releases && withheldBy(trials).length > 0);
   const awaited = differences && awaitedNames(differences);
   const due = new Set(
-    unfinished.filter(({ name }) => (isBoot && name.startsWith('network ')) || awaited?.has(name) === false),
+    unfinished.filter(({ name }) => (isBoot && isOfKind(name, 'network')) || awaited?.has(name) === false),
   );
   if (!isNew && due.size === 0)
     return isBoot && open ? { ...trials, open: { ...open, hasBooted: true } } : trials;

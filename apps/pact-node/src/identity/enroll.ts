@@ -1,6 +1,7 @@
 /** Gets a certificate for the hardware of this machine. */
 import { isIPv6 } from 'node:net';
-import { JournalError, type MemberRequest } from '../journal/members.ts';
+import type { MemberRefusal } from '@pact-journal/boot-files/internal/protocol';
+import { JournalError, refusalIn, type MemberRequest } from '../journal/members.ts';
 import { openSocket, type KeyPair } from '../journal/sockets.ts';
 import { messageOf, say } from '../messages.ts';
 import type { Host } from '../system/host.ts';
@@ -19,11 +20,10 @@ type Send = (fromAddress?: string) => Promise<Enrolled>;
 /** A borrowed address also ends if this program is killed. */
 const BORROWED_SECONDS = 60;
 const BORROWED = ['valid_lft', String(BORROWED_SECONDS), 'preferred_lft', String(BORROWED_SECONDS)];
-const EXTEND_MS = 20_000;
+const EXTEND_SECONDS = 20;
 const PROBE_LINK = 'pact-probe';
 
 const ip = (host: Host, ...args: readonly string[]): Promise<ProgramResult> => host.programs.run('ip', args);
-const lastWord = (text: string): string => text.slice(text.lastIndexOf(' ') + 1);
 
 /** `ask` adds the key to the request, and installs the certificate. */
 export async function enroll(
@@ -43,8 +43,9 @@ export async function enroll(
     // A privileged port shows the member that no user of this node is asking.
     const request = { path: '/boot/enroll', headers, source: { address, hasPrivilegedPort: host.isRoot } };
     const pair = await ask(request).catch(async (error: unknown) => {
-      if (!messageOf(error).includes(': TPM_CHALLENGE: ')) throw error;
-      const signature = await signWithTpm(host, lastWord(messageOf(error)));
+      const refusal = refusalIn(error);
+      if (refusal?.code !== 'TPM_CHALLENGE') throw error;
+      const signature = await signWithTpm(host, refusal.challenge);
       return ask({ ...request, headers: { ...headers, 'tpm-signature': signature } });
     });
     return { pair };
@@ -52,10 +53,10 @@ export async function enroll(
   try {
     return await send();
   } catch (error) {
-    const reason = messageOf(error);
-    if (reason.includes(': WRONG_ADDRESS: ') && host.root === '' && host.programs.has('ip'))
-      return await sendFromDeclaredAddress(host, reason, send);
-    if (!reason.includes(': NODE_NOT_ENROLLED: ')) throw error;
+    const [reason, refusal] = [messageOf(error), refusalIn(error)];
+    if (refusal?.code === 'WRONG_ADDRESS' && host.root === '' && host.programs.has('ip'))
+      return await sendFromDeclaredAddress(host, refusal, reason, send);
+    if (refusal?.code !== 'NODE_NOT_ENROLLED') throw error;
     throw new JournalError(`${reason}: this machine has the MAC addresses ${macs}`);
   } finally {
     closeTpmKey(host);
@@ -66,10 +67,15 @@ const linkWith = async (host: Host, address: string): Promise<string | undefined
   /^\d+: (\S+)/u.exec((await ip(host, '-o', 'address', 'show', 'to', address)).stdout)?.[1];
 
 /** DHCP can offer another address than the declared one, and the network is configured only after the enrollment. */
-async function sendFromDeclaredAddress(host: Host, refusal: string, send: Send): Promise<Enrolled> {
-  const link = await linkWith(host, lastWord(refusal));
+async function sendFromDeclaredAddress(
+  host: Host,
+  { declared, source }: Extract<MemberRefusal, { code: 'WRONG_ADDRESS' }>,
+  refusal: string,
+  send: Send,
+): Promise<Enrolled> {
+  const link = await linkWith(host, source);
   let reason = refusal;
-  for (const network of /.*declared address ([^,]+)/u.exec(refusal)?.[1]?.split(' or ') ?? []) {
+  for (const network of declared) {
     const address = network.replace(/\/.*/u, '');
     try {
       if ((await linkWith(host, address)) !== undefined) return await send(address);
@@ -123,11 +129,9 @@ async function withBorrowed(host: Host, network: string, link: string, send: Sen
       await ip(host, 'address', ...command);
   };
   let extension: Promise<unknown> | undefined;
-  const timer = setInterval(() => {
-    extension = ifBorrowed('change', ...options);
-  }, EXTEND_MS).unref();
+  const stop = host.clock.every(EXTEND_SECONDS, () => (extension = ifBorrowed('change', ...options)));
   const giveBack = async (): Promise<void> => {
-    clearInterval(timer);
+    stop();
     await extension;
     await ifBorrowed('del', network, 'dev', link);
     // The next request then corrects the neighbors, which have learned the MAC address of the probe.

@@ -98,7 +98,9 @@ function complete(answer: Buffer | undefined, envelope: Envelope, parts: Parts):
     answer !== undefined && envelope.parts.has(name) ? [] : tarEntry(`parts/${name}`, part),
   );
   const bytes =
-    added.length === 0 ? body : Buffer.concat([gzipSync(Buffer.concat(added), { level: 1 }), body]);
+    added.length === 0
+      ? body
+      : Buffer.concat([gzipSync(Buffer.concat(added), { level: 1, chunkSize: 1024 ** 2 }), body]);
   return { bytes, bundle: openEnvelope({ ...envelope, parts }) };
 }
 

@@ -1,6 +1,6 @@
 /** Sends requests to the members. Each node has its own random order of them, so the nodes spread evenly. */
 import { readFileSync } from 'node:fs';
-import { HEADERS } from '@pact-journal/boot-files/internal/protocol';
+import { decodeRefusal, HEADERS, type MemberRefusal } from '@pact-journal/boot-files/internal/protocol';
 import { ExitError, messageOf } from '../messages.ts';
 import type { NodeSettings } from '../settings.ts';
 import type { WebAnswer, WebConnection, WebRequest } from './connection.ts';
@@ -11,12 +11,17 @@ import type { KeyPair, LocalEnd } from './sockets.ts';
 export class JournalError extends Error {
   /** The HTTP status, if a member has refused. */
   readonly status: number | undefined;
+  readonly refusal: MemberRefusal | undefined;
 
-  constructor(message: string, status?: number) {
+  constructor(message: string, status?: number, refusal?: MemberRefusal) {
     super(message);
     this.status = status;
+    this.refusal = refusal;
   }
 }
+
+export const refusalIn = (error: unknown): MemberRefusal | undefined =>
+  error instanceof JournalError ? error.refusal : undefined;
 
 export interface MemberRequest extends WebRequest {
   readonly pair?: KeyPair | undefined;
@@ -50,7 +55,7 @@ export const shuffled = (urls: readonly string[]): readonly string[] =>
 
 export function refusalOf(url: string, { status, body }: WebAnswer): JournalError {
   const line = /^.+/u.exec(body.toString('utf8', 0, 1_000))?.[0] ?? `status ${String(status)}`;
-  return new JournalError(`${url}: ${line}`, status);
+  return new JournalError(`${url}: ${line}`, status, decodeRefusal(line));
 }
 
 export class MemberList {

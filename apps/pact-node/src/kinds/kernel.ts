@@ -1,6 +1,5 @@
 /** The hostname and the kernel command line. */
 import { writeFileSync } from 'node:fs';
-import { hostname } from 'node:os';
 import { COMMAND_LINE, HOSTNAME, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { mustRun } from '../system/programs.ts';
@@ -15,7 +14,7 @@ export const hostnameKind: ItemKind<{ readonly name: string }, string, never, It
   observer:
     ({ host }) =>
     () =>
-      readText(host.root + SETTING)?.replace(/\n$/u, '') ?? hostname(),
+      readText(host.root + SETTING)?.replace(/\n$/u, '') ?? host.kernel.hostname(),
   isComparable: ({ host }) => host.isLive,
   fields: { name: (name, present) => unless(name === present, 'changed on the node') },
   async put({ declared: { name }, scene: { host } }) {

@@ -175,6 +175,8 @@ export interface ItemKind<Declared, Observed, Original = never, Item extends Bun
   /** Returns false if this system lacks the facts, as an image lacks a kernel. */
   isComparable?(scene: Scene, item: Item): boolean;
   circumstances?(sight: Sight<Declared, Observed, Item>): Circumstances<Original>;
+  /** Returns true if a cheap look shows that an item that was right earlier in this run is still right. */
+  isAsSeen?(sight: Sight<Declared, Observed, Item>): boolean;
   /** Completes a present state before it becomes the original. */
   keep?(
     sight: Sight<Declared, Observed, Item>,
@@ -184,7 +186,7 @@ export interface ItemKind<Declared, Observed, Original = never, Item extends Bun
   /** Makes the copies that originals other than null need, for all items at once. Returns the errors by the subjects. */
   readonly keepTogether?: (host: Host, subjects: readonly string[]) => Promise<ReadonlyMap<string, string>>;
   /** Brings the record of an item up to date before the plan, and returns true if it has changed. */
-  adopt?(sight: Sight<Declared, Observed, Item>): Promise<boolean>;
+  adopt?(sight: Sight<Declared, Observed, Item>): false | Promise<boolean>;
   /** Makes all changes of a stage at once, before their `put` or `restore`. Returns the reasons of failures by the IDs of the items. */
   changeTogether?(
     sights: readonly Sight<Declared, Observed, Item>[],

@@ -3,7 +3,7 @@ import { existsSync } from 'node:fs';
 import { release } from 'node:os';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { Bundle } from '../bundle/bundle.ts';
-import { JournalError } from '../journal/members.ts';
+import { refusalIn } from '../journal/members.ts';
 import { messageOf, say } from '../messages.ts';
 import { statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
@@ -243,14 +243,11 @@ export class Recorder {
       const { records } = batch;
       await journal.record(JSON.stringify(batch)).catch((error: unknown) => {
         // A malformed batch would block all later ones.
-        if (
-          !(error instanceof JournalError && error.message.includes(' batch.records[')) ||
-          records.every(({ type }) => type === 'gap')
-        )
+        if (refusalIn(error)?.code !== 'MALFORMED_RECORDS' || records.every(({ type }) => type === 'gap'))
           throw error;
         this.#addGap(
           this.#host.clock.nowMs(),
-          `${String(records.length)} records were dropped: ${error.message}`,
+          `${String(records.length)} records were dropped: ${messageOf(error)}`,
         );
       });
       this.#outbox.stored.batch = undefined;

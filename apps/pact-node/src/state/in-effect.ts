@@ -17,15 +17,14 @@ export class InEffect {
     this.#path = `${host.run}/in-effect`;
     const isFirstRun = host.isOffline || !existsSync(this.#path);
     // Without an initramfs, the system has started with the files of the last run.
-    const started = host.isOffline
-      ? items
-      : [...records].flatMap(([id, { line, isEnded }]) => (isEnded === true ? [] : { id, line }));
-    const lines = isFirstRun
-      ? started.flatMap(({ id, line }) => (comesUp(id) ? line : []))
-      : readLines(this.#path);
+    const started = (): readonly string[] =>
+      host.isOffline
+        ? items.filter(({ id }) => comesUp(id)).map(({ line }) => line)
+        : [...records].flatMap(([id, { line, isEnded }]) => (comesUp(id) && isEnded !== true ? line : []));
+    const lines = isFirstRun ? started() : readLines(this.#path);
     this.#lines = new Map(lines.map((line) => [parseItem(line).id, line]));
     this.#unrecorded = new Set(
-      items.flatMap(({ id }) => (isFirstRun && comesUp(id) && !records.has(id) ? id : [])),
+      items.filter(({ id }) => isFirstRun && comesUp(id) && !records.has(id)).map(({ id }) => id),
     );
     if (isFirstRun && canWrite) this.#save();
   }

@@ -8,6 +8,8 @@ export interface NodeClock {
   nowMs(): number;
   /** Also resolves after an abort. */
   sleep(seconds: number, signal?: AbortSignal): Promise<void>;
+  /** Returns a function that ends the calls. They do not keep the process alive. */
+  every(seconds: number, work: () => unknown): () => void;
 }
 
 function sleep(seconds: number, signal?: AbortSignal): Promise<void> {
@@ -25,4 +27,9 @@ function sleep(seconds: number, signal?: AbortSignal): Promise<void> {
   });
 }
 
-export const SYSTEM_CLOCK: NodeClock = { uptime, nowMs: () => Date.now(), sleep };
+function every(seconds: number, work: () => unknown): () => void {
+  const timer = setInterval(work, seconds * 1_000).unref();
+  return () => clearInterval(timer);
+}
+
+export const SYSTEM_CLOCK: NodeClock = { uptime, nowMs: () => Date.now(), sleep, every };

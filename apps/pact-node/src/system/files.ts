@@ -76,7 +76,7 @@ export const targetOf = (path: string): string | undefined =>
 /** Returns undefined for a missing or damaged file. */
 export function readJson(path: string): unknown {
   try {
-    return JSON.parse(readFileSync(path, 'utf8'));
+    return existsSync(path) ? JSON.parse(readFileSync(path, 'utf8')) : undefined;
   } catch {
     return undefined;
   }

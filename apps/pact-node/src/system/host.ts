@@ -1,5 +1,6 @@
 /** The system on which the program works: the running one, or an image. Tests pass a folder and a model of the programs. */
 import { existsSync } from 'node:fs';
+import { hostname, totalmem } from 'node:os';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { SYSTEM_CLOCK, type NodeClock } from './clock.ts';
 import { SYSTEM_PROGRAMS, type Programs } from './programs.ts';
@@ -21,6 +22,8 @@ export interface Host {
   readonly isRoot: boolean;
   readonly programs: Programs;
   readonly clock: NodeClock;
+  /** What runs this process, also if it works on an image. `proc` is the folder /proc. */
+  readonly kernel: { readonly proc: string; hostname(): string; memoryBytes(): number };
 }
 
 export const stateFolderIn = (root: string): string => `${root}/etc/pact/state`;
@@ -38,6 +41,7 @@ export function hostAt(root: string, { isOffline = false, isBooting = false } = 
     isRoot: process.getuid?.() === 0,
     programs: SYSTEM_PROGRAMS,
     clock: SYSTEM_CLOCK,
+    kernel: { proc: '/proc', hostname, memoryBytes: totalmem },
   };
 }
 

@@ -13,7 +13,7 @@ export interface Change {
   readonly effects: Readonly<Record<string, string | undefined>>;
 }
 
-const file = (path: string, text: string, ...jobs: string[]) =>
+export const file = (path: string, text: string, ...jobs: string[]) =>
   ({
     type: 'file',
     path,

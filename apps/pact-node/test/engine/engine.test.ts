@@ -7,7 +7,7 @@ import { beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { plantedSource, PLANTS, type PlantedBug } from '../../../../scripts/undo/plants.ts';
 import { converge } from '../../src/apply/converge.ts';
 import type { Bundle } from '../../src/bundle/bundle.ts';
-import { bundleOf, drawChanges, type Change } from './changes.ts';
+import { bundleOf, drawChanges, file, type Change } from './changes.ts';
 import { Machine } from './machine.ts';
 
 const FIRST_SEED = Number(process.env['ENGINE_SEED'] ?? 0);
@@ -39,7 +39,12 @@ async function play(engine: typeof converge, seed: number, killed: 'change' | 'u
     // The undo can arrive before or after the next run.
     if (killed === 'change' && (seed + steps) % 3 === 0) await finish(change, later.effects);
     expect(await finish(undo), where).toEqual(start);
+    if (!isKilled) {
+      machine.takeLoads();
+      expect([await finish(undo), machine.takeLoads()], `a second run: ${where}`).toEqual([start, []]);
+    }
     expect(await finish(bundleOf(4)), where).toEqual(image);
+    if (!isKilled) expect(machine.kept(), where).toEqual([]);
     return isKilled;
   } finally {
     machine.remove();
@@ -52,6 +57,26 @@ async function killAtEachStep(engine: typeof converge, seed: number) {
   for (const killed of ['change', 'undo'] as const)
     for (let steps = 0; await play(engine, seed, killed, steps); steps += 1) kills += 1;
   return kills;
+}
+
+/** Something else changes a declared file: first a person, and then the command of another item. */
+async function disturb(engine: typeof converge) {
+  const [machine, declared] = [new Machine(), file('/srv/compiled', 'as declared')];
+  onTestFinished(() => machine.remove());
+  const run = async (task: 'look' | 'follow' | 'correct', bundle = bundleOf(1, [declared])) => {
+    const outcome = await machine.run((host) => engine(host, bundle, { task }));
+    return [machine.facts()['/srv/compiled'], outcome?.differences.map(({ origin }) => origin?.since)];
+  };
+  await run('follow');
+  machine.write('/srv/compiled', 'by a person');
+  expect(await run('look')).toEqual(['640 by a person', [undefined]]);
+  expect(await run('follow')).toEqual(['640 by a person', [undefined]]);
+  expect(await run('correct')).toEqual(['640 as declared', []]);
+  const commands = { type: 'commands', path: '/srv/source', commands: { run: ['compile'] } } as const;
+  expect(await run('follow', bundleOf(2, [declared, file('/srv/source', 'new'), commands]))).toEqual([
+    '640 new',
+    [2],
+  ]);
 }
 
 async function planted(bug: PlantedBug): Promise<typeof converge> {
@@ -81,6 +106,9 @@ async function planted(bug: PlantedBug): Promise<typeof converge> {
 it.each(SEEDS)('an undo restores the start after a kill at each step: seed %i', async (seed) => {
   expect(await killAtEachStep(converge, seed)).toBeGreaterThan(20);
 });
+
+it('corrects a manual change only on request, and blames a change for its side effects', () =>
+  disturb(converge));
 
 it.each(Object.entries(PLANTS))('finds the planted bug %s', async (_, bug) => {
   const engine = await planted(bug);

@@ -76,7 +76,9 @@ export class Machine {
         uptime: () => this.#seconds,
         nowMs: () => 1_000 * this.#seconds,
         sleep: async (seconds) => void (this.#seconds += seconds),
+        every: () => () => undefined,
       },
+      kernel: { proc: `${this.#root}/proc`, hostname: () => 'n', memoryBytes: () => 2 ** 30 },
       programs: {
         has: () => false,
         start: () => {
@@ -120,6 +122,23 @@ export class Machine {
     };
     read('');
     return facts;
+  }
+
+  /** Returns the units that have started or reloaded since the last call. */
+  takeLoads(): readonly string[] {
+    return this.#systemd.loads.splice(0);
+  }
+
+  /** Returns what the state folder still keeps for an undo. */
+  kept(): readonly unknown[] {
+    const [state, read] = [`${this.#root}/etc/pact/state`, (path: string) => fs.readFileSync(path, 'utf8')];
+    const stored = JSON.parse(read(`${state}/records.json`)) as Record<string, unknown[]>;
+    const copies = fs.existsSync(`${state}/originals`) ? fs.readdirSync(`${state}/originals`) : [];
+    return [...['records', 'originals', 'jobs', 'folders'].flatMap((name) => stored[name]), ...copies];
+  }
+
+  write(path: string, text: string): void {
+    fs.writeFileSync(this.#root + path, text);
   }
 
   remove(): void {

@@ -16,6 +16,8 @@ export class ModelSystemd {
   /** The settings that each running unit has loaded. */
   readonly running = new Map<string, string>();
   readonly rules = new Set<string>();
+  /** Each start and reload. */
+  readonly loads: string[] = [];
 
   constructor(root: string) {
     this.#root = root;
@@ -88,6 +90,7 @@ export class ModelSystemd {
   }
 
   #load(unit: string): void {
+    this.loads.push(unit);
     this.running.set(unit, this.#read(`/etc/${unit.replace('.service', '')}.conf`) ?? 'default');
   }
 

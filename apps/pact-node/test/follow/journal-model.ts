@@ -1,5 +1,10 @@
 /** A naive journal for one node. It has a few files, and the word in a file says what it does to the node. */
-import { FILE, type BundleHeader, type WaitProgress } from '@pact-journal/boot-files/internal/protocol';
+import {
+  FILE,
+  reasonIn,
+  type BundleHeader,
+  type WaitProgress,
+} from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../../src/bundle/bundle.ts';
 
 export const EFFECTS = [
@@ -116,7 +121,7 @@ export class JournalModel {
       this.rollout = undefined;
     } else if (check.rollout !== returning?.id) return;
     else if (check.state === 'passed') this.returning = undefined;
-    else if (returning.phase === 'wait' && check.output !== '')
+    else if (returning.phase === 'wait' && ['drained', 'awaitsReboot'].includes(reasonIn(check.output).code))
       this.returning = { ...returning, phase: 'back', boot };
     else return;
     this.sequence += 1;

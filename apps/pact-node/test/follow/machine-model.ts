@@ -25,6 +25,7 @@ interface Disk {
   stored?: Bundle;
   appliedRollout?: number | undefined;
   isDrained?: boolean;
+  hasRunIdle?: boolean;
   rebootDue?: number | undefined;
 }
 
@@ -38,6 +39,10 @@ interface Memory {
   /** When each file was written. */
   readonly written: Record<string, number>;
   isShuttingDown?: boolean;
+  /** Of the hook `health`, since the last drain. */
+  healthySince?: number | undefined;
+  isSick?: boolean;
+  failedWave?: number;
 }
 
 const CONFIRM_SECONDS = 30;
@@ -67,7 +72,10 @@ export class MachineModel {
   isExcused = false;
   #idleFor = new Set<string>();
   #rebootedFor = new Set<number>();
+  /** Since the last fetch. */
+  failedResumes = 0;
   #isRestored = true;
+  #mayBeDrained = false;
   #wentBackFor = new Set<number | undefined>();
   #flips = { of: '', count: 0 };
 
@@ -106,6 +114,7 @@ export class MachineModel {
       bootsWithChanges: true,
       appliedRollout: disk.appliedRollout,
       isDrained: disk.isDrained === true,
+      hasRunIdle: disk.hasRunIdle === true,
       rebootDue: disk.rebootDue,
       rebootedFrom: memory.rebootedFrom,
       hasIdleHook: true,
@@ -117,6 +126,7 @@ export class MachineModel {
     this.boots += 1;
     this.idle = undefined;
     if (!this.hasDisk) this.disk = emptyDisk();
+    this.#mayBeDrained ||= this.disk.stored === undefined;
     this.memory = { since: this.now, bootedWith: this.disk.files, written: {} };
   }
 
@@ -218,6 +228,7 @@ export class MachineModel {
   readonly actions: { readonly [Type in ActionType]: (action: FollowAction<Type>) => ResultOf<Type> | void } =
     {
       fetch: () => {
+        this.failedResumes = 0;
         this.#fetched = this.isConnected ? this.journal.bundle : undefined;
         return { header: this.#fetched?.header, applied: this.disk.stored?.header.sequence };
       },
@@ -228,6 +239,11 @@ export class MachineModel {
         const beginsWave = id !== undefined && id !== this.disk.appliedRollout && mode !== 'emergency';
         assert.ok(!beginsWave || this.#hasBecomeIdle({ id, isForReboot: false }), 'a wave begins under jobs');
         assert.ok(!beginsWave || !this.#isFinal(), 'a wave begins without a way back');
+        const cause = this.idle?.isForReboot === true ? bundle.header.reboot : bundle.header.rollout;
+        assert.ok(
+          this.idle === undefined || this.idle.id === cause?.id,
+          'the hook idle outlasts its rollout',
+        );
         return { outcome: this.take(bundle, false) };
       },
       runStored: ({ undoes }) => {
@@ -258,27 +274,46 @@ export class MachineModel {
       }),
       startIdle: ({ id, isForReboot }) => {
         this.endIdle();
-        this.disk.isDrained = this.isDrained = true;
+        this.disk.isDrained = this.disk.hasRunIdle = this.isDrained = this.#mayBeDrained = true;
+        this.memory.healthySince = undefined;
         this.idle = { id, isForReboot, endsAt: this.now + 60 * this.#random() ** 3, fails: this.#fails() };
       },
       endIdle: () => this.endIdle(),
-      noteDrained: () => void (this.disk.isDrained = true),
+      noteDrained: () => {
+        this.disk.isDrained = true;
+        this.#mayBeDrained ||= this.#fetched?.header.reboot !== undefined;
+      },
       resume: () => {
         assert.ok(this.memory.isShuttingDown !== true, 'the node gets jobs while it shuts down');
-        const { sequence } = this.disk.stored?.header ?? {};
+        const { sequence, mode, rollout, reboot } = this.disk.stored?.header ?? {};
+        const { healthySince = Infinity, isSick = false } = this.memory;
+        assert.ok(mode !== 'emergency', 'the node gets jobs in an emergency');
+        assert.ok(this.#mayBeDrained, 'the node resumes without a drain');
+        assert.ok(
+          this.now - healthySince >= (rollout?.healthySeconds ?? -Infinity) - 1,
+          'the node gets jobs before its healthy time is over',
+        );
+        assert.ok(
+          reboot === undefined || (!isSick && healthySince < Infinity),
+          'the node gets jobs without a check',
+        );
         const isBroken = this.#outcome().differences.some(
           ({ reason, origin }) =>
             reason.code === 'failed' && origin?.undoes !== undefined && origin.since === sequence,
         );
         assert.ok(!isBroken, 'the node gets jobs after a failed undo');
-        if (!this.#fails()) this.disk.isDrained = this.isDrained = false;
-        return { hasResumed: this.disk.isDrained !== true };
+        if (!this.#fails()) this.disk.isDrained = this.disk.hasRunIdle = this.isDrained = false;
+        this.#mayBeDrained = this.disk.isDrained === true;
+        this.failedResumes += Number(this.#mayBeDrained);
+        return { hasResumed: !this.#mayBeDrained };
       },
       checkUnits: ({ wave }) => ({ obstacle: undefined, wave }),
-      checkHealth: ({ wave }) => ({
-        failure: hasEffect(this.disk.files, 'sickens') || this.#fails() ? 'health fails' : undefined,
-        wave,
-      }),
+      checkHealth: ({ wave }) => {
+        const { memory } = this;
+        memory.isSick = hasEffect(this.disk.files, 'sickens') || this.#fails();
+        memory.healthySince ??= this.now;
+        return { failure: memory.isSick ? 'health fails' : undefined, wave };
+      },
       saveWave: ({ wave }) => void (this.memory.wave = wave),
       noteRebootDue: ({ id }) => void (this.disk.rebootDue = id),
       noteRebooted: ({ from }) => void (this.memory.rebootedFrom = from),
@@ -286,6 +321,12 @@ export class MachineModel {
         assert.ok(
           this.isDrained && this.#hasBecomeIdle({ id, isForReboot: true }),
           'the node reboots under jobs',
+        );
+        const { mode, reboot } = this.disk.stored?.header ?? {};
+        assert.ok(mode !== 'emergency' && reboot?.phase !== 'wait', 'the node reboots out of turn');
+        assert.ok(
+          !hasEffect(this.journal.rollout?.id === id ? this.journal.rollout.change : {}, 'fails'),
+          'the node reboots with a failed change',
         );
         if (this.#fails()) return { failure: 'systemctl fails' };
         assert.ok(!this.#rebootedFor.has(id), 'the node reboots twice for one step');

@@ -126,9 +126,20 @@ export class Simulation {
       const hasChange = Object.entries(rollout.change).every(([path, content]) => files[path] === content);
       assert.ok(hasChange && !isBad, 'the node passes without a working change');
       assert.ok(!machine.isDrained, 'the node passes while it is drained');
+      assert.notEqual(memory.failedWave, rollout.id, 'the node passes after a failure');
     }
+    if (
+      progress.check?.state === 'failed' &&
+      memory.isSick === true &&
+      memory.wave?.id === progress.check.rollout
+    )
+      memory.failedWave = progress.check.rollout;
+    const rests = machine.isDrained && machine.failedResumes === 1 && seconds > 2_900;
+    assert.ok(!rests, 'the node stays drained until its next comparison');
+    // A new leader can miss a report.
+    const isMissed = progress.check?.state === 'failed' && !this.#isCalm && this.#random() < 0.3;
     this.#pass(seconds, () => {
-      if (machine.isConnected) journal.hear(progress, String(machine.boots), machine.now);
+      if (machine.isConnected && !isMissed) journal.hear(progress, String(machine.boots), machine.now);
       const hasChanged = machine.isConnected && progress.stamp !== String(journal.sequence);
       return hasChanged || (untilIdle === true && machine.now >= (machine.idle?.endsAt ?? Infinity));
     });
@@ -175,9 +186,6 @@ export class Simulation {
       this.#runProcess('fallback');
       machine.take(stored, true);
     }
-    const { rollout, reboot } = machine.disk.stored?.header ?? {};
-    // If its rollout has ended while it was down, a node without a disk cannot know that it is drained. A person resumes it.
-    if (!machine.hasDisk && rollout === undefined && reboot === undefined) machine.isDrained = false;
     // The initramfs writes the files before the system starts.
     machine.memory.bootedWith = machine.disk.files;
     if (stored === undefined) this.#hasBootedBlindly = machine.staysDown;

@@ -9,4 +9,5 @@ export * from '../protocol/header.ts';
 export * from '../protocol/http.ts';
 export * from '../protocol/items.ts';
 export * from '../protocol/lines.ts';
+export * from '../protocol/refusals.ts';
 export { VERSION_PATH } from '../system-file.ts';

@@ -78,11 +78,11 @@ export function itemFormat<const Type extends string, Fields extends object>(
   const names = Object.keys(codecs) as (keyof Fields)[];
   const known = new WeakMap<BundleItem, Item>();
   function decode(item: BundleItem): Item {
-    const [texts, fields] = [fieldTexts(item), {} as Fields];
-    for (const [at, name] of names.entries()) fields[name] = codecs[name].decode(texts[at]);
-    const decoded = { ...item, ...fields };
-    known.set(item, decoded);
-    return decoded;
+    const texts = item.line.split(SEPARATOR);
+    const decoded = Object.assign({}, item) as Fields;
+    names.forEach((name, at) => (decoded[name] = codecs[name].decode(texts[HEAD_LENGTH + at])));
+    known.set(item, decoded as Item);
+    return decoded as Item;
   }
   const read = (item: BundleItem): Item | undefined =>
     item.type === type ? (known.get(item) ?? decode(item)) : undefined;

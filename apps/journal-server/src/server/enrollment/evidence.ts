@@ -4,6 +4,7 @@
  */
 import { createHash, verify } from 'node:crypto';
 import { isIP } from 'node:net';
+import { wrongAddress } from '@pact-journal/boot-files/internal/protocol';
 import { status } from '@grpc/grpc-js';
 import type { Enrollment, HardwareIdentity, RegisteredNode } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
@@ -69,10 +70,8 @@ function weighAddress({ address, isRoot, tpm }: Applicant, { declared, node }: C
   const expected = declared.filter(
     (each) => isSame(each, pinned) || (canChoose && inNetworks([each])(source)),
   );
-  if (expected.length > 0) {
-    const what = `node ${node.node_id} enrolls only from its declared address ${expected.join(' or ')}`;
-    throw new RpcError(status.PERMISSION_DENIED, `${WRONG_ADDRESS}: ${what}, not from ${source}`);
-  }
+  if (expected.length > 0)
+    throw new RpcError(status.PERMISSION_DENIED, wrongAddress(node.node_id, expected, source));
   return { isProven: isRoot && isSame(pinned, source), pin: isRoot ? pin : undefined };
 }
 

@@ -1,9 +1,15 @@
 /** Decides how a compute node is doing. It is `current` only if a member has recently heard from it. */
 import { status } from '@grpc/grpc-js';
-import { decodeCheck, reasonIn, type ReasonCode } from '@pact-journal/boot-files/internal/protocol';
+import {
+  decodeCheck,
+  isAbout,
+  reasonIn,
+  summaryOf,
+  type ReasonCode,
+} from '@pact-journal/boot-files/internal/protocol';
 import type { journal } from '@pact-journal/journal-proto';
 import { rolloutName, type NodeSummary } from '@pact-journal/journal-state';
-import { summaryOf, type OutputFilter } from '../secrets/node-output.ts';
+import type { OutputFilter } from '../secrets/node-output.ts';
 
 export const CONDITIONS = ['current', 'outdated', 'drifted', 'failed', 'silent'] as const;
 export type Condition = (typeof CONDITIONS)[number];
@@ -61,8 +67,7 @@ export function conditionOf(
   if (failure !== undefined) return { condition: 'failed', reason: filter(summary.node_id, failure) };
   // A node also reports each postponed change as a difference.
   const { drift, config_state: state } = summary;
-  const isPostponed = (name: string): boolean =>
-    contact.problems.some((text) => text.startsWith(`${name}: `));
+  const isPostponed = (name: string): boolean => contact.problems.some((text) => isAbout(text, name));
   const manual = drift?.first.find((name) => !isPostponed(name));
   if (manual !== undefined) return { condition: 'drifted', reason: `${manual} differs` };
   const [postponed] = contact.problems;

@@ -3,6 +3,7 @@
  * are a secret content, so they are encrypted and can be erased. Its last entry has only summaries and the hash.
  */
 import { randomUUID } from 'node:crypto';
+import { OUTPUT_REFERENCE, summaryOf } from '@pact-journal/boot-files/internal/protocol';
 import { entrySeq, SYSTEM_IDENTITY, type JournalCommand } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/utilities';
 import {
@@ -11,7 +12,7 @@ import {
   storeCommand,
   type WriteReceipt,
 } from '@pact-journal/journal/internal/member';
-import { summaryOf, type OutputFilter } from './node-output.ts';
+import type { OutputFilter } from './node-output.ts';
 import type { ServerMember } from '../member.ts';
 
 type Step = Extract<JournalCommand, { readonly type: 'StepRollout' }>;
@@ -25,10 +26,8 @@ interface StoredOutputs {
   readonly salt: string;
 }
 
-const REFERENCE = /\(output: (sha256:[0-9a-f]{64})\)$/u;
-
 const hashIn = (failures: Failures): string | undefined =>
-  failures.map(({ output }) => REFERENCE.exec(output)?.[1]).find(Boolean);
+  failures.map(({ output }) => OUTPUT_REFERENCE.exec(output)?.[1]).find(Boolean);
 
 export class FailureOutputs {
   readonly #options: ServerMember;
@@ -55,7 +54,8 @@ export class FailureOutputs {
     if (hash === undefined) return filter;
     await this.#storing;
     const stored = this.#read(hash);
-    if (typeof stored === 'string') return (_, text) => text.replace(REFERENCE, `(the output ${stored})`);
+    if (typeof stored === 'string')
+      return (_, text) => text.replace(OUTPUT_REFERENCE, `(the output ${stored})`);
     const byNode = new Map(
       failures.flatMap(({ nodes }, at) => nodes.map((node) => [node, stored.outputs[at]] as const)),
     );

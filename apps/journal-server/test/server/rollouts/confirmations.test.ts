@@ -1,7 +1,7 @@
 /** The journal says only what nodes have confirmed. */
+import { summaryOf } from '@pact-journal/boot-files/internal/protocol';
 import type { RolloutStatus } from '@pact-journal/journal-state';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
-import { summaryOf } from '../../../src/server/secrets/node-output.ts';
 import { runHere, startCli } from '../../cli/run-cli.ts';
 import { TestCluster } from '../../support/test-cluster.ts';
 import { ScriptedNode } from './scripted-node.ts';

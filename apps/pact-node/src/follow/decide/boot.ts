@@ -23,7 +23,7 @@ export function afterBeginning(
   { phase, seconds, order }: ResultOf<'beginBoot'>,
 ): FollowActions {
   state.bootLimit = { seconds, ends: facts.now + seconds };
-  state.wasIdle = facts.isDrained && order?.phase === 'forward' && facts.rebootDue !== order.id;
+  state.wasIdle = facts.hasRunIdle && order?.phase === 'forward' && facts.rebootDue !== order.id;
   return phase === 'trying' ? [{ type: 'lookAtBoot' }] : afterTakingBack({ mustReboot: phase === 'back' });
 }
 
@@ -53,7 +53,7 @@ export function afterLook(
 
 export function afterBootProbe({ state, facts }: Turn, { reach }: ResultOf<'probe'>): FollowActions {
   const { seconds, ends } = known(state.bootLimit);
-  if (reach !== 'unreached' || !facts.isDrained) return CONFIRM;
+  if (reach !== 'unreached' || !facts.hasRunIdle) return CONFIRM;
   return facts.now < ends ? LOOK_AGAIN : goBack(`no member has answered within ${String(seconds)} s`);
 }
 

@@ -125,7 +125,7 @@ function afterFetch(turn: Turn, { header, applied }: ResultOf<'fetch'>): FollowA
   const cause =
     idle?.isForReboot === true ? (hasEmergency(turn) ? undefined : header.reboot) : header.rollout;
   const ended: FollowActions = idle === undefined || idle.id === cause?.id ? [] : [{ type: 'endIdle' }];
-  return [...ended, ...noticeOrder(turn), ...recallDrain(turn), ...applyWhenIdle(turn)];
+  return [...ended, ...recallDrain(turn), ...noticeOrder(turn), ...applyWhenIdle(turn)];
 }
 
 function afterApply(turn: Turn, { outcome }: ResultOf<'apply'>): FollowActions {

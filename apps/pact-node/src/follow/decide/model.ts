@@ -35,6 +35,8 @@ export interface Surroundings {
   readonly appliedRollout: number | undefined;
   /** The hook `resume` is due. */
   readonly isDrained: boolean;
+  /** The hook `idle` has really run since the last `resume`, so the node gets no jobs. */
+  readonly hasRunIdle: boolean;
   /** The entry for which a reboot is due. A node that crashes applies the change only at its next boot, and needs one more. */
   readonly rebootDue: number | undefined;
   /** The earlier boot whose end the node has noticed. */

@@ -2,7 +2,7 @@
  * Drains, reboots and checks the node for a rollout or its undo. The journal names the boot that must end, so a node without a disk
  * reboots only once.
  */
-import { textOf, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
+import { isOfKind, textOf, type BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { known, type FollowActions, type ResultOf, type Turn } from './model.ts';
 import { checking, conclude, failed, PASSED, pauseWith, spoilsUndo } from './pause.ts';
 import { isUnfinished } from './trials.ts';
@@ -40,7 +40,7 @@ export function followOrder(turn: Turn, order: Order): FollowActions {
   if (facts.rebootDue === order.id) {
     // Units and drivers can need the reboot.
     const obstacle = own.find(
-      ({ name, reason }) => !/^(?:services|gpu) /u.test(name) && !isUnfinished(reason),
+      ({ name, reason }) => !isOfKind(name, 'services', 'gpu') && !isUnfinished(reason),
     );
     return obstacle === undefined ? rebootWhenIdle(turn, order) : pauseWith(turn, failed(describe(obstacle)));
   }

@@ -2,6 +2,7 @@
  * A node that reaches no member after a change goes back. If that helps, it holds the change back. Otherwise the journal has an
  * outage, and the node applies the change again. Both results are final.
  */
+import { isOfKind } from '@pact-journal/boot-files/internal/protocol';
 import type { RunOutcome } from '../../apply/outcome.ts';
 import {
   known,
@@ -96,7 +97,7 @@ function beginReaching(turn: Turn): FollowActions {
 function probeAt(turn: Turn, time: number): FollowAction {
   const { change, patience } = update(turn, { isLast: time >= known(turn.state.attempt).deadline });
   // A new node changes /etc/hosts on all others, and that must not cost the members a handshake for each.
-  const isLight = change.items.every(({ name }) => name === '' || name.startsWith('files '));
+  const isLight = change.items.every(({ name }) => name === '' || isOfKind(name, 'files'));
   return { type: 'probe', seconds: patience, isLight };
 }
 

@@ -20,10 +20,12 @@ export function withUpperPaths(scene: Scene): Bundle {
     state: { records },
   } = scene;
   const mounts = new Set(MOUNT.all(bundle.items).map(({ id }) => id));
+  const coming = unmountedPoints(scene).filter(({ id }) => mounts.has(id) && !records.has(id));
+  if (coming.length === 0 && ![...records.values()].some(({ coveredBy }) => coveredBy !== undefined))
+    return bundle;
   for (const [id, record] of records)
     if (record.coveredBy !== undefined && !records.has(record.coveredBy))
       records.set(id, { ...record, coveredBy: undefined });
-  const coming = unmountedPoints(scene).filter(({ id }) => mounts.has(id) && !records.has(id));
   const items = bundle.items.flatMap((item) => {
     const record = records.get(item.id);
     if (record === undefined || record.subjects.length === 0 || !isPath(item)) return item;

@@ -14,17 +14,20 @@ export interface Mounted {
   readonly source: string;
   readonly type: string;
   readonly options: readonly string[];
+  /** A size in percent refers to this. */
+  readonly memoryBytes: number;
 }
 
 /** Has the uppermost mount of each mount point. Undefined for an image. */
 export const mountTable = cached(({ host }: Scene): ReadonlyMap<string, Mounted> | undefined => {
   const lines = readText(`${host.root}/proc/self/mounts`)?.split('\n');
+  const memoryBytes = host.kernel.memoryBytes();
   return (
     lines &&
     new Map(
       lines.map((line) => {
         const [source = '', point = '', type = '', options = ''] = line.split(' ').map(unescapeOctal);
-        return [point, { source, type, options: options.split(',') }];
+        return [point, { source, type, options: options.split(','), memoryBytes }];
       }),
     )
   );

@@ -1,6 +1,6 @@
 /** Mounts and swap. Their unit files are separate items. Programs can use a mount, so a changed one needs a reboot. */
 import { statSync } from 'node:fs';
-import { digestOf, MOUNT, type ItemOf, type Reason } from '@pact-journal/boot-files/internal/protocol';
+import { digestOf, keyIn, MOUNT, type ItemOf, type Reason } from '@pact-journal/boot-files/internal/protocol';
 import { FstabLine } from '@pact-journal/boot-files/internal/translation';
 import { fstabFields, ifReadable } from '@pact-journal/host-capture/internal/readers';
 import type { MountSpec } from '@pact-journal/journal-state';
@@ -100,7 +100,9 @@ function swapAt(scene: Scene, device: string): Mounted | undefined {
     readLines(`${scene.host.root}/proc/swaps`)
       .map(fstabFields)
       .find(([used]) => used === resolved(scene, device)) ?? [];
-  return source === undefined ? undefined : { source, type: 'swap', options: [`pri=${priority}`] };
+  return source === undefined
+    ? undefined
+    : { source, type: 'swap', options: [`pri=${priority}`], memoryBytes: 0 };
 }
 
 function factsOf({ item, declared, scene }: Omit<MountSight, 'observed'>): MountFacts {
@@ -233,7 +235,7 @@ export const mountKind: ItemKind<DeclaredMount, MountFacts, MountOriginal, ItemO
   redirects: ['restore'],
   arrange: withUpperPaths,
   declare({ name, where, unit, typePattern, source = '', isReadOnly }, { bundle }) {
-    const whole = declarationsIn(bundle).mounts.get(name.slice('mounts '.length));
+    const whole = declarationsIn(bundle).mounts.get(keyIn(name, 'mounts') ?? '');
     const line = new FstabLine(where, whole ?? { value: source });
     const identity = isRemount(unit)
       ? { fs_type: '*', source: '' }

@@ -1,5 +1,4 @@
 /** Compares declared mount options with those that the kernel prints. It omits defaults, and has its own spellings. */
-import { totalmem } from 'node:os';
 import type { Mounted } from './mount-table.ts';
 
 /** The kernel prints these for every file system if they are on. The values turn them off. */
@@ -52,19 +51,24 @@ const contradicts = (a: string, b: string): boolean =>
   (a !== b && ALTERNATIVES.some((each) => each.includes(a) && each.includes(b)));
 
 /** Returns NaN for a word. */
-function amountOf(text: string): number {
+function amountOf(text: string, memoryBytes: number): number {
   const [, digits, unit = ''] = /^(\d+)([kmgtp%]?)$/u.exec(text.toLowerCase()) ?? [];
-  return Number(digits) * (unit === '%' ? totalmem() / 100 : 1024 ** ' kmgtp'.indexOf(unit));
+  return Number(digits) * (unit === '%' ? memoryBytes / 100 : 1024 ** ' kmgtp'.indexOf(unit));
 }
 
-function isSameValue(type: string, name: string, declared: string, present: string): boolean {
+function isSameValue(
+  { type, memoryBytes }: Mounted,
+  name: string,
+  declared: string,
+  present: string,
+): boolean {
   // A server chooses among several, and completes a version.
   if (
     declared.split(':').includes(present) ||
     [`${declared}.`, `${declared}:`].some((start) => present.startsWith(start))
   )
     return true;
-  const [wanted, found] = [amountOf(declared), amountOf(present)];
+  const [wanted, found] = [amountOf(declared, memoryBytes), amountOf(present, memoryBytes)];
   if (Number.isNaN(wanted) || Number.isNaN(found))
     return (
       declared.toLowerCase() === present.toLowerCase() ||
@@ -81,7 +85,8 @@ function isSameValue(type: string, name: string, declared: string, present: stri
 }
 
 /** Returns the declared options that are not in effect. An option that the kernel never prints cannot be among them. */
-export function missingOptions(declared: readonly string[], { type, options }: Mounted): readonly string[] {
+export function missingOptions(declared: readonly string[], mounted: Mounted): readonly string[] {
+  const { type, options } = mounted;
   const present = [...options.map(spelled), ...(DEFAULTS[type] ?? [])];
   return declared.filter((written, at) => {
     const option = spelled(written);
@@ -98,7 +103,7 @@ export function missingOptions(declared: readonly string[], { type, options }: M
         ? !present.includes(option)
         : present.some((each) => contradicts(each, option));
     const value = valueIn(present, name);
-    return value !== undefined && !isSameValue(type, name, option.slice(name.length + 1), value);
+    return value !== undefined && !isSameValue(mounted, name, option.slice(name.length + 1), value);
   });
 }
 

@@ -1,6 +1,6 @@
 /** systemd-networkd passes name servers only to systemd-resolved. An image without a resolver gets a plain /etc/resolv.conf. */
 import { existsSync } from 'node:fs';
-import { FILE } from '@pact-journal/boot-files/internal/protocol';
+import { FILE, isOfKind } from '@pact-journal/boot-files/internal/protocol';
 import { parseUnitFile } from '@pact-journal/host-capture/internal/readers';
 import { contentOf, type Bundle } from '../../bundle/bundle.ts';
 import { openFile } from '../../bundle/derived.ts';
@@ -18,7 +18,7 @@ export function withResolver({ host, bundle, state: { records } }: Scene): Bundl
     !existsSync(`${host.root}/run/NetworkManager/resolv.conf`);
   if (!(isMissing || records.has(ID)) || bundle.items.some(({ key }) => key === PATH)) return bundle;
   const links = bundle.items
-    .filter(({ name, key }) => name.startsWith('network ') && key.endsWith('.network'))
+    .filter(({ name, key }) => isOfKind(name, 'network') && key.endsWith('.network'))
     .map((item) => ({ name: item.name, file: parseUnitFile(contentOf(bundle, item)) }));
   const valuesOf = (key: string): readonly string[] => [
     ...new Set(links.flatMap(({ file }) => file.all('Network', key))),

@@ -16,7 +16,7 @@ export const formerDirectory = (file: string): string =>
 export async function movePath(scene: Scene, from: string, to: string): Promise<void> {
   const real = join(realpathSync.native(dirname(from)), basename(from));
   const fixed = [
-    ...readFileSystems().map(({ point }) => point),
+    ...readFileSystems(scene.host).map(({ point }) => point),
     stateFolderIn(scene.host.root),
     scene.host.state,
   ];

@@ -1,6 +1,7 @@
 /** Files, links, and paths that must not exist. */
 import {
   closeSync,
+  fstatSync,
   fsyncSync,
   lchownSync,
   openSync,
@@ -10,6 +11,7 @@ import {
   type Stats,
 } from 'node:fs';
 import { ABSENT, FILE, LINK, type ItemOf } from '@pact-journal/boot-files/internal/protocol';
+import { cached, type Scene } from '../../scene.ts';
 import { statOf, targetOf } from '../../system/files.ts';
 import { checkCandidate, withCommands } from '../commands/declared.ts';
 import { NotApplied, unless, type Circumstances, type ItemKind, type Sight } from '../kind.ts';
@@ -17,7 +19,7 @@ import { subjectOf } from '../mounts/covers.ts';
 import { leftByArchives } from './archives.ts';
 import { formerDirectory, movePath } from './aside.ts';
 import { ATTRIBUTE_FIELDS, CHANGED, pathObserver, type OwnedPath, type PathFacts } from './attributes.ts';
-import { labelTouched } from './labels.ts';
+import { hasSelinux, labelTouched } from './labels.ts';
 import { copyOriginals, keepManualVersion, keepPath, restorePath, type PathOriginal } from './originals.ts';
 import { setAttributes, unknownOwner } from './owners.ts';
 import {
@@ -60,6 +62,9 @@ const SHARED = {
   restore: restorePath,
 };
 
+/** What this run has written need not be read again, unless something else has written to it since. */
+const written = cached<Scene['state'], Map<string, Pick<Stats, 'ino' | 'mtimeMs'>>>(() => new Map());
+
 /** Its hooks serve all kinds of paths. */
 export const fileKind: ItemKind<
   OwnedPath & { readonly content: Buffer | undefined },
@@ -82,12 +87,15 @@ export const fileKind: ItemKind<
   }),
   async observer(scene, all) {
     const observe = await pathObserver(scene, all);
-    return (file) => {
+    const own = written(scene.state);
+    return (file, item) => {
+      const ours = own.get(item.line);
       const [{ path, content }, { stat, ids, isMislabeled }] = [file, observe(file)];
       const isEqual =
         stat?.isFile() === true &&
         stat.size === content?.length &&
-        hasContent(scene.host.root + path, content);
+        ((ours?.ino === stat.ino && ours.mtimeMs === stat.mtimeMs) ||
+          hasContent(scene.host.root + path, content));
       return { stat, ids, isMislabeled, isEqual };
     };
   },
@@ -95,6 +103,13 @@ export const fileKind: ItemKind<
     path: (_, { stat }) => unless(stat?.isDirectory() !== true, IS_DIRECTORY),
     content: (_, { isEqual }) => unless(isEqual, CHANGED),
     ...ATTRIBUTE_FIELDS,
+  },
+  isAsSeen({ declared: { path, owner }, observed: { stat }, scene: { host } }) {
+    // Other files decide about the ID of a name, and about a label.
+    const now = /^\d+:\d+$/u.test(owner) && !hasSelinux(host) ? statOf(host.root + path) : undefined;
+    return (
+      now !== undefined && now.ino === stat?.ino && now.size === stat.size && now.ctimeMs === stat.ctimeMs
+    );
   },
   async put(sight) {
     const {
@@ -110,7 +125,10 @@ export const fileKind: ItemKind<
       const descriptor = openSync(temporary, 'wx', 0o600);
       try {
         writeFileSync(descriptor, content);
-        setAttributes(descriptor, mode, ids);
+        const { ino, mtimeMs, uid, gid } = fstatSync(descriptor);
+        setAttributes(descriptor, mode, ids?.uid === uid && ids.gid === gid ? 'same' : ids);
+        // A job can write within the same tick of the clock.
+        if (sight.item.jobs.length === 0) written(scene.state).set(sight.item.line, { ino, mtimeMs });
         // A boot can need a file that the image has. It repairs a new one by itself.
         if (stat !== undefined) fsyncSync(descriptor);
       } finally {

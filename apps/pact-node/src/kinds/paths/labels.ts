@@ -9,11 +9,12 @@ import { stateFolderIn, type Host } from '../../system/host.ts';
 import { inBatches } from '../../system/programs.ts';
 import { mountTable } from '../mounts/mount-table.ts';
 
-const hasSelinux = cached(
+export const hasSelinux = cached(
   ({ isLive, root, programs }: Host) =>
     (isLive
       ? existsSync(`${root}/sys/fs/selinux/enforce`)
-      : root === '' && /^SELINUX=(?:enforcing|permissive)/mu.test(readText('/etc/selinux/config') ?? '')) &&
+      : root === '' &&
+        /^SELINUX=(?:enforcing|permissive)/mu.test(readText(`${root}/etc/selinux/config`) ?? '')) &&
     programs.has('matchpathcon'),
 );
 
@@ -68,7 +69,9 @@ export async function findMislabeled(
   const canBeLabeled = (path: string): boolean =>
     mountTable(scene)?.get(path)?.options.includes('seclabel') ??
     (path !== '/' && canBeLabeled(dirname(path)));
-  const paths = all.map(({ path }) => path).filter((path) => existsSync(path) && canBeLabeled(path));
+  const paths = all
+    .map(({ path }) => path)
+    .filter((path) => existsSync(host.root + path) && canBeLabeled(path));
   const verdicts = new Set(await matchLines(host, ['-V'], paths));
   const labels = await labelsOf(
     host,

@@ -152,7 +152,8 @@ export async function restorePath(sight: PathSight, [original]: readonly PathOri
     if (statOf(file)?.isDirectory() === true) removeEmptyFolders(scene, path);
     await replacePath(scene, path, async (temporary) => {
       await copy(scene.host, kept, temporary);
-      lutimesSync(temporary, new Date(), new Date());
+      const now = new Date(scene.host.clock.nowMs());
+      lutimesSync(temporary, now, now);
       syncFile(temporary);
     });
   } else if (original !== undefined && statOf(file)?.isDirectory() === false) {

@@ -85,9 +85,8 @@ function readFolder(root: string, path: string): Folder {
 }
 
 export function folderAt(scene: Scene, path: string): Folder {
-  const folder = knownFolders(scene).get(path) ?? readFolder(scene.host.root, path);
-  knownFolders(scene).set(path, folder);
-  return folder;
+  const known = knownFolders(scene);
+  return known.get(path) ?? (known.set(path, readFolder(scene.host.root, path)).get(path) as Folder);
 }
 
 /** A path on a file system that is not mounted must wait, because the mount would hide it. */

@@ -28,8 +28,8 @@ export const isWithin = (path: string, folder: string): boolean =>
   `${path}/`.startsWith(folder === '/' ? folder : `${folder}/`);
 
 /** Returns the mounts of this process, and none if the kernel does not tell. */
-export const readFileSystems = (): readonly MountEntry[] =>
-  (readText('/proc/self/mountinfo') ?? '').split('\n').flatMap((line) => {
+export const readFileSystems = ({ kernel }: Host): readonly MountEntry[] =>
+  (readText(`${kernel.proc}/self/mountinfo`) ?? '').split('\n').flatMap((line) => {
     const [own = [], shared] = line.split(' - ').map((part) => part.split(' ').map(unescapeOctal));
     if (shared === undefined) return [];
     const [id = '', , device = '', folder = '', point = '', options = ''] = own;
@@ -45,7 +45,8 @@ export const fileSystemAt = (all: readonly MountEntry[], real: string): MountEnt
     undefined,
   );
 
-const isOwnDisk = ({ type, source }: MountEntry): boolean => DISK.test(type) && !MEMORY_AS_DISK.test(source);
+export const isOwnDisk = ({ type, source }: MountEntry): boolean =>
+  DISK.test(type) && !MEMORY_AS_DISK.test(source);
 
 /** Returns those mounts of the node whose originals must not go to the state folder. */
 export function lastingAmong({ root, state }: Host, all: readonly MountEntry[]): readonly MountEntry[] {

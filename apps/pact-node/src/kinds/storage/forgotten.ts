@@ -6,7 +6,7 @@ import type { Scene } from '../../scene.ts';
 import { saveRecords, STORED } from '../../state/records.ts';
 import { readJson } from '../../system/files.ts';
 import { inBatches } from '../../system/programs.ts';
-import { lastingAmong, readFileSystems, type MountEntry } from './file-systems.ts';
+import { isOwnDisk, lastingAmong, readFileSystems, type MountEntry } from './file-systems.ts';
 import { isOwnStore, locator, STORE_NAME } from './locate.ts';
 import { holds, recordsIn } from './store.ts';
 
@@ -49,7 +49,7 @@ function addHeld(scene: Scene, { point }: MountEntry): boolean {
 /** Adds a record for each held item that is no longer declared, and returns true if there is one. It reads each mount once. */
 export async function recallHeldItems(scene: Scene): Promise<boolean> {
   const { host, state } = scene;
-  const mounts = lastingAmong(host, readFileSystems()).filter(canHaveStore);
+  const mounts = lastingAmong(host, readFileSystems(host)).filter(canHaveStore);
   const path = `${host.run}/stores.json`;
   const before = new Map(readJson(path) as [string, number][] | undefined);
   const due = new Map(mounts.map((mount) => [keyOf(mount), before.get(keyOf(mount)) ?? 0]));
@@ -60,9 +60,11 @@ export async function recallHeldItems(scene: Scene): Promise<boolean> {
     await Promise.all(
       batch.map(async (mount) => {
         // A call to a mount that hangs would block this process.
-        const { status } = await host.programs.run('stat', ['-f', '--', mount.point], {
-          timeoutMs: ANSWER_MS,
-        });
+        const { status } = isOwnDisk(mount)
+          ? { status: 0 }
+          : await host.programs.run('stat', ['-f', '--', mount.point], {
+              timeoutMs: ANSWER_MS,
+            });
         due.set(keyOf(mount), status === 0 ? NEVER : host.clock.uptime() + RETRY_SECONDS);
         if (status === 0 && addHeld(scene, mount)) hasAdded = true;
       }),

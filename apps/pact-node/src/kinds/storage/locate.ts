@@ -50,9 +50,10 @@ export function locator(scene: Scene, paths: readonly string[]): (path: string) 
   const { host } = scene;
   // A look into a folder can mount it.
   for (const path of paths) folderAt(scene, dirname(path));
-  let all = readFileSystems();
+  let all = readFileSystems(host);
   let lasting = new Set<MountEntry | undefined>(lastingAmong(host, all));
   const points = new Set(all.map(({ point }) => point));
+  const aboveMounts = new Set(all.map(({ point }) => dirname(point)));
   const known = new Map<string, readonly [PathStorage, MountEntry | undefined]>();
   const within = (folder: string): readonly [PathStorage, MountEntry | undefined] => {
     const mount = fileSystemAt(all, folder);
@@ -62,16 +63,18 @@ export function locator(scene: Scene, paths: readonly string[]): (path: string) 
     return [{ point: point.slice(host.root.length) || '/', store, isOwn: !lasting.has(mount) }, mount];
   };
   return (path) => {
-    const { real, missing, isOutside } = folderAt(scene, dirname(path));
+    const folder = dirname(path);
+    const { real, missing, isOutside } = folderAt(scene, folder);
     if (isOutside) return { point: '/', store: undefined, isOwn: true };
     const above = known.get(real) ?? within(real);
     known.set(real, above);
-    const own = join(real, path.slice(dirname(path).length));
-    const canBeMounted = missing.length === 0 && (points.has(own) || above[1]?.type === 'autofs');
+    if (missing.length > 0 || !(aboveMounts.has(real) || above[1]?.type === 'autofs')) return above[0];
+    const own = join(real, path.slice(folder.length));
+    const canBeMounted = points.has(own) || above[1]?.type === 'autofs';
     if (!canBeMounted || statOf(own)?.isSymbolicLink() === true) return above[0];
     // The path itself is a mount point, unless it is a file.
     if (ifReadable(() => realpathSync.native(`${own}/.`)) === undefined) return above[0];
-    all = readFileSystems();
+    all = readFileSystems(host);
     lasting = new Set(lastingAmong(host, all));
     return within(own)[0];
   };

@@ -10,7 +10,7 @@ import { statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { removeIfEmpty } from '../paths/places.ts';
 
-const SIGN_MS = 2_000;
+const SIGN_SECONDS = 2;
 /** A holder that has shown no sign for this long has lost its power. */
 const SILENT_SECONDS = 30;
 const PATIENCE_SECONDS = 120;
@@ -74,22 +74,20 @@ export async function withStoreLock(
   }
   const confirm = (): void => {
     try {
-      utimesSync(`${lock}/${token}`, new Date(), new Date());
+      utimesSync(`${lock}/${token}`, clock.nowMs() / 1_000, clock.nowMs() / 1_000);
     } catch {
       throw new Error(`another node has taken ${lock}`);
     }
   };
-  const signs = setInterval(
-    () =>
-      void Promise.resolve()
-        .then(confirm)
-        .catch(() => undefined),
-    SIGN_MS,
+  const stopSigns = clock.every(SIGN_SECONDS, () =>
+    Promise.resolve()
+      .then(confirm)
+      .catch(() => undefined),
   );
   try {
     if (await isNeeded()) await work(confirm);
   } finally {
-    clearInterval(signs);
+    stopSigns();
     rmSync(`${lock}/${token}`, { force: true });
     removeIfEmpty(lock);
     removeIfEmpty(store);

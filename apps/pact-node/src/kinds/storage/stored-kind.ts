@@ -23,9 +23,11 @@ export function withStores<Declared extends DeclaredPath, Observed, Original, It
   kind: ItemKind<Declared, Observed, Original, Item>,
 ): ItemKind<Declared, Located<Observed>, Original | string, Item> {
   type Outer = Sight<Declared, Located<Observed>, Item>;
-  const local = (sight: Outer): Sight<Declared, Observed, Item> => ({
-    ...sight,
-    observed: sight.observed.found,
+  const local = ({ item, declared, observed, scene }: Outer): Sight<Declared, Observed, Item> => ({
+    item,
+    declared,
+    observed: observed.found,
+    scene,
   });
   // The steps give a kind only values that it has made itself.
   const stored = (sight: Outer, store: string): StoredPath => ({
@@ -33,6 +35,23 @@ export function withStores<Declared extends DeclaredPath, Observed, Original, It
     store,
     kind: kind as unknown as StoredPath['kind'],
   });
+  async function adopt(outer: Outer, store: string): Promise<boolean> {
+    const { item, observed, scene } = outer;
+    const record = scene.state.records.get(item.id);
+    if (record === undefined) return false;
+    // Another node can have changed the path since this one has found it right.
+    if (isDeclared(scene, item)) hold(store, withoutCover(item), scene.bundle.header.node);
+    if (record.subjects.includes(STORED + item.id)) return false;
+    // Any other original of the state folder belongs to a path below the mount.
+    const isOfPath = observed.isOwn || record.began <= scene.state.withoutStoresUntil;
+    if (isOfPath && record.subjects.length > 0) await moveToStore(stored(outer, store), record);
+    scene.state.originals.set(STORED + item.id, observed.point);
+    scene.state.records.set(item.id, {
+      ...record,
+      subjects: [...(isOfPath ? [] : record.subjects), STORED + item.id],
+    });
+    return true;
+  }
 
   return {
     ...(kind as KindRules<Item> & KindHooks),
@@ -42,19 +61,17 @@ export function withStores<Declared extends DeclaredPath, Observed, Original, It
         scene,
         all.map(({ path }) => path),
       );
-      const storages = new Map(all.map((declared) => [declared, locate(declared.path)]));
+      const storages = new Map<Declared, PathStorage>();
+      for (const declared of all) storages.set(declared, locate(declared.path));
       const readers = new Map<string | undefined, (declared: Declared, item: Item) => Observed>();
       for (const [store, some] of groupedBy(all, (declared) => storages.get(declared)?.store)) {
         const within = store === undefined ? scene : sceneOf(scene, store, recordsIn(scene.host, store));
         readers.set(store, await kind.observer(within, some));
       }
       return (declared, item) => {
-        const storage = storages.get(declared) ?? locate(declared.path);
-        const found = readers.get(storage.store)?.(
-          declared,
-          storage.store === undefined ? item : withoutCover(item),
-        );
-        return { ...storage, found: found as Observed };
+        const { point, store, isOwn } = storages.get(declared) ?? locate(declared.path);
+        const found = readers.get(store)?.(declared, store === undefined ? item : withoutCover(item));
+        return { point, store, isOwn, found: found as Observed };
       };
     },
     fields: Object.fromEntries(
@@ -69,35 +86,19 @@ export function withStores<Declared extends DeclaredPath, Observed, Original, It
       const { item, observed, scene } = sight;
       const found = kind.circumstances?.(local(sight)) ?? {};
       if (found.present === undefined) return found;
-      const subject = STORED + item.id;
-      if (observed.store !== undefined) return { present: [[subject, observed.point]] };
+      if (observed.store !== undefined) return { present: [[STORED + item.id, observed.point]] };
+      if (scene.host.isBooting || isDeclared(scene, item)) return found;
       // The original is on a file system that has gone. After a boot, the node finds the item when that is mounted again.
-      const point = scene.state.originals.get(subject) ?? observed.point;
+      const point = scene.state.originals.get(STORED + item.id) ?? observed.point;
       const isAway = point !== observed.point && scene.state.records.get(item.id)?.subjects.length === 1;
-      return isAway && !scene.host.isBooting && !isDeclared(scene, item) ? { obstacle: NOT_MOUNTED } : found;
+      return isAway ? { obstacle: NOT_MOUNTED } : found;
     },
     keep: (sight, present, isAsDeclared) =>
       kind.keep === undefined || typeof present === 'string'
         ? present
         : kind.keep(local(sight), present, isAsDeclared),
-    async adopt(outer) {
-      const { item, observed, scene } = outer;
-      const { store, point, isOwn } = observed;
-      const record = scene.state.records.get(item.id);
-      if (store === undefined || record === undefined) return false;
-      // Another node can have changed the path since this one has found it right.
-      if (isDeclared(scene, item)) hold(store, withoutCover(item), scene.bundle.header.node);
-      if (record.subjects.includes(STORED + item.id)) return false;
-      // Any other original of the state folder belongs to a path below the mount.
-      const isOfPath = isOwn || record.began <= scene.state.withoutStoresUntil;
-      if (isOfPath && record.subjects.length > 0) await moveToStore(stored(outer, store), record);
-      scene.state.originals.set(STORED + item.id, point);
-      scene.state.records.set(item.id, {
-        ...record,
-        subjects: [...(isOfPath ? [] : record.subjects), STORED + item.id],
-      });
-      return true;
-    },
+    isAsSeen: (sight) => sight.observed.store === undefined && kind.isAsSeen?.(local(sight)) === true,
+    adopt: (sight) => sight.observed.store !== undefined && adopt(sight, sight.observed.store),
     put: (sight) =>
       sight.observed.store === undefined
         ? kind.put(local(sight))

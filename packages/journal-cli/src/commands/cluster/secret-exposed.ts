@@ -2,6 +2,7 @@
 import { createHash } from 'node:crypto';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { filePlanOf, fileTargets, type FileTarget } from '@pact-journal/journal-state';
+import { OUTPUT_REFERENCE, summaryOf } from '@pact-journal/journal-state/internal/reasons';
 import type { CliContext } from '../../context.ts';
 
 /** The first entry that has declared a content at a path. */
@@ -11,9 +12,7 @@ interface FirstUse extends FileTarget {
 
 const EMPTY_FILE = `sha256:${createHash('sha256').digest('hex')}`;
 
-/** The texts of a failed rollout that contain no output of a program. */
-const WITHOUT_OUTPUT =
-  /\(output: sha256:\w+\)$|^(?:silent for \d+ s|did not pass in time|not connected|the hook \w+ has ended with status \d+)$/u;
+const hasOutput = (text: string): boolean => !OUTPUT_REFERENCE.test(text) && summaryOf(text) !== text;
 
 export async function listExposed({ globals, out }: CliContext, journal: JournalClient): Promise<void> {
   // Only administrators can call this. For others, the secrets would be missing below, and the list would be empty.
@@ -27,7 +26,7 @@ export async function listExposed({ globals, out }: CliContext, journal: Journal
       if (!uses.has(target.hash + target.path)) uses.set(target.hash + target.path, { ...target, sequence });
     const erased = /^erased the content (sha256:\w+)/u.exec(message)?.[1];
     if (erased !== undefined) secrets.add(erased);
-    if (rollout?.step === 'undo' && rollout.failures?.some(({ output }) => !WITHOUT_OUTPUT.test(output)))
+    if (rollout?.step === 'undo' && rollout.failures?.some(({ output }) => hasOutput(output)))
       outputs.push(sequence);
   }
   const all = [...uses.values()];
