@@ -1,10 +1,12 @@
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { describe, expect, test } from 'vitest';
 import type { Bundle } from '../src/bundle/bundle.ts';
+import { avoids } from '../src/signs/access-files.ts';
 import { checkSigns } from '../src/signs/after.ts';
 import { recordSigns, type ChangeAhead } from '../src/signs/before.ts';
+import { addressesIn } from '../src/signs/logins.ts';
 import { copyOfStack } from '../src/signs/pam.ts';
 import { INTENDED, lost, NO_ANSWER, STARTING, type Loss, type SignTable } from '../src/signs/sign.ts';
 import { hasTraceOf, keysIn } from '../src/signs/ssh-keys.ts';
@@ -182,21 +184,50 @@ test('the copy of a PAM stack keeps its mistakes, and runs no module with effect
     `/usr/lib64/security/pam_${name}.so`,
     '',
   ]);
-  write(root, { '/bin/notify': '' }, 0o755);
   write(root, {
     ...(Object.fromEntries(modules) as Record<string, string>),
     '/etc/pam.d/su': 'auth required pam_unix.so\n',
     '/etc/pam.d/sshd':
-      '@include common\n@include comon\nsession optional pam_exec.so quiet /bin/notify\nsession required pam_exec.so /bin/notfy\n',
+      '@include common\n@include comon\nsession optional pam_exec.so quiet log=/x /bin/notify seteuid\nsession required /nfs/pam_own.so a\n',
     '/etc/pam.d/common':
       'auth [success=1 default=ignore] pam_unix.so\naccount required pam_unix.so\n-account required pam_faillock.so\naccount required pam_acess.so\n',
   });
   expect(Object.fromEntries(copyOfStack(root, 'sshd'))).toEqual({
     other: '',
-    sshd: '@include common\n@include comon\nsession optional pam_permit.so quiet /bin/notify\nsession required pam_exec.so /bin/notfy\n',
+    sshd: '@include common\n@include comon\nsession optional pam_exec.so quiet /usr/bin/test -x /bin/notify\nsession required pam_exec.so quiet /usr/bin/test -e /nfs/pam_own.so\n',
     common:
       'auth [success=1 default=ignore] pam_permit.so\naccount required pam_unix.so\n-account required pam_permit.so\naccount required pam_acess.so\n',
   });
+});
+
+test('a path that leads to a file server is recognized, also through links', () => {
+  const root = folderWith({});
+  write(root, { '/etc/own': '', '/nfs/keys/root': '' });
+  const links = { near: 'own', far: '../nfs/keys', farther: `${root}/etc/far`, loop: 'loop' };
+  for (const [name, target] of Object.entries(links)) symlinkSync(target, `${root}/etc/${name}`);
+  const names = ['own', 'missing/file', 'own/file', ...Object.keys(links), 'farther/root'];
+  expect(names.filter((name) => avoids([`${root}/nfs`], `${root}/etc/${name}`))).toEqual([
+    'own',
+    'missing/file',
+    'own/file',
+    'near',
+  ]);
+});
+
+test('each network in an access rule gives one address', () => {
+  const rules = [
+    'AllowUsers root@10.1.* ada@10.2.3.4',
+    'sshd: 192.168.7. 127.0.0.1 # 10.9.9.9',
+    '-:ALL:ALL EXCEPT 10.3.0.0/255.255.0.0 300.1.1.1',
+    'from="10.4.0.0/16" version 1.2',
+  ];
+  expect(addressesIn(rules.join('\n'))).toEqual([
+    '10.1.1.1',
+    '10.2.3.4',
+    '192.168.7.1',
+    '10.3.0.1',
+    '10.4.0.1',
+  ]);
 });
 
 test('a key with any changed letter leaves a trace, and another key does not', () => {

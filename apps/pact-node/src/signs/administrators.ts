@@ -1,19 +1,18 @@
 /** Finds the local accounts that the files of sudo name. sudo itself then decides about them. */
-import { readdirSync } from 'node:fs';
-import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
 import { rowsOf } from '../kinds/accounts/database.ts';
 import { cached } from '../scene.ts';
+import { ACCESS_PATHS, readLocal, withItsFiles } from './access-files.ts';
 import { missingModuleIn } from './pam.ts';
 import { runInRoom } from './room.ts';
-import { ACCESS_PATHS, answersFor, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from './sign.ts';
+import { answersFor, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from './sign.ts';
 
 /** Probes cost CPU time, so one administrator stands for all, unless the change is about access. */
 const ADMINISTRATORS_MAX = 5;
 const CANDIDATES_MAX = 10;
 
-function wordsOfSudoers(): ReadonlySet<string> {
-  const names = ifReadable(() => readdirSync('/etc/sudoers.d')) ?? [];
-  const texts = ['/etc/sudoers', ...names.map((name) => `/etc/sudoers.d/${name}`)].map(readText);
+function wordsOfSudoers(reading: SignReading): ReadonlySet<string> {
+  const paths = ['/etc/sudoers', ...withItsFiles(reading, '/etc/sudoers.d').slice(1)];
+  const texts = paths.map((path) => readLocal(reading, path));
   // A rule names its users before the first equals sign, and an alias after it.
   const lists = texts
     .join('\n')
@@ -22,8 +21,9 @@ function wordsOfSudoers(): ReadonlySet<string> {
   return new Set(Array.from(lists, (list) => (list[1] ?? list[2])?.match(/%?[\w.@-]+/gu) ?? []).flat());
 }
 
-export const namedInSudoers = cached(({ host }: SignReading): readonly string[] => {
-  const words = wordsOfSudoers();
+export const namedInSudoers = cached((reading: SignReading): readonly string[] => {
+  const { host } = reading;
+  const words = wordsOfSudoers(reading);
   const groups = [...rowsOf(host, 'group')].filter(([name]) => words.has(`%${name}`)).map(([, row]) => row);
   const members = new Set(groups.flatMap((row) => row[3]?.split(',') ?? []));
   return [...rowsOf(host, 'passwd')].flatMap(([name, row]) =>
@@ -47,8 +47,14 @@ export interface SudoResult {
 }
 
 /** A user without rights must not run sudo, because that is an incident. With -k, sudo does not remember the authentication. */
-const SCRIPT = `cd / && setpriv --bounding-set=-audit_write sudo -n -l -U "$1" true && echo pact-allowed &&
-setpriv --bounding-set=-audit_write --reuid="$2" --regid="$3" --init-groups sudo -k "$4" true </dev/null`;
+const ATTEMPT = `cd / && sudo -n -l -U "$name" true && echo pact-allowed &&
+setpriv --reuid="$uid" --regid="$gid" --init-groups sudo -k "$prompt" true </dev/null`;
+/** A rule can require a terminal, so the second attempt has one. */
+const SCRIPT = `export name="$1" uid="$2" gid="$3" prompt="$4" SHELL=/bin/sh
+setpriv --bounding-set=-audit_write sh attempt 2>errors && exit
+command -v script >/dev/null || { cat errors; exit 1; }
+[ ! -e /run/utmp ] || mount -n --bind /dev/null /run/utmp || exit
+setpriv --bounding-set=-audit_write script -qec 'sh attempt' /dev/null </dev/null`;
 
 async function runSudo(reading: SignReading, user: string): Promise<SudoResult> {
   const { host } = reading;
@@ -59,11 +65,10 @@ async function runSudo(reading: SignReading, user: string): Promise<SudoResult> 
     service: 'sudo',
     script: SCRIPT,
     programs: [],
+    files: { attempt: ATTEMPT },
     args,
   });
   const isAllowed = stdout.includes('pact-allowed');
-  // A probe has no terminal.
-  if (output.includes('must have a tty')) return { isAllowed: true, loss: undefined };
   if (status === 0 || status === TIMED_OUT) return { isAllowed, loss: status === 0 ? undefined : NO_ANSWER };
   const message = /^sudo: (?!unable to (?:resolve|send))(.*)/mu.exec(output)?.[1];
   return {

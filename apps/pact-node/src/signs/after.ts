@@ -46,7 +46,7 @@ export interface SignCheck {
 type Node = Pick<Scene, 'host' | 'bundle'>;
 type Signs = readonly (readonly [name: string, ExpectedSign])[];
 
-const TIMEOUT_MS = 15_000;
+const TIMEOUT_MS = 20_000;
 /** A service can drop a connection while it reloads, so a loss counts only if a second reading confirms it. */
 const CONFIRM_SECONDS = 1;
 const BOOT_SECONDS = 90;
@@ -97,10 +97,10 @@ async function confirmedLosses(
   return new Map([...losses, ...(await findLosses(table, node, memory, fresh, true))]);
 }
 
-const stampsOf = (table: SignTable): Wave['stamps'] =>
+const stampsOf = (table: SignTable, look = {}): Wave['stamps'] =>
   Object.fromEntries(
     Object.entries(table).map(([kind, sign]) => {
-      const stamp = sign.stamp();
+      const stamp = sign.stamp(look);
       return [kind, stamp && digestOf(stamp)];
     }),
   );

@@ -24,7 +24,7 @@ export interface ChangeAhead {
 type Found = Pick<ExpectedSign, 'kind' | 'subject' | 'facts'>;
 
 /** What takes longer counts as broken. The readings after the change wait longer, so a busy node raises no alarm. */
-const TIMEOUT_MS = 5_000;
+const TIMEOUT_MS = 10_000;
 
 /** An image has no signs, and the services of a boot wait for this program. */
 export const hasSigns = (host: Host): boolean => host.hasSystemd && host.isRoot && !host.isBooting;

@@ -1,26 +1,31 @@
 /** The login over SSH of root and the administrators. */
 import { isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
+import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import { rowsOf } from '../kinds/accounts/database.ts';
 import { KEYS_FOLDER } from '../kinds/accounts/logins.ts';
 import { hasSshd, settingOf, settingsFor, type SshdSettings } from '../kinds/accounts/sshd.ts';
 import { cached } from '../scene.ts';
 import { messageOf } from '../messages.ts';
 import { statOf } from '../system/files.ts';
+import { accessStamp, readLocal } from './access-files.ts';
 import { administrators, isAboutAccess, isRedeclared, isRemoved } from './administrators.ts';
-import { accessStamp, answersFor, INTENDED, lost, type SignReading, type Sign } from './sign.ts';
+import { answersFor, INTENDED, lost, type Loss, type SignReading, type Sign } from './sign.ts';
 import { hasTraceOf, keyFilesOf, keysIn, readKeyFiles } from './ssh-keys.ts';
 import { offersKeyExchange, tryLogin } from './ssh-probe.ts';
 
 interface Login {
   readonly client: string;
+  /** No recent login shows the address of the user. */
+  readonly isGuessed?: boolean;
   readonly keyFiles: readonly string[];
   readonly acceptedKeys: readonly string[];
   readonly programs: readonly string[];
 }
 
 const KEYS_MAX = 20;
-const OWNERS_MAX = 3;
+const OTHER_USERS_MAX = 3;
+const GUESSES_MAX = 3;
 
 /** Returns why no login can work, or else the settings of sshd. */
 const askSshd = cached(async (reading: SignReading): Promise<SshdSettings | string> => {
@@ -47,7 +52,12 @@ async function recentClients({ host, timeoutMs }: SignReading): Promise<Readonly
     { timeoutMs },
   );
   const logins = Array.from(stdout.matchAll(/^Accepted \S+ for (\S+) from (\S+) port/gmu));
-  return new Map(logins.flatMap(([, user = '', address = '']) => (isIP(address) ? [[user, address]] : [])));
+  const clients = new Map<string, string>();
+  for (const [, user = '', address = ''] of logins.filter((login) => isIP(login[2] ?? '') !== 0)) {
+    clients.delete(user);
+    clients.set(user, address);
+  }
+  return clients;
 }
 
 const ownAddress = (): string =>
@@ -55,12 +65,23 @@ const ownAddress = (): string =>
     .flat()
     .find((each) => each?.family === 'IPv4' && !each.internal)?.address ?? '127.0.0.1';
 
-/** Returns the users, also ordinary ones, whose file of keys the change alters. */
-const ownersOfChangedKeys = ({ host, changed }: SignReading): readonly string[] =>
-  [...changed]
-    .flatMap((each) => /keys\/([^/]+)$/u.exec(each)?.[1] ?? [])
-    .filter((user) => rowsOf(host, 'passwd').has(user))
-    .slice(0, OWNERS_MAX);
+/** Returns the users whose keys or account the change can alter. For a whole table of accounts, the last ones who logged in stand for all. */
+function affectedUsers({ host, changed }: SignReading, recent: readonly string[]): readonly string[] {
+  const users = [...changed].flatMap((each) =>
+    / \/etc\/(?:passwd|shadow|group)\b/u.test(each)
+      ? [...recent.toReversed(), ...listFolder(KEYS_FOLDER)]
+      : (/(?:keys\/|^user )([^/]+)$/u.exec(each)?.[1] ?? []),
+  );
+  return [...new Set(users)].filter((user) => rowsOf(host, 'passwd').has(user));
+}
+
+/** Returns an address for each network that a rule names, such as 10.1.0.0/16, 10.1.* or 10.1. */
+export const addressesIn = (text: string): readonly string[] =>
+  (text.replaceAll(/#.*/gu, '').match(/(?<![\w.])(?:\d+\.){1,3}[\d*]*(?![\w.])/gu) ?? [])
+    .filter((word) => isIP(word) !== 0 || /[.*]$/u.test(word))
+    .map((word) => [...(word.match(/\d+/gu) ?? []), '1', '1', '1'].slice(0, 4).join('.'))
+    .map((address) => address.replace(/\.0$/u, '.1'))
+    .filter((address) => isIP(address) !== 0 && !/^(?:0|127|255)\./u.test(address));
 
 /** A probe must not run the command that sshd forces on a user. */
 async function isForced({ host }: SignReading, ofRoot: SshdSettings, user: string): Promise<boolean> {
@@ -82,6 +103,28 @@ function isClosed(reading: SignReading, user: string): boolean {
   );
 }
 
+/** `text`: the files with the keys of the user. */
+async function compare(
+  reading: SignReading,
+  settings: SshdSettings,
+  user: string,
+  before: Login,
+  text: string,
+): Promise<Loss | undefined> {
+  const keys = [...new Set([...before.acceptedKeys, ...keysIn(text).slice(0, KEYS_MAX)])];
+  const now = await tryLogin(reading, settings, { user, client: before.client, keys });
+  if (now.loss !== undefined) return now.loss;
+  const refused = before.acceptedKeys.filter((key) => !now.acceptedKeys.includes(key));
+  // A change can withdraw a key, if another one stays.
+  const damaged = refused.find((key) => hasTraceOf(text, key));
+  if (damaged !== undefined) return lost(now.complaint ?? `sshd refuses the key ...${damaged.slice(-12)}`);
+  if (refused.length > 0 && now.acceptedKeys.length === 0)
+    return lost(now.complaint ?? 'sshd no longer accepts any key');
+  const missing = before.programs.find((program) => !now.programs.includes(program));
+  const isRemovedProgram = missing !== undefined && !reading.host.programs.has(missing.replace(/ .*/u, ''));
+  return missing === undefined || isRemovedProgram ? undefined : lost(`the PATH lacks ${missing}`);
+}
+
 export const loginSign: Sign<Login> = {
   stamp: accessStamp,
   words: (user) => [`${user} could log in`, 'cannot'],
@@ -93,16 +136,19 @@ export const loginSign: Sign<Login> = {
       isAboutAccess(reading) ? administrators(reading) : [],
     ]);
     if (typeof settings === 'string') return new Map();
-    return answersFor(['root', ...others, ...ownersOfChangedKeys(reading)], async (user) => {
+    const users = ['root', ...others];
+    const affected = affectedUsers(reading, [...clients.keys()]).filter((user) => !users.includes(user));
+    return answersFor([...users, ...affected.slice(0, OTHER_USERS_MAX)], async (user) => {
       const keyFiles = keyFilesOf(reading, settings, user);
       const keys = keysIn(await readKeyFiles(reading, user, keyFiles)).slice(0, KEYS_MAX);
       // Without a key or a recent login, nothing shows that the user has a way in.
       if ((keys.length === 0 && !clients.has(user)) || (await isForced(reading, settings, user)))
         return undefined;
-      const client = clients.get(user) ?? clients.get('root') ?? ownAddress();
+      const known = clients.get(user) ?? clients.get('root');
+      const client = known ?? ownAddress();
       const { loss, acceptedKeys, programs } = await tryLogin(reading, settings, { user, client, keys });
       const works = loss === undefined && (acceptedKeys.length > 0 || clients.has(user));
-      return works ? { client, keyFiles, acceptedKeys, programs } : undefined;
+      return works ? { client, isGuessed: known === undefined, keyFiles, acceptedKeys, programs } : undefined;
     });
   },
   async check(reading, user, before) {
@@ -113,17 +159,16 @@ export const loginSign: Sign<Login> = {
     const text = await readKeyFiles(reading, user, [
       ...new Set([...keyFilesOf(reading, settings, user), ...before.keyFiles]),
     ]);
-    const keys = [...new Set([...before.acceptedKeys, ...keysIn(text).slice(0, KEYS_MAX)])];
-    const now = await tryLogin(reading, settings, { user, client: before.client, keys });
-    if (now.loss !== undefined) return now.loss;
-    const refused = before.acceptedKeys.filter((key) => !now.acceptedKeys.includes(key));
-    // A change can withdraw a key, if another one stays.
-    const damaged = refused.find((key) => hasTraceOf(text, key));
-    if (damaged !== undefined) return lost(now.complaint ?? `sshd refuses the key ...${damaged.slice(-12)}`);
-    if (refused.length > 0 && now.acceptedKeys.length === 0)
-      return lost(now.complaint ?? 'sshd no longer accepts any key');
-    const missing = before.programs.find((program) => !now.programs.includes(program));
-    const isRemovedProgram = missing !== undefined && !reading.host.programs.has(missing.replace(/ .*/u, ''));
-    return missing === undefined || isRemovedProgram ? undefined : lost(`the PATH lacks ${missing}`);
+    const loss = await compare(reading, settings, user, before, text);
+    if (loss?.state !== 'lost' || before.isGuessed !== true) return loss;
+    // A new rule can admit only the addresses that it names.
+    const rules = [...reading.changed].map(
+      (each) => / (\/etc\/(?:ssh|security|hosts\.)\S+)/u.exec(each)?.[1],
+    );
+    const named = addressesIn([text, ...rules.map((path) => path && readLocal(reading, path))].join('\n'));
+    for (const client of [...new Set(named)].slice(0, GUESSES_MAX))
+      if ((await compare(reading, settings, user, { ...before, client }, text)) === undefined)
+        return undefined;
+    return loss;
   },
 };

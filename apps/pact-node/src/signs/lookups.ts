@@ -5,18 +5,10 @@ import { withContent } from '@pact-journal/boot-files/internal/protocol';
 import { listFolder, readText } from '@pact-journal/host-capture/internal/readers';
 import { rowsOf } from '../kinds/accounts/database.ts';
 import { cached } from '../scene.ts';
+import { accessStamp } from './access-files.ts';
 import { namedInSudoers } from './administrators.ts';
 import { mounted } from './mounts.ts';
-import {
-  accessStamp,
-  INTENDED,
-  lost,
-  NO_ANSWER,
-  TIMED_OUT,
-  type Loss,
-  type SignReading,
-  type Sign,
-} from './sign.ts';
+import { INTENDED, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading, type Sign } from './sign.ts';
 
 type Database = 'passwd' | 'group' | 'ahosts';
 

@@ -1,7 +1,7 @@
 /** Copies the PAM stack of a service for a probe. The real library reads the copy, so each mistake in the stack has its real effect. */
-import { accessSync, constants, existsSync } from 'node:fs';
-import { basename, resolve } from 'node:path';
-import { ifReadable, readText } from '@pact-journal/host-capture/internal/readers';
+import { existsSync } from 'node:fs';
+import { basename, dirname, resolve } from 'node:path';
+import { readLocal } from './access-files.ts';
 import { CannotProbe } from './sign.ts';
 
 /** These modules only decide. Others can count failures, create homes, adopt processes or record a session. */
@@ -19,33 +19,41 @@ const MODULE_FOLDERS = ['x86_64', 'aarch64', 'powerpc64le', 'riscv64']
 const RULE = /^([ \t]*-?(\w+)[ \t]+(?:\[[^\]\n]*\]|\w+)[ \t]+)(\S+\.so)(?=\s|$)(.*)$/gmu;
 const INCLUSION = /^[ \t]*(?:@include|-?\w+[ \t]+(?:include|substack))[ \t]+(?:\/etc\/pam\.d\/)?(\S+)/gimu;
 
-const stackOf = (root: string, name: string): string | undefined =>
-  STACK_FOLDERS.map((folder) => readText(`${root}${folder}/${name}`)).find((text) => text !== undefined);
-
-/** A module that is missing stays in the copy, and so does a pam_exec without its program. Both fail without an effect. */
-function mustSkip(root: string, type: string, module: string, args: string): boolean {
-  if (!MODULE_FOLDERS.some((folder) => existsSync(root + resolve(folder, module)))) return false;
+/** Returns the module of the copy, with its arguments. A missing one stays, because it fails without an effect. */
+function harmlessForm(root: string, type: string, module: string, args: string): string {
   const name = basename(module);
-  // A probe has no password.
-  if (name === 'pam_unix.so') return type.toLowerCase() === 'auth';
+  // These paths can be on a file server, so the probe looks for them.
+  if (module.startsWith('/') && !MODULE_FOLDERS.includes(dirname(module)))
+    return `pam_exec.so quiet /usr/bin/test -e ${module}`;
+  if (!MODULE_FOLDERS.some((folder) => existsSync(root + resolve(folder, module)))) return module + args;
   const program = name === 'pam_exec.so' ? /\s(\/\S+)/u.exec(args)?.[1] : undefined;
-  if (program === undefined) return !HARMLESS.has(name);
-  return ifReadable(() => accessSync(root + program, constants.X_OK) ?? true) === true;
+  const options = args.match(/\s(?:seteuid|quiet|type=\w+)(?!\S)(?<!\s\/.*)/gu)?.join('') ?? '';
+  if (program !== undefined) return `${module}${options} /usr/bin/test -x ${program}`;
+  // A probe has no password.
+  const isHarmless = name === 'pam_unix.so' ? type.toLowerCase() !== 'auth' : HARMLESS.has(name);
+  return (isHarmless ? module : 'pam_permit.so') + args;
 }
 
 /** Returns the files of the stack by their names. pam_permit takes the place of each module that a probe must not run. */
 export function copyOfStack(root: string, service: string): ReadonlyMap<string, string> {
-  const files = new Map([[service, stackOf(root, service) ?? stackOf(root, 'other') ?? '']]);
+  const look = {};
+  const stackOf = (name: string): string | undefined =>
+    STACK_FOLDERS.map((folder) => readLocal(look, `${root}${folder}/${name}`)).find(
+      (text) => text !== undefined,
+    );
+  const files = new Map([[service, stackOf(service) ?? stackOf('other') ?? '']]);
   for (const [name, text] of files) {
     for (const [, included = ''] of text.matchAll(INCLUSION)) {
       if (included.includes('/')) throw new CannotProbe(`the PAM stack includes ${included}`);
-      const stack = files.has(included) ? undefined : stackOf(root, included);
+      const stack = files.has(included) ? undefined : stackOf(included);
       if (stack !== undefined) files.set(included, stack);
     }
     files.set(
       name,
-      text.replaceAll(RULE, (rule, head: string, type: string, module: string, args: string) =>
-        mustSkip(root, type, module, args) ? `${head}pam_permit.so${args}` : rule,
+      text.replaceAll(
+        RULE,
+        (_, head: string, type: string, module: string, args: string) =>
+          head + harmlessForm(root, type, module, args),
       ),
     );
   }

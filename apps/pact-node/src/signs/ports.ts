@@ -9,7 +9,7 @@ import { ageOf, daemons } from './units.ts';
 interface Listener {
   /** Such as `tcp/22`. */
   readonly port: string;
-  readonly inode: string;
+  readonly socket: string;
   /** Other machines can reach it. */
   readonly isOpen: boolean;
 }
@@ -40,31 +40,49 @@ const listeners = cached((_: SignReading): readonly Listener[] =>
       const [, local = '', , state, , , , , , inode = ''] = line.trim().split(/ +/u);
       const [address = '', hexadecimal = ''] = local.split(':');
       const port = `${table.slice(0, 3)}/${String(Number.parseInt(hexadecimal, 16))}`;
-      return state === listening ? { port, inode, isOpen: !LOOPBACK.test(address) } : [];
+      return state === listening
+        ? { port, socket: `socket:[${inode}]`, isOpen: !LOOPBACK.test(address) }
+        : [];
     }),
   ),
 );
 
-function listenersOf(reading: SignReading, { MainPID }: UnitFacts): readonly Listener[] {
-  const folder = `/proc/${MainPID}/fd`;
-  const files = new Set(
-    listFolder(folder).map((name) => ifReadable(() => readlinkSync(`${folder}/${name}`))),
-  );
-  return listeners(reading).filter(({ inode }) => files.has(`socket:[${inode}]`));
+const targetOf = (link: string): string | undefined => ifReadable(() => readlinkSync(link));
+
+function listenersOf(
+  reading: SignReading,
+  { MainPID }: UnitFacts,
+): readonly (Listener & { readonly link: string })[] {
+  const links = listFolder(`/proc/${MainPID}/fd`).map((name) => `/proc/${MainPID}/fd/${name}`);
+  const files = new Map(links.map((link) => [targetOf(link), link]));
+  return listeners(reading).flatMap((each) => {
+    const link = files.get(each.socket);
+    return link === undefined ? [] : { ...each, link };
+  });
 }
 
-export const portSign: Sign<{ readonly unit: string; readonly isOpen: boolean }> = {
+interface Port {
+  readonly unit: string;
+  readonly isOpen: boolean;
+  /** The descriptor of the service in /proc, and its target. */
+  readonly link?: string;
+  readonly socket?: string;
+}
+
+export const portSign: Sign<Port> = {
   stamp: () => undefined,
   words: (port) => [`a service listened on ${port}`, 'does not'],
   async record(reading) {
     const found = (await daemons(reading)).flatMap((unit) =>
       listenersOf(reading, unit)
         .filter(({ port }) => !isFleeting(reading, port))
-        .map(({ port, isOpen }) => [port, { unit: unit.Id, isOpen }] as const),
+        .map(({ port, ...rest }) => [port, { unit: unit.Id, ...rest }] as const),
     );
     return new Map(found.toSorted(([, a], [, b]) => Number(a.isOpen) - Number(b.isOpen)));
   },
   async check(reading, port, before, all) {
+    // The kernel walks through all its connections to fill the tables.
+    if (before.link !== undefined && targetOf(before.link) === before.socket) return undefined;
     const present = listeners(reading).filter((each) => each.port === port);
     if (present.some(({ isOpen }) => isOpen || !before.isOpen)) return undefined;
     if (present.length > 0) return lost(`${before.unit} listens only on the loopback address`);

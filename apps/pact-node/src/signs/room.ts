@@ -1,7 +1,7 @@
 /**
  * Runs a probe in its own namespaces. It sees the real files, but its logs and temporary files are private, and all its processes end with it.
  */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { copyOfStack } from './pam.ts';
 import { CannotProbe, lastLineOf, TIMED_OUT, type SignReading } from './sign.ts';
@@ -26,18 +26,16 @@ export interface ProbeResult {
   readonly log: readonly string[];
 }
 
-const PRIVATE_FOLDERS = [
-  '/run/systemd/journal',
-  '/var/log',
-  '/var/spool',
-  '/tmp',
-  '/run/sudo',
-  '/var/lib/sudo',
-];
+const PRIVATE_FOLDERS = '/run/systemd/journal /var/log /var/spool /tmp /run/sudo /var/lib/sudo';
 
 const ENTER = `cd "$1" && net=$2 && shift 2 && exec 9</proc/self/ns/net unshare --mount --propagation slave $net --pid --fork --kill-child --mount-proc sh room "$@"`;
 const ENTERED = 'pact-entered';
-const PRELUDE = `mount -n -a -T fstab && echo ${ENTERED} || exit\nexport SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_LEVEL=info\n`;
+const PRELUDE = `for path in ${PRIVATE_FOLDERS}; do
+[ $path = /tmp ] && mode=1777 || mode=755
+[ ! -d $path ] || echo "probe $path tmpfs mode=$mode"
+done >>fstab
+[ ! -e /etc/ssh/sshrc ] || echo '/dev/null /etc/ssh/sshrc none bind' >>fstab
+mount -n -a -T fstab && echo ${ENTERED} || exit\nexport SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_LEVEL=info\n`;
 /** systemd-socket-activate prints a line when it listens. */
 const withLog = (script: string): string =>
   `{ systemd-socket-activate --datagram -l /run/systemd/journal/dev-log sh -c 'exec cat <&3 >log' 2>&1 & } | {
@@ -57,15 +55,9 @@ export async function runInRoom(
   if (missing !== undefined) throw new CannotProbe(`the node has no ${missing}`);
   const folder = mkdtempSync(`${host.run}/probe-`);
   try {
-    const mounts = [
-      ...PRIVATE_FOLDERS.filter((path) => existsSync(path)).map(
-        (path) => `probe ${path} tmpfs mode=${path === '/tmp' ? '1777' : '755'}`,
-      ),
-      `${folder}/pam /etc/pam.d none bind`,
-    ];
     const files = {
       ...probe.files,
-      fstab: `${mounts.join('\n')}\n`,
+      fstab: `${folder}/pam /etc/pam.d none bind\n`,
       room: PRELUDE + (explains ? withLog(probe.script) : probe.script),
     };
     mkdirSync(`${folder}/pam`);

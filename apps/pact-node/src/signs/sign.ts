@@ -1,7 +1,5 @@
 /** A vital sign is something that works on a node. Its module asks the real programs, and knows nothing of rollouts or reports. */
-import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import type { Bundle } from '../bundle/bundle.ts';
-import { statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 
 /** One look at the node. The signs share what they read during it. */
@@ -43,7 +41,7 @@ export const TIMED_OUT = 124;
 /** A subject is what the sign is about, such as a unit or a user. `Facts` are stored as JSON. No method changes the node. */
 export interface Sign<Facts> {
   /** During the healthy time, the sign is read again whenever this text changes. Without one, it is read at each look. */
-  stamp(): string | undefined;
+  stamp(look: object): string | undefined;
   /** Returns the halves of "root could log in before this change, and now cannot". */
   words(subject: string): readonly [before: string, now: string];
   /** Returns the subjects that work now. */
@@ -72,26 +70,3 @@ export async function answersFor<Answer>(
 }
 
 export const lastLineOf = (text: string): string => text.trim().split('\n').at(-1)?.trim() ?? '';
-
-/** The paths that decide about logins, sudo and lookups. A folder stands for the files in it. */
-export const ACCESS_PATHS = [
-  ...[
-    'passwd',
-    'group',
-    'shadow',
-    'nsswitch.conf',
-    'hosts',
-    'resolv.conf',
-    'nologin',
-    'hosts.allow',
-    'hosts.deny',
-  ],
-  ...['pam.d', 'security', 'security/limits.d', 'sudoers', 'sudoers.d', 'profile', 'profile.d'],
-  ...['ssh', 'ssh/sshd_config.d', 'ssh/authorized_keys', 'ssh/pact-keys'],
-].map((name) => `/etc/${name}`);
-
-export const accessStamp = (): string =>
-  [...ACCESS_PATHS, '/run/nologin', '/usr/bin/sudo']
-    .flatMap((path) => [path, ...listFolder(path).map((name) => `${path}/${name}`)])
-    .map((path) => statOf(path)?.ctimeMs)
-    .join();

@@ -1,6 +1,7 @@
 /** Tries a login with the real sshd and its configuration. That sshd runs in a room, and only it knows the key of the probe. */
 import { connect } from 'node:net';
 import { commandOfSshd, settingOf, type SshdSettings } from '../kinds/accounts/sshd.ts';
+import { mountPoints } from './access-files.ts';
 import { missingModuleIn } from './pam.ts';
 import { runInRoom } from './room.ts';
 import { lastLineOf, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from './sign.ts';
@@ -31,6 +32,8 @@ const SCRIPT = [
   'user=$1 client=$2 port=$3 type=$4 kex=$5 signs=$6 offers=$7; shift 7',
   'printf \'link set lo up\\naddress replace %s dev lo\\n\' "$client" | ip -force -batch -',
   "ssh-keygen -q -t \"$type\" -N '' -C '' -f key && read -r key <key.pub || exit",
+  // The startup files in /etc run, and must not write to the disks.
+  'while read -r point; do mount -n -c -o remount,bind,ro none "$point"; done <disks 2>/dev/null',
   '{ systemd-socket-activate --accept --inetd -l "$port" nsenter --net=/proc/1/fd/9 \\',
   'setpriv --no-new-privs --bounding-set=-audit_write "$@" -o "AuthorizedKeysCommand=/bin/echo $key" 2>&1 & } | {',
   'read -r _ || exit',
@@ -74,6 +77,7 @@ export async function tryLogin(
     files: {
       ...Object.fromEntries(keys.map((key, at) => [`${String(at)}.pub`, `${key}\n`])),
       command: `${SHELL_PROBE('a command')}; exec "$SHELL" -l\n`,
+      disks: `${mountPoints('disk').join('\n')}\n`,
       input: `${SHELL_PROBE('a login shell')}\n`,
     },
     args: [

@@ -1,5 +1,6 @@
 /** sudo for root and the administrators. */
 import { rowsOf } from '../kinds/accounts/database.ts';
+import { accessStamp } from './access-files.ts';
 import {
   administrators,
   isAboutAccess,
@@ -8,7 +9,7 @@ import {
   namedInSudoers,
   trySudo,
 } from './administrators.ts';
-import { accessStamp, answersFor, INTENDED, type Sign } from './sign.ts';
+import { answersFor, INTENDED, type Sign } from './sign.ts';
 
 export const sudoSign: Sign<true> = {
   stamp: accessStamp,
