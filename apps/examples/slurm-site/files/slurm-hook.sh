@@ -31,17 +31,27 @@ own_nodes() {
   echo "$found"
 }
 
+as_user() { setpriv --reuid=65534 --regid=65534 --clear-groups "$@"; }
+has_setting() { scontrol show config | grep -qE "^$1 += $2"; }
+
 # A change that disables slurmd needs no slurmd afterward.
 check() {
   case $1 in
-    controller) scontrol --all --oneliner show partitions | grep -q ' TotalNodes=[1-9]' ||
+    controller) scontrol --all --oneliner show partitions | grep -v ' MaxTime=00:00:00 ' | grep -q ' TotalNodes=[1-9]' ||
       fail 'the Slurm controller does not answer, or has no partition with nodes' ;;
-    users) setpriv --reuid=65534 --regid=65534 --clear-groups scontrol show partitions >/dev/null ||
-      fail 'only root can use Slurm' ;;
+    users) as_user scontrol show partitions >/dev/null || fail 'only root can use Slurm' ;;
     slurmd) ! is_compute_node || scontrol show slurmd >/dev/null || fail 'slurmd does not answer' ;;
     node=*) ! is_compute_node || ! sinfo --all --noheader --nodes="${1#*=}" --format=%T | grep -E 'inval|\*' ||
       fail "the Slurm controller rejects ${1#*=}, or cannot reach it" ;;
-  esac
+    # The controller can refuse this user, or lack a free node.
+    once:submit) answer=$(as_user srun --chdir=/ --test-only true 2>&1) ||
+      echo "$answer" | grep '^allocation failure' | grep -qv 'default partition' || fail "users cannot submit jobs: $answer" ;;
+    once:switch=*) ! is_compute_node || ! has_setting TopologyPlugin topology/tree ||
+      scontrol show topology "${1#*=}" 2>&1 | grep -q Nodes= || fail "no switch has ${1#*=}" ;;
+    # A drained node runs only a task without an allocation. That would run a prolog, but no epilog.
+    once:task=*) ! is_compute_node || has_setting 'Prolog(\[0\])?' / ||
+      answer=$(timeout 10 srun --chdir=/ --no-allocate --nodelist="${1#*=}" true 2>&1) || fail "${1#*=} cannot start a task: $answer" ;;
+  esac </dev/null
 }
 
 idle() {
@@ -59,8 +69,8 @@ idle() {
   # A job can outlive its slurmd.
   while steps=$(pgrep -f '^slurmstepd: \[[0-9]' || [ $? = 1 ]) || exit; [ -n "$steps" ]; do sleep 2; done
 
-  set -- controller users
-  for node in $nodes; do set -- "$@" "node=$node"; done
+  set -- controller users once:submit
+  for node in $nodes; do set -- "$@" "node=$node" "once:switch=$node" "once:task=$node"; done
   if runs_slurmd; then set -- "$@" slurmd; fi
   for each; do
     if (check "$each") >/dev/null 2>&1; then echo "$each"; fi
@@ -86,6 +96,7 @@ health() {
       sleep 1
     done
   done <"$CHECKS"
+  sed -i /^once:/d "$CHECKS"
 }
 
 resume() {

@@ -1,5 +1,7 @@
 /** The programs that a site can provide in /etc/pact/hooks for rollouts: idle, health and resume. */
-import { rmSync, writeFileSync } from 'node:fs';
+import { cpSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname } from 'node:path';
+import { readText } from '@pact-journal/host-capture/internal/readers';
 import { messageOf, say } from '../messages.ts';
 import { statOf } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
@@ -27,8 +29,20 @@ export async function runHook(
     : `the hook ${name} has ended with status ${String(status)}\n${output.slice(-OUTPUT_LENGTH_MAX)}`.trimEnd();
 }
 
+const formerHooks = ({ run }: Host): string => `${run}/drained-hooks`;
+
+/** A change can replace `resume` with one that does not end the drain of the former `idle`. A hook can depend on its path. */
+async function resumeAsDrained(host: Host): Promise<void> {
+  const [path, former] = [pathOf(host, 'resume'), readText(`${formerHooks(host)}/resume`)];
+  const script = 'mount -n --bind "$1" "${2%/*}" && exec "$2"';
+  if (former !== undefined && former !== readText(path))
+    await host.programs.run('unshare', ['--mount', 'sh', '-c', script, 'sh', formerHooks(host), path]);
+  rmSync(formerHooks(host), { recursive: true, force: true });
+}
+
 /** Returns false if it must be tried again. */
 export async function resumeNode(host: Host): Promise<boolean> {
+  await resumeAsDrained(host);
   const failure = await runHook(host, 'resume');
   if (failure === undefined) rmSync(`${host.state}/drained`);
   else process.stderr.write(`${failure}\n`);
@@ -57,6 +71,12 @@ export class IdleHook {
   async #start(host: Host): Promise<void> {
     try {
       writeFileSync(`${host.state}/drained`, '');
+      if (host.hasSystemd && hasHook(host, 'resume'))
+        cpSync(dirname(pathOf(host, 'resume')), formerHooks(host), {
+          recursive: true,
+          force: false,
+          verbatimSymlinks: true,
+        });
       this.failure = await runHook(host, 'idle', { timeoutMs: Infinity, signal: this.#abort.signal });
     } catch (error) {
       this.failure = messageOf(error);
