@@ -102,6 +102,13 @@ test.for(PAIRS)(
   },
 );
 
+test.for([release, present])('--accept-loss warns only of an older member: $name', async (server) => {
+  const env = { PACT_ENDPOINT: (await serve(server)).endpoint };
+  const command = 'set kernel vm.a 1 --global --author ada --accept-loss sudo';
+  const { code, stderr } = await present.run(command.split(' '), { env });
+  expect([code, stderr.includes('--accept-loss has no effect')], stderr).toEqual([0, server.level < 11]);
+});
+
 test.for(PAIRS)('the command line works: $name', async ({ program, server }) => {
   const { endpoint } = await serve(server);
   for (const [turn, command] of COMMANDS.entries()) {
