@@ -3,7 +3,8 @@ import { parseArgs } from 'node:util';
 import { fail } from '../lib/workspace.mjs';
 
 export interface Options {
-  readonly seed: number;
+  /** The changes take turns with them. */
+  readonly seeds: readonly number[];
   readonly harmful: number;
   readonly mistakes: number;
   readonly good: number;
@@ -14,7 +15,7 @@ export interface Options {
 }
 
 const USAGE = `usage: npm run test:campaign -- [options]
-  --seed N       selects the changes (default: 1)
+  --seed N,M     selects the changes. Several seeds take turns (default: 1)
   --harmful N    make mistakes until this many have done harm (default: 60)
   --mistakes N   but make at most this many
   --good N       how many good changes (default: 140)
@@ -43,13 +44,18 @@ export function readOptions(args: string[]): Options {
     const only = values.only?.split(',');
     if (only?.some((name) => !/^[mg][1-9]\d*$/u.test(name))) throw new Error('--only: expected m17 or g3');
     if (values.shell && only === undefined) throw new Error('--shell needs --only');
-    const count = (name: 'good' | 'harmful' | 'mistakes' | 'nodes' | 'seed', min = 0, max = 1e15): number => {
-      const value = /^\d+$/u.test(values[name]) ? Number(values[name]) : -1;
+    const count = (
+      name: 'good' | 'harmful' | 'mistakes' | 'nodes' | 'seed',
+      min = 0,
+      max = 1e15,
+      text = values[name],
+    ): number => {
+      const value = /^\d+$/u.test(text) ? Number(text) : -1;
       if (value >= min && value <= max) return value;
       throw new Error(`--${name}: expected a number from ${min} to ${max}, but found "${values[name]}"`);
     };
     return {
-      seed: count('seed'),
+      seeds: values.seed.split(',').map((text) => count('seed', 0, 1e15, text)),
       harmful: count('harmful'),
       mistakes: count('mistakes'),
       good: count('good'),

@@ -35,6 +35,8 @@ const options = readOptions(args);
 const results: Result[] = [];
 const count = (test: (result: Result) => boolean): number => results.filter(test).length;
 const waiting = options.only && [...options.only];
+const seedOf = (name: string): number =>
+  options.seeds[(Number(name.slice(1)) - 1) % options.seeds.length] ?? assert.fail();
 const begun = { m: 0, g: 0 };
 
 process.chdir(directory);
@@ -53,12 +55,12 @@ await Promise.all(rooms.map(work));
 
 for (const [title, test] of Object.entries(FAILURES))
   for (const result of results.filter(test))
-    console.log(`${title}: --seed ${options.seed} --only ${result.name}: ${result.title}`);
+    console.log(`${title}: --seed ${seedOf(result.name)} --only ${result.name}: ${result.title}`);
 const harmless = results.filter((result) => !isGood(result) && !isHarmful(result));
 const ends = ['screened', 'refused', 'passed', 'undone'].map(
   (name) => `${harmless.filter(({ end }) => end === name).length} ${name}`,
 );
-console.log(`seed ${options.seed}, ${process.uptime().toFixed(0)} s`);
+console.log(`seed ${options.seeds.join()}, ${process.uptime().toFixed(0)} s`);
 console.log(`${count(isHarmful)} harmful changes, ${count(isGood)} good changes`);
 console.log(`${harmless.length} other mistakes: ${ends.join(', ')}`);
 for (const [title, test] of Object.entries(FAILURES)) console.log(`${count(test)} ${title}`);
@@ -77,11 +79,11 @@ function nextName(): string | undefined {
 
 async function work(room: Room): Promise<void> {
   for (let name = nextName(); name !== undefined; name = nextName()) {
-    const random = seeded(`${options.seed}/${name}`);
+    const random = seeded(`${seedOf(name)}/${name}`);
     const isMistake = name.startsWith('m');
     const change = isMistake
       ? drawMistake(random, site, etc)
-      : drawGoodChange(options.seed, Number(name.slice(1)), site);
+      : drawGoodChange(seedOf(name), Number(name.slice(1)), site);
     const result = await judge(room, name, change);
     if (isMistake || hasFailed(result) || isHarmful(result)) await repair(room, site, result);
     else {
