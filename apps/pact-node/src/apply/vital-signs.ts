@@ -5,7 +5,7 @@ import type { Scene } from '../scene.ts';
 import { checkSigns, type SignCheck } from '../signs/after.ts';
 import { hasSigns, recordSigns } from '../signs/before.ts';
 import { SIGNS } from '../signs/table.ts';
-import type { Origin } from '../state/records.ts';
+import { isCommand, type Origin } from '../state/records.ts';
 import type { ItemFinding } from './observe.ts';
 import type { Difference, RunOutcome } from './outcome.ts';
 import type { PlannedStep } from './plan.ts';
@@ -31,10 +31,18 @@ export async function beforeSteps(
       finding.item.name !== '' &&
       record.origin.since === sequence,
   );
-  if (fresh.length === 0 || scene.isRescue || !hasSigns(scene.host)) return;
-  const origins = fresh.map(({ inverse }) => inverse.record.origin);
+  // A command that has failed runs again without a step.
+  const retried = [...scene.state.jobs.values()].filter(
+    (job) => isCommand(job) && job.failure !== undefined && job.origin.since === sequence,
+  );
+  const items = [
+    ...fresh.map(({ finding }) => finding.item),
+    ...retried.flatMap(({ itemId }) => scene.bundle.items.filter(({ id }) => id === itemId)),
+  ];
+  if (items.length === 0 || scene.isRescue || !hasSigns(scene.host)) return;
+  const origins = [...fresh.map(({ inverse }) => inverse.record), ...retried].map(({ origin }) => origin);
   const undone = origins.flatMap(({ undoes }) => undoes ?? []);
-  const changing = new Set(fresh.map(({ finding }) => finding.item.id));
+  const changing = new Set(items.map(({ id }) => id));
   // The end of one item does not take back the other items of its entry.
   const staying = new Set(
     [...scene.state.records].flatMap(([id, { line, origin: own }]) =>
@@ -52,8 +60,8 @@ export async function beforeSteps(
     origin,
     takenBack,
     undoneRollout,
-    isRetry: fresh.some(({ inverse }) => inverse.record.progress === 'failed'),
-    changed: fresh.map(({ finding: { item } }) => `${item.type} ${item.key}`),
+    isRetry: retried.length > 0 || fresh.some(({ inverse }) => inverse.record.progress === 'failed'),
+    changed: items.map((item) => `${item.type} ${item.key}`),
     differing: findings.flatMap(({ item, difference }) =>
       difference === undefined || changing.has(item.id) ? [] : item.name,
     ),
