@@ -38,7 +38,8 @@ export function printRollout({ globals, out }: CliContext, status: RolloutStatus
     out.line(`  undone on ${formatCount(undo.confirmed)} of ${formatCount(undo.total)}`);
   for (const { names, reason } of undo?.others ?? []) out.line(`    ${names}: ${reason}`);
   for (const { names, output, state } of nodes) {
-    const [first = '', ...more] = output.split('\n');
+    // The state already says that a vital sign has failed.
+    const [first = '', ...more] = output.replace(/^([a-z]+:\S+: )failed: /u, '$1').split('\n');
     out.line(`  ${names}: ${state}${first === '' ? '' : `: ${first}`}`);
     for (const line of more) out.line(`    ${line}`);
   }
