@@ -114,6 +114,9 @@ catalogs:
     liquidjs:
       specifier: 10.31.0
       version: 10.31.0
+    lru-cache:
+      specifier: 11.6.8
+      version: 11.6.8
     marked:
       specifier: 18.4.2
       version: 18.4.2
@@ -478,6 +481,9 @@ importers:
       grpc-health-check:
         specifier: 'catalog:'
         version: 2.1.0
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.8
       openid-client:
         specifier: 'catalog:'
         version: 6.9.1
@@ -563,6 +569,9 @@ importers:
       liquidjs:
         specifier: 'catalog:'
         version: 10.31.0
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.8
       tar:
         specifier: 'catalog:'
         version: 7.5.23
@@ -581,12 +590,18 @@ importers:
       '@pact-journal/rpc-server':
         specifier: workspace:*
         version: link:../rpc-server
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
       '@pact-journal/zstd':
         specifier: workspace:*
         version: link:../zstd
       fast-json-stable-stringify:
         specifier: 'catalog:'
         version: 2.1.0
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.8
     devDependencies:
       '@grpc/grpc-js':
         specifier: 'catalog:'
@@ -651,6 +666,9 @@ importers:
       diff:
         specifier: 'catalog:'
         version: 10.0.1
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.8
     devDependencies:
       '@pact-journal/journal-client':
         specifier: workspace:*
@@ -688,6 +706,9 @@ importers:
       jose:
         specifier: 'catalog:'
         version: 6.2.18
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.8
       reflect-metadata:
         specifier: 'catalog:'
         version: 0.2.2
@@ -814,6 +835,9 @@ importers:
       '@pact-journal/journal-state':
         specifier: workspace:*
         version: link:../journal-state
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
     devDependencies:
       '@grpc/grpc-js':
         specifier: 'catalog:'
@@ -840,6 +864,9 @@ importers:
 
   packages/outgoing-http:
     dependencies:
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
       undici:
         specifier: 'catalog:'
         version: 7.30.4
@@ -858,6 +885,9 @@ importers:
       fast-json-stable-stringify:
         specifier: 'catalog:'
         version: 2.1.0
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.8
     devDependencies:
       fast-check:
         specifier: 'catalog:'
@@ -874,6 +904,9 @@ importers:
       '@pact-journal/raft-grpc':
         specifier: workspace:*
         version: link:../raft-grpc
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
       '@pact-journal/wal-storage':
         specifier: workspace:*
         version: link:../wal-storage
@@ -895,6 +928,9 @@ importers:
       '@pact-journal/raft-core':
         specifier: workspace:*
         version: link:../raft-core
+      '@pact-journal/utilities':
+        specifier: workspace:*
+        version: link:../utilities
     devDependencies:
       '@grpc/grpc-js':
         specifier: 'catalog:'
@@ -908,6 +944,9 @@ importers:
       '@pact-journal/utilities':
         specifier: workspace:*
         version: link:../utilities
+      lru-cache:
+        specifier: 'catalog:'
+        version: 11.6.8
     devDependencies:
       '@grpc/grpc-js':
         specifier: 'catalog:'
@@ -3200,8 +3239,8 @@ packages:
   long@5.3.2:
     resolution: {integrity: sha512-mNAgZ1GmyNhD7AuqnTG3/VQ26o760+ZYBPKjPvugO8+nLbYfX6TVpJPseBvopbdY+qpZ/lKUnmEc1LeZYS3QAA==}
 
-  lru-cache@11.5.3:
-    resolution: {integrity: sha512-U4N8FgzmWxc8k1VH8Kr6lQg18U7Fjvby6wXHVRX/ZZ7IwWbRMgrRbP0Wrb5q5NVinryp4SQampHKdvtecItxUg==}
+  lru-cache@11.6.8:
+    resolution: {integrity: sha512-i5hM0ZXY5JtjWdztpdosleuUR+K6aeGoSVFH/Z7lDjIqUnnBtE/2HtDUvlunLvWM1o/iGRUmjzV6mN1iDgtCyA==}
     engines: {node: 20 || >=22}
 
   ltgt@2.2.1:
@@ -4248,7 +4287,7 @@ snapshots:
       '@loaderkit/resolve': 1.0.6
       cjs-module-lexer: 1.4.3
       fflate: 0.8.3
-      lru-cache: 11.5.3
+      lru-cache: 11.6.8
       semver: 7.8.6
       typescript: 5.6.1-rc
       validate-npm-package-name: 5.0.1
@@ -6475,7 +6514,7 @@ snapshots:
 
   long@5.3.2: {}
 
-  lru-cache@11.5.3: {}
+  lru-cache@11.6.8: {}
 
   ltgt@2.2.1: {}
 

@@ -1,4 +1,10 @@
 import { defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
 
-export default defineConfig(libraryOptions({ index: 'src/index.ts' }));
+export default defineConfig(
+  libraryOptions({
+    index: 'src/index.ts',
+    'internal-threads': 'src/internal/threads.ts',
+    'internal-timing': 'src/internal/timing.ts',
+  }),
+);

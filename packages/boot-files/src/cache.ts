@@ -7,7 +7,7 @@ const ENTRIES_MAX = 8_192;
 /** About the memory of the objects around the bytes of a value. */
 const ENTRY_BYTES = 8 * 1024;
 
-/** Forgets the least recently used values. */
+/** Forgets the least recently used values. It measures them again before each build: lru-cache would not see them grow. */
 export class Cache {
   readonly #bytesMax: number;
   /** The least recently used one comes first. */

@@ -8,10 +8,9 @@ import type {
   ServiceError,
   StatusObject,
 } from '@grpc/grpc-js';
-import { backoffMs } from '@pact-journal/journal-proto';
+import { backoffMs, pause } from '@pact-journal/utilities/internal/timing';
 import { CallConsistency, ClientPosition } from './consistency.ts';
 import type { AttemptWatcher } from './consistency.ts';
-import { pause } from './pause.ts';
 import type { Endpoint, Endpoints } from './endpoints.ts';
 import { JournalClientError } from './errors.ts';
 import { asClientError, errorOf, failureOf, noResponse } from './failures.ts';

@@ -1,7 +1,7 @@
 /** Follows the journal, also after interruptions. */
 import { status } from '@grpc/grpc-js';
 import type { Metadata } from '@grpc/grpc-js';
-import { backoffMs, FOLLOWS_KEY, stream, timestampFromWire } from '@pact-journal/journal-proto';
+import { FOLLOWS_KEY, stream, timestampFromWire } from '@pact-journal/journal-proto';
 import { entrySeq, mountFromText } from '@pact-journal/journal-state';
 import type {
   ConfigEntry,
@@ -10,7 +10,7 @@ import type {
   Timestamp,
   VClusterPolicy,
 } from '@pact-journal/journal-state';
-import { pause } from './pause.ts';
+import { backoffMs, pause } from '@pact-journal/utilities/internal/timing';
 import type { Calls } from './calls.ts';
 import { isJournalClientError, JournalClientError } from './errors.ts';
 import type { WatchOptions } from './options.ts';

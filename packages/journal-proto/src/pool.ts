@@ -1,6 +1,5 @@
 /** The connections of a client to the members, and what it does after a failed call. */
 import type { Client, ServiceError } from '@grpc/grpc-js';
-import { delayAfter } from '@pact-journal/journal-state';
 import { firstConnected, isConnecting } from './connect.ts';
 
 /** A member and the connection to it. */
@@ -44,11 +43,6 @@ export class ConnectionPool<Stub extends Client = Client> {
   close(): void {
     for (const { client } of this.#connections.values()) client.close();
   }
-}
-
-/** Returns the delay of a client after this number of failures, with jitter. */
-export function backoffMs(failures: number, minMs = 50, maxMs = 1_000): number {
-  return delayAfter(failures, minMs, maxMs, Math.random());
 }
 
 export function isServiceError(error: unknown): error is ServiceError {

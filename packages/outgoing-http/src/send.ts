@@ -1,6 +1,7 @@
 /** Sends one request to an outside service. */
 import { Readable } from 'node:stream';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { doubled, untilAborted } from '@pact-journal/utilities/internal/timing';
 import { trustOf, type ExtraAuthority } from './authorities.ts';
 import { keepConnection, takeConnection, type Connection, type Destination } from './connections.ts';
 import { HttpError, isHttpError, toHttpError } from './errors.ts';
@@ -44,7 +45,7 @@ export async function send(request: HttpRequest): Promise<ServiceResponse> {
   signal?.addEventListener('abort', abort);
   try {
     for (let retry = 0; ; retry += 1) {
-      const pauseMs = FIRST_PAUSE_MS * 2 ** retry;
+      const pauseMs = doubled(retry + 1, FIRST_PAUSE_MS);
       try {
         const response = await attempt(request, ending.signal, onProgress);
         const isFinal = !GATEWAY_ERRORS.includes(response.status) || retryAfterMs(response) > pauseMs;
@@ -132,13 +133,4 @@ function* piecesOf(bytes: Uint8Array, onProgress: () => void): Generator<Uint8Ar
     onProgress();
     yield bytes.subarray(offset, offset + PIECE_BYTES);
   }
-}
-
-function untilAborted<Result>(work: Promise<Result>, signal: AbortSignal): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => reject(signal.reason as Error);
-    if (signal.aborted) abort();
-    signal.addEventListener('abort', abort);
-    void work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
-  });
 }

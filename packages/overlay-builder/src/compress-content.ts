@@ -13,3 +13,5 @@ export function compressContent(content: Uint8Array): CompressedContent {
   const data = loadZstd().compress(content);
   return { data, checksum: checksumOf(data) };
 }
+
+export type CompressionFunctions = Record<'compressContent', typeof compressContent>;

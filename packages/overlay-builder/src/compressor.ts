@@ -1,9 +1,8 @@
-import { parseArgs } from 'node:util';
-import { Worker } from 'node:worker_threads';
+import { reasonOf } from '@pact-journal/utilities';
+import { moduleBeside, SideThread } from '@pact-journal/utilities/internal/threads';
 import { loadZstd } from '@pact-journal/zstd';
-import type { CompressedContent } from './compress-content.ts';
+import type { CompressedContent, CompressionFunctions } from './compress-content.ts';
 import { OverlayError } from './errors.ts';
-import type { CompressionReply, CompressionRequest } from './worker-protocol.ts';
 
 /** `urgent` builds, which boots wait for, run before `background` builds. */
 export type BuildPriority = 'urgent' | 'background';
@@ -33,12 +32,10 @@ interface Job {
  */
 export class WorkerCompressor implements OverlayCompressor {
   static readonly #inFlightMax = 2;
-  readonly #workerUrl: URL;
+  readonly #thread: SideThread<CompressionFunctions>;
   readonly #urgent: Job[] = [];
   readonly #background: Job[] = [];
-  readonly #inFlight = new Map<number, Job>();
-  #worker: Worker | undefined;
-  #nextId = 0;
+  readonly #inFlight = new Set<Job>();
   #closed = false;
 
   /**
@@ -47,7 +44,7 @@ export class WorkerCompressor implements OverlayCompressor {
    */
   constructor(options: { readonly workerUrl?: URL } = {}) {
     loadZstd(); // The thread would report a missing zstd only with the first overlay.
-    this.#workerUrl = options.workerUrl ?? defaultWorkerUrl();
+    this.#thread = new SideThread(options.workerUrl ?? moduleBeside(import.meta.url, 'worker'));
   }
 
   compress(produce: ContentProducer, priority: BuildPriority): Promise<CompressedContent> {
@@ -60,91 +57,34 @@ export class WorkerCompressor implements OverlayCompressor {
 
   async close(): Promise<void> {
     this.#closed = true;
-    const worker = this.#worker;
-    this.#worker = undefined;
-    const abandoned = [...this.#inFlight.values(), ...this.#urgent, ...this.#background];
-    this.#inFlight.clear();
-    this.#urgent.length = 0;
-    this.#background.length = 0;
-    for (const job of abandoned) job.reject(closedError());
-    await worker?.terminate();
+    for (const job of [...this.#inFlight, ...this.#urgent.splice(0), ...this.#background.splice(0)])
+      job.reject(closedError());
+    await this.#thread.end();
   }
 
   #pump(): void {
     while (this.#inFlight.size < WorkerCompressor.#inFlightMax) {
       const job = this.#urgent.shift() ?? this.#background.shift();
       if (job === undefined) return;
-      void this.#send(job);
+      this.#inFlight.add(job);
+      void this.#run(job.produce)
+        .then(job.resolve, job.reject)
+        .finally(() => {
+          this.#inFlight.delete(job);
+          this.#pump();
+        });
     }
   }
 
-  async #send(job: Job): Promise<void> {
-    const id = this.#nextId++;
-    this.#inFlight.set(id, job);
-    let content: Uint8Array<ArrayBuffer>;
-    try {
-      content = await job.produce();
-    } catch (error) {
-      this.#finish(id)?.reject(error);
-      return;
-    }
-    if (!this.#inFlight.has(id)) return; // closed meanwhile
-    const worker = (this.#worker ??= this.#start());
-    worker.ref();
-    const request: CompressionRequest = { id, content };
-    worker.postMessage(request, [content.buffer]);
+  async #run(produce: ContentProducer): Promise<CompressedContent> {
+    const content = await produce();
+    if (this.#closed) throw closedError();
+    return this.#thread.call('compressContent', content, [content.buffer]).catch((cause: unknown) => {
+      throw new OverlayError('compressionFailed', `cannot compress the overlay: ${reasonOf(cause)}`, {
+        cause,
+      });
+    });
   }
-
-  #finish(id: number): Job | undefined {
-    const job = this.#inFlight.get(id);
-    this.#inFlight.delete(id);
-    this.#pump();
-    if (this.#inFlight.size === 0) this.#worker?.unref();
-    return job;
-  }
-
-  #start(): Worker {
-    const worker = new Worker(this.#workerUrl, { name: 'overlay-compressor', execArgv: exportConditions() });
-    worker.on('message', (reply: CompressionReply) => this.#settle(reply));
-    worker.on('error', (error: Error) => this.#lost(worker, error));
-    worker.on('exit', (code) => this.#lost(worker, new Error(`exit code ${code}`)));
-    return worker;
-  }
-
-  #settle(reply: CompressionReply): void {
-    const job = this.#finish(reply.id);
-    if (reply.ok) job?.resolve({ data: reply.data, checksum: reply.checksum });
-    else job?.reject(new OverlayError('compressionFailed', `cannot compress the overlay: ${reply.reason}`));
-  }
-
-  #lost(worker: Worker, cause: Error): void {
-    if (this.#worker !== worker) return;
-    this.#worker = undefined;
-    const lost = [...this.#inFlight.values()];
-    this.#inFlight.clear();
-    const message = `the compression thread ended: ${cause.message}`;
-    for (const job of lost) job.reject(new OverlayError('compressionFailed', message, { cause }));
-    this.#pump();
-  }
-}
-
-/**
- * Returns the `--conditions` flags of the process, so that the thread uses the same files of other packages. Other
- * flags, such as `--eval`, must not reach the thread.
- */
-function exportConditions(): string[] {
-  const { values } = parseArgs({
-    args: process.execArgv,
-    options: { conditions: { type: 'string', short: 'C', multiple: true } },
-    strict: false,
-  });
-  return (values.conditions ?? []).map((condition) => `--conditions=${condition}`);
-}
-
-/** Returns the worker in this module's folder, with the extension of this module: `.ts`, `.js` or `.cjs`. */
-function defaultWorkerUrl(): URL {
-  const extension = /\.[a-z]+$/.exec(new URL(import.meta.url).pathname)?.[0] ?? '.js';
-  return new URL(`./worker${extension}`, import.meta.url);
 }
 
 function closedError(): OverlayError {

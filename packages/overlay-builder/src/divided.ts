@@ -5,6 +5,7 @@ import type { DeltaItem, DeltaKind, EffectiveItem, StateDelta } from '@pact-jour
 import { frameHeader, framePart, loadZstd } from '@pact-journal/zstd';
 import { TimeSlicer } from '@pact-journal/utilities';
 import type { FramePart } from '@pact-journal/zstd';
+import { LRUCache } from 'lru-cache';
 import { inKeyOrder, itemText, KINDS_BY_NAME } from './canonical.ts';
 import type { OverlayContent } from './canonical.ts';
 
@@ -130,18 +131,17 @@ interface Replacement {
 }
 
 /** The nodes of a group change a part in the same way. */
-const replacements = new WeakMap<Part, Map<string, Replacement>>();
+const replacements = new WeakMap<Part, LRUCache<string, Replacement>>();
 const REPLACEMENTS_MAX = 4;
 
 function replacement(part: Part, changes: readonly DeltaItem[], followsItems: boolean): Replacement {
-  const recent = replacements.get(part) ?? new Map<string, Replacement>();
+  const recent = replacements.get(part) ?? new LRUCache<string, Replacement>({ max: REPLACEMENTS_MAX });
   const key = JSON.stringify([followsItems, changes]);
   const known = recent.get(key);
   if (known !== undefined) return known;
   const items = changedItems(part.items, changes);
   const text = textOf(part, items, followsItems);
   const built = { frame: text === '' ? undefined : compressed(part, text), isEmpty: items.size === 0 };
-  if (recent.size >= REPLACEMENTS_MAX) recent.clear();
   replacements.set(part, recent.set(key, built));
   return built;
 }

@@ -1,4 +1,5 @@
-import { delayAfter, type JournalView, type VClusterId } from '@pact-journal/journal-state';
+import { type JournalView, type VClusterId } from '@pact-journal/journal-state';
+import { doubled } from '@pact-journal/utilities/internal/timing';
 import { isOverlayError } from './errors.ts';
 import type { OverlayManager } from './manager.ts';
 import type { BuildReason } from './meter.ts';
@@ -150,7 +151,7 @@ export class OverlayRebuilder {
   #retry(vclusterId: VClusterId, reason: BuildReason): void {
     const failures = (this.#failures.get(vclusterId) ?? 0) + 1;
     this.#failures.set(vclusterId, failures);
-    this.#schedule(vclusterId, reason, delayAfter(failures, RETRY_MS_MIN, this.#options.retryMsMax));
+    this.#schedule(vclusterId, reason, doubled(failures, RETRY_MS_MIN, this.#options.retryMsMax));
   }
 
   #armForDue(): void {

@@ -1,7 +1,7 @@
 import { parentPort } from 'node:worker_threads';
 
 /** Dies of contents that begin with 1. */
-parentPort.on('message', ({ id, content }) => {
+parentPort.on('message', ([[, content]]) => {
   if (content[0] === 1) throw new Error('as asked');
-  parentPort.postMessage({ id, ok: true, data: content, checksum: 'survived' });
+  parentPort.postMessage([{ value: { data: content, checksum: 'survived' } }]);
 });

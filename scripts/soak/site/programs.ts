@@ -18,7 +18,7 @@ export interface Programs {
 
 /** The modules that start a thread or a process, with its entry. From the sources, these take longer to start than the member. */
 const HELPERS = {
-  'apps/journal-server/src/server/index/index-thread.ts': 'index-worker',
+  'apps/journal-server/src/server/index/history-index.ts': 'index-worker',
   'packages/journal-backup/src/store/file-helper.ts': 'file-helper-main',
   'packages/journal-state/src/node/restore-thread.ts': 'restore-worker',
   'packages/overlay-builder/src/compressor.ts': 'worker',

@@ -7,8 +7,8 @@
  */
 import { setTimeout as delay } from 'node:timers/promises';
 import { HistoryReadError, timestampToMs, type ExportCursor } from '@pact-journal/journal-state';
-import { backoffMs } from '@pact-journal/journal-proto';
 import { reasonOf } from '@pact-journal/utilities';
+import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import { ConfirmationClock, type OverdueExport } from '../confirmation-clock.ts';
 import { positionAt } from './batch.ts';
 import { START, type Position } from './line.ts';

@@ -1,6 +1,7 @@
 /** Sends requests to the members. Each node has its own random order of them, so the nodes spread evenly. */
 import { readFileSync } from 'node:fs';
 import { decodeRefusal, HEADERS, type MemberRefusal } from '@pact-journal/boot-files/internal/protocol';
+import { doubled } from '@pact-journal/utilities/internal/timing';
 import { ExitError, messageOf } from '../messages.ts';
 import type { NodeSettings } from '../settings.ts';
 import type { WebAnswer, WebConnection, WebRequest } from './connection.ts';
@@ -43,7 +44,6 @@ interface Kept {
 }
 
 export const PAUSE_SECONDS_MAX = 15;
-export const nextPause = (seconds: number): number => Math.min(2 * seconds, PAUSE_SECONDS_MAX);
 
 /** All members would give the same answer. */
 const FINAL_STATUSES = [400, 403, 409];
@@ -63,7 +63,7 @@ export class MemberList {
   #ca = '';
   #kept: Kept | undefined;
   /** The time to connect includes the wait in a busy member's queue, so it grows like the pauses between attempts. */
-  #pauseSeconds = 1;
+  #attempt = 1;
 
   constructor(settings: NodeSettings) {
     this.reconfigure(settings);
@@ -97,7 +97,7 @@ export class MemberList {
         const answer = await this.send(url, request);
         if (answer.status < 300 || answer.status === 304) {
           this.#prefer(url);
-          this.#pauseSeconds = 1;
+          this.#attempt = 1;
           return answer;
         }
         refusal = refusalOf(url, answer);
@@ -106,7 +106,7 @@ export class MemberList {
         silence = new JournalError(messageOf(error));
       }
     }
-    this.#pauseSeconds = nextPause(this.#pauseSeconds);
+    this.#attempt += 1;
     throw refusal ?? silence ?? new JournalError('no member is known');
   }
 
@@ -121,7 +121,7 @@ export class MemberList {
       } catch (error) {
         if (error instanceof SilenceError) throw error;
       }
-      const connectSeconds = 1 + 2 * this.#pauseSeconds;
+      const connectSeconds = 1 + 2 * doubled(this.#attempt, 1, PAUSE_SECONDS_MAX);
       const connection = await WebConnection.open(url, {
         ca: this.#ca,
         pair,

@@ -1,24 +1,25 @@
 /** Repeats requests. All times are monotonic, because the clock can jump during a boot. */
+import { doubled } from '@pact-journal/utilities/internal/timing';
 import { say } from '../messages.ts';
 import type { NodeClock } from '../system/clock.ts';
-import { JournalError, nextPause, PAUSE_SECONDS_MAX } from './members.ts';
+import { JournalError, PAUSE_SECONDS_MAX } from './members.ts';
 
 /** Random pauses that grow to 15 s on average. */
 export class Pauses {
-  #seconds = 1;
+  #attempt = 1;
   #printed = '';
 
   /** Prints why the node waits, and returns the seconds until the next attempt. */
   after(reason: string): number {
-    const [gist, seconds] = [reason.replace(/\d/gu, ''), this.#seconds];
+    const [gist, seconds] = [reason.replace(/\d/gu, ''), doubled(this.#attempt, 1, PAUSE_SECONDS_MAX)];
     if (gist !== this.#printed || seconds === PAUSE_SECONDS_MAX) say(`waiting for the journal: ${reason}`);
     this.#printed = gist;
-    this.#seconds = nextPause(seconds);
+    this.#attempt += 1;
     return 1 + Math.random() * (2 * seconds - 1);
   }
 
   shorten(): void {
-    this.#seconds = 1;
+    this.#attempt = 1;
   }
 }
 

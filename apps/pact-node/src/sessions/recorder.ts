@@ -2,6 +2,7 @@
 import { existsSync } from 'node:fs';
 import { release } from 'node:os';
 import { readText } from '@pact-journal/host-capture/internal/readers';
+import { doubled } from '@pact-journal/utilities/internal/timing';
 import type { Bundle } from '../bundle/bundle.ts';
 import { refusalIn } from '../journal/members.ts';
 import { messageOf, say } from '../messages.ts';
@@ -230,7 +231,7 @@ export class Recorder {
         if (this.#failures === 0) say(`the records of sessions wait: ${messageOf(error)}`);
         this.#failures += 1;
         await this.#host.clock.sleep(
-          Math.min(RETRY_SECONDS_MAX, 2 ** this.#failures) * (0.5 + Math.random() / 2),
+          doubled(this.#failures, 2, RETRY_SECONDS_MAX) * (0.5 + Math.random() / 2),
         );
       }
     }

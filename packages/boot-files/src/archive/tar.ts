@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import { Header } from 'tar/header';
 import { Pax } from 'tar/pax';
 import type { SystemFile } from '../system-file.ts';
@@ -33,8 +34,7 @@ const MODES = 0o10000;
 const CHECKSUM_AT = 148;
 const CHECKSUM_DIGITS = 6;
 
-const recentHeaders = new Map<string | number, { readonly block: Buffer; readonly checksum: number }>();
-const RECENT_HEADERS_MAX = 1_000;
+const recentHeaders = new LRUCache<string | number, { block: Buffer; checksum: number }>({ max: 1_000 });
 
 function headerOf(file: SystemFile, size: number): Buffer {
   const { path, content, mode = 0o644, uid = 0, gid = 0 } = file;
@@ -46,7 +46,6 @@ function headerOf(file: SystemFile, size: number): Buffer {
     const block = encodeHeader(file, 'x', size);
     const checksum = Number.parseInt(block.toString('latin1', CHECKSUM_AT, CHECKSUM_AT + CHECKSUM_DIGITS), 8);
     recent = { block, checksum: checksum - 'x'.charCodeAt(0) };
-    if (recentHeaders.size >= RECENT_HEADERS_MAX) recentHeaders.clear();
     recentHeaders.set(key, recent);
   }
   // A large owner needs an extended header, which contains the path.

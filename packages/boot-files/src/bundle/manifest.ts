@@ -1,5 +1,6 @@
 /** Translates configuration to the manifest of `pact-node`. docs/internals/node-protocol.md describes the format. */
 import { createHash } from 'node:crypto';
+import { LRUCache } from 'lru-cache';
 import { cachedSha256, deliveredLines } from '../delivered.ts';
 import { isShared, runsOf, type JoinedFile } from '../joined.ts';
 import { declaredFiles, type FileRules } from '../kinds/files.ts';
@@ -168,24 +169,13 @@ function jobsOf({ type, key, jobs = [] }: ManifestItem): readonly string[] {
 }
 
 /** Nodes have own values for the same few keys. */
-const recentIds = new Map<string, string>();
-const RECENT_IDS_MAX = 1_000;
-
-function idOf(key: string): string {
-  let id = recentIds.get(key);
-  if (id === undefined) {
-    if (recentIds.size >= RECENT_IDS_MAX) recentIds.clear();
-    id = digestOf(key);
-    recentIds.set(key, id);
-  }
-  return id;
-}
+const ids = new LRUCache<string, string>({ max: 1_000, memoMethod: (key) => digestOf(key) });
 
 function listsOf(items: readonly ManifestItem[], suffix: string): readonly SystemFile[] {
   const lists = new Map<(typeof LISTS)[number], Map<string, string>>();
   for (const item of items) {
     const { type, key, name } = item;
-    const id = `${type}-${idOf(key)}`;
+    const id = `${type}-${ids.memo(key)}`;
     const list = listOf(item);
     const lines = lists.get(list) ?? new Map<string, string>();
     lists.set(list, lines.set(id, `${encodeItem({ id, name, jobs: jobsOf(item) }, item)}\n`));

@@ -2,6 +2,7 @@
 import { promisify } from 'node:util';
 // A named import of zstdCompress would keep Node 20 from loading this package.
 import zlib, { constants } from 'node:zlib';
+import { LRUCache } from 'lru-cache';
 import { ArchivePart } from '../archive/part.ts';
 import { Cache, type Sized } from '../cache.ts';
 import type { SystemFile } from '../system-file.ts';
@@ -58,8 +59,9 @@ type Patch = Promise<PartPatch | undefined>;
 export class Patcher {
   readonly #parts = new Cache(PARTS_BYTES_MAX);
   readonly #patches = new Cache(PATCHES_BYTES_MAX);
-  readonly #grants = new Map<string, Grant>();
-  readonly #nodes = new Map<string, Holding>();
+  readonly #grants = new LRUCache<string, Grant>({ max: LISTS_MAX });
+  /** `max` would reserve the memory for all nodes at once. */
+  readonly #nodes = new LRUCache<string, Holding>({ maxSize: NODES_MAX, sizeCalculation: () => 1 });
   #queue: Promise<unknown> = Promise.resolve();
 
   /** Returns true if the node's parts were remembered at this entry or later. */
@@ -76,12 +78,10 @@ export class Patcher {
     }
     let newest = this.#grants.get(key);
     if (newest === undefined) {
-      if (this.#grants.size >= LISTS_MAX) this.#grants.clear();
       newest = { rights, parts: parts.map(({ hash, sizeBytes }) => ({ hash, sizeBytes })) };
       this.#grants.set(key, newest);
     }
     const last = this.#nodes.get(nodeId);
-    if (last === undefined && this.#nodes.size >= NODES_MAX) this.#nodes.clear();
     this.#nodes.set(nodeId, {
       sequence,
       newest,

@@ -1,4 +1,5 @@
 /** What the runs of a template in other threads have shown. It outlives commits, and never affects an output. */
+import { LRUCache } from 'lru-cache';
 import { Cache } from '../cache.ts';
 import { keyOf, type Inquiry } from './remote-site.ts';
 import type { RunResult } from './run.ts';
@@ -16,7 +17,7 @@ class Habits {
   /** What the first run, or the runs of two nodes, have asked about their own node. */
   readonly inquiries = new Map<string, Inquiry>();
   /** Who has asked the rest. Each node could have variables with other names. */
-  readonly #askers = new Map<string, string>();
+  readonly #askers = new LRUCache<string, string>({ maxSize: INQUIRIES_MAX, sizeCalculation: () => 1 });
   #listsNodes = false;
   #wasShort = false;
   #wasLight = false;
@@ -37,7 +38,6 @@ class Habits {
     if (subject !== nodeId || this.inquiries.size >= INQUIRIES_MAX) return;
     const key = keyOf(topic, details);
     if (!this.#wasShort || (this.#askers.get(key) ?? nodeId) !== nodeId) this.inquiries.set(key, inquiry);
-    if (this.#askers.size >= INQUIRIES_MAX) this.#askers.clear();
     this.#askers.set(key, nodeId);
   }
 

@@ -1,6 +1,7 @@
 /** Renders a template in a thread that has no journal. See remote.ts for the other side. */
 import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
 import { toEnd, type DeltaKind, type EffectiveItem } from '@pact-journal/journal-state';
+import { LRUCache } from 'lru-cache';
 import { runPlain, runTemplate, type RunResult, type RunTarget } from './run.ts';
 import { parserOf, UnreadableContent } from './syntax.ts';
 import { Values, type ValueInventory, type ValueJournal } from './values.ts';
@@ -32,8 +33,8 @@ export interface RemoteJob extends RemoteTarget {
 export type RemoteResult = RunResult | { readonly lacks: Inquiry };
 
 const NODES_PER_INQUIRY = 500;
-/** Each side of a plan has its own version, and so have the nodes in the waves of a rollout. The last other one always stays. */
-const OTHER_VERSIONS = { countMax: 32, bytesMax: 64 * 1024 * 1024 };
+/** Each side of a plan has its own version, and so have the nodes in the waves of a rollout. */
+const VERSIONS = { countMax: 33, bytesMax: 96 * 1024 * 1024 };
 /** About the memory of an answer, without its text. */
 const ANSWER_BYTES = 100;
 
@@ -161,18 +162,16 @@ function exchange({ port, isAnswered }: NonNullable<RemoteJob['line']>, inquiry:
   return receiveMessageOnPort(port)?.message as readonly string[];
 }
 
-/** By version. The least recently used one comes first. */
-const sites = new Map<number, RemoteSite>();
+/** By version. A site grows only while it renders. The last two always stay. */
+const sites = new LRUCache<number, RemoteSite>({
+  max: VERSIONS.countMax,
+  maxSize: VERSIONS.bytesMax,
+  sizeCalculation: ({ sizeBytes }) => Math.min(1 + sizeBytes, VERSIONS.bytesMax / 2),
+});
 
 export function renderRemotely(job: RemoteJob): RemoteResult {
   const site = sites.get(job.version) ?? new RemoteSite(job);
-  sites.delete(job.version);
-  let sizeBytes = 0;
-  for (const [at, [version, other]] of [...sites].reverse().entries()) {
-    sizeBytes += other.sizeBytes;
-    if (at >= OTHER_VERSIONS.countMax || (at > 0 && sizeBytes > OTHER_VERSIONS.bytesMax))
-      sites.delete(version);
-  }
+  const result = site.render(job);
   sites.set(job.version, site);
-  return site.render(job);
+  return result;
 }

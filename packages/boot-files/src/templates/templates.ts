@@ -2,6 +2,7 @@
 import { fileOfNode, VARIABLES_FOLDER, toEnd, type Steps } from '@pact-journal/journal-state';
 import type { ComputeNodeId, FileResult } from '@pact-journal/journal-state';
 import type { Template } from 'liquidjs';
+import { LRUCache } from 'lru-cache';
 import { LARGE_BYTES_MIN, share } from '../joined.ts';
 import { fileSpecOf, type Item } from '../system-file.ts';
 import { habitsOf } from './habits.ts';
@@ -90,8 +91,7 @@ export class Templates {
   readonly #version = (lastVersion += 1);
   readonly #sources = new Map<string, Source>();
   /** The last results of `preparation`, because the trees lack those that are for one node. */
-  readonly #prepared = new Map<ComputeNodeId, Map<string, FileResult>>();
-  #preparedBytes = 0;
+  readonly #prepared = new LRUCache<ComputeNodeId, Map<string, FileResult>>({ maxSize: PREPARED_BYTES });
   readonly #trees = new Map<string, Branch>();
   readonly #steps = new Map<string, number>();
   /** Contents that the journal lacked when a template needed them. */
@@ -219,7 +219,7 @@ export class Templates {
   #known({ key, nodeId }: Pick<Job, 'key' | 'nodeId'>): FileResult | undefined {
     let branch = this.#trees.get(key);
     while (branch?.question !== undefined) branch = branch.answers.get(branch.question(nodeId));
-    return branch?.result ?? this.#prepared.get(nodeId)?.get(key);
+    return branch?.result ?? this.#prepared.peek(nodeId)?.get(key);
   }
 
   *#prepare(job: Job): Steps<void> {
@@ -232,14 +232,10 @@ export class Templates {
   #keep(job: Job, result: FileResult): void {
     if (this.#known(job) !== undefined) return;
     const own = this.#prepared.get(job.nodeId) ?? new Map<string, FileResult>();
-    this.#prepared.delete(job.nodeId);
-    this.#prepared.set(job.nodeId, own.set(job.key, result));
-    this.#preparedBytes += sizeOf(result);
-    for (const [oldest, results] of this.#prepared) {
-      if (this.#prepared.size <= PREPARED_NODES || this.#preparedBytes <= PREPARED_BYTES) break;
-      this.#prepared.delete(oldest);
-      for (const each of results.values()) this.#preparedBytes -= sizeOf(each);
-    }
+    const size = (this.#prepared.info(job.nodeId)?.size ?? 0) + sizeOf(result);
+    this.#prepared.set(job.nodeId, own.set(job.key, result), {
+      size: Math.min(size, PREPARED_BYTES / PREPARED_NODES),
+    });
   }
 
   *#render(job: Job): Steps<FileResult> {

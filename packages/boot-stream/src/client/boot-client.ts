@@ -1,6 +1,6 @@
 import type { VClusterPolicy } from '@pact-journal/journal-state';
+import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import { loadZstd } from '@pact-journal/zstd';
-import { backoffMs } from '@pact-journal/journal-proto';
 import { followUpdates } from '../deprecated/subscribe.ts';
 import type { ConfigUpdate, SubscribeOptions } from '../deprecated/subscribe.ts';
 import { BootStreamError } from '../errors.ts';

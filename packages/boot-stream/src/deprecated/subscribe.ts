@@ -1,9 +1,10 @@
 /** `BootClient.subscribe` of the first release. */
-import { backoffMs, timestampFromWire } from '@pact-journal/journal-proto';
+import { timestampFromWire } from '@pact-journal/journal-proto';
 import type { stream } from '@pact-journal/journal-proto';
 import { changesConfiguration } from '@pact-journal/journal-state';
 import type { ConfigEntry } from '@pact-journal/journal-state';
-import { delay, fromServiceError, isRetryable } from '../client/failures.ts';
+import { backoffMs, pause } from '@pact-journal/utilities/internal/timing';
+import { fromServiceError, isRetryable } from '../client/failures.ts';
 import type { MemberConnections } from '../client/member-connections.ts';
 import { BootStreamError } from '../errors.ts';
 import type { UpdateKind } from '../wire/updates.ts';
@@ -85,7 +86,7 @@ export async function* followUpdates(
     failures += 1;
     const round = Math.ceil(failures / members.count);
     // If the signal is aborted, the loop ends.
-    await delay(backoffMs(round, 40, 4_000), signal).catch(() => undefined);
+    await pause(backoffMs(round, 40, 4_000), signal);
   }
 }
 

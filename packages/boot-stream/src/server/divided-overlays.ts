@@ -1,5 +1,6 @@
 import type { JournalView, VClusterId } from '@pact-journal/journal-state';
 import { DividedOverlay, overlayContentOf } from '@pact-journal/overlay-builder';
+import { LRUCache } from 'lru-cache';
 
 /** Each one needs about as much memory as the uncompressed overlay. */
 const KEPT_MAX = 16;
@@ -12,22 +13,15 @@ interface Kept {
 
 /** Keeps the divided overlays of the virtual clusters that booted last. */
 export class DividedOverlays {
-  readonly #kept = new Map<VClusterId, Kept>();
+  readonly #kept = new LRUCache<VClusterId, Kept>({ max: KEPT_MAX });
 
   /** Returns the overlay of the present state. All nodes share it. */
   get(view: JournalView, vclusterId: VClusterId): Promise<DividedOverlay> {
     const version = view.vclusterVersion(vclusterId);
     const known = this.#kept.get(vclusterId);
-    this.#kept.delete(vclusterId);
-    const isCurrent = known !== undefined && known.view === view && known.version === version;
-    const kept = isCurrent
-      ? known
-      : { view, version, overlay: DividedOverlay.of(overlayContentOf(view, vclusterId)) };
-    this.#kept.set(vclusterId, kept);
-    for (const oldest of this.#kept.keys()) {
-      if (this.#kept.size <= KEPT_MAX) break;
-      this.#kept.delete(oldest);
-    }
-    return kept.overlay;
+    if (known?.view === view && known.version === version) return known.overlay;
+    const overlay = DividedOverlay.of(overlayContentOf(view, vclusterId));
+    this.#kept.set(vclusterId, { view, version, overlay });
+    return overlay;
   }
 }

@@ -1,6 +1,7 @@
 /** Verifies bearer tokens. */
 import { hash } from 'node:crypto';
 import { errors, jwtVerify, type JWTPayload } from 'jose';
+import { LRUCache } from 'lru-cache';
 import { callerName, type ComputeNode, type User } from '../caller.ts';
 import { AuthError, isAuthError, type AuthReason } from '../errors.ts';
 import { callerOf, claimAt, type ClaimMapping } from './claims.ts';
@@ -19,7 +20,7 @@ const REMEMBERED_MAX = 16_384;
 
 export class TokenVerifier {
   readonly #options: TokenVerifierOptions;
-  readonly #good = new Map<string, User | ComputeNode>();
+  readonly #good = new LRUCache<string, User | ComputeNode>({ max: REMEMBERED_MAX });
   /** Tokens that are being verified. Simultaneous calls with the same token share one verification. */
   readonly #pending = new Map<string, Promise<User | ComputeNode>>();
   #generation = 0;
@@ -71,7 +72,6 @@ export class TokenVerifier {
       });
       const caller = callerOf(payload, this.#options, Number(payload.exp) * 1_000 + clockSkewMs);
       if (generation !== this.#generation) return caller; // The keys have changed during the verification.
-      if (this.#good.size >= REMEMBERED_MAX) this.#good.delete(this.#good.keys().next().value ?? '');
       this.#good.set(key, caller);
       return caller;
     } catch (error) {

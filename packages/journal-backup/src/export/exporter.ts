@@ -7,7 +7,7 @@
  * batch and a few chunks of a snapshot.
  */
 import type { Entry, StoredSnapshot } from '@pact-journal/raft-core';
-import { delayAfter } from '@pact-journal/journal-state';
+import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import { anotherHistory, BackupError, isBackupError } from '../errors.ts';
 import { logKey } from '../format/keys.ts';
 import { BATCH_RAW_SIZE_BYTES, encodeBatch, type LogBatch } from '../format/log-batch.ts';
@@ -130,7 +130,7 @@ export class Exporter {
         // After a long success, start again with a short pause.
         if (performance.now() - startedMs > RETRY_MS.last) failures = 1;
       }
-      await this.#flushes.pause(delayAfter(failures, RETRY_MS.first, RETRY_MS.last, Math.random()));
+      await this.#flushes.pause(backoffMs(failures, RETRY_MS.first, RETRY_MS.last));
     }
   }
 

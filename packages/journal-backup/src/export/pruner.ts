@@ -1,5 +1,5 @@
 /** Applies the retention after each snapshot. If that fails, the export continues, and only the deletion is repeated. */
-import { delayAfter } from '@pact-journal/journal-state';
+import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import type { Repository } from '../format/repository.ts';
 import { prune, type Retention } from '../retention.ts';
 
@@ -44,8 +44,7 @@ export class Pruner {
       this.#observer.pruned();
     } catch (error) {
       this.#failures += 1;
-      this.#retryMs =
-        performance.now() + delayAfter(this.#failures, RETRY_MS.first, RETRY_MS.last, Math.random());
+      this.#retryMs = performance.now() + backoffMs(this.#failures, RETRY_MS.first, RETRY_MS.last);
       this.#observer.notPruned(error, this.#failures);
     }
   }

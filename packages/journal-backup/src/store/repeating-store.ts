@@ -1,6 +1,6 @@
 /** Repeats the requests of a command that fail temporarily. The export of a server has its own retries. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { delayAfter } from '@pact-journal/journal-state';
+import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import { isBackupError, type BackupError } from '../errors.ts';
 import type { ByteSource, ObjectInfo, ObjectStore } from './object-store.ts';
 import { isBusy, isUnreachable } from './s3-errors.ts';
@@ -28,7 +28,7 @@ export async function repeatRequest<Result>(
         throw error;
       onRepeat(error);
     }
-    await sleep(delayAfter(failures, PAUSE_MS.first, PAUSE_MS.last, Math.random()));
+    await sleep(backoffMs(failures, PAUSE_MS.first, PAUSE_MS.last));
   }
 }
 

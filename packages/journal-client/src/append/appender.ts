@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { status } from '@grpc/grpc-js';
 import type { journal } from '@pact-journal/journal-proto';
-import { backoffMs } from '@pact-journal/journal-proto';
+import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import type { Endpoint, Endpoints } from '../endpoints.ts';
 import { JournalClientError } from '../errors.ts';
 import { errorOf } from '../failures.ts';

@@ -1,6 +1,5 @@
 import { status } from '@grpc/grpc-js';
-import { backoffMs } from '@pact-journal/journal-proto';
-import { pause } from '../pause.ts';
+import { backoffMs, pause } from '@pact-journal/utilities/internal/timing';
 import type { JournalClient } from '../client.ts';
 import { isJournalClientError } from '../errors.ts';
 import type { SpoolRecord } from './record.ts';

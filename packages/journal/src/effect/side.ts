@@ -14,6 +14,7 @@ import {
   type Scope,
   type Steps,
 } from '@pact-journal/journal-state';
+import { LRUCache } from 'lru-cache';
 
 /** A content that a proposed change would store. It is missing if it is secret, or too large to send. */
 export interface ContentToStore {
@@ -38,9 +39,8 @@ export class Side {
   readonly #state: JournalState;
   readonly #rights: Rights;
   readonly #added: ReadonlyMap<string, ContentToStore>;
-  readonly #decoded = new Map<string, Uint8Array | undefined>();
+  readonly #decoded = new LRUCache<string, Uint8Array>({ maxSize: DECODED_BYTES_MAX });
   readonly #readingOthers = new Map<string, boolean>();
-  #decodedBytes = 0;
   #nodes: readonly ComputeNodeId[] | undefined;
 
   constructor(
@@ -129,13 +129,9 @@ export class Side {
     if (sent !== undefined) return sent;
     // The hash stands in for the content: it differs from all other contents.
     if (this.isUnsent(hash)) return Buffer.from(hash);
-    if (!this.#decoded.has(hash)) {
-      if (this.#decodedBytes > DECODED_BYTES_MAX) this.#decoded.clear();
-      const content = this.#state.fileContent(hash);
-      this.#decodedBytes = (this.#decoded.size === 0 ? 0 : this.#decodedBytes) + (content?.length ?? 0);
-      this.#decoded.set(hash, content);
-    }
-    return this.#decoded.get(hash);
+    const content = this.#decoded.get(hash) ?? this.#state.fileContent(hash);
+    this.#decoded.set(hash, content, { size: 1 + (content?.length ?? 0) });
+    return content;
   }
 }
 

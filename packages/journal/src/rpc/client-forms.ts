@@ -15,6 +15,7 @@ import { crc32 } from 'node:zlib';
 import type { MethodDefinition } from '@grpc/grpc-js';
 import { firstRelease, toJson } from '@pact-journal/journal-proto';
 import type { IncomingCall } from '@pact-journal/rpc-server';
+import { LRUCache } from 'lru-cache';
 import { wasForwarded } from './leader-client.ts';
 import { Repeats, roundTrips } from './repeats.ts';
 
@@ -29,7 +30,8 @@ interface Client {
   /** The version of the last overlay with texts of mounts that it has read. */
   overlayVersion?: number;
   /** By a checksum of the method and the request. */
-  readonly repeats: Map<number, Repeats>;
+  /** Most connections ask for no list, and so need no memory for it. */
+  repeats?: LRUCache<number, Repeats>;
 }
 
 /** How to answer one call for a list. */
@@ -93,8 +95,8 @@ export class ClientForms {
     if (client === undefined || !isGrpcJs(call))
       return { isFirstRelease: client?.isFirstRelease === true, isGuarded: false, beforeEnd: undefined };
     const key = crc32(request, crc32(call.path));
+    client.repeats ??= new LRUCache({ max: REQUESTS_PER_CONNECTION_MAX });
     const repeats = client.repeats.get(key) ?? new Repeats();
-    if (client.repeats.size >= REQUESTS_PER_CONNECTION_MAX) client.repeats.clear();
     client.repeats.set(key, repeats);
     const isRepeat = repeats.begin(performance.now());
     // One failure is enough to return to JSON, because the second release has priority.
@@ -114,7 +116,7 @@ export class ClientForms {
     // The console has no gRPC connection. The connection of a member carries the entries of many clients.
     if (connection === undefined || wasForwarded(call)) return undefined;
     if (call.header(firstRelease.READS_JSON_KEY) !== undefined) return undefined;
-    const client = this.#clients.get(connection) ?? { isFirstRelease: false, repeats: new Map() };
+    const client = this.#clients.get(connection) ?? { isFirstRelease: false };
     this.#clients.set(connection, client);
     return client;
   }

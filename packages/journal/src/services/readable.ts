@@ -15,6 +15,7 @@ import {
 import { TimeSlicer } from '@pact-journal/utilities';
 import { operationTargets, readingTargets, vclustersOf } from '@pact-journal/journal-auth/internal/roles';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
+import { LRUCache } from 'lru-cache';
 import type { JournalMember } from '../member/member.ts';
 import { map, PAUSE, take, TURN_MS, withPauses, type Pause } from '../rpc/pages.ts';
 
@@ -34,14 +35,14 @@ export function readableBy(
 ): Readable | undefined {
   if (access.canRead(caller, [{ kind: 'everything' }])) return undefined;
   // A record for several nodes is a part of the audit log of each one.
-  const lists = new Map<string, boolean>();
+  let lists: LRUCache<string, boolean> | undefined;
   const readsOneOf = (scope: EntryScope, list: string): boolean => {
+    lists ??= new LRUCache({ max: KNOWN_LISTS_MAX });
     const isReadable =
       lists.get(list) ??
       (caller.kind === 'node'
         ? nodeSetOf(scope)?.has(caller.nodeId) === true
         : operationTargets(scope, journal()).some((target) => access.canRead(caller, [target], action)));
-    if (lists.size >= KNOWN_LISTS_MAX) lists.clear();
     lists.set(list, isReadable);
     return isReadable;
   };

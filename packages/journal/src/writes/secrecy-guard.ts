@@ -13,6 +13,7 @@ import {
   type JournalCommand,
   type JournalState,
 } from '@pact-journal/journal-state';
+import { LRUCache } from 'lru-cache';
 import { validationError } from '../rpc/grpc-status.ts';
 import type { JournalWriter } from './writer.ts';
 import { storeCommand, type SecretKeys } from './store-command.ts';
@@ -32,8 +33,8 @@ export interface SecrecyGuardOptions {
   readonly keys: SecretKeys;
 }
 
-/** The notes have two generations of this size, about 10 MB each. */
-const NOTES_MAX = 50_000;
+/** This many notes need about 20 MB. */
+const NOTES_MAX = 100_000;
 const DECLARING = ['Commit', 'BootConfig', 'AutoConverge', 'PendingApproval'];
 const CHOICES = 'pass the content with --secret or --no-secret, or write secret = true or false';
 
@@ -44,8 +45,7 @@ export const alreadyPublic = (path: string): string =>
 
 export class SecrecyGuard {
   readonly #options: SecrecyGuardOptions;
-  #notes = new Map<string, { readonly note: Note; readonly principal: string }>();
-  #older = new Map(this.#notes);
+  readonly #notes = new LRUCache<string, { note: Note; principal: string }>({ maxSize: NOTES_MAX });
   /** Settles when the contents of a commit have become secret, and the commit is proposed. */
   #hiding: Promise<unknown> | undefined;
 
@@ -54,24 +54,18 @@ export class SecrecyGuard {
   }
 
   note(hash: string, principal: string, note: Note): void {
-    if (this.#notes.size >= NOTES_MAX) {
-      this.#older = this.#notes;
-      this.#notes = new Map();
-    }
-    this.#notes.set(hash, { note, principal });
+    this.#notes.set(hash, { note, principal }, { size: 1 });
   }
 
   /** Returns the newest note about a content. With `principal`, returns undefined if the note is about another author. */
   noteOf(hash: string, principal?: string): Note | undefined {
-    const found = this.#notes.get(hash) ?? this.#older.get(hash);
+    const found = this.#notes.peek(hash);
     return (principal ?? found?.principal) === found?.principal ? found?.note : undefined;
   }
 
   /** Removes this note about a content. Returns false if the content has another one, or none. */
   take(hash: string, note: Note): boolean {
-    if (this.noteOf(hash) !== note) return false;
-    for (const notes of [this.#notes, this.#older]) notes.delete(hash);
-    return true;
+    return this.noteOf(hash) === note && this.#notes.delete(hash);
   }
 
   /** Calls `propose` when no content of the command can expose a secret, or rejects. */

@@ -1,6 +1,7 @@
 import { status } from '@grpc/grpc-js';
 import type { Client, ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-js';
 import type { Message, NodeId } from '@pact-journal/raft-core';
+import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import { encodeFrame, sizeMessage } from '../codec/encode.ts';
 import type { LaneName } from '../events.ts';
 import { RaftTransportServiceDefinition, SendRequest } from '../gen/raft/v1/raft.ts';
@@ -8,7 +9,6 @@ import type { Hello, SendResponse } from '../gen/raft/v1/raft.ts';
 import type { TransportLimits, TransportTimings } from '../options.ts';
 import { MessageQueue } from './queue.ts';
 import { findTlsProblem } from './tls-problem.ts';
-import { backoffMs } from './backoff.ts';
 
 /** What the lanes to a peer need from the transport. */
 export interface LaneHost {
@@ -203,7 +203,7 @@ export class Lane {
     this.#state = 'waiting';
     this.lastError = reason;
     const { backoffMinMs, backoffMaxMs } = this.#host.timings;
-    const delayMs = backoffMs(this.#attempts, backoffMinMs, backoffMaxMs);
+    const delayMs = Math.round(backoffMs(this.#attempts + 1, backoffMinMs, backoffMaxMs));
     this.#attempts += 1;
     this.#timer = setTimeout(() => this.connect(), delayMs);
     this.#timer.unref();

@@ -2,13 +2,13 @@ import { setTimeout as pause } from 'node:timers/promises';
 import type { Client, ClientReadableStream, MethodDefinition, ServiceError } from '@grpc/grpc-js';
 import { status } from '@grpc/grpc-js';
 import type { LogIndex, NodeId, SnapshotSource, StoredSnapshot, Term } from '@pact-journal/raft-core';
+import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import { plain, storedSnapshotFromWire } from '../codec/snapshot.ts';
 import { RaftGrpcError } from '../errors.ts';
 import type { RaftGrpcErrorCode } from '../errors.ts';
 import { RaftTransportServiceDefinition } from '../gen/raft/v1/raft.ts';
 import type { Hello, ReadSnapshotResponse } from '../gen/raft/v1/raft.ts';
 import type { TransportTimings } from '../options.ts';
-import { backoffMs } from './backoff.ts';
 
 /** What the client needs from the transport. */
 export interface SnapshotClientHost {
@@ -117,7 +117,7 @@ async function readRange(
     } catch (error) {
       const retryable = error instanceof RaftGrpcError && error.code === 'unavailable';
       if (!retryable || attempt >= MAX_ATTEMPTS) throw error;
-      const delayMs = backoffMs(attempt, host.timings.backoffMinMs);
+      const delayMs = backoffMs(attempt + 1, host.timings.backoffMinMs, Infinity);
       await pause(delayMs, undefined, { signal }).catch(() => undefined); // the loop checks the signal
     }
   }

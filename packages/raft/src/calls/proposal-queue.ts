@@ -1,6 +1,7 @@
 import { isRaftError, OverloadedError, RaftError } from '@pact-journal/raft-core';
 import type { Committed, Entry } from '@pact-journal/raft-core';
 import { defaultLimits } from '@pact-journal/raft-grpc';
+import { doubled } from '@pact-journal/utilities/internal/timing';
 import { encodeProposal } from '../proposal-filter.ts';
 import type { ProposalNumber } from '../proposal-filter.ts';
 import { hasEnded, InterruptedError } from './failures.ts';
@@ -80,7 +81,7 @@ export class ProposalQueue<Result> {
   #round = 0;
   #isScheduled = false;
   #retry: NodeJS.Timeout | undefined;
-  #retryMs = RETRY_MIN_MS;
+  #retries = 0;
   #expiry: NodeJS.Timeout | undefined;
   #expiresAt = Infinity;
   #end: RaftError | undefined;
@@ -127,7 +128,7 @@ export class ProposalQueue<Result> {
   applied({ sender, number }: ProposalNumber, { index, term }: Entry, result: Result): void {
     const pending = sender === this.#sender ? this.#sent.get(number) : undefined;
     if (pending === undefined) return;
-    this.#retryMs = RETRY_MIN_MS;
+    this.#retries = 0;
     this.#remove(pending);
     pending.resolve({ index, term, result });
   }
@@ -241,8 +242,8 @@ export class ProposalQueue<Result> {
 
   #retryLater(): void {
     if (this.#retry !== undefined || this.#end !== undefined) return;
-    this.#retry = setTimeout(() => this.repeat(), this.#retryMs);
-    this.#retryMs = Math.min(2 * this.#retryMs, RETRY_MAX_MS);
+    this.#retries += 1;
+    this.#retry = setTimeout(() => this.repeat(), doubled(this.#retries, RETRY_MIN_MS, RETRY_MAX_MS));
   }
 
   #expireAt(deadline: number): void {

@@ -1,4 +1,5 @@
 import { EventEmitter } from 'node:events';
+import { doubled } from '@pact-journal/utilities/internal/timing';
 import { hasEnded } from '../calls/failures.ts';
 import { checkWait, onAbort, WAIT_OPTIONS, waitFor, waitUntil } from '../calls/waiting.ts';
 import type { WaitingOptions } from '../calls/waiting.ts';
@@ -60,10 +61,10 @@ export class Leader extends EventEmitter<LeaderEvents> {
 
   async #run(signal: AbortSignal): Promise<void> {
     const { name, group } = this.#lock;
-    for (let pauseMs = 0; !signal.aborted;) {
+    for (let failures = 0; !signal.aborted;) {
       let hasFailed = false;
       try {
-        if (pauseMs > 0) await pause(group, pauseMs, { signal });
+        if (failures > 0) await pause(group, doubled(failures, PAUSE_MIN_MS, PAUSE_MAX_MS), { signal });
         const held = await this.#lock.acquire({ signal });
         // `lost` has reported the loss of the lock.
         await held.guard(() => this.#lead(held, signal, () => (hasFailed = true))).catch(() => undefined);
@@ -72,7 +73,7 @@ export class Leader extends EventEmitter<LeaderEvents> {
         group.report(`the campaign for ${describeLock(name)}`, error);
         hasFailed = true;
       }
-      pauseMs = hasFailed ? Math.min(Math.max(2 * pauseMs, PAUSE_MIN_MS), PAUSE_MAX_MS) : 0;
+      failures = hasFailed ? failures + 1 : 0;
     }
   }
 

@@ -1,3 +1,4 @@
+import { LRUCache } from 'lru-cache';
 import type { Channel } from './channel.ts';
 import { attachmentsOf } from './cloning.ts';
 import type { Notice, Order } from './messages.ts';
@@ -17,11 +18,17 @@ export class StoredValues {
   readonly #channel: Channel<Order, Notice>;
   /** The numbers of the pieces that were written, by their place in memory. 0 after the first time. */
   readonly #seen = new WeakMap<ArrayBufferLike, Map<string, number>>();
-  /** The sizes of the stored values, by their numbers. The least recently used one comes first. */
-  readonly #stored = new Map<number, number>();
+  readonly #stored = new LRUCache<number, true>({
+    maxSize: TOTAL_BYTES_MAX,
+    dispose: (_, number) => this.#dropped.push(number),
+  });
+  /** The worker keeps these values until the next `trim`, because a message can still name them. */
+  readonly #dropped: number[] = [];
   readonly #shared = new WeakMap<object, number>();
-  readonly #unused = new FinalizationRegistry<number>((number) => this.#forget(number));
-  #totalBytes = 0;
+  readonly #unused = new FinalizationRegistry<number>((number) => {
+    this.#stored.delete(number);
+    this.trim();
+  });
   #lastNumber = 0;
 
   constructor(channel: Channel<Order, Notice>) {
@@ -50,18 +57,11 @@ export class StoredValues {
 
   /** Frees memory in the worker. Call it after the message that refers to the values. */
   trim(): void {
-    for (const number of this.#stored.keys()) {
-      if (this.#totalBytes <= TOTAL_BYTES_MAX) return;
-      this.#forget(number);
-    }
+    for (const value of this.#dropped.splice(0)) this.#channel.send({ type: 'forget', value });
   }
 
   #use(number: number): number | undefined {
-    const sizeBytes = this.#stored.get(number);
-    if (sizeBytes === undefined) return undefined;
-    this.#stored.delete(number);
-    this.#stored.set(number, sizeBytes);
-    return number;
+    return this.#stored.get(number) && number;
   }
 
   /** The worker forgets the value when this process no longer has `owner`. */
@@ -69,15 +69,9 @@ export class StoredValues {
     const attachments = attachmentsOf(value);
     const sizeBytes = attachments.reduce((sum, { byteLength }) => sum + byteLength, VALUE_BYTES);
     const number = (this.#lastNumber += 1);
-    this.#totalBytes += sizeBytes;
-    this.#stored.set(number, sizeBytes);
+    this.#stored.set(number, true, { size: Math.min(sizeBytes, TOTAL_BYTES_MAX) });
     this.#unused.register(owner, number);
     this.#channel.send({ type: 'store', value: number }, attachments);
     return number;
-  }
-
-  #forget(number: number): void {
-    this.#totalBytes -= this.#stored.get(number) ?? 0;
-    if (this.#stored.delete(number)) this.#channel.send({ type: 'forget', value: number });
   }
 }

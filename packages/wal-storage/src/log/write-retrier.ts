@@ -1,4 +1,5 @@
 /** Retries writes while the disk is full. */
+import { doubled, pause } from '@pact-journal/utilities/internal/timing';
 import { isWalStorageError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 
@@ -31,7 +32,7 @@ export class WriteRetrier {
 
   /** Runs `work` until it succeeds or fails for another reason. A failed attempt must have no effect. */
   async run<Result>(work: () => Promise<Result>): Promise<Result> {
-    for (let pauseMs = PAUSE_MIN_MS; ; pauseMs = Math.min(2 * pauseMs, PAUSE_MAX_MS)) {
+    for (let attempt = 1; ; attempt += 1) {
       try {
         const result = await work();
         const waited = this.#shortage !== undefined;
@@ -42,7 +43,7 @@ export class WriteRetrier {
         const shortage = shortageIn(error);
         if (shortage === undefined || this.#stopped.signal.aborted) throw error;
         if (shortage.code !== this.#shortage) this.#begin(shortage);
-        await this.#pause(pauseMs);
+        await pause(doubled(attempt, PAUSE_MIN_MS, PAUSE_MAX_MS), this.#stopped.signal);
       }
     }
   }
@@ -62,20 +63,6 @@ export class WriteRetrier {
   /** Ends all retries: a waiting write fails, and so do later ones if a resource is missing. */
   stop(): void {
     this.#stopped.abort();
-  }
-
-  #pause(ms: number): Promise<void> {
-    const { signal } = this.#stopped;
-    return new Promise((resolve) => {
-      const end = (): void => {
-        clearTimeout(timer);
-        signal.removeEventListener('abort', end);
-        resolve();
-      };
-      const timer = setTimeout(end, ms);
-      signal.addEventListener('abort', end, { once: true });
-      if (signal.aborted) end();
-    });
   }
 }
 

@@ -1,6 +1,7 @@
 /** Receives the files of a snapshot from another member. An interrupted transfer continues where it stopped. */
 import { join } from 'node:path';
 import type { SnapshotChunkRef, SnapshotSource } from '@pact-journal/raft-core';
+import { untilAborted } from '@pact-journal/utilities/internal/timing';
 import { WalStorageError } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 import { isSha256 } from '../layout.ts';
@@ -11,21 +12,6 @@ const READ_SIZE_BYTES = 512 * 1024;
 
 export function throwIfAborted(signal: AbortSignal): void {
   if (signal.aborted) throw abortedError(signal);
-}
-
-/**
- * Waits for `work`, or rejects with `aborted` as soon as the signal is aborted, even if the other member does not
- * respond.
- */
-function abortable<Result>(work: Promise<Result>, signal: AbortSignal): Promise<Result> {
-  return new Promise((resolve, reject) => {
-    const abort = (): void => {
-      work.catch(() => undefined);
-      reject(abortedError(signal));
-    };
-    signal.addEventListener('abort', abort, { once: true });
-    work.then(resolve, reject).finally(() => signal.removeEventListener('abort', abort));
-  });
 }
 
 function abortedError(signal: AbortSignal): WalStorageError {
@@ -64,7 +50,7 @@ export async function fetchChunk(
     while (position < chunk.sizeBytes) {
       throwIfAborted(signal);
       const wanted = Math.min(READ_SIZE_BYTES, chunk.sizeBytes - position);
-      const bytes = await abortable(source.read(chunk.sha256, position, wanted), signal);
+      const bytes = await untilAborted(source.read(chunk.sha256, position, wanted), signal, abortedError);
       if (bytes.length === 0 || bytes.length > wanted) {
         const message = `receiving chunk ${chunk.sha256}: the other member sent ${bytes.length} bytes at offset ${position}; expected 1 to ${wanted}`;
         throw new WalStorageError('checksumMismatch', message, { path: partial });

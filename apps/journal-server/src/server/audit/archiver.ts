@@ -1,5 +1,4 @@
 /** Moves old audit records to the backup, while this member is the leader. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   archiveSegment,
   CHAIN_START,
@@ -14,6 +13,7 @@ import {
   type ArchivedRange,
 } from '@pact-journal/journal-state';
 import type { JournalMachine } from '@pact-journal/journal/internal/member';
+import { pause } from '@pact-journal/utilities/internal/timing';
 import type { Logger } from '../lifecycle/log.ts';
 
 const DAY_MS = 86_400_000;
@@ -60,7 +60,7 @@ export class Archiver {
       if (signal.aborted) return;
       onOutcome(error);
       const pauseMs = error === undefined ? intervalMs : Math.min(intervalMs, RETRY_MS);
-      await sleep(pauseMs, undefined, { signal }).catch(() => undefined);
+      await pause(pauseMs, signal);
     }
   }
 

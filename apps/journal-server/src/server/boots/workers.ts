@@ -2,6 +2,7 @@
 import { availableParallelism } from 'node:os';
 import { extname } from 'node:path';
 import { parseAddress, type WorkerOptions } from '@pact-journal/rpc-server/internal/network';
+import { LRUCache } from 'lru-cache';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import { portLimits } from '../rpc/port-limits.ts';
@@ -17,8 +18,7 @@ export function workerCount({ limits, node }: ServerConfig, cores: number = avai
 export class Workers {
   /** Undefined if the settings allow no worker. */
   readonly options: WorkerOptions | undefined;
-  /** The oldest address comes first. */
-  readonly #preferred = new Set<string>();
+  readonly #preferred = new LRUCache<string, true>({ max: REMEMBERED_MAX });
   readonly #members: () => readonly string[];
   #memberHosts: ReadonlySet<string | undefined> = new Set();
   #membersReadMs = -Infinity;
@@ -42,10 +42,7 @@ export class Workers {
 
   /** Call it for the address of a person or a member. Its next connection does not wait behind booting nodes. */
   prefer(address: string | undefined): void {
-    if (address === undefined || this.#preferred.has(address)) return;
-    this.#preferred.add(address);
-    const [oldest = ''] = this.#preferred;
-    if (this.#preferred.size > REMEMBERED_MAX) this.#preferred.delete(oldest);
+    if (address !== undefined) this.#preferred.set(address, true);
   }
 
   /** After a power cut, the members connect together with the nodes, and none of them is known yet. */

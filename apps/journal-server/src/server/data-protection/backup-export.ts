@@ -1,7 +1,6 @@
 /**
  * Exports the journal to the backup while this member is the leader. Creates restore points on demand on any member.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import {
   toLogIndex,
   type LogStore,
@@ -28,6 +27,7 @@ import {
 } from '@pact-journal/journal-backup/internal/backup';
 import { reasonOf } from '@pact-journal/utilities';
 import { checkpointOf, type JournalMachine } from '@pact-journal/journal/internal/member';
+import { pause } from '@pact-journal/utilities/internal/timing';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';
 import type { Logger } from '../lifecycle/log.ts';
@@ -246,7 +246,7 @@ export class BackupExport {
         term.stop();
         this.#failed('log', error);
       }
-      await sleep(BEGIN_RETRY_MS, undefined, { signal: this.#stopping.signal }).catch(() => undefined);
+      await pause(BEGIN_RETRY_MS, this.#stopping.signal);
     }
   }
 

@@ -17,7 +17,7 @@ import { RpcError } from '@pact-journal/rpc-server';
 import { nodeUri } from '@pact-journal/journal-auth/internal/tls';
 import { keyHashOf, serialNumber } from '@pact-journal/journal-auth/internal/node-certificates';
 import { invalid, statusOf, type LagGuard } from '@pact-journal/journal/internal/member';
-import { SideThread } from '../threads/side-thread.ts';
+import { sideThread } from '../threads/side-thread.ts';
 import type { SigningFunctions } from '../threads/signing-worker.ts';
 import { weighEvidence, WRONG_ADDRESS, type Applicant, type Verdict } from './evidence.ts';
 import type { FailedAttempts } from './failed-attempts.ts';
@@ -51,7 +51,7 @@ const VALID_MS = 3 * 86_400_000;
 /** New certificates are valid from a short time ago, because clocks of nodes are often wrong at boot. */
 const BACKDATE_MS = 300_000;
 
-const signer = new SideThread<SigningFunctions>('signing-worker');
+const signer = sideThread<SigningFunctions>('signing-worker');
 
 type Issued = enrollment.RenewCertResponse & { readonly keyHash: string };
 type Enrolled = Issued & { readonly nodeId: string };

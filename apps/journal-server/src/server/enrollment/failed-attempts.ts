@@ -2,6 +2,7 @@
  * Counts failed attempts to enroll. Everyone on the network can cause them, so there are limits for what the server
  * reveals, and for what it adds to the audit log. Successful attempts have no limit.
  */
+import { doubled } from '@pact-journal/utilities/internal/timing';
 
 export interface FailedAttempt {
   readonly address: string;
@@ -37,7 +38,6 @@ export class FailedAttempts {
   #periodEndsMs = 0;
   #described: string[] = [];
   #undescribed = 0;
-  #recordMs = FIRST_RECORD_MS;
   #timer: NodeJS.Timeout | undefined;
 
   constructor(options: FailedAttemptsOptions) {
@@ -72,13 +72,15 @@ export class FailedAttempts {
     await this.#record();
   }
 
-  #recordLater(): NodeJS.Timeout {
-    return setTimeout(() => {
-      const hasNew = this.#described.length > 0;
-      this.#recordMs = hasNew ? Math.min(2 * this.#recordMs, RECORD_MS_MAX) : FIRST_RECORD_MS;
-      this.#timer = hasNew ? this.#recordLater() : undefined;
-      void this.#record();
-    }, this.#recordMs).unref();
+  #recordLater(round = 1): NodeJS.Timeout {
+    return setTimeout(
+      () => {
+        const hasNew = this.#described.length > 0;
+        this.#timer = hasNew ? this.#recordLater(round + 1) : undefined;
+        void this.#record();
+      },
+      doubled(round, FIRST_RECORD_MS, RECORD_MS_MAX),
+    ).unref();
   }
 
   async #record(): Promise<void> {

@@ -1,4 +1,5 @@
 /** The newest hardware facts of each compute node. Members merge their rows in any order, with the same result. */
+import { LRUCache } from 'lru-cache';
 
 /** The texts are headers `pact-facts`. Times come from the clock of the journal, in ms. */
 export interface FactRow {
@@ -32,7 +33,7 @@ export class FactTable {
   readonly #rows = new Map<string, FactRow>();
   /** Only grows, so that a node keeps its page. */
   readonly nodes: string[] = [];
-  readonly #texts = new Map<string, string>();
+  readonly #texts = new LRUCache<string, string>({ max: SHARED_TEXTS_MAX, memoMethod: (text) => text });
   /** Grows when the facts of a node change. */
   revision = 0;
 
@@ -49,9 +50,9 @@ export class FactTable {
     if (known === undefined) this.nodes.push(nodeId);
     if (known?.text !== text || known.first !== first) this.revision += 1;
     this.#rows.set(nodeId, {
-      text: this.#shared(text),
+      text: this.#texts.memo(text),
       atMs,
-      first: this.#shared(first),
+      first: this.#texts.memo(first),
       firstMs,
       hasVaried,
     });
@@ -89,11 +90,5 @@ export class FactTable {
       this.merge(nodeId, { text, atMs, first, firstMs, hasVaried });
       return nodeId;
     });
-  }
-
-  #shared(text: string): string {
-    if (this.#texts.size >= SHARED_TEXTS_MAX) this.#texts.clear();
-    if (!this.#texts.has(text)) this.#texts.set(text, text);
-    return this.#texts.get(text) ?? text;
   }
 }

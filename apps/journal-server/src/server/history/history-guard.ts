@@ -1,7 +1,7 @@
 /** Finds damage in the history on disk, and repairs it. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { HistoryReadError } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/utilities';
+import { pause } from '@pact-journal/utilities/internal/timing';
 import { DiskFileSystem, isColdChunkIntact, type ColdChunk } from '@pact-journal/wal-storage';
 import type { JournalMachine } from '@pact-journal/journal/internal/member';
 import type { ServerConfig } from '../../config/index.ts';
@@ -188,6 +188,6 @@ export class HistoryGuard {
 
   /** Ends early when the server stops. */
   async #pause(delayMs: number): Promise<void> {
-    await sleep(delayMs, undefined, { signal: this.#options.signal }).catch(() => undefined);
+    await pause(delayMs, this.#options.signal);
   }
 }

@@ -12,10 +12,11 @@ import type {
   Stretch,
 } from '@pact-journal/journal-state';
 import { reasonOf } from '@pact-journal/utilities';
+import { moduleBeside, SideThread } from '@pact-journal/utilities/internal/threads';
 import type { Logger } from '../lifecycle/log.ts';
 import { isDamage } from './database.ts';
 import { IndexReader } from './index-reader.ts';
-import { IndexThread } from './index-thread.ts';
+import type { IndexFunctions } from './index-worker.ts';
 import type { Coverage, FullSegment } from './index-writer.ts';
 import { wantedEntries, wantedOperations, type LogName, type TermQuery } from './terms.ts';
 
@@ -51,7 +52,9 @@ export class HistoryIndex {
   readonly #damaged = new Set<LogName>();
   readonly #stop = new AbortController();
   readonly #running: Promise<void>;
-  #thread: IndexThread | undefined;
+  readonly #thread = new SideThread<IndexFunctions>(moduleBeside(import.meta.url, 'index-worker'), {
+    resourceLimits: { maxYoungGenerationSizeMb: 4 },
+  });
   /** True from a failure until the next attempt. */
   #hasFailed = false;
 
@@ -151,11 +154,10 @@ export class HistoryIndex {
     const sealed = (): ReturnType<JournalState['search']['sealed']> =>
       this.#options.journal().search.sealed(log);
     while (this.isAdvancing && this.#pending(log) > 0) {
-      const thread = (this.#thread ??= new IndexThread());
-      const index = this.#open.get(log) ?? (await this.#openIndex(log, thread));
+      const index = this.#open.get(log) ?? (await this.#openIndex(log));
       if (index.start < sealed().start) {
         index.start = sealed().start;
-        await thread.ask({ log, type: 'keep', start: index.start, end: index.end });
+        await this.#thread.call('keep', { log, start: index.start, end: index.end });
       }
       const segments: FullSegment[] = [];
       let next = Math.max(index.start, index.end);
@@ -165,18 +167,20 @@ export class HistoryIndex {
         next += ends.length;
         await nextTurn();
       }
-      index.end = (await thread.ask({ log, type: 'add', segments }))?.end ?? 0;
+      this.#stop.signal.throwIfAborted();
+      const moved = segments.map(({ bytes }) => bytes.buffer as ArrayBuffer);
+      index.end = (await this.#thread.call('add', { log, segments }, moved))?.end ?? 0;
     }
   }
 
   /** Keeps what the file has in common with the journal. One equal hash proves that all records before it are equal. */
-  async #openIndex(log: LogName, thread: IndexThread): Promise<OpenIndex> {
+  async #openIndex(log: LogName): Promise<OpenIndex> {
     const path = join(this.#options.dataDir, 'index', `${log}.sqlite`);
-    await thread.ask({ log, type: 'open', path, discard: this.#damaged.delete(log) });
+    await this.#thread.call('open', { log, path, discard: this.#damaged.delete(log) });
     const { start, end } = this.#options.journal().search.sealed(log);
-    let coverage = await thread.ask({ log, type: 'keep', start, end });
+    let coverage = await this.#thread.call('keep', { log, start, end });
     if (!this.#belongs(log, coverage, start))
-      coverage = await thread.ask({ log, type: 'keep', start: Infinity, end: 0 });
+      coverage = await this.#thread.call('keep', { log, start: Infinity, end: 0 });
     this.#stop.signal.throwIfAborted();
     const index = { reader: new IndexReader(path), start, end: coverage?.end ?? 0 };
     this.#open.set(log, index);
@@ -200,10 +204,8 @@ export class HistoryIndex {
   }
 
   async #release(): Promise<void> {
-    const thread = this.#thread;
     for (const { reader } of this.#open.values()) reader.close();
     this.#open.clear();
-    this.#thread = undefined;
-    await thread?.end();
+    await this.#thread.end();
   }
 }

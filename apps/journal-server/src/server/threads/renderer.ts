@@ -2,7 +2,7 @@
 import { renderedSteps, type RemoteRenderer } from '@pact-journal/boot-files/internal/translation';
 import type { JournalState } from '@pact-journal/journal-state';
 import type { RenderingFunctions } from './rendering-worker.ts';
-import { SideThread } from './side-thread.ts';
+import { sideThread } from './side-thread.ts';
 
 /** The templates of a smaller site can be ready before a thread has started. */
 const NODES_MIN = 1_000;
@@ -10,8 +10,8 @@ const NODES_MIN = 1_000;
 const OWN_STEPS_MAX = 20_000;
 
 function newRenderer(): RemoteRenderer {
-  const forLongJobs = new SideThread<RenderingFunctions>('rendering-worker');
-  const forShortJobs = new SideThread<RenderingFunctions>('rendering-worker');
+  const forLongJobs = sideThread<RenderingFunctions>('rendering-worker');
+  const forShortJobs = sideThread<RenderingFunctions>('rendering-worker');
   return (job) =>
     job.line === undefined
       ? forShortJobs.call('renderRemotely', job)

@@ -6,7 +6,8 @@ import {
   type NodeIssuer,
   type NodeSubject,
 } from '@pact-journal/journal-auth/internal/node-certificates';
-import { serveThread } from './side-thread.ts';
+import { serveThread } from '@pact-journal/utilities/internal/threads';
+import { lowerThreadPriority } from './side-thread.ts';
 
 interface SigningJob extends Omit<NodeSubject, 'publicKey'> {
   readonly issuer: NodeIssuer['pems'];
@@ -34,4 +35,5 @@ const signing = {
 
 export type SigningFunctions = typeof signing;
 
+lowerThreadPriority();
 serveThread(signing);

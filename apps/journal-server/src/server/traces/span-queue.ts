@@ -1,6 +1,6 @@
 /** Keeps spans in memory until the collector confirms them. The exporter of the OpenTelemetry SDK would drop them. */
 import { setTimeout as delay } from 'node:timers/promises';
-import { backoffMs } from '@pact-journal/journal-proto';
+import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import { ConfirmationClock, type OverdueExport } from '../../confirmation-clock.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import { sendSpans, type Collector, type Span } from './otlp.ts';

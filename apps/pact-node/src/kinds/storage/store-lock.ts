@@ -6,6 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { mkdirSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
 import { digestOf } from '@pact-journal/boot-files/internal/protocol';
 import { ifReadable, listFolder, readText } from '@pact-journal/host-capture/internal/readers';
+import { doubled } from '@pact-journal/utilities/internal/timing';
 import { statOf } from '../../system/files.ts';
 import type { Host } from '../../system/host.ts';
 import { removeIfEmpty } from '../paths/places.ts';
@@ -58,7 +59,7 @@ export async function withStoreLock(
 ): Promise<void> {
   const [lock, token, began] = [`${store}/lock`, `${digestOf(node)}.${randomUUID()}`, clock.uptime()];
   let seen = { sign: '', since: began };
-  for (let pause = 0.01; ; pause = Math.min(2 * pause, PAUSE_SECONDS_MAX)) {
+  for (let attempt = 1; ; attempt += 1) {
     // A node has only one run at a time, so its own lock is from a killed one.
     const leftOver = listFolder(lock).find((name) => name.startsWith(digestOf(node)));
     if (leftOver !== undefined) rmSync(`${lock}/${leftOver}`, { force: true });
@@ -70,7 +71,7 @@ export async function withStoreLock(
     if (clock.uptime() - seen.since > SILENT_SECONDS) rmSync(`${lock}/${holder}`, { force: true });
     else if (clock.uptime() - began > PATIENCE_SECONDS)
       throw new Error(`${readText(`${lock}/${holder}`) ?? 'another node'} holds ${lock}`);
-    await clock.sleep(pause * (0.5 + Math.random()));
+    await clock.sleep(doubled(attempt, 0.01, PAUSE_SECONDS_MAX) * (0.5 + Math.random()));
   }
   const confirm = (): void => {
     try {
