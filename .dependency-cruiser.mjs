@@ -158,7 +158,7 @@ const nodeOrder = [
 ];
 
 const STATE = '^packages/journal-state/src/';
-const STATE_TOP = '(journal-state|staged-journal|file-of-node|deprecated)[.]ts$';
+const STATE_TOP = '(journal-state|staged-journal|file-of-node|deprecated|deprecated-internals)[.]ts$';
 /** The parts of journal-state, from bottom to top. The first one has the types and helpers that are in no folder. */
 const STATE_PARTS = [
   `(?!${STATE_TOP}|index[.]ts$)[^/]+$`,

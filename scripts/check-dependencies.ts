@@ -1,5 +1,5 @@
 /**
- * Checks that the packages depend on each other in the exact version. They use entry points below `internal/` and names
+ * Checks that the packages depend on each other in the exact version. They use entry points below `internal/` and members
  * with `@internal`, which a patch release may change.
  */
 import { readFileSync } from 'node:fs';

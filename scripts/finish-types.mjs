@@ -5,9 +5,11 @@
  * - The types of @bufbuild/protobuf need TypeScript 5.7 too. Callers of the generated code need only a small part of them.
  * - tsup exports each name of a namespace (`export * as config`) only as a value or only as a type. Many are both.
  * - fast-check is optional. Programs without it must compile, also if they import `./testing` of journal-state.
+ * - tsup drops the comments of exports. An editor must show the internal names of the main entry point as deprecated.
  */
 import { readFileSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { deprecatedInternals, withDeprecations } from './lib/deprecated-internals.ts';
 
 const PROTOBUF = `/** A BinaryWriter of @bufbuild/protobuf. */
 interface BinaryWriter {
@@ -42,5 +44,6 @@ function finished(text) {
 
 for (const file of readdirSync('dist').filter((name) => /\.d\.c?ts$/.test(name))) {
   const path = join('dist', file);
-  writeFileSync(path, finished(readFileSync(path, 'utf8')));
+  const names = file.startsWith('index.') ? deprecatedInternals('.') : [];
+  writeFileSync(path, withDeprecations(finished(readFileSync(path, 'utf8')), names));
 }

@@ -2,13 +2,14 @@
  * `pnpm surface` checks that today's code keeps the public surface of every release.
  * `pnpm surface record NAME [CHECKOUT]` records a release. CHECKOUT must be installed, and defaults to this one.
  */
-import { mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
+import { globSync, mkdtempSync, readFileSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fail, root, scriptArgs } from './lib/workspace.mjs';
 import { findProblems } from './surface/check.ts';
 import { collectSurface } from './surface/collect.ts';
 import { parseExceptions } from './surface/exceptions.ts';
+import { findDeprecatedImports, findInternalExports, parseInternalNames } from './surface/internal-names.ts';
 import { readReleases, withRelease, writeReleases, type Release, type Surface } from './surface/records.ts';
 
 const folder = join(root, 'surface');
@@ -20,7 +21,7 @@ const scratch = mkdtempSync(join(tmpdir(), 'pact-surface-'));
 process.once('exit', () => rmSync(scratch, { recursive: true, force: true }));
 
 const releases = readReleases(folder);
-const surface = collectSurface(realpathSync(checkout ?? root), scratch);
+const { sources, ...surface } = collectSurface(realpathSync(checkout ?? root), scratch);
 if (action === undefined) {
   check(releases, surface);
   console.log(`the public surface of ${releases.map((each) => each.name).join(', ')} is unbroken`);
@@ -37,7 +38,16 @@ if (action === undefined) {
 
 function check(against: readonly Release[], today: Surface): void {
   const exceptions = parseExceptions(readFileSync(join(folder, 'exceptions.txt'), 'utf8'));
-  const problems = findProblems(against, today, exceptions);
+  const internal = parseInternalNames(readFileSync(join(folder, 'internal-names.txt'), 'utf8'));
+  const files = globSync('{apps,packages,scripts}/**/*.{ts,tsx,mjs,cjs}', {
+    cwd: root,
+    exclude: (path) => /(?:^|\/)(?:node_modules|dist)$/u.test(path),
+  });
+  const problems = [
+    ...findProblems(against, today, exceptions),
+    ...findInternalExports(sources, internal),
+    ...files.flatMap((file) => findDeprecatedImports(file, readFileSync(join(root, file), 'utf8'), internal)),
+  ];
   if (problems.length === 0) return;
   console.log(problems.join('\n'));
   fail(

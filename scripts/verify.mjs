@@ -28,6 +28,7 @@ const OTHERS = {
   types: ['tsc', ['--noEmit', '-p', 'tsconfig.json']],
   'types of the console': ['tsc', ['--noEmit', '-p', 'apps/console']],
   build: ['turbo', ['run', 'build', '--output-logs=errors-only']],
+  'editors show internal names as deprecated': node('scripts/check-deprecations.ts'),
   'API reference is current': node('scripts/api.mjs', '--check'),
 };
 

@@ -1,4 +1,10 @@
 import { defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
 
-export default defineConfig(libraryOptions({ index: 'src/index.ts' }));
+export default defineConfig(
+  libraryOptions({
+    index: 'src/index.ts',
+    'internal-pool': 'src/pool.ts',
+    'internal-formats': 'src/internal/formats.ts',
+  }),
+);

@@ -4,7 +4,7 @@ import { libraryOptions } from '../../tsup.base.ts';
 export default defineConfig(
   libraryOptions({
     index: 'src/index.ts',
-    'internal-commands': 'src/internal/commands.ts',
+    internal: 'src/internal/index.ts',
     'internal-nesting': 'src/internal/nesting.ts',
     'internal-reasons': 'src/internal/reasons.ts',
     'internal-signs': 'src/internal/signs.ts',

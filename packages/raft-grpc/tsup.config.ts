@@ -1,4 +1,6 @@
 import { defineConfig } from 'tsup';
 import { libraryOptions } from '../../tsup.base.ts';
 
-export default defineConfig(libraryOptions({ index: 'src/index.ts' }));
+export default defineConfig(
+  libraryOptions({ index: 'src/index.ts', 'internal-peers': 'src/internal/peers.ts' }),
+);

@@ -2,6 +2,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, join, resolve } from 'node:path';
 import ts from 'typescript';
+import { deprecatedInternals } from './deprecated-internals.ts';
 
 const NOTE = '<!-- `pnpm api` writes this page from the doc comments in the sources. -->';
 
@@ -27,7 +28,6 @@ export function apiPage(directory) {
       names: withoutInternalExports(
         declarations.exportsOf(resolve(directory, target.import.types)),
         directory,
-        target,
       ),
     }));
 
@@ -151,12 +151,8 @@ const parsed = (path, text) => ts.createSourceFile(path, text, ts.ScriptTarget.L
 
 const isInternal = (node) => ts.getJSDocTags(node).some(({ tagName }) => tagName.text === 'internal');
 
-/** Removes the names of the `export` statements that have the tag `@internal`. The build drops these comments. */
-function withoutInternalExports(names, directory, target) {
-  const path = resolve(directory, target['@pact-journal/source']);
-  const { statements } = parsed(path, readFileSync(path, 'utf8'));
-  const clauses = statements.filter(isInternal).flatMap(({ exportClause }) => exportClause ?? []);
-  const hidden = clauses.flatMap((clause) => clause.elements ?? clause).map(({ name }) => name.text);
+function withoutInternalExports(names, directory) {
+  const hidden = deprecatedInternals(directory);
   return new Map([...names].filter(([name]) => !hidden.includes(name)));
 }
 

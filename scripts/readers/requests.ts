@@ -15,7 +15,7 @@ import { signingRequest } from '../../apps/pact-node/src/identity/signing-reques
 import { initCerts } from '../../packages/journal-auth/src/index.ts';
 import type * as Cli from '../../packages/journal-cli/test/run-cli.ts';
 import { JournalState } from '../../packages/journal-state/src/index.ts';
-import { localSocketPath } from '../../packages/utilities/src/index.ts';
+import { localSocketPath } from '../../packages/utilities/src/directories.ts';
 import { once, unbundled, type Target } from './target.ts';
 
 /** A long poll gets no answer. */

@@ -7,11 +7,11 @@ import { findLiterals } from './application/literals.ts';
 import type { Probe } from './application/probe.ts';
 import { buildImage } from './protos.ts';
 import type { Surface } from './records.ts';
-import { loadSources, SOURCE_CONDITION } from './sources.ts';
+import { loadSources, SOURCE_CONDITION, type Sources } from './sources.ts';
 import { exportLines } from './types/exports.ts';
 
 /** Writes only to the empty folder `scratch`. */
-export function collectSurface(checkout: string, scratch: string): Surface {
+export function collectSurface(checkout: string, scratch: string): Surface & { readonly sources: Sources } {
   const image = join(scratch, 'protos.binpb');
   buildImage(checkout, image);
   const sources = loadSources(checkout, [join(checkout, 'apps/journal-server/src/cli/main.ts')]);
@@ -34,5 +34,5 @@ export function collectSurface(checkout: string, scratch: string): Surface {
     ...probe.lines,
     ...jsonLines(sources.program, probe.actions),
   ];
-  return { lines: new Set(lines), image };
+  return { lines: new Set(lines), image, sources };
 }

@@ -2,6 +2,7 @@
 import { existsSync, readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
 import ts from 'typescript';
+import { DEPRECATED_INTERNALS } from '../lib/deprecated-internals.ts';
 
 export const SOURCE_CONDITION = '@pact-journal/source';
 
@@ -62,6 +63,13 @@ export function hasTag(symbol: ts.Symbol | undefined, tag: 'internal' | 'depreca
     ) ?? [];
   return tags.some(({ tagName }) => tagName.text === tag);
 }
+
+/** Returns true if an export, or the declaration that it names, has the tag `@internal`. */
+export const isInternal = (checker: ts.TypeChecker, exported: ts.Symbol): boolean =>
+  hasTag(exported, 'internal') || hasTag(original(checker, exported), 'internal');
+
+export const isDeprecatedInternal = ({ declarations = [] }: ts.Symbol): boolean =>
+  declarations.some((node) => node.getSourceFile().fileName.endsWith(DEPRECATED_INTERNALS));
 
 export const hasFlag = ({ flags }: { readonly flags: number }, mask: number): boolean => (flags & mask) !== 0;
 

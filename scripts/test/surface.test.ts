@@ -80,7 +80,8 @@ test('an API page leaves out internal names, members and entry points', () => {
     import: { types: `./dist/${name}.d.ts` },
   });
   mkdirSync(join(folder, 'dist'));
-  writeFileSync(join(folder, 'index.ts'), "/** @internal */\nexport * as hiddenSpace from './c.ts';");
+  mkdirSync(join(folder, 'src'));
+  writeFileSync(join(folder, 'src/deprecated-internals.ts'), "export * as hiddenSpace from './c.ts';");
   writeFileSync(
     join(folder, 'package.json'),
     JSON.stringify({ name: 'a', exports: { '.': entry('a'), './internal/b': entry('b') } }),

@@ -1,6 +1,6 @@
 /** What the node makes of journald's lines. `npm run test:cluster` has the real programs. */
 import { rmSync, writeFileSync } from 'node:fs';
-import { parseActivityBatch, type NodeActivity } from '@pact-journal/journal-state';
+import { parseActivityBatch, type NodeActivity } from '@pact-journal/journal-state/internal/history';
 import { parseItem } from '@pact-journal/boot-files/internal/protocol';
 import { expect, it } from 'vitest';
 import type { Bundle } from '../src/bundle/bundle.ts';

@@ -1,7 +1,7 @@
 import { execFileSync } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { gunzipSync } from 'node:zlib';
-import { VARIABLES_FOLDER } from '@pact-journal/journal-state';
+import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import { aCommit, aDelta, node, vcluster } from '@pact-journal/journal-state/testing';
 import { beforeEach, expect, it } from 'vitest';
 import { ARCHIVE_FORMATS, BootFiles, GENERATED_MARK, type ArchiveFormat } from '../src/index.ts';

@@ -1,6 +1,7 @@
 /** A journal whose files have contents, for tests. */
 import { createHash } from 'node:crypto';
-import { parseChange, type FileSpec, type Scope } from '@pact-journal/journal-state';
+import type { FileSpec, Scope } from '@pact-journal/journal-state';
+import { parseChange } from '@pact-journal/journal-state/internal/commands';
 import { aCommit, anIdentity, JournalFixture } from '@pact-journal/journal-state/testing';
 import { expect } from 'vitest';
 import { templatesOf } from '../src/templates/templates.ts';

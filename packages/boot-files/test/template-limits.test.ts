@@ -1,5 +1,5 @@
 /** No template may keep a member from its heartbeats, or exhaust its memory. */
-import { toEnd } from '@pact-journal/journal-state';
+import { toEnd } from '@pact-journal/journal-state/internal/config';
 import { setImmediate } from 'node:timers/promises';
 import { expect, it } from 'vitest';
 import { BootFiles } from '../src/index.ts';

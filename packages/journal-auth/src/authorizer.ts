@@ -1,7 +1,7 @@
 /** Checks calls with the table of roles. */
 import { enrollment } from '@pact-journal/journal-proto';
-import { couldBeAnyone, type JournalView } from '@pact-journal/journal-state';
-import type { Identity } from '@pact-journal/journal-state';
+import type { Identity, JournalView } from '@pact-journal/journal-state';
+import { couldBeAnyone } from '@pact-journal/journal-state/internal/names';
 import { authorOf, type Caller, type ComputeNode, type User } from './caller.ts';
 import { AuthError } from './errors.ts';
 import { isRole, parseRole, ROLE_FORMS, type UserRole as Role } from './role-names.ts';

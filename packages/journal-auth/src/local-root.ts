@@ -1,5 +1,5 @@
 /** Root on the machine of a member, who needs no token. */
-import { localRootPrincipal } from '@pact-journal/journal-state';
+import { localRootPrincipal } from '@pact-journal/journal-state/internal/names';
 import { ADMIN_ROLE } from './authorizer.ts';
 import type { User } from './caller.ts';
 

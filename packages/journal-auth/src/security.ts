@@ -5,7 +5,7 @@ import type { Socket } from 'node:net';
 import { credentials, type ChannelCredentials, type ChannelOptions } from '@grpc/grpc-js';
 import type { GrpcTransport, GrpcTransportOptions } from '@pact-journal/raft-grpc';
 import { addressOf, type Admit, type RpcServer, type TlsOptions } from '@pact-journal/rpc-server';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 import { readPeer, type TlsExtras } from '@pact-journal/rpc-server/internal/network';
 import { authenticates, type SecurityConfig, type SecurityLog } from './options.ts';
 import { RepeatLog } from './repeat-log.ts';

@@ -1,13 +1,8 @@
 /** Finds the scopes that a request concerns. The table of roles decides who can access them. */
 import { fromJson, type config, type journal, type policy, type stream } from '@pact-journal/journal-proto';
-import {
-  moveOf,
-  nodeSetOf,
-  nodesIn,
-  parseChange,
-  parseEntryScope,
-  scopesIn,
-} from '@pact-journal/journal-state';
+import { moveOf, nodesIn, parseEntryScope, scopesIn } from '@pact-journal/journal-state';
+import { parseChange } from '@pact-journal/journal-state/internal/commands';
+import { nodeSetOf } from '@pact-journal/journal-state/internal/names';
 import type {
   Change,
   ConfigEntry,

@@ -2,7 +2,7 @@
 import { isJournalStateError } from '@pact-journal/journal-state';
 import type { StoredSnapshot } from '@pact-journal/raft-core';
 import type { DirectoryRemains, DirectorySnapshotStore } from '@pact-journal/wal-storage';
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { noSuchSequence } from './backup-source.ts';
 import { BackupError } from './errors.ts';
 import { receiveSnapshot } from './snapshots.ts';

@@ -2,7 +2,7 @@
 import type { JournalState, StoredOverlay } from '@pact-journal/journal-state';
 import { canonicalContent, OVERLAY_RAW_BYTES_MAX, overlayContentOf } from '@pact-journal/overlay-builder';
 import { loadZstd } from '@pact-journal/zstd';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 
 /**
  * Yields one line per wrong overlay. Ignores overlays that are out of date, because the server builds them again before

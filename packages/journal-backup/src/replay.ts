@@ -2,7 +2,8 @@
 import { isJournalStateError, JournalState } from '@pact-journal/journal-state';
 import { nativeSha256, restoreJournal } from '@pact-journal/journal-state/node';
 import type { Entry, StoredSnapshot } from '@pact-journal/raft-core';
-import type { DirectorySnapshotStore, HeldSnapshot } from '@pact-journal/wal-storage';
+import type { DirectorySnapshotStore } from '@pact-journal/wal-storage';
+import type { HeldSnapshot } from '@pact-journal/wal-storage/internal/history';
 import { damagedObject } from './errors.ts';
 import { commandTime, type LogBatch } from './format/log-batch.ts';
 import { snapshotKey } from './format/keys.ts';

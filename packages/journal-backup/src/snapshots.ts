@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { toLogIndex, toTerm, type SnapshotSource, type StoredSnapshot } from '@pact-journal/raft-core';
 import { DirectorySnapshotStore, DiskFileSystem, isWalStorageError } from '@pact-journal/wal-storage';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 import { BackupError, damagedObject, isBackupError } from './errors.ts';
 import { chunkKey, snapshotKey } from './format/keys.ts';
 import type { Repository } from './format/repository.ts';

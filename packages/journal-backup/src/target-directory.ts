@@ -2,7 +2,7 @@
 import { constants, type Stats } from 'node:fs';
 import { access, lstat, mkdir, readdir, rename, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join, resolve } from 'node:path';
-import { ignoreMissing, syncDirectory } from '@pact-journal/utilities';
+import { ignoreMissing, syncDirectory } from '@pact-journal/utilities/internal/system';
 import { BackupError, type BackupErrorCode } from './errors.ts';
 
 export interface TargetDirectory {

@@ -1,5 +1,5 @@
 /** Tests that every command that displays a change shows its effect. */
-import type { Effect } from '@pact-journal/journal-state';
+import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { startJournal, type RunningJournal } from './journal-process.ts';
 import { runHere } from './run-cli.ts';

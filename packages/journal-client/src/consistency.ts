@@ -1,7 +1,7 @@
 /** Remembers what a client has seen, and tells the servers how current each answer must be. */
 import { status } from '@grpc/grpc-js';
 import type { Metadata } from '@grpc/grpc-js';
-import { reads } from '@pact-journal/journal-proto';
+import { reads } from '@pact-journal/journal-proto/internal/formats';
 import { JournalClientError } from './errors.ts';
 import type { ReadConsistency, ResolvedClientOptions } from './options.ts';
 

@@ -1,10 +1,7 @@
 import { Client, credentials, Metadata } from '@grpc/grpc-js';
-import {
-  ConnectionPool,
-  firstRelease,
-  REQUEST_ID_KEY,
-  type PooledConnection,
-} from '@pact-journal/journal-proto';
+import { REQUEST_ID_KEY } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
+import { ConnectionPool, type PooledConnection } from '@pact-journal/journal-proto/internal/pool';
 import { JournalClientError } from './errors.ts';
 import type { ResolvedClientOptions } from './options.ts';
 

@@ -1,13 +1,9 @@
 /** Interprets failed gRPC calls, for the caller and for the next attempt. */
 import { status } from '@grpc/grpc-js';
 import type { StatusObject } from '@grpc/grpc-js';
-import {
-  firstRelease,
-  isServiceError,
-  isWireError,
-  OUTCOME_KEY,
-  VALIDATION_CODE_KEY,
-} from '@pact-journal/journal-proto';
+import { isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
+import { isServiceError } from '@pact-journal/journal-proto/internal/pool';
 import { isJournalStateError } from '@pact-journal/journal-state';
 import { isJournalClientError, JournalClientError } from './errors.ts';
 

@@ -1,5 +1,6 @@
 /** The requests that a server of the first release would misread. */
-import { firstRelease, fromJson, journal } from '@pact-journal/journal-proto';
+import { fromJson, journal } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { MethodDefinition } from '@grpc/grpc-js';
 
 /** Returns the request for a server of the first release. Throws a `VersionsDifferError` if there is none. */

@@ -2,13 +2,8 @@
  * Converts answers to the journal's types. Invalid answers fail with `malformed`, or with a `WireError` that becomes
  * it.
  */
-import {
-  firstRelease,
-  fromJson,
-  identityToWire,
-  scopeToWire,
-  timestampFromWire,
-} from '@pact-journal/journal-proto';
+import { fromJson, identityToWire, scopeToWire, timestampFromWire } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { config, journal, policy } from '@pact-journal/journal-proto';
 import type { Scope, StateDelta, VClusterId } from '@pact-journal/journal-state';
 import { JournalClientError } from './errors.ts';

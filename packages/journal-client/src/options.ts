@@ -1,6 +1,7 @@
 import { credentials } from '@grpc/grpc-js';
 import type { ChannelCredentials, ChannelOptions } from '@grpc/grpc-js';
-import type { EntrySeq, Identity, RolloutPlan } from '@pact-journal/journal-state';
+import type { EntrySeq, Identity } from '@pact-journal/journal-state';
+import type { RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import { JournalClientError } from './errors.ts';
 
 /**

@@ -1,12 +1,6 @@
 import { fromJson, identityToWire, journal, toJson } from '@pact-journal/journal-proto';
-import { entrySeq } from '@pact-journal/journal-state';
-import type {
-  Change,
-  Identity,
-  NewConfigEntry,
-  RolloutPlan,
-  RolloutStatus,
-} from '@pact-journal/journal-state';
+import { entrySeq, type Change, type Identity, type NewConfigEntry } from '@pact-journal/journal-state';
+import type { RolloutPlan, RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import type { Calls } from './calls.ts';
 import { receiptFromWire } from './mapping.ts';
 import type { CallOptions } from './options.ts';

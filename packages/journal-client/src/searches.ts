@@ -6,14 +6,8 @@ import {
   operationTypeToWire,
   scopeToWire,
 } from '@pact-journal/journal-proto';
-import type {
-  AdminOperation,
-  ConfigEntry,
-  EntrySearch,
-  OperationSearch,
-  ValueInEffect,
-  ValueSearch,
-} from '@pact-journal/journal-state';
+import type { AdminOperation, ConfigEntry, EntrySearch, OperationSearch } from '@pact-journal/journal-state';
+import type { ValueInEffect, ValueSearch } from '@pact-journal/journal-state/internal/history';
 import { JournalClientError } from './errors.ts';
 import { operationsIn, type ArchiveListener } from './operation-pages.ts';
 import { resumed } from './resumed.ts';

@@ -1,5 +1,6 @@
 import { identityToWire, journal } from '@pact-journal/journal-proto';
-import type { FileTarget, Identity } from '@pact-journal/journal-state';
+import type { Identity } from '@pact-journal/journal-state';
+import type { FileTarget } from '@pact-journal/journal-state/internal/commands';
 import type { Calls } from './calls.ts';
 
 const secrets = journal.SecretServiceDefinition;

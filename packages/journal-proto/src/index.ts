@@ -27,12 +27,5 @@ export * from './map/report.ts';
 export * from './map/overlay.ts';
 export * from './map/json.ts';
 
-/** @internal Only for the packages of the journal. It can change in any release. */
-export * as firstRelease from './first-release/index.ts';
-/** @internal Only for the packages of the journal. It can change in any release. */
-export { backoffMs } from '@pact-journal/utilities/internal/timing';
-/** @internal */
-export { ConnectionPool, isServiceError, type PooledConnection } from './pool.ts';
-/** @internal Only for the packages of the journal. It can change in any release. */
-export * as reads from './reads.ts';
 export * from './deprecated.ts';
+export * from './deprecated-internals.ts';

@@ -13,7 +13,49 @@ export { JournalStateError, isJournalStateError } from './errors.ts';
 export type { JournalStateErrorCode } from './errors.ts';
 export type { Sha256 } from './canonical.ts';
 export { canonicalJson } from './canonical.ts';
-export * from './limits.ts';
+export {
+  APPROVAL_WINDOW_SECONDS,
+  CURSORS_MAX,
+  CURSOR_DETAIL_SIZE_BYTES_MAX,
+  CURSOR_NAME_SIZE_BYTES_MAX,
+  DELTA_ITEMS_MAX,
+  ENTRY_SIZE_BYTES_MAX,
+  FILE_CONTENTS_SIZE_BYTES_MAX,
+  FILE_CONTENT_SIZE_BYTES_MAX,
+  FILE_MODE_MAX,
+  GROUPS_MAX,
+  HARDWARE_FACTS_MAX,
+  HARDWARE_TEXT_SIZE_BYTES_MAX,
+  HISTORY_SIZE_BYTES_MAX,
+  IDENTITY_SIZE_BYTES_MAX,
+  ID_SIZE_BYTES_MAX,
+  KEY_SIZE_BYTES_MAX,
+  LISTED_ITEMS_MAX,
+  LISTED_NODES_MAX,
+  NODES_MAX,
+  NODE_AUTHORITIES_MAX,
+  NODE_AUTHORITY_SIZE_BYTES_MAX,
+  NODE_HISTORY_SIZE_BYTES_MAX,
+  OPERATION_ID_SIZE_BYTES_MAX,
+  OVERLAY_SIZE_BYTES_MAX,
+  PENDING_APPROVALS_MAX,
+  QUOTA_ALARM_SHARE,
+  REPORTED_ITEMS_MAX,
+  REPORTED_KEYS_SIZE_BYTES_MAX,
+  REQUEST_IDS_MAX,
+  REQUEST_IDS_TOTAL_MAX,
+  REQUEST_ID_LENGTH_MAX,
+  SCOPE_ITEMS_MAX,
+  SCOPE_KEYS_MAX,
+  SEGMENT_RECORDS_MAX,
+  SEGMENT_SIZE_BYTES_MAX,
+  TEXT_SIZE_BYTES_MAX,
+  TTL_SECONDS_MAX,
+  TTL_SECONDS_MIN,
+  UINT32_MAX,
+  VALUE_SIZE_BYTES_MAX,
+  VCLUSTERS_MAX,
+} from './limits.ts';
 export { msToTimestamp, timestampToMs } from './timestamp.ts';
 export { canonicalKey } from './parse/canonical-key.ts';
 export { deltaOf } from './parse/new-values.ts';
@@ -67,139 +109,5 @@ export type { PolicyAction } from './policy/actions.ts';
 export type { Evaluation, EvaluationRequest } from './query/evaluate.ts';
 export type { ActiveEmergency } from './tables/emergencies.ts';
 export type { DriftedNode } from './deprecated.ts';
-/** @internal */
-export { RULES_FOR_LARGE_SITES, RULES_FOR_LONG_HISTORIES, RULES_FOR_SITES } from './parse/rules.ts';
-/** @internal */
-export { exceedsSmallLimits } from './apply/large.ts';
-/** @internal */
-export { sizeLimits } from './parse/sizes.ts';
-/** @internal */
-export { addedInVersion5 } from './apply/features.ts';
-/** @internal */
-export {
-  entryIn,
-  formatChange,
-  packParts,
-  partsOf,
-  partsWithFiles,
-  type ChangePart,
-} from './parse/change-parts.ts';
-/** @internal */
-export { INHERIT, inheritedValue, inherits, isAttributes, mergeAttributes } from './parse/interface.ts';
-/** @internal */
-export {
-  certifiedName,
-  certifiedPrincipal,
-  couldBeAnyone,
-  localRootPrincipal,
-  USER_NAME,
-  USER_NAME_RULE,
-} from './principals.ts';
-/** @internal */
-export type { ActivityBatch, NodeActivity } from './activity-types.ts';
-/** @internal */
-export { entryTypesLike, parseActivityBatch, recordTypeOf } from './parse/activity.ts';
-/** @internal */
-export { AUDIT_CURSOR } from './parse/features.ts';
-/** @internal */
-export { timelineOf, type TimelineRow } from './query/timeline.ts';
-/** @internal */
-export { parseChange } from './parse/change.ts';
-/** @internal */
-export type { InventoryQueries } from './query/inventory.ts';
-/** @internal */
-/** @internal */
-export type { Shortlist, Stretch } from './query/scan.ts';
-/** @internal */
-export type { SealedRecords } from './query/sealed.ts';
 export type { EntrySearch, OperationSearch } from './query/search.ts';
-/** @internal */
-export type { ValueChange, ValueInEffect, ValueSearch } from './query/value-history.ts';
-/** @internal */
-export { addressIn, TemplateError } from './config/template.ts';
-/** @internal */
-export { VARIABLES_FOLDER } from './config/template.ts';
-/** @internal */
-export { hasSiteFields } from './parse/file-spec.ts';
-/** @internal */
-export { toEnd, type Steps } from './steps.ts';
-/** @internal */
-export { delayAfter } from './backoff.ts';
-/** @internal */
-export {
-  CANNOT_TAKE_PART,
-  decideRollout,
-  decisionSteps,
-  type NodeCheck,
-  type RolloutVerdict,
-  type Sighting,
-} from './rollouts/decide.ts';
-/** @internal */
-export { rolloutName, stepIn } from './parse/step-in.ts';
-/** @internal */
-export { RolloutTrials } from './rollouts/trials.ts';
-/** @internal */
-export { wayBackSteps } from './rollouts/way-back.ts';
-/** @internal */
-export { OUTPUT_LENGTH_MAX, parseRolloutPlan, usesRollouts } from './parse/rollout.ts';
-/** @internal */
-export { journalOfWave, stagedJournal } from './staged-journal.ts';
-/** @internal */
-export type { ActiveRollout } from './tables/rollouts.ts';
-/** @internal */
-export type { Effect, EffectPart, GroupEffect, Hosts, ItemEffect, NodeAction } from './effect/types.ts';
-/** @internal */
-export type { ConfigVersion } from './effect/version.ts';
-/** @internal */
-export type { Moment, Proposed } from './moment/moment.ts';
-/** @internal */
-export type { MomentLayer } from './moment/layer.ts';
-/** @internal */
-export type { LayeredConfig } from './moment/layered-config.ts';
-/** @internal */
-export {
-  decisionWords,
-  describeValue,
-  effectSummary,
-  effectWords,
-  entryWords,
-  hasEffect,
-  itemsOfDelta,
-  itemsWords,
-  itemWords,
-  messageOf,
-  policyChanges,
-  policyWords,
-  requestedBy,
-  rolloutWords,
-  type EffectLine,
-  type Wording,
-} from './effect/words.ts';
-/** @internal */
-export { foldSteps } from './parse/fold-names.ts';
-/** @internal */
-export { hostListOf, NodeSet, nodeSetOf, type NameRange } from './parse/node-set.ts';
-/** @internal */
-export { hasFoldedLists, unfoldLists, withListLengths } from './parse/folded-lists.ts';
-/** @internal */
-export { changeItem } from './config/node-delta.ts';
-/** @internal */
-export { sameDeclared } from './config/resolve.ts';
-/** @internal */
-export { HistoryReadError, isColdSection } from './past/cold-store.ts';
-/** @internal */
-export type { EvictOptions, HistoryOptions, HistorySource } from './past/cold-store.ts';
-/** @internal */
-export { addedInVersion7, addedInVersion10 } from './apply/features.ts';
-/** @internal */
-export { deltasOf } from './parse/features.ts';
-/** @internal */
-export { RULES_FOR_MANAGED_NODES, RULES_FOR_VITAL_SIGNS } from './parse/rules.ts';
-/** @internal */
-export type { Decrypt, SecretCommand } from './secret-types.ts';
-/** @internal */
-export { fileTargets, type FilePlan, type FileTarget } from './query/file-targets.ts';
-/** @internal */
-export { decodeBase64, decodeBase64With } from './base64.ts';
-/** @internal */
-export { filePlanOf } from './query/secrecy.ts';
+export * from './deprecated-internals.ts';

@@ -24,8 +24,15 @@ import type { ActivityBatch } from './activity-types.ts';
 export * from './basic-types.ts';
 export * from './change-types.ts';
 export type * from './policy-types.ts';
-export * from './registry-types.ts';
-export type * from './rollout-types.ts';
+export { ENROLLMENT_STATES } from './registry-types.ts';
+export type {
+  Enrollment,
+  EnrollmentState,
+  HardwareIdentity,
+  NodeAuthority,
+  NodeCertificate,
+  SeenNode,
+} from './registry-types.ts';
 export * from './validation-codes.ts';
 
 declare const brand: unique symbol;

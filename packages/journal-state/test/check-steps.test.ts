@@ -1,6 +1,7 @@
 /** Compares the check in steps with the check of a whole entry. */
 import { expect, it } from 'vitest';
-import { JournalState, SIZE_LIMITS, type NewConfigEntry } from '../src/index.ts';
+import { JournalState, type NewConfigEntry } from '../src/index.ts';
+import { SIZE_LIMITS } from '../src/limits.ts';
 import { aCommit, anEntry, at } from '../src/testing/index.ts';
 
 const Nodes = Array.from({ length: 4_500 }, (_, number) => `n${String(10_000 + number)}`);

@@ -1,17 +1,10 @@
 /** Tests that a journal behaves the same whether its history is in memory or not. All sizes are tiny here. */
 import fc from 'fast-check';
 import { describe, expect, it, vi } from 'vitest';
-import {
-  HistoryReadError,
-  JournalState,
-  RestoreBuilder,
-  SYSTEM_IDENTITY,
-  entrySeq,
-  isColdSection,
-  journalOfWave,
-  packParts,
-  parseStateDelta,
-} from '../src/index.ts';
+import { JournalState, RestoreBuilder, SYSTEM_IDENTITY, entrySeq, parseStateDelta } from '../src/index.ts';
+import { packParts } from '../src/parse/change-parts.ts';
+import { HistoryReadError, isColdSection } from '../src/past/cold-store.ts';
+import { journalOfWave } from '../src/staged-journal.ts';
 import type { CommandEnvelope, JournalCommand, JournalSnapshot, RestoreOptions } from '../src/index.ts';
 import { SegmentLog } from '../src/past/segment-log.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';

@@ -1,11 +1,6 @@
 import { expect, it } from 'vitest';
-import {
-  addedInVersion5,
-  encodeCommand,
-  JournalState,
-  parseStateDelta,
-  type FileSpec,
-} from '@pact-journal/journal-state';
+import { encodeCommand, JournalState, parseStateDelta, type FileSpec } from '@pact-journal/journal-state';
+import { addedInVersion5 } from '@pact-journal/journal-state/internal/commands';
 import {
   aCommit,
   anEnvelope,

@@ -2,19 +2,9 @@
 import { hash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import {
-  JournalState,
-  NodeSet,
-  RestoreBuilder,
-  addedInVersion7,
-  canonicalJson,
-  decodeCommand,
-  encodeCommand,
-  foldNames,
-  formatScope,
-  nodeSetOf,
-  operationScope,
-} from '../src/index.ts';
+import { JournalState, RestoreBuilder, canonicalJson, decodeCommand, encodeCommand, foldNames, formatScope, operationScope } from '../src/index.ts';
+import { addedInVersion7 } from '../src/apply/features.ts';
+import { NodeSet, nodeSetOf } from '../src/parse/node-set.ts';
 import type { CommandEnvelope, JournalCommand, RestoreOptions } from '../src/index.ts';
 import { foldLists, unfoldLists } from '../src/parse/folded-lists.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';

@@ -1,14 +1,8 @@
 /** Runs the real decisions about reboots against simulated compute nodes and leaders. */
 import { expect, test } from 'vitest';
-import {
-  decideRollout,
-  JournalState,
-  msToTimestamp,
-  wayBackSteps,
-  type JournalCommand,
-  type NodeCheck,
-  type Sighting,
-} from '../src/index.ts';
+import { JournalState, msToTimestamp, type JournalCommand } from '../src/index.ts';
+import { decideRollout, type NodeCheck, type Sighting } from '../src/rollouts/decide.ts';
+import { wayBackSteps } from '../src/rollouts/way-back.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';
 import { toEnd } from '../src/steps.ts';
 import { aCommit, anIdentity, restoreFrom, vcluster } from '../src/testing/index.ts';

@@ -6,13 +6,8 @@ import {
   decodeCommand,
   encodeCommand,
 } from '@pact-journal/journal-state';
-import type {
-  CommandResult,
-  EnrollmentProof,
-  HardwareIdentity,
-  IssuedCertificate,
-  JournalCommand,
-} from '@pact-journal/journal-state';
+import type { CommandResult, HardwareIdentity, JournalCommand } from '@pact-journal/journal-state';
+import type { EnrollmentProof, IssuedCertificate } from '@pact-journal/journal-state/internal/names';
 import { JournalFixture, anEnvelope, anIdentity, at, restoreFrom } from '@pact-journal/journal-state/testing';
 
 const hardware = (mac_address: string, bmc_serial = ''): HardwareIdentity => ({ mac_address, bmc_serial });

@@ -1,22 +1,11 @@
 import { describe, expect, test } from 'vitest';
-import {
-  decideRollout,
-  DELTA_KINDS,
-  journalOfWave,
-  parseChange,
-  parsePolicy,
-  RolloutTrials,
-  SYSTEM_IDENTITY,
-  timestampToMs,
-  type Change,
-  type EntrySeq,
-  type JournalCommand,
-  type JournalState,
-  type NewConfigEntry,
-  type RolloutStep,
-  type StateDelta,
-  toEnd,
-} from '../src/index.ts';
+import { DELTA_KINDS, parsePolicy, SYSTEM_IDENTITY, timestampToMs, type Change, type EntrySeq, type JournalCommand, type JournalState, type NewConfigEntry, type StateDelta } from '../src/index.ts';
+import { parseChange } from '../src/parse/change.ts';
+import type { RolloutStep } from '../src/rollout-types.ts';
+import { decideRollout } from '../src/rollouts/decide.ts';
+import { RolloutTrials } from '../src/rollouts/trials.ts';
+import { journalOfWave } from '../src/staged-journal.ts';
+import { toEnd } from '../src/steps.ts';
 import { nativeSha256 as sha256 } from '../src/node/index.ts';
 import {
   aCommit,

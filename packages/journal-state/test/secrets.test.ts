@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { RULES_NEWEST, SEAL_BYTES, entrySeq } from '@pact-journal/journal-state';
+import { RULES_NEWEST, entrySeq } from '@pact-journal/journal-state';
+import { SEAL_BYTES } from '@pact-journal/journal-state/internal/commands';
 import type { CommandResult, JournalCommand, JournalState } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { JournalFixture, aCommit, anIdentity, node, restoreFrom } from '@pact-journal/journal-state/testing';

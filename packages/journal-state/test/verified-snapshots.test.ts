@@ -1,13 +1,8 @@
 /** Verifies a snapshot after each type of command, as `verify` does. */
 import { expect, it } from 'vitest';
-import {
-  JournalState,
-  RULES_NEWEST,
-  SEAL_BYTES,
-  SYSTEM_IDENTITY,
-  parseChange,
-  toDifferences,
-} from '../src/index.ts';
+import { JournalState, RULES_NEWEST, SYSTEM_IDENTITY, toDifferences } from '../src/index.ts';
+import { SEAL_BYTES } from '../src/limits.ts';
+import { parseChange } from '../src/parse/change.ts';
 import type { JournalCommand, NodeCertificate } from '../src/index.ts';
 import { nativeSha256 } from '../src/node/index.ts';
 import { COMMAND_TYPES } from '../src/apply/commands.ts';

@@ -1,5 +1,6 @@
 import { expect, it } from 'vitest';
-import { diffConfigs, parseChange, type EntrySeq, type Scope } from '../src/index.ts';
+import { diffConfigs, type EntrySeq, type Scope } from '../src/index.ts';
+import { parseChange } from '../src/parse/change.ts';
 import { aCommit, aDelta, anIdentity, JournalFixture, node, vcluster } from '../src/testing/index.ts';
 
 it('the way back to each entry equals the difference of the whole configurations', () => {

@@ -1,11 +1,7 @@
 /** Builds the parts that all features share: the path of a call, and the path of a command to the Raft log. */
 import { Access } from '@pact-journal/journal-auth/internal/access';
-import {
-  authorOf,
-  encodeCommand,
-  RULES_FOR_LONG_HISTORIES,
-  type CommandEnvelope,
-} from '@pact-journal/journal-state';
+import { authorOf, encodeCommand, type CommandEnvelope } from '@pact-journal/journal-state';
+import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import { WorkerCompressor } from '@pact-journal/overlay-builder';
 import { createOverlays } from './boots/overlays.ts';
 import { commitChecks } from './commit-checks.ts';

@@ -3,7 +3,8 @@ import { createServer, type RequestListener } from 'node:http';
 import { createServer as createTcpServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { expect, onTestFinished, test, vi } from 'vitest';
-import { send, type HttpRequest, type ServiceResponse } from '../src/index.ts';
+import type { ServiceResponse } from '../src/response.ts';
+import { send, type HttpRequest } from '../src/send.ts';
 
 /** Returns the address, and the connections in the order of their arrival. */
 async function listen(server: Server): Promise<{ readonly host: string; readonly sockets: Socket[] }> {

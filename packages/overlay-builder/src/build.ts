@@ -1,5 +1,5 @@
 import type { JournalView, StoredOverlay, VClusterId } from '@pact-journal/journal-state';
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { canonicalPieces } from './canonical.ts';
 import type { OverlayContent } from './canonical.ts';
 import type { BuildPriority, OverlayCompressor } from './compressor.ts';

@@ -1,4 +1,4 @@
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { moduleBeside, SideThread } from '@pact-journal/utilities/internal/threads';
 import { loadZstd } from '@pact-journal/zstd';
 import type { CompressedContent, CompressionFunctions } from './compress-content.ts';

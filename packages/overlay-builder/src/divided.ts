@@ -3,7 +3,7 @@ import { createHash } from 'node:crypto';
 import stableStringify from 'fast-json-stable-stringify';
 import type { DeltaItem, DeltaKind, EffectiveItem, StateDelta } from '@pact-journal/journal-state';
 import { frameHeader, framePart, loadZstd } from '@pact-journal/zstd';
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import type { FramePart } from '@pact-journal/zstd';
 import { LRUCache } from 'lru-cache';
 import { inKeyOrder, itemText, KINDS_BY_NAME } from './canonical.ts';

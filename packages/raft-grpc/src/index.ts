@@ -12,12 +12,11 @@ export type {
   TransportLimits,
   TransportTimings,
 } from './options.ts';
-export { PeerCaller } from './outbound/peer-caller.ts';
 export { PeerLogs } from './outbound/peer-logs.ts';
 export type { PeerLog, PeerLogsOptions } from './outbound/peer-logs.ts';
 export { GrpcTransport } from './transport.ts';
 export type { CallerRefusal } from './inbound/caller-refusal.ts';
-export type { FeatureOptions, PeerFeatures } from './features.ts';
 export { compareVersions } from './inbound/version-rule.ts';
 export type { SoftwareRelease } from './inbound/version-rule.ts';
 export type { CallerRefusalCounts, GrpcPeerStats, RefusalCounts } from './stats.ts';
+export * from './deprecated-internals.ts';

@@ -1,5 +1,5 @@
 /** Damage that appears while a store is open. The store reports it, and raft-core has the files written again. */
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 import { isWalStorageError } from './errors.ts';
 import type { WalStorageError, WalStorageErrorCode, WarningHandler } from './errors.ts';
 

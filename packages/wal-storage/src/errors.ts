@@ -1,5 +1,5 @@
 /** The errors and warnings of this package. */
-import { reasonOf, systemCode } from '@pact-journal/utilities';
+import { reasonOf, systemCode } from '@pact-journal/utilities/internal/system';
 
 export type WalStorageErrorCode =
   // Damage. The member must not continue.

@@ -16,12 +16,6 @@ export type { DirectoryItem, DirectoryLock, FileSystem, LockPurpose, OpenFile } 
 export type { MemberIdentity } from './meta/metadata.ts';
 export { DirectorySnapshotStore } from './snapshot/directory-snapshot-store.ts';
 export type { DirectorySnapshotStoreOptions } from './snapshot/directory-snapshot-store.ts';
-/** @internal */
-export { isColdChunkIntact, readColdChunk, replaceColdChunk } from './snapshot/cold-chunks.ts';
-/** @internal */
-export type { ColdChunk } from './snapshot/cold-chunks.ts';
-/** @internal */
-export type { ColdSectionWatcher, HeldSnapshot } from './snapshot/held-snapshot.ts';
 export { openWalStorage } from './wal-storage.ts';
 export type { WalStorage, WalStorageOptions } from './wal-storage.ts';
 export { openDirectoryPeers } from './offline/directory-peers.ts';
@@ -37,3 +31,4 @@ export type { IndexRange } from './offline/file-report.ts';
 export { verifyWal } from './offline/verify.ts';
 export type { OfflineOptions, WalVerification } from './offline/verify.ts';
 export type { Identity } from './deprecated.ts';
+export * from './deprecated-internals.ts';

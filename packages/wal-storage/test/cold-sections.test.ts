@@ -2,8 +2,9 @@
 import type { SnapshotSource, StoredSnapshot } from '@pact-journal/raft-core';
 import { toLogIndex, toNodeId, toTerm } from '@pact-journal/raft-core';
 import { expect, test } from 'vitest';
-import { openWalStorage, repairWal, replaceColdChunk, verifyWal } from '../src/index.ts';
-import type { ColdChunk, HeldSnapshot, WalStorage } from '../src/index.ts';
+import { openWalStorage, repairWal, verifyWal, type WalStorage } from '../src/index.ts';
+import { replaceColdChunk, type ColdChunk } from '../src/snapshot/cold-chunks.ts';
+import type { HeldSnapshot } from '../src/snapshot/held-snapshot.ts';
 import { FaultyFileSystem } from '../src/testing/index.ts';
 
 const keyOf = (at: number): string => `history/${String(at)}`;

@@ -4,5 +4,5 @@ export type { ZstdErrorCode } from './errors.ts';
 export { frameHeader, framePart } from './joined-frame.ts';
 export type { FramePart } from './joined-frame.ts';
 export { loadZstd } from './load.ts';
-export { TimeSlicer } from '@pact-journal/utilities';
+export { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 export type { ChunkCompressor, Decompressor, Zstd } from './zstd.ts';

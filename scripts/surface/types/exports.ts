@@ -1,6 +1,6 @@
 /** Lists the exports of all entry points, with every type that they mention. */
 import ts from 'typescript';
-import { hasFlag, hasTag, original, type Sources } from '../sources.ts';
+import { hasFlag, hasTag, isDeprecatedInternal, isInternal, original, type Sources } from '../sources.ts';
 import { TypeWriter } from './type-writer.ts';
 
 interface Export {
@@ -14,7 +14,7 @@ export function exportLines({ program, entryPoints }: Sources): string[] {
   const exportsOf = (module: ts.Symbol | undefined, prefix: string): Export[] =>
     (module === undefined ? [] : checker.getExportsOfModule(module)).flatMap((exported) => {
       const [name, symbol] = [prefix + exported.name, original(checker, exported)];
-      if (hasTag(symbol, 'internal') || hasTag(exported, 'internal')) return [];
+      if (isInternal(checker, exported) || isDeprecatedInternal(exported)) return [];
       return hasFlag(symbol, ts.SymbolFlags.Module) ? exportsOf(symbol, `${name}.`) : [{ name, symbol }];
     });
   const all = [...entryPoints].flatMap(([entry, file]) => {

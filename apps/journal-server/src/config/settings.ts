@@ -2,7 +2,7 @@
  * The table of settings. The type {@link ServerConfig}, the TOML keys, the variables, the flags with their help, and
  * `config check` are derived from it.
  */
-import { DEFAULT_DATA_DIR } from '@pact-journal/utilities';
+import { DEFAULT_DATA_DIR } from '@pact-journal/utilities/internal/system';
 import { parseAddress, type Address } from '@pact-journal/rpc-server/internal/network';
 import { limitsSettings } from './limit-settings.ts';
 import { authSettings, peerSettings, tlsSettings } from './security-settings.ts';

@@ -1,7 +1,7 @@
 import { readFile } from 'node:fs/promises';
 import { parse, TomlError } from 'smol-toml';
 import { tomlReason } from '@pact-journal/site-config/internal/text';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 import { ConfigError } from './errors.ts';
 
 /** A parsed TOML file that can return the line of a key. */

@@ -1,7 +1,7 @@
 /** Plans the members, ports and directories of a local cluster. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
-import { makeDirectory } from '@pact-journal/utilities';
+import { makeDirectory } from '@pact-journal/utilities/internal/system';
 import { DEFAULT_PORTS, parseAddress, type Address } from '../config/index.ts';
 
 export interface DevNode {

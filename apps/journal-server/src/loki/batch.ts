@@ -1,6 +1,6 @@
 /** Collects the entries of one request to Loki. */
 import { entrySeq, type JournalState, type JournalView } from '@pact-journal/journal-state';
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { labelsOf, lineOf, timeOf, type LineOptions, type LokiEntry, type Position } from './line.ts';
 import { ENTRIES, type LokiSource } from './source.ts';
 

@@ -1,5 +1,6 @@
 /** Converts a journal entry for Loki. Every member creates the same labels, time and line. */
-import { isNodeList, recordTypeOf, timestampToMs } from '@pact-journal/journal-state';
+import { isNodeList, timestampToMs } from '@pact-journal/journal-state';
+import { recordTypeOf } from '@pact-journal/journal-state/internal/history';
 import type { LokiRecord } from './source.ts';
 
 /** The labels of a stream. They do not contain the compute node, because that would create too many streams. */

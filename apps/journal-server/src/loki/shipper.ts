@@ -6,8 +6,9 @@
  * Before each request, a majority confirms the leader, so an old leader stops sending.
  */
 import { setTimeout as delay } from 'node:timers/promises';
-import { HistoryReadError, timestampToMs, type ExportCursor } from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/utilities';
+import { timestampToMs, type ExportCursor } from '@pact-journal/journal-state';
+import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { backoffMs } from '@pact-journal/utilities/internal/timing';
 import { ConfirmationClock, type OverdueExport } from '../confirmation-clock.ts';
 import { positionAt } from './batch.ts';

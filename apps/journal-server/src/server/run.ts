@@ -1,7 +1,7 @@
 /** Runs a server in this process until a signal, the parent process or an error stops it. */
 import { constants } from 'node:os';
 import { isatty } from 'node:tty';
-import { lowerPriority } from '@pact-journal/utilities';
+import { lowerPriority } from '@pact-journal/utilities/internal/system';
 import type { ServerConfig } from '../config/index.ts';
 import { limitHeapGrowth } from './alarms/heap-growth.ts';
 import { changeLevelOnSignal, type Logger } from './lifecycle/log.ts';

@@ -1,10 +1,10 @@
 /** One journal server, from start to stop. */
 import { join } from 'node:path';
-import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state';
-import { loadHttpClient } from '@pact-journal/outgoing-http';
+import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
+import { loadHttpClient } from '@pact-journal/outgoing-http/internal/requests';
 import type { RaftError } from '@pact-journal/raft-core';
 import { Security } from '@pact-journal/journal-auth/internal/tls';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import {
   createMember,
   JournalClock,

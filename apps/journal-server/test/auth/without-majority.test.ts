@@ -7,7 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { initCerts } from '@pact-journal/journal-auth';
-import { localSocketPath } from '@pact-journal/utilities';
+import { localSocketPath } from '@pact-journal/utilities/internal/system';
 import { afterAll, beforeAll, expect, it, vi } from 'vitest';
 import { runHere } from '../cli/run-cli.ts';
 import { newKeyRequest } from '../support/enrolling.ts';

@@ -1,6 +1,6 @@
 /** Staged rollouts with three secured members, and nodes that run `pact-node watch`. */
 import { createHash } from 'node:crypto';
-import type { RolloutStatus } from '@pact-journal/journal-state';
+import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished, vi } from 'vitest';
 import { runHere, startCli } from '../cli/run-cli.ts';
 import { filesWith } from '../server/secrets/disk-search.ts';

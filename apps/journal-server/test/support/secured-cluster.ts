@@ -9,7 +9,7 @@ import { pino } from 'pino';
 import { expect, vi } from 'vitest';
 import { Authority, CertsFolder, userAuthority } from '@pact-journal/journal-auth/internal/certs';
 import { initCerts } from '@pact-journal/journal-auth';
-import { localSocketPath } from '@pact-journal/utilities';
+import { localSocketPath } from '@pact-journal/utilities/internal/system';
 import { formatAddress, loadConfig } from '../../src/config/index.ts';
 import { startServer, type RunningServer } from '../../src/server/server.ts';
 import '../../../../packages/raft-core/test/follower-delay.ts';

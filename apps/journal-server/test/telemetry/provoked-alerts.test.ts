@@ -11,7 +11,7 @@ import { aCommit, vcluster } from '@pact-journal/journal-state/testing';
 import { JournalClient } from '@pact-journal/journal-client';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import { initCerts } from '@pact-journal/journal-auth';
-import { localSocketPath } from '@pact-journal/utilities';
+import { localSocketPath } from '@pact-journal/utilities/internal/system';
 import { DEFECT_MESSAGE } from '@pact-journal/journal/internal/member';
 import { runHere, type CliResult } from '../cli/run-cli.ts';
 import { ScriptedNode } from '../server/rollouts/scripted-node.ts';

@@ -3,7 +3,7 @@ import { execFileSync } from 'node:child_process';
 import { lstatSync, mkdirSync, mkdtempSync, readdirSync, readlinkSync, rmSync, symlinkSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { localSocketPath } from '@pact-journal/utilities';
+import { localSocketPath } from '@pact-journal/utilities/internal/system';
 import { afterAll, beforeAll, beforeEach, expect, it, onTestFinished } from 'vitest';
 import { admin, Image, PACT_NODE, run, type Result } from '../node/image.ts';
 import { needs } from '../support/programs.ts';

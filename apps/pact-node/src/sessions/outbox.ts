@@ -4,7 +4,7 @@
  */
 import { randomBytes } from 'node:crypto';
 import { truncateSync, writeFileSync } from 'node:fs';
-import type { ActivityBatch, NodeActivity } from '@pact-journal/journal-state';
+import type { ActivityBatch, NodeActivity } from '@pact-journal/journal-state/internal/history';
 import { readJson, statOf, writeDurably } from '../system/files.ts';
 import type { Host } from '../system/host.ts';
 import { timeOf, type SessionSpan } from './tracker.ts';

@@ -1,6 +1,6 @@
 /** Turns lines of journald into records. */
-import type { NodeActivity } from '@pact-journal/journal-state';
-import { maskPasswords } from '@pact-journal/utilities';
+import type { NodeActivity } from '@pact-journal/journal-state/internal/history';
+import { maskPasswords } from '@pact-journal/utilities/internal/text';
 import type { People } from './people.ts';
 import { ARGUMENT_END } from './script.ts';
 import { type loginsAhead, textOf, type LogLine } from './system-log.ts';

@@ -1,6 +1,6 @@
 /** The attributes of an interface and their types. Site files, the command line and the boot files all use this table. */
 import { isIP } from 'node:net';
-import { isAttributes } from '@pact-journal/journal-state';
+import { isAttributes } from '@pact-journal/journal-state/internal/config';
 
 export interface AttributeType {
   readonly isValid: (text: string) => boolean;

@@ -1,5 +1,6 @@
 /** LiquidJS without a clock, randomness and files, and with limits that count work instead of time. */
-import { foldSteps, TemplateError, type Steps } from '@pact-journal/journal-state';
+import { TemplateError, type Steps } from '@pact-journal/journal-state/internal/config';
+import { foldSteps } from '@pact-journal/journal-state/internal/names';
 import { CaptureTag, Context, defaultOperators, filters, Liquid, toValue } from 'liquidjs';
 import type { Emitter, Template } from 'liquidjs';
 import { isList, jsonLength, limitOf, weightOf } from './filter-limits.ts';

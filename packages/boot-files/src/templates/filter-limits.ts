@@ -1,5 +1,5 @@
 /** What filters cost. Most of them cannot pause, so the size of their input decides how long a member does nothing else. */
-import { TemplateError, type Steps } from '@pact-journal/journal-state';
+import { TemplateError, type Steps } from '@pact-journal/journal-state/internal/config';
 
 const STEPS_PER_ELEMENT = 1 / 4;
 const STEPS_PER_CHARACTER = 1 / 64;

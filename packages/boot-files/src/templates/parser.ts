@@ -2,7 +2,7 @@
  * Parses Liquid in steps, with the parts of LiquidJS. Its own `parse` and `analyze` cannot pause, and their time grows with
  * the square of a template's length.
  */
-import { TemplateError, type Steps } from '@pact-journal/journal-state';
+import { TemplateError, type Steps } from '@pact-journal/journal-state/internal/config';
 import { analyzeSync, Parser, Token, Tokenizer, toValueSync, TypeGuards } from 'liquidjs';
 import type { Template, TopLevelToken, Variable } from 'liquidjs';
 import { liquid } from './engine.ts';

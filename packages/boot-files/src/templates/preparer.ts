@@ -1,9 +1,9 @@
 /** Renders the templates of a node ahead of time, while the event loop keeps running. */
-import type { Steps } from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { setImmediate } from 'node:timers/promises';
 import type { ComputeNodeId } from '@pact-journal/journal-state';
 import type { Item } from '../system-file.ts';
-import { endsWithin, inSlices } from '@pact-journal/utilities';
+import { endsWithin, inSlices } from '@pact-journal/utilities/internal/timing';
 import type { RemoteRenderer } from './remote.ts';
 import { templatesOf, type Templates } from './templates.ts';
 import type { TemplateJournal } from './values.ts';

@@ -1,6 +1,7 @@
 /** Renders a template in a thread that has no journal. See remote.ts for the other side. */
 import { receiveMessageOnPort, type MessagePort } from 'node:worker_threads';
-import { toEnd, type DeltaKind, type EffectiveItem } from '@pact-journal/journal-state';
+import type { DeltaKind, EffectiveItem } from '@pact-journal/journal-state';
+import { toEnd } from '@pact-journal/journal-state/internal/config';
 import { LRUCache } from 'lru-cache';
 import { runPlain, runTemplate, type RunResult, type RunTarget } from './run.ts';
 import { parserOf, UnreadableContent } from './syntax.ts';

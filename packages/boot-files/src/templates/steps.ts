@@ -1,5 +1,5 @@
 /** Work that can pause. A member that renders a template for 100,000 nodes at once would miss its heartbeats. */
-import type { Steps } from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
 
 /** A quarter of a time slice. */
 const STEP_MS = 0.25;

@@ -1,13 +1,8 @@
 /** Parses Liquid templates, and words their problems. */
 import { isUtf8 } from 'node:buffer';
 import { createHash } from 'node:crypto';
-import {
-  TemplateError,
-  templateProblem,
-  type FileSpec,
-  toEnd,
-  type Steps,
-} from '@pact-journal/journal-state';
+import { templateProblem, type FileSpec } from '@pact-journal/journal-state';
+import { TemplateError, toEnd, type Steps } from '@pact-journal/journal-state/internal/config';
 import { closest } from 'fastest-levenshtein';
 import { LiquidError, UndefinedVariableError, type Template } from 'liquidjs';
 import { TOO_DEEP, tooDeepAt } from '@pact-journal/journal-state/internal/nesting';

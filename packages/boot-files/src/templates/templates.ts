@@ -1,6 +1,6 @@
 /** Renders the templates of nodes. Nodes share a result if the template has read the same values of each. */
-import { fileOfNode, VARIABLES_FOLDER, toEnd, type Steps } from '@pact-journal/journal-state';
-import type { ComputeNodeId, FileResult } from '@pact-journal/journal-state';
+import { fileOfNode, type ComputeNodeId, type FileResult } from '@pact-journal/journal-state';
+import { VARIABLES_FOLDER, toEnd, type Steps } from '@pact-journal/journal-state/internal/config';
 import type { Template } from 'liquidjs';
 import { LRUCache } from 'lru-cache';
 import { LARGE_BYTES_MIN, share } from '../joined.ts';
@@ -8,7 +8,7 @@ import { fileSpecOf, type Item } from '../system-file.ts';
 import { habitsOf } from './habits.ts';
 import { RemoteRuns, type RemoteRenderer } from './remote.ts';
 import { runPlain, runTemplate, valueNamed, type RunResult, type RunTarget } from './run.ts';
-import { endsWithin } from '@pact-journal/utilities';
+import { endsWithin } from '@pact-journal/utilities/internal/timing';
 import { parserOf } from './syntax.ts';
 import { Values, type TemplateInventory, type TemplateJournal } from './values.ts';
 

@@ -1,6 +1,6 @@
 import { setTimeout } from 'node:timers/promises';
 import type { ServiceError } from '@grpc/grpc-js';
-import { isServiceError } from '@pact-journal/journal-proto';
+import { isServiceError } from '@pact-journal/journal-proto/internal/pool';
 import { BootStreamError, isBootStreamError, STATUS_CODES } from '../errors.ts';
 import type { BootStreamErrorCode } from '../errors.ts';
 import { RESUME_FROM_KEY, RETRY_AFTER_KEY } from '../metadata.ts';

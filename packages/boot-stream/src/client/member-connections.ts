@@ -1,6 +1,7 @@
 import { credentials, Metadata } from '@grpc/grpc-js';
 import type { ChannelCredentials, ChannelOptions } from '@grpc/grpc-js';
-import { ConnectionPool, stream, type PooledConnection } from '@pact-journal/journal-proto';
+import { stream } from '@pact-journal/journal-proto';
+import { ConnectionPool, type PooledConnection } from '@pact-journal/journal-proto/internal/pool';
 import { BootStreamError } from '../errors.ts';
 
 export interface EndpointsOptions {

@@ -1,4 +1,4 @@
-import { HistoryReadError } from '@pact-journal/journal-state';
+import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
 import { isOverlayError } from '@pact-journal/overlay-builder';
 import type { OverlayErrorCode } from '@pact-journal/overlay-builder';
 import { isRpcError } from '@pact-journal/rpc-server';

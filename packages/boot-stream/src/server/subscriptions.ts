@@ -1,7 +1,6 @@
-import { FOLLOWS_KEY } from '@pact-journal/journal-proto';
-import type { stream } from '@pact-journal/journal-proto';
-import { HistoryReadError, nodesIn } from '@pact-journal/journal-state';
-import type { ConfigEntry, EntrySeq, JournalView } from '@pact-journal/journal-state';
+import { FOLLOWS_KEY, type stream } from '@pact-journal/journal-proto';
+import { nodesIn, type ConfigEntry, type EntrySeq, type JournalView } from '@pact-journal/journal-state';
+import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
 import { FairQueue } from '@pact-journal/rpc-server';
 import { BootStreamError } from '../errors.ts';
 import type { BootLimits } from '../limits.ts';

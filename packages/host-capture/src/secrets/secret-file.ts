@@ -1,4 +1,4 @@
-import { toEnd } from '@pact-journal/journal-state';
+import { toEnd } from '@pact-journal/journal-state/internal/config';
 import { isKeyFile, isSecretName } from './secret-names.ts';
 import { SecretScanner } from './secrets.ts';
 

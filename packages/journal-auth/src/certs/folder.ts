@@ -2,7 +2,7 @@
 import { X509Certificate } from 'node:crypto';
 import { mkdir, readdir, readFile, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { ignoreMissing, replaceFile } from '@pact-journal/utilities';
+import { ignoreMissing, replaceFile } from '@pact-journal/utilities/internal/system';
 import { namedMember } from '../tls/certificates.ts';
 import { Authority, type Issued } from './authority.ts';
 

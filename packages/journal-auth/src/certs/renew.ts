@@ -1,7 +1,7 @@
 /** `certs renew`: renews certificates with the authorities of `certs init`. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { replaceFile } from '@pact-journal/utilities';
+import { replaceFile } from '@pact-journal/utilities/internal/system';
 import { Authority } from './authority.ts';
 
 export interface RenewalPlan {

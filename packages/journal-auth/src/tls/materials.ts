@@ -2,7 +2,7 @@
 import { createHash, createPrivateKey, type X509Certificate } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { createSecureContext } from 'node:tls';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { SecurityConfig } from '../options.ts';
 import { isIssuedBy, namedMember, parseCertificates } from './certificates.ts';
 

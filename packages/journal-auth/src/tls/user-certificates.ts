@@ -1,5 +1,5 @@
 /** The names in the certificate of a user: one URI for the user, and one for each role. */
-import { certifiedPrincipal, USER_NAME } from '@pact-journal/journal-state';
+import { certifiedPrincipal, USER_NAME } from '@pact-journal/journal-state/internal/names';
 import type { TlsPeer } from '@pact-journal/rpc-server/internal/network';
 import type { User } from '../caller.ts';
 import { AuthError } from '../errors.ts';

@@ -3,7 +3,7 @@
  * changes them.
  */
 import { createLocalJWKSet, errors, type JSONWebKeySet, type JWTVerifyGetKey } from 'jose';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { AuthError } from '../errors.ts';
 import type { KeyFile } from './key-file.ts';
 import { isPublicKey, readKeys } from './provider-keys.ts';

@@ -1,6 +1,6 @@
 /** Stores the public keys of the OpenID provider, so that a restart does not need the provider. */
 import { readFile } from 'node:fs/promises';
-import { replaceFileDurably } from '@pact-journal/utilities';
+import { replaceFileDurably } from '@pact-journal/utilities/internal/system';
 
 /** Public keys as the provider publishes them. */
 export interface StoredKeys {

@@ -1,6 +1,6 @@
 /** Reads documents of an OpenID provider, possibly with a certificate of the site's own authority. */
-import { isHttpError, send } from '@pact-journal/outgoing-http';
-import { innermostReason } from '@pact-journal/utilities';
+import { isHttpError, send } from '@pact-journal/outgoing-http/internal/requests';
+import { innermostReason } from '@pact-journal/utilities/internal/system';
 
 const REQUEST_TIMEOUT_MS = 5_000;
 const DOCUMENT_SIZE_BYTES_MAX = 512 * 1024;

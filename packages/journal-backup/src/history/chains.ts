@@ -8,8 +8,8 @@ import {
   type JournalState,
 } from '@pact-journal/journal-state';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
-import type { HeldSnapshot } from '@pact-journal/wal-storage';
-import { TimeSlicer } from '@pact-journal/utilities';
+import type { HeldSnapshot } from '@pact-journal/wal-storage/internal/history';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 
 /** The end of a verified part of a chain: the number of records up to there, and the hash of the last one. */
 export interface ChainEnd {

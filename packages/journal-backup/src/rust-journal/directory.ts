@@ -1,7 +1,7 @@
 /** Finds the files of the Rust journal in its data directory. */
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 
 /** The position of an entry in the log of the Rust journal. Its first index is 0. */
 export interface RustLogId {

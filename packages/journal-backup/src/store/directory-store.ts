@@ -4,7 +4,7 @@ import { setMaxListeners } from 'node:events';
 import { dirname, join } from 'node:path';
 import { BackupError, isBackupError, type BackupErrorCode } from '../errors.ts';
 import type { HelperCalls } from './file-calls.ts';
-import { ignoreMissing, systemCode } from '@pact-journal/utilities';
+import { ignoreMissing, systemCode } from '@pact-journal/utilities/internal/system';
 import { callHelper, type HelperResult } from './file-helper.ts';
 import {
   assertKey,

@@ -4,7 +4,7 @@
  */
 import { constants } from 'node:fs';
 import { link, lstat, mkdir, open, opendir, rename, stat, unlink } from 'node:fs/promises';
-import { ignoreMissing, syncDirectory } from '@pact-journal/utilities';
+import { ignoreMissing, syncDirectory } from '@pact-journal/utilities/internal/system';
 
 export interface FileFacts {
   readonly sizeBytes: number;

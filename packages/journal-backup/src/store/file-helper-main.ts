@@ -1,6 +1,6 @@
 /** Entry point of the helper process, see file-helper.ts. */
 import { fileCalls, type FileRequest, type FileResponse } from './file-calls.ts';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 
 /** Minimum time between two progress reports of a call, in milliseconds. */
 const PROGRESS_MS = 100;

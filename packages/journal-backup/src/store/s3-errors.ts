@@ -1,5 +1,5 @@
 /** Converts the errors of S3 and its SDK. */
-import { isHttpError } from '@pact-journal/outgoing-http';
+import { isHttpError } from '@pact-journal/outgoing-http/internal/requests';
 import { BackupError, type BackupErrorCode } from '../errors.ts';
 
 /** By the name of the error. */

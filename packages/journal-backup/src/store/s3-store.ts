@@ -13,7 +13,7 @@ import {
   type PutObjectCommandInput,
 } from '@aws-sdk/client-s3';
 import { Upload } from '@aws-sdk/lib-storage';
-import type { ExtraAuthority } from '@pact-journal/outgoing-http';
+import type { ExtraAuthority } from '@pact-journal/outgoing-http/internal/requests';
 import { within } from '../deadline.ts';
 import { BackupError } from '../errors.ts';
 import { isTimeout, s3Error } from './s3-errors.ts';

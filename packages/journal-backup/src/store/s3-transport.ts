@@ -1,6 +1,6 @@
 /** Sends the requests of the AWS SDK through the HTTP layer of the journal. */
 import { Readable } from 'node:stream';
-import { isHttpError, send, type ExtraAuthority } from '@pact-journal/outgoing-http';
+import { isHttpError, send, type ExtraAuthority } from '@pact-journal/outgoing-http/internal/requests';
 import { BackupError } from '../errors.ts';
 
 /** Enough for a listing or an error. A request for an object can allow more. */

@@ -8,7 +8,7 @@ import {
   type NodeConfig,
 } from '@pact-journal/boot-stream';
 import { DELTA_KINDS, type VClusterPolicy } from '@pact-journal/journal-state';
-import { makeDirectory, reasonOf, replaceFile } from '@pact-journal/utilities';
+import { makeDirectory, reasonOf, replaceFile } from '@pact-journal/utilities/internal/system';
 import { channelOf } from '../connection/channel.ts';
 import { bootEndpoints, type CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';

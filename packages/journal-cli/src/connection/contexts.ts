@@ -2,7 +2,7 @@
 import { accessSync, constants, mkdirSync, readFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { replaceFileSync } from '@pact-journal/utilities';
+import { replaceFileSync } from '@pact-journal/utilities/internal/system';
 import { closest } from 'fastest-levenshtein';
 import { CliError } from '../errors.ts';
 

@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { open, readFile, rm, type FileHandle } from 'node:fs/promises';
 import { setTimeout as delay } from 'node:timers/promises';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 
 /** The holder appends to the file at this interval. So the lock needs neither equal clocks nor process IDs. */
 const HEARTBEAT_MS = 1_000;

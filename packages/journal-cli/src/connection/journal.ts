@@ -6,7 +6,7 @@ import type {
   MemberCallOptions,
   MemberSummary,
 } from '@pact-journal/journal-client';
-import { DEFAULT_DATA_DIR, localSocketPath } from '@pact-journal/utilities';
+import { DEFAULT_DATA_DIR, localSocketPath } from '@pact-journal/utilities/internal/system';
 import { withSuggestion } from '../input/suggestions.ts';
 import { channelOf } from './channel.ts';
 import type { CliContext, GlobalOptions } from '../context.ts';

@@ -1,5 +1,5 @@
 /** Explains why an OpenID provider refused a request, or why it cannot be reached. */
-import { innermostReason } from '@pact-journal/utilities';
+import { innermostReason } from '@pact-journal/utilities/internal/system';
 import { UNKNOWN_AUTHORITY } from '@pact-journal/rpc-server/internal/network';
 
 /** Returns true if the provider responded and refused the request. Its reason is in two fields (RFC 6749). */

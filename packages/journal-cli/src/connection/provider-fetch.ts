@@ -1,5 +1,5 @@
 /** Sends the requests of openid-client with the authorities and the proxy of this machine. */
-import { send } from '@pact-journal/outgoing-http';
+import { send } from '@pact-journal/outgoing-http/internal/requests';
 import type { CustomFetch } from 'openid-client';
 
 /** Shorter than the limit of openid-client, whose error does not name the time. */

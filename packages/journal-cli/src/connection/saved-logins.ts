@@ -1,7 +1,7 @@
 /** The file with the tokens of `pact-journal login`. Only its owner can read it. */
 import { mkdir, readFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { replaceFile } from '@pact-journal/utilities';
+import { replaceFile } from '@pact-journal/utilities/internal/system';
 import type { Environment } from '../context.ts';
 import { settingsFolder } from './contexts.ts';
 

@@ -1,12 +1,6 @@
 /** Prints what an import would change, and what it leaves out. */
-import {
-  deltaSize,
-  emptyDelta,
-  foldNames,
-  formatScope,
-  nodesIn,
-  type Effect,
-} from '@pact-journal/journal-state';
+import { deltaSize, emptyDelta, foldNames, formatScope, nodesIn } from '@pact-journal/journal-state';
+import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import type { Omissions } from '@pact-journal/site-config/internal/import';
 import type { CliContext } from '../context.ts';
 import { printEffect } from '../output/effect.ts';

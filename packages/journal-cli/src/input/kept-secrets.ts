@@ -1,6 +1,7 @@
 /** Asks the journal which new contents replace or override secrets, before a command previews or uploads them. */
 import type { JournalClient } from '@pact-journal/journal-client';
-import { fileTargets, type Declaration, type FilePlan } from '@pact-journal/journal-state';
+import type { Declaration } from '@pact-journal/journal-state';
+import { fileTargets, type FilePlan } from '@pact-journal/journal-state/internal/commands';
 import type { NewFiles } from '@pact-journal/site-config/internal/files';
 import { deltaFrom } from '@pact-journal/site-config/internal/plan';
 import { CliError } from '../errors.ts';

@@ -1,5 +1,6 @@
 /** Selects the scope of a command, and the nodes behind `@NAME`, `file:PATH` and `--all`. */
-import { scopeOfNodes, SIZE_LIMITS, type ComputeNodeId, type EntryScope } from '@pact-journal/journal-state';
+import { scopeOfNodes, type ComputeNodeId, type EntryScope } from '@pact-journal/journal-state';
+import { SIZE_LIMITS } from '@pact-journal/journal-state/internal/commands';
 import type { JournalClient } from '@pact-journal/journal-client';
 import {
   groupsIn,

@@ -7,7 +7,7 @@ import type {
   JournalClient,
   MemberSummary,
 } from '@pact-journal/journal-client';
-import type { RolloutStatus } from '@pact-journal/journal-state';
+import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import { noAnswerReason } from '@pact-journal/rpc-server/internal/network';
 import type { CliContext } from '../context.ts';
 import { withMember } from '../connection/journal.ts';

@@ -1,6 +1,6 @@
 /** Prints data to stdout and notes to stderr. Colors and progress appear only on terminals. */
 import { randomUUID } from 'node:crypto';
-import { cutLongWords } from '@pact-journal/utilities';
+import { cutLongWords } from '@pact-journal/utilities/internal/text';
 import { markSpaces, visibleJson, visibleText } from '@pact-journal/site-config/internal/text';
 import { NameCache } from './author-names.ts';
 

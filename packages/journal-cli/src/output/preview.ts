@@ -1,6 +1,7 @@
 /** Prints the result of `--plan` and `--dry-run`. */
 import type { EntryPreview, JournalClient } from '@pact-journal/journal-client';
-import { RULES_NEWEST, scopeOfNodes, type Effect, type NewConfigEntry } from '@pact-journal/journal-state';
+import { RULES_NEWEST, scopeOfNodes, type NewConfigEntry } from '@pact-journal/journal-state';
+import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import type { MissingFile } from '@pact-journal/site-config/internal/files';
 import { changesOf, type Plan } from '@pact-journal/site-config/internal/plan';
 import { Option, type Command } from 'commander';

@@ -1,31 +1,14 @@
 /** Formats entries and deltas as text. */
-import {
-  type Author,
-  DELTA_KINDS,
-  type ConfigEntry,
-  type Decision,
-  decisionWords,
-  type Effect,
-  entryWords,
-  itemsOfDelta,
-  itemsWords,
-  messageOf,
-  requestedBy,
-  rolloutWords,
-  type EntryScope,
-  formatScope,
-  formatChange,
-  type GroupScope,
-  restoredKeys,
-  type StateDelta,
-} from '@pact-journal/journal-state';
+import { type Author, DELTA_KINDS, type ConfigEntry, type Decision, type EntryScope, formatScope, type GroupScope, restoredKeys, type StateDelta } from '@pact-journal/journal-state';
+import { formatChange } from '@pact-journal/journal-state/internal/commands';
+import { decisionWords, type Effect, entryWords, itemsOfDelta, itemsWords, messageOf, requestedBy, rolloutWords } from '@pact-journal/journal-state/internal/effect';
 import type { EntryDetail } from '@pact-journal/journal-client';
 import { markSpaces } from '@pact-journal/site-config/internal/text';
 import { printLines, WHOLE } from './effect.ts';
 import type { Output } from './output.ts';
 import { formatCount, printFields, shorten } from './tables.ts';
 
-export { describeValue } from '@pact-journal/journal-state';
+export { describeValue } from '@pact-journal/journal-state/internal/effect';
 
 /** Formats `2026-11-24T08:00:00.000Z` as `2026-11-24 08:00:00`. */
 export function formatTime(timestamp: string): string {

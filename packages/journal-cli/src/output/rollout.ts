@@ -1,5 +1,5 @@
 /** Prints the status of a rollout. */
-import type { RolloutStatus } from '@pact-journal/journal-state';
+import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import type { CliContext } from '../context.ts';
 import { formatCount } from './tables.ts';
 

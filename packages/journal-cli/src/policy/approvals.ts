@@ -1,6 +1,6 @@
 /** `pact-journal policy approvals|approve`: changes that wait for a second person. */
 import type { DecisionReceipt, JournalClient } from '@pact-journal/journal-client';
-import { effectSummary } from '@pact-journal/journal-state';
+import { effectSummary } from '@pact-journal/journal-state/internal/effect';
 import type { Command } from 'commander';
 import type { CliContext } from '../context.ts';
 import { CliError, describeFailure, EXIT_CODES } from '../errors.ts';

@@ -1,6 +1,8 @@
 /** The one way of a change: a command reads and checks it, and this plans it, or commits it and waits. */
 import type { AppendOptions, JournalClient } from '@pact-journal/journal-client';
-import { RULES_FOR_VITAL_SIGNS, type NewConfigEntry, type RolloutPlan } from '@pact-journal/journal-state';
+import type { NewConfigEntry } from '@pact-journal/journal-state';
+import { RULES_FOR_VITAL_SIGNS } from '@pact-journal/journal-state/internal/commands';
+import type { RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import {
   acceptedLossesIn,
   isSignName,

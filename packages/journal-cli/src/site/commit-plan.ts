@@ -1,15 +1,7 @@
 /** Commits a plan: as one entry if the cluster can, and otherwise scope by scope. */
-import {
-  formatChange,
-  formatScope,
-  partsOf,
-  rolloutName,
-  scopeOfNodes,
-  type Change,
-  type Identity,
-  type NewConfigEntry,
-  type RolloutPlan,
-} from '@pact-journal/journal-state';
+import { formatScope, scopeOfNodes, type Change, type Identity, type NewConfigEntry } from '@pact-journal/journal-state';
+import { formatChange, partsOf } from '@pact-journal/journal-state/internal/commands';
+import { rolloutName, type RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
 import { changesOf, type Plan } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../context.ts';

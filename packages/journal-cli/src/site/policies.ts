@@ -1,6 +1,7 @@
 /** The fields of policies that a site declares. */
 import type { JournalClient } from '@pact-journal/journal-client';
-import { parsePolicy, policyChanges, policyWords, type VClusterPolicy } from '@pact-journal/journal-state';
+import { parsePolicy, type VClusterPolicy } from '@pact-journal/journal-state';
+import { policyChanges, policyWords } from '@pact-journal/journal-state/internal/effect';
 import type { Site } from '@pact-journal/site-config/internal/files';
 
 /** Returns the limit of recording, if the policy names a group. The nodes check the shell of root themselves. */

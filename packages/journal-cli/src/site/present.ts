@@ -1,12 +1,6 @@
 /** Reads what a plan needs to know about the journal. */
-import {
-  RULES_FOR_LARGE_SITES,
-  RULES_FOR_SITES,
-  type ComputeNodeId,
-  type Declaration,
-  type DeltaItem,
-  type Scope,
-} from '@pact-journal/journal-state';
+import type { ComputeNodeId, Declaration, DeltaItem, Scope } from '@pact-journal/journal-state';
+import { RULES_FOR_LARGE_SITES, RULES_FOR_SITES } from '@pact-journal/journal-state/internal/commands';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { NewFiles } from '@pact-journal/site-config/internal/files';
 import {

@@ -1,11 +1,6 @@
 /** Tries the entry of `set`, `commit` and similar commands before it is committed. */
-import {
-  nodesIn,
-  scopeOfNodes,
-  type ChangePart,
-  type NewConfigEntry,
-  type StateDelta,
-} from '@pact-journal/journal-state';
+import { nodesIn, scopeOfNodes, type NewConfigEntry, type StateDelta } from '@pact-journal/journal-state';
+import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { isSiteConfigError } from '@pact-journal/site-config';
 import type { NewFiles } from '@pact-journal/site-config/internal/files';

@@ -1,5 +1,6 @@
 /** Undoes one entry in all of its scopes. */
-import { partsOf, type EntrySeq } from '@pact-journal/journal-state';
+import type { EntrySeq } from '@pact-journal/journal-state';
+import { partsOf } from '@pact-journal/journal-state/internal/commands';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';

@@ -2,7 +2,7 @@
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { makeDirectory } from '@pact-journal/utilities';
+import { makeDirectory } from '@pact-journal/utilities/internal/system';
 import { writeDocument } from '@pact-journal/site-config/internal/files';
 import { exportSite, type KnownContent } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../context.ts';

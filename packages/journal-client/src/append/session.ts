@@ -1,6 +1,7 @@
 import { Metadata, status } from '@grpc/grpc-js';
 import type { ClientDuplexStream, ServiceError, StatusObject } from '@grpc/grpc-js';
-import { firstRelease, journal } from '@pact-journal/journal-proto';
+import { journal } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { Endpoint } from '../endpoints.ts';
 import { asClientError, failureOfStatus } from '../failures.ts';
 import type { AttemptFailure } from '../failures.ts';

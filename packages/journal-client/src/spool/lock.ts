@@ -1,7 +1,7 @@
 /** Every release must see the lock of every other one, so the spool keeps this file. wal-storage locks with a socket. */
 import { readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 import { JournalClientError } from '../errors.ts';
 
 /** The process that uses a spool. The start time distinguishes processes with the same ID. */

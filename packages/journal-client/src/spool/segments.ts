@@ -5,7 +5,7 @@
 import { open, readdir, readFile, rename, rm, truncate, writeFile } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
-import { syncDirectory, systemCode } from '@pact-journal/utilities';
+import { syncDirectory, systemCode } from '@pact-journal/utilities/internal/system';
 import { readFields } from './lock.ts';
 import { decodeLines } from './record.ts';
 import type { SpoolRecord } from './record.ts';

@@ -6,8 +6,7 @@ import { randomUUID } from 'node:crypto';
 import { appendFile, mkdir, rename, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { newOperationToWire } from '@pact-journal/journal-proto';
-import { parseNewEntry } from '@pact-journal/journal-state';
-import type { NewAdminOperation, NewConfigEntry } from '@pact-journal/journal-state';
+import { parseNewEntry, type NewAdminOperation, type NewConfigEntry } from '@pact-journal/journal-state';
 import type { JournalClient } from '../client.ts';
 import { JournalClientError } from '../errors.ts';
 import { asClientError } from '../failures.ts';
@@ -16,7 +15,7 @@ import { lockSpool, readFields } from './lock.ts';
 import { encodeRecord } from './record.ts';
 import type { SpooledWrite, SpoolRecord } from './record.ts';
 import { SpoolSegments } from './segments.ts';
-import { syncDirectory, reasonOf } from '@pact-journal/utilities';
+import { syncDirectory, reasonOf } from '@pact-journal/utilities/internal/system';
 
 export interface SpoolOptions {
   /** Created if it does not exist. Only one process can use it at a time. */

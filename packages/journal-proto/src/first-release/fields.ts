@@ -1,6 +1,7 @@
 /** The contents of the response fields that have two forms. */
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
-import { canonicalJson, hasSiteFields, DELTA_KINDS, mountText } from '@pact-journal/journal-state';
+import { canonicalJson, DELTA_KINDS, mountText } from '@pact-journal/journal-state';
+import { hasSiteFields } from '@pact-journal/journal-state/internal/commands';
 import type { ConfigEntry, DeltaItem, EmergencyStatus, StateDelta } from '@pact-journal/journal-state';
 import * as config from '../gen/pact/config.ts';
 import * as admin from '../gen/pact/journal_admin.ts';

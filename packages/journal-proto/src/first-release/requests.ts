@@ -1,11 +1,6 @@
 /** Converts the entry of a request between JSON and the NewEntry of the first release. */
-import {
-  appendChecked,
-  changesConfiguration,
-  hasSiteFields,
-  DELTA_KINDS,
-  parseNewEntry,
-} from '@pact-journal/journal-state';
+import { appendChecked, changesConfiguration, DELTA_KINDS, parseNewEntry } from '@pact-journal/journal-state';
+import { hasSiteFields } from '@pact-journal/journal-state/internal/commands';
 import type { Author, DeltaItem, DeltaKind, NewConfigEntry } from '@pact-journal/journal-state';
 import { NewEntry } from '../gen/pact/journal_admin.ts';
 import type { AppendItem } from '../gen/pact/journal_append.ts';

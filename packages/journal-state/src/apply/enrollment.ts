@@ -4,19 +4,8 @@ import { NODE_AUTHORITIES_MAX } from '../limits.ts';
 import { isUnlisted, protectedReaders } from '../policy/reach.ts';
 import type { NodeRecord } from '../tables/nodes.ts';
 import type { Tables } from '../tables/tables.ts';
-import type {
-  AdminOperation,
-  ComputeNodeId,
-  Enrollment,
-  HardwareIdentity,
-  Identity,
-  IssuedCertificate,
-  JournalCommand,
-  NodeAuthority,
-  NodeCertificate,
-  Timestamp,
-  ValidationCode,
-} from '../types.ts';
+import type { AdminOperation, ComputeNodeId, Enrollment, HardwareIdentity, Identity, JournalCommand, NodeAuthority, NodeCertificate, Timestamp, ValidationCode } from '../types.ts';
+import type { IssuedCertificate } from '../registry-types.ts';
 import { NO_CHANGES, NO_VCLUSTERS } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
 import { checkHistory, checkName } from './quota.ts';

@@ -1,13 +1,6 @@
 /** The description of what a change does. The server computes it, and the command line and the console display it. */
-import type {
-  Decision,
-  DeltaItem,
-  DeltaKind,
-  EntrySeq,
-  RolloutStatus,
-  Timestamp,
-  VClusterId,
-} from '../types.ts';
+import type { Decision, DeltaItem, DeltaKind, EntrySeq, Timestamp, VClusterId } from '../types.ts';
+import type { RolloutStatus } from '../rollout-types.ts';
 
 /** Compute nodes as a host list. A very long list is cut, and then ends with `…`. */
 export interface Hosts {

@@ -4,15 +4,8 @@ import { changesConfiguration, RECORD_TYPES } from '../parse/entry.ts';
 import { formatScope } from '../parse/scope.ts';
 import { rolloutName } from '../parse/step-in.ts';
 import { DELTA_KINDS } from '../types.ts';
-import type {
-  ConfigEntry,
-  Decision,
-  DeltaItem,
-  DeltaKind,
-  RolloutPlan,
-  StateDelta,
-  VClusterPolicy,
-} from '../types.ts';
+import type { ConfigEntry, Decision, DeltaItem, DeltaKind, StateDelta, VClusterPolicy } from '../types.ts';
+import type { RolloutPlan } from '../rollout-types.ts';
 import type {
   Effect,
   EffectPart,

@@ -7,16 +7,8 @@ import {
   NODE_AUTHORITY_SIZE_BYTES_MAX,
 } from '../limits.ts';
 import { ENROLLMENT_STATES } from '../types.ts';
-import type {
-  Enrollment,
-  EnrollmentPin,
-  EnrollmentProof,
-  HardwareIdentity,
-  IssuedCertificate,
-  NodeAuthority,
-  NodeCertificate,
-  SeenNode,
-} from '../types.ts';
+import type { Enrollment, HardwareIdentity, NodeAuthority, NodeCertificate, SeenNode } from '../types.ts';
+import type { EnrollmentPin, EnrollmentProof, IssuedCertificate } from '../registry-types.ts';
 import { id, isRecord, oneOf, refuse, refuseSize, text, timestamp } from './fields.ts';
 import { arrayOf, objectOf, orNull, textOf } from './object.ts';
 

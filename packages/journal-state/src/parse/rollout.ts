@@ -2,7 +2,8 @@
 import { parseMembers } from './change.ts';
 import { integer, oneOf, refuse } from './fields.ts';
 import { arrayOf, objectOf, textOf, type Parser } from './object.ts';
-import type { JournalCommand, RolloutFailure, RolloutPlan, RolloutStep } from '../types.ts';
+import type { JournalCommand } from '../types.ts';
+import type { RolloutFailure, RolloutPlan, RolloutStep } from '../rollout-types.ts';
 import { parseWaves } from './waves.ts';
 
 /** The output of a node has at most this many characters of ASCII. */

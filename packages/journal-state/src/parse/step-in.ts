@@ -1,7 +1,8 @@
 /** The messages of undoings, and the part of a step that the reader of one scope can see. */
 import { foldNames } from './fold-names.ts';
 import { namesNode } from './scope.ts';
-import type { ConfigEntry, RolloutStep, Scope } from '../types.ts';
+import type { ConfigEntry, Scope } from '../types.ts';
+import type { RolloutStep } from '../rollout-types.ts';
 
 /** Longer lists of nodes and outputs in messages are cut. */
 const SHOWN_LENGTH_MAX = 200;

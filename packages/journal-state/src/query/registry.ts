@@ -2,13 +2,8 @@
 import { checkOwnHistory, nodeToEnroll, nodeWithHardware, withIssued } from '../apply/enrollment.ts';
 import { certifiedName } from '../principals.ts';
 import type { Tables } from '../tables/tables.ts';
-import type {
-  ComputeNodeId,
-  Enrollment,
-  HardwareIdentity,
-  IssuedCertificate,
-  NodeAuthority,
-} from '../types.ts';
+import type { ComputeNodeId, Enrollment, HardwareIdentity, NodeAuthority } from '../types.ts';
+import type { IssuedCertificate } from '../registry-types.ts';
 
 /** A node of the registry. */
 export interface RegisteredNode extends Enrollment {

@@ -6,7 +6,8 @@ import { packParts, type ChangePart } from '../parse/change-parts.ts';
 import { compareKeys, mapKinds } from '../parse/delta.ts';
 import { scopesIn } from '../parse/scope.ts';
 import type { Steps } from '../steps.ts';
-import type { DeltaItem, NewConfigEntry, RolloutPlan } from '../types.ts';
+import type { DeltaItem, NewConfigEntry } from '../types.ts';
+import type { RolloutPlan } from '../rollout-types.ts';
 
 /** `after`: the present moment with the rollback on top. Returns a reason if no commit has the same result. */
 export function* stagedRollbackSteps(

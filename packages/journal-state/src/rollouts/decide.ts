@@ -3,13 +3,8 @@ import { foldNames } from '../parse/fold-names.ts';
 import { textOf } from '../reasons.ts';
 import { toEnd, type Steps } from '../steps.ts';
 import { timestampToMs } from '../timestamp.ts';
-import type {
-  ComputeNodeId,
-  JournalCommand,
-  RolloutFailure,
-  RolloutNodeState,
-  RolloutStep,
-} from '../types.ts';
+import type { ComputeNodeId, JournalCommand } from '../types.ts';
+import type { RolloutFailure, RolloutNodeState, RolloutStep } from '../rollout-types.ts';
 import { SYSTEM_IDENTITY } from '../policy/system.ts';
 import { FAILURES_MAX } from '../parse/rollout.ts';
 import type { ActiveRollout } from '../tables/rollouts.ts';

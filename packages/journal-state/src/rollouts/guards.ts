@@ -5,7 +5,8 @@ import { changesConfiguration } from '../parse/entry.ts';
 import { nodesIn } from '../parse/scope.ts';
 import { footprintOf, keysOf, nodesSeeing, reachesTemplates, rearranges } from '../policy/reach.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { Change, ComputeNodeId, NewConfigEntry, RolloutPlan, VClusterId } from '../types.ts';
+import type { Change, ComputeNodeId, NewConfigEntry, VClusterId } from '../types.ts';
+import type { RolloutPlan } from '../rollout-types.ts';
 import { rolloutName } from '../parse/step-in.ts';
 import { waveSizes } from '../parse/waves.ts';
 

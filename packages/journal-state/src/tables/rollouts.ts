@@ -1,7 +1,8 @@
 import { assert } from '../errors.ts';
 import type { EntryLog } from '../log/entry-log.ts';
 import { nodesIn } from '../parse/scope.ts';
-import type { Change, ComputeNodeId, ConfigEntry, EntrySeq, RolloutPlan, Timestamp } from '../types.ts';
+import type { Change, ComputeNodeId, ConfigEntry, EntrySeq, Timestamp } from '../types.ts';
+import type { RolloutPlan } from '../rollout-types.ts';
 
 /** The entries of a rollout. */
 export interface RolloutRecord {

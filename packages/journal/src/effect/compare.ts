@@ -4,15 +4,9 @@
  */
 import { HOSTNAME_PATH } from '@pact-journal/boot-files';
 import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';
-import { DELTA_KINDS, formatScope, VARIABLES_FOLDER, type Steps } from '@pact-journal/journal-state';
-import type {
-  ComputeNodeId,
-  DeltaKind,
-  GroupScope,
-  NamedKey,
-  Scope,
-  MomentLayer,
-} from '@pact-journal/journal-state';
+import { DELTA_KINDS, formatScope } from '@pact-journal/journal-state';
+import { VARIABLES_FOLDER, type MomentLayer, type Steps } from '@pact-journal/journal-state/internal/config';
+import type { ComputeNodeId, DeltaKind, GroupScope, NamedKey, Scope } from '@pact-journal/journal-state';
 import { FileComparer } from './files.ts';
 import { Findings, type Cohort } from './findings.ts';
 import { compareKey, nameOf, sameValue, withRelated, type KeyDifference, type Places } from './keys.ts';

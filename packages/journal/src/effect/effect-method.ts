@@ -3,16 +3,10 @@ import { status } from '@grpc/grpc-js';
 import { changeIn, restoringTargets } from '@pact-journal/journal-auth/internal/roles';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
-import { DELTA_KINDS, isNodeList, parsePolicy, scopeOfNodes, type Steps } from '@pact-journal/journal-state';
-import type {
-  Effect,
-  EntryScope,
-  EntrySeq,
-  JournalState,
-  NewConfigEntry,
-  Proposed,
-  StateDelta,
-} from '@pact-journal/journal-state';
+import { DELTA_KINDS, isNodeList, parsePolicy, scopeOfNodes } from '@pact-journal/journal-state';
+import type { Proposed, Steps } from '@pact-journal/journal-state/internal/config';
+import type { EntryScope, EntrySeq, JournalState, NewConfigEntry, StateDelta } from '@pact-journal/journal-state';
+import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
 import { effectBetween, proposedEffect, storedEffect, type Reader } from './describe.ts';

@@ -14,8 +14,9 @@ import {
   type Item,
   type ManifestItem,
 } from '@pact-journal/boot-files/internal/translation';
-import type { ComputeNodeId, ItemEffect, LayeredConfig, NodeAction } from '@pact-journal/journal-state';
-import type { Steps } from '@pact-journal/journal-state';
+import type { ComputeNodeId } from '@pact-journal/journal-state';
+import type { LayeredConfig, Steps } from '@pact-journal/journal-state/internal/config';
+import type { ItemEffect, NodeAction } from '@pact-journal/journal-state/internal/effect';
 import { lineDiff } from './line-diff.ts';
 import { prepareFile, type RendererSource } from './rendering.ts';
 import type { Side } from './side.ts';

@@ -11,8 +11,9 @@ import {
   type Item,
   type ManifestItem,
 } from '@pact-journal/boot-files/internal/translation';
-import { changeItem, sameDeclared, type Steps } from '@pact-journal/journal-state';
-import type { EffectiveItem, EntrySeq, ItemEffect, NamedKey } from '@pact-journal/journal-state';
+import { changeItem, sameDeclared, type Steps } from '@pact-journal/journal-state/internal/config';
+import type { EffectiveItem, EntrySeq, NamedKey } from '@pact-journal/journal-state';
+import type { ItemEffect } from '@pact-journal/journal-state/internal/effect';
 import { fileItem, identityOf, type Reaction, type FileComparer, type SideConfig } from './files.ts';
 
 export interface KeyDifference {

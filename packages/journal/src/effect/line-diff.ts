@@ -1,7 +1,7 @@
 /** Compares two contents line by line. The work and the result are limited, because a file can have megabytes. */
 import { isUtf8 } from 'node:buffer';
 import { structuredPatch, type StructuredPatchHunk } from 'diff';
-import type { ItemEffect } from '@pact-journal/journal-state';
+import type { ItemEffect } from '@pact-journal/journal-state/internal/effect';
 
 const CONTEXT_LINES = 3;
 /** For the part between the first and the last difference. */

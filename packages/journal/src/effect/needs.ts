@@ -1,7 +1,8 @@
 /** What only `pact-node` can carry out, from feature level 10 on. */
 import { accountAt, fileSpecOf, LOADED_PATHS } from '@pact-journal/boot-files/internal/translation';
 import type { journal } from '@pact-journal/journal-proto';
-import { RULES_FOR_MANAGED_NODES, type ItemEffect } from '@pact-journal/journal-state';
+import { RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
+import type { ItemEffect } from '@pact-journal/journal-state/internal/effect';
 
 export type Need =
   'check' | 'edit' | 'group' | 'load' | 'mount' | 'package' | 'purge' | 'reboot' | 'run' | 'user';

@@ -1,7 +1,9 @@
 /** Notes what the policy makes of packages, what an undo cannot take back, and what some nodes cannot carry out. */
 import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';
 import type { journal } from '@pact-journal/journal-proto';
-import { formatScope, type ComputeNodeId, type Effect, type Steps } from '@pact-journal/journal-state';
+import { formatScope, type ComputeNodeId } from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
+import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import { hostsOf, type Findings } from './findings.ts';
 import { lesserClient, type Need } from './needs.ts';
 import type { Side } from './side.ts';

@@ -1,25 +1,8 @@
 /** Computes the effect of an entry without appending it. */
 import { fromJson } from '@pact-journal/journal-proto';
-import {
-  appendChecked,
-  changesConfiguration,
-  deltaSize,
-  emptyDelta,
-  isNodeList,
-  parseNewEntry,
-  type ComputeNodeId,
-  type JournalState,
-  type NewConfigEntry,
-  type NodeList,
-  type RolloutPlan,
-  type Scope,
-  type StateDelta,
-  type Steps,
-  type Moment,
-  type NamedKey,
-  DELTA_KINDS,
-  sameDeclared,
-} from '@pact-journal/journal-state';
+import { appendChecked, changesConfiguration, deltaSize, emptyDelta, isNodeList, parseNewEntry, type ComputeNodeId, type JournalState, type NewConfigEntry, type NodeList, type Scope, type StateDelta, type NamedKey, DELTA_KINDS } from '@pact-journal/journal-state';
+import { type Steps, type Moment, sameDeclared } from '@pact-journal/journal-state/internal/config';
+import type { RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 
 /** Maximum number of different changes in a preview. */
 const NODE_CHANGES_MAX = 100;

@@ -1,6 +1,7 @@
 /** Renders the templates of a past or proposed configuration. */
 import type { Item, RemoteRenderer } from '@pact-journal/boot-files/internal/translation';
-import type { ComputeNodeId, Steps } from '@pact-journal/journal-state';
+import type { ComputeNodeId } from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { awaiting } from '../rpc/pages.ts';
 import type { Side } from './side.ts';
 

@@ -5,15 +5,8 @@ import {
   type Item,
   type TemplateJournal,
 } from '@pact-journal/boot-files/internal/translation';
-import {
-  DELTA_KINDS,
-  type ComputeNodeId,
-  type ConfigVersion,
-  type EffectiveConfig,
-  type JournalState,
-  type Scope,
-  type Steps,
-} from '@pact-journal/journal-state';
+import { DELTA_KINDS, type ComputeNodeId, type EffectiveConfig, type JournalState, type Scope } from '@pact-journal/journal-state';
+import type { ConfigVersion, Steps } from '@pact-journal/journal-state/internal/config';
 import { LRUCache } from 'lru-cache';
 
 /** A content that a proposed change would store. It is missing if it is secret, or too large to send. */

@@ -1,6 +1,7 @@
 /** Converts the items of an append stream for a leader that runs an earlier release. */
 import { status, type Client, type Metadata } from '@grpc/grpc-js';
-import { firstRelease, type journal } from '@pact-journal/journal-proto';
+import type { journal } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { Identity } from '@pact-journal/journal-state';
 import type { CallStatus } from '@pact-journal/rpc-server';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';

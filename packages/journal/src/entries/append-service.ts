@@ -1,6 +1,7 @@
 /** JournalAppendService: many commands at the same time on one stream. */
 import { status } from '@grpc/grpc-js';
-import { firstRelease, journal, fromJson, newOperationFromWire } from '@pact-journal/journal-proto';
+import { journal, fromJson, newOperationFromWire } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import { appendChecked, parseIdentity, parseNewEntry } from '@pact-journal/journal-state';
 import type { JournalCommand, NewConfigEntry } from '@pact-journal/journal-state';
 import type { NotLeaderError } from '@pact-journal/raft-core';

@@ -2,7 +2,8 @@
 import { secretRefusal, secretSteps } from '@pact-journal/host-capture/internal/secrets';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { identityFromWire, journal } from '@pact-journal/journal-proto';
-import { canonicalKey, SIZE_LIMITS, type GroupScope, type Scope } from '@pact-journal/journal-state';
+import { canonicalKey, type GroupScope, type Scope } from '@pact-journal/journal-state';
+import { SIZE_LIMITS } from '@pact-journal/journal-state/internal/commands';
 import type { ServiceMethods } from '../rpc/rpc.ts';
 import { invalid } from '../rpc/errors.ts';
 import { runWithPauses } from '../rpc/pages.ts';

@@ -4,7 +4,7 @@
  * See docs/operations/upgrading.md.
  */
 import { RULES_NEWEST } from '@pact-journal/journal-state';
-import type { PeerFeatures } from '@pact-journal/raft-grpc';
+import type { PeerFeatures } from '@pact-journal/raft-grpc/internal/peers';
 
 /** The levels of the two releases that announce none. */
 export const FIRST_LEVEL = 0;

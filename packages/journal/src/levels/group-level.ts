@@ -6,7 +6,7 @@ import {
   type JournalState,
 } from '@pact-journal/journal-state';
 import { type NotLeaderError, type RaftNode } from '@pact-journal/raft-core';
-import type { FeatureOptions } from '@pact-journal/raft-grpc';
+import type { FeatureOptions } from '@pact-journal/raft-grpc/internal/peers';
 import { checkForFirstLeader, commandAtLevel } from './command-at-level.ts';
 import { FeatureLevels, FIRST_LEVEL, type MemberLevel } from './feature-levels.ts';
 

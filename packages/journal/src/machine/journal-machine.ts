@@ -9,7 +9,8 @@ import {
 } from '@pact-journal/journal-state';
 import { nativeSha256, restoreJournal, type SnapshotSections } from '@pact-journal/journal-state/node';
 import type { Entry, SnapshotContent, StateMachine, StoredSnapshot } from '@pact-journal/raft-core';
-import type { DirectorySnapshotStore, HeldSnapshot } from '@pact-journal/wal-storage';
+import type { DirectorySnapshotStore } from '@pact-journal/wal-storage';
+import type { HeldSnapshot } from '@pact-journal/wal-storage/internal/history';
 import { Checkpoints, MARK_INTERVAL } from './checkpoints.ts';
 import type { MemberLog, SpanRecorder } from '../observers.ts';
 import { blockingMsOf } from './slow-commands.ts';

@@ -2,13 +2,9 @@
 import { status } from '@grpc/grpc-js';
 import { journal, scopeFromWire } from '@pact-journal/journal-proto';
 import { Preparer, templatesOf } from '@pact-journal/boot-files/internal/translation';
-import {
-  journalOfWave,
-  type JournalState,
-  type EffectiveItem,
-  type Scope,
-  type Steps,
-} from '@pact-journal/journal-state';
+import type { JournalState, EffectiveItem, Scope } from '@pact-journal/journal-state';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
+import { journalOfWave } from '@pact-journal/journal-state/internal/rollouts';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ServiceMethods } from '../rpc/rpc.ts';

@@ -1,6 +1,7 @@
 /** The queries whose response is a list in field 1, in the form that the client reads. */
 import type { MethodDefinition } from '@grpc/grpc-js';
-import { firstRelease, toJson } from '@pact-journal/journal-proto';
+import { toJson } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { IncomingCall, ServerStreamMethod } from '@pact-journal/rpc-server';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import type { ClientForms } from '../rpc/client-forms.ts';

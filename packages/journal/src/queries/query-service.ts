@@ -1,31 +1,8 @@
 /** JournalQueryService: queries to the state of this member. */
-import {
-  firstRelease,
-  journal,
-  deltaKindFromWire,
-  fromJson,
-  optionalScopeFromWire,
-  scopeFromWire,
-  toJson,
-  type BlamedItem,
-} from '@pact-journal/journal-proto';
-import {
-  deltaSize,
-  DELTA_KINDS,
-  diffConfigs,
-  emptyDelta,
-  nodesIn,
-  parseRolloutPlan,
-  type ComputeNodeId,
-  type ConfigEntry,
-  type Declaration,
-  type EffectiveConfig,
-  type EntrySeq,
-  type JournalState,
-  type KeyChange,
-  type Scope,
-  type StateDelta,
-} from '@pact-journal/journal-state';
+import { journal, deltaKindFromWire, fromJson, optionalScopeFromWire, scopeFromWire, toJson, type BlamedItem } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
+import { deltaSize, DELTA_KINDS, diffConfigs, emptyDelta, nodesIn, type ComputeNodeId, type ConfigEntry, type Declaration, type EffectiveConfig, type EntrySeq, type JournalState, type KeyChange, type Scope, type StateDelta } from '@pact-journal/journal-state';
+import { parseRolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { noEntry, notFound, requiredId, unknownNode, unknownVCluster } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';

@@ -13,7 +13,8 @@
  */
 import { crc32 } from 'node:zlib';
 import type { MethodDefinition } from '@grpc/grpc-js';
-import { firstRelease, toJson } from '@pact-journal/journal-proto';
+import { toJson } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { IncomingCall } from '@pact-journal/rpc-server';
 import { LRUCache } from 'lru-cache';
 import { wasForwarded } from './leader-client.ts';

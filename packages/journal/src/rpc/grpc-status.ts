@@ -1,12 +1,9 @@
 /** Maps errors to gRPC statuses and trailers. See https://grpc.io/docs/guides/status-codes/. */
 import { status } from '@grpc/grpc-js';
-import { firstRelease, isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
-import {
-  HistoryReadError,
-  isJournalStateError,
-  type CommandResult,
-  type ValidationCode,
-} from '@pact-journal/journal-state';
+import { isWireError, OUTCOME_KEY, VALIDATION_CODE_KEY } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
+import { isJournalStateError, type CommandResult, type ValidationCode } from '@pact-journal/journal-state';
+import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
 import { isOverlayError, type OverlayErrorCode } from '@pact-journal/overlay-builder';
 import { isNotLeaderError, isRaftError, type RaftErrorCode } from '@pact-journal/raft-core';
 import { isRpcError, RpcError, type CallStatus } from '@pact-journal/rpc-server';

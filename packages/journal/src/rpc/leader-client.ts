@@ -1,6 +1,7 @@
 /** Forwards calls to the client port of the leader. */
 import { Client, Metadata, status, type MethodDefinition, type ServiceError } from '@grpc/grpc-js';
-import { OUTCOME_KEY, reads, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
+import { OUTCOME_KEY, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
+import { reads } from '@pact-journal/journal-proto/internal/formats';
 import type { Member, NotLeaderError } from '@pact-journal/raft-core';
 import { RpcError, type IncomingCall } from '@pact-journal/rpc-server';
 import { encodeCaller, ON_BEHALF_KEY } from '@pact-journal/journal-auth/internal/wire';

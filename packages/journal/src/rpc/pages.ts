@@ -1,6 +1,6 @@
 /** Splits large responses into messages, and creates them while the client reads. */
 import { FairQueue } from '@pact-journal/rpc-server';
-import { TimeSlicer, runSlice } from '@pact-journal/utilities';
+import { TimeSlicer, runSlice } from '@pact-journal/utilities/internal/timing';
 
 /** Separates two steps of a long response. Other work can run between them. */
 export const PAUSE = Symbol('pause');

@@ -16,7 +16,8 @@ import {
   type ServerStreamMethod,
   type UnaryMethod,
 } from '@pact-journal/rpc-server';
-import { TimeSlicer, cutLongWords } from '@pact-journal/utilities';
+import { cutLongWords } from '@pact-journal/utilities/internal/text';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import {
   isAuthError,
   type Access,

@@ -4,7 +4,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { status } from '@grpc/grpc-js';
 import type { AdminOperation, JournalState, NewAdminOperation } from '@pact-journal/journal-state';
 import { RpcError } from '@pact-journal/rpc-server';
-import { maskPasswords } from '@pact-journal/utilities';
+import { maskPasswords } from '@pact-journal/utilities/internal/text';
 import type { JournalMember } from '../member/member.ts';
 
 /** How long a late operation waits for the index, in milliseconds. */

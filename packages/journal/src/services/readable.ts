@@ -1,18 +1,8 @@
 /** Limits a listing without a scope to what its caller can read. */
-import {
-  entryIn,
-  hostListOf,
-  nodeSetOf,
-  type AdminOperation,
-  type ConfigEntry,
-  type EntryFilter,
-  type EntryScope,
-  type EntrySeq,
-  type JournalState,
-  type OperationFilter,
-  type Scope,
-} from '@pact-journal/journal-state';
-import { TimeSlicer } from '@pact-journal/utilities';
+import type { AdminOperation, ConfigEntry, EntryFilter, EntryScope, EntrySeq, JournalState, OperationFilter, Scope } from '@pact-journal/journal-state';
+import { entryIn } from '@pact-journal/journal-state/internal/commands';
+import { hostListOf, nodeSetOf } from '@pact-journal/journal-state/internal/names';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { operationTargets, readingTargets, vclustersOf } from '@pact-journal/journal-auth/internal/roles';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { LRUCache } from 'lru-cache';

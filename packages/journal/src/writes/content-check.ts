@@ -1,5 +1,5 @@
 /** Refuses templates, variables and accounts that no node could use, before they get into the log. Only the leader has all contents. */
-import { endsWithin } from '@pact-journal/utilities';
+import { endsWithin } from '@pact-journal/utilities/internal/timing';
 import {
   accountAt,
   excessOfData,
@@ -7,15 +7,9 @@ import {
   problemOfAccountFile,
   problemSteps,
 } from '@pact-journal/boot-files/internal/translation';
-import {
-  changesConfiguration,
-  isJournalStateError,
-  partsWithFiles,
-  type DeltaItem,
-  type JournalCommand,
-  type JournalState,
-  type Steps,
-} from '@pact-journal/journal-state';
+import { changesConfiguration, isJournalStateError, type DeltaItem, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
+import { partsWithFiles } from '@pact-journal/journal-state/internal/commands';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { validationError } from '../rpc/grpc-status.ts';
 import { runWithPauses } from '../rpc/pages.ts';
 

@@ -1,6 +1,6 @@
 /** Hides the usual forms of passwords in the command lines of audit records. */
 import { RECORD_TYPES, type JournalCommand } from '@pact-journal/journal-state';
-import { maskPasswords } from '@pact-journal/utilities';
+import { maskPasswords } from '@pact-journal/utilities/internal/text';
 
 /** Returns the same object for a command without a command line. */
 export function withoutPasswords(command: JournalCommand): JournalCommand {

@@ -1,12 +1,6 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import {
-  exceedsSmallLimits,
-  type CommandEnvelope,
-  type CommandResult,
-  type EntrySeq,
-  type JournalCommand,
-  type Timestamp,
-} from '@pact-journal/journal-state';
+import type { CommandEnvelope, CommandResult, EntrySeq, JournalCommand, Timestamp } from '@pact-journal/journal-state';
+import { exceedsSmallLimits } from '@pact-journal/journal-state/internal/commands';
 import { isNotLeaderError, isRaftError } from '@pact-journal/raft-core';
 import type { MemberLog, SpanRecorder } from '../observers.ts';
 import { validationError } from '../rpc/grpc-status.ts';

@@ -1,13 +1,7 @@
 /** For random changes, the plan, the preview, a wave and the history agree with the real commit. */
-import {
-  deltaSize,
-  diffConfigs,
-  emptyDelta,
-  isNodeList,
-  journalOfWave,
-  SYSTEM_IDENTITY,
-  toEnd,
-} from '@pact-journal/journal-state';
+import { deltaSize, diffConfigs, emptyDelta, isNodeList, SYSTEM_IDENTITY } from '@pact-journal/journal-state';
+import { toEnd } from '@pact-journal/journal-state/internal/config';
+import { journalOfWave } from '@pact-journal/journal-state/internal/rollouts';
 import type { EffectiveConfig, JournalCommand, Scope } from '@pact-journal/journal-state';
 import { aCommit, aDelta, aRollback, nodes, seq } from '@pact-journal/journal-state/testing';
 import fc from 'fast-check';

@@ -1,12 +1,8 @@
 /** Successive nodes share the work of a dry run. The model asks about each node alone. */
-import {
-  deltaSize,
-  nodeSetOf,
-  type Effect,
-  type EntrySeq,
-  type NewConfigEntry,
-  toEnd,
-} from '@pact-journal/journal-state';
+import { deltaSize, type EntrySeq, type NewConfigEntry } from '@pact-journal/journal-state';
+import { toEnd } from '@pact-journal/journal-state/internal/config';
+import type { Effect } from '@pact-journal/journal-state/internal/effect';
+import { nodeSetOf } from '@pact-journal/journal-state/internal/names';
 import { aCommit, nodes, vcluster } from '@pact-journal/journal-state/testing';
 import { expect, test } from 'vitest';
 import { proposedEffect } from '../../src/effect/describe.ts';

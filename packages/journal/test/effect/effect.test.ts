@@ -1,13 +1,7 @@
-import {
-  effectWords,
-  entryIn,
-  parseChange,
-  RULES_NEWEST,
-  SYSTEM_IDENTITY,
-  type Effect,
-  type JournalCommand,
-  toEnd,
-} from '@pact-journal/journal-state';
+import { RULES_NEWEST, SYSTEM_IDENTITY, type JournalCommand } from '@pact-journal/journal-state';
+import { entryIn, parseChange } from '@pact-journal/journal-state/internal/commands';
+import { toEnd } from '@pact-journal/journal-state/internal/config';
+import { effectWords, type Effect } from '@pact-journal/journal-state/internal/effect';
 import { aCommit, aDelta, anEnvelope, anIdentity, vcluster } from '@pact-journal/journal-state/testing';
 import { applyPatch } from 'diff';
 import { expect, test } from 'vitest';

@@ -1,6 +1,7 @@
 /** Random commands for a site with four nodes. */
-import { parseChange, toEnd } from '@pact-journal/journal-state';
-import type { DeltaItem, DeltaKind, EntrySeq, JournalCommand, Proposed } from '@pact-journal/journal-state';
+import { parseChange } from '@pact-journal/journal-state/internal/commands';
+import { toEnd, type Proposed } from '@pact-journal/journal-state/internal/config';
+import type { DeltaItem, DeltaKind, EntrySeq, JournalCommand } from '@pact-journal/journal-state';
 import {
   aCommit,
   aDelta,

@@ -1,7 +1,8 @@
 /** A journal in memory, and the effects of its changes. */
-import { type Steps, toEnd } from '@pact-journal/journal-state';
+import { toEnd, type Proposed, type Steps } from '@pact-journal/journal-state/internal/config';
 import { createHash } from 'node:crypto';
-import type { Effect, EntrySeq, Proposed } from '@pact-journal/journal-state';
+import type { EntrySeq } from '@pact-journal/journal-state';
+import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import { anIdentity, JournalFixture } from '@pact-journal/journal-state/testing';
 import { proposedEffect, storedEffect, type Reader } from '../../src/effect/describe.ts';
 import type { ContentToStore, Rights } from '../../src/effect/side.ts';

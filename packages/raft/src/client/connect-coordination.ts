@@ -1,5 +1,5 @@
 import { RaftError } from '@pact-journal/raft-core';
-import { PeerCaller } from '@pact-journal/raft-grpc';
+import { PeerCaller } from '@pact-journal/raft-grpc/internal/peers';
 import { ProposalQueue } from '../calls/proposal-queue.ts';
 import { SharedReads } from '../calls/shared-reads.ts';
 import { checkNames, refuse } from '../checks.ts';

@@ -2,7 +2,7 @@ import { setMaxListeners } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftError, toLogIndex, toTerm } from '@pact-journal/raft-core';
 import type { Member, NodeId, StateMachine } from '@pact-journal/raft-core';
-import type { PeerCaller } from '@pact-journal/raft-grpc';
+import type { PeerCaller } from '@pact-journal/raft-grpc/internal/peers';
 import { describeFailure, waitUntil } from '../calls/waiting.ts';
 import { LEVEL_NEWEST } from '../coordination/state/commands.ts';
 import { CALL_TIMEOUT_MS, forwardProposals } from '../member-calls.ts';

@@ -1,5 +1,5 @@
 /** Explains why a member does not respond. */
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { parseAddress } from './address.ts';
 
 /** Messages of OpenSSL for a certificate whose authority is unknown. */

@@ -1,5 +1,5 @@
 import type { Duplex } from 'node:stream';
-import { endsWithin } from '@pact-journal/utilities';
+import { endsWithin } from '@pact-journal/utilities/internal/timing';
 
 /** A batch begins with the size of its JSON and the size of its attachments. */
 const PREFIX_BYTES = 8;

@@ -4,7 +4,7 @@ import { performance } from 'node:perf_hooks';
 import { AddressRateLimiter } from '../connections/address-rate-limiter.ts';
 import type { Arrival, Elsewhere } from '../connections/connection-acceptor.ts';
 import type { FrontListener, FrontSettings } from '../connections/front.ts';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { TlsContext, TlsExtras, WorkerOptions } from '../options.ts';
 import { WaitingRoom } from './waiting-room.ts';
 import { Worker } from './worker.ts';

@@ -8,7 +8,7 @@ import { widen, type CallConnection, type CallStream } from '../calls/call-strea
 import { ConnectionAcceptor, tcpSocketOf } from '../connections/connection-acceptor.ts';
 import { Front, type FrontSettings } from '../connections/front.ts';
 import { channelBindingOf, factsOf, readPeer } from '../connections/tls-peer.ts';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 import type { TlsExtras } from '../options.ts';
 import { Channel, type Take } from './channel.ts';
 import { valueOf } from './cloning.ts';

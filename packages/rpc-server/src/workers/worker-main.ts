@@ -2,7 +2,7 @@
 import { Socket } from 'node:net';
 import { getPriority } from 'node:os';
 import { setFlagsFromString } from 'node:v8';
-import { lowerPriority } from '@pact-journal/utilities';
+import { lowerPriority } from '@pact-journal/utilities/internal/system';
 import { CHANNEL_FD, type Control } from './messages.ts';
 import { Relay } from './relay.ts';
 import { Tasks, type TaskProgram } from './tasks.ts';

@@ -1,7 +1,7 @@
 /** Finds kernel parameters and mounts in variables. Each site has its own names, so the shape of a value counts too. */
 import { COMMAND_LINE_PATH, problemOfCommandLine } from '@pact-journal/boot-files/internal/translation';
-import { VARIABLES_FOLDER, canonicalKey } from '@pact-journal/journal-state';
-import type { DeltaKind, MountSpec } from '@pact-journal/journal-state';
+import { canonicalKey, type DeltaKind, type MountSpec } from '@pact-journal/journal-state';
+import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import { hasSecret, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { MOUNT_FIELDS as DECLARED_FIELDS } from '../input/fields/kinds.ts';
 import { boolean, matching, refuse } from '../input/fields/values.ts';

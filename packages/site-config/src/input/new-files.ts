@@ -9,7 +9,8 @@ import {
   syntaxOf,
   SYSUSERS_PATH,
 } from '@pact-journal/boot-files/internal/translation';
-import { canonicalKey, SIZE_LIMITS } from '@pact-journal/journal-state';
+import { canonicalKey } from '@pact-journal/journal-state';
+import { SIZE_LIMITS } from '@pact-journal/journal-state/internal/commands';
 import { secretRefusal, signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { SiteConfigError } from '../errors.ts';
 import { ACCOUNT_TABLES, filesOfAccounts } from './accounts.ts';

@@ -1,5 +1,5 @@
 /** The table `variables`. The journal stores each variable as a file, so it has a history, an owner scope and can be secret. */
-import { VARIABLES_FOLDER } from '@pact-journal/journal-state';
+import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import { NESTING_MAX, tooDeepAt } from '@pact-journal/journal-state/internal/nesting';
 import { SiteConfigError } from '../errors.ts';
 import {

@@ -1,5 +1,5 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
-export { VARIABLES_FOLDER } from '@pact-journal/journal-state';
+export { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 export { exportSite } from '../output/site-folder.ts';
 export { changesOf } from '../plan/changes.ts';
 export { Draft, type KnownContent } from '../plan/draft.ts';

@@ -1,12 +1,8 @@
 /** Writes what a journal declares as a site: `site.toml`, and the contents of its files below `files/`. */
 import { isUtf8 } from 'node:buffer';
 import { syntaxOf } from '@pact-journal/boot-files/internal/translation';
-import {
-  foldNames,
-  VARIABLES_FOLDER,
-  type ComputeNodeId,
-  type StateDelta,
-} from '@pact-journal/journal-state';
+import { foldNames, type ComputeNodeId, type StateDelta } from '@pact-journal/journal-state';
+import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import { signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { accountIn } from '../input/accounts.ts';
 import { documentOf } from '../input/configuration.ts';

@@ -1,6 +1,6 @@
 /** Turns a plan into changes that fit into entries. */
-import { deltaSize, nodesIn, packParts, RULES_NEWEST, sizeLimits } from '@pact-journal/journal-state';
-import type { Change, SizeLimits } from '@pact-journal/journal-state';
+import { deltaSize, nodesIn, RULES_NEWEST, type Change } from '@pact-journal/journal-state';
+import { packParts, sizeLimits, type SizeLimits } from '@pact-journal/journal-state/internal/commands';
 import type { Plan } from './present.ts';
 
 /** Room for the author, the message and the other fields of an entry. */

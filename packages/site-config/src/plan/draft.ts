@@ -6,13 +6,8 @@ import {
   RULES_NEWEST,
   formatScope,
 } from '@pact-journal/journal-state';
-import type {
-  ChangePart,
-  ComputeNodeId,
-  DeltaItem,
-  NewConfigEntry,
-  StateDelta,
-} from '@pact-journal/journal-state';
+import type { ComputeNodeId, DeltaItem, NewConfigEntry, StateDelta } from '@pact-journal/journal-state';
+import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { SiteConfigError } from '../errors.ts';
 import { changesOf } from './changes.ts';

@@ -1,19 +1,8 @@
 /** Compares a site with a journal. After the plan is committed, the plan of the same site is empty. */
-import {
-  DELTA_KINDS,
-  deltaSize,
-  emptyDelta,
-  formatScope,
-  VARIABLES_FOLDER,
-} from '@pact-journal/journal-state';
-import type {
-  ChangePart,
-  Declaration,
-  DeltaItem,
-  DeltaKind,
-  NodeGroup,
-  StateDelta,
-} from '@pact-journal/journal-state';
+import { DELTA_KINDS, deltaSize, emptyDelta, formatScope } from '@pact-journal/journal-state';
+import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
+import type { Declaration, DeltaItem, DeltaKind, NodeGroup, StateDelta } from '@pact-journal/journal-state';
+import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
 import { sameItem } from '../input/configuration.ts';
 import type { Site } from '../site.ts';
 import { storedInterface } from './interfaces.ts';

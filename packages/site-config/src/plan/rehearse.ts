@@ -1,14 +1,7 @@
 /** Tries a plan on a draft of the journal, and translates the result to boot files as a member would. */
 import { ArchiveCheck, type OmittedItem } from '@pact-journal/boot-files/internal/translation';
-import { formatScope } from '@pact-journal/journal-state';
-import type {
-  ChangePart,
-  ComputeNodeId,
-  Declaration,
-  DeltaItem,
-  DeltaKind,
-  EffectiveItem,
-} from '@pact-journal/journal-state';
+import { formatScope, type ComputeNodeId, type Declaration, type DeltaItem, type DeltaKind, type EffectiveItem } from '@pact-journal/journal-state';
+import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
 import { newlyShared, sharedAddresses } from './addresses.ts';
 import { hiddenFiles, repeatedIds, sharedIds } from './conflicts.ts';
 import { Draft, type KnownContent } from './draft.ts';

@@ -3,7 +3,7 @@
  */
 import { closeSync, openSync } from 'node:fs';
 import { devNull } from 'node:os';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 
 /** More than the log and the snapshots need at the same time. */
 const RESERVED = 16;

@@ -15,7 +15,7 @@ import { closeSync, openSync, rmSync, statSync } from 'node:fs';
 import { connect, createServer } from 'node:net';
 import type { Server } from 'node:net';
 import { join } from 'node:path';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 import { WalStorageError, ioError } from '../errors.ts';
 import type { DirectoryLock, LockPurpose } from './file-system.ts';
 import { makeDirectory } from './make-directory.ts';

@@ -2,7 +2,7 @@
 import { fdatasync, fsync, ftruncate, promises, read, write } from 'node:fs';
 import { fstatSync, readSync, renameSync, statSync, writeSync } from 'node:fs';
 import { dirname } from 'node:path';
-import { ignoreMissing, systemCode } from '@pact-journal/utilities';
+import { ignoreMissing, systemCode } from '@pact-journal/utilities/internal/system';
 import { closeDescriptor, openDescriptor, reserveDescriptors, withDescriptor } from './descriptors.ts';
 import { acquireDirectoryLock } from './directory-lock.ts';
 import type { DirectoryItem, DirectoryLock, FileSystem, LockPurpose, OpenFile } from './file-system.ts';

@@ -1,6 +1,7 @@
 /** Finds damage in the files of an open log, which the next start would refuse. */
 import { join } from 'node:path';
-import { TimeSlicer, systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { WalStorageError, ioError } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 import { walFileName } from '../layout.ts';

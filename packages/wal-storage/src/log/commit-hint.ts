@@ -4,7 +4,7 @@
  * the append.
  */
 import { join } from 'node:path';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { isShortage } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { AnyOpenFile, FileSystem, OpenFile } from '../fs/file-system.ts';

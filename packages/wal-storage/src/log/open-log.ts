@@ -1,6 +1,6 @@
 /** Checks and recovers the log at startup. RECOVERY.md lists every case. */
 import { dirname, join } from 'node:path';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 import { WalStorageError, ioError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';

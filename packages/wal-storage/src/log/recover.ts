@@ -1,6 +1,6 @@
 /** Reads and verifies the log files at startup. RECOVERY.md lists every case. */
 import { basename, dirname, join } from 'node:path';
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { WalStorageError, ioError, isShortage } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { AnyOpenFile, DirectoryItem, FileSystem } from '../fs/file-system.ts';

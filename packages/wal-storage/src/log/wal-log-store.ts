@@ -20,7 +20,8 @@ import type {
   NodeId,
   Term,
 } from '@pact-journal/raft-core';
-import { TimeSlicer, reasonOf, systemCode } from '@pact-journal/utilities';
+import { reasonOf, systemCode } from '@pact-journal/utilities/internal/system';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { isDamage, reportDamage } from '../damage.ts';
 import { WalStorageError, ioError, isShortage, isWalStorageError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';

@@ -6,7 +6,7 @@
  */
 import { join } from 'node:path';
 import type { Entry } from '@pact-journal/raft-core';
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { WalStorageError, ioError, isShortage } from '../errors.ts';
 import type { AnyOpenFile, FileSystem, OpenFile } from '../fs/file-system.ts';
 import { walFileName } from '../layout.ts';

@@ -1,7 +1,7 @@
 /** Writes a complete new log and replaces the damaged one with it. */
 import { join } from 'node:path';
 import type { Entry } from '@pact-journal/raft-core';
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { WalStorageError, ioError } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 import { walFileName } from '../layout.ts';

@@ -1,6 +1,7 @@
 /** Checks a whole directory and reports all damage, not only the first problem. */
 import { join } from 'node:path';
-import { TimeSlicer, systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { WalStorageError, ioError, isWalStorageError } from '../errors.ts';
 import { DiskFileSystem } from '../fs/disk.ts';
 import type { DirectoryLock, FileSystem, LockPurpose } from '../fs/file-system.ts';

@@ -2,7 +2,7 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import type { SnapshotChunkRef, StoredSnapshot } from '@pact-journal/raft-core';
-import { reasonOf, systemCode } from '@pact-journal/utilities';
+import { reasonOf, systemCode } from '@pact-journal/utilities/internal/system';
 import { WalStorageError, isWalStorageError } from '../errors.ts';
 import type { WarningHandler } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';

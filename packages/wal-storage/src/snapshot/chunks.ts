@@ -2,7 +2,8 @@
 import { createHash } from 'node:crypto';
 import { join } from 'node:path';
 import { loadZstd } from '@pact-journal/zstd';
-import { TimeSlicer, reasonOf, systemCode } from '@pact-journal/utilities';
+import { reasonOf, systemCode } from '@pact-journal/utilities/internal/system';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import type { Decompressor } from '@pact-journal/zstd';
 import { WalStorageError, ioError } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';

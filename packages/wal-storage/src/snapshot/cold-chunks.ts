@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { dirname, join } from 'node:path';
 import type { SnapshotSource } from '@pact-journal/raft-core';
 import { loadZstd } from '@pact-journal/zstd';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 import { WalStorageError, ioError } from '../errors.ts';
 import type { FileSystem } from '../fs/file-system.ts';
 import { chunkFileName } from '../layout.ts';

@@ -1,5 +1,5 @@
 /** Reads a file line by line. It keeps at most one line and one buffer in memory. */
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import type { OpenFile } from '../fs/file-system.ts';
 
 const READ_SIZE_BYTES = 256 * 1024;

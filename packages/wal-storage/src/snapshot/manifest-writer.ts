@@ -1,7 +1,7 @@
 /** Writes the manifest of a snapshot in small parts, so that it needs little memory. */
 import { createHash } from 'node:crypto';
 import type { SnapshotChunkRef } from '@pact-journal/raft-core';
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { checksum, encodeDocument } from '../checksum.ts';
 import type { JsonObject } from '../checksum.ts';
 import type { OpenFile } from '../fs/file-system.ts';

@@ -1,5 +1,5 @@
 /** Iterates over the records of a section, which are read in batches. */
-import { TimeSlicer } from '@pact-journal/utilities';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 
 /**
  * Returns the records of all batches one by one, and pauses regularly so that it does not block the event loop. It is

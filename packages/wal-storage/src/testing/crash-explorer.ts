@@ -1,6 +1,6 @@
 /** Simulates a power failure at every system call of a workload, and checks every disk that could result. */
 import { createHash } from 'node:crypto';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { crashImages } from './crash-images.ts';
 import type { CrashImageOptions } from './crash-images.ts';
 import { FaultyFileSystem } from './faulty-file-system.ts';

@@ -14,7 +14,8 @@ import {
   parseNodes,
   parseSince,
 } from '@pact-journal/journal-cli/internal/commands';
-import { nodeSetOf, type AdminOperation, type Scope } from '@pact-journal/journal-state';
+import type { AdminOperation, Scope } from '@pact-journal/journal-state';
+import { nodeSetOf } from '@pact-journal/journal-state/internal/names';
 import type { Command } from 'commander';
 import { withRepository } from './repository.ts';
 

@@ -2,7 +2,7 @@
 import { chown, readdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { JournalState } from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { KeyRing } from '../../server/secrets/key-ring.ts';
 
 const FOLDER = 'secret-keys';

@@ -1,7 +1,7 @@
 /** Describes the protective decisions that a restore to an earlier point takes back. */
 import { inspectSource } from '@pact-journal/journal-backup/internal/backup';
 import type { JournalState, Scope } from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { RestoreOrigin } from './restore-origins.ts';
 
 type Decision = ReturnType<JournalState['audit']['decisionsSince']>[number];

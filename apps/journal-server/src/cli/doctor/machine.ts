@@ -8,7 +8,7 @@ import { isWalStorageError } from '@pact-journal/wal-storage';
 import { certificateFacts, Materials } from '@pact-journal/journal-auth/internal/tls';
 import { ProviderSettingError, readKeys } from '@pact-journal/journal-auth/internal/tokens';
 import { formatBytes, formatCount } from '@pact-journal/journal-cli/internal/commands';
-import { reasonOf, systemCode } from '@pact-journal/utilities';
+import { reasonOf, systemCode } from '@pact-journal/utilities/internal/system';
 import type { ServerConfig } from '../../config/index.ts';
 import { DiskWatch, endingCertificates } from '../../server/alarms/conditions.ts';
 import { refuseForeignDirectory } from '../../server/lifecycle/foreign-directory.ts';

@@ -6,7 +6,7 @@ import {
   type ObjectStore,
   openStore,
 } from '@pact-journal/journal-backup/internal/backup';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { ServerConfig } from '../../config/index.ts';
 import { push } from '../../loki/index.ts';
 import { collectorOf, sendSpans } from '../../server/traces/otlp.ts';

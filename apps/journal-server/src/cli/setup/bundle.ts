@@ -2,7 +2,7 @@
 import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { CliError, isRecord } from '@pact-journal/journal-cli/internal/commands';
-import { DEFAULT_DATA_DIR } from '@pact-journal/utilities';
+import { DEFAULT_DATA_DIR } from '@pact-journal/utilities/internal/system';
 import { formatAddress } from '@pact-journal/rpc-server/internal/network';
 import { DEFAULT_PORTS } from '../../config/index.ts';
 import { CONFIG_FILE } from './places.ts';

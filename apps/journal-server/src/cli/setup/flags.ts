@@ -2,7 +2,7 @@
 import { Option } from 'commander';
 import { collectHosts } from '@pact-journal/site-config/internal/host-list';
 import { CliError, parseCount } from '@pact-journal/journal-cli/internal/commands';
-import { USER_NAME, USER_NAME_RULE } from '@pact-journal/journal-state';
+import { USER_NAME, USER_NAME_RULE } from '@pact-journal/journal-state/internal/names';
 
 export interface FolderFlags {
   readonly dir: string;

@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { CliError } from '@pact-journal/journal-cli/internal/commands';
-import { ignoreMissing, reasonOf, syncDirectory, systemCode } from '@pact-journal/utilities';
+import { ignoreMissing, reasonOf, syncDirectory, systemCode } from '@pact-journal/utilities/internal/system';
 import { isConfigError, loadConfig, type ServerConfig } from '../../config/index.ts';
 import { findPackage } from '../../package-folder.ts';
 import { checkCertificates, checkDataDirectory } from '../doctor/machine.ts';

@@ -4,7 +4,7 @@ import { join, resolve } from 'node:path';
 import { text } from 'node:stream/consumers';
 import type { Command } from 'commander';
 import { CliError, collect, type CliContext } from '@pact-journal/journal-cli/internal/commands';
-import { DEFAULT_DATA_DIR, reasonOf, systemCode } from '@pact-journal/utilities';
+import { DEFAULT_DATA_DIR, reasonOf, systemCode } from '@pact-journal/utilities/internal/system';
 import { checkedNodes, checkedUser, daysOption, dirOption, nodeOption, type FolderFlags } from './flags.ts';
 import { CONFIG_FILE, SERVICE, SERVICE_GROUP } from './places.ts';
 

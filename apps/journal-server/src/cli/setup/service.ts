@@ -2,7 +2,7 @@
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
 import { CliError, isRecord } from '@pact-journal/journal-cli/internal/commands';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { SERVICE } from './places.ts';
 
 const run = promisify(execFile);

@@ -10,7 +10,7 @@ import {
   type AuthorFlags,
   type CliContext,
 } from '@pact-journal/journal-cli/internal/commands';
-import { certifiedName, certifiedPrincipal } from '@pact-journal/journal-state';
+import { certifiedName, certifiedPrincipal } from '@pact-journal/journal-state/internal/names';
 import { checkedUser, daysOption, dirOption, type FolderFlags } from './flags.ts';
 
 interface IssueFlags extends FolderFlags {

@@ -9,7 +9,7 @@ import {
   userAuthority,
 } from '@pact-journal/journal-auth/internal/certs';
 import { CliError } from '@pact-journal/journal-cli/internal/commands';
-import { replaceFile } from '@pact-journal/utilities';
+import { replaceFile } from '@pact-journal/utilities/internal/system';
 import { isWildcard } from '@pact-journal/rpc-server/internal/network';
 import { settingRows } from '../../config/index.ts';
 import { addressOf, configOf, encodeBundle, filesOf, type PlannedMember } from './bundle.ts';

@@ -6,7 +6,7 @@ import {
   chainOf,
   report,
 } from '@pact-journal/journal-cli/internal/commands';
-import { reasonOf, systemCode } from '@pact-journal/utilities';
+import { reasonOf, systemCode } from '@pact-journal/utilities/internal/system';
 import { refuseForeignDirectory } from '../../server/lifecycle/foreign-directory.ts';
 import { KeyRing } from '../../server/secrets/key-ring.ts';
 

@@ -3,13 +3,8 @@
  * restart. So a command that does not fit would end all of them for good.
  */
 import { status } from '@grpc/grpc-js';
-import {
-  DELTA_KINDS,
-  nodesIn,
-  RULES_FOR_LONG_HISTORIES,
-  type Change,
-  type JournalCommand,
-} from '@pact-journal/journal-state';
+import { DELTA_KINDS, nodesIn, type Change, type JournalCommand } from '@pact-journal/journal-state';
+import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import { RpcError } from '@pact-journal/rpc-server';
 import type { Alarms } from './alarms.ts';
 import type { MemoryUse, Use } from './memory-use.ts';

@@ -7,11 +7,8 @@ import {
   type ChainEnd,
   type Repository,
 } from '@pact-journal/journal-backup/internal/backup';
-import {
-  RULES_FOR_LONG_HISTORIES,
-  type AdminOperation,
-  type ArchivedRange,
-} from '@pact-journal/journal-state';
+import type { AdminOperation, ArchivedRange } from '@pact-journal/journal-state';
+import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import type { JournalMachine } from '@pact-journal/journal/internal/member';
 import { pause } from '@pact-journal/utilities/internal/timing';
 import type { Logger } from '../lifecycle/log.ts';

@@ -10,7 +10,8 @@ import {
   numberIn,
   type BundleHeader,
 } from '@pact-journal/boot-files/internal/protocol';
-import { journalOfWave, type EnforcementMode, type JournalState } from '@pact-journal/journal-state';
+import type { EnforcementMode, JournalState } from '@pact-journal/journal-state';
+import { journalOfWave } from '@pact-journal/journal-state/internal/rollouts';
 import { RpcError, type HttpExchange } from '@pact-journal/rpc-server';
 import { AcceptedLosses } from './accepted-losses.ts';
 import type { WaveFiles } from './wave-files.ts';

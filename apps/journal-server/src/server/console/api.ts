@@ -12,7 +12,7 @@ import {
   timestampFromWire,
   type BlamedItem,
 } from '@pact-journal/journal-proto';
-import { entryTypesLike, timelineOf } from '@pact-journal/journal-state';
+import { entryTypesLike, timelineOf } from '@pact-journal/journal-state/internal/history';
 import type {
   AdminOperationType,
   ConfigEntry,

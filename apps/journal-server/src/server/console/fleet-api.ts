@@ -1,6 +1,7 @@
 /** The answers about many compute nodes: the map and the list. They work in short steps, within the caller's rights. */
 import { configStateFromWire, fromJson, journal, nodeFromWire } from '@pact-journal/journal-proto';
-import { rolloutName, type JournalState } from '@pact-journal/journal-state';
+import type { JournalState } from '@pact-journal/journal-state';
+import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import { isSiteConfigError, nodesNamed, parseHostList } from '@pact-journal/site-config/internal/host-list';
 import { invalid, notFound, readableBy, runWithPauses } from '@pact-journal/journal/internal/member';
 import { conditionOf, CONDITIONS, WITHIN_MS, type NodeFacts } from '../fleet/condition.ts';

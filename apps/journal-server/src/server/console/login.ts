@@ -6,7 +6,7 @@ import { status } from '@grpc/grpc-js';
 import { RpcError } from '@pact-journal/rpc-server';
 import { readDocument } from '@pact-journal/journal-auth/internal/tokens';
 import * as openid from 'openid-client';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { tokenParameters } from '@pact-journal/rpc-server/internal/network';
 import { invalid } from '@pact-journal/journal/internal/member';
 import type { ServerConfig } from '../../config/index.ts';

@@ -1,6 +1,7 @@
 /** The timeline of one compute node, for the console. */
 import { fromJson, journal, operationFromWire, scopeToWire } from '@pact-journal/journal-proto';
-import { timelineOf, type ConfigEntry } from '@pact-journal/journal-state';
+import type { ConfigEntry } from '@pact-journal/journal-state';
+import { timelineOf } from '@pact-journal/journal-state/internal/history';
 import { requiredId } from '@pact-journal/journal/internal/member';
 import type { TimelineAnswer } from './answers.ts';
 import type { ApiSources } from './api-sources.ts';

@@ -25,7 +25,7 @@ import {
   Repository,
   openStore,
 } from '@pact-journal/journal-backup/internal/backup';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { checkpointOf, type JournalMachine } from '@pact-journal/journal/internal/member';
 import { pause } from '@pact-journal/utilities/internal/timing';
 import type { ServerConfig } from '../../config/index.ts';

@@ -8,7 +8,7 @@ import {
   type SnapshotUpload,
 } from '@pact-journal/journal-backup/internal/backup';
 import type { ArchivedRange } from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { Alarms } from '../alarms/alarms.ts';
 import { section } from '../alarms/runbook.ts';
 import type { Logger } from '../lifecycle/log.ts';

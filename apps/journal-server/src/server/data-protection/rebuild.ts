@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import type { StoredSnapshot } from '@pact-journal/raft-core';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { RpcError } from '@pact-journal/rpc-server';
 import { notPossible, statusOf } from '@pact-journal/journal/internal/member';
 import type { ServerMember } from '../member.ts';

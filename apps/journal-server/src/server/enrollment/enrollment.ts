@@ -1,7 +1,8 @@
 /** Creates and connects the parts that register compute nodes and issue their certificates. */
 import { randomUUID } from 'node:crypto';
 import { enrollment as enrollmentProto, journal as journalProto } from '@pact-journal/journal-proto';
-import { RULES_FOR_LARGE_SITES, timestampToMs, type JournalState } from '@pact-journal/journal-state';
+import { timestampToMs, type JournalState } from '@pact-journal/journal-state';
+import { RULES_FOR_LARGE_SITES } from '@pact-journal/journal-state/internal/commands';
 import { byPath } from '@pact-journal/journal/internal/member';
 import { NodeCertificates } from './certificates.ts';
 import { FailedAttempts } from './failed-attempts.ts';

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import type { NodeAuthority } from '@pact-journal/journal-state';
 import { openIssuer, type NodeIssuer } from '@pact-journal/journal-auth/internal/node-certificates';
-import { replaceFileDurably } from '@pact-journal/utilities';
+import { replaceFileDurably } from '@pact-journal/utilities/internal/system';
 import type { Logger } from '../lifecycle/log.ts';
 
 export interface OwnAuthorityOptions {

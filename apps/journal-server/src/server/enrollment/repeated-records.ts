@@ -2,8 +2,9 @@
  * A record of a certificate can reach the leader twice: from two members, or after a lost response. The state machine
  * recognizes a repeat only while the certificate is valid, so the leader looks for the others in the audit log.
  */
-import type { IssuedCertificate, JournalState, NodeRegistry } from '@pact-journal/journal-state';
-import { TimeSlicer } from '@pact-journal/utilities';
+import type { JournalState, NodeRegistry } from '@pact-journal/journal-state';
+import type { IssuedCertificate } from '@pact-journal/journal-state/internal/names';
+import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import type { JournalWriter } from '@pact-journal/journal/internal/member';
 import type { ServerMember } from '../member.ts';
 

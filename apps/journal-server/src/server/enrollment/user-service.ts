@@ -1,6 +1,6 @@
 /** UserService: revokes the certificates of users. */
 import { identityFromWire, journal } from '@pact-journal/journal-proto';
-import { certifiedName } from '@pact-journal/journal-state';
+import { certifiedName } from '@pact-journal/journal-state/internal/names';
 import { notPossible, type ServiceMethods } from '@pact-journal/journal/internal/member';
 import type { ServerMember } from '../member.ts';
 

@@ -8,7 +8,8 @@ import {
   type ReasonCode,
 } from '@pact-journal/boot-files/internal/protocol';
 import type { journal } from '@pact-journal/journal-proto';
-import { rolloutName, type NodeSummary } from '@pact-journal/journal-state';
+import type { NodeSummary } from '@pact-journal/journal-state';
+import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import type { OutputFilter } from '../secrets/node-output.ts';
 
 export const CONDITIONS = ['current', 'outdated', 'drifted', 'failed', 'silent'] as const;

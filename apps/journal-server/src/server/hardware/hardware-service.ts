@@ -1,6 +1,6 @@
 /** HardwareService: the facts of compute nodes, and the machines that are no nodes yet. */
 import { journal } from '@pact-journal/journal-proto';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import {
   byPath,
   invalid,

@@ -2,8 +2,9 @@
 import { openStore, chunkKey } from '@pact-journal/journal-backup/internal/backup';
 import type { SnapshotSource } from '@pact-journal/raft-core';
 import { PeerLogs, type PeerLogsOptions } from '@pact-journal/raft-grpc';
-import { reasonOf } from '@pact-journal/utilities';
-import { DiskFileSystem, replaceColdChunk, type ColdChunk } from '@pact-journal/wal-storage';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
+import { DiskFileSystem } from '@pact-journal/wal-storage';
+import { replaceColdChunk, type ColdChunk } from '@pact-journal/wal-storage/internal/history';
 import { section } from '../alarms/runbook.ts';
 import { ServerError } from '../lifecycle/errors.ts';
 

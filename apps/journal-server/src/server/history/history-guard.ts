@@ -1,8 +1,9 @@
 /** Finds damage in the history on disk, and repairs it. */
-import { HistoryReadError } from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/utilities';
+import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { pause } from '@pact-journal/utilities/internal/timing';
-import { DiskFileSystem, isColdChunkIntact, type ColdChunk } from '@pact-journal/wal-storage';
+import { DiskFileSystem } from '@pact-journal/wal-storage';
+import { isColdChunkIntact, type ColdChunk } from '@pact-journal/wal-storage/internal/history';
 import type { JournalMachine } from '@pact-journal/journal/internal/member';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Alarms } from '../alarms/alarms.ts';

@@ -2,7 +2,7 @@
 import type { Security } from '@pact-journal/journal-auth/internal/tls';
 import type { ChunkSources } from '@pact-journal/journal-backup/internal/backup';
 import { toNodeId } from '@pact-journal/raft-core';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { RaftGroup } from '../raft/raft-group.ts';
 import { peerChunks, type ChunkCopies } from './chunk-repair.ts';
 import { HistoryGuard, type HistoryGuardOptions } from './history-guard.ts';

@@ -3,8 +3,8 @@
  * finds no copy of a damaged chunk. A snapshot from after the command makes the chunk unnecessary.
  */
 import { PeerLogs } from '@pact-journal/raft-grpc';
-import { reasonOf } from '@pact-journal/utilities';
-import type { ColdChunk } from '@pact-journal/wal-storage';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
+import type { ColdChunk } from '@pact-journal/wal-storage/internal/history';
 import type { ServerConfig } from '../../config/index.ts';
 import { installSnapshot } from '../raft/install-snapshot.ts';
 import type { Logger } from '../lifecycle/log.ts';

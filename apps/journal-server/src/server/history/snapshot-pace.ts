@@ -3,7 +3,7 @@
  * the log after the newest one.
  */
 import { setImmediate } from 'node:timers/promises';
-import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state';
+import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import type { RaftNode } from '@pact-journal/raft-core';
 import type { JournalMachine } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';

@@ -4,14 +4,9 @@
  */
 import { join } from 'node:path';
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
-import type {
-  EntrySearch,
-  JournalState,
-  OperationSearch,
-  Shortlist,
-  Stretch,
-} from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/utilities';
+import type { EntrySearch, JournalState, OperationSearch } from '@pact-journal/journal-state';
+import type { Shortlist, Stretch } from '@pact-journal/journal-state/internal/history';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { moduleBeside, SideThread } from '@pact-journal/utilities/internal/threads';
 import type { Logger } from '../lifecycle/log.ts';
 import { isDamage } from './database.ts';

@@ -1,6 +1,6 @@
 /** Reads the index of one log. It runs in the main thread, so each call reads only a few pages. */
 import type { DatabaseSync, StatementSync } from 'node:sqlite';
-import type { Stretch } from '@pact-journal/journal-state';
+import type { Stretch } from '@pact-journal/journal-state/internal/history';
 import { blockOf, damage, openDatabase } from './database.ts';
 import { idTerm, numberOf, type TermQuery } from './terms.ts';
 

@@ -2,7 +2,8 @@
 import { mkdirSync, rmSync, statfsSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { DatabaseSync } from 'node:sqlite';
-import type { AdminOperation, ConfigEntry, SealedRecords } from '@pact-journal/journal-state';
+import type { AdminOperation, ConfigEntry } from '@pact-journal/journal-state';
+import type { SealedRecords } from '@pact-journal/journal-state/internal/history';
 import { blockOf, FORMAT, isDamage, openDatabase, SCHEMA } from './database.ts';
 import { numberOf, termsOfEntry, termsOfOperation, type LogName, type Terms } from './terms.ts';
 

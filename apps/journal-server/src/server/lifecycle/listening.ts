@@ -1,5 +1,5 @@
 import { createServer } from 'node:net';
-import { systemCode } from '@pact-journal/utilities';
+import { systemCode } from '@pact-journal/utilities/internal/system';
 import { formatAddress, type Address, type ServerConfig } from '../../config/index.ts';
 import { ServerError } from './errors.ts';
 import { portOwner } from './port-owner.ts';

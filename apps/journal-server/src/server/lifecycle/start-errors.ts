@@ -3,7 +3,7 @@ import { isJournalStateError } from '@pact-journal/journal-state';
 import { isRaftError } from '@pact-journal/raft-core';
 import { isWalStorageError, type WalStorageErrorCode } from '@pact-journal/wal-storage';
 import { MaterialsError } from '@pact-journal/journal-auth/internal/tls';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import { ServerError, isServerError, type ServerErrorCode } from './errors.ts';
 
 const storageMeaning: Readonly<Record<WalStorageErrorCode, ServerErrorCode>> = {

@@ -6,7 +6,7 @@ import { readFile } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RepeatLog } from '@pact-journal/journal-auth/internal/helpers';
-import { reasonOf, systemCode } from '@pact-journal/utilities';
+import { reasonOf, systemCode } from '@pact-journal/utilities/internal/system';
 import type { ServerConfig } from '../../config/index.ts';
 import type { Logger } from './log.ts';
 

@@ -1,7 +1,7 @@
 /** Runs on the leader before a change of the members, so that the change drops no last copy of what is outside the log. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { RaftError } from '@pact-journal/raft-core';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { ClusterFacts, LeaderClient, MemberFacts } from '@pact-journal/journal/internal/member';
 import type { MemberMove } from '../raft/membership-changes.ts';
 import { OtherHoldings, type OwnHoldings } from './holdings.ts';

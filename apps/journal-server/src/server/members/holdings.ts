@@ -2,7 +2,7 @@
 import { status } from '@grpc/grpc-js';
 import { journal } from '@pact-journal/journal-proto';
 import { isRpcError, RpcError } from '@pact-journal/rpc-server';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import {
   notPossible,
   type LeaderClient,

@@ -1,11 +1,6 @@
 /** Finds the items of a change that a node ignores without a report. */
-import {
-  entrySeq,
-  isNodeList,
-  itemsOfDelta,
-  type ItemEffect,
-  type JournalState,
-} from '@pact-journal/journal-state';
+import { entrySeq, isNodeList, type JournalState } from '@pact-journal/journal-state';
+import { itemsOfDelta, type ItemEffect } from '@pact-journal/journal-state/internal/effect';
 import { needsOf } from '@pact-journal/journal/internal/member';
 
 /** Returns the problem of a node, or undefined. `client`: a present `pact-node`, an older one, or none. */

@@ -6,7 +6,7 @@ import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
 import type { CommandResult } from '@pact-journal/journal-state';
 import type { NodeId, RaftNode } from '@pact-journal/raft-core';
-import { replaceFileSync } from '@pact-journal/utilities';
+import { replaceFileSync } from '@pact-journal/utilities/internal/system';
 import type { Logger } from '../lifecycle/log.ts';
 
 /** The parts of a Raft node that this file uses. */

@@ -2,7 +2,8 @@
 import { existsSync } from 'node:fs';
 import { rename, stat } from 'node:fs/promises';
 import { join } from 'node:path';
-import { COMMAND_SIZE_BYTES_MAX, type CommandResult } from '@pact-journal/journal-state';
+import type { CommandResult } from '@pact-journal/journal-state';
+import { COMMAND_SIZE_BYTES_MAX } from '@pact-journal/journal-state/internal/commands';
 import {
   RaftNode,
   toLogIndex,
@@ -22,7 +23,7 @@ import {
 } from '@pact-journal/raft-grpc';
 import { openWalStorage, type DirectorySnapshotStore, type WalStorage } from '@pact-journal/wal-storage';
 import type { Security } from '@pact-journal/journal-auth/internal/tls';
-import { makeDirectory } from '@pact-journal/utilities';
+import { makeDirectory } from '@pact-journal/utilities/internal/system';
 import {
   GroupLevel,
   JournalGroup,

@@ -1,5 +1,5 @@
 /** Finds the nodes whose `pact-node` is too old to check its vital signs. */
-import { RULES_FOR_VITAL_SIGNS } from '@pact-journal/journal-state';
+import { RULES_FOR_VITAL_SIGNS } from '@pact-journal/journal-state/internal/commands';
 import type { Fleet } from '../fleet/fleet.ts';
 
 /** A waiting command asks twice a second, and the answer needs the contacts of all members. */

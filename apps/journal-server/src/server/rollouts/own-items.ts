@@ -1,11 +1,7 @@
 /** Decides whether a problem of a node concerns the items of a change. */
 import { fileSpecOf, unitOf } from '@pact-journal/boot-files/internal/translation';
-import {
-  DELTA_KINDS,
-  VARIABLES_FOLDER,
-  type JournalState,
-  type StateDelta,
-} from '@pact-journal/journal-state';
+import { DELTA_KINDS, type JournalState, type StateDelta } from '@pact-journal/journal-state';
+import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 
 /** Returns the names of the items as a node sends them in a header, and of the units that their files restart or reload. */
 export function itemsIn(deltas: readonly StateDelta[]): ReadonlySet<string> {

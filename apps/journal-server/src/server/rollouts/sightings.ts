@@ -1,7 +1,7 @@
 /** Collects from all members when they have seen each node, and what it says about its rollout. */
 import { decodeCheck } from '@pact-journal/boot-files/internal/protocol';
 import { journal } from '@pact-journal/journal-proto';
-import { OUTPUT_LENGTH_MAX, type Sighting } from '@pact-journal/journal-state';
+import { OUTPUT_LENGTH_MAX, type Sighting } from '@pact-journal/journal-state/internal/rollouts';
 import type { ChangeWaits } from '../boots/change-waits.ts';
 import { otherMembers, type OtherMembersOptions } from '../rpc/other-members.ts';
 import type { Contacts } from '../boots/contacts.ts';

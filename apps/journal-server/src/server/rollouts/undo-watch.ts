@@ -1,6 +1,7 @@
 /** Follows the undone rollouts on each member, for their status and for the alarm `undoUnconfirmed`. */
 import { setTimeout as sleep } from 'node:timers/promises';
-import { foldNames, rolloutName, type JournalState, type RolloutStatus } from '@pact-journal/journal-state';
+import { foldNames, type JournalState } from '@pact-journal/journal-state';
+import { rolloutName, type RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import { runWithPauses } from '@pact-journal/journal/internal/member';
 import type { Alarm } from '../alarms/alarms.ts';
 import type { NodeFacts } from '../fleet/condition.ts';

@@ -10,13 +10,8 @@ import {
   type ReasonCode,
 } from '@pact-journal/boot-files/internal/protocol';
 import type { journal } from '@pact-journal/journal-proto';
-import {
-  entrySeq,
-  timestampToMs,
-  type ActiveRollout,
-  type ConfigEntry,
-  type JournalState,
-} from '@pact-journal/journal-state';
+import { entrySeq, timestampToMs, type ConfigEntry, type JournalState } from '@pact-journal/journal-state';
+import type { ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
 import type { NodeFacts } from '../fleet/condition.ts';
 import { isTemplate, itemsIn } from './own-items.ts';
 

@@ -7,7 +7,7 @@ import { dirname } from 'node:path';
 import { setTimeout } from 'node:timers/promises';
 import { RpcServer, type RpcServerOptions } from '@pact-journal/rpc-server';
 import { localRoot, type Caller } from '@pact-journal/journal-auth/internal/access';
-import { localSocketPath, reasonOf } from '@pact-journal/utilities';
+import { localSocketPath, reasonOf } from '@pact-journal/utilities/internal/system';
 import type { Logger } from '../lifecycle/log.ts';
 
 export interface LocalSocketOptions extends Pick<RpcServerOptions<Caller>, 'methods' | 'statusOf'> {

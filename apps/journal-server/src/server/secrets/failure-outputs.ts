@@ -5,7 +5,7 @@
 import { randomUUID } from 'node:crypto';
 import { OUTPUT_REFERENCE, summaryOf } from '@pact-journal/boot-files/internal/protocol';
 import { entrySeq, SYSTEM_IDENTITY, type JournalCommand } from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import {
   hashOf,
   runWithPauses,

@@ -4,9 +4,9 @@ import { existsSync } from 'node:fs';
 import { mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { status } from '@grpc/grpc-js';
-import { SEAL_BYTES, type Decrypt } from '@pact-journal/journal-state';
+import { SEAL_BYTES, type Decrypt } from '@pact-journal/journal-state/internal/commands';
 import { RpcError } from '@pact-journal/rpc-server';
-import { ignoreMissing, syncDirectory, systemCode } from '@pact-journal/utilities';
+import { ignoreMissing, syncDirectory, systemCode } from '@pact-journal/utilities/internal/system';
 
 export const KEY_BYTES = 32;
 const CIPHER = 'aes-256-gcm';

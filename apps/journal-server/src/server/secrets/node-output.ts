@@ -2,7 +2,7 @@
 import { summaryOf } from '@pact-journal/boot-files/internal/protocol';
 import type { Access, Caller } from '@pact-journal/journal-auth/internal/access';
 import type { JournalState } from '@pact-journal/journal-state';
-import { maskPasswords } from '@pact-journal/utilities';
+import { maskPasswords } from '@pact-journal/utilities/internal/text';
 
 /** Returns what a caller can read of a node's text. `hadSecrets`: the node had secrets when it wrote the text. */
 export type OutputFilter = (nodeId: string, text: string, hadSecrets?: boolean) => string;

@@ -2,7 +2,7 @@
 import { status, type MethodDefinition } from '@grpc/grpc-js';
 import { identityFromWire, journal } from '@pact-journal/journal-proto';
 import { RpcError } from '@pact-journal/rpc-server';
-import { reasonOf } from '@pact-journal/utilities';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import {
   byPath,
   invalid,

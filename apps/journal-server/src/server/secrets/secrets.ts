@@ -4,8 +4,8 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { journal } from '@pact-journal/journal-proto';
-import { decodeBase64With, type SecretCommand } from '@pact-journal/journal-state';
-import { reasonOf } from '@pact-journal/utilities';
+import { decodeBase64With, type SecretCommand } from '@pact-journal/journal-state/internal/commands';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { BackupExport } from '../data-protection/backup-export.ts';
 import { otherMembers } from '../rpc/other-members.ts';
 import { FailureOutputs } from './failure-outputs.ts';

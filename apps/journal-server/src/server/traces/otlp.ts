@@ -1,7 +1,7 @@
 /** Sends spans to a collector as JSON. See https://opentelemetry.io/docs/specs/otlp/#otlphttp. */
 import { unescape } from 'node:querystring';
-import { excerptOf, isWebPage, retryAfterMs, send } from '@pact-journal/outgoing-http';
-import { reasonOf } from '@pact-journal/utilities';
+import { excerptOf, isWebPage, retryAfterMs, send } from '@pact-journal/outgoing-http/internal/requests';
+import { reasonOf } from '@pact-journal/utilities/internal/system';
 import type { ServerConfig } from '../../config/index.ts';
 
 export type SpanAttributes = Readonly<Record<string, string | number>>;

@@ -2,7 +2,7 @@
 import type { BootServer } from '@pact-journal/boot-stream';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { BOOT_PATHS } from '@pact-journal/journal-auth/internal/wire';
-import { firstRelease } from '@pact-journal/journal-proto';
+import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import {
   RpcServer,
   type AddressLimits,

@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { JournalClient } from '@pact-journal/journal-client';
 import { expect, test } from 'vitest';
-import { localSocketPath } from '@pact-journal/utilities';
+import { localSocketPath } from '@pact-journal/utilities/internal/system';
 import { runHere, type CliResult } from '../../cli/run-cli.ts';
 import { commitOf } from '../../support/calls.ts';
 import { killAllNodes, TestCluster } from '../../support/test-cluster.ts';

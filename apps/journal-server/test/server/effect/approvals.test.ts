@@ -1,11 +1,7 @@
 /** The judge is the archive of the protected node: it may change only after an approval. */
 import { BootFiles } from '@pact-journal/boot-files';
-import {
-  parseChange,
-  RULES_NEWEST,
-  type JournalCommand,
-  type NewConfigEntry,
-} from '@pact-journal/journal-state';
+import { RULES_NEWEST, type JournalCommand, type NewConfigEntry } from '@pact-journal/journal-state';
+import { parseChange } from '@pact-journal/journal-state/internal/commands';
 import {
   aCommit,
   aDelta,

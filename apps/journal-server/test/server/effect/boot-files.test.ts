@@ -3,7 +3,7 @@ import { gunzipSync } from 'node:zlib';
 import { BootFiles, VERSION_PATH } from '@pact-journal/boot-files';
 import { buildBundle } from '@pact-journal/boot-files/internal/plans';
 import { unitOf } from '@pact-journal/boot-files/internal/translation';
-import type { Effect, Hosts } from '@pact-journal/journal-state';
+import type { Effect, Hosts } from '@pact-journal/journal-state/internal/effect';
 import { parseHostList } from '@pact-journal/site-config/internal/host-list';
 import { applyPatch } from 'diff';
 import fc from 'fast-check';

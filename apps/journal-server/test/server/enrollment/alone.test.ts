@@ -2,7 +2,8 @@
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import type { IssuedCertificate, NodeAuthority } from '@pact-journal/journal-state';
+import type { NodeAuthority } from '@pact-journal/journal-state';
+import type { IssuedCertificate } from '@pact-journal/journal-state/internal/names';
 import { JournalFixture, anIdentity, at } from '@pact-journal/journal-state/testing';
 import { pino } from 'pino';
 import { expect, it, onTestFinished, vi } from 'vitest';

@@ -1,6 +1,6 @@
 /** The journal says only what nodes have confirmed. */
 import { summaryOf } from '@pact-journal/boot-files/internal/protocol';
-import type { RolloutStatus } from '@pact-journal/journal-state';
+import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import { afterAll, beforeAll, expect, it, onTestFinished, vi } from 'vitest';
 import { runHere, startCli } from '../../cli/run-cli.ts';
 import { TestCluster } from '../../support/test-cluster.ts';

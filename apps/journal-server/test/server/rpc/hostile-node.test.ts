@@ -11,7 +11,7 @@ import { journal, newEntryToWire, policy, stream } from '@pact-journal/journal-p
 import { anEntry, node } from '@pact-journal/journal-state/testing';
 import { afterAll, beforeAll, expect, it } from 'vitest';
 import { initCerts } from '@pact-journal/journal-auth';
-import { localSocketPath } from '@pact-journal/utilities';
+import { localSocketPath } from '@pact-journal/utilities/internal/system';
 import { append, commitOf, stubs } from '../../support/calls.ts';
 import { OpenIdProvider } from '../../support/openid-provider.ts';
 import { protection } from '../../support/secured-cluster.ts';

@@ -1,7 +1,8 @@
 import { Metadata, status } from '@grpc/grpc-js';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { JournalClient, type JournalClientOptions } from '@pact-journal/journal-client';
-import { journal, reads } from '@pact-journal/journal-proto';
+import { journal } from '@pact-journal/journal-proto';
+import { reads } from '@pact-journal/journal-proto/internal/formats';
 import { runHere } from '../../../../../packages/journal-cli/test/run-cli.ts';
 import { SecuredCluster } from '../../support/secured-cluster.ts';
 

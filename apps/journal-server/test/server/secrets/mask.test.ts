@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { maskPasswords } from '@pact-journal/utilities';
+import { maskPasswords } from '@pact-journal/utilities/internal/text';
 
 test.each([
   'tool --password=@ -v',

@@ -1,4 +1,4 @@
-import { decodeBase64 } from '@pact-journal/journal-state';
+import { decodeBase64 } from '@pact-journal/journal-state/internal/commands';
 import { expect, test } from 'vitest';
 import { nativeBase64 } from '../../../src/server/secrets/native-base64.ts';
 

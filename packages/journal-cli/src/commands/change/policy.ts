@@ -1,6 +1,7 @@
 /** `pact-journal policy`: shows and changes the policy of a virtual cluster, and approves changes. */
 import type { JournalClient } from '@pact-journal/journal-client';
-import { parsePolicy, policyChanges, policyWords, type VClusterPolicy } from '@pact-journal/journal-state';
+import { parsePolicy, type VClusterPolicy } from '@pact-journal/journal-state';
+import { policyChanges, policyWords } from '@pact-journal/journal-state/internal/effect';
 import type { Command } from 'commander';
 import {
   parseAssignment,

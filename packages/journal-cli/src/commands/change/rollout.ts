@@ -1,6 +1,6 @@
 /** `pact-journal rollout`: shows, pauses, resumes and aborts staged rollouts. */
 import type { JournalClient } from '@pact-journal/journal-client';
-import { rolloutName } from '@pact-journal/journal-state';
+import { rolloutName } from '@pact-journal/journal-state/internal/rollouts';
 import type { Command } from 'commander';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';

@@ -1,7 +1,7 @@
 /** `pact-journal secret exposed`: searches the history for public data that can be a secret. */
 import { createHash } from 'node:crypto';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { filePlanOf, fileTargets, type FileTarget } from '@pact-journal/journal-state';
+import { filePlanOf, fileTargets, type FileTarget } from '@pact-journal/journal-state/internal/commands';
 import { OUTPUT_REFERENCE, summaryOf } from '@pact-journal/journal-state/internal/reasons';
 import type { CliContext } from '../../context.ts';
 

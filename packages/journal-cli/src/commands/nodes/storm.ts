@@ -1,6 +1,6 @@
 /** `pact-journal storm`: boots many nodes at once and measures the time. */
 import type { Command } from 'commander';
-import { lowerPriority } from '@pact-journal/utilities';
+import { lowerPriority } from '@pact-journal/utilities/internal/system';
 import { bootEndpoints, type CliContext } from '../../context.ts';
 import { tokenSourceOf } from '../../connection/token.ts';
 import { tlsOptions } from '../../connection/channel.ts';

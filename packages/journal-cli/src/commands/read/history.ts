@@ -1,7 +1,8 @@
 /** `pact-journal history`: lists every entry that changed a key. */
-import { canonicalKey, formatScope, itemWords } from '@pact-journal/journal-state';
+import { canonicalKey, formatScope, type ConfigEntry, type DeltaKind } from '@pact-journal/journal-state';
+import { itemWords } from '@pact-journal/journal-state/internal/effect';
 import type { JournalClient } from '@pact-journal/journal-client';
-import type { ConfigEntry, DeltaKind, ValueInEffect } from '@pact-journal/journal-state';
+import type { ValueInEffect } from '@pact-journal/journal-state/internal/history';
 import type { Command } from 'commander';
 import type { CliContext } from '../../context.ts';
 import { isUnimplemented } from '../../connection/endpoint-errors.ts';

@@ -1,6 +1,8 @@
 /** `pact-journal show`: shows one entry and its effect. */
 import { Argument, type Command } from 'commander';
-import { hasEffect, partsOf, type EntrySeq } from '@pact-journal/journal-state';
+import type { EntrySeq } from '@pact-journal/journal-state';
+import { partsOf } from '@pact-journal/journal-state/internal/commands';
+import { hasEffect } from '@pact-journal/journal-state/internal/effect';
 import type { CliContext } from '../../context.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { parseSequence } from '../../options.ts';

@@ -1,0 +1,2 @@
+export * as firstRelease from '../first-release/index.ts';
+export * as reads from '../reads.ts';

@@ -1,0 +1,5 @@
+export { foldSteps } from '../parse/fold-names.ts';
+export { hasFoldedLists, withListLengths } from '../parse/folded-lists.ts';
+export { hostListOf, NodeSet, nodeSetOf } from '../parse/node-set.ts';
+export * from '../principals.ts';
+export type { EnrollmentProof, IssuedCertificate } from '../registry-types.ts';

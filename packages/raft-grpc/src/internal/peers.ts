@@ -1,0 +1,2 @@
+export type { FeatureOptions, PeerFeatures } from '../features.ts';
+export { PeerCaller } from '../outbound/peer-caller.ts';

@@ -1,0 +1,4 @@
+export { DEFAULT_DATA_DIR, localSocketPath, makeDirectory } from '../directories.ts';
+export { lowerPriority } from '../priority.ts';
+export { ignoreMissing, innermostReason, reasonOf, systemCode } from '../reason.ts';
+export { replaceFile, replaceFileDurably, replaceFileSync, syncDirectory } from '../replace-file.ts';

@@ -1,0 +1,2 @@
+export { cutLongWords } from '../long-words.ts';
+export { maskPasswords } from '../passwords.ts';

@@ -1,0 +1,2 @@
+export { isColdChunkIntact, replaceColdChunk, type ColdChunk } from '../snapshot/cold-chunks.ts';
+export type { HeldSnapshot } from '../snapshot/held-snapshot.ts';

@@ -1,0 +1,50 @@
+/** Keeps internal names out of the public entry points, except for those that were there in a release. */
+import { posix } from 'node:path';
+import ts from 'typescript';
+import { DEPRECATED_INTERNALS, specifiersIn } from '../lib/deprecated-internals.ts';
+import { hasFlag, isDeprecatedInternal, isInternal, original, type Sources } from './sources.ts';
+
+/** Returns the lines of `surface/internal-names.txt`, such as `utilities reasonOf`. */
+export const parseInternalNames = (text: string): ReadonlySet<string> =>
+  new Set(text.split('\n').filter((line) => /^\w/u.test(line)));
+
+export function findInternalExports(
+  { program, entryPoints }: Sources,
+  recorded: ReadonlySet<string>,
+): string[] {
+  const checker = program.getTypeChecker();
+  const missing = new Set(recorded);
+  const problemsIn = (module: ts.Symbol | undefined, prefix: string): string[] =>
+    (module === undefined ? [] : checker.getExportsOfModule(module)).flatMap((exported) => {
+      const [name, symbol] = [prefix + exported.name, original(checker, exported)];
+      if (isDeprecatedInternal(exported) && missing.delete(name)) return [];
+      if (isDeprecatedInternal(exported) || isInternal(checker, exported))
+        return [`${name}\n    this name is internal: export it only from an entry point below internal/`];
+      return hasFlag(symbol, ts.SymbolFlags.Module) ? problemsIn(symbol, `${name}.`) : [];
+    });
+  const problems = [...entryPoints].flatMap(([entry, file]) => {
+    const source = program.getSourceFile(file);
+    return problemsIn(source && checker.getSymbolAtLocation(source), `${entry} `);
+  });
+  const advice = `programs may import this name: export it from ${DEPRECATED_INTERNALS}`;
+  return [...problems, ...Array.from(missing, (name) => `${name}\n    ${advice}`)];
+}
+
+/** Finds the imports of a file that use the deprecated way to an internal name. `file` starts at the root of the checkout. */
+export function findDeprecatedImports(file: string, text: string, recorded: ReadonlySet<string>): string[] {
+  const imports = /(\{[^{}]*\}|\* as \w+|\*)(?: from |\s*=\s*(?:await import|require)\()'([^']+)'/gu;
+  return [...text.matchAll(imports)].flatMap(([, list = '', target = '']) => {
+    const path = target.startsWith('.') ? posix.join(posix.dirname(file), target) : target;
+    const [, name = ''] = /^(?:@pact-journal|packages)\/([\w-]+)(?:\/src\/index\.ts)?$/u.exec(path) ?? [];
+    const uses = list.startsWith('* as ')
+      ? (text.match(new RegExp(`(?<=\\b${list.slice(5)}\\.)\\w+`, 'gu')) ?? []).join()
+      : list;
+    const isDirect = path.endsWith(DEPRECATED_INTERNALS) && !file.endsWith('/src/index.ts');
+    return specifiersIn(uses)
+      .filter(({ from }) => isDirect || recorded.has(`${name} ${from}`))
+      .map(
+        ({ from }) =>
+          `${file}\n    ${from} is deprecated in ${target}: import it from an entry point below internal/`,
+      );
+  });
+}
