@@ -1,4 +1,6 @@
 /** What every benchmark reports. */
+import { readdirSync, statSync } from 'node:fs';
+import { join } from 'node:path';
 
 export type Figures = Readonly<Record<string, unknown>>;
 
@@ -32,4 +34,11 @@ export function percentile(samples: readonly number[], share: number): number {
 
 export function median(samples: readonly number[]): number {
   return percentile(samples, 0.5);
+}
+
+/** Returns the total size of all files in a directory. */
+export function sizeOf(directory: string): number {
+  return readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((item) => item.isFile())
+    .reduce((sum, item) => sum + statSync(join(item.parentPath, item.name)).size, 0);
 }

@@ -1,20 +1,13 @@
 /** Limits the wait for work that cannot be canceled. */
+import { orAfter } from '@pact-journal/utilities/internal/timing';
 import { BackupError } from './errors.ts';
 
 /** Rejects with `slow` if `work` takes longer than `timeoutMs`. The work then continues. */
-export async function within<Result>(
-  timeoutMs: number,
-  doing: string,
-  work: Promise<Result>,
-): Promise<Result> {
-  let timer: NodeJS.Timeout | undefined;
-  const expired = new Promise<never>((_resolve, reject) => {
-    const message = `${doing}: no response in time (${String(Math.round(timeoutMs / 1_000))} s)`;
-    timer = setTimeout(() => reject(new BackupError('slow', message)), timeoutMs);
+export function within<Result>(timeoutMs: number, doing: string, work: Promise<Result>): Promise<Result> {
+  return orAfter(work, timeoutMs, () => {
+    throw new BackupError(
+      'slow',
+      `${doing}: no response in time (${String(Math.round(timeoutMs / 1_000))} s)`,
+    );
   });
-  try {
-    return await Promise.race([work, expired]);
-  } finally {
-    clearTimeout(timer);
-  }
 }

@@ -1,5 +1,12 @@
 import { fromJson, identityToWire, journal, scopeToWire, toJson } from '@pact-journal/journal-proto';
-import type { Change, Declaration, EntrySeq, Identity, NewConfigEntry, VClusterPolicy } from '@pact-journal/journal-state';
+import type {
+  Change,
+  Declaration,
+  EntrySeq,
+  Identity,
+  NewConfigEntry,
+  VClusterPolicy,
+} from '@pact-journal/journal-state';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import type { Calls } from './calls.ts';
 import type { CallOptions, WriteOptions } from './options.ts';

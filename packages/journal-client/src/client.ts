@@ -1,4 +1,14 @@
-import { configStateFromWire, entryTypeToWire, journal, fromJson, newOperationToWire, nodeDetailFromWire, nodeFromWire, scopeToWire, toJson } from '@pact-journal/journal-proto';
+import {
+  configStateFromWire,
+  entryTypeToWire,
+  journal,
+  fromJson,
+  newOperationToWire,
+  nodeDetailFromWire,
+  nodeFromWire,
+  scopeToWire,
+  toJson,
+} from '@pact-journal/journal-proto';
 import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { BlamedItem, NodeDetail } from '@pact-journal/journal-proto';
 import { entrySeq, parseNewEntry } from '@pact-journal/journal-state';

@@ -1,7 +1,16 @@
 /** Changes of several scopes, the values of groups, and interfaces that inherit attributes. */
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { appendChecked, emptyDelta, encodeCommand, JournalState, parseNewEntry, parseStateDelta, RestoreBuilder, defaultPolicy } from '../src/index.ts';
+import {
+  appendChecked,
+  emptyDelta,
+  encodeCommand,
+  JournalState,
+  parseNewEntry,
+  parseStateDelta,
+  RestoreBuilder,
+  defaultPolicy,
+} from '../src/index.ts';
 import { packParts, type ChangePart } from '../src/parse/change-parts.ts';
 import { toEnd } from '../src/steps.ts';
 import type { Change, CommandResult, EntrySeq, Identity, JournalCommand, Scope } from '../src/index.ts';

@@ -2,7 +2,16 @@
 import { hash } from 'node:crypto';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { JournalState, RestoreBuilder, canonicalJson, decodeCommand, encodeCommand, foldNames, formatScope, operationScope } from '../src/index.ts';
+import {
+  JournalState,
+  RestoreBuilder,
+  canonicalJson,
+  decodeCommand,
+  encodeCommand,
+  foldNames,
+  formatScope,
+  operationScope,
+} from '../src/index.ts';
 import { addedInVersion7 } from '../src/apply/features.ts';
 import { NodeSet, nodeSetOf } from '../src/parse/node-set.ts';
 import type { CommandEnvelope, JournalCommand, RestoreOptions } from '../src/index.ts';

@@ -1,5 +1,16 @@
 import { describe, expect, test } from 'vitest';
-import { DELTA_KINDS, parsePolicy, SYSTEM_IDENTITY, timestampToMs, type Change, type EntrySeq, type JournalCommand, type JournalState, type NewConfigEntry, type StateDelta } from '../src/index.ts';
+import {
+  DELTA_KINDS,
+  parsePolicy,
+  SYSTEM_IDENTITY,
+  timestampToMs,
+  type Change,
+  type EntrySeq,
+  type JournalCommand,
+  type JournalState,
+  type NewConfigEntry,
+  type StateDelta,
+} from '../src/index.ts';
 import { parseChange } from '../src/parse/change.ts';
 import type { RolloutStep } from '../src/rollout-types.ts';
 import { decideRollout } from '../src/rollouts/decide.ts';

@@ -4,7 +4,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { Readable } from 'node:stream';
 import { BootFiles } from '@pact-journal/boot-files';
-import { JournalState, PLATFORM_ADMIN, type Change, type EntrySeq, type JournalCommand } from '@pact-journal/journal-state';
+import {
+  JournalState,
+  PLATFORM_ADMIN,
+  type Change,
+  type EntrySeq,
+  type JournalCommand,
+} from '@pact-journal/journal-state';
 import { toEnd } from '@pact-journal/journal-state/internal/config';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import fc from 'fast-check';

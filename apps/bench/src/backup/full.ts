@@ -1,6 +1,6 @@
 /** Measures a full backup of a large journal, a second one after a few more entries, and a restore. */
 import { execFile } from 'node:child_process';
-import { mkdirSync, readdirSync, statSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { JournalClient } from '@pact-journal/journal-client';
@@ -8,6 +8,7 @@ import { benchEntry } from '../commit/entry.ts';
 import { CLI, startServer } from '../commit/journal.ts';
 import { waitFor } from '../commit/processes.ts';
 import { inChild } from '../journal-load/child.ts';
+import { sizeOf } from '../report.ts';
 import { makeDataset } from './dataset.ts';
 
 const BACKUP_MS_MAX = 600_000;
@@ -18,13 +19,6 @@ export interface FullFigures {
   readonly secondBytes: number;
   readonly secondSeconds: number;
   readonly restoreSeconds: number;
-}
-
-/** Returns the total size of all files in a directory. */
-function sizeOf(directory: string): number {
-  return readdirSync(directory, { recursive: true, withFileTypes: true })
-    .filter((item) => item.isFile())
-    .reduce((sum, item) => sum + statSync(join(item.parentPath, item.name)).size, 0);
 }
 
 async function pactJournal(...args: readonly string[]): Promise<Record<string, unknown>> {

@@ -7,21 +7,12 @@
  * - `--keep DIR`: keeps the data of each size there, and writes only the sizes that it lacks. With `--rounds 0`, it only writes
  * - `--program FILE`: another built server
  */
-import {
-  cpSync,
-  existsSync,
-  mkdtempSync,
-  readdirSync,
-  readFileSync,
-  rmSync,
-  statSync,
-  writeFileSync,
-} from 'node:fs';
+import { cpSync, existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { memoryMib } from '../commit/processes.ts';
 import { readOptions } from '../options.ts';
-import { median, print, round, thousands, type BenchReport } from '../report.ts';
+import { median, print, round, sizeOf, thousands, type BenchReport } from '../report.ts';
 import { startMember, type RunningMember } from './member.ts';
 import { COMMANDS_PER_DAY, nodeName, BusySite, startOfDay } from './site.ts';
 
@@ -181,12 +172,6 @@ async function ask({ client }: RunningMember, site: BusySite, share: number): Pr
   if (found.length !== COMMANDS_PER_DAY) throw new Error(`day ${day} has ${found.length} records of a node`);
   return performance.now() - startedMs;
 }
-
-const sizeOf = (folder: string): number =>
-  readdirSync(folder, { recursive: true, withFileTypes: true }).reduce(
-    (sum, item) => sum + (item.isFile() ? statSync(join(item.parentPath, item.name)).size : 0),
-    0,
-  );
 
 /** A ratio of 1 means no growth, or that the journal starts as fast as an empty one. */
 function ratiosOf(all: readonly Figures[]): Record<string, number> {

@@ -1,6 +1,12 @@
 /** Sends one request to the push API of Loki. */
 import { readFile } from 'node:fs/promises';
-import { excerptOf, isWebPage, retryAfterMs, send, type ServiceResponse } from '@pact-journal/outgoing-http/internal/requests';
+import {
+  excerptOf,
+  isWebPage,
+  retryAfterMs,
+  send,
+  type ServiceResponse,
+} from '@pact-journal/outgoing-http/internal/requests';
 import { reasonOf } from '@pact-journal/utilities/internal/system';
 
 /** The URL and the credentials. Secrets are read from files for each request, so they can change. */

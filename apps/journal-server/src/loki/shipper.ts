@@ -9,14 +9,12 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { timestampToMs, type ExportCursor } from '@pact-journal/journal-state';
 import { HistoryReadError } from '@pact-journal/journal-state/internal/history';
 import { reasonOf } from '@pact-journal/utilities/internal/system';
-import { backoffMs } from '@pact-journal/utilities/internal/timing';
+import { backoffMs, pause } from '@pact-journal/utilities/internal/timing';
 import { ConfirmationClock, type OverdueExport } from '../confirmation-clock.ts';
 import { positionAt } from './batch.ts';
 import { START, type Position } from './line.ts';
 import { LokiSender, type Delivery, type LokiSenderOptions } from './sender.ts';
 import { ENTRIES, type LokiSource } from './source.ts';
-
-export const LOKI_CURSOR = ENTRIES.cursor;
 
 export interface LokiShipperOptions extends LokiSenderOptions {
   /** How long new entries are collected before a request. */
@@ -170,7 +168,7 @@ export class LokiShipper {
   async #pause(atLeastMs: number, signal: AbortSignal): Promise<void> {
     this.#failures += 1;
     const pauseMs = Math.max(atLeastMs, backoffMs(this.#failures, PAUSE_MS.first, PAUSE_MS.last));
-    await delay(pauseMs, undefined, { signal }).catch(() => undefined);
+    await pause(pauseMs, signal);
   }
 
   #stored(): Position {

@@ -1,5 +1,10 @@
 /** The two logs that Loki gets. Each has its own position. */
-import { entrySeq, type AdminOperation, type ConfigEntry, type JournalState } from '@pact-journal/journal-state';
+import {
+  entrySeq,
+  type AdminOperation,
+  type ConfigEntry,
+  type JournalState,
+} from '@pact-journal/journal-state';
 import { AUDIT_CURSOR, RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/commands';
 
 export type LokiRecord = ConfigEntry | AdminOperation;

@@ -1,5 +1,11 @@
 /** One run of a template for one node. */
-import { fileOfNode, type ComputeNodeId, type EffectiveConfig, type EffectiveItem, type FileResult } from '@pact-journal/journal-state';
+import {
+  fileOfNode,
+  type ComputeNodeId,
+  type EffectiveConfig,
+  type EffectiveItem,
+  type FileResult,
+} from '@pact-journal/journal-state';
 import { toEnd, VARIABLES_FOLDER, type Steps } from '@pact-journal/journal-state/internal/config';
 import type { Template } from 'liquidjs';
 import type { Item } from '../system-file.ts';

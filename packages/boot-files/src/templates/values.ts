@@ -1,5 +1,11 @@
 /** The nodes and variables that templates see, for one version of the journal. */
-import { addressIn, TemplateError, VARIABLES_FOLDER, toEnd, type Steps } from '@pact-journal/journal-state/internal/config';
+import {
+  addressIn,
+  TemplateError,
+  VARIABLES_FOLDER,
+  toEnd,
+  type Steps,
+} from '@pact-journal/journal-state/internal/config';
 import type { ComputeNodeId, EffectiveItem, JournalState, VClusterId } from '@pact-journal/journal-state';
 import type { InventoryQueries } from '@pact-journal/journal-state/internal/history';
 import { fileSpecOf, type Item } from '../system-file.ts';

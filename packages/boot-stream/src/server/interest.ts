@@ -1,4 +1,11 @@
-import { changesConfiguration, deltaSize, moveOf, namesNode, NO_VCLUSTER, nodesIn } from '@pact-journal/journal-state';
+import {
+  changesConfiguration,
+  deltaSize,
+  moveOf,
+  namesNode,
+  NO_VCLUSTER,
+  nodesIn,
+} from '@pact-journal/journal-state';
 import { stepIn } from '@pact-journal/journal-state/internal/rollouts';
 import type { ConfigEntry, EntrySeq, JournalView, Scope } from '@pact-journal/journal-state';
 

@@ -1,4 +1,10 @@
-import { withMountTexts, changesConfiguration, ENTRY_SIZE_BYTES_MAX, isNodeList, nodesIn } from '@pact-journal/journal-state';
+import {
+  withMountTexts,
+  changesConfiguration,
+  ENTRY_SIZE_BYTES_MAX,
+  isNodeList,
+  nodesIn,
+} from '@pact-journal/journal-state';
 import { inherits } from '@pact-journal/journal-state/internal/config';
 import type { ConfigEntry, EntryScope, JournalView, StateDelta } from '@pact-journal/journal-state';
 import { stream, timestampToWire } from '@pact-journal/journal-proto';

@@ -130,7 +130,7 @@ export class Exporter {
         // After a long success, start again with a short pause.
         if (performance.now() - startedMs > RETRY_MS.last) failures = 1;
       }
-      await this.#flushes.pause(backoffMs(failures, RETRY_MS.first, RETRY_MS.last));
+      await this.#flushes.sleep(backoffMs(failures, RETRY_MS.first, RETRY_MS.last));
     }
   }
 
@@ -170,9 +170,9 @@ export class Exporter {
         choresDueMs = performance.now() + CHORES_MS;
       } else if (log.appliedIndex() <= lastIndex) {
         const dueMs = Math.min(choresDueMs, this.#uploading === undefined ? this.#pruner.retryMs : Infinity);
-        await this.#flushes.pause(Math.max(0, dueMs - nowMs), (listener) => log.onApplied(listener));
+        await this.#flushes.sleep(dueMs - nowMs).finally(log.onApplied(() => this.#flushes.wake()));
       } else if (nowMs < shipDueMs && !this.#flushes.isWaiting) {
-        await this.#flushes.pause(Math.min(shipDueMs, choresDueMs) - nowMs);
+        await this.#flushes.sleep(Math.min(shipDueMs, choresDueMs) - nowMs);
       } else {
         cursor = await this.#ship(cursor);
         this.#tell(cursor);

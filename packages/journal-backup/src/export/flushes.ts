@@ -1,4 +1,5 @@
 /** Tracks the callers that wait until the backup contains a log index, and ends the pauses of the export for them. */
+import { Sleepers } from '@pact-journal/utilities/internal/timing';
 
 interface Flush {
   readonly index: number;
@@ -6,9 +7,8 @@ interface Flush {
   reject(error: unknown): void;
 }
 
-export class Flushes {
+export class Flushes extends Sleepers {
   readonly #waiting = new Set<Flush>();
-  readonly #pauses = new Set<() => void>();
 
   get isWaiting(): boolean {
     return this.#waiting.size > 0;
@@ -38,25 +38,5 @@ export class Flushes {
   fail(error: unknown): void {
     for (const flush of this.#waiting) flush.reject(error);
     this.#waiting.clear();
-  }
-
-  /** Ends all running pauses. */
-  wake(): void {
-    for (const end of this.#pauses) end();
-  }
-
-  /** Resolves after the delay, with `wake`, or with the event of `subscribe`, which returns its own undo. */
-  pause(delayMs: number, subscribe?: (listener: () => void) => () => void): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        clearTimeout(timer);
-        unsubscribe?.();
-        this.#pauses.delete(end);
-        resolve();
-      };
-      const timer = setTimeout(end, Math.max(0, delayMs));
-      const unsubscribe = subscribe?.(end);
-      this.#pauses.add(end);
-    });
   }
 }

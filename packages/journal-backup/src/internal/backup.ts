@@ -11,7 +11,6 @@ export { LagClock } from '../export/lag.ts';
 export { findLoss } from '../export/losses.ts';
 export { SnapshotUploader, type SnapshotUpload } from '../export/snapshot-upload.ts';
 export { chunkKey, FOLDERS, IDENTITY_KEY } from '../format/keys.ts';
-export type { Checkpoint } from '../format/log-batch.ts';
 export { Repository, type BackupIdentity } from '../format/repository.ts';
 export { piecesOf, type BackupSnapshotRecord } from '../format/snapshot-record.ts';
 export { archivedOperations, archiveSegment, listArchive } from '../history/archive.ts';

@@ -1,5 +1,11 @@
 /** Commits a delta to one scope or to several nodes with one entry, or previews it. */
-import { DELTA_KINDS, TTL_SECONDS_MAX, TTL_SECONDS_MIN, type EntrySeq, type StateDelta } from '@pact-journal/journal-state';
+import {
+  DELTA_KINDS,
+  TTL_SECONDS_MAX,
+  TTL_SECONDS_MIN,
+  type EntrySeq,
+  type StateDelta,
+} from '@pact-journal/journal-state';
 import { filePlanOf } from '@pact-journal/journal-state/internal/commands';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { Option, type Command } from 'commander';

@@ -2,7 +2,14 @@
  * Completes changes of network interfaces. Their value is a list of attributes such as `mtu=9000 ip=10.0.0.1/22`. A Modify
  * changes only the attributes that it names.
  */
-import { formatScope, scopesIn, type DeltaItem, type EntryScope, type GroupScope, type StateDelta } from '@pact-journal/journal-state';
+import {
+  formatScope,
+  scopesIn,
+  type DeltaItem,
+  type EntryScope,
+  type GroupScope,
+  type StateDelta,
+} from '@pact-journal/journal-state';
 import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
 import { inherits, isAttributes } from '@pact-journal/journal-state/internal/config';
 import {

@@ -1,6 +1,11 @@
 /** Asks the server what a change does, and prints it as text or as Markdown. */
 import type { JournalClient } from '@pact-journal/journal-client';
-import { effectWords, type Effect, type EffectLine, type Wording } from '@pact-journal/journal-state/internal/effect';
+import {
+  effectWords,
+  type Effect,
+  type EffectLine,
+  type Wording,
+} from '@pact-journal/journal-state/internal/effect';
 import type { MissingFile } from '@pact-journal/site-config/internal/files';
 import { markSpaces, visibleText } from '@pact-journal/site-config/internal/text';
 import { isUnimplemented } from '../connection/endpoint-errors.ts';

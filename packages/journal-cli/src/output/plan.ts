@@ -1,5 +1,12 @@
 /** Prints the moves, groups and values that a change declares: before its commit, and if the server does not describe its effect. */
-import { foldNames, formatScope, nodesIn, scopeOfNodes, type EntryScope, type StateDelta } from '@pact-journal/journal-state';
+import {
+  foldNames,
+  formatScope,
+  nodesIn,
+  scopeOfNodes,
+  type EntryScope,
+  type StateDelta,
+} from '@pact-journal/journal-state';
 import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
 import type { Plan } from '@pact-journal/site-config/internal/plan';
 import type { Output } from './output.ts';

@@ -1,7 +1,26 @@
 /** Formats entries and deltas as text. */
-import { type Author, DELTA_KINDS, type ConfigEntry, type Decision, type EntryScope, formatScope, type GroupScope, restoredKeys, type StateDelta } from '@pact-journal/journal-state';
+import {
+  type Author,
+  DELTA_KINDS,
+  type ConfigEntry,
+  type Decision,
+  type EntryScope,
+  formatScope,
+  type GroupScope,
+  restoredKeys,
+  type StateDelta,
+} from '@pact-journal/journal-state';
 import { formatChange } from '@pact-journal/journal-state/internal/commands';
-import { decisionWords, type Effect, entryWords, itemsOfDelta, itemsWords, messageOf, requestedBy, rolloutWords } from '@pact-journal/journal-state/internal/effect';
+import {
+  decisionWords,
+  type Effect,
+  entryWords,
+  itemsOfDelta,
+  itemsWords,
+  messageOf,
+  requestedBy,
+  rolloutWords,
+} from '@pact-journal/journal-state/internal/effect';
 import type { EntryDetail } from '@pact-journal/journal-client';
 import { markSpaces } from '@pact-journal/site-config/internal/text';
 import { printLines, WHOLE } from './effect.ts';

@@ -1,6 +1,13 @@
 /** Reads and prints the timeline. Commands are in two logs: the Rust agent writes entries, and all others write audit records. */
 import type { JournalClient } from '@pact-journal/journal-client';
-import { ENTRY_TYPES, nodesIn, scopesIn, type ArchivedRange, type ConfigEntry, type EntryScope } from '@pact-journal/journal-state';
+import {
+  ENTRY_TYPES,
+  nodesIn,
+  scopesIn,
+  type ArchivedRange,
+  type ConfigEntry,
+  type EntryScope,
+} from '@pact-journal/journal-state';
 import { recordTypeOf, timelineOf, type TimelineRow } from '@pact-journal/journal-state/internal/history';
 import { markSpaces, visibleText } from '@pact-journal/site-config/internal/text';
 import type { Output } from './output.ts';

@@ -1,5 +1,11 @@
 /** Commits a plan: as one entry if the cluster can, and otherwise scope by scope. */
-import { formatScope, scopeOfNodes, type Change, type Identity, type NewConfigEntry } from '@pact-journal/journal-state';
+import {
+  formatScope,
+  scopeOfNodes,
+  type Change,
+  type Identity,
+  type NewConfigEntry,
+} from '@pact-journal/journal-state';
 import { formatChange, partsOf } from '@pact-journal/journal-state/internal/commands';
 import { rolloutName, type RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';

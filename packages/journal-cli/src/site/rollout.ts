@@ -1,7 +1,11 @@
 /** `--rollout`: gives a change to one wave of nodes at a time. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { JournalClient } from '@pact-journal/journal-client';
-import { parseRolloutPlan, type RolloutPlan, type RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
+import {
+  parseRolloutPlan,
+  type RolloutPlan,
+  type RolloutStatus,
+} from '@pact-journal/journal-state/internal/rollouts';
 import { reasonIn, type ReasonCode } from '@pact-journal/journal-state/internal/reasons';
 import { Option, type Command } from 'commander';
 import type { CliContext } from '../context.ts';

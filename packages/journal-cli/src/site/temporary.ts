@@ -1,5 +1,12 @@
 /** Finds what would make the values of a site temporary. */
-import { formatScope, nodesIn, scopesIn, TTL_SECONDS_MAX, type Declaration, type EntrySeq } from '@pact-journal/journal-state';
+import {
+  formatScope,
+  nodesIn,
+  scopesIn,
+  TTL_SECONDS_MAX,
+  type Declaration,
+  type EntrySeq,
+} from '@pact-journal/journal-state';
 import { partsOf } from '@pact-journal/journal-state/internal/commands';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { itemsIn, nameOfKey, type Plan, type Present } from '@pact-journal/site-config/internal/plan';

@@ -2,9 +2,21 @@
 import { JournalStateError } from '../errors.ts';
 import { NODE_AUTHORITIES_MAX } from '../limits.ts';
 import { isUnlisted, protectedReaders } from '../policy/reach.ts';
+import { identityOfNode } from '../policy/system.ts';
 import type { NodeRecord } from '../tables/nodes.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { AdminOperation, ComputeNodeId, Enrollment, HardwareIdentity, Identity, JournalCommand, NodeAuthority, NodeCertificate, Timestamp, ValidationCode } from '../types.ts';
+import type {
+  AdminOperation,
+  ComputeNodeId,
+  Enrollment,
+  HardwareIdentity,
+  Identity,
+  JournalCommand,
+  NodeAuthority,
+  NodeCertificate,
+  Timestamp,
+  ValidationCode,
+} from '../types.ts';
 import type { IssuedCertificate } from '../registry-types.ts';
 import { NO_CHANGES, NO_VCLUSTERS } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
@@ -132,7 +144,7 @@ const keepsTpmKey = (present: Pin, next: Pin): boolean =>
 
 /** @throws JournalStateError `historyQuotaExceeded` */
 export function checkOwnHistory(tables: Tables, nodeId: ComputeNodeId): void {
-  checkHistory(tables, identityOf(nodeId));
+  checkHistory(tables, identityOfNode(nodeId));
 }
 
 /** Makes a node active. Its earlier certificates become invalid. */
@@ -146,7 +158,7 @@ export function enrollNode(tables: Tables, command: CommandOf<'EnrollNode'>): St
     last_seen: tables.clock,
     state: 'Active',
   });
-  const operation = record(tables, node_id, identityOf(node_id), enrolledText(certificate, pin));
+  const operation = record(tables, node_id, identityOfNode(node_id), enrolledText(certificate, pin));
   return { staleOverlays: NO_VCLUSTERS, operation };
 }
 
@@ -231,7 +243,7 @@ export function recordCertificates(tables: Tables, command: CommandOf<'RecordCer
     const what =
       kind === 'Renewal' ? `renewed, certificate ${certificate.serial}` : enrolledText(certificate, pin);
     const detail = after === undefined ? `${what}, invalid by now` : what;
-    operation = record(tables, node_id, identityOf(node_id), detail, issued_at);
+    operation = record(tables, node_id, identityOfNode(node_id), detail, issued_at);
   }
   return operation === undefined ? NO_CHANGES : { staleOverlays: NO_VCLUSTERS, operation };
 }
@@ -257,12 +269,6 @@ export function publishAuthority(tables: Tables, authority: NodeAuthority): Stat
   authorities.add(authority, clock);
   return { staleOverlays: NO_VCLUSTERS, authority: true };
 }
-
-const identityOf = (nodeId: ComputeNodeId): Identity => ({
-  principal: `node:${nodeId}`,
-  principal_type: 'Agent',
-  role: 'pact-agent',
-});
 
 /** Adds a change of the registry to the audit log. */
 function record(

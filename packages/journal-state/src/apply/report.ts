@@ -8,7 +8,6 @@ import type {
   BootedNode,
   ComputeNodeId,
   EntrySeq,
-  Identity,
   JournalCommand,
   NewConfigEntry,
   StateDelta,
@@ -18,7 +17,7 @@ import type { Appended } from './append.ts';
 import { NO_VCLUSTERS } from './outcome.ts';
 import type { StateChanges } from './outcome.ts';
 import { checkHistory } from './quota.ts';
-import { SYSTEM_IDENTITY } from '../policy/system.ts';
+import { identityOfNode, SYSTEM_IDENTITY } from '../policy/system.ts';
 
 type ReportNodes = Extract<JournalCommand, { readonly type: 'ReportNodes' }>;
 
@@ -72,7 +71,7 @@ export function isNews(tables: Tables, report: NodeReport): boolean {
   const node = tables.nodes.get(node_id);
   if (node === undefined || !tables.nodes.has(node_id)) return false;
   if (!knownDrift(tables, differences)(node_id)) {
-    checkHistory(tables, authorOf(node_id));
+    checkHistory(tables, identityOfNode(node_id));
     return true;
   }
   const booted = versionOf(tables, report) ?? node.booted;
@@ -106,21 +105,14 @@ function driftOf({ nodes }: Tables, nodeId: ComputeNodeId): EntrySeq | undefined
 }
 
 function hasQuota(tables: Tables, nodeId: ComputeNodeId): boolean {
-  const author = authorOf(nodeId);
+  const author = identityOfNode(nodeId);
   return tables.history.of(author.principal, tables.clock) < historyQuotaOf(author.principal);
 }
-
-/** Agents of nodes write their entries under the same name. */
-const authorOf = (nodeId: ComputeNodeId): Identity => ({
-  principal: `node:${nodeId}`,
-  principal_type: 'Agent',
-  role: 'pact-agent',
-});
 
 function driftEntry(nodes: readonly ComputeNodeId[], differences: StateDelta | null): NewConfigEntry {
   const [first = ''] = nodes;
   return {
-    author: nodes.length === 1 ? authorOf(first) : SYSTEM_IDENTITY,
+    author: nodes.length === 1 ? identityOfNode(first) : SYSTEM_IDENTITY,
     emergency_reason: null,
     entry_type: 'DriftDetected',
     message: nodes.length === 1 ? 'reported by the node' : 'reported by the nodes',

@@ -1,3 +1,4 @@
+export { bisect } from '../bisect.ts';
 export type { ActivityBatch, NodeActivity } from '../activity-types.ts';
 export { entryTypesLike, parseActivityBatch, recordTypeOf } from '../parse/activity.ts';
 export { HistoryReadError, isColdSection } from '../past/cold-store.ts';

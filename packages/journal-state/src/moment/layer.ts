@@ -1,4 +1,5 @@
 /** One scope at a moment. It reads the stored layer, and holds only the cells that a proposed entry writes. */
+import { bisect } from '../bisect.ts';
 import { KeyCell, UNSET } from '../config/cell.ts';
 import type { ConfigKey, Declared, KeptValue, KeyVersion } from '../config/cell.ts';
 import { afterKept, type FoldDraft, type FoldLayer } from '../config/fold.ts';
@@ -211,12 +212,5 @@ export class MomentLayer implements FoldLayer {
   }
 }
 
-function firstFrom(sorted: readonly ConfigKey[], key: string): number {
-  let [low, high] = [0, sorted.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((sorted[middle]?.key ?? '') < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
+const firstFrom = (sorted: readonly ConfigKey[], key: string): number =>
+  bisect(sorted.length, (at) => (sorted[at]?.key ?? '') < key);

@@ -7,7 +7,7 @@ import { JournalStateError } from '../errors.ts';
 import { COMMAND_SIZE_BYTES_MAX, SIZE_LIMITS } from '../limits.ts';
 import { foldNames } from './fold-names.ts';
 import { NodeSet } from './node-set.ts';
-import type { Steps } from '../steps.ts';
+import { toEnd, type Steps } from '../steps.ts';
 
 const FOLDED_NODES_MIN = 32;
 /** A change of the largest size has 13 lists. */
@@ -56,13 +56,7 @@ export function unfoldLists(stored: string): string {
 
 const withoutEnd = (stored: string): string => `${stored.slice(0, -END.length)}}`;
 
-function namesIn(list: string): readonly string[] {
-  const steps = nameSteps(list);
-  for (;;) {
-    const step = steps.next();
-    if (step.done === true) return step.value;
-  }
-}
+const namesIn = (list: string): readonly string[] => toEnd(nameSteps(list));
 
 function* nameSteps(list: string): Steps<readonly string[]> {
   const nodes = NodeSet.parse(list);

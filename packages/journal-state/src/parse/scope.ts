@@ -1,3 +1,4 @@
+import { bisect } from '../bisect.ts';
 import { assert } from '../errors.ts';
 import { utf8Exceeds } from '../canonical.ts';
 import { HOST_LIST_SIZE_BYTES_MAX, ID_SIZE_BYTES_MAX, SIZE_LIMITS } from '../limits.ts';
@@ -89,12 +90,7 @@ export function namesNode(scope: EntryScope, nodeId: ComputeNodeId): boolean {
 
 /** Returns the position of a node in a list, or -1. */
 export function placeIn({ Nodes }: NodeList, nodeId: ComputeNodeId): number {
-  let [low, high] = [0, Nodes.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if ((Nodes[middle] ?? '') < nodeId) low = middle + 1;
-    else high = middle;
-  }
+  const low = bisect(Nodes.length, (at) => (Nodes[at] ?? '') < nodeId);
   return Nodes[low] === nodeId ? low : -1;
 }
 

@@ -11,7 +11,16 @@ import { checkSequence, Moment } from '../moment/moment.ts';
 import { entrySeq } from '../parse/fields.ts';
 import type { Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
-import type { Change, ComputeNodeId, ConfigEntry, EntrySeq, NewConfigEntry, Scope, StateDelta, VClusterId } from '../types.ts';
+import type {
+  Change,
+  ComputeNodeId,
+  ConfigEntry,
+  EntrySeq,
+  NewConfigEntry,
+  Scope,
+  StateDelta,
+  VClusterId,
+} from '../types.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 import type { NodeDelta } from '../view.ts';
 import { stagedRollbackSteps } from './staged-rollback.ts';

@@ -1,4 +1,5 @@
 /** Records when the leader committed each log index. The lag of a member can then be shown as a time. */
+import { bisect } from '@pact-journal/journal-state/internal/history';
 
 /** Commits within this time share one record, in milliseconds. */
 const RESOLUTION_MS = 250;
@@ -26,12 +27,7 @@ export class CommitTimes {
 
   /** Returns how long ago the entry after `index` was committed, in milliseconds, or 0 if it is not committed. */
   committedForMs(index: number, nowMs: number): number {
-    let [from, to] = [0, this.#moments.length];
-    while (from < to) {
-      const middle = (from + to) >> 1;
-      if ((this.#moments[middle]?.commitIndex ?? 0) > index) to = middle;
-      else from = middle + 1;
-    }
+    const from = bisect(this.#moments.length, (at) => (this.#moments[at]?.commitIndex ?? 0) <= index);
     const first = this.#moments[from];
     return first === undefined ? 0 : Math.max(0, Math.round(nowMs - first.atMs));
   }

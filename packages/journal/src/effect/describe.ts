@@ -1,5 +1,13 @@
 /** Describes the effect of a proposed change, of a stored entry, or of the step between two configurations. Begin here. */
-import { changesConfiguration, nodesIn, type ConfigEntry, type EntrySeq, type GroupScope, type JournalState, type Scope } from '@pact-journal/journal-state';
+import {
+  changesConfiguration,
+  nodesIn,
+  type ConfigEntry,
+  type EntrySeq,
+  type GroupScope,
+  type JournalState,
+  type Scope,
+} from '@pact-journal/journal-state';
 import type { ConfigVersion, Proposed, Steps } from '@pact-journal/journal-state/internal/config';
 import { policyChanges, type Effect, type GroupEffect } from '@pact-journal/journal-state/internal/effect';
 import { SideComparison, type Touched } from './compare.ts';

@@ -5,7 +5,13 @@ import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
 import { DELTA_KINDS, isNodeList, parsePolicy, scopeOfNodes } from '@pact-journal/journal-state';
 import type { Proposed, Steps } from '@pact-journal/journal-state/internal/config';
-import type { EntryScope, EntrySeq, JournalState, NewConfigEntry, StateDelta } from '@pact-journal/journal-state';
+import type {
+  EntryScope,
+  EntrySeq,
+  JournalState,
+  NewConfigEntry,
+  StateDelta,
+} from '@pact-journal/journal-state';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';

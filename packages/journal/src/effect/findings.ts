@@ -3,7 +3,13 @@ import { hash } from 'node:crypto';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { foldSteps } from '@pact-journal/journal-state/internal/names';
 import type { ComputeNodeId } from '@pact-journal/journal-state';
-import type { Effect, EffectPart, Hosts, ItemEffect, NodeAction } from '@pact-journal/journal-state/internal/effect';
+import type {
+  Effect,
+  EffectPart,
+  Hosts,
+  ItemEffect,
+  NodeAction,
+} from '@pact-journal/journal-state/internal/effect';
 import type { Reaction } from './files.ts';
 import { nameOf, type KeyDifference } from './keys.ts';
 import { needsOf, type Need } from './needs.ts';

@@ -1,6 +1,21 @@
 /** Computes the effect of an entry without appending it. */
 import { fromJson } from '@pact-journal/journal-proto';
-import { appendChecked, changesConfiguration, deltaSize, emptyDelta, isNodeList, parseNewEntry, type ComputeNodeId, type JournalState, type NewConfigEntry, type NodeList, type Scope, type StateDelta, type NamedKey, DELTA_KINDS } from '@pact-journal/journal-state';
+import {
+  appendChecked,
+  changesConfiguration,
+  deltaSize,
+  emptyDelta,
+  isNodeList,
+  parseNewEntry,
+  type ComputeNodeId,
+  type JournalState,
+  type NewConfigEntry,
+  type NodeList,
+  type Scope,
+  type StateDelta,
+  type NamedKey,
+  DELTA_KINDS,
+} from '@pact-journal/journal-state';
 import { type Steps, type Moment, sameDeclared } from '@pact-journal/journal-state/internal/config';
 import type { RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 

@@ -5,7 +5,13 @@ import {
   type Item,
   type TemplateJournal,
 } from '@pact-journal/boot-files/internal/translation';
-import { DELTA_KINDS, type ComputeNodeId, type EffectiveConfig, type JournalState, type Scope } from '@pact-journal/journal-state';
+import {
+  DELTA_KINDS,
+  type ComputeNodeId,
+  type EffectiveConfig,
+  type JournalState,
+  type Scope,
+} from '@pact-journal/journal-state';
 import type { ConfigVersion, Steps } from '@pact-journal/journal-state/internal/config';
 import { LRUCache } from 'lru-cache';
 

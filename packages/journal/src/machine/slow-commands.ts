@@ -1,5 +1,13 @@
 /** Recognizes the commands that are so large that applying them can take longer than the election timeout. */
-import { deltaSize, nodesIn, type Change, type CommandEnvelope, type ConfigEntry, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
+import {
+  deltaSize,
+  nodesIn,
+  type Change,
+  type CommandEnvelope,
+  type ConfigEntry,
+  type JournalCommand,
+  type JournalState,
+} from '@pact-journal/journal-state';
 import { hasFoldedLists, withListLengths } from '@pact-journal/journal-state/internal/names';
 
 /** A member applies about 100 items per ms. The followers can begin after the leader has finished, and the machines can be busy. */

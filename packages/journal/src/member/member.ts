@@ -2,7 +2,13 @@
 import type { RemoteRenderer } from '@pact-journal/boot-files/internal/translation';
 import type { Access } from '@pact-journal/journal-auth/internal/access';
 import type { Security } from '@pact-journal/journal-auth/internal/tls';
-import type { EntrySearch, JournalCommand, JournalState, OperationSearch, Timestamp } from '@pact-journal/journal-state';
+import type {
+  EntrySearch,
+  JournalCommand,
+  JournalState,
+  OperationSearch,
+  Timestamp,
+} from '@pact-journal/journal-state';
 import type { Shortlist } from '@pact-journal/journal-state/internal/history';
 import type { OverlayManager, OverlayObserver } from '@pact-journal/overlay-builder';
 import type { NotLeaderError } from '@pact-journal/raft-core';

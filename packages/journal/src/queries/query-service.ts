@@ -1,7 +1,30 @@
 /** JournalQueryService: queries to the state of this member. */
-import { journal, deltaKindFromWire, fromJson, optionalScopeFromWire, scopeFromWire, toJson, type BlamedItem } from '@pact-journal/journal-proto';
+import {
+  journal,
+  deltaKindFromWire,
+  fromJson,
+  optionalScopeFromWire,
+  scopeFromWire,
+  toJson,
+  type BlamedItem,
+} from '@pact-journal/journal-proto';
 import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
-import { deltaSize, DELTA_KINDS, diffConfigs, emptyDelta, nodesIn, type ComputeNodeId, type ConfigEntry, type Declaration, type EffectiveConfig, type EntrySeq, type JournalState, type KeyChange, type Scope, type StateDelta } from '@pact-journal/journal-state';
+import {
+  deltaSize,
+  DELTA_KINDS,
+  diffConfigs,
+  emptyDelta,
+  nodesIn,
+  type ComputeNodeId,
+  type ConfigEntry,
+  type Declaration,
+  type EffectiveConfig,
+  type EntrySeq,
+  type JournalState,
+  type KeyChange,
+  type Scope,
+  type StateDelta,
+} from '@pact-journal/journal-state';
 import { parseRolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { noEntry, notFound, requiredId, unknownNode, unknownVCluster } from '../rpc/errors.ts';

@@ -9,7 +9,17 @@ import {
   scopeFromWire,
   toJson,
 } from '@pact-journal/journal-proto';
-import { emptyDelta, entrySeq, isNodeList, type ConfigEntry, type DeltaItem, type EntryFilterWithMoves, type EntrySearch, type JournalState, type Scope } from '@pact-journal/journal-state';
+import {
+  emptyDelta,
+  entrySeq,
+  isNodeList,
+  type ConfigEntry,
+  type DeltaItem,
+  type EntryFilterWithMoves,
+  type EntrySearch,
+  type JournalState,
+  type Scope,
+} from '@pact-journal/journal-state';
 import type { ValueChange, ValueSearch } from '@pact-journal/journal-state/internal/history';
 import { stepIn } from '@pact-journal/journal-state/internal/rollouts';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';

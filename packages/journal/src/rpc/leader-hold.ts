@@ -4,6 +4,7 @@ import { status } from '@grpc/grpc-js';
 import { OUTCOME_KEY, REQUEST_ID_KEY } from '@pact-journal/journal-proto';
 import type { RaftNode } from '@pact-journal/raft-core';
 import type { IncomingCall } from '@pact-journal/rpc-server';
+import { Sleepers } from '@pact-journal/utilities/internal/timing';
 import { statusOf } from './grpc-status.ts';
 import { wasForwarded } from './leader-client.ts';
 
@@ -45,7 +46,8 @@ export interface HeldWrite<Response> {
 
 export class LeaderHold {
   readonly #options: LeaderHoldOptions;
-  readonly #waiting = new Set<() => void>();
+  /** A new leader wakes them. */
+  readonly #waiting = new Sleepers();
   readonly #attempts = new Set<AbortController>();
   #heldBytes = 0;
 
@@ -53,7 +55,7 @@ export class LeaderHold {
     this.#options = options;
     options.node.on('leaderChange', ({ leaderId }) => {
       if (leaderId === 0) return;
-      for (const proceed of [...this.#waiting]) proceed();
+      this.#waiting.wake();
       const earlier = [...this.#attempts];
       if (earlier.length === 0) return;
       setTimeout(() => {
@@ -113,7 +115,7 @@ export class LeaderHold {
         for (let last: unknown = error; ;) {
           const leftMs = untilMs - performance.now();
           if (leftMs <= 0 || this.#options.isStopping()) throw last;
-          await this.#nextLeader(Math.min(REPEAT_MS, leftMs));
+          await this.#waiting.sleep(Math.min(REPEAT_MS, leftMs));
           try {
             return await write();
           } catch (next) {
@@ -125,19 +127,6 @@ export class LeaderHold {
         this.#heldBytes -= size;
       }
     }
-  }
-
-  /** Resolves when this member learns of a new leader, or after `ms`. */
-  #nextLeader(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const proceed = (): void => {
-        clearTimeout(timer);
-        this.#waiting.delete(proceed);
-        resolve();
-      };
-      const timer = setTimeout(proceed, ms);
-      this.#waiting.add(proceed);
-    });
   }
 }
 

@@ -13,7 +13,17 @@ import {
   stateDeltaFromWire,
   timestampToWire,
 } from '@pact-journal/journal-proto';
-import { formatScope, isEntrySeq, nodesIn, type ApprovalStatus, type EntrySeq, type EvaluationRequest, type Identity, type JournalState, type VClusterPolicy } from '@pact-journal/journal-state';
+import {
+  formatScope,
+  isEntrySeq,
+  nodesIn,
+  type ApprovalStatus,
+  type EntrySeq,
+  type EvaluationRequest,
+  type Identity,
+  type JournalState,
+  type VClusterPolicy,
+} from '@pact-journal/journal-state';
 import { formatChange, RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
 import { certifiedName, couldBeAnyone } from '@pact-journal/journal-state/internal/names';
 import { RpcError } from '@pact-journal/rpc-server';

@@ -1,5 +1,14 @@
 /** Limits a listing without a scope to what its caller can read. */
-import type { AdminOperation, ConfigEntry, EntryFilter, EntryScope, EntrySeq, JournalState, OperationFilter, Scope } from '@pact-journal/journal-state';
+import type {
+  AdminOperation,
+  ConfigEntry,
+  EntryFilter,
+  EntryScope,
+  EntrySeq,
+  JournalState,
+  OperationFilter,
+  Scope,
+} from '@pact-journal/journal-state';
 import { entryIn } from '@pact-journal/journal-state/internal/commands';
 import { hostListOf, nodeSetOf } from '@pact-journal/journal-state/internal/names';
 import { TimeSlicer } from '@pact-journal/utilities/internal/timing';

@@ -7,7 +7,13 @@ import {
   problemOfAccountFile,
   problemSteps,
 } from '@pact-journal/boot-files/internal/translation';
-import { changesConfiguration, isJournalStateError, type DeltaItem, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
+import {
+  changesConfiguration,
+  isJournalStateError,
+  type DeltaItem,
+  type JournalCommand,
+  type JournalState,
+} from '@pact-journal/journal-state';
 import { partsWithFiles } from '@pact-journal/journal-state/internal/commands';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { validationError } from '../rpc/grpc-status.ts';

@@ -5,7 +5,12 @@
  * logs of earlier versions contain such names and must produce the same state.
  */
 import { status } from '@grpc/grpc-js';
-import { changesConfiguration, ID_SIZE_BYTES_MAX, nodesIn, type JournalCommand } from '@pact-journal/journal-state';
+import {
+  changesConfiguration,
+  ID_SIZE_BYTES_MAX,
+  nodesIn,
+  type JournalCommand,
+} from '@pact-journal/journal-state';
 import { SIZE_LIMITS } from '@pact-journal/journal-state/internal/commands';
 import { nodeSetOf } from '@pact-journal/journal-state/internal/names';
 import { RpcError } from '@pact-journal/rpc-server';

@@ -2,7 +2,14 @@
  * Lets no commit replace a secret with a public content, unless its author has asked for that. An upload does not
  * name its scope, and a commit has only hashes. So the leader remembers recent uploads. A new leader lacks them, and refuses.
  */
-import { authorOf, PLATFORM_ADMIN, SYSTEM_IDENTITY, type CommandEnvelope, type JournalCommand, type JournalState } from '@pact-journal/journal-state';
+import {
+  authorOf,
+  PLATFORM_ADMIN,
+  SYSTEM_IDENTITY,
+  type CommandEnvelope,
+  type JournalCommand,
+  type JournalState,
+} from '@pact-journal/journal-state';
 import { filePlanOf, fileTargets, type FilePlan } from '@pact-journal/journal-state/internal/commands';
 import { LRUCache } from 'lru-cache';
 import { validationError } from '../rpc/grpc-status.ts';

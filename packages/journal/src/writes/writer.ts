@@ -1,7 +1,14 @@
 import { setTimeout as delay } from 'node:timers/promises';
-import type { CommandEnvelope, CommandResult, EntrySeq, JournalCommand, Timestamp } from '@pact-journal/journal-state';
+import type {
+  CommandEnvelope,
+  CommandResult,
+  EntrySeq,
+  JournalCommand,
+  Timestamp,
+} from '@pact-journal/journal-state';
 import { exceedsSmallLimits } from '@pact-journal/journal-state/internal/commands';
 import { isNotLeaderError, isRaftError } from '@pact-journal/raft-core';
+import { Sleepers } from '@pact-journal/utilities/internal/timing';
 import type { MemberLog, SpanRecorder } from '../observers.ts';
 import { validationError } from '../rpc/grpc-status.ts';
 
@@ -55,8 +62,8 @@ export class JournalWriter {
   #proposedMs = -Infinity;
   /** Resolves when the large command that is being prepared is proposed or refused. */
   #steps: Promise<void> | undefined;
-  /** Proposes the deferred commands together with the next proposal. */
-  #flushDeferred: (() => void) | undefined;
+  /** A deferred command sleeps until the next proposal. */
+  readonly #deferred = new Sleepers();
 
   constructor(
     proposer: Proposer,
@@ -84,7 +91,7 @@ export class JournalWriter {
 
   #proposed(command: JournalCommand, requestId: string | undefined, outcome: Outcome): Outcome {
     this.#proposedMs = performance.now();
-    this.#flushDeferred?.();
+    this.#deferred.wake();
     if (requestId !== undefined && this.#isTold()) this.#tell(command.type, requestId, outcome);
     return outcome;
   }
@@ -94,8 +101,8 @@ export class JournalWriter {
    * member. Two deferred commands do not wait for a third one.
    */
   async proposeWithNext(command: JournalCommand, ms: number): Outcome {
-    if (this.#flushDeferred !== undefined) this.#flushDeferred();
-    else if (performance.now() - this.#proposedMs < ms) await this.#nextProposal(ms);
+    if (this.#deferred.size > 0) this.#deferred.wake();
+    else if (performance.now() - this.#proposedMs < ms) await this.#deferred.sleep(ms);
     return this.#put(command, undefined);
   }
 
@@ -138,19 +145,6 @@ export class JournalWriter {
     const check = this.#checks.last[at];
     if (check === undefined) return this.#proposer.propose(encoded);
     return check(() => this.#proposeIfValid(envelope, encoded, at + 1), envelope, encoded);
-  }
-
-  /** Resolves with the next proposal, or after `ms`. */
-  #nextProposal(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        clearTimeout(timer);
-        this.#flushDeferred = undefined;
-        resolve();
-      };
-      const timer = setTimeout(end, ms);
-      this.#flushDeferred = end;
-    });
   }
 
   #isTold(): boolean {

@@ -2,7 +2,23 @@
 import { createHash } from 'node:crypto';
 import { readFile } from 'node:fs/promises';
 import { status } from '@grpc/grpc-js';
-import { encodeCommand, entrySeq, ENTRY_SIZE_BYTES_MAX, GROUPS_MAX, HISTORY_SIZE_BYTES_MAX, NODE_HISTORY_SIZE_BYTES_MAX, NODES_MAX, PENDING_APPROVALS_MAX, REQUEST_IDS_MAX, REQUEST_IDS_TOTAL_MAX, SCOPE_ITEMS_MAX, SCOPE_KEYS_MAX, VCLUSTERS_MAX, type CommandResult, type JournalCommand } from '@pact-journal/journal-state';
+import {
+  encodeCommand,
+  entrySeq,
+  ENTRY_SIZE_BYTES_MAX,
+  GROUPS_MAX,
+  HISTORY_SIZE_BYTES_MAX,
+  NODE_HISTORY_SIZE_BYTES_MAX,
+  NODES_MAX,
+  PENDING_APPROVALS_MAX,
+  REQUEST_IDS_MAX,
+  REQUEST_IDS_TOTAL_MAX,
+  SCOPE_ITEMS_MAX,
+  SCOPE_KEYS_MAX,
+  VCLUSTERS_MAX,
+  type CommandResult,
+  type JournalCommand,
+} from '@pact-journal/journal-state';
 import { SIZE_LIMITS, USED_CONTENTS_SIZE_BYTES_MAX } from '@pact-journal/journal-state/internal/commands';
 import {
   aCommit,

@@ -1,7 +1,7 @@
 import { lookup } from 'node:dns/promises';
 import { BlockList, isIP } from 'node:net';
 import { networkInterfaces } from 'node:os';
-import { setTimeout as sleep } from 'node:timers/promises';
+import { orAfter } from '@pact-journal/utilities/internal/timing';
 
 const LOOKUP_MAX_MS = 2_000;
 
@@ -35,10 +35,9 @@ export async function defaultListener(address: string): Promise<string> {
   for (const each of own) local.addAddress(each.address, familyOf(each.address));
   if (isIP(host) !== 0 && local.check(host, familyOf(host))) return address;
   // A name may not exist yet, as in Kubernetes. The addresses of the machine then show which protocol it uses.
-  const named = await Promise.race([
-    lookup(host, { all: true }).catch(() => undefined),
-    sleep(LOOKUP_MAX_MS, undefined, { ref: false }),
-  ]);
+  const named = await orAfter(lookup(host, { all: true }), LOOKUP_MAX_MS, () => undefined).catch(
+    () => undefined,
+  );
   const addresses = named ?? own.filter(({ internal }) => !internal);
   const isOnlyV6 = addresses.length > 0 && addresses.every((each) => isIP(each.address) === 6);
   return `${isOnlyV6 ? '[::]' : '0.0.0.0'}${address.slice(address.lastIndexOf(':'))}`;

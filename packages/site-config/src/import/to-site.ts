@@ -1,5 +1,11 @@
 /** Turns an import into a site for one journal, so that each node boots with the values of the file. */
-import { formatScope, GROUPS_MAX, RULES_NEWEST, type ComputeNodeId, type Declaration } from '@pact-journal/journal-state';
+import {
+  formatScope,
+  GROUPS_MAX,
+  RULES_NEWEST,
+  type ComputeNodeId,
+  type Declaration,
+} from '@pact-journal/journal-state';
 import { sizeLimits } from '@pact-journal/journal-state/internal/commands';
 import { sameItem } from '../input/configuration.ts';
 import { deltaOfDocument } from '../input/delta-input.ts';

@@ -1,7 +1,6 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
 export {
   ACCOUNT_FIELDS,
-  ACCOUNT_TABLES,
   accountIn,
   accountPath,
   isAccountTable,

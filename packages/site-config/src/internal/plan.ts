@@ -3,13 +3,7 @@ export { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 export { exportSite } from '../output/site-folder.ts';
 export { changesOf } from '../plan/changes.ts';
 export { Draft, type KnownContent } from '../plan/draft.ts';
-export {
-  hasRange,
-  mergedInterface,
-  spreadRanges,
-  storedInterface,
-  writtenInterface,
-} from '../plan/interfaces.ts';
+export { hasRange, mergedInterface, spreadRanges, storedInterface } from '../plan/interfaces.ts';
 export { deltaFrom, FACTS_PATH, itemsIn, planSite } from '../plan/plan-site.ts';
 export {
   byScope,

@@ -1,5 +1,10 @@
 /** How a site and `set` declare interfaces: address ranges, and attributes that wider scopes fill in. */
-import { INHERIT, inherits, isAttributes, mergeAttributes } from '@pact-journal/journal-state/internal/config';
+import {
+  INHERIT,
+  inherits,
+  isAttributes,
+  mergeAttributes,
+} from '@pact-journal/journal-state/internal/config';
 import type { DeltaItem } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../errors.ts';
 import { parseHostList } from '../input/host-list.ts';

@@ -1,6 +1,13 @@
 /** What a journal declares now, and what a command would change. */
 import { canonicalKey, formatScope } from '@pact-journal/journal-state';
-import type { ComputeNodeId, Declaration, DeltaKind, NodeGroup, NodesMove, VClusterId } from '@pact-journal/journal-state';
+import type {
+  ComputeNodeId,
+  Declaration,
+  DeltaKind,
+  NodeGroup,
+  NodesMove,
+  VClusterId,
+} from '@pact-journal/journal-state';
 import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
 
 export interface Present {

@@ -1,6 +1,13 @@
 /** Tries a plan on a draft of the journal, and translates the result to boot files as a member would. */
 import { ArchiveCheck, type OmittedItem } from '@pact-journal/boot-files/internal/translation';
-import { formatScope, type ComputeNodeId, type Declaration, type DeltaItem, type DeltaKind, type EffectiveItem } from '@pact-journal/journal-state';
+import {
+  formatScope,
+  type ComputeNodeId,
+  type Declaration,
+  type DeltaItem,
+  type DeltaKind,
+  type EffectiveItem,
+} from '@pact-journal/journal-state';
 import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
 import { newlyShared, sharedAddresses } from './addresses.ts';
 import { hiddenFiles, repeatedIds, sharedIds } from './conflicts.ts';

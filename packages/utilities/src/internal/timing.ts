@@ -1,3 +1,3 @@
 export { endsWithin, inSlices, runSlice } from '../run-steps.ts';
 export { TimeSlicer } from '../time-slicer.ts';
-export { backoffMs, doubled, pause, untilAborted } from '../waiting.ts';
+export { backoffMs, doubled, orAfter, pause, Sleepers, untilAborted } from '../waiting.ts';

@@ -3,6 +3,7 @@ import { opendir, stat, statfs } from 'node:fs/promises';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DiskFacts } from '@pact-journal/journal/internal/member';
+import { orAfter } from '@pact-journal/utilities/internal/timing';
 
 /** The size is measured at most this often, in milliseconds, because that is slow for a large log. */
 const WALKED_FOR_MS = 10_000;
@@ -51,12 +52,7 @@ export class DiskUsage {
 
   /** Like {@link facts}, but returns the last result if the disk is too busy. */
   recent(): Promise<DiskFacts | undefined> {
-    const late = new Promise<DiskFacts | undefined>((resolve) => {
-      setTimeout(() => {
-        resolve(this.#last);
-      }, PATIENCE_MS).unref();
-    });
-    return Promise.race([this.facts(), late]);
+    return orAfter(this.facts(), PATIENCE_MS, () => this.#last);
   }
 
   /** The last result, or undefined before the first one. */

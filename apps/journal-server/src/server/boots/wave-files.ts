@@ -1,7 +1,11 @@
 /** Selects the files of a node: the committed ones, or the ones with the change of its wave. */
 import { BootFiles, isBootFilesError } from '@pact-journal/boot-files';
 import { deltaSize, type JournalState } from '@pact-journal/journal-state';
-import { RolloutTrials, stagedJournal, type ActiveRollout } from '@pact-journal/journal-state/internal/rollouts';
+import {
+  RolloutTrials,
+  stagedJournal,
+  type ActiveRollout,
+} from '@pact-journal/journal-state/internal/rollouts';
 import { TimeSlicer } from '@pact-journal/utilities/internal/timing';
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { rendererFor } from '../threads/renderer.ts';

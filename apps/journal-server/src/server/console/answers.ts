@@ -1,13 +1,31 @@
 /** The JSON answers of the console's server. The page imports these types, and nothing else of the server. */
 import type { BlamedItem, OverlayInfo } from '@pact-journal/journal-proto';
-import type { AdminOperation, ConfigEntry, Declaration, EmergencyStatus, NodeSummary, StateDelta, StateSummary, VClusterPolicy } from '@pact-journal/journal-state';
+import type {
+  AdminOperation,
+  ConfigEntry,
+  Declaration,
+  EmergencyStatus,
+  NodeSummary,
+  StateDelta,
+  StateSummary,
+  VClusterPolicy,
+} from '@pact-journal/journal-state';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import type { TimelineRow } from '@pact-journal/journal-state/internal/history';
 import type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 import type { Condition } from '../fleet/condition.ts';
 
 export type { Condition };
-export type { ConfigEntry, ConfigState, EntryScope, EmergencyStatus, EntryType, NodeSummary, StateDelta, StateSummary } from '@pact-journal/journal-state';
+export type {
+  ConfigEntry,
+  ConfigState,
+  EntryScope,
+  EmergencyStatus,
+  EntryType,
+  NodeSummary,
+  StateDelta,
+  StateSummary,
+} from '@pact-journal/journal-state';
 export type { RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
 
 export interface MemberAnswer {

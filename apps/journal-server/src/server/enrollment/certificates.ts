@@ -4,7 +4,14 @@
  */
 import { status } from '@grpc/grpc-js';
 import { VALIDATION_CODE_KEY, type enrollment } from '@pact-journal/journal-proto';
-import { isJournalStateError, type HardwareIdentity, type NodeCertificate, type NodeRegistry, type RegisteredNode, type Timestamp } from '@pact-journal/journal-state';
+import {
+  isJournalStateError,
+  type HardwareIdentity,
+  type NodeCertificate,
+  type NodeRegistry,
+  type RegisteredNode,
+  type Timestamp,
+} from '@pact-journal/journal-state';
 import type { IssuedCertificate } from '@pact-journal/journal-state/internal/names';
 import { RpcError } from '@pact-journal/rpc-server';
 import { nodeUri } from '@pact-journal/journal-auth/internal/tls';

@@ -1,6 +1,7 @@
 /** Combines the journal's nodes with what all members have heard from them. */
 import { journal } from '@pact-journal/journal-proto';
 import type { JournalState, NodeSummary } from '@pact-journal/journal-state';
+import { bisect } from '@pact-journal/journal-state/internal/history';
 import { READ_TURNS, runWithPauses } from '@pact-journal/journal/internal/member';
 import type { OtherMembersOptions } from '../rpc/other-members.ts';
 import { newerContact, type NodeFacts } from './condition.ts';
@@ -135,13 +136,7 @@ export class Fleet {
 export function nodesAfter(nodes: readonly NodeFacts[], name: string | undefined): readonly NodeFacts[] {
   if (name === undefined) return nodes;
   const key = naturalKey(name);
-  let [low, high] = [0, nodes.length];
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (naturalKey(nodes[middle]?.summary.node_id ?? '') <= key) low = middle + 1;
-    else high = middle;
-  }
-  return nodes.slice(low);
+  return nodes.slice(bisect(nodes.length, (at) => naturalKey(nodes[at]?.summary.node_id ?? '') <= key));
 }
 
 function* indexOf(nodes: readonly NodeFacts[]): Generator<void, ReadonlyMap<string, NodeFacts>, undefined> {

@@ -1,6 +1,7 @@
 /** Checks whether a member can receive traffic. */
 import type { Participation } from '@pact-journal/raft-core';
 import type { ClusterFacts } from '@pact-journal/journal/internal/member';
+import { orAfter } from '@pact-journal/utilities/internal/timing';
 
 /** A learner never votes, so it is ready while it joins. */
 const NOT_VOTING: ReadonlySet<Participation['waiting']> = new Set(['dataLost', 'starting'] as const);
@@ -28,22 +29,13 @@ export function readiness(sources: ReadinessSources): () => Promise<readonly str
   const { facts, stopping, fatal, refusal, waiting, caughtUp, timeoutMs } = sources;
   let underWay: Promise<string | undefined> | undefined;
   const lagging = async (): Promise<string | undefined> => {
-    let timer: NodeJS.Timeout | undefined;
-    const tooLate = new Promise<string>((resolve) => {
-      const limit = `${String(timeoutMs)} ms`;
-      timer = setTimeout(
-        () => resolve(`this member did not apply all committed entries within ${limit}`),
-        timeoutMs,
-      );
-    });
     const done = caughtUp().then(
       () => undefined,
       (error: unknown) =>
         error instanceof Error ? error.message : 'this member has not applied all committed entries',
     );
-    return Promise.race([done, tooLate]).finally(() => {
-      clearTimeout(timer);
-    });
+    const limit = `${String(timeoutMs)} ms`;
+    return orAfter(done, timeoutMs, () => `this member did not apply all committed entries within ${limit}`);
   };
   return async () => {
     const stopped = fatal();

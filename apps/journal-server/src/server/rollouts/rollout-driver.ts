@@ -1,6 +1,14 @@
 /** Lets rollouts continue, on the leader only. The journal has their state, so the next leader continues where this one ends. */
 import type { JournalCommand, JournalState } from '@pact-journal/journal-state';
-import { decisionSteps, rolloutName, wayBackSteps, type ActiveRollout, type RolloutTrials, type RolloutVerdict, type Sighting } from '@pact-journal/journal-state/internal/rollouts';
+import {
+  decisionSteps,
+  rolloutName,
+  wayBackSteps,
+  type ActiveRollout,
+  type RolloutTrials,
+  type RolloutVerdict,
+  type Sighting,
+} from '@pact-journal/journal-state/internal/rollouts';
 import { runWithPauses } from '@pact-journal/journal/internal/member';
 import type { Logger } from '../lifecycle/log.ts';
 import type { FailureOutputs } from '../secrets/failure-outputs.ts';

@@ -1,9 +1,22 @@
 /** RolloutService: starts, steers and shows staged rollouts. */
 import { changeIn } from '@pact-journal/journal-auth/internal/roles';
 import { fromJson, identityFromWire, journal, toJson } from '@pact-journal/journal-proto';
-import { appendChecked, entrySeq, foldNames, parseNewEntry, type Identity, type JournalCommand } from '@pact-journal/journal-state';
+import {
+  appendChecked,
+  entrySeq,
+  foldNames,
+  parseNewEntry,
+  type Identity,
+  type JournalCommand,
+} from '@pact-journal/journal-state';
 import { RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
-import { CANNOT_TAKE_PART, parseRolloutPlan, rolloutName, type ActiveRollout, type RolloutStatus } from '@pact-journal/journal-state/internal/rollouts';
+import {
+  CANNOT_TAKE_PART,
+  parseRolloutPlan,
+  rolloutName,
+  type ActiveRollout,
+  type RolloutStatus,
+} from '@pact-journal/journal-state/internal/rollouts';
 import {
   invalid,
   notFound,

@@ -1,6 +1,5 @@
 /** Keeps spans in memory until the collector confirms them. The exporter of the OpenTelemetry SDK would drop them. */
-import { setTimeout as delay } from 'node:timers/promises';
-import { backoffMs } from '@pact-journal/utilities/internal/timing';
+import { backoffMs, pause } from '@pact-journal/utilities/internal/timing';
 import { ConfirmationClock, type OverdueExport } from '../../confirmation-clock.ts';
 import type { Logger } from '../lifecycle/log.ts';
 import { sendSpans, type Collector, type Span } from './otlp.ts';
@@ -60,7 +59,7 @@ export class SpanQueue {
   async #sendAll(): Promise<void> {
     let limit = SPANS_PER_REQUEST_MAX;
     for (let failures = 0; this.#spans.length > 0;) {
-      if (failures === 0 && this.#spans.length < limit) await this.#pause(COLLECT_MS);
+      if (failures === 0 && this.#spans.length < limit) await pause(COLLECT_MS, this.#closing.signal);
       const batch = this.#spans.slice(0, limit);
       this.#clock.start();
       const outcome = await sendSpans(this.#collector, batch, this.#closed.signal);
@@ -75,7 +74,10 @@ export class SpanQueue {
       [failures, limit] = [failures + 1, Math.ceil(batch.length / 2)];
       this.#clock.failed(outcome.reason);
       this.#warn({ reason: outcome.reason }, 'the collector does not accept spans: they are sent later');
-      await this.#pause(Math.max(outcome.waitMs, backoffMs(failures, PAUSE_MS.first, PAUSE_MS.last)));
+      await pause(
+        Math.max(outcome.waitMs, backoffMs(failures, PAUSE_MS.first, PAUSE_MS.last)),
+        this.#closing.signal,
+      );
     }
     this.#sending = undefined;
   }
@@ -96,9 +98,5 @@ export class SpanQueue {
     this.#warnedMs.set(message, nowMs);
     this.#log.warn(fields, message);
     return true;
-  }
-
-  async #pause(ms: number): Promise<void> {
-    await delay(ms, undefined, { signal: this.#closing.signal }).catch(() => undefined);
   }
 }

@@ -3,7 +3,14 @@ import { spawnSync } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { canonicalKey, DELTA_KINDS, deltaSize, formatScope, type DeltaItem, type StateDelta } from '@pact-journal/journal-state';
+import {
+  canonicalKey,
+  DELTA_KINDS,
+  deltaSize,
+  formatScope,
+  type DeltaItem,
+  type StateDelta,
+} from '@pact-journal/journal-state';
 import { isAttributes } from '@pact-journal/journal-state/internal/config';
 import type { Command } from 'commander';
 import {

@@ -1,5 +1,12 @@
 /** `pact-journal promote`: gives the changes of one node to its whole virtual cluster. */
-import { deltaSize, emptyDelta, formatScope, scopeOfNodes, type ComputeNodeId, type StateDelta } from '@pact-journal/journal-state';
+import {
+  deltaSize,
+  emptyDelta,
+  formatScope,
+  scopeOfNodes,
+  type ComputeNodeId,
+  type StateDelta,
+} from '@pact-journal/journal-state';
 import { inherits } from '@pact-journal/journal-state/internal/config';
 import type { EntryReceipt, JournalClient } from '@pact-journal/journal-client';
 import { Option, type Command } from 'commander';

@@ -1,7 +1,18 @@
 /** `pact-journal op record`: adds a remote command or a shell session to the audit log. */
 import { randomUUID } from 'node:crypto';
-import { formatScope, isNodeList, operationScope, scopesIn, type AdminOperationType, type EntryScope, type Scope } from '@pact-journal/journal-state';
-import { HOST_LIST_SIZE_BYTES_MAX, RULES_FOR_LONG_HISTORIES } from '@pact-journal/journal-state/internal/commands';
+import {
+  formatScope,
+  isNodeList,
+  operationScope,
+  scopesIn,
+  type AdminOperationType,
+  type EntryScope,
+  type Scope,
+} from '@pact-journal/journal-state';
+import {
+  HOST_LIST_SIZE_BYTES_MAX,
+  RULES_FOR_LONG_HISTORIES,
+} from '@pact-journal/journal-state/internal/commands';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { type Command, Option } from 'commander';
 import type { CliContext } from '../../context.ts';

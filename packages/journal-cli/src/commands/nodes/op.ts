@@ -1,5 +1,11 @@
 /** `pact-journal op`: writes and reads the audit log of remote commands and shell sessions. */
-import { scopesIn, type EntryScope, type AdminOperation, type AdminOperationType, type ArchivedRange } from '@pact-journal/journal-state';
+import {
+  scopesIn,
+  type EntryScope,
+  type AdminOperation,
+  type AdminOperationType,
+  type ArchivedRange,
+} from '@pact-journal/journal-state';
 import { entryTypesLike } from '@pact-journal/journal-state/internal/history';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
