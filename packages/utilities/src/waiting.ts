@@ -16,7 +16,7 @@ export async function pause(delayMs: number, signal?: AbortSignal): Promise<void
   await sleep(delayMs, undefined, { signal }).catch(() => undefined);
 }
 
-/** Waits for `work`, but rejects as soon as the signal is aborted. The work goes on, and its outcome is ignored. */
+/** Waits for `work`, but rejects as soon as the signal is aborted. The work continues, and its outcome is ignored. */
 export function untilAborted<Result>(
   work: Promise<Result>,
   signal: AbortSignal,
@@ -30,7 +30,7 @@ export function untilAborted<Result>(
   });
 }
 
-/** Waits for `work`. After `timeoutMs`, returns or throws what `late` does, and the work goes on. */
+/** Waits for `work`. After `timeoutMs`, returns or throws what `late` does, and the work continues. */
 export function orAfter<Result>(
   work: Promise<Result>,
   timeoutMs: number,

@@ -6,11 +6,11 @@ import { parentPort, Worker, type MessagePort, type ResourceLimits } from 'node:
 export type ThreadFunctions = Readonly<Record<string, (input: never) => unknown>>;
 type Movable = ArrayBuffer | MessagePort;
 type ThreadCall = readonly [name: string, input: unknown];
-/** The copy of an error lacks fields such as `code`, so they travel beside it. */
+/** The copy of an error lacks fields such as `code`, so they are sent with it. */
 type ThreadResult = { readonly value: unknown } | { readonly error: unknown; readonly fields?: object };
 
 export interface ThreadOptions {
-  /** For many short calls: those of one turn of the event loop are one message, and so are their results. */
+  /** For many short calls: the calls of one turn of the event loop are one message, and so are their results. */
   readonly isBatched?: boolean;
   /** An unused thread ends after this time, which frees its memory. By default, it stays. */
   readonly idleMs?: number;

@@ -1,4 +1,7 @@
-/** Replaces files atomically: after a crash, a file has either the old contents or the new ones. */
+/**
+ * Replaces files atomically: after a crash, a file has either the old contents or the new ones. Unlike `utilities`, this
+ * uses the `FileSystem` interface, so that tests can fail each call.
+ */
 import { join } from 'node:path';
 import { renameAtOnce } from '../fs/rename-at-once.ts';
 import { isShortage } from '../errors.ts';

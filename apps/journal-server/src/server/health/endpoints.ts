@@ -81,7 +81,7 @@ export function authDiscovery({ auth }: ServerConfig): TextAnswer {
   });
 }
 
-/** Returns the ports and directories of the journal, so that another system on the same machines can avoid them. */
+/** Returns the ports and directories of the journal, for an administrator who adds another system to the same machines. */
 function discovery({ clusterId, leaderId, term, members }: ClusterFacts, config: ServerConfig): object {
   const { node, listen, lattice } = config;
   return {
