@@ -108,7 +108,7 @@ export class EtcdPutClient {
   }
 
   put(request: Buffer): Promise<void> {
-    return this.#call(ETCD_PUT_PATH, request);
+    return callEtcd(this.#client, ETCD_PUT_PATH, request);
   }
 
   /** Like our clients, sends the writes of one turn in one message. Their keys must differ, because it is a transaction. */
@@ -117,23 +117,13 @@ export class EtcdPutClient {
       const puts: Buffer[] = [];
       const sent = nextTurn().then(() => {
         if (this.#batch?.puts === puts) this.#batch = undefined;
-        return this.#call('/etcdserverpb.KV/Txn', Buffer.concat(puts));
+        return callEtcd(this.#client, '/etcdserverpb.KV/Txn', Buffer.concat(puts));
       });
       this.#batch = { puts, sent };
     }
     // TxnRequest { success = 2: RequestOp { request_put = 2 } }
     this.#batch.puts.push(lengthDelimited(2, lengthDelimited(2, request)));
     return this.#batch.sent;
-  }
-
-  #call(path: string, request: Buffer): Promise<void> {
-    return new Promise((resolve, reject) => {
-      const same = (bytes: Buffer) => bytes;
-      this.#client.makeUnaryRequest(path, same, same, request, (error) => {
-        if (error === null) resolve();
-        else reject(error);
-      });
-    });
   }
 
   close(): void {
@@ -146,4 +136,11 @@ async function end(child: ChildProcess): Promise<void> {
   const ended = once(child, 'exit');
   child.kill('SIGKILL');
   await ended;
+}
+
+export function callEtcd(client: Client, path: string, request: Buffer): Promise<void> {
+  const same = (bytes: Buffer): Buffer => bytes;
+  return new Promise((resolve, reject) => {
+    client.makeUnaryRequest(path, same, same, request, (error) => (error ? reject(error) : resolve()));
+  });
 }

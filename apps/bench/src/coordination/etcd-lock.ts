@@ -1,5 +1,5 @@
 import { Client, credentials } from '@grpc/grpc-js';
-import { encodePut } from '../commit/etcd.ts';
+import { callEtcd, encodePut } from '../commit/etcd.ts';
 
 /** Uses the lock service of etcd over grpc-js, with a separate lease. */
 export class EtcdLock {
@@ -14,29 +14,19 @@ export class EtcdLock {
 
   /** Sends LeaseGrantRequest { TTL = 1; ID = 2 } for 16,383 seconds. */
   async open(): Promise<void> {
-    await this.#call('/etcdserverpb.Lease/LeaseGrant', Buffer.from([0x08, 0xff, 0x7f, 0x10, this.#lease]));
+    const grant = Buffer.from([0x08, 0xff, 0x7f, 0x10, this.#lease]);
+    await callEtcd(this.#client, '/etcdserverpb.Lease/LeaseGrant', grant);
   }
 
   /** Sends LockRequest { name = 1; lease = 2 }, and then UnlockRequest { key = 1 }. */
   async use(): Promise<void> {
     const field = (text: string): Buffer => encodePut(text, new Uint8Array()).subarray(0, -2);
-    await this.#call(
-      '/v3lockpb.Lock/Lock',
-      Buffer.concat([field('bench'), Buffer.from([0x10, this.#lease])]),
-    );
-    await this.#call('/v3lockpb.Lock/Unlock', field(`bench/${this.#lease.toString(16)}`));
+    const lock = Buffer.concat([field('bench'), Buffer.from([0x10, this.#lease])]);
+    await callEtcd(this.#client, '/v3lockpb.Lock/Lock', lock);
+    await callEtcd(this.#client, '/v3lockpb.Lock/Unlock', field(`bench/${this.#lease.toString(16)}`));
   }
 
   close(): void {
     this.#client.close();
-  }
-
-  #call(path: string, request: Buffer): Promise<void> {
-    const same = (bytes: Buffer): Buffer => bytes;
-    return new Promise((resolve, reject) => {
-      this.#client.makeUnaryRequest(path, same, same, request, (error) =>
-        error === null ? resolve() : reject(error),
-      );
-    });
   }
 }

@@ -1,5 +1,6 @@
 /** The time of the node. */
 import { uptime } from 'node:os';
+import { pause } from '@pact-journal/utilities/internal/timing';
 
 export interface NodeClock {
   /** Returns the seconds since the boot. They never jump, and all processes agree on them. */
@@ -13,18 +14,10 @@ export interface NodeClock {
 }
 
 function sleep(seconds: number, signal?: AbortSignal): Promise<void> {
-  return new Promise((resolve) => {
-    const end = (): void => {
-      clearTimeout(timer);
-      signal?.removeEventListener('abort', end);
-      resolve();
-    };
-    const timer = setTimeout(
-      end,
-      signal?.aborted === true ? 0 : Math.min(Math.max(0, seconds) * 1_000, 2 ** 31 - 1),
-    );
-    signal?.addEventListener('abort', end);
-  });
+  // A loop that sleeps after an abort must still let other work run.
+  return signal?.aborted === true
+    ? pause(0)
+    : pause(Math.min(Math.max(0, seconds) * 1_000, 2 ** 31 - 1), signal);
 }
 
 function every(seconds: number, work: () => unknown): () => void {

@@ -1,5 +1,4 @@
 /** `pact-journal group`: names lists of compute nodes for all administrators. */
-import type { ComputeNodeId } from '@pact-journal/journal-state';
 import { foldNames, scopeOfNodes, UINT32_MAX } from '@pact-journal/journal-state';
 import { deltaFrom } from '@pact-journal/site-config/internal/plan';
 import type { Command } from 'commander';
@@ -55,8 +54,7 @@ export function register(program: Command, context: CliContext): void {
     .description('List the groups and their nodes.')
     .action(() =>
       withJournal(context, async (journal) => {
-        const groups: { readonly name: string; readonly nodes: readonly ComputeNodeId[] }[] = [];
-        for await (const each of journal.groups()) groups.push(each);
+        const groups = await all(journal.groups());
         if (context.globals.json) for (const each of groups) context.out.json(each);
         else
           printTable(
