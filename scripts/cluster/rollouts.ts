@@ -102,7 +102,7 @@ export const ROLLOUTS: Checks = {
       /would stay drained/u,
     );
     await assert.rejects(admin.on('cpu002', '/etc/pact/hooks/resume'), /stays drained until slurmd runs/u);
-    await admin.on('cpu002', 'systemctl start slurmd && /etc/pact/hooks/resume');
+    await admin.on('cpu002', 'systemctl start slurmd && /etc/pact/hooks/recover');
     await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
   },
 

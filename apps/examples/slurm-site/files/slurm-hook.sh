@@ -1,5 +1,5 @@
 #!/bin/sh
-# The hooks of a rollout for Slurm. pact-node calls this script as idle, health and resume.
+# The hooks of a rollout for Slurm. pact-node calls this script as idle, health, resume and recover.
 set -e
 # A node in a folder, as with dev-node or --root, must not drain the machine that has the folder.
 [ "${0%/*}" = /etc/pact/hooks ] || exit 0
@@ -111,8 +111,17 @@ resume() {
   done
 }
 
+# After a power cut, all nodes run this at once. So it first asks only about the usual name of this one.
+recover() {
+  is_compute_node || exit 0
+  host=$(uname -n)
+  if scontrol --all show node "${host%%.*}" >/dev/null 2>&1 && ! is_drained_for_rollout "${host%%.*}"; then exit 0; fi
+  resume
+}
+
 case ${0##*/} in
   idle) idle ;;
   health) health ;;
   resume) resume ;;
+  recover) recover ;;
 esac

@@ -164,10 +164,11 @@ it('an abort ends an idle hook that ignores signals, and the node follows commit
     0o755,
   );
   image.put('/etc/pact/hooks/resume', `#!/bin/sh\necho yes >'${image.at('/resumed')}'\n`, 0o755);
+  image.put('/etc/pact/hooks/recover', `#!/bin/sh\necho yes >'${image.at('/recovered')}'\n`, 0o755);
   await watching();
   await set('/etc/motd', 'never', '--rollout', '1');
   await expect.poll(() => image.read('/idle')).toMatch(/\d/u);
-  image.put('/resumed', 'no');
+  expect([image.read('/recovered'), image.read('/resumed')]).toEqual(['yes', undefined]);
   await admin(cluster, 'rollout', 'abort');
   expect((await set('/etc/issue', 'later', '--wait')).code).toBe(0);
   expect([image.read('/resumed'), image.read('/etc/motd')]).toEqual(['yes', undefined]);

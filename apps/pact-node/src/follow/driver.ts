@@ -26,7 +26,7 @@ import {
   type Surroundings,
   type WaveMemory,
 } from './decide/model.ts';
-import { hasHook, IdleHook, resumeNode, runHook } from './hooks.ts';
+import { hasHook, IdleHook, noteDueHook, resumeNode, runHook } from './hooks.ts';
 import { noteCutOff, restoreNetwork } from './network/snapshot.ts';
 import { loadTrials, saveTrials } from './trial.ts';
 import { checkUnits } from './wave-units.ts';
@@ -201,9 +201,9 @@ export class Driver implements Handlers<Exclude<ActionType, BootAction>> {
     this.#idle = undefined;
   }
 
-  noteDrained(): void {
+  noteDrained({ isGuess = false }: FollowAction<'noteDrained'>): void {
     makeOwnFolders(this.host);
-    if (!existsSync(`${this.host.state}/drained`)) writeFileSync(`${this.host.state}/drained`, 'perhaps\n');
+    noteDueHook(this.host, isGuess ? 'recover' : 'resume');
   }
 
   async resume(): Done<'resume'> {

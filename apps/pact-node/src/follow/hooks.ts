@@ -1,4 +1,4 @@
-/** The programs that a site can provide in /etc/pact/hooks for rollouts: idle, health and resume. */
+/** The programs that a site can provide in /etc/pact/hooks for rollouts: idle, health, resume and recover. */
 import { cpSync, rmSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import { readText } from '@pact-journal/host-capture/internal/readers';
@@ -8,7 +8,7 @@ import type { Host } from '../system/host.ts';
 import type { ProgramOptions } from '../system/programs.ts';
 import type { IdleCause } from './decide/model.ts';
 
-type HookName = 'idle' | 'health' | 'resume';
+type HookName = 'idle' | 'health' | 'resume' | 'recover';
 
 export const OUTPUT_LENGTH_MAX = 800;
 
@@ -40,10 +40,17 @@ async function resumeAsDrained(host: Host): Promise<void> {
   rmSync(formerHooks(host), { recursive: true, force: true });
 }
 
+const dueHook = ({ state }: Host): string | undefined => readText(`${state}/drained`)?.trim();
+
+/** `resume` can end any drain, so it runs only for a node in a rollout. The file stays empty if `idle` has run. */
+export function noteDueHook(host: Host, name: 'recover' | 'resume'): void {
+  if ((dueHook(host) ?? 'recover') === 'recover') writeFileSync(`${host.state}/drained`, `${name}\n`);
+}
+
 /** Returns false if it must be tried again. */
 export async function resumeNode(host: Host): Promise<boolean> {
   await resumeAsDrained(host);
-  const failure = await runHook(host, 'resume');
+  const failure = await runHook(host, dueHook(host) === 'recover' ? 'recover' : 'resume');
   if (failure === undefined) rmSync(`${host.state}/drained`);
   else process.stderr.write(`${failure}\n`);
   return failure === undefined;

@@ -125,7 +125,8 @@ interface Signatures {
   /** Notes that the node is drained, and starts the hook in place of an earlier run. */
   startIdle: [IdleCause, object];
   endIdle: [object, object];
-  noteDrained: [object, object];
+  /** `isGuess`: no rollout has this node now. */
+  noteDrained: [{ readonly isGuess?: boolean }, object];
   /** After a success, the node is no longer drained. */
   resume: [object, { hasResumed: boolean }];
   /** With `hasRebooted`, all declared units are affected. */

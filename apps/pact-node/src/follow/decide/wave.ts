@@ -21,11 +21,14 @@ export const describe = ({ name, reason }: Difference): string => `${name}: ${te
 export const problemsOf = ({ state }: Turn, rollout: number): readonly Difference[] =>
   known(state.outcome).differences.filter(({ origin }) => origin?.rollout === rollout);
 
-/** A node without a disk has forgotten whether `idle` has run, and its rollout can have ended. So `resume` is due once per boot. */
-export function recallDrain({ facts: { firstEntry, hasIdleHook, rebootedFrom } }: Turn): FollowActions {
+/** A node without a disk has forgotten whether `idle` has run, and its rollout can have ended. So a hook is due once per boot. */
+export function recallDrain({ facts }: Turn): FollowActions {
+  const { appliedRollout = Infinity, firstEntry, hasIdleHook, rebootedFrom } = facts;
   if (rebootedFrom !== undefined) return [];
   const noted = { type: 'noteRebooted', from: 'unknown' } as const;
-  return hasIdleHook && firstEntry !== undefined ? [{ type: 'noteDrained' }, noted] : [noted];
+  return hasIdleHook && firstEntry !== undefined
+    ? [{ type: 'noteDrained', isGuess: firstEntry < appliedRollout }, noted]
+    : [noted];
 }
 
 /** Applies the fetched bundle, unless it begins a wave and the node has no way back or is not idle yet. */
