@@ -59,6 +59,7 @@ const MAY_IMPORT = {
   ],
   'site-config': ['boot-files', 'host-capture', 'journal-state'],
   'journal-cli': [
+    'boot-files',
     'boot-stream',
     'host-capture',
     'journal-client',
@@ -137,7 +138,7 @@ const journalOrder = inOrder('journal', '^packages/journal/src/', JOURNAL_PARTS,
 const NODE = '^apps/pact-node/src/';
 /** The folders and files of pact-node, from top to bottom. */
 const NODE_PARTS = [
-  'main commands follow apply signs kinds jobs units sessions',
+  'start bytecode main commands follow apply signs kinds jobs units sessions',
   'identity journal settings invocation scene bundle state system messages',
 ].flatMap((row) => row.split(' '));
 

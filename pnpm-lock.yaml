@@ -563,6 +563,9 @@ importers:
       '@pact-journal/zstd':
         specifier: workspace:*
         version: link:../zstd
+      diff:
+        specifier: 'catalog:'
+        version: 10.0.1
       fastest-levenshtein:
         specifier: 'catalog:'
         version: 1.0.16
@@ -663,9 +666,6 @@ importers:
       '@pact-journal/wal-storage':
         specifier: workspace:*
         version: link:../wal-storage
-      diff:
-        specifier: 'catalog:'
-        version: 10.0.1
       lru-cache:
         specifier: 'catalog:'
         version: 11.6.8
@@ -673,6 +673,9 @@ importers:
       '@pact-journal/journal-client':
         specifier: workspace:*
         version: link:../journal-client
+      diff:
+        specifier: 'catalog:'
+        version: 10.0.1
 
   packages/journal-auth:
     dependencies:
@@ -752,6 +755,9 @@ importers:
       '@grpc/grpc-js':
         specifier: 'catalog:'
         version: 1.14.7
+      '@pact-journal/boot-files':
+        specifier: workspace:*
+        version: link:../boot-files
       '@pact-journal/boot-stream':
         specifier: workspace:*
         version: link:../boot-stream

@@ -59,7 +59,7 @@ const NUMBERS: Readonly<Record<string, readonly (readonly [string, string, numbe
     ['headings, or # MiB', 'SHOWN_BYTES_MAX', MIB],
     ['host list is cut after # characters', 'HOST_LIST_LENGTH_MAX'],
   ],
-  'packages/journal/src/effect/line-diff.ts': [
+  'packages/boot-files/src/line-diff.ts': [
     ['span more than # MiB', 'COMPARED_BYTES_MAX', MIB],
     ['a diff of more than # KiB', 'SHOWN_BYTES_MAX', KIB],
   ],

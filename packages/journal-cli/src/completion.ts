@@ -1,5 +1,8 @@
 /** Generates completion scripts for shells from the commands and options of the program. */
 import type { Command, Option } from 'commander';
+import { SITE_KINDS } from '@pact-journal/journal-state/internal/effect';
+import { KIND_WORDS, takesKind } from './kind-words.ts';
+import { isOptionOf } from './kinds.ts';
 
 /** A command and its completions. */
 interface CompletionNode {
@@ -39,16 +42,33 @@ function collect(
   const own = command.options.flatMap(toOption);
   const options = [...own, ...inherited];
   const help: CompletionOption = { long: '--help', short: '-h', summary: 'print help', takesValue: false };
+  const kinds = takesKind(command) ? SITE_KINDS : [];
   const node: CompletionNode = {
     path,
-    commands: command.commands.map((child) => ({
-      name: child.name(),
-      summary: child.summary() || child.description(),
-    })),
+    commands: [
+      ...command.commands.map((child) => ({
+        name: child.name(),
+        summary: child.summary() || child.description(),
+      })),
+      ...kinds.map((name) => ({ name, summary: KIND_WORDS[name][0] })),
+    ],
     options: [...options, help],
   };
+  const ofKinds = kinds.map((kind) => ({
+    path: [...path, kind],
+    commands: [],
+    options: [
+      ...command.options.filter((option) => isOptionOf(option, kind)).flatMap(toOption),
+      ...inherited,
+      help,
+    ],
+  }));
   const global = path.length === 0 ? own.filter((option) => option.long !== '--version') : inherited;
-  return [node, ...command.commands.flatMap((child) => collect(child, [...path, child.name()], global))];
+  return [
+    node,
+    ...ofKinds,
+    ...command.commands.flatMap((child) => collect(child, [...path, child.name()], global)),
+  ];
 }
 
 function toOption(option: Option): CompletionOption[] {

@@ -1,5 +1,6 @@
 /** Examples for the help of each command. A test parses them, so they always fit the options. */
 import type { Command } from 'commander';
+import { KIND_WORDS, typedKind } from './kind-words.ts';
 
 /** Command lines without `pact-journal`, by the name of the command. */
 export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
@@ -40,7 +41,7 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   ],
   init: ['init', 'init my-cluster'],
   check: ['check site', 'check site --strict'],
-  edit: ['edit --vcluster ml-training'],
+  edit: ['edit --vcluster ml-training', 'edit users --global'],
   set: [
     'set kernel vm.swappiness 10 --vcluster ml-training -m "less swapping"',
     'set files /etc/motd --from motd.txt --node n0001',
@@ -66,7 +67,12 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
   'emergency end': ['emergency end --node n0001'],
   'emergency list': ['emergency list --stale'],
 
-  log: ['log --vcluster ml-training --since 7d', 'log --author alice --kind kernel -n 20', 'log --follow'],
+  log: [
+    'log --vcluster ml-training --since 7d',
+    'log --author alice --kind kernel -n 20',
+    'log --grep sudo --patch',
+    'log --follow',
+  ],
   show: ['show 42 --full'],
   diff: ['diff 10 42 --vcluster ml-training', 'diff --node n0001 --with-node n0002'],
   get: ['get kernel vm.swappiness --node n0001'],
@@ -148,13 +154,28 @@ export const EXAMPLES: Readonly<Record<string, readonly string[]>> = {
 export function addExamples(command: Command, parents: readonly string[] = []): void {
   const path = [...parents, command.name()];
   for (const child of command.commands) addExamples(child, path);
-  const lines = examplesOf(command, path).map((example) => `  pact-journal ${example}\n`);
-  if (lines.length > 0) command.addHelpText('after', `\nExamples:\n${lines.join('')}`);
+  command.addHelpText('after', () => {
+    const lines = examplesOf(command, path).map((example) => `  pact-journal ${example}\n`);
+    return lines.length === 0 ? '' : `\nExamples:\n${lines.join('')}`;
+  });
+}
+
+function exampleOfKind(command: string, kind: keyof typeof KIND_WORDS): string {
+  const [, , key, value] = KIND_WORDS[kind];
+  return [
+    command,
+    kind,
+    ...(command === 'edit' ? [] : [key]),
+    ...(command === 'set' ? [value] : []),
+    '--vcluster ml-training',
+  ].join(' ');
 }
 
 /** Returns the examples of a command. For a group of commands, returns the first one of each. */
 function examplesOf(command: Command, path: readonly string[]): readonly string[] {
   const name = path.join(' ');
+  const kind = typedKind(command);
+  if (kind !== undefined) return [exampleOfKind(name, kind)];
   if (command.commands.length === 0) return EXAMPLES[name] ?? [];
   return command.commands.flatMap((child) => EXAMPLES[`${name} ${child.name()}`]?.slice(0, 1) ?? []);
 }

@@ -2,13 +2,12 @@
 import { userInfo } from 'node:os';
 import {
   PLATFORM_ADMIN,
-  DELTA_KINDS,
   type EntrySeq,
   type Identity,
   type PrincipalType,
   type Scope,
 } from '@pact-journal/journal-state';
-import { Argument, Option, type Command } from 'commander';
+import { Option, type Command } from 'commander';
 import { collectHosts, onlyOne } from '@pact-journal/site-config/internal/host-list';
 import { CliError } from './errors.ts';
 import { parseChoice, parseCount } from './input/parse.ts';
@@ -99,12 +98,6 @@ export function authorOf(flags: AuthorFlags): Identity {
     principal_type: flags.authorType ?? 'Human',
     role: flags.role ?? DEFAULT_ROLE,
   };
-}
-
-/** Returns the argument for one of the seven kinds. */
-export function kindArgument(): Argument {
-  const kinds = [...DELTA_KINDS, 'users', 'unix_groups'];
-  return new Argument('<kind>', kinds.join(', ')).argParser(parseChoice('kind', kinds));
 }
 
 /** Parses the sequence number of an entry. */

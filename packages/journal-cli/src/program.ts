@@ -1,6 +1,6 @@
 /** Creates the commander program and runs it. */
 import { createRequire } from 'node:module';
-import { Command, CommanderError, Option } from 'commander';
+import { Command, CommanderError, Help, Option } from 'commander';
 import {
   Context,
   DEFAULT_ENDPOINT,
@@ -105,7 +105,7 @@ export async function createProgram(
     .addOption(
       new Option('--json-lines', 'like --json, but every list has one item per line').implies({ json: true }),
     )
-    .configureHelp({ showGlobalOptions: true })
+    .configureHelp({ showGlobalOptions: true, formatHelp: withCommandsFirst })
     .configureOutput({
       writeOut: (text) => {
         context.out.raw(text);
@@ -144,6 +144,12 @@ export async function createProgram(
     addAliases(command);
   }
   return program;
+}
+
+function withCommandsFirst(command: Command, help: Help): string {
+  const blocks = Help.prototype.formatHelp.call(help, command, help).trimEnd().split('\n\n');
+  const rankOf = (block: string): number => Number(/^(?:Global )?Options:/u.test(block));
+  return `${blocks.sort((a, b) => rankOf(a) - rankOf(b)).join('\n\n')}\n`;
 }
 
 const EXIT_CODE_HELP = `

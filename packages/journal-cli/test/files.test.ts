@@ -70,7 +70,7 @@ test('a node gets the files that apply, commit and set declare', async () => {
   expect(await output('file', 'get', '/etc/issue', '--node', 'n1')).toBe('hello');
   await output('set', 'files', '/etc/issue', '--from', written('issue', 'bye'), '--node', 'n1');
   expect(await output('file', 'get', '/etc/issue', '--node', 'n1')).toBe('bye');
-  expect(await output('boot', 'n1')).toMatch(/\/etc\/issue = sha256:\w{12} root:root/u);
+  expect(await output('boot', 'n1')).toMatch(/\/etc\/issue = file root:root/u);
 });
 
 test('a secret needs to be marked', async () => {

@@ -204,7 +204,9 @@ test('a change can have thousands of nodes', async () => {
   expect((await run(['node', 'assign', many, 'cpu', '--create'])).stdout).toBe(
     '12,000 nodes belong to cpu\n',
   );
-  expect((await run(set('--node', many))).stdout).toMatch(/^committed \d+ to nodes m\[00001-12000\]: ~1\n$/u);
+  expect((await run(set('--node', many))).stdout).toMatch(
+    /^committed \d+ to nodes m\[00001-12000\]: \+1\n$/u,
+  );
   expect((await run(['boot', 'm11999'])).stdout).toContain('vm.y = 1');
 });
 

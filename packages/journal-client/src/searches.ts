@@ -18,6 +18,11 @@ const query = journal.JournalQueryServiceDefinition;
 /** An entry with only its effect on one key. `in_effect` is null if the key is absent afterward. */
 export type ValueEntry = ConfigEntry & { readonly in_effect: ValueInEffect | null };
 
+/** Servers up to version 0.13.0 send no `counts`. */
+type CountedEntry = ConfigEntry & {
+  readonly counts?: Readonly<Record<'added' | 'modified' | 'removed', number>>;
+};
+
 /** Queries with filters that run on the server. They need a server of version 0.4.0. */
 export class SearchCalls {
   readonly #calls: Calls;
@@ -26,7 +31,7 @@ export class SearchCalls {
     this.#calls = calls;
   }
 
-  entries(search: EntrySearch): AsyncGenerator<ConfigEntry, void> {
+  entries(search: EntrySearch, withCounts?: true): AsyncGenerator<CountedEntry, void> {
     const { author, entry_types = [], inherited, kinds = [], limit, scope, since, text, until } = search;
     const entryTypes = entry_types.map(entryTypeToWire);
     const filter = {
@@ -38,12 +43,13 @@ export class SearchCalls {
     };
     const request = {
       kinds: [...kinds],
+      withCounts,
       text,
       until,
       inherited: inherited === 'also',
       onlyInherited: inherited === 'only',
     };
-    return resumed<ConfigEntry>(
+    return resumed<CountedEntry>(
       { from: search.from_sequence, limit },
       ({ sequence }) => sequence,
       (rest) => {

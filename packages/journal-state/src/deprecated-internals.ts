@@ -11,22 +11,19 @@ export type { Effect, EffectPart, GroupEffect, Hosts, ItemEffect, NodeAction } f
 export type { ConfigVersion } from './effect/version.ts';
 export {
   decisionWords,
-  describeValue,
   effectSummary,
   effectWords,
   entryWords,
   hasEffect,
   itemsOfDelta,
   itemsWords,
-  itemWords,
   messageOf,
   policyChanges,
   policyWords,
   requestedBy,
   rolloutWords,
-  type EffectLine,
-  type Wording,
 } from './effect/words.ts';
+export { describeValue, itemWords, type EffectLine, type Wording } from './effect/item-words.ts';
 export {
   COMMAND_SIZE_BYTES_MAX,
   GROUP_SCOPES_MAX,

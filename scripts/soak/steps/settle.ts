@@ -1,7 +1,7 @@
 /** The checks that read everything: during a run, and after its faults have ended. */
 import { readdirSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { NODES } from '../names.ts';
+import { FILES, NODES } from '../names.ts';
 import { demand } from '../promises/ledger.ts';
 import { entriesOf, observe } from '../promises/observe.ts';
 import { bytesOf, checkFiles, checkPublic, filesIn } from '../promises/secrecy.ts';
@@ -11,8 +11,31 @@ import { alarmsOf, checkVerify, heal, pass, stopAll } from './members.ts';
 import { follow, withNodes } from './rollouts.ts';
 import type { Run, Step } from './step.ts';
 
-/** `search`: looks for secrets in all files of the members. */
-export const search: Step = ({ ledger, site }) => {
+/** Even root gets a secret only by asking for its file, and no search finds one. */
+async function checkReadings({ ledger, site }: Run): Promise<void> {
+  if (ledger.secrets.size === 0) return;
+  const ofNodes = NODES.slice(0, 3).flatMap((node) =>
+    [
+      'blame',
+      'get variables rack',
+      'history variables rack',
+      `history files ${FILES}/s`,
+      'export --effective',
+    ].map((line) => `${line} --node=${node}`),
+  );
+  for (const line of ['log --patch -n 15', 'export', `history files ${FILES}/s`, ...ofNodes])
+    checkPublic(ledger, `an answer for people: ${line}`, (await site.run(line.split(' '))).output);
+  for (const marker of [...ledger.secrets].slice(-5)) {
+    const { stdout } = await site.run(['--json', 'log', `--grep=${marker}`]);
+    demand(stdout === '', `a search finds a secret: ${marker}`);
+    ledger.count('searches for secrets');
+  }
+}
+
+/** `search`: looks for secrets in the answers for people, and in all files of the members. */
+export const search: Step = async (run) => {
+  const { ledger, site } = run;
+  await checkReadings(run);
   const secrets = [...ledger.secrets];
   const encrypted = ledger.keys.size > 0 ? secrets : [];
   const logs = readdirSync(site.folder).flatMap((name) => (name.endsWith('.log') ? site.path(name) : []));
@@ -34,7 +57,7 @@ export const search: Step = ({ ledger, site }) => {
     .flatMap((path) => String(bytesOf(path)).split('\n'))
     .find((line) => /because of a bug|assertion failed/u.test(line));
   demand(bug === undefined, `a member meets a bug: ${bug ?? ''}`);
-  return Promise.resolve('checked');
+  return 'checked';
 };
 
 async function endRollouts(run: Run): Promise<void> {

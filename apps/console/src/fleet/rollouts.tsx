@@ -6,6 +6,7 @@ import { count } from '../format.ts';
 import { Name } from '../names.tsx';
 import { Badge, Loaded, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { inSiteWords } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
 
 const EVERY_MS = 2_000;
 const LEVELS = { running: 'accent', paused: 'warning', complete: 'good', undone: 'bad' } as const;
@@ -59,7 +60,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
         <a href={linkTo('log', { before: sequence + 1 })}>
           <strong>{name}</strong>
         </a>{' '}
-        <Badge level={LEVELS[state]}>{state}</Badge> {message}{' '}
+        <Badge level={LEVELS[state]}>{state}</Badge> {inSiteWords(message)}{' '}
         <span class="quiet">
           {scopes}, by <Name of={author} />, <Time at={rollout.started_at} />
         </span>
@@ -83,7 +84,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
         ) : (
           <>
             Ended by <a href={linkTo('log', { before: end + 1 })}>entry {count(end)}</a>
-            {reason === '' ? '. ' : `: ${reason}.`}
+            {reason === '' ? '. ' : `: ${inSiteWords(reason)}.`}
           </>
         )}
         {state !== 'undone' &&
@@ -92,7 +93,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
         {undo !== undefined && (
           <strong>{` Undone on ${count(undo.confirmed)} of ${count(undo.total)}.`}</strong>
         )}
-        {end === undefined && reason !== '' && ` It waits for ${reason}.`}
+        {end === undefined && reason !== '' && ` It waits for ${inSiteWords(reason)}.`}
       </p>
       <dl class="facts">
         {[...nodes, ...unconfirmed].map(({ state: of, count: size, names, output }) => (
@@ -106,7 +107,7 @@ function Rollout({ rollout }: { readonly rollout: RolloutStatus }): JSX.Element 
               ) : (
                 <a href={linkTo('nodes', { search: size === 1 ? `=${names}` : names })}>{names}</a>
               )}
-              {output !== '' && <span class="quiet"> {output}</span>}
+              {output !== '' && <span class="quiet"> {inSiteWords(output)}</span>}
             </dd>
           </>
         ))}

@@ -7,7 +7,7 @@ import { useNames } from '../names.tsx';
 import { Author, Badge, Filters, Loaded, Table, Time, type Field } from '../parts.tsx';
 import { linkTo, setFilters } from '../route.ts';
 import { NodeFacts } from './node.tsx';
-import { Value } from './values.tsx';
+import { ItemCells } from './values.tsx';
 
 const EVERY_MS = 5_000;
 const PAGE = 200;
@@ -78,7 +78,7 @@ function ScopePage({ parameters }: { readonly parameters: URLSearchParams }): JS
         }
       </Loaded>
       <Loaded reading={reading}>
-        {({ items, total }) => (
+        {({ items, total, contents }) => (
           <>
             <Table
               label="Effective configuration"
@@ -98,11 +98,7 @@ function ScopePage({ parameters }: { readonly parameters: URLSearchParams }): JS
                   expires_at: end,
                 }) => (
                   <tr key={`${kind} ${key}`}>
-                    <td class="quiet">{kind}</td>
-                    <th scope="row">{key}</th>
-                    <td class="value">
-                      <Value kind={kind} value={value} spec={spec} />
-                    </td>
+                    <ItemCells item={{ kind, key, value, spec }} contents={contents} />
                     {asOf === undefined && (
                       <>
                         <td class="short">

@@ -14,6 +14,8 @@ import type { ConfigEntry, EffectAnswer } from '../answers.ts';
 import { ApiError, pathWith, useApi } from '../api.ts';
 import { useNames } from '../names.tsx';
 import { Loaded } from '../parts.tsx';
+import { wordingOf } from './values.tsx';
+import { itemName } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
 
 export { formatChange } from '../../../../packages/journal-state/src/parse/change-parts.ts';
 export {
@@ -43,8 +45,8 @@ function Stored({
     type === 'DriftDetected' && items.every(({ value, previous }) => (value ?? previous) === null);
   const lines = isReport
     ? items.map(
-        ({ kind, key }) =>
-          ({ style: 'changed', depth: 0, text: `${kind} ${key} differs from its declaration` }) as const,
+        (item) =>
+          ({ style: 'changed', depth: 0, text: `${itemName(item)} differs from its declaration` }) as const,
       )
     : itemsWords(items);
   return <Sections sections={[{ lines }]} />;
@@ -59,9 +61,9 @@ function Described({ entry }: { readonly entry: ConfigEntry }): JSX.Element {
   if (reading.error instanceof ApiError && reading.error.status === 403) return <Stored entry={entry} />;
   return (
     <Loaded reading={reading}>
-      {({ effect }) => {
+      {({ effect, contents }) => {
         const { decision } = effect;
-        const sections = effectWords(effect, isWhole ? {} : SHORT);
+        const sections = effectWords(effect, { ...wordingOf(contents), ...(isWhole ? {} : SHORT) });
         const isCut = sections.some(({ lines }) =>
           lines.some(({ text }) => text.endsWith(`(${SHORT.limits.hint})`)),
         );

@@ -5,7 +5,7 @@ import { pathWith, useApi } from '../api.ts';
 import { counted } from '../format.ts';
 import { Filters, Loaded, Table, type Field } from '../parts.tsx';
 import { linkTo } from '../route.ts';
-import { Value } from './values.tsx';
+import { ItemCells } from './values.tsx';
 
 const EVERY_MS = 5_000;
 const FIELDS: readonly Field[] = [{ name: 'search', label: 'Search', placeholder: 'part of a key' }];
@@ -29,16 +29,16 @@ export function Group({ parameters }: { readonly parameters: URLSearchParams }):
 function GroupValues({ path }: { readonly path: string }): JSX.Element {
   return (
     <Loaded reading={useApi<GroupAnswer>(path, EVERY_MS)}>
-      {({ values, total }) => (
+      {({ values, total, contents }) => (
         <>
           <Table label="Values of the group" columns={['Kind', 'Key', 'Value']}>
             {values.map(({ kind, item: { action, key, value, spec } }) => (
               <tr key={`${kind} ${key}`}>
-                <td class="quiet">{kind}</td>
-                <th scope="row">{key}</th>
-                <td class="value">
-                  {action === 'Remove' ? 'removed' : <Value kind={kind} value={value} spec={spec} />}
-                </td>
+                <ItemCells
+                  item={{ kind, key, value, spec }}
+                  contents={contents}
+                  isRemoved={action === 'Remove'}
+                />
               </tr>
             ))}
           </Table>

@@ -8,6 +8,7 @@ import { count, counted, duration } from '../format.ts';
 import { Name } from '../names.tsx';
 import { Loaded, Time } from '../parts.tsx';
 import { linkTo } from '../route.ts';
+import { inSiteWords } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
 
 const EVERY_MS = 3_000;
 
@@ -28,7 +29,7 @@ export function PresentCondition({ node }: { readonly node: string }): JSX.Eleme
       {({ condition, reason }) => (
         <p>
           <a href={linkTo('config', { node })}>{node}</a> is now {condition}
-          {reason !== '' && `: ${reason}`}
+          {reason !== '' && `: ${inSiteWords(reason)}`}
         </p>
       )}
     </Loaded>
@@ -44,7 +45,8 @@ function Facts({ node }: { readonly node: NodeAnswer }): JSX.Element {
   return (
     <div class="fleet">
       <p class="node-condition">
-        <ConditionMark condition={condition} /> {reason === '' ? LOOKS[condition].meaning : reason}
+        <ConditionMark condition={condition} />{' '}
+        {reason === '' ? LOOKS[condition].meaning : inSiteWords(reason)}
       </p>
       <SilentMembers members={node.silent_members} />
       {node.emergencies.map(({ sequence, started_at: since, author, reason: why }) => (
@@ -107,7 +109,7 @@ function Facts({ node }: { readonly node: NodeAnswer }): JSX.Element {
               Differs since <Time at={drift.since} full />
             </dt>
             <dd>
-              {drift.first.join(', ')}
+              {drift.first.map(inSiteWords).join(', ')}
               {drift.count > drift.first.length &&
                 ` and ${drift.full ? 'at least ' : ''}${count(drift.count - drift.first.length)} more`}{' '}
               (<a href={linkTo('log', { before: drift.sequence + 1 })}>entry {count(drift.sequence)}</a>)

@@ -9,6 +9,7 @@ import { count } from '../format.ts';
 import { Badge, Filters, Loaded, Table, type Field } from '../parts.tsx';
 import { linkTo } from '../route.ts';
 import { lastContact } from './node.tsx';
+import { inSiteWords } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
 
 const STATES: readonly ConfigState[] = ['Committed', 'Converging', 'Drifted', 'Emergency', 'ObserveOnly'];
 const FIELDS: readonly Field[] = [
@@ -92,7 +93,7 @@ function Row({ node }: { readonly node: NodeRow }): JSX.Element {
       <td>
         <ConditionMark condition={node.condition} />
       </td>
-      <td class={reason === '' ? 'quiet' : 'value'}>{reason === '' ? '–' : reason}</td>
+      <td class={reason === '' ? 'quiet' : 'value'}>{reason === '' ? '–' : inSiteWords(reason)}</td>
       <td class="short">{lastContact(node)}</td>
       <td>{vcluster === null ? '–' : <a href={linkTo('config', { vcluster })}>{vcluster}</a>}</td>
       <td class="quiet">{state === 'Emergency' ? <Badge level="bad">{state}</Badge> : state}</td>

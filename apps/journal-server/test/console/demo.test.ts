@@ -130,6 +130,22 @@ it('shows values and events in plain words, and keeps secrets', async () => {
     .click();
   await page.getByText('The content is secret.').waitFor();
   await pact('set', 'files', '/etc/note', '--content', '<b>one</b>\ntwo\u202E', '--group', 'gpu');
+  await pact('set', 'variables', 'owner', '<i>Site</i> team', '--global');
+  await pact('set', 'variables', 'token', 'hunter2', '--secret', '--global');
+  await pact('set', 'users', 'hpcuser', '--shell', '/bin/zsh', '--global', '-m', 'another shell');
+  await visit('config?node=gpu002');
+  for (const name of [
+    'variables owner <i>Site</i> team',
+    'variables token (secret)',
+    'users hpcuser uid=2000',
+  ])
+    await page.getByRole('row', { name }).waitFor();
+  expect(await page.locator('main').innerText()).not.toMatch(
+    /sha256|hunter2|\/etc\/pact\/(?:users|groups|variables)/u,
+  );
+  await visit('log');
+  await page.getByText('another shell').click();
+  await page.getByText('~ hpcuser shell: (none) -> /bin/zsh').waitFor();
   await visit('config?node=gpu002');
   await page.getByRole('row', { name: '/etc/note' }).locator('summary').click();
   expect(await page.locator('pre').innerText()).toBe('<b>one</b>\ntwo\\u202e\n');

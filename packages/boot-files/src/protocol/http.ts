@@ -75,7 +75,7 @@ export interface BundleWishes {
 }
 
 const PROBLEMS_MAX = 6;
-const PROBLEM_LENGTH_MAX = 200;
+const PROBLEM_LENGTH_MAX = 500;
 const OUTPUT_BYTES_MAX = 900;
 const CHECK_LENGTH_MAX = 1_400;
 
@@ -94,6 +94,12 @@ export function decodeCheck(header: string): WaveReport | undefined {
   return { rollout: Number(id), state: state as WaveReport['state'], output: output.trim() };
 }
 
+/** The start names the item, and a program prints the cause last. */
+const withoutMiddle = (text: string): string =>
+  text.length <= PROBLEM_LENGTH_MAX
+    ? text
+    : `${text.slice(0, 200)} ... ${text.slice(205 - PROBLEM_LENGTH_MAX)}`;
+
 /** Keeps the newest problem of each item, in one line of ASCII. */
 function encodeProblems(problems: readonly DatedProblem[]): string {
   const names = new Set<string>();
@@ -101,10 +107,11 @@ function encodeProblems(problems: readonly DatedProblem[]): string {
     .toSorted((a, b) => b.since - a.since)
     .filter(({ name }) => !names.has(name) && names.add(name).size <= PROBLEMS_MAX)
     .map(({ since, name, reason }) =>
-      `${String(since)} ${name === '' ? '' : `${name}: `}${textOf(reason)}`
-        .replaceAll(/[^ -{]/gu, '?')
-        .slice(0, PROBLEM_LENGTH_MAX)
-        .trimEnd(),
+      withoutMiddle(
+        `${String(since)} ${name === '' ? '' : `${name}: `}${textOf(reason)}`
+          .replaceAll(/[^ -{]/gu, '?')
+          .trimEnd(),
+      ),
     )
     .join('|');
 }

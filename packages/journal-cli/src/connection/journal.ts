@@ -10,6 +10,7 @@ import { DEFAULT_DATA_DIR, localSocketPath } from '@pact-journal/utilities/inter
 import { withSuggestion } from '../input/suggestions.ts';
 import { channelOf } from './channel.ts';
 import type { CliContext, GlobalOptions } from '../context.ts';
+import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 
 type Connecting = Pick<CliContext, 'env' | 'globals'>;
 
@@ -26,7 +27,13 @@ export function withJournal<Result>(
   endpoints = usualEndpoints(context.globals),
 ): Promise<Result> {
   const { globals, out } = context;
-  return connected(context, use, {
+  out.reword = inSiteWords;
+  const withContents = (journal: JournalClient): Promise<Result> => {
+    const outer = out.contents.journal;
+    out.contents.journal = journal;
+    return use(journal).finally(() => (out.contents.journal = outer));
+  };
+  return connected(context, withContents, {
     endpoints,
     consistency: globals.linearizable === true ? 'linearizable' : 'preferLinearizable',
     onUnconfirmed: ({ endpoint }) => {

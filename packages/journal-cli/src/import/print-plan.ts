@@ -12,12 +12,12 @@ import type { ImportPlan } from './plan.ts';
 const NODES_WIDTH = 60;
 
 /** `omitted`: what the reader of the file has left out. */
-export function printImport(
+export async function printImport(
   { globals, out }: CliContext,
   plan: ImportPlan,
   omitted: Omissions,
   effect: Effect | undefined,
-): void {
+): Promise<void> {
   const lists = [...omitted.lists, ...plan.omitted.lists];
   const { created, rehearsal } = plan;
   const { groups, moves, parts } = rehearsal.plan;
@@ -44,9 +44,13 @@ export function printImport(
     const whom = `${formatCount(nodes.length)} nodes (${shorten(foldNames(nodes), NODES_WIDTH)})`;
     out.line(`assign ${whom} to ${String(to)}${from === null ? '' : `, now in ${from}`}`);
   }
-  if (effect !== undefined) printEffect(out, { ...effect, moves: [] });
+  if (effect !== undefined) await printEffect(out, { ...effect, moves: [] });
   else
-    printPlan(out, { moves: [], groups, parts: rehearsal.shown.filter(({ delta }) => deltaSize(delta) > 0) });
+    await printPlan(out, {
+      moves: [],
+      groups,
+      parts: rehearsal.shown.filter(({ delta }) => deltaSize(delta) > 0),
+    });
   if (lists.length > 0) out.line('not imported:');
   for (const [reason, names] of lists)
     out.line(

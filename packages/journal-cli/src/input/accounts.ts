@@ -1,4 +1,4 @@
-/** Users and Unix groups on the command line. */
+/** Users, Unix groups and variables on the command line. */
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { DeltaKind, StateDelta } from '@pact-journal/journal-state';
 import {
@@ -6,18 +6,20 @@ import {
   accountPath,
   deltaOfDocument,
   isAccountTable,
+  variablePath,
   type AccountTable,
   type NewFiles,
   type Table,
 } from '@pact-journal/site-config/internal/files';
 import { CliError } from '../errors.ts';
 import { presentFiles, type ChangedScope } from './present-files.ts';
-
-export type KindArgument = DeltaKind | AccountTable;
+import type { SiteKind } from '@pact-journal/journal-state/internal/effect';
 
 /** Returns the kind and the key under which the journal stores an item. */
-export const storedAs = (kind: KindArgument, key: string): readonly [DeltaKind, string] =>
-  isAccountTable(kind) ? ['files', accountPath(kind, key, `${kind} ${key}`)] : [kind, key];
+export function storedAs(kind: SiteKind, key: string): readonly [DeltaKind, string] {
+  if (kind === 'variables') return ['files', variablePath(key, `${kind} ${key}`)];
+  return isAccountTable(kind) ? ['files', accountPath(kind, key, `${kind} ${key}`)] : [kind, key];
+}
 
 /** Changes only the given fields of the account in effect. An empty text removes a field. */
 export async function accountDelta(

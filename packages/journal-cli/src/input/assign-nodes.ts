@@ -140,7 +140,7 @@ export function changeOfMove(
         DRY_RUN,
         ...(isWaiting ? [NEEDS_APPROVAL] : []),
       ];
-      printPreview(context, flags, {
+      await printPreview(context, flags, {
         ...previewOfPlan(context, plan, effect, notes),
         json: () => context.out.json({ dry_run: true, moves, effect }),
       });

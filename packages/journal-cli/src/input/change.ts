@@ -15,7 +15,7 @@ import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';
 import { addNodesOptions, authorOf, parseSequence, requireScope, type NodesFlags } from '../options.ts';
-import { countDelta, formatCounts } from '../output/render.ts';
+import { countDelta, formatCounts, type DeltaCounts } from '../output/render.ts';
 import { checkUnset } from './declared.ts';
 import { checkedEntry } from './new-entry.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from './new-names.ts';
@@ -116,13 +116,13 @@ export async function commitChange(
     const isPlain = (flags.ttl ?? flags.parent ?? flags.bootConfig ?? flags.replace) === undefined;
     // Each node has another address, so an ordinary entry cannot hold the change.
     const needsChange = delta.network.some(hasRange) || (flags.rollout !== undefined && entries.length > 1);
-    const counts = formatCounts(countDelta(delta)) || 'no changes';
     await carryOut(context, journal, flags, {
       ...changeOfEntries(context, journal, flags, {
         entries,
         contents,
         options,
-        describe: ({ sequences, scopes }) => `committed ${sequences} to ${scopes}: ${counts}`,
+        describe: async ({ first, sequences, scopes }) =>
+          `committed ${sequences} to ${scopes}: ${formatCounts((await countsOf(journal, first)) ?? countDelta(delta)) || 'no changes'}`,
       }),
       ...(plan !== undefined &&
         isPlain &&
@@ -134,6 +134,14 @@ export async function commitChange(
       remark: () => reportRehearsal(context, rehearsal, flags),
     });
   });
+}
+
+/** Only the journal knows which items were new. The change is committed already, so this never fails. */
+async function countsOf(journal: JournalClient, sequence: EntrySeq): Promise<DeltaCounts | undefined> {
+  const found = journal.search.entries({ from_sequence: sequence, to_sequence: sequence }, true);
+  const first = await found.next().catch(() => undefined);
+  await found.return();
+  return first?.value?.counts;
 }
 
 /** The journal compares `previous` with the value in effect. Without it, the change overwrites any value. */

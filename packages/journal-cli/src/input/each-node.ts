@@ -1,5 +1,11 @@
 /** Changes several compute nodes with one command. */
-import { formatScope, nodesIn, type NewConfigEntry, type Scope } from '@pact-journal/journal-state';
+import {
+  formatScope,
+  nodesIn,
+  type EntrySeq,
+  type NewConfigEntry,
+  type Scope,
+} from '@pact-journal/journal-state';
 import type { AppendOptions, EntryReceipt, JournalClient } from '@pact-journal/journal-client';
 import type { CliContext } from '../context.ts';
 import { describeFailure, type CliError, exitCodeError } from '../errors.ts';
@@ -54,6 +60,7 @@ export async function changeEach<Item, Result>(
 
 /** Facts about the appended entries, for the line that the command prints. */
 export interface AppendedEntries {
+  readonly first: EntrySeq;
   /** `7`, or `7 to 518`. */
   readonly sequences: string;
   /** `node n1`, `nodes n[001-512]`, or `512 nodes`. */
@@ -71,7 +78,7 @@ export async function appendEach(
   context: CliContext,
   journal: JournalClient,
   entries: readonly NewConfigEntry[],
-  describe: (appended: AppendedEntries) => string,
+  describe: (appended: AppendedEntries) => Promise<string> | string,
   options: AppendOptions = {},
 ): Promise<readonly EntryReceipt[]> {
   const whole = await withStoredSpellings(journal, entries);
@@ -92,7 +99,7 @@ export async function appendEach(
   if (context.globals.json)
     for (const { item, result } of done)
       context.out.json(receiptOf(item, result, isDivided ? parts : entries));
-  else printAppended(context, done, describe);
+  else await printAppended(context, done, describe);
   if (failure !== undefined) throw failure;
   return done.map(({ result }) => result);
 }
@@ -107,11 +114,11 @@ function receiptOf(
   return 'Node' in scope ? { node_id: scope.Node, ...receipt } : { node_ids: scope.Nodes, ...receipt };
 }
 
-function printAppended(
+async function printAppended(
   context: CliContext,
   done: Changes<NewConfigEntry, EntryReceipt>['done'],
-  describe: (appended: AppendedEntries) => string,
-): void {
+  describe: (appended: AppendedEntries) => Promise<string> | string,
+): Promise<void> {
   for (const { result } of done)
     if (result.pending_approval === true) printPending(context, String(result.sequence));
   const inEffect = done.filter(({ result }) => result.pending_approval !== true);
@@ -122,7 +129,8 @@ function printAppended(
   const count = inEffect.length;
   const nodes = inEffect.reduce((sum, { item }) => sum + nodesIn(item.scope).length, 0);
   context.out.line(
-    describe({
+    await describe({
+      first: first.result.sequence,
       sequences: count === 1 ? lowest : `${lowest} to ${highest}`,
       scopes: count === 1 ? describeScope(first.item.scope) : `${formatCount(nodes)} nodes`,
       count,

@@ -1,5 +1,4 @@
 /** Parsers for the values of options. */
-import { DELTA_KINDS, type DeltaKind } from '@pact-journal/journal-state';
 import { closest, distance } from 'fastest-levenshtein';
 import { FORMATS, type Format } from '@pact-journal/site-config/internal/files';
 import { CliError } from '../errors.ts';
@@ -69,8 +68,11 @@ export const parseFormatName = (text: string): Format =>
   parseChoice('--format', FORMATS)(text.replace(/^sysctl\.d$/u, 'sysctl'));
 
 /** Parses a comma-separated list of kinds. */
-export function parseKinds(option: string): (text: string) => readonly DeltaKind[] {
-  const one = parseChoice(option, DELTA_KINDS);
+export function parseKinds<Kind extends string>(
+  option: string,
+  kinds: readonly Kind[],
+): (text: string) => readonly Kind[] {
+  const one = parseChoice(option, kinds);
   return (text) => {
     const parts = text.split(',').map((part) => part.trim());
     return [...new Set(parts.filter((part) => part !== '').map(one))];

@@ -25,18 +25,18 @@ export function addManagedOptions(command: Command): Command {
   return command
     .option(
       '--check <command>',
-      'must accept the new file %s first; words or a JSON list (files only)',
+      'must accept the new file %s first; words or a JSON list',
       commandIn('--check'),
     )
-    .option('--run <command>', 'runs after a change and after its undo (files only)', commandIn('--run'))
-    .option('--timeout <seconds>', 'time limit of --check and of --run, default 60 (files only)')
-    .option('--purge', 'the path is a directory without undeclared files (files only)')
-    .option('--no-purge', 'undeclared files can stay (files only)')
-    .option('--line <text>', "a line in the image's file, repeatable (files only)", collect)
-    .option('--block <text>', "a marked block in the image's file (files only)")
-    .option('--replaces <regexp>', 'remove other lines that match, repeatable (files only)', collect)
-    .option('--before <regexp>', 'put new lines or the block before this line (files only)')
-    .option('--after <regexp>', 'put new lines or the block after this line (files only)')
+    .option('--run <command>', 'runs after a change and after its undo', commandIn('--run'))
+    .option('--timeout <seconds>', 'time limit of --check and of --run, default 60')
+    .option('--purge', 'the path is a directory without undeclared files')
+    .option('--no-purge', 'undeclared files can stay')
+    .option('--line <text>', "a line in the image's file, repeatable", collect)
+    .option('--block <text>', "a marked block in the image's file")
+    .option('--replaces <regexp>', 'remove other lines that match, repeatable', collect)
+    .option('--before <regexp>', 'put new lines or the block before this line')
+    .option('--after <regexp>', 'put new lines or the block after this line')
     .option('--comment <text>', 'what begins the markers of a block, or the full name of a user')
     .option('--uid <number>', 'ID of a user')
     .option('--primary-group <name>', 'primary Unix group of a user')

@@ -1,8 +1,9 @@
 /** Suggests names and keys that the journal contains, for misspelled ones. */
-import type { DeltaKind, Scope } from '@pact-journal/journal-state';
+import type { DeltaKind, NamedKey, Scope } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { distance } from 'fastest-levenshtein';
 import { CliError } from '../errors.ts';
+import { siteKey } from '@pact-journal/journal-state/internal/effect';
 
 /** A journal can have 100,000 nodes. The search ends after this time, in milliseconds, with the best name so far. */
 const SEARCH_MS_MAX = 2_000;
@@ -43,13 +44,15 @@ export function similarKey(
   key: string,
   scope?: Scope,
 ): Promise<string> {
-  return similar(key, async function* (signal) {
+  const wanted = siteKey({ kind, key });
+  const nameOf = (stored: NamedKey): readonly string[] =>
+    [siteKey(stored)].flatMap((each) => (each.kind === wanted.kind ? each.key : []));
+  return similar(wanted.key, async function* (signal) {
     if (scope === undefined) {
       for await (const declared of journal.declarations(undefined, { signal }))
-        if (declared.kind === kind) yield declared.item.key;
+        yield* nameOf({ kind: declared.kind, key: declared.item.key });
     } else {
-      for await (const item of journal.effectiveConfig(scope, undefined, { signal }))
-        if (item.kind === kind) yield item.key;
+      for await (const item of journal.effectiveConfig(scope, undefined, { signal })) yield* nameOf(item);
     }
   });
 }

@@ -2,6 +2,8 @@
 import type { JournalClient } from '@pact-journal/journal-client';
 import {
   effectWords,
+  wantedContents,
+  type StoredItem,
   type Effect,
   type EffectLine,
   type Wording,
@@ -56,26 +58,49 @@ export async function notePackagePolicy(
     if (topic === 'policy') out.note(nodes === '' ? text : `${nodes}: ${text}`);
 }
 
-export function printLines(out: Output, lines: readonly EffectLine[]): void {
+/** Returns the wording with the values of the variables and the fields of the accounts among the items. */
+export async function wordingFor(
+  out: Output,
+  items: readonly StoredItem[],
+  wording = WHOLE,
+): Promise<Wording> {
+  await out.contents.load(wantedContents(items));
+  return { ...wording, contents: out.contents.texts };
+}
+
+export const itemsOfEffect = (effect: Effect | undefined): Effect['parts'][number]['items'] =>
+  effect?.parts.flatMap(({ items }) => items) ?? [];
+
+/** `indent` is in levels. */
+export function printLines(out: Output, lines: readonly EffectLine[], indent = 0): void {
   const { bold, dim, green, red, yellow } = out.colors;
   const styles = { added: green, changed: yellow, kind: bold, plain: String, quiet: dim, removed: red };
-  for (const { depth, style, text } of lines) out.line('  '.repeat(depth) + styles[style](text));
+  for (const { depth, style, text } of lines) out.line('  '.repeat(indent + depth) + styles[style](text));
 }
 
 /** Returns false if there was nothing to print. */
-export function printEffect(out: Output, effect: Effect, wording = WHOLE): boolean {
-  const sections = effectWords(effect, wording);
+export async function printEffect(
+  out: Output,
+  effect: Effect,
+  wording = WHOLE,
+  indent = 0,
+): Promise<boolean> {
+  const sections = effectWords(effect, await wordingFor(out, itemsOfEffect(effect), wording));
   for (const { title, lines } of sections) {
-    if (title !== undefined) out.line(`${title}:`);
-    printLines(out, lines);
+    if (title !== undefined) out.line(`${'  '.repeat(indent)}${title}:`);
+    printLines(out, lines, indent);
   }
   return sections.length > 0;
 }
 
 /** Text from users appears only in code, behind more backticks than it contains. So it cannot become a link, a mention or HTML. */
-export function printMarkdown(out: Output, effect: Effect | undefined, notes: readonly string[]): void {
+export async function printMarkdown(
+  out: Output,
+  effect: Effect | undefined,
+  notes: readonly string[],
+): Promise<void> {
   const sections = [
-    ...(effect === undefined ? [] : effectWords(effect, { ...WHOLE, hidesHashes: true })),
+    ...(effect === undefined ? [] : effectWords(effect, await wordingFor(out, itemsOfEffect(effect)))),
     ...(notes.length === 0
       ? []
       : [{ lines: notes.map((text) => ({ depth: 0, style: 'plain', text }) as const) }]),

@@ -6,6 +6,7 @@ import { isUnimplemented } from '../connection/endpoint-errors.ts';
 import type { Output } from './output.ts';
 import { formatTime } from './render.ts';
 import { formatSpan, printTable } from './tables.ts';
+import { inSiteWords, siteKey } from '@pact-journal/journal-state/internal/effect';
 
 type Explanation = wire.ExplainNodeResponse;
 
@@ -37,7 +38,7 @@ export function explanationFields(
 ): readonly (readonly [string, string])[] {
   const { condition, reason, heardAgoMs: agoMs, emergencies } = explanation;
   return [
-    ['condition', reason === '' ? condition : `${condition}: ${reason}`],
+    ['condition', reason === '' ? condition : `${condition}: ${inSiteWords(reason)}`],
     ...(agoMs === undefined
       ? []
       : [['last contact', agoMs === 0 ? 'connected' : `${formatSpan(agoMs)} ago`] as const]),
@@ -59,10 +60,12 @@ export function printSpecialKeys(out: Output, { keys }: Explanation): void {
   printTable(
     out,
     ['KIND', 'KEY', 'SCOPE', 'ENTRY', 'UNTIL'],
-    shown.map(({ kind, key, origin, setBy, expiresAt }) => [
-      ...[kind, key, origin, String(setBy)],
-      expiresAt === undefined ? '-' : formatTime(expiresAt),
-    ]),
+    shown
+      .map((each) => ({ ...each, ...siteKey(each) }))
+      .map(({ kind, key, origin, setBy, expiresAt }) => [
+        ...[kind, key, origin, String(setBy)],
+        expiresAt === undefined ? '-' : formatTime(expiresAt),
+      ]),
   );
 }
 

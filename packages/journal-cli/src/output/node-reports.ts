@@ -2,6 +2,7 @@
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { NodeSummary } from '@pact-journal/journal-state';
 import type { Cell } from './tables.ts';
+import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 
 /** Nodes that differ from their configuration. */
 export interface NodesReport {
@@ -47,7 +48,8 @@ export function reportFields(node: NodeSummary): readonly (readonly [string, str
 }
 
 /** Returns the first differences, one per line. */
-function differencesOf({ count, first, full }: NonNullable<NodeSummary['drift']>): Cell {
+function differencesOf({ count, first: stored, full }: NonNullable<NodeSummary['drift']>): Cell {
+  const first = stored.map(inSiteWords);
   const more = count - first.length;
   if (more > 0) return [...first, `${full ? 'at least ' : ''}${String(more)} more`];
   return first.length === 0 ? '-' : first;

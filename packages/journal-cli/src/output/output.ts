@@ -3,6 +3,7 @@ import { randomUUID } from 'node:crypto';
 import { cutLongWords } from '@pact-journal/utilities/internal/text';
 import { markSpaces, visibleJson, visibleText } from '@pact-journal/site-config/internal/text';
 import { NameCache } from './author-names.ts';
+import { ContentCache } from './contents.ts';
 
 /** The methods of a stream that the command line uses. */
 export interface TextStream {
@@ -55,7 +56,10 @@ export class Output {
   readonly colors: Colors;
   readonly errorColors: Colors;
   readonly names = new NameCache();
+  readonly contents = new ContentCache();
   unwrapsLists = false;
+  /** Changes notes, warnings and errors. */
+  reword = (text: string): string => text;
 
   constructor(stdout: TextStream, stderr: TextStream, env: Readonly<Record<string, string | undefined>>) {
     this.#stdout = stdout;
@@ -128,6 +132,6 @@ export class Output {
   }
 
   #errorLine(text: string): void {
-    this.#stderr.write(`${this.printable(text)}\n`);
+    this.#stderr.write(`${this.printable(this.reword(text))}\n`);
   }
 }

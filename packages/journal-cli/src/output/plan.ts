@@ -10,14 +10,26 @@ import {
 import type { ChangePart } from '@pact-journal/journal-state/internal/commands';
 import type { Plan } from '@pact-journal/site-config/internal/plan';
 import type { Output } from './output.ts';
-import { countDelta, describeScope, formatCounts, printDelta } from './render.ts';
+import { countDelta, describeScope, formatCounts, deltaLines } from './render.ts';
 import { formatCount, shorten } from './tables.ts';
+import {
+  itemsOfDelta,
+  line,
+  SITE_KINDS,
+  siteKey,
+  type EffectLine,
+} from '@pact-journal/journal-state/internal/effect';
+import { markSpaces } from '@pact-journal/site-config/internal/text';
+import { printLines } from './effect.ts';
 
 /** Longer lists of nodes are cut. */
 const NODES_WIDTH = 60;
 
 /** Of nodes that differ only in their values, this many are shown. */
 const ALIKE_SHOWN = 20;
+
+/** The command adds a few lines of its own. */
+const SCREEN_LINES = 20;
 
 export interface ScopeDelta {
   readonly scope: EntryScope | ChangePart['scope'];
@@ -36,18 +48,56 @@ export const jsonOfPlan = ({ groups, moves, parts }: Plan): readonly JsonLine[] 
   ...combined(parts),
 ];
 
+export async function printPlan(out: Output, plan: Plan, maxItems?: number): Promise<void> {
+  printLines(out, await planLines(out, plan, maxItems));
+}
+
+/** Prints the whole plan if it fits on a screen, and otherwise one line per kind. */
+export async function printShortPlan(out: Output, plan: Plan): Promise<void> {
+  const { groups, moves, parts } = plan;
+  const keys = parts.flatMap(({ delta }) => itemsOfDelta(delta)).map(siteKey);
+  const namesOf = (kind: string): readonly string[] =>
+    [...new Set(keys.flatMap((each) => (each.kind === kind ? each.key : [])))].sort();
+  const lists = [
+    ['groups', groups.map(({ name }) => name)] as const,
+    ...SITE_KINDS.map((kind) => [kind, namesOf(kind)] as const),
+  ];
+  const lines =
+    lists.flatMap(([, names]) => names).length > SCREEN_LINES ? undefined : await planLines(out, plan);
+  if (lines !== undefined && lines.length <= SCREEN_LINES) return printLines(out, lines);
+  const moved = moves.flatMap(({ nodes }) => nodes);
+  if (moved.length > 0)
+    out.line(shorten(`assignments (${formatCount(moved.length)}): ${foldNames(moved)}`, out.columns));
+  for (const [kind, names] of lists)
+    if (names.length > 0)
+      out.line(
+        shorten(
+          `${kind} (${formatCount(names.length)}): ${names.map((name) => markSpaces(name)).join(', ')}`,
+          out.columns,
+        ),
+      );
+  const counts = formatCounts(countDelta(...combined(parts).map(({ delta }) => delta)));
+  out.line(`${counts === '' ? '' : `${counts}; `}--full lists everything`);
+}
+
 /** `maxItems` limits the keys per kind. If it is infinite, all nodes are shown too. */
-export function printPlan(out: Output, { groups, moves, parts }: Plan, maxItems?: number): void {
+async function planLines(
+  out: Output,
+  { groups, moves, parts }: Plan,
+  maxItems?: number,
+): Promise<readonly EffectLine[]> {
   const named = (nodes: readonly string[]): string =>
     shorten(foldNames(nodes), maxItems === Infinity ? Infinity : NODES_WIDTH);
+  const lines: EffectLine[] = [];
+  const say = (text: string): void => void lines.push(line(text));
   for (const { nodes, from, to } of moves)
-    out.line(
+    say(
       to === null
         ? `take ${named(nodes)} out of ${String(from)}`
         : `assign ${named(nodes)} to ${to}${from === null ? '' : `, now in ${from}`}`,
     );
   for (const { name, nodes, order } of groups)
-    out.line(
+    say(
       nodes === null
         ? `remove group ${name}`
         : `group ${name} has ${named(nodes)}${order === undefined ? '' : `, order ${String(order)}`}`,
@@ -65,12 +115,12 @@ export function printPlan(out: Output, { groups, moves, parts }: Plan, maxItems?
       continue;
     }
     counts.shown += 1;
-    out.line(`${describeScope(scope)}: ${formatCounts(countDelta(delta))}`);
-    printDelta(out, delta, maxItems);
+    say(`${describeScope(scope)}: ${formatCounts(countDelta(delta))}`);
+    for (const each of await deltaLines(out, delta, maxItems)) lines.push(each);
   }
   const hidden = [...alike.values()].reduce((sum, counts) => sum + counts.hidden, 0);
-  if (hidden > 0)
-    out.line(`other values of these keys on more nodes: ${formatCount(hidden)}; --json shows all`);
+  if (hidden > 0) say(`other values of these keys on more nodes: ${formatCount(hidden)}; --json shows all`);
+  return lines;
 }
 
 /** Nodes with the same delta share a list. */

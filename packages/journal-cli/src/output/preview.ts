@@ -32,22 +32,22 @@ export interface PrintedPreview {
   /** Prints the lines for `--json`, the first one with the effect. */
   readonly json: () => void;
   /** Prints what the change declares, if there is no effect. Leave it out if nothing changes. */
-  readonly declared?: (() => void) | undefined;
+  readonly declared?: (() => Promise<void> | void) | undefined;
   readonly notes: readonly string[];
 }
 
-export function printPreview(
+export async function printPreview(
   { globals, out }: CliContext,
   { markdown = false }: PreviewFlags,
   { effect, json, declared, notes }: PrintedPreview,
-): void {
+): Promise<void> {
   if (globals.json && markdown) throw new CliError('usage', 'two formats: pass --json or --markdown');
   if (globals.json) json();
   else if (!markdown) {
-    if (effect === undefined) declared?.();
-    else printEffect(out, effect);
+    if (effect === undefined) await declared?.();
+    else await printEffect(out, effect);
     for (const note of notes) out.line(note);
-  } else if (effect !== undefined || declared === undefined) printMarkdown(out, effect, notes);
+  } else if (effect !== undefined || declared === undefined) await printMarkdown(out, effect, notes);
   else
     throw new CliError(
       'refused',
@@ -72,12 +72,13 @@ export function previewOfPlan(
   plan: Plan,
   effect: Effect | undefined,
   notes: readonly string[],
+  print: (out: CliContext['out'], plan: Plan) => Promise<void> = printPlan,
 ): PrintedPreview {
   const lines = jsonOfPlan(plan);
   const json = (): void => {
     for (const [at, line] of lines.entries()) out.json({ ...line, ...(at === 0 && { effect }) });
   };
-  return { effect, json, declared: lines.length === 0 ? undefined : () => printPlan(out, plan), notes };
+  return { effect, json, declared: lines.length === 0 ? undefined : () => print(out, plan), notes };
 }
 
 /** Throws if the journal would refuse the entry. */
@@ -130,7 +131,7 @@ export async function previewEntries(
     effect === undefined || effect.restricted === true
       ? sum('affected_nodes')
       : Math.max(least, effect.node_count);
-  printPreview(context, flags, {
+  await printPreview(context, flags, {
     effect,
     json: () => {
       for (const [
@@ -146,11 +147,11 @@ export async function previewEntries(
           ...(at === 0 && { effect }),
         });
     },
-    declared: () => {
+    declared: async () => {
       for (const { node_ids, delta } of deltas) {
         if (deltas.length > 1 && node_ids.length > 0)
           context.out.line(`${describeScope(scopeOfNodes(node_ids))}:`);
-        printDelta(context.out, delta);
+        await printDelta(context.out, delta);
       }
     },
     notes: [

@@ -15,7 +15,9 @@ import {
   decisionWords,
   type Effect,
   entryWords,
+  itemName,
   itemsOfDelta,
+  type EffectLine,
   itemsWords,
   messageOf,
   requestedBy,
@@ -23,11 +25,9 @@ import {
 } from '@pact-journal/journal-state/internal/effect';
 import type { EntryDetail } from '@pact-journal/journal-client';
 import { markSpaces } from '@pact-journal/site-config/internal/text';
-import { printLines, WHOLE } from './effect.ts';
+import { printLines, WHOLE, wordingFor } from './effect.ts';
 import type { Output } from './output.ts';
 import { formatCount, printFields, shorten } from './tables.ts';
-
-export { describeValue } from '@pact-journal/journal-state/internal/effect';
 
 /** Formats `2026-11-24T08:00:00.000Z` as `2026-11-24 08:00:00`. */
 export function formatTime(timestamp: string): string {
@@ -81,20 +81,15 @@ const ENTRY_WIDTH = 93;
 const MESSAGE_WIDTH_MIN = 25;
 
 /** Prints an entry as one line, or as two lines on a narrow terminal. */
-export function printEntryLine(out: Output, entry: ConfigEntry): void {
+export function printEntryLine(out: Output, entry: ConfigEntry & { readonly counts?: DeltaCounts }): void {
   const { colors } = out;
   const delta = changeOf(entry);
   const deltas =
     entry.change?.values.map(({ state_delta }) => state_delta) ?? (delta === null ? [] : [delta]);
-  const counts = countDelta(...deltas);
-  // A rollout stores every value as `Add`. It counts like the same change by `set`.
-  const isSet = entry.rollout?.step === 'start' || entry.rollout?.step === 'complete';
-  const change = formatCounts(
-    isSet ? { ...counts, added: 0, modified: counts.added + counts.modified } : counts,
-  );
+  const change = formatCounts(entry.counts ?? countDelta(...deltas));
   const author = authorName(out, entry.author);
   const drift = entry.entry_type === 'DriftDetected' && delta !== null ? itemsOfDelta(delta) : [];
-  const keys = drift.map(({ kind, key }) => `${kind} ${key}`).join(', ');
+  const keys = drift.map(itemName).join(', ');
   const text = [entryWords(entry, { ...WHOLE, nameOf: out.names.of }), keys].filter(Boolean).join(': ');
   const words = text === '' && entry.entry_type === 'PolicyUpdate' ? 'sets the policy' : text;
   const columns = [
@@ -170,24 +165,33 @@ export function printEntry(out: Output, entry: ConfigEntry, decision: Effect['de
 }
 
 /** Prints the values that a moving compute node keeps. */
-export function printOwnValues(out: Output, entry: EntryDetail, maxItems: number): void {
+export async function printOwnValues(out: Output, entry: EntryDetail, maxItems: number): Promise<void> {
   if (entry.own_values === undefined) return;
   const nodes = Object.entries(entry.own_values);
   out.line('');
   if (nodes.length === 0) out.line(`${formatScope(entry.scope)} has no own values that differ`);
   for (const [Node, values] of nodes) {
     out.line(`${formatScope({ Node })} keeps its own values:`);
-    printDelta(out, values, maxItems, 'instead of');
+    await printDelta(out, values, maxItems, 'instead of');
   }
 }
 
-/** Prints a delta with one line per key, and at most `maxItems` keys per kind. `before` introduces the previous value. */
-export function printDelta(
+/** Returns one line per key, and at most `maxItems` keys per kind. `before` introduces the previous value. */
+export async function deltaLines(
   out: Output,
   delta: StateDelta,
-  maxItems: number = Number.POSITIVE_INFINITY,
+  maxItems = Infinity,
   before = 'was',
-): void {
-  const limits = { items: maxItems, lines: 0, hint: '--full' };
-  printLines(out, itemsWords(itemsOfDelta(delta), { ...WHOLE, limits }, before));
+): Promise<readonly EffectLine[]> {
+  const [items, limits] = [itemsOfDelta(delta), { items: maxItems, lines: 0, hint: '--full' }];
+  return itemsWords(items, await wordingFor(out, items, { ...WHOLE, limits }), before);
+}
+
+export async function printDelta(
+  out: Output,
+  delta: StateDelta,
+  maxItems?: number,
+  before?: string,
+): Promise<void> {
+  printLines(out, await deltaLines(out, delta, maxItems, before));
 }

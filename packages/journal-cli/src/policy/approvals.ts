@@ -115,7 +115,7 @@ export function registerApprove(policy: Command, context: CliContext): void {
       const decision = 'approved';
       const next = await journal.decideApproval(approval, decision, authorOf(flags), flags.message);
       if (context.globals.json) return printDecision(context, approval, decision, next, effect);
-      if (effect !== undefined) printEffect(context.out, effect);
+      if (effect !== undefined) await printEffect(context.out, effect);
       context.out.line(`approval ${approval} ${decision}`);
       if (next.approval_id !== undefined) printPending(context, next.approval_id);
     }),

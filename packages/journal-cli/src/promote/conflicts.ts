@@ -12,7 +12,7 @@ import { sameItem } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import type { DeclaringScope } from '../input/declared.ts';
-import { describeValue } from '../output/render.ts';
+import { describeValue, itemName } from '@pact-journal/journal-state/internal/effect';
 
 /** Nodes that declare the same value for a key, which differs from the promoted one. */
 export interface Conflict {
@@ -56,12 +56,9 @@ export function findConflicts(
 const textOf = (kind: DeltaKind, { action, value, spec }: DeltaItem): string =>
   action === 'Remove' ? 'removed' : describeValue(kind, value, spec);
 
-export function describeConflict(
-  { key, kind, node_ids, promoted, value }: Conflict,
-  hidesHashes = false,
-): string {
-  if (hidesHashes && kind === 'files') return `files ${key}: ${foldNames(node_ids)} declares another file`;
-  return `${kind} ${key}: ${foldNames(node_ids)} declares ${value} instead of ${promoted}`;
+export function describeConflict({ key, kind, node_ids, promoted, value }: Conflict): string {
+  const declared = kind === 'files' ? 'something else' : `${value} instead of ${promoted}`;
+  return `${itemName({ kind, key })}: ${foldNames(node_ids)} declares ${declared}`;
 }
 
 /** Returns the conflicts whose nodes lose their values. Asks for each one if there is no decision for all. */

@@ -85,6 +85,8 @@ export interface CheckedChange {
   /** Without the sequence of an entry, `--wait` waits for all nodes. */
   readonly waitsForAll?: boolean;
   readonly hasPackages?: boolean;
+  /** Runs between the commit and the wait. */
+  readonly finish?: () => Promise<void>;
   /** Prints what follows the plan or the commit. */
   readonly remark?: () => void;
 }
@@ -107,6 +109,7 @@ export async function carryOut(
   change: CheckedChange,
 ): Promise<void> {
   if (acceptedLossesIn(flags.message).length > 0) await warnOfOlderMembers(context, journal);
+  context.out.contents.add(change.contents ?? []);
   if (flags.dryRun === true) {
     await change.plan();
     return change.remark?.();
@@ -121,6 +124,7 @@ export async function carryOut(
     );
   await storeContents(journal, change.contents ?? [], authorOf(flags));
   const receipts = await (commit?.() ?? commitSteps(context, steps, true));
+  await change.finish?.();
   change.remark?.();
   const sequence = receipts[0]?.sequence;
   if (change.hasPackages === true && sequence !== undefined)
@@ -133,7 +137,7 @@ export async function carryOut(
 
 interface Entries extends Pick<CheckedChange, 'contents'> {
   readonly entries: readonly NewConfigEntry[];
-  readonly describe: (appended: AppendedEntries) => string;
+  readonly describe: (appended: AppendedEntries) => Promise<string> | string;
   readonly options?: Pick<AppendOptions, 'replace'>;
 }
 

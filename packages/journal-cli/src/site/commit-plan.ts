@@ -176,7 +176,7 @@ export async function commitSteps(
     else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
     else if (!globals.json)
       out.line(
-        `committed${receipt.sequence === undefined ? '' : ` ${String(receipt.sequence)}`} to ${where}`,
+        `committed${receipt.sequence === undefined ? '' : ` ${String(receipt.sequence)}`} ${/^\d+ scopes$/u.test(where) ? `(${where})` : `to ${where}`}`,
       );
   }
   return receipts;

@@ -34,7 +34,7 @@ export async function changeGroup(
       if (isOnlyName ? refusal.includes('overlaps') : refusal !== '')
         throw new CliError('refused', `the journal would refuse this: ${refusal}`);
       const notes = wantsApproval && !isOnlyName ? [DRY_RUN, NEEDS_APPROVAL] : [DRY_RUN];
-      printPreview(context, flags, previewOfPlan(context, plan, effect, notes));
+      await printPreview(context, flags, previewOfPlan(context, plan, effect, notes));
     },
     commit: async () => {
       // A change can be larger than an ordinary entry.

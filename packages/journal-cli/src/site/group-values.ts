@@ -76,7 +76,7 @@ export async function commitToGroup(
     plan: async () => {
       const effect = await effectOfPlan(journal, rehearsal.plan, contents, flags);
       const plan = { ...rehearsal.plan, parts: rehearsal.shown };
-      printPreview(context, flags, previewOfPlan(context, plan, effect, []));
+      await printPreview(context, flags, previewOfPlan(context, plan, effect, []));
       context.out.note(`nodes in the group: ${formatCount(nodes.length)}; ${DRY_RUN}`);
       if (isWaiting) context.out.note(NEEDS_APPROVAL);
     },

@@ -17,6 +17,7 @@ import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { counted, formatCount, shorten } from '../output/tables.ts';
 import { readContents, readPresent } from './present.ts';
+import { siteKey } from '@pact-journal/journal-state/internal/effect';
 
 const KEYS_SHOWN = 5;
 const NODES_WIDTH = 80;
@@ -82,7 +83,8 @@ export function warnOfOmissions(
   const omissions = isComplete ? all : all.filter(isUnexpected);
   const alike = new Map<string, { readonly kind: string; readonly keys: string[]; readonly end: string }>();
   const folded = new Map<string, string>();
-  for (const { kind, key, reason, nodes } of omissions) {
+  for (const { reason, nodes, ...stored } of omissions) {
+    const { kind, key } = siteKey(stored);
     const list = nodes.join();
     const names =
       folded.get(list) ?? shorten(foldNames(nodes.toSorted()), isComplete ? Infinity : NODES_WIDTH);
@@ -94,7 +96,7 @@ export function warnOfOmissions(
   }
   if (alike.size > 1 && !isComplete) {
     const items = counted(new Set(omissions.map(({ kind, key }) => `${kind} ${key}`)).size, 'items');
-    const kinds = [...new Set(omissions.map(({ kind }) => kind))].join(', ');
+    const kinds = [...new Set(omissions.map((each) => siteKey(each).kind))].join(', ');
     return out.warn(
       `nodes do not get ${items} (${kinds}): add --left-out to a plan or to "boot NODE" for the list`,
     );

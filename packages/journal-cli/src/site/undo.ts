@@ -38,7 +38,7 @@ export async function undo(
     plan: async () => {
       const isWaiting = await checkSteps(steps);
       const effect = await effectOf(journal, { changes: [rollout ? earlier : change], reboot: flags.reboot });
-      printPreview(context, flags, previewOfPlan(context, plan, effect, []));
+      await printPreview(context, flags, previewOfPlan(context, plan, effect, []));
       context.out.note(isWaiting ? `${DRY_RUN}; ${NEEDS_APPROVAL}` : DRY_RUN);
     },
   });

@@ -2,7 +2,7 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import { journal as wire } from '@pact-journal/journal-proto';
 import { foldNames } from '@pact-journal/journal-state';
-import { reasonIn, textOf, type ReasonCode } from '@pact-journal/journal-state/internal/reasons';
+import { isFailure, reasonIn, textOf, type ReasonCode } from '@pact-journal/journal-state/internal/reasons';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import type { CliContext } from '../context.ts';
@@ -11,6 +11,7 @@ import { parseDuration } from '../input/parse.ts';
 import { startProgress, type ProgressBar } from '../output/progress.ts';
 import { formatCount } from '../output/tables.ts';
 import { followRollout, warnAboutSubscribers } from './rollout.ts';
+import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 
 export interface WaitFlags {
   readonly wait?: boolean;
@@ -40,7 +41,7 @@ const SETTLE_MS = 10_000;
 const RETURN_MS = 90_000;
 const [NOT_CONNECTED, STILL_APPLYING] = [textOf({ code: 'absent' }), textOf({ code: 'applying' })];
 /** Waiting does not change these. */
-const FINAL: readonly ReasonCode[] = ['needsReboot', 'tooOld', 'emergency', 'leftOut'];
+const FINAL: readonly ReasonCode[] = ['needsReboot', 'tooOld', 'emergency', 'leftOut', 'unmanaged'];
 const PAUSE_MS_MAX = 1_000;
 
 export function addWaitOptions(command: Command): Command {
@@ -78,7 +79,7 @@ export async function waitForNodes(
     out.json({ applied, total, others: Array.from(others, ([reason, node_ids]) => ({ reason, node_ids })) });
   } else {
     out.line(`applied on ${formatCount(applied)} of ${formatCount(total)}`);
-    for (const [reason, nodes] of others) out.line(`  ${foldNames(nodes)}: ${reason}`);
+    for (const [reason, nodes] of others) out.line(`  ${foldNames(nodes)}: ${inSiteWords(reason)}`);
   }
   if (applied < total)
     throw new CliError(
@@ -103,7 +104,10 @@ async function settled(
       const { applied, total, isApplying, others } = progress;
       const [text, nowMs] = [JSON.stringify([...others]), performance.now()];
       if (text !== last.text) last = { text, sinceMs: nowMs };
-      const isFinal = [...others.keys()].every((reason) => FINAL.includes(reasonIn(reason).code));
+      // A node tries a failed item again, so somebody who has passed a timeout can wait for that.
+      const isFinal = [...others.keys()]
+        .map(reasonIn)
+        .every((reason) => FINAL.includes(reason.code) || (timeoutS === undefined && isFailure(reason)));
       const absent = others.get(NOT_CONNECTED) ?? [];
       const known = (absentAtFirst ??= new Set(absent));
       const settleMs = absent.every((node) => known.has(node)) ? SETTLE_MS : RETURN_MS;

@@ -1,15 +1,22 @@
-/** Writes the whole journal as a site folder. */
+/** Writes what the journal declares in the form of a site. */
 import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { makeDirectory } from '@pact-journal/utilities/internal/system';
-import { writeDocument } from '@pact-journal/site-config/internal/files';
-import { exportSite, type KnownContent } from '@pact-journal/site-config/internal/plan';
+import { documentOf, writeDocument, type Table } from '@pact-journal/site-config/internal/files';
+import { exportSite, withSiteTables, type KnownContent } from '@pact-journal/site-config/internal/plan';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { formatCount } from '../output/tables.ts';
 import { readPresent } from './present.ts';
 import { lastingDeclarations } from './temporary.ts';
+import type { StateDelta } from '@pact-journal/journal-state';
+import { itemsOfDelta, wantedContents } from '@pact-journal/journal-state/internal/effect';
+import { declaredPolicies } from './policies.ts';
+
+/** Returns the items of one scope as the tables of a site. */
+export const siteDocumentOf = async (out: CliContext['out'], items: StateDelta): Promise<Table> =>
+  withSiteTables(documentOf(items), await out.contents.load(wantedContents(itemsOfDelta(items))));
 
 /** Creates a folder. Throws if it has files already. */
 export async function makeEmptyFolder(folder: string): Promise<void> {
@@ -38,7 +45,9 @@ export async function writeSiteFolder(
   const contents = new Map<string, KnownContent>();
   for await (const { hash, ...known } of journal.contents([...hashes], { withPublic: true, withSecrets }))
     contents.set(hash, known);
-  const { document, files } = exportSite(present, contents);
+  const { document, files } = exportSite(present, contents, {
+    policies: await declaredPolicies(context, journal),
+  });
   await makeEmptyFolder(folder);
   for (const [path, { content, secret }] of files) {
     await mkdir(dirname(join(folder, path)), { recursive: true });

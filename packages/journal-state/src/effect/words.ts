@@ -4,7 +4,7 @@ import { changesConfiguration, RECORD_TYPES } from '../parse/entry.ts';
 import { formatScope } from '../parse/scope.ts';
 import { rolloutName } from '../parse/step-in.ts';
 import { DELTA_KINDS } from '../types.ts';
-import type { ConfigEntry, Decision, DeltaItem, DeltaKind, StateDelta, VClusterPolicy } from '../types.ts';
+import type { ConfigEntry, Decision, DeltaItem, StateDelta, VClusterPolicy } from '../types.ts';
 import type { RolloutPlan } from '../rollout-types.ts';
 import type {
   Effect,
@@ -16,112 +16,24 @@ import type {
   PolicyChange,
   RolloutEffect,
 } from './types.ts';
-
-export interface EffectLine {
-  readonly style: 'added' | 'changed' | 'kind' | 'plain' | 'quiet' | 'removed';
-  /** 0 for a fact or a kind, 1 for a key, and 2 for a line of a file. */
-  readonly depth: number;
-  readonly text: string;
-}
+import { isSaidInFull, itemWords, line, type EffectLine, type Wording } from './item-words.ts';
+import { inSiteWords, itemName, SITE_KINDS, siteKey } from './site-kinds.ts';
 
 export interface EffectSection {
   readonly title?: string;
   readonly lines: readonly EffectLine[];
 }
 
-export interface Wording {
-  /** The most keys per kind, and lines per file. `hint` tells how to see the others. */
-  readonly limits?: { readonly items: number; readonly lines: number; readonly hint: string };
-  /** Changes how keys are written. */
-  readonly mark?: (key: string) => string;
-  /** Leaves out the hashes of all files, because a reader could use one to guess a short secret. */
-  readonly hidesHashes?: boolean;
-  /** Returns the readable name of an author. */
-  readonly nameOf?: (principal: string) => string;
-}
-
-const VALUE_LENGTH_MAX = 100;
-const EDITS = { attributes: 'only the attributes', block: 'only a block', lines: 'only some lines' };
-const QUOTED = ['purge', 'replaces', 'before', 'after', 'comment', 'check', 'run', 'timeout'] as const;
 const NO_NEWLINE = '\\ No newline at end of file';
 
-const line = (text: string, style: EffectLine['style'] = 'plain', depth = 0): EffectLine => ({
-  style,
-  depth,
-  text,
-});
 const number = (count: number): string => String(count).replaceAll(/\B(?=(?:\d{3})+$)/gu, ',');
 const counted = (count: number, noun: string): string => `${number(count)} ${noun}${count === 1 ? '' : 's'}`;
 const named = ({ nodes, node_count }: Hosts): string => `${node_count === 1 ? 'node' : 'nodes'} ${nodes}`;
 
-/** Returns the value of a key and the details in its spec, for example the type and the options of a mount. */
-export function describeValue(
-  kind: DeltaKind,
-  value: string | null,
-  spec: DeltaItem['spec'],
-  lengthMax = VALUE_LENGTH_MAX,
-): string {
-  const cut = (text: string): string => (text.length > lengthMax ? `${text.slice(0, lengthMax - 1)}…` : text);
-  const text =
-    value === null ? '(none)' : cut(kind === 'files' ? value.slice(0, 'sha256:'.length + 12) : value);
-  if (spec === undefined) return text;
-  if ('source' in spec) {
-    const attributes = [spec.fs_type, spec.options, spec.read_only ? 'read-only' : ''];
-    return [text, ...attributes.filter((attribute) => attribute !== '')].join(' ');
-  }
-  const mode = spec.mode === undefined ? '' : ` 0${spec.mode.toString(8)}`;
-  const content =
-    spec.type === 'link'
-      ? `-> ${cut(spec.target ?? '')}`
-      : (spec.type ?? (spec.edit ? `${EDITS[spec.edit]}${value === null ? '' : ` ${text}`}` : text));
-  const units = (['reload', 'restart'] as const).map((verb) =>
-    spec[verb]?.length ? `${verb}=${spec[verb].join(',')}` : undefined,
-  );
-  const quoted = QUOTED.flatMap((name) =>
-    spec[name] === undefined ? [] : `${name}=${JSON.stringify(spec[name])}`,
-  );
-  const details = [spec.owner, spec.syntax, spec.template && 'template', ...units, ...quoted];
-  return [content + mode, ...details.filter((detail) => detail !== undefined)].join(' ');
-}
-
-/** Returns a line such as `~ vm.swappiness = 10 (was 60)`. `before` introduces the previous value. Values are never cut. */
-export function itemWords(item: ItemEffect, wording: Wording = {}, before = 'was'): EffectLine {
-  const { hidesHashes = false, mark = String } = wording;
-  const { action, kind } = item;
-  const key = mark(item.key);
-  const isHidden = hidesHashes && kind === 'files';
-  const value = describeValue(kind, isHidden ? item.value && 'file' : item.value, item.spec, Infinity);
-  const old = describeValue(
-    kind,
-    isHidden ? item.previous && 'file' : item.previous,
-    item.previous_spec,
-    Infinity,
-  );
-  const hasNewContent = isHidden && item.value !== item.previous && value === old;
-  const previous = item.previous !== null || item.previous_spec !== undefined ? ` (${before} ${old})` : '';
-  if (action === 'Unset') return line(`○ ${key} (not set here)`, 'changed', 1);
-  if (item.same_value === true)
-    return line(
-      `○ ${key}${action === 'Remove' ? ' stays absent' : ` = ${value}`} (now set here)`,
-      'quiet',
-      1,
-    );
-  if (action === 'Remove') return line(`- ${key}${previous}`, 'removed', 1);
-  if (action === 'Add') return line(`+ ${key} = ${value}`, 'added', 1);
-  if (hasNewContent) return line(`~ ${key} = ${value} (other content)`, 'changed', 1);
-  const isOutput =
-    kind === 'files' && value === old && (item.diff ?? item.note ?? item.left_out) !== undefined;
-  return line(
-    isOutput ? `~ ${key} (same declaration, other result)` : `~ ${key} = ${value}${previous}`,
-    'changed',
-    1,
-  );
-}
-
-function fileLines(
-  { action, diff = [], left_out, note }: ItemEffect,
-  { limits }: Wording,
-): readonly EffectLine[] {
+function fileLines(item: ItemEffect, wording: Wording): readonly EffectLine[] {
+  const { action, left_out, note } = item;
+  const { limits } = wording;
+  const diff = isSaidInFull(item, wording) ? [] : (item.diff ?? []);
   // The mark matters only if the last line gains or loses its newline.
   const isMarked = action === 'Modify' && diff.filter((text) => text === NO_NEWLINE).length === 1;
   const all = diff.filter((text) =>
@@ -141,6 +53,12 @@ function fileLines(
   ];
 }
 
+/** Returns the change of an item, and the lines of its file. */
+export const changeLines = (item: ItemEffect, wording: Wording, before?: string): readonly EffectLine[] => [
+  itemWords(item, wording, before),
+  ...fileLines(item, wording),
+];
+
 const hasCommand = ({ spec = {} }: DeltaItem): boolean => 'check' in spec || 'run' in spec;
 
 /** Returns the lines of items, kind by kind. No limit hides a command. */
@@ -150,13 +68,13 @@ export function itemsWords(
   before?: string,
 ): readonly EffectLine[] {
   const { items: most = Infinity, hint = '' } = wording.limits ?? {};
-  return DELTA_KINDS.flatMap((kind) => {
-    const items = all.filter((item) => item.kind === kind);
+  return SITE_KINDS.flatMap((kind) => {
+    const items = all.filter((item) => siteKey(item).kind === kind);
     if (items.length === 0) return [];
     const shown = items.filter((item, at) => at < most || hasCommand(item));
     return [
       line(`${kind} (${String(items.length)})`, 'kind'),
-      ...shown.flatMap((item) => [itemWords(item, wording, before), ...fileLines(item, wording)]),
+      ...shown.flatMap((item) => changeLines(item, wording, before)),
       ...(items.length > shown.length
         ? [line(`… ${String(items.length - shown.length)} more (${hint})`, 'quiet', 1)]
         : []),
@@ -235,9 +153,9 @@ export function effectWords(effect: Effect, wording: Wording = {}): readonly Eff
       ),
     ),
     ...(effect.notes ?? []).map(({ nodes, text }) =>
-      line(nodes === '' ? text : `${nodes}: ${text}`, 'changed'),
+      line((nodes === '' ? '' : `${nodes}: `) + inSiteWords(text), 'changed'),
     ),
-    ...omitted.map((each) => line(`not shown: ${each.what}${on(each)}`, 'changed')),
+    ...omitted.map((each) => line(`not shown: ${inSiteWords(each.what)}${on(each)}`, 'changed')),
     ...(effect.restricted === true && !isComparison && policy.length === 0
       ? [line('this covers only the nodes and values that you can read', 'quiet')]
       : []),
@@ -259,7 +177,7 @@ export function effectWords(effect: Effect, wording: Wording = {}): readonly Eff
 
 /** Returns the first changes in one line, for lists. */
 export function effectSummary({ groups, moves, node_count, parts, policy }: Effect): string {
-  const keys = parts.flatMap(({ items }) => items.map(({ kind, key }) => `${kind} ${key}`));
+  const keys = parts.flatMap(({ items }) => items.map(itemName));
   const all = [
     ...new Set([...policy.map(policyWords), ...moves.map(moveWords), ...groups.map(groupWords), ...keys]),
   ];
@@ -285,6 +203,8 @@ export function decisionWords(
 export function messageOf(entry: ConfigEntry, { mark = String }: Wording = {}): string {
   const { emergency_reason, entry_type, message, policy_ref, proposal } = entry;
   const type = proposal?.entry_type ?? entry_type;
+  // Without a message of its author, the journal has stored the first keys of a rollout.
+  if (entry.rollout !== undefined && message !== undefined) return inSiteWords(message);
   if (type === 'Rollback') return message ?? rollbackWords(entry, mark);
   // The Rust agent stores its command as the policy.
   if (RECORD_TYPES.includes(type)) return [policy_ref, message].filter(Boolean).join(': ');
@@ -332,15 +252,13 @@ export function entryWords(entry: ConfigEntry, wording?: Wording): string {
 /** Returns the first keys of an entry, for lists. */
 export function entryKeys({ assignment, scope, state_delta }: ConfigEntry): string {
   if (assignment !== undefined) return `${formatScope(scope)} to ${assignment.to ?? 'no virtual cluster'}`;
-  return state_delta === null
-    ? ''
-    : firstOf(itemsOfDelta(state_delta).map(({ kind, key }) => `${kind} ${key}`));
+  return state_delta === null ? '' : firstOf(itemsOfDelta(state_delta).map(itemName));
 }
 
 /** Returns text such as `kernel vm.swappiness as after entry 7`. */
 function rollbackWords({ expires, parent, state_delta }: ConfigEntry, mark: (key: string) => string): string {
   if (expires !== undefined) return `the TTL of entry ${String(expires)} ended`;
   if (parent === null) return '';
-  const keys = (restoredKeys(state_delta) ?? []).map(({ kind, key }) => `${kind} ${mark(key)}`);
+  const keys = (restoredKeys(state_delta) ?? []).map(siteKey).map(({ kind, key }) => `${kind} ${mark(key)}`);
   return `${keys.join(', ')} as after entry ${String(parent)}`.trimStart();
 }

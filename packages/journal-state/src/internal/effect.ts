@@ -1,2 +1,4 @@
 export type { Effect, EffectPart, GroupEffect, Hosts, ItemEffect, NodeAction } from '../effect/types.ts';
 export * from '../effect/words.ts';
+export * from '../effect/item-words.ts';
+export * from '../effect/site-kinds.ts';

@@ -26,11 +26,12 @@ export class SearchQueries {
     search: EntrySearch,
     isAllowed: EntrySearchHost['isAllowed'],
     shortlist?: Shortlist,
+    confirmText?: EntrySearchHost['confirmText'],
   ): Matches<ConfigEntry> {
     const [config, rollouts] = [new ConfigQueries(this.#tables), new RolloutQueries(this.#tables)];
     const effect = (at: EntrySeq, scope: Scope): StateDelta =>
       nodesIn(scope).map((id) => rollouts.effect(at, id, null))[0] ?? config.effect(at, scope);
-    return searchEntries(this.#tables, search, { effect, isAllowed }, shortlist);
+    return searchEntries(this.#tables, search, { confirmText, effect, isAllowed }, shortlist);
   }
 
   operations(

@@ -6,14 +6,13 @@ import { deltaSize } from '../parse/delta.ts';
 import { changesConfiguration, RECORD_TYPES } from '../parse/entry.ts';
 import { entrySeq, timestamp } from '../parse/fields.ts';
 import { nodesIn } from '../parse/scope.ts';
-import type { Matches } from '../steps.ts';
+import type { Matches, Steps } from '../steps.ts';
 import type { Tables } from '../tables/tables.ts';
 import { DELTA_KINDS } from '../types.ts';
 import type {
   AdminOperation,
   AdminOperationType,
   ConfigEntry,
-  DeltaKind,
   EntrySeq,
   Scope,
   StateDelta,
@@ -23,6 +22,7 @@ import type { EntryFilter } from '../view.ts';
 import { conditionOf, firstSteps, rolloutStepsOf } from './entries.ts';
 import { placeOf } from './place.ts';
 import { scan, type Shortlist } from './scan.ts';
+import { isFileTable, itemName, siteKey, type SiteKind } from '../effect/site-kinds.ts';
 
 interface Conditions {
   /** Exclusive. */
@@ -32,7 +32,8 @@ interface Conditions {
 }
 
 export interface EntrySearch extends Omit<EntryFilter, 'scopes'>, Conditions {
-  readonly kinds?: readonly DeltaKind[] | undefined;
+  /** `files` includes the variables and the accounts. */
+  readonly kinds?: readonly SiteKind[] | undefined;
   /** Adds the entries of wider scopes that have reached `scope`, or returns only these. */
   readonly inherited?: 'also' | 'only' | undefined;
 }
@@ -58,6 +59,8 @@ export interface EntrySearchHost {
   readonly effect: (sequence: EntrySeq, scope: Scope) => StateDelta;
   /** Gets the entry as the search would return it. */
   readonly isAllowed: (entry: ConfigEntry, isInherited: boolean) => boolean;
+  /** Decides about the text in place of the search. It gets the entries that have the text, or files. */
+  readonly confirmText?: ((entry: ConfigEntry) => Steps<boolean>) | undefined;
 }
 
 export function* searchEntries(
@@ -78,8 +81,11 @@ export function* searchEntries(
     inherited !== undefined &&
     (entries.isChange(sequence) ||
       layersOf(tables, scope, sequence).some(({ number }) => entries.isOfScope(sequence, number)));
+  const confirm = text === undefined ? undefined : host.confirmText;
+  const mayMatch = (entry: ConfigEntry): boolean =>
+    mentions(entry, text) || (confirm !== undefined && hasKind(entry, ['files']));
   const matching = (entry: ConfigEntry | undefined, isInherited: boolean): ConfigEntry | undefined =>
-    entry && hasKind(entry, kinds) && hasText(textsOf(entry), text) && host.isAllowed(entry, isInherited)
+    entry && hasKind(entry, kinds) && mayMatch(entry) && host.isAllowed(entry, isInherited)
       ? entry
       : undefined;
   const read = (sequence: number): ConfigEntry | undefined => {
@@ -101,6 +107,7 @@ export function* searchEntries(
     isCandidate: (at) => isWanted?.(at) === true && (isOwn(at) || isWider(at)),
     prepare: (at) => entries.prepare(at),
     read,
+    confirm,
   });
 }
 
@@ -137,11 +144,19 @@ function asInherited(entry: ConfigEntry, scope: Scope, { effect }: EntrySearchHo
   };
 }
 
-function hasKind({ change, state_delta }: ConfigEntry, kinds: readonly DeltaKind[] | undefined): boolean {
+function hasKind({ change, state_delta }: ConfigEntry, kinds: readonly SiteKind[] | undefined): boolean {
   if (kinds === undefined) return true;
   const deltas = [state_delta, ...(change?.values ?? []).map((part) => part.state_delta)];
-  return deltas.some((delta) => kinds.some((kind) => (delta?.[kind].length ?? 0) > 0));
+  const has = (delta: StateDelta | null, kind: SiteKind): boolean =>
+    isFileTable(kind)
+      ? delta?.files.some(({ key }) => siteKey({ kind: 'files', key }).kind === kind) === true
+      : (delta?.[kind].length ?? 0) > 0;
+  return deltas.some((delta) => kinds.some((kind) => has(delta, kind)));
 }
+
+/** Returns true if the message, a key or a stored value of an entry has the text, in upper or lower case. */
+export const mentions = (entry: ConfigEntry, text: string | undefined): boolean =>
+  hasText(textsOf(entry), text);
 
 function* textsOf({
   change,
@@ -157,7 +172,9 @@ function* textsOf({
     { node_values: [], state_delta },
     ...(change?.values ?? []),
   ]) {
-    for (const kind of DELTA_KINDS) for (const { key, value } of delta?.[kind] ?? []) yield* [key, value];
+    for (const kind of DELTA_KINDS)
+      for (const { key, value } of delta?.[kind] ?? [])
+        yield* [key, isFileTable(siteKey({ kind, key }).kind) ? itemName({ kind, key }) : undefined, value];
     for (const { values } of node_values) yield* values;
   }
 }

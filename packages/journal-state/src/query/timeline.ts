@@ -1,5 +1,7 @@
 /** Merges entries and audit records into the rows of a timeline. */
-import { entryKeys, entryWords, type Wording } from '../effect/words.ts';
+import type { Wording } from '../effect/item-words.ts';
+import { inSiteWords } from '../effect/site-kinds.ts';
+import { entryKeys, entryWords, itemsOfDelta } from '../effect/words.ts';
 import { activityOf, recordTypeOf } from '../parse/activity.ts';
 import { formatChange } from '../parse/change-parts.ts';
 import { foldNames } from '../parse/fold-names.ts';
@@ -37,6 +39,11 @@ interface Run {
 /** A parallel shell reaches its next node within this time. */
 const PAUSE_MS_MAX = 60_000;
 
+/** sudo starts within this time after its command. */
+const SUDO_MS_MAX = 10_000;
+
+const timeOf = ({ occurred_at }: AdminOperation): number => timestampToMs(occurred_at) ?? 0;
+
 const compare = (a: string, b: string): number => Number(a > b) - Number(a < b);
 
 const among = (wanted: ReadonlySet<string>, nodes: readonly string[]): readonly string[] =>
@@ -61,9 +68,43 @@ function condensed(operations: readonly AdminOperation[]): readonly AdminOperati
     running.set(sessionOf(operation), kept.length - 1);
     commands.set(connectionOf(operation), (commands.get(connectionOf(operation)) ?? 0) + 1);
   }
-  return kept.filter(
+  return withoutRepeatedSudo(kept).filter(
     (each) => recordTypeOf(each) !== 'ShellSession' || commands.get(connectionOf(each)) !== 1,
   );
+}
+
+/** If a command is one call of sudo, it stands for the record of that call. The two quote their words differently. */
+function withoutRepeatedSudo(operations: readonly AdminOperation[]): readonly AdminOperation[] {
+  const nameOf = ({ detail, scope }: AdminOperation): string =>
+    `${formatScope(scope)} ${detail.replaceAll(/['"\\\s]/gu, '')}`;
+  const commands = new Map<string, number[]>();
+  for (const each of operations)
+    if (activityOf(each) === 'command' && commands.get(nameOf(each))?.push(timeOf(each)) === undefined)
+      commands.set(nameOf(each), [timeOf(each)]);
+  return operations.filter((each) => {
+    const times = activityOf(each) === 'sudo' ? (commands.get(nameOf(each)) ?? []) : [];
+    const at = times.findIndex((ms) => Math.abs(timeOf(each) - ms) <= SUDO_MS_MAX);
+    return at < 0 || times.splice(at, 1).length === 0;
+  });
+}
+
+/** Returns a function that recognizes a report of drift whose files all have a record. That has the time and the sessions too. */
+function hasRecordsIn(operations: readonly AdminOperation[]): (entry: ConfigEntry) => boolean {
+  const byNode = new Map<string, AdminOperation[]>();
+  for (const each of operations)
+    if (activityOf(each) === 'drift' && byNode.get(formatScope(each.scope))?.push(each) === undefined)
+      byNode.set(formatScope(each.scope), [each]);
+  return ({ entry_type, scope, state_delta, timestamp }) => {
+    const items = entry_type === 'DriftDetected' && state_delta !== null ? itemsOfDelta(state_delta) : [];
+    const reportMs = timestampToMs(timestamp) ?? 0;
+    const isRecent = (record: AdminOperation): boolean =>
+      Math.abs((timestampToMs(record.timestamp) ?? 0) - reportMs) <= PAUSE_MS_MAX;
+    const records = items.length === 0 ? [] : (byNode.get(formatScope(scope)) ?? []);
+    const isOf = ({ detail }: AdminOperation, { key, kind }: (typeof items)[number]): boolean =>
+      detail.startsWith(`${kind} ${key} (`);
+    // A report repeats the earlier differences that still exist.
+    return items.every((item) => records.some((record) => isOf(record, item))) && records.some(isRecent);
+  };
 }
 
 function runsOf(operations: readonly AdminOperation[], wanted: ReadonlySet<string>): readonly Run[] {
@@ -104,6 +145,7 @@ function resultOf({ first, exits }: Run): string {
 
 function rowOfRun(run: Run): TimelineRow {
   const { first, exits } = run;
+  const namesItems = ['drift', 'repair'].includes(activityOf(first) ?? '');
   const isPlainShell = activityOf(first) === undefined && recordTypeOf(first) === 'ShellSession';
   return {
     time: first.occurred_at,
@@ -111,7 +153,11 @@ function rowOfRun(run: Run): TimelineRow {
     where: exits.size === 0 ? formatScope(first.scope) : foldNames([...exits.keys()]),
     author: first.author.principal,
     reported: isReported(first),
-    text: isPlainShell ? `${first.operation_type}: ${first.detail}` : first.detail,
+    text: isPlainShell
+      ? `${first.operation_type}: ${first.detail}`
+      : namesItems
+        ? inSiteWords(first.detail)
+        : first.detail,
     result: resultOf(run),
     audit_sequence: first.audit_sequence,
   };
@@ -142,8 +188,9 @@ export function timelineOf(
 ): readonly TimelineRow[] {
   const wanted = new Set(nodes);
   const ordered = [...condensed(operations)].sort((a, b) => compare(a.occurred_at, b.occurred_at));
+  const hasRecords = hasRecordsIn(operations);
   const rows = [
-    ...entries.map((entry) => rowOfEntry(entry, wording, wanted)),
+    ...entries.filter((entry) => !hasRecords(entry)).map((entry) => rowOfEntry(entry, wording, wanted)),
     ...runsOf(ordered, wanted).map(rowOfRun),
   ];
   return rows.sort((a, b) => compare(a.time, b.time));

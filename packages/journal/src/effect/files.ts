@@ -1,5 +1,6 @@
 /** Compares one declared file, with the translation that boots use. */
 import { HOSTNAME_PATH } from '@pact-journal/boot-files';
+import { lineDiff } from '@pact-journal/boot-files/internal/diff';
 import { encodeItem } from '@pact-journal/boot-files/internal/protocol';
 import {
   COMMAND_LINE_PATH,
@@ -10,6 +11,7 @@ import {
   masksIn,
   REMOVED,
   UNIT_FOLDER,
+  unitItems,
   type FileRules,
   type Item,
   type ManifestItem,
@@ -17,7 +19,6 @@ import {
 import type { ComputeNodeId } from '@pact-journal/journal-state';
 import type { LayeredConfig, Steps } from '@pact-journal/journal-state/internal/config';
 import type { ItemEffect, NodeAction } from '@pact-journal/journal-state/internal/effect';
-import { lineDiff } from './line-diff.ts';
 import { prepareFile, type RendererSource } from './rendering.ts';
 import type { Side } from './side.ts';
 
@@ -92,7 +93,8 @@ export class FileComparer {
       .map((job): Reaction => {
         const [verb, name = ''] = job.split(/\/(.*)/su);
         return { action: verb === 'reload' ? 'reload' : 'restart', name };
-      });
+      })
+      .filter(({ name }) => !isStopped(to.config, name));
     if (after.problem === MASKED) return { details: { left_out: MASKED }, actions: jobs };
     const needsReboot = NEEDS_REBOOT.has(path) && identityOf(before.items[1]) !== identityOf(after.items[1]);
     return { details, actions: needsReboot ? [...jobs, { action: 'reboot', name: `files ${path}` }] : jobs };
@@ -158,6 +160,12 @@ const contentOf = (item: ManifestItem | undefined): Uint8Array =>
 
 const hasFilesBelow = (config: LayeredConfig, path: string): boolean =>
   [...config.items('files', `${path}/`).values()].some((item) => fileSpecOf(item).type !== 'absent');
+
+/** A node restarts only the units that run, and it stops those that are declared as disabled or masked. */
+const isStopped = (config: LayeredConfig, unit: string): boolean =>
+  unitItems(config.items('services', unit.replace(/\.service$/u, ''))).some(
+    (item) => item.type === 'unit' && item.unit === unit && item.state !== 'enabled',
+  );
 
 function isMasked(config: LayeredConfig, path: string): boolean {
   if (!path.startsWith(`${UNIT_FOLDER}/`)) return false;

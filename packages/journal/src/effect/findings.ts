@@ -13,6 +13,7 @@ import type {
 import type { Reaction } from './files.ts';
 import { nameOf, type KeyDifference } from './keys.ts';
 import { needsOf, type Need } from './needs.ts';
+import { itemName } from '@pact-journal/journal-state/internal/effect';
 
 /** Different changes of one key, such as an address per node. */
 const VARIANTS_KEPT_MAX = 200;
@@ -83,7 +84,7 @@ export class Findings {
     if (item.same_value !== true) this.#reached.add(whom);
     this.#addActions(actions, whom);
     const name = nameOf(item);
-    for (const need of item.same_value ? [] : needsOf(item)) this.addNeed(need, name, whom);
+    for (const need of item.same_value ? [] : needsOf(item)) this.addNeed(need, itemName(item), whom);
     const found = this.#keys.get(name) ?? { variants: new Map<string, Variant>(), others: new Set() };
     this.#keys.set(name, found);
     const identity = this.#identityOf(item);

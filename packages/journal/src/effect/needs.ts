@@ -5,7 +5,18 @@ import { RULES_FOR_MANAGED_NODES } from '@pact-journal/journal-state/internal/co
 import type { ItemEffect } from '@pact-journal/journal-state/internal/effect';
 
 export type Need =
-  'check' | 'edit' | 'group' | 'load' | 'mount' | 'package' | 'purge' | 'reboot' | 'run' | 'user';
+  | 'check'
+  | 'edit'
+  | 'group'
+  | 'load'
+  | 'mount'
+  | 'tmpfiles'
+  | 'udev'
+  | 'package'
+  | 'purge'
+  | 'reboot'
+  | 'run'
+  | 'user';
 
 /** Options that are flags of mount(2). The Rust agent gives them to the file system, which refuses the mount. */
 const MOUNT_FLAG =
@@ -22,7 +33,9 @@ export function needsOf(item: ItemEffect): readonly Need[] {
   if (item.kind !== 'files') return item.kind === 'packages' ? ['package'] : [];
   const [account, spec] = [accountAt(item.key), fileSpecOf(item)];
   const fields = (['check', 'edit', 'purge', 'run'] as const).filter((name) => spec[name] !== undefined);
-  if (Object.values(LOADED_PATHS).some((pattern) => pattern.test(item.key))) return ['load', ...fields];
+  const lasting = (['tmpfiles', 'udev'] as const).filter((name) => LOADED_PATHS[name].test(item.key));
+  if (Object.values(LOADED_PATHS).some((pattern) => pattern.test(item.key)))
+    return ['load', ...lasting, ...fields];
   return account === undefined ? fields : [account.type, ...fields];
 }
 

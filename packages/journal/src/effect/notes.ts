@@ -19,23 +19,24 @@ const CANNOT_DRAIN = `no way to drain: the rollout fails unless you declare ${ID
 
 const LASTING: Readonly<Partial<Record<Need, string>>> = {
   run: 'an undo runs a command again, but cannot take back what it has done',
-  load: 'an undo cannot take back what a udev rule has set, or the contents, ACLs and whole trees that tmpfiles.d has changed',
+  tmpfiles: 'an undo cannot take back the contents, ACLs and whole trees that tmpfiles.d has changed',
+  udev: 'an undo cannot take back what a udev rule has set',
   package:
     'an undo cannot take back what package scripts have done, or install a version that has left the repository',
   user: 'a home directory stays after an undo, and after its user is removed. An account that a node had before needs `absent` to go',
 };
 
-const CANNOT: Readonly<Record<Need, string>> = {
+const CANNOT: Readonly<Partial<Record<Need, string>>> = {
   check: 'run the check of',
   edit: 'edit',
-  group: 'manage the Unix group in',
+  group: 'manage',
   load: 'put into effect',
   mount: 'use options such as nosuid or noatime, and fails at',
   package: 'compare or manage',
   purge: 'purge',
   reboot: 'reboot',
   run: 'run the command of',
-  user: 'manage the user in',
+  user: 'manage',
 };
 
 function managesPackages({ version }: Side, id: ComputeNodeId): boolean {
@@ -124,6 +125,7 @@ export function unsupportedNotes(needs: Findings['needs'], contacts: NodeContact
   return notesBy('unsupported', needs, (need, id) => {
     const contact = contacts.get(id)?.contact;
     const client = need === 'mount' && contact?.subscribes !== true ? undefined : lesserClient(contact);
-    return client && `${client} cannot ${CANNOT[need]} ${lists.get(need) ?? ''}`;
+    const action = CANNOT[need];
+    return client && action && `${client} cannot ${action} ${lists.get(need) ?? ''}`;
   });
 }

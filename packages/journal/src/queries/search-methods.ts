@@ -29,9 +29,13 @@ import { requiredId } from '../rpc/errors.ts';
 import type { JournalMember } from '../member/member.ts';
 import { principalFor } from '../services/identity-service.ts';
 import { withArchiveNotice } from '../services/operation-pages.ts';
-import { map, pages, withPauses } from '../rpc/pages.ts';
+import { map, PAUSE, pages, pausing, withPauses, type Pause } from '../rpc/pages.ts';
 import { readableBy } from '../services/readable.ts';
 import { withLimits } from '../rpc/request-limits.ts';
+import { hasEffect, isFileTable, storedKind } from '@pact-journal/journal-state/internal/effect';
+import type { Steps } from '@pact-journal/journal-state/internal/config';
+import { mentions } from '@pact-journal/journal-state/internal/history';
+import { countChanges, LineSearch } from './entry-changes.ts';
 
 const methods = withLimits(journal.JournalQueryServiceDefinition, {
   searchOperations: { size: 'largest', hasManyItems: true },
@@ -53,29 +57,37 @@ export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeo
       const search: EntrySearch = {
         ...{ ...given, text, until },
         inherited: request.onlyInherited ? 'only' : request.inherited ? 'also' : undefined,
-        kinds: kinds.length === 0 ? undefined : kinds.map((kind) => deltaKindFromWire(kind)),
+        kinds:
+          kinds.length === 0
+            ? undefined
+            : kinds.map((kind) => (isFileTable(kind) ? kind : deltaKindFromWire(kind))),
       };
+      const shownOf = (entry: ConfigEntry): ConfigEntry =>
+        scope === undefined ? entry : stepIn(entry, scope);
       const found = state().search.entries(
         search,
         (entry, isInherited) => {
           if (scope === undefined) return isReadable(entry);
-          // A search must not find the text that the response leaves out.
-          const shown = stepIn(entry, scope);
-          const texts =
-            shown === entry ? undefined : `${shown.message ?? ''} ${JSON.stringify(shown.state_delta)}`;
-          if (texts?.toLowerCase().includes(text?.toLowerCase() ?? '') === false) return false;
           return !isInherited || (mayReadAt(entry.sequence - 1) && mayReadAt(entry.sequence));
         },
-        index?.entries(search),
+        index?.entries({ ...search, kinds: search.kinds?.map(storedKind) }),
+        // A search must not find the text that the response leaves out.
+        text === undefined ? undefined : textCheck(text, shownOf, caller, context),
       );
-      const shown = map(withPauses(found), (entry) => {
-        if (scope === undefined) return toJson(entry);
-        const step = stepIn(entry, scope);
-        return toJson(
-          request.withoutNodeLists === true && isNodeList(step.scope) ? { ...step, scope } : step,
-        );
-      });
-      return map(pages(shown, ITEMS_PER_MESSAGE), (entries) => ({ entries }));
+      function* encoded(): Generator<Uint8Array | Pause> {
+        for (const entry of withPauses(found)) {
+          if (entry === PAUSE) {
+            yield PAUSE;
+            continue;
+          }
+          const step = shownOf(entry);
+          const isCounted = request.withCounts === true && hasEffect(step) && step.entry_type !== 'Rollback';
+          const counts = isCounted ? yield* pausing(countChanges(state(), step)) : undefined;
+          const isFolded = scope !== undefined && request.withoutNodeLists === true && isNodeList(step.scope);
+          yield toJson({ ...step, ...(counts && { counts }), ...(isFolded && { scope }) });
+        }
+      }
+      return map(pages(encoded(), ITEMS_PER_MESSAGE), (entries) => ({ entries }));
     }),
     searchOperations: rpc.stream(methods.searchOperations, (request, caller) => {
       const { nodeIds, operationId, operationTypes, scope, ...given } = request;
@@ -139,6 +151,28 @@ export function filterOf(
     ...(request.author === undefined ? {} : { author: principalFor(state, request.author) }),
     ...(request.since === undefined ? {} : { since: request.since }),
     ...bounds(request.fromSequence, request.toSequence, request.limit),
+  };
+}
+
+/** Only callers who can fetch contents can search them. */
+function textCheck(
+  text: string,
+  shownOf: (entry: ConfigEntry) => ConfigEntry,
+  caller: Caller,
+  context: JournalMember,
+): (entry: ConfigEntry) => Steps<boolean> {
+  const lines = context.access.canRead(caller, [{ kind: 'global' }])
+    ? new LineSearch(context.journal(), text)
+    : undefined;
+  return function* (entry) {
+    const shown = shownOf(entry);
+    if (mentions(shown, text)) return true;
+    if (lines === undefined || !hasEffect(shown)) return false;
+    return yield* lines.isChangedBy(
+      shown,
+      (scope) =>
+        scope === 'Global' || 'Group' in scope || pastReadableBy(caller, scope, context)(shown.sequence - 1),
+    );
   };
 }
 

@@ -6,7 +6,7 @@ import { aCommit, aDelta, anEnvelope, anIdentity, vcluster } from '@pact-journal
 import { applyPatch } from 'diff';
 import { expect, test } from 'vitest';
 import { proposedEffect } from '../../src/effect/describe.ts';
-import { lineDiff } from '../../src/effect/line-diff.ts';
+import { lineDiff } from '@pact-journal/boot-files/internal/diff';
 import { hashOf, LIQUID, Site } from './site.ts';
 
 const textOf = (effect: Effect): string =>

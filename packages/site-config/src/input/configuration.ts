@@ -16,6 +16,7 @@ import { typedItems } from './fields/delta-item.ts';
 import { tableOfFile } from './fields/file.ts';
 import { KINDS } from './fields/kinds.ts';
 import { isList, isTable, refuse, required, type Table } from './fields/values.ts';
+import { variablePath } from './variables.ts';
 
 type Item = Readonly<Record<string, unknown>>;
 
@@ -50,6 +51,8 @@ function removedItems(remove: unknown, where: string): readonly (readonly [strin
       throw new SiteConfigError('invalidInput', `${where}: ${kind}: expected a list of keys`);
     const place = `${where}: ${kind}`;
     const names = keys.map((key) => required('NAME')(key, place));
+    if (kind === 'variables')
+      return ['files', names.map((name) => ({ action: 'Remove', key: variablePath(name, place) }))];
     if (!isAccountTable(kind)) return [kind, names.map((key) => ({ action: 'Remove', key }))];
     return ['files', names.map((name) => ({ action: 'Remove', key: accountPath(kind, name, place) }))];
   });

@@ -89,14 +89,12 @@ export function layoutOf(site: unknown, file: string, { out }: InputContext): Si
   };
 }
 
-/** The other fields govern how a site is applied, so the same command must not change them. */
 function policyOf(table: unknown, where: string): Table {
-  const other = Object.keys(tableAt(table, where)).find((name) => name !== 'record_sessions');
-  if (other !== undefined)
-    throw new SiteConfigError(
-      'invalidInput',
-      `${where}: ${other}: a site can declare only record_sessions: use "pact-journal policy set"`,
-    );
+  const given = Object.keys(tableAt(table, where)).find(
+    (name) => name === 'vcluster_id' || name === 'updated_at',
+  );
+  if (given !== undefined)
+    throw new SiteConfigError('invalidInput', `${where}: ${given}: the journal sets this field: remove it`);
   const fields = typedPolicyFields(tableAt(table, where), where);
   try {
     parsePolicy(fields, 'any', where);

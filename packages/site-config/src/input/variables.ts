@@ -20,13 +20,17 @@ interface VariableFile {
   readonly where: string;
 }
 
+export const variablePath = (name: string, where: string): string =>
+  /^[\w-]+$/u.test(name)
+    ? `${VARIABLES_FOLDER}${name}`
+    : refuse(name, where, 'a name of letters, digits, _ and -, such as "rack"');
+
 /** A variable is a text, a list, a table of values, or a table with the fields of a file. `files`: the table of the files in the same scope. */
 export function filesOfVariables(variables: unknown, place: string, files: Table): readonly VariableFile[] {
   if (!isTable(variables)) return refuse(variables, place, 'a table of names and values');
   return Object.entries(variables).map(([name, value]) => {
-    const [path, where] = [`${VARIABLES_FOLDER}${name}`, `${place} ${name}`];
-    if (!/^[\w-]+$/u.test(name))
-      return refuse(name, where, 'a name of letters, digits, _ and -, such as "rack"');
+    const where = `${place} ${name}`;
+    const path = variablePath(name, where);
     if (Object.hasOwn(files, path))
       throw new SiteConfigError('invalidInput', `${where}: the file ${path} declares it too: remove one`);
     if (isFile(value)) return { path, where, file: value };

@@ -18,6 +18,7 @@ export { FORMATS, parseFormat, type Format } from '../input/formats.ts';
 export { parseJson, readInput } from '../input/input.ts';
 export { checkFilePath, NewFiles, type MissingFile, type SecretFlags } from '../input/new-files.ts';
 export { toPactTables } from '../input/pact-tables.ts';
+export { variablePath } from '../input/variables.ts';
 export { checkWellFormed } from '../input/well-formed.ts';
 export { LINE_FORMATS, writeDocument, writeLines } from '../output/documents.ts';
 export { readSite, type Site } from '../site.ts';

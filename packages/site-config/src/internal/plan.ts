@@ -1,6 +1,6 @@
 /** Only for the packages of pact-journal. These names can change in any release. */
 export { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
-export { exportSite } from '../output/site-folder.ts';
+export { exportSite, withSiteTables } from '../output/site-folder.ts';
 export { changesOf } from '../plan/changes.ts';
 export { Draft, type KnownContent } from '../plan/draft.ts';
 export { hasRange, mergedInterface, spreadRanges, storedInterface } from '../plan/interfaces.ts';

@@ -19,10 +19,22 @@ export interface SiteExport {
   readonly files: ReadonlyMap<string, { readonly content: Uint8Array; readonly secret: boolean }>;
 }
 
+interface ExportOptions {
+  /** The fields of policies, by virtual cluster. */
+  readonly policies?: ReadonlyMap<string, Table>;
+  /** There is no folder, so only variables and accounts lose their hashes. */
+  readonly isOneFile?: boolean;
+}
+
+/** Returns the document of one scope, with its plain variables and accounts in their own tables. */
+export const withSiteTables = (document: Table, contents: ReadonlyMap<string, KnownContent>): Table =>
+  new Sources(contents, new Set()).replaceIn(document, undefined);
+
 /** A file whose bytes are not in `contents` keeps its hash. Nodes that declare the same share a table. */
 export function exportSite(
   { assignments, declarations, groups }: Present,
   contents: ReadonlyMap<string, KnownContent>,
+  { policies = new Map<string, Table>(), isOneFile = false }: ExportOptions = {},
 ): SiteExport {
   const secrets = declarations.filter(
     ({ kind, item }) => kind === 'files' && contents.get(item.value ?? '')?.secret === true,
@@ -33,6 +45,8 @@ export function exportSite(
   for (const [node, vcluster] of assignments)
     if (vcluster !== null) members.set(vcluster, pushed(members.get(vcluster), node));
   for (const [name, nodes] of members) tables.vclusters.set(name, { nodes: foldNames(nodes.sort()) });
+  for (const [name, policy] of policies)
+    tables.vclusters.set(name, { ...tables.vclusters.get(name), policy });
   for (const { name, nodes, order = 0 } of groups)
     tables.groups.set(name, { nodes: foldNames(nodes ?? []), order });
 
@@ -41,7 +55,7 @@ export function exportSite(
   for (const { scope, declared } of byScope(declarations).values()) {
     const table = sources.replaceIn(
       documentOf(written(scope, deltaFrom(declared.values()))),
-      folderOf(scope),
+      isOneFile ? undefined : folderOf(scope),
     );
     if (scope === 'Global') global = table;
     else if ('VCluster' in scope)
@@ -111,7 +125,7 @@ class Sources {
   }
 
   /** Replaces each hash by a source, and moves plain variables and accounts to their own tables. */
-  replaceIn(table: Table, folder: string): Table {
+  replaceIn(table: Table, folder: string | undefined): Table {
     const { files: declared, ...others } = table;
     const [files, variables] = [new Map<string, unknown>(), new Map<string, unknown>()];
     const accounts: Record<string, Table> = {};
@@ -132,6 +146,7 @@ class Sources {
       else if (account?.isExact === true)
         Object.assign((accounts[account.table] ??= {}), { [account.name]: account.fields });
       else if (variable !== undefined) variables.set(name, variable);
+      else if (folder === undefined) files.set(path, file);
       else
         files.set(path, {
           source: this.#store(String(hash), `/files/${folder}${path}`, { content, secret }),

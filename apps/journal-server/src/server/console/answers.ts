@@ -176,7 +176,12 @@ export interface ConfigItem extends BlamedItem {
   readonly expires_at?: string | undefined;
 }
 
-export interface GroupAnswer {
+/** The texts of the variables and accounts in an answer, by their hashes. Null stands for a secret. */
+export interface WithContents {
+  readonly contents: Readonly<Record<string, string | null>>;
+}
+
+export interface GroupAnswer extends WithContents {
   /** The first 200. */
   readonly values: readonly Declaration[];
   readonly total: number;
@@ -188,7 +193,7 @@ export interface ContentAnswer {
   readonly note?: string;
 }
 
-export interface ConfigAnswer {
+export interface ConfigAnswer extends WithContents {
   readonly items: readonly ConfigItem[];
   readonly total: number;
 }
@@ -201,7 +206,7 @@ export interface ChangesAnswer {
   >[];
 }
 
-export interface EffectAnswer {
+export interface EffectAnswer extends WithContents {
   readonly effect: Effect;
 }
 

@@ -31,7 +31,8 @@ import type { ServiceCalls } from './calls.ts';
 import { SIMULATED_GROUP } from './demo.ts';
 import { fleetAnswer, nodeAnswer, nodesAnswer, rolloutsAnswer } from './fleet-api.ts';
 import { findEntries, timelineAnswer } from './timeline-api.ts';
-import { contentAnswer, groupAnswer } from './values-api.ts';
+import { contentAnswer, contentsOf, groupAnswer, hasName } from './values-api.ts';
+import { SITE_KINDS, siteKey } from '@pact-journal/journal-state/internal/effect';
 
 const cluster = journal.ClusterServiceDefinition;
 const nodes = journal.NodeServiceDefinition;
@@ -253,7 +254,14 @@ async function effectAnswer(calls: ServiceCalls, parameters: URLSearchParams): P
   if (sequence === undefined) throw invalid('sequence: is missing');
   const request = journal.DescribeEffectRequest.create({ sequence });
   const { effect } = await calls.unary(journal.ChangeServiceDefinition.describeEffect, request);
-  return { effect: fromJson<answers.EffectAnswer['effect']>(effect, 'effect') };
+  const found = fromJson<answers.EffectAnswer['effect']>(effect, 'effect');
+  return {
+    effect: found,
+    contents: await contentsOf(
+      calls,
+      found.parts.flatMap(({ items }) => items),
+    ),
+  };
 }
 
 async function vclustersAnswer(
@@ -299,10 +307,12 @@ async function configAnswer(
     end !== undefined || origin === 'node' || origin.startsWith('group ');
   const items = found
     .flatMap((page) => page.items.map((json) => withOrigin(fromJson<BlamedItem>(json, 'items'))))
-    .filter(({ kind, key }) => `${kind} ${key}`.toLowerCase().includes(search))
+    .filter((item) => hasName(item, search))
     .filter((item) => !parameters.has('special') || isSpecial(item));
   const first = numberIn(parameters, 'first') ?? 0;
-  return { items: items.slice(first, first + ITEMS_PER_PAGE), total: items.length };
+  const placeOf = (item: BlamedItem): number => SITE_KINDS.indexOf(siteKey(item).kind);
+  const page = items.sort((a, b) => placeOf(a) - placeOf(b)).slice(first, first + ITEMS_PER_PAGE);
+  return { items: page, total: items.length, contents: await contentsOf(calls, page) };
 }
 
 /** Returns the entries that changed the configuration of a scope, also in wider scopes. */

@@ -55,6 +55,14 @@ export const commandOfSshd = (host: Host): readonly string[] => [
   ...optionsOn(host),
 ];
 
+/** Creates the folder that a test of sshd has missed, if any. Debian's unit removes it when sshd stops. */
+export function makeFolderOfSshd(root: string, output: string): boolean {
+  const folder = /Missing privilege separation directory: (\/run\/\w+)(?:\s|$)/u.exec(output)?.[1];
+  if (folder === undefined || existsSync(root + folder)) return false;
+  makeOpenFolder(root + folder);
+  return true;
+}
+
 /** Returns the output of `sshd -T`. That also needs a host key and a folder, which an sshd can lack before its first start. */
 async function test(host: Host, args: readonly string[]): Promise<string> {
   const { root, run } = host;
@@ -68,9 +76,8 @@ async function test(host: Host, args: readonly string[]): Promise<string> {
     );
     const output = result.stdout.replaceAll('\r', '');
     if (result.status === 0) return output;
-    const folder = /^Missing privilege separation directory: (\/run\/\w+)$/mu.exec(output)?.[1];
-    if (folder !== undefined && !existsSync(root + folder)) makeOpenFolder(root + folder);
-    else if (output.includes('no hostkeys available') && key.length === 0) {
+    if (makeFolderOfSshd(root, output)) continue;
+    if (output.includes('no hostkeys available') && key.length === 0) {
       const { privateKey } = generateKeyPairSync('ec', { namedCurve: 'P-256' });
       writeFileSync(`${run}/sshd-test.key`, privateKey.export({ type: 'sec1', format: 'pem' }), {
         mode: 0o600,

@@ -15,6 +15,7 @@ import { loaderOf } from '../../jobs/loaders.ts';
 import type { Scene } from '../../scene.ts';
 import type { Host } from '../../system/host.ts';
 import { NotApplied } from '../kind.ts';
+import { makeFolderOfSshd } from '../accounts/sshd.ts';
 
 /** Moves the items of the type `commands` into the jobs of their paths. */
 export function withCommands({ bundle }: Scene): Bundle {
@@ -44,14 +45,15 @@ export async function checkCandidate(
   if (check === undefined) return;
   const isInside = root !== '' && isRoot && existsSync(`${root}/bin/sh`);
   const [seconds, ...words] = checkOf(check, isInside ? candidate.slice(root.length) : candidate);
+  let printed = '';
   // The output can quote the file. The name of the candidate differs between nodes, and reports group equal texts.
-  const shown = (output: string): string =>
-    isSecret ? '' : `: ${output.replaceAll(/\S*\.pact-new-[\w-]*/gu, 'FILE')}`;
-  const failure = await runCommand(
-    host,
-    [seconds, ...(isInside ? ['chroot', root] : []), ...words],
-    'check',
-    shown,
-  );
+  const shown = (output: string): string => {
+    printed = output;
+    return isSecret ? '' : `: ${output.replaceAll(/\S*\.pact-new-[\w-]*/gu, 'FILE')}`;
+  };
+  const attempt = (): ReturnType<typeof runCommand> =>
+    runCommand(host, [seconds, ...(isInside ? ['chroot', root] : []), ...words], 'check', shown);
+  let failure = await attempt();
+  if (isRoot && (root === '' || isInside) && makeFolderOfSshd(root, printed)) failure = await attempt();
   if (failure !== undefined) throw new NotApplied(failure.reason);
 }

@@ -1,5 +1,5 @@
 /** `pact-journal apply`: makes the journal declare what a site says, for workflows with Git. */
-import { nodesIn, scopeOfNodes, type EntryScope } from '@pact-journal/journal-state';
+import { nodesIn, scopeOfNodes, type EntryScope, type VClusterPolicy } from '@pact-journal/journal-state';
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { Command } from 'commander';
 import { NewFiles, type Site } from '@pact-journal/site-config/internal/files';
@@ -16,15 +16,18 @@ import { printPending } from '../../policy/approvals.ts';
 import { checkSteps, commitSteps, stepsOf } from '../../site/commit-plan.ts';
 import { checkRehearsal, rehearseOn, reportRehearsal } from '../../site/omissions.ts';
 import { ownGroups } from '../../site/own-groups.ts';
-import { changedPolicies } from '../../site/policies.ts';
+import { aroundValues, changedPolicies } from '../../site/policies.ts';
 import { hasSites, levelOf, readPresent } from '../../site/present.ts';
 import { addSiteOptions, siteAt, type SiteFlags } from '../../site/read-site.ts';
 import { touchesEmergency, withTtls } from '../../site/temporary.ts';
 import { addWayOptions, carryOut, reasonIn, type WayFlags } from '../../site/carry-out.ts';
+import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
+import { printPlan, printShortPlan } from '../../output/plan.ts';
 
 interface ApplyFlags extends CreateFlags, SiteFlags, WayFlags {
   readonly file?: string;
   readonly prune?: boolean;
+  readonly full?: boolean;
 }
 
 export function register(program: Command, context: CliContext): void {
@@ -36,6 +39,7 @@ export function register(program: Command, context: CliContext): void {
     )
     .argument('[site]', 'site file, or a folder with site.toml; - reads standard input')
     .option('-f, --file <file>', 'the same')
+    .option('--full', 'list every item that changes, not only a summary')
     .option(
       '--prune',
       'also remove what was deleted from the site, and other keys of the kinds that a scope has in it',
@@ -99,26 +103,45 @@ export async function apply(
   const notes = [
     ...new Set(policies.flatMap((each) => each.notes)),
     ...missing.flatMap(({ path, isPublic }) => {
-      if (isPublic) return [`the content of ${path} becomes secret`];
-      return shown.has(path) ? [] : [`new content of ${path}`];
+      if (isPublic) return [`the content of ${inSiteWords(path)} becomes secret`];
+      return shown.has(path) ? [] : [`new content of ${inSiteWords(path)}`];
     }),
     ...(steps.length + missing.length + policies.length === 0 ? ['nothing to change'] : []),
-    ...(isWaiting && flags.dryRun === true ? [NEEDS_APPROVAL] : []),
+    ...((isWaiting || policies.some(({ present: now }) => now.two_person_approval)) && flags.dryRun === true
+      ? [NEEDS_APPROVAL]
+      : []),
   ];
-  printPreview(context, flags, previewOfPlan(context, { ...wanted, parts: rehearsal.shown }, effect, notes));
+  context.out.contents.add(contents);
+  const print: typeof printShortPlan =
+    flags.full === true
+      ? (out, plan) => printPlan(out, plan, Infinity)
+      : flags.dryRun === true
+        ? printPlan
+        : printShortPlan;
+  await printPreview(
+    context,
+    flags,
+    previewOfPlan(context, { ...wanted, parts: rehearsal.shown }, effect, notes, print),
+  );
   reportRehearsal(context, rehearsal, flags);
-  for (const { policy } of flags.dryRun === true ? [] : policies) {
-    const outcome = await journal.setPolicy(
-      policy.vcluster_id,
-      policy,
-      reasonIn(flags).author,
-      flags.message ?? '',
-    );
-    if ('pending_approval' in outcome && !context.globals.json) printPending(context, outcome.approval_id);
-  }
+  const setPolicies = async (list: readonly VClusterPolicy[]): Promise<void> => {
+    for (const policy of flags.dryRun === true ? [] : list) {
+      const outcome = await journal.setPolicy(
+        policy.vcluster_id,
+        policy,
+        reasonIn(flags).author,
+        flags.message ?? '',
+      );
+      if ('pending_approval' in outcome && !context.globals.json) printPending(context, outcome.approval_id);
+    }
+  };
+  const [before, after] =
+    steps.length === 0 ? [policies.map((each) => each.wanted), []] : aroundValues(policies);
+  await setPolicies(before);
   await carryOut(context, journal, flags, {
     contents,
     waitsForAll: true,
+    finish: () => setPolicies(after),
     steps: () => steps,
     commit: () => commitSteps(context, steps, false),
     plan: () => {

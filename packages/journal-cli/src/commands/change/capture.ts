@@ -27,7 +27,7 @@ export function register(program: Command, context: CliContext): void {
     .option(
       '--include <kinds>',
       `comma-separated list of ${DELTA_KINDS.join(', ')} (default all)`,
-      parseKinds('--include'),
+      parseKinds('--include', DELTA_KINDS),
     )
     .option('--etc-max-bytes <n>', 'skip larger files (default 1048576)', parseCount('--etc-max-bytes', 0))
     .option('--root <dir>', 'capture the system in this directory', '/')

@@ -13,13 +13,7 @@ import {
 } from '@pact-journal/journal-state';
 import { isAttributes } from '@pact-journal/journal-state/internal/config';
 import type { Command } from 'commander';
-import {
-  documentOf,
-  sameItem,
-  readDelta,
-  NewFiles,
-  writeDocument,
-} from '@pact-journal/site-config/internal/files';
+import { sameItem, readDelta, NewFiles, writeDocument } from '@pact-journal/site-config/internal/files';
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
@@ -27,21 +21,27 @@ import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/ch
 import { effectiveItems } from '../../input/declared.ts';
 import { addSecretOption } from '../../input/contents.ts';
 import { requiredScope } from '../../options.ts';
+import { siteKey, type SiteKind } from '@pact-journal/journal-state/internal/effect';
+import { addKindArgument } from '../../kinds.ts';
+import { siteDocumentOf } from '../../site/write-folder.ts';
 
 type Values = ReadonlyMap<string, DeltaItem>;
 
 export function register(program: Command, context: CliContext): void {
-  const command = program
-    .command('edit')
-    .description('Edit the configuration of a scope as TOML in $EDITOR, and commit the difference.');
+  const command = addKindArgument(program.command('edit'), '[kind]').description(
+    'Edit the configuration of a scope, or one kind of it, as TOML in $EDITOR, and commit the difference.',
+  );
   addSecretOption(command);
-  addChangeOptions(command).action(async (flags: ChangeFlags) => {
+  addChangeOptions(command).action(async (kind: SiteKind | undefined, flags: ChangeFlags) => {
     const scope = requiredScope(flags);
-    const before = usuallySpelled(await withJournal(context, (journal) => effectiveItems(journal, scope)));
+    const [before, document] = await withJournal(context, async (journal) => {
+      const items = usuallySpelled(await effectiveItems(journal, scope), kind);
+      return [items, await siteDocumentOf(context.out, items)] as const;
+    });
     const folder = await mkdtemp(join(tmpdir(), 'pact-edit-'));
     const file = join(folder, 'configuration.toml');
     const head = `# The configuration of ${formatScope(scope)}. Save and close this file to commit your changes.\n`;
-    await writeFile(file, head + writeDocument(documentOf(before), 'toml'));
+    await writeFile(file, head + writeDocument(document, 'toml'));
     try {
       runEditor(file);
       const files = new NewFiles(flags);
@@ -57,11 +57,12 @@ export function register(program: Command, context: CliContext): void {
 }
 
 /** The edited file is read with the usual spelling of each key. Another one would count as a change. */
-function usuallySpelled(stored: StateDelta): StateDelta {
+function usuallySpelled(stored: StateDelta, only: SiteKind | undefined): StateDelta {
   const kinds = DELTA_KINDS.map((kind) => {
     const items = new Map<string, DeltaItem>();
     for (const item of stored[kind]) {
       const key = canonicalKey(kind, item.key);
+      if (only !== undefined && siteKey({ kind, key }).kind !== only) continue;
       if (key === item.key || !items.has(key)) items.set(key, { ...item, key });
     }
     return [kind, [...items.values()]];

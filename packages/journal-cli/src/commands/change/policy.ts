@@ -114,7 +114,7 @@ async function previewPolicy(
     effectOf(journal, { policy }),
   ]);
   const changes = effect?.policy ?? policyChanges(current, policy);
-  printPreview(context, flags, {
+  await printPreview(context, flags, {
     effect,
     json: () =>
       context.out.json({

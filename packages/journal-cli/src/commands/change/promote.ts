@@ -125,13 +125,13 @@ async function promote(
       const effect = await (lost.length > 0
         ? effectOfPlan(journal, await whole(), [], flags)
         : effectOf(journal, { entries: [entry], reboot: flags.reboot }));
-      printPreview(context, flags, {
+      await printPreview(context, flags, {
         effect,
         json: () => context.out.json({ dry_run: true, vcluster_id: vcluster, delta, conflicts, effect }),
         declared: () => printDelta(context.out, delta),
         notes: [
           `would commit to vcluster ${vcluster}: ${formatCounts(countDelta(delta))}`,
-          ...conflicts.map((conflict) => describeConflict(conflict, flags.markdown)),
+          ...conflicts.map(describeConflict),
           ...(wants_approval ? [NEEDS_APPROVAL] : []),
         ],
       });

@@ -27,6 +27,8 @@ import { checkVCluster } from '../../input/unknown-vcluster.ts';
 import { undo } from '../../site/undo.ts';
 import { formatCount } from '../../output/tables.ts';
 import { addWayOptions, carryOut, changeOfEntries, type WayFlags } from '../../site/carry-out.ts';
+import { inSiteWords, SITE_KINDS } from '@pact-journal/journal-state/internal/effect';
+import { storedAs } from '../../input/accounts.ts';
 
 const KEYS_SHOWN = 10;
 
@@ -94,7 +96,7 @@ export function register(program: Command, context: CliContext): void {
         describe: ({ sequences, scopes: whom }) =>
           only === undefined
             ? `${whom} ${verb} restored to ${whose} configuration ${after} (new entry ${sequences})`
-            : `${only.join(', ')} of ${whom} restored as ${after} (new entry ${sequences})`,
+            : `${inSiteWords(only.join(', '))} of ${whom} restored as ${after} (new entry ${sequences})`,
       });
       await carryOut(context, journal, flags, {
         ...ordinary,
@@ -105,7 +107,8 @@ export function register(program: Command, context: CliContext): void {
           const kept = (isRestored ? await keptKeys(journal, scope) : []).filter(
             (key) => only?.includes(key) ?? true,
           );
-          if (kept.length > 0) context.out.line(`kept until a wider scope changes them: ${firstOf(kept)}`);
+          if (kept.length > 0)
+            context.out.line(`kept until a wider scope changes them: ${inSiteWords(firstOf(kept))}`);
           return receipts;
         },
       });
@@ -130,8 +133,8 @@ function firstOf(keys: readonly string[]): string {
 /** Reads `KIND/KEY`, or `KIND KEY` with the key as it is typed. */
 function collectKeys(text: string, previous: readonly OnlyKey[] = []): readonly OnlyKey[] {
   const twoWords = /^(\w+) (.*)$/su.exec(text)?.slice(1);
-  const [name = '', key = ''] = twoWords ?? splitKey(text);
-  const kind = parseChoice('--only', DELTA_KINDS)(name);
+  const [table = '', name = ''] = twoWords ?? splitKey(text);
+  const [kind, key] = storedAs(parseChoice('--only', SITE_KINDS)(table), name);
   const isAmbiguous = twoWords === undefined && kind === 'mounts' && !key.startsWith('/');
   const fallback = isAmbiguous ? { fallback: canonicalKey(kind, `/${key}`) } : {};
   return [...previous, { kind, key: canonicalKey(kind, key), ...fallback }];

@@ -17,12 +17,13 @@ import {
 } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
-import { accountDelta, type KindArgument } from '../../input/accounts.ts';
+import { accountDelta } from '../../input/accounts.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
 import { addSecretOption } from '../../input/contents.ts';
 import { presentFiles } from '../../input/present-files.ts';
 import { accountFields, addManagedOptions, fieldsIn, optionOf } from '../../input/set-options.ts';
-import { kindArgument } from '../../options.ts';
+import { addKindArgument, reserveOption } from '../../kinds.ts';
+import { isFileTable, type SiteKind } from '@pact-journal/journal-state/internal/effect';
 
 interface SetFlags extends ChangeFlags, Table {
   readonly type?: string;
@@ -44,26 +45,31 @@ const FILE_ATTRIBUTES = [
   ...['check', 'run', 'timeout', 'purge', 'replaces', 'before', 'after', 'comment'],
 ];
 
-const FIELDS_OF_KINDS: Readonly<Partial<Record<KindArgument, readonly string[]>>> = {
+const FIELDS_OF_KINDS: Readonly<Partial<Record<SiteKind, readonly string[]>>> = {
   files: [...FILE_ATTRIBUTES, 'secret', 'line', 'block'],
   mounts: ['type', 'options'],
   users: accountFields('users'),
   unix_groups: accountFields('unix_groups'),
   packages: ['absent'],
+  variables: ['template', 'syntax', 'secret'],
 };
 
-/** Warns of options without an effect. Refuses them for accounts, and a `--secret`, because the value would be public. */
-function checkOptions(kind: KindArgument, flags: SetFlags, { out }: CliContext): void {
+/** Warns of options without an effect. Refuses them for accounts and variables, and a `--secret`, because the value would be public. */
+function checkOptions(kind: SiteKind, flags: SetFlags, { out }: CliContext): void {
   const seen = new Set(FIELDS_OF_KINDS[kind]);
   for (const [other, fields] of Object.entries(FIELDS_OF_KINDS))
     for (const field of Object.keys(fieldsIn(flags, fields)).filter((name) => !seen.has(name))) {
       seen.add(field);
       const option = optionOf(field).replace(/[A-Z]/u, '-$&').toLowerCase();
       const message = `--${option}: only ${other} have this option: remove it, or use "set ${other}"`;
-      if (option === 'secret' || isAccountTable(kind)) throw new CliError('usage', message);
+      if (option === 'secret' || isFileTable(kind)) throw new CliError('usage', message);
       out.warn(message);
     }
-  if (flags.secret === true && (flags.from ?? flags.content ?? flags.line ?? flags.block) === undefined)
+  if (
+    flags.secret === true &&
+    kind !== 'variables' &&
+    (flags.from ?? flags.content ?? flags.line ?? flags.block) === undefined
+  )
     throw new CliError('usage', '--secret: only a content can be secret: add --from FILE or --content TEXT');
 }
 
@@ -71,54 +77,50 @@ const definedIn = (fields: Table): Table =>
   Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
 
 export function register(program: Command, context: CliContext): void {
-  const command = program
-    .command('set')
-    .description('Set one value, for example: pact-journal set kernel vm.swappiness 10 --vcluster ml')
-    .addArgument(kindArgument())
-    .argument('<key>', 'for example the kernel parameter, the mount point or the name of the package')
-    .argument('[value]', 'the new value; for a mount its source, for a file its hash')
-    .option('--type <name>', 'type of the file system (mounts only)')
-    .option('--options <list>', 'mount options, separated by commas (mounts only)', (text) =>
+  const command = addKindArgument(program.command('set'))
+    .description('Declare one item in a scope. "set KIND --help" has the options of a kind.')
+    .argument('<key>', 'the name of the item, such as a path, a user or a kernel setting')
+    .argument('[value]', 'the new value')
+    .option('--type <name>', 'type of the file system')
+    .option('--options <list>', 'mount options, separated by commas', (text) =>
       MOUNT_FIELDS.options(text, '--options'),
     )
-    .option('--mode <octal>', 'permissions such as 0644 (files only)', (text) =>
-      FILE_FIELDS.mode(text, '--mode'),
-    )
-    .option('--owner <user:group>', 'owner (files only)', (text) => FILE_FIELDS.owner(text, '--owner'))
-    .option(
-      '--from <file>',
-      'file with the new content, at most 16 MiB, or a folder of such files (files only)',
-    )
-    .option('--content <text>', 'the new content itself (files only)')
-    .option('--template', 'the content has names such as {{node.name}}, or Liquid tags (files only)')
-    .option('--syntax <name>', 'liquid or plain for a template, json for a variable (files only)', (text) =>
+    .option('--mode <octal>', 'permissions such as 0644', (text) => FILE_FIELDS.mode(text, '--mode'))
+    .option('--owner <user:group>', 'owner', (text) => FILE_FIELDS.owner(text, '--owner'))
+    .option('--from <file>', 'file with the new content, at most 16 MiB, or a folder of such files')
+    .option('--content <text>', 'the new content itself')
+    .option('--template', 'the content has names such as {{node.name}}, or Liquid tags')
+    .option('--syntax <name>', 'liquid or plain for a template, json for a variable', (text) =>
       FILE_FIELDS.syntax(text, '--syntax'),
     )
-    .option('--link <target>', 'the path is a symbolic link (files only)', (text) =>
-      FILE_FIELDS.link(text, '--link'),
-    )
-    .option('--directory', 'the path is a directory (files only)')
+    .option('--link <target>', 'the path is a symbolic link', (text) => FILE_FIELDS.link(text, '--link'))
+    .option('--directory', 'the path is a directory')
     .option('--absent', 'the path, package, user or Unix group must not exist')
-    .option('--reload <units>', 'units to reload after a change, separated by commas (files only)', (text) =>
+    .option('--reload <units>', 'units to reload after a change, separated by commas', (text) =>
       FILE_FIELDS.reload(text, '--reload'),
     )
-    .option(
-      '--restart <units>',
-      'units to restart after a change, separated by commas (files only)',
-      (text) => FILE_FIELDS.restart(text, '--restart'),
+    .option('--restart <units>', 'units to restart after a change, separated by commas', (text) =>
+      FILE_FIELDS.restart(text, '--restart'),
     )
     .option('--force', 'accept a value that no node can use')
     .option('--secret', 'only administrators and nodes with the file can read the new content')
     .option('--no-secret', 'the new content is public, although it looks like a secret or replaces one');
   addSecretOption(addManagedOptions(command));
+  for (const option of command.options) {
+    const name = option.attributeName();
+    const kinds = Object.entries(FIELDS_OF_KINDS).flatMap(([kind, fields]) =>
+      fields.map(optionOf).includes(name) ? kind : [],
+    );
+    if (name !== 'force') reserveOption(option, kinds.length > 0 ? kinds : ['files', 'variables']);
+  }
   addChangeOptions(command);
-  command.action(async (kind: KindArgument, key: string, text: string | undefined, flags: SetFlags) => {
+  command.action(async (kind: SiteKind, key: string, text: string | undefined, flags: SetFlags) => {
     if (isAccountTable(kind) && (text ?? flags.from ?? flags.content) !== undefined)
       throw new CliError(
         'usage',
         `${kind} ${key}: an account has no value: pass options such as --uid or --gid`,
       );
-    if (kind !== 'files' && (flags.from ?? flags.content) !== undefined)
+    if (kind !== 'files' && kind !== 'variables' && (flags.from ?? flags.content) !== undefined)
       throw new CliError('usage', `${kind} ${key}: only files have contents: pass a value`);
     checkOptions(kind, flags, context);
     await commitChange(context, flags, (files) => {
@@ -126,6 +128,7 @@ export function register(program: Command, context: CliContext): void {
         const account = { table: kind, name: key, given: fieldsIn(flags, accountFields(kind)) };
         return (journal, scope) => accountDelta(journal, scope, files, account);
       }
+      if (kind === 'variables') return variableDelta(key, text, flags, files);
       if (kind !== 'files') return valueDelta(kind, key, text, flags);
       const delta = fileDelta(key, text, flags, files);
       const [item] = delta.files;
@@ -152,6 +155,15 @@ function valueDelta(kind: DeltaKind, given: string, text: string | undefined, fl
     (flags.type ?? flags.options) === undefined ? undefined : { fs_type: flags.type, options: flags.options };
   if ((value ?? spec) === undefined) throw new CliError('usage', `${where}: pass a value`);
   return checkedDelta({ [kind]: [{ action: 'Modify', key, value, spec }] }, where);
+}
+
+function variableDelta(name: string, text: string | undefined, flags: SetFlags, files: NewFiles): StateDelta {
+  const { content, from: source, secret, syntax, template } = flags;
+  if ([text, content, source].filter((each) => each !== undefined).length !== 1)
+    throw new CliError('usage', `variables ${name}: pass a value, or --from FILE`);
+  const given = source === undefined ? { content: `${text ?? content ?? ''}\n` } : { source };
+  const variables = { [name]: { ...given, ...definedIn({ secret, syntax, template }) } };
+  return deltaOfDocument(files.takeFrom({ variables }, '-', 'set'), 'set');
 }
 
 function fileDelta(given: string, hash: string | undefined, flags: SetFlags, files: NewFiles): StateDelta {

@@ -1,23 +1,22 @@
 /** `pact-journal unset`: removes values from a scope. */
 import { canonicalKey } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
-import { checkedDelta, isAccountTable } from '@pact-journal/site-config/internal/files';
+import { checkedDelta } from '@pact-journal/site-config/internal/files';
 import type { CliContext } from '../../context.ts';
-import { storedAs, type KindArgument } from '../../input/accounts.ts';
+import { storedAs } from '../../input/accounts.ts';
 import { addChangeOptions, commitChange, type ChangeFlags } from '../../input/change.ts';
-import { kindArgument } from '../../options.ts';
+import { addKindArgument } from '../../kinds.ts';
+import { storedKind, type SiteKind } from '@pact-journal/journal-state/internal/effect';
 
 export function register(program: Command, context: CliContext): void {
-  const command = program
-    .command('unset')
+  const command = addKindArgument(program.command('unset'))
     .description(
       'Remove values from a scope. It then gets them from its virtual cluster or from the global scope.',
     )
-    .addArgument(kindArgument())
     .argument('<keys...>', 'keys to unset');
   addChangeOptions(command);
-  command.action(async (named: KindArgument, names: readonly string[], flags: ChangeFlags) => {
-    const kind = isAccountTable(named) ? 'files' : named;
+  command.action(async (named: SiteKind, names: readonly string[], flags: ChangeFlags) => {
+    const kind = storedKind(named);
     const keys = names.map((name) => storedAs(named, name)[1]);
     // Earlier versions stored keys as they were written.
     const spellings = new Set(keys.flatMap((key) => [canonicalKey(kind, key), key]));

@@ -2,12 +2,19 @@
 import { DELTA_KINDS } from '@pact-journal/journal-state';
 import type { Command } from 'commander';
 import { oneHost } from '@pact-journal/site-config/internal/host-list';
-import { markSpaces } from '@pact-journal/site-config/internal/text';
 import type { BootReport } from '../../boots/boot.ts';
 import { withLocalReads } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { parseCount } from '../../input/parse.ts';
-import { describeValue } from '../../output/render.ts';
+import { WHOLE, wordingFor } from '../../output/effect.ts';
+import {
+  describeItem,
+  isFileTable,
+  SITE_KINDS,
+  siteKey,
+  wantedContents,
+  type StoredItem,
+} from '@pact-journal/journal-state/internal/effect';
 import { withVCluster } from '../../input/unknown-vcluster.ts';
 import { formatBytes, printFields } from '../../output/tables.ts';
 
@@ -47,9 +54,12 @@ export function register(program: Command, context: CliContext): void {
       if (flags.out !== undefined) await writeBoot(flags.out, report);
       if (context.globals.json)
         return context.out.json(flags.out === undefined ? { ...summary, config } : summary);
-      printSummary(context, report);
+      const items = DELTA_KINDS.flatMap((kind) =>
+        Object.entries(config[kind]).map(([key, item]) => ({ ...item, kind, key })),
+      );
+      printSummary(context, report, items);
       if (flags.out === undefined)
-        printConfig(context, report, flags.full === true ? Number.POSITIVE_INFINITY : SHOWN_KEYS);
+        await printConfig(context, items, flags.full === true ? Number.POSITIVE_INFINITY : SHOWN_KEYS);
       else context.out.line(`written to ${flags.out}`);
       // Only an assigned node has an archive.
       if (flags.vcluster !== undefined) return;
@@ -58,8 +68,11 @@ export function register(program: Command, context: CliContext): void {
     });
 }
 
-function printSummary(context: CliContext, report: BootReport): void {
-  const counts = DELTA_KINDS.map((kind) => `${String(Object.keys(report.config[kind]).length)} ${kind}`);
+function printSummary(context: CliContext, report: BootReport, items: readonly StoredItem[]): void {
+  const counts = SITE_KINDS.flatMap((kind) => {
+    const { length } = items.filter((item) => siteKey(item).kind === kind);
+    return length === 0 && isFileTable(kind) ? [] : `${String(length)} ${kind}`;
+  });
   printFields(context.out, [
     ['node', report.node_id],
     ['vcluster', report.vcluster_id],
@@ -71,15 +84,26 @@ function printSummary(context: CliContext, report: BootReport): void {
   ]);
 }
 
-function printConfig(context: CliContext, report: BootReport, maxKeys: number): void {
-  const { out } = context;
-  for (const kind of DELTA_KINDS) {
-    const keys = Object.entries(report.config[kind]);
-    if (keys.length === 0) continue;
+async function printConfig(
+  context: CliContext,
+  items: readonly StoredItem[],
+  maxKeys: number,
+): Promise<void> {
+  const { globals, out } = context;
+  // A compute node cannot read contents by their hashes, and the server would log the refusal.
+  const wording =
+    globals.tls?.cert !== undefined || wantedContents(items).length === 0
+      ? WHOLE
+      : await withLocalReads(context, (journal) => {
+          out.contents.journal = journal;
+          return wordingFor(out, items);
+        });
+  for (const kind of SITE_KINDS) {
+    const own = items.filter((item) => siteKey(item).kind === kind);
+    if (own.length === 0) continue;
     out.line('');
-    out.line(out.colors.bold(`${kind} (${String(keys.length)})`));
-    for (const [key, { value, spec }] of keys.slice(0, maxKeys))
-      out.line(`  ${markSpaces(key)} = ${describeValue(kind, value, spec)}`);
-    if (keys.length > maxKeys) out.line(out.colors.dim(`  … ${String(keys.length - maxKeys)} more (--full)`));
+    out.line(out.colors.bold(`${kind} (${String(own.length)})`));
+    for (const item of own.slice(0, maxKeys)) out.line(`  ${describeItem(item, wording)}`);
+    if (own.length > maxKeys) out.line(out.colors.dim(`  … ${String(own.length - maxKeys)} more (--full)`));
   }
 }

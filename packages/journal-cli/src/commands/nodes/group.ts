@@ -87,7 +87,7 @@ export function register(program: Command, context: CliContext): void {
           ['order', found === undefined ? '-' : String(detail.order)],
         ]);
         context.out.line('');
-        printDelta(context.out, detail.values);
+        await printDelta(context.out, detail.values);
       }),
     );
 

@@ -49,11 +49,11 @@ export function registerImport(node: Command, context: CliContext): void {
     const reason = { author: authorOf(flags), message: flags.message ?? `imported from ${basename(name)}` };
     await withJournal(context, async (journal) => {
       const plan = await planImport(journal, wanted, { name, reason, flags });
+      const contents = await plan.files.missing(journal);
+      context.out.contents.add(contents);
       const effect =
-        flags.plan === true
-          ? await effectOfPlan(journal, plan.rehearsal.plan, await plan.files.missing(journal))
-          : undefined;
-      printImport(context, plan, omitted, effect);
+        flags.plan === true ? await effectOfPlan(journal, plan.rehearsal.plan, contents) : undefined;
+      await printImport(context, plan, omitted, effect);
       if (flags.plan !== true) checkCreated(plan, flags);
       reportRehearsal(context, plan.rehearsal, flags);
       if (plan.steps.length === 0) {

@@ -114,7 +114,7 @@ export function register(program: Command, context: CliContext): void {
           ...reportFields(detail),
         ]);
         context.out.line('');
-        printDelta(context.out, detail.delta);
+        await printDelta(context.out, detail.delta);
         if (explanation !== undefined) printSpecialKeys(context.out, explanation);
         warnAboutSilentMembers(context, explanation?.silentMembers ?? []);
         await warnAboutNode(context, journal, name);

@@ -10,6 +10,7 @@ import { parseSince } from '../../input/parse.ts';
 import { warnAboutSilentMembers } from '../../output/node-explanation.ts';
 import { formatCount } from '../../output/tables.ts';
 import { addWatchOption, printOrWatch, type WatchFlags } from '../../output/watching.ts';
+import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 
 const CONDITIONS = ['current', 'outdated', 'drifted', 'failed', 'silent'];
 
@@ -106,7 +107,9 @@ function printStatus(context: CliContext, status: FleetStatus): void {
   out.line(`${formatCount(booted)} of ${formatCount(total)} booted`);
   for (const { condition, reason, count, nodes } of conditions) {
     const number = formatCount(count).padStart(formatCount(total).length);
-    out.line(`  ${number} ${condition.padEnd(8)}  ${nodes}${reason === '' ? '' : `  (${reason})`}`);
+    out.line(
+      `  ${number} ${condition.padEnd(8)}  ${nodes}${reason === '' ? '' : `  (${inSiteWords(reason)})`}`,
+    );
   }
   if (conditions.filter(({ condition }) => condition === 'silent').length > 1)
     out.line(`not booted: ${status.missing}`);

@@ -53,8 +53,8 @@ export function register(program: Command, context: CliContext): void {
       const effect = await effectOf(journal, { between });
       if (globals.json) return out.json({ delta, effect });
       const counts = formatCounts(countDelta(delta));
-      if (effect === undefined) printDelta(out, delta);
-      const isPrinted = effect !== undefined && printEffect(out, effect);
+      if (effect === undefined) await printDelta(out, delta);
+      const isPrinted = effect !== undefined && (await printEffect(out, effect));
       if (counts !== '' || !isPrinted) out.line(counts || 'no difference');
     });
   });

@@ -26,7 +26,9 @@ import { addScopeOptions, scopeOf, type ScopeFlags } from '../../options.ts';
 import { formatCount, shorten } from '../../output/tables.ts';
 import { all, readPresent } from '../../site/present.ts';
 import { lastingDeclarations } from '../../site/temporary.ts';
-import { writeSiteFolder } from '../../site/write-folder.ts';
+import { siteDocumentOf, writeSiteFolder } from '../../site/write-folder.ts';
+import { wantedContents } from '@pact-journal/journal-state/internal/effect';
+import { declaredPolicies } from '../../site/policies.ts';
 
 interface ExportFlags extends ScopeFlags {
   readonly effective?: boolean;
@@ -66,7 +68,7 @@ export function register(program: Command, context: CliContext): void {
     const scope = scopeOf(flags);
     await withJournal(context, async (journal) => {
       if (scope === undefined) await exportAll(context, journal, format, flags);
-      else exportScope(context, await itemsOf(context, journal, scope, flags), scope, format);
+      else await exportScope(context, await itemsOf(context, journal, scope, flags), scope, format);
     });
   });
 }
@@ -81,9 +83,17 @@ async function itemsOf(
   return deltaFrom(await lastingDeclarations(context, journal, await all(journal.declarations(scope))));
 }
 
-function exportScope({ out }: CliContext, items: StateDelta, scope: Scope, format: Format): void {
+async function exportScope(
+  { out }: CliContext,
+  items: StateDelta,
+  scope: Scope,
+  format: Format,
+): Promise<void> {
   if (format !== 'sysctl' && format !== 'fstab') {
-    if (deltaSize(items) > 0 || format === 'json') out.raw(writeDocument(documentOf(items), format));
+    if (deltaSize(items) > 0 || format === 'json')
+      out.raw(
+        writeDocument(format === 'json' ? documentOf(items) : await siteDocumentOf(out, items), format),
+      );
     else out.note(`${formatScope(scope)} declares nothing itself; --effective includes wider scopes`);
     return;
   }
@@ -113,9 +123,19 @@ async function exportAll(
   const { groups, ...stored } = await readPresent(journal);
   const declarations = await lastingDeclarations(context, journal, stored.declarations);
   const withValues = groups.filter(({ name }) => declarations.some(({ group }) => group === name));
+  // JSON is for programs, so it has the stored form.
+  const items =
+    format === 'json'
+      ? []
+      : declarations.map(({ kind, item }) => ({ kind, key: item.key, value: item.value }));
+  const contents = await context.out.contents.load(wantedContents(items));
+  const policies = format === 'json' ? new Map<string, never>() : await declaredPolicies(context, journal);
   context.out.raw(
     writeDocument(
-      exportSite({ declarations, groups: withValues, assignments: new Map() }, new Map()).document,
+      exportSite({ declarations, groups: withValues, assignments: new Map() }, contents, {
+        policies,
+        isOneFile: true,
+      }).document,
       format,
     ),
   );

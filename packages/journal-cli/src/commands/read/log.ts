@@ -1,11 +1,10 @@
 /** `pact-journal log`: lists entries, oldest first. */
 import { setTimeout as delay } from 'node:timers/promises';
 import {
-  DELTA_KINDS,
   ENTRY_TYPES,
   formatScope,
   RECORD_TYPES,
-  type DeltaKind,
+  type ConfigEntry,
   type EntrySearch,
   type EntrySeq,
   type EntryType,
@@ -20,11 +19,21 @@ import { parseChoice, parseCount, parseKinds, parseSince } from '../../input/par
 import { printEntryLine } from '../../output/render.ts';
 import { remarkUnknown } from '../../input/unknown-scope.ts';
 import { printOthers } from '../../output/timeline.ts';
+import {
+  changeLines,
+  hasEffect,
+  SITE_KINDS,
+  siteKey,
+  type Effect,
+  type SiteKind,
+} from '@pact-journal/journal-state/internal/effect';
+import { isUnimplemented } from '../../connection/endpoint-errors.ts';
+import { effectOf, itemsOfEffect, printEffect, WHOLE, wordingFor } from '../../output/effect.ts';
 
 interface LogFlags extends ScopeFlags {
   readonly type?: readonly EntryType[];
   readonly author?: string;
-  readonly kind?: readonly DeltaKind[];
+  readonly kind?: readonly SiteKind[];
   readonly since?: Date;
   readonly until?: Date;
   readonly grep?: string;
@@ -32,8 +41,12 @@ interface LogFlags extends ScopeFlags {
   readonly from?: EntrySeq;
   readonly to?: EntrySeq;
   readonly limit?: number;
+  readonly patch?: boolean;
   readonly follow?: boolean;
 }
+
+/** Prints matching entries. Returns the sequence of the last one, or -1 if there is none. */
+type Listing = (filter: EntrySearch) => Promise<number>;
 
 /** Interval between the requests of `--follow`. */
 const FOLLOW_INTERVAL_MS = 300;
@@ -46,10 +59,18 @@ export function register(program: Command, context: CliContext): void {
     )
     .option('--type <types>', `comma-separated list of ${ENTRY_TYPES.join(', ')}`, parseTypes)
     .option('--author <principal>', 'only entries of this author: a name or a subject')
-    .option('--kind <kinds>', `only changes of these kinds: ${DELTA_KINDS.join(', ')}`, parseKinds('--kind'))
+    .option(
+      '--kind <kinds>',
+      `only changes of these kinds: ${SITE_KINDS.join(', ')}`,
+      parseKinds('--kind', SITE_KINDS),
+    )
     .option('--since <time>', 'only entries since then: 7d, 2h or 2026-12-31', parseSince('--since'))
     .option('--until <time>', 'only entries before then', parseSince('--until'))
-    .option('--grep <text>', 'only entries with this text in their message, keys or values')
+    .option('--grep <text>', 'only entries with this text in their message, keys, values or changed lines')
+    .option(
+      '-p, --patch',
+      'also show what each entry has changed; with --grep or --kind, only the items that match',
+    )
     .option('--inherited', 'also the entries of wider scopes that have reached the node or virtual cluster')
     .option('--from <sequence>', 'lowest sequence', parseSequence('--from'))
     .option('--to <sequence>', 'highest sequence', parseSequence('--to'))
@@ -72,7 +93,8 @@ export function register(program: Command, context: CliContext): void {
     await withJournal(context, async (journal) => {
       // Reads the end of the journal before the listing. `--follow` then starts after it.
       const known = flags.follow === true ? (await journal.status()).entries : 0;
-      const last = await print(context, journal, filter);
+      const list: Listing = (search) => print(context, journal, search, flags.patch === true);
+      const last = await list(filter);
       if (last < 0 && !context.globals.json) await remarkUnknown(context, journal, scope);
       if (!context.globals.json) await remarkInherited(context, journal, filter);
       const type = flags.type?.filter((each) => each === 'AutoConverge' || RECORD_TYPES.includes(each));
@@ -82,7 +104,7 @@ export function register(program: Command, context: CliContext): void {
         await printOthers(context.out, journal, scope, { ...flags, type, limit, only: 'records' });
       }
       if (flags.follow !== true) return;
-      await untilInterrupted((signal) => follow(context, journal, filter, Math.max(known, last + 1), signal));
+      await untilInterrupted((signal) => follow(list, filter, Math.max(known, last + 1), signal));
     });
   });
 }
@@ -92,21 +114,62 @@ function parseTypes(text: string): readonly EntryType[] {
   return text.split(',').map((part) => one(part.trim()));
 }
 
-/** Prints matching entries. Returns the sequence of the last one, or -1 if there is none. */
-async function print(context: CliContext, journal: JournalClient, filter: EntrySearch): Promise<number> {
+async function print(
+  { globals, out }: CliContext,
+  journal: JournalClient,
+  filter: EntrySearch,
+  withChanges: boolean,
+): Promise<number> {
   let last = -1;
-  const { inherited, kinds, text, until } = filter;
-  // Servers of all versions can list entries without these conditions.
-  const isSearch = (inherited ?? kinds ?? text ?? until) !== undefined;
-  for await (const entry of isSearch ? journal.search.entries(filter) : journal.entries(filter)) {
+  for await (const entry of entriesOf(journal, filter, !globals.json)) {
     last = entry.sequence;
-    if (context.globals.json) context.out.json(entry);
+    const effect = withChanges && hasEffect(entry) ? await effectOf(journal, { sequence: last }) : undefined;
+    if (globals.json) out.json({ ...entry, effect });
     else {
-      await context.out.names.load(journal, entry.sequence);
-      printEntryLine(context.out, entry);
+      await out.names.load(journal, entry.sequence);
+      printEntryLine(out, entry);
+      if (effect !== undefined) await printEffect(out, await matchingPart(out, effect, filter), WHOLE, 4);
     }
   }
   return last;
+}
+
+/** Servers of all versions can list entries without further conditions. */
+async function* entriesOf(
+  journal: JournalClient,
+  filter: EntrySearch,
+  withCounts: boolean,
+): AsyncGenerator<ConfigEntry> {
+  const isSearch = (filter.inherited ?? filter.kinds ?? filter.text ?? filter.until) !== undefined;
+  try {
+    if (isSearch || withCounts) return yield* journal.search.entries(filter, withCounts || undefined);
+  } catch (error) {
+    if (isSearch || !(error instanceof Error) || !isUnimplemented(error)) throw error;
+  }
+  yield* journal.entries(filter);
+}
+
+/** If only the message has the text, all items stay. */
+async function matchingPart(
+  out: CliContext['out'],
+  effect: Effect,
+  { kinds, text }: EntrySearch,
+): Promise<Effect> {
+  if ((kinds ?? text) === undefined) return effect;
+  const ofKinds = itemsOfEffect(effect).filter(
+    (item) => kinds?.some((kind) => kind === item.kind || kind === siteKey(item).kind) ?? true,
+  );
+  const wording = await wordingFor(out, ofKinds);
+  const withText = ofKinds.filter((item) =>
+    changeLines(item, wording).some(
+      (line) => line.style !== 'plain' && line.text.toLowerCase().includes(text?.toLowerCase() ?? ''),
+    ),
+  );
+  const shown = new Set(withText.length > 0 ? withText : ofKinds);
+  const parts = effect.parts
+    .map((part) => ({ ...part, items: part.items.filter((item) => shown.has(item)) }))
+    .filter(({ items }) => items.length > 0);
+  return parts.length === 0 ? effect : { ...effect, parts, actions: [], groups: [], moves: [], notes: [] };
 }
 
 async function remarkInherited(
@@ -124,17 +187,11 @@ async function remarkInherited(
     context.out.note(`entries of wider scopes have also reached ${formatScope(scope)}: add --inherited`);
 }
 
-async function follow(
-  context: CliContext,
-  journal: JournalClient,
-  filter: EntrySearch,
-  from: number,
-  signal: AbortSignal,
-): Promise<void> {
+async function follow(list: Listing, filter: EntrySearch, from: number, signal: AbortSignal): Promise<void> {
   const { limit: _limit, ...matching } = filter;
   let next = from;
   while (!signal.aborted && (filter.to_sequence === undefined || next <= filter.to_sequence)) {
-    const last = await print(context, journal, { ...matching, from_sequence: next as EntrySeq });
+    const last = await list({ ...matching, from_sequence: next as EntrySeq });
     if (last >= next) next = last + 1;
     else await delay(FOLLOW_INTERVAL_MS, undefined, { signal });
   }

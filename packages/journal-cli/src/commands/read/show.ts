@@ -35,15 +35,15 @@ export function register(program: Command, context: CliContext): void {
         printEntry(out, entry, effect?.decision ?? entry.decision);
         const delta = changeOf(entry);
         if (effect !== undefined || delta !== null || entry.change !== undefined) out.line('');
-        if (effect !== undefined && !printEffect(out, effect, wording))
+        if (effect !== undefined && !(await printEffect(out, effect, wording)))
           out.line('no effect on the configuration');
         // The caller can read the entry itself, even without any of its nodes.
         if (effect === undefined || (effect.restricted === true && effect.parts.length === 0)) {
-          if (delta !== null) printDelta(out, delta, maxItems);
+          if (delta !== null) await printDelta(out, delta, maxItems);
           if (entry.change !== undefined)
-            printPlan(out, { ...entry.change, parts: [...partsOf(entry.change)] }, maxItems);
+            await printPlan(out, { ...entry.change, parts: [...partsOf(entry.change)] }, maxItems);
         }
-        printOwnValues(out, entry, maxItems);
+        await printOwnValues(out, entry, maxItems);
       });
     });
 }

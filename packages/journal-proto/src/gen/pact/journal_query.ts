@@ -214,18 +214,22 @@ export interface SearchEntriesRequest {
   until?:
     | string
     | undefined;
-  /** A part of the message, the reason, a key or a value, in upper or lower case. */
+  /** A part of the message, the reason, a key, a value, or a changed line of a public content, in upper or lower case. */
   text?:
     | string
     | undefined;
-  /** Returns only changes of these kinds. */
+  /** Returns only changes of these kinds, or of `variables`, `users` or `unix_groups`. */
   kinds: string[];
   /** Adds the entries of wider scopes that have reached the scope. Their deltas contain their effect on it. */
   inherited: boolean;
   /** Returns only those entries. */
   onlyInherited: boolean;
   /** With a scope in the filter: an entry for several nodes has that scope in place of their names. Servers up to 0.5.0 ignore it. */
-  withoutNodeLists?: boolean | undefined;
+  withoutNodeLists?:
+    | boolean
+    | undefined;
+  /** Adds the field `counts` to each entry with values: how many items it has `added`, `modified` and `removed`. Servers up to 0.13.0 ignore it. */
+  withCounts?: boolean | undefined;
 }
 
 /** Some of the entries. */
@@ -1586,6 +1590,7 @@ function createBaseSearchEntriesRequest(): SearchEntriesRequest {
     inherited: false,
     onlyInherited: false,
     withoutNodeLists: undefined,
+    withCounts: undefined,
   };
 }
 
@@ -1611,6 +1616,9 @@ export const SearchEntriesRequest: MessageFns<SearchEntriesRequest> = {
     }
     if (message.withoutNodeLists !== undefined) {
       writer.uint32(56).bool(message.withoutNodeLists);
+    }
+    if (message.withCounts !== undefined) {
+      writer.uint32(64).bool(message.withCounts);
     }
     return writer;
   },
@@ -1684,6 +1692,14 @@ export const SearchEntriesRequest: MessageFns<SearchEntriesRequest> = {
             message.withoutNodeLists = reader.bool();
             continue;
           }
+          case 8: {
+            if (tag !== 64) {
+              break;
+            }
+
+            message.withCounts = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1710,6 +1726,7 @@ export const SearchEntriesRequest: MessageFns<SearchEntriesRequest> = {
     message.inherited = object.inherited ?? false;
     message.onlyInherited = object.onlyInherited ?? false;
     message.withoutNodeLists = object.withoutNodeLists ?? undefined;
+    message.withCounts = object.withCounts ?? undefined;
     return message;
   },
 };

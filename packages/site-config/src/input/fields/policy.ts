@@ -1,7 +1,7 @@
 /** Parses the fields of a policy, from a file or from `--set`. The default of a field determines its type. */
 import { defaultPolicy, DELTA_KINDS } from '@pact-journal/journal-state';
 import { SiteConfigError } from '../../errors.ts';
-import { boolean, isList, misspells, refuse, type Table } from './values.ts';
+import { boolean, Fraction, isList, misspells, refuse, spellingOf, type Table } from './values.ts';
 
 const DEFAULTS: Table = { ...defaultPolicy('any'), manage_packages: false, ignored_signs: [] };
 const EXAMPLES: Readonly<Record<string, string>> = {
@@ -22,11 +22,13 @@ function typed(field: string, value: unknown, where: string): unknown {
     return boolean(value, `${where} (or a list such as ["wheel"])`);
   if (typeof usual === 'boolean') return boolean(value, where);
   if (typeof usual === 'number') {
+    const given = value instanceof Fraction ? value.value : (spellingOf(value) ?? value);
     const isNumber =
-      typeof value === 'number' || (typeof value === 'string' && /^\d+(?:\.\d+)?$/u.test(value));
-    return isNumber ? Number(value) : refuse(value, where, `a number such as ${String(usual)}`);
+      typeof given === 'number' || (typeof given === 'string' && /^-?\d+(?:\.\d+)?$/u.test(given));
+    return isNumber ? Number(given) : refuse(value, where, `a number such as ${String(usual)}`);
   }
   if (field.endsWith('_categories')) return categories(value, where);
+  if (field === 'required_rollout') return spellingOf(value) ?? value;
   if (!isList(usual) || isList(value)) return value;
   return refuse(value, where, `a list such as ${EXAMPLES[field] ?? '["ps","dmesg"]'}`);
 }

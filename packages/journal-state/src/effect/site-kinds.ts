@@ -1,0 +1,46 @@
+/** The tables of a site file. The journal stores three of them as files below `/etc/pact`. */
+import { VARIABLES_FOLDER } from '../config/template.ts';
+import { DELTA_KINDS, type DeltaKind } from '../types.ts';
+
+export const STORED_AS_FILES = {
+  variables: VARIABLES_FOLDER,
+  users: '/etc/pact/users/',
+  unix_groups: '/etc/pact/groups/',
+} as const;
+
+type FileTable = keyof typeof STORED_AS_FILES;
+export type SiteKind = DeltaKind | FileTable;
+
+const FILE_TABLES = Object.keys(STORED_AS_FILES) as readonly FileTable[];
+export const SITE_KINDS: readonly SiteKind[] = [...FILE_TABLES, ...DELTA_KINDS];
+
+export const isFileTable = (kind: string): kind is FileTable => Object.hasOwn(STORED_AS_FILES, kind);
+
+/** Returns the kind under which the journal stores the items of a table. */
+export const storedKind = (kind: SiteKind): DeltaKind => (isFileTable(kind) ? 'files' : kind);
+
+/** Returns the table and the name under which a site declares a stored key. */
+export function siteKey<Kind extends string>({
+  kind,
+  key,
+}: {
+  readonly kind: Kind;
+  readonly key: string;
+}): { readonly kind: FileTable | Kind; readonly key: string } {
+  const table =
+    kind === 'files' ? FILE_TABLES.find((each) => key.startsWith(STORED_AS_FILES[each])) : undefined;
+  const name = table && key.slice(STORED_AS_FILES[table].length);
+  return table === undefined || !name || name.includes('/') ? { kind, key } : { kind: table, key: name };
+}
+
+/** Returns text such as `users oncall` or `kernel vm.swappiness`. */
+export function itemName(stored: { readonly kind: string; readonly key: string }): string {
+  const { kind, key } = siteKey(stored);
+  return `${kind} ${key}`;
+}
+
+/** Replaces the stored names of items, such as `files /etc/pact/users/ada`, in the text of a node or a member. */
+export const inSiteWords = (text: string): string =>
+  text.replaceAll(/(?:\bfiles:? |(?<![\w/.-]))(\/etc\/pact\/\w+\/[^\s:;,)"]+)/gu, (whole, key: string) =>
+    siteKey({ kind: 'files', key }).kind === 'files' ? whole : itemName({ kind: 'files', key }),
+  );
