@@ -3,13 +3,15 @@ import { credentials, status, type ChannelCredentials } from '@grpc/grpc-js';
 import type { ComputeNode, User } from '@pact-journal/journal-auth';
 import { journal } from '@pact-journal/journal-proto';
 import {
+  parseCommand,
   RULES_NEWEST,
   type CommandResult,
   type JournalCommand,
   type JournalState,
 } from '@pact-journal/journal-state';
 import type { RaftNode, StateMachine } from '@pact-journal/raft-core';
-import { RpcError, type Admit, type RpcServerOptions } from '@pact-journal/rpc-server';
+import { isRpcError, RpcError, type Admit, type RpcServerOptions } from '@pact-journal/rpc-server';
+import { orAfter } from '@pact-journal/utilities/internal/timing';
 import { bootFeature } from './boots/boot-feature.ts';
 import { JournalGroup } from './cluster/group.ts';
 import { JournalClock } from './cluster/journal-clock.ts';
@@ -20,6 +22,7 @@ import { GroupLevel } from './levels/group-level.ts';
 import { JournalMachine } from './machine/journal-machine.ts';
 import { methodsOf, runLeaderJobs, type JournalFeature } from './member/feature.ts';
 import type { MemberHost } from './member/member.ts';
+import { statusOf } from './rpc/grpc-status.ts';
 import { byPath } from './rpc/rpc.ts';
 import { statusMethods } from './services/status-methods.ts';
 
@@ -62,13 +65,14 @@ export interface RunningJournal {
     command: JournalCommand,
     requestId?: string,
   ): Promise<{ readonly sequence: number | undefined; readonly pendingApproval: boolean }>;
-  /** Ends the leader's duties, and waits for running commits and boots. Then close your server, and stop your node. Idempotent. */
+  /** Ends the leader's duties, and waits up to 10 s for running commits and boots. Then close your server, and stop your node. Idempotent. */
   stop(): Promise<void>;
 }
 
 /** The defaults of the server. */
 const MESSAGE_BYTES_MAX = 16 * 2 ** 20;
 const REBUILD_DELAY_MS = 5;
+const DRAIN_TIMEOUT_MS = 10_000;
 
 const started = new WeakSet<JournalMachine>();
 
@@ -96,18 +100,18 @@ export function startJournal(options: JournalOptions): RunningJournal {
   const stop = async (): Promise<void> => {
     endJobs();
     for (const feature of features) feature.stop?.();
-    await Promise.all(features.map(({ drain }) => drain?.()));
+    await orAfter(Promise.all(features.map(({ drain }) => drain?.())), DRAIN_TIMEOUT_MS, () => []);
     await member.close();
   };
   return {
     service: {
       methods: methodsOf(features),
       statusOf: member.rpc.failure,
-      ...(admit !== 'everyone' && { admit }),
+      ...(admit !== 'everyone' && { admit: guarded(admit, options.onWarning ?? emitWarning) }),
     },
     commit: async (command, requestId) => {
       await member.lag.takeover;
-      const { pendingApproval, sequence } = await member.writer.submit(command, requestId);
+      const { pendingApproval, sequence } = await member.writer.submit(parsed(command), requestId);
       return { pendingApproval, sequence };
     },
     stop: () => (stopped ??= stop()),
@@ -127,6 +131,43 @@ function checked(options: JournalOptions): JournalOptions & { readonly machine: 
     throw new TypeError(`featureLevel: must be from ${String(SECOND_LEVEL + 1)} to ${String(RULES_NEWEST)}`);
   started.add(machine);
   return { ...options, machine };
+}
+
+/** A call must not crash the member through the user's function. The roles do not restrict an unknown kind of caller. */
+function guarded(
+  admit: Admit<User | ComputeNode>,
+  warn: NonNullable<JournalOptions['onWarning']>,
+): Admit<User | ComputeNode> {
+  return async (call) => {
+    try {
+      const admission = await admit(call);
+      if (isDecision(admission)) return admission;
+      throw new TypeError('return a refusal with a status, or the identity of a User or a ComputeNode');
+    } catch (error) {
+      if (isRpcError(error)) return { type: 'refused', status: error };
+      warn('admit has failed, so the call is refused', error);
+      return { type: 'refused', status: new RpcError(status.INTERNAL, 'cannot identify the caller') };
+    }
+  };
+}
+
+/** The checks before a commit rely on the form of the command. */
+function parsed(command: JournalCommand): JournalCommand {
+  try {
+    return parseCommand(command);
+  } catch (error) {
+    const known = statusOf(error);
+    throw known === undefined ? error : new RpcError(known.code, known.message, known.trailers);
+  }
+}
+
+function isDecision(admission: unknown): boolean {
+  const { identity, status: refusal, type } = Object(admission) as Record<string, unknown>;
+  if (type === 'refused') return 'code' in Object(refusal);
+  const { kind, nodeId, principal, roles } = Object(identity) as Record<string, unknown>;
+  return kind === 'node'
+    ? typeof nodeId === 'string'
+    : kind === 'user' && typeof principal === 'string' && Array.isArray(roles);
 }
 
 function hostOf(options: JournalOptions, machine: JournalMachine, isStopping: () => boolean): MemberHost {

@@ -8,7 +8,7 @@ import { anIdentity } from '@pact-journal/journal-state/testing';
 import { isNotLeaderError, RaftNode, systemClock, toNodeId } from '@pact-journal/raft-core';
 import { MemoryLogStore, MemoryNetwork, MemorySnapshotStore } from '@pact-journal/raft-core/testing';
 import { RpcError, RpcServer } from '@pact-journal/rpc-server';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFinished, test, vi } from 'vitest';
 import {
   createJournalMachine,
   startJournal,
@@ -97,6 +97,10 @@ test('a program commits on the leader, once per request ID', async () => {
   await expect(follower.journal.commit(command)).rejects.toSatisfy(isNotLeaderError);
   const anonymous = { ...command.entry, author: { ...anIdentity(), principal: '' } };
   await expect(leader.journal.commit({ ...command, entry: anonymous })).rejects.toBeInstanceOf(RpcError);
+  for (const wrong of [undefined, { type: 'Commit' }, { type: 'AppendEntry' }])
+    await expect(leader.journal.commit(wrong as never)).rejects.toMatchObject({
+      code: status.INVALID_ARGUMENT,
+    });
 });
 
 test('the roles of the identities from admit decide, also through a follower', async () => {
@@ -126,6 +130,43 @@ test('the roles of the identities from admit decide, also through a follower', a
   expect([...leader.machine.state.entries({})].map(({ author }) => author.principal)).toEqual([
     'pact-ops-ml',
   ]);
+});
+
+test('a call is refused if admit throws, or returns neither a refusal nor an identity', async () => {
+  const admitted = (identity: object) => ({ type: 'admitted', identity, expiresAtMs: Infinity });
+  const results = [
+    undefined,
+    { type: 'refused' },
+    admitted({ principal: 'ada', roles: [] }),
+    admitted({ kind: 'user', principal: 'ada', roles: 'pact-viewer-ml' }),
+  ];
+  const causes: unknown[] = [];
+  const [leader] = await startGroup({
+    admit: ({ headers }) => results[Number(JSON.parse(headers.authorization?.slice(7) ?? ''))] as never,
+    onWarning: (_, cause) => causes.push(cause),
+  });
+  for (const token of ['not-json', '0', '1', '2', '3'])
+    await expect(clientOf(leader, token).config({ vcluster: 'ml' })).rejects.toThrow(
+      /cannot identify the caller/u,
+    );
+  expect(causes[0]).toBeInstanceOf(SyntaxError);
+});
+
+test('a stop does not wait forever for a commit without a majority', async () => {
+  const [leader, ...followers] = await startGroup({ admit: 'everyone' });
+  const client = clientOf(leader);
+  await client.commit('global', { kernel: { 'vm.x': '1' } });
+  for (const { node } of followers) await node.stop();
+  const [{ lastIndex }, ended] = [leader.node.status(), vi.fn()];
+  client.commit('global', { kernel: { 'vm.x': '2' } }).then(ended, ended);
+  await expect.poll(() => leader.node.status().lastIndex).toBeGreaterThan(lastIndex);
+  vi.useFakeTimers({ toFake: ['setTimeout'] });
+  const stopped = leader.journal.stop();
+  vi.advanceTimersByTime(10_000);
+  vi.useRealTimers();
+  await stopped;
+  expect(ended).not.toHaveBeenCalled();
+  await leader.node.stop();
 });
 
 test('a journal stays at the level of its options, and refuses what needs a higher one', async () => {
