@@ -7,6 +7,7 @@ import {
   type Reason,
 } from '@pact-journal/boot-files/internal/protocol';
 import { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '@pact-journal/boot-files/internal/translation';
+import { doubled } from '@pact-journal/utilities/internal/timing';
 import type { Bundle } from '../../bundle/bundle.ts';
 import { derivedItem, withDerived } from '../../bundle/derived.ts';
 import { failedWith, say } from '../../messages.ts';
@@ -150,7 +151,7 @@ let failed:
   | {
       readonly wishes: string;
       readonly reasons: ReadonlyMap<string, Reason>;
-      readonly pauseSeconds: number;
+      readonly failures: number;
       readonly at: number;
     }
   | undefined;
@@ -166,7 +167,8 @@ async function change(
   // A commit can repair the repository.
   const wishes = JSON.stringify([all, bundle.header.stamp]);
   const last = failed?.wishes === wishes ? failed : undefined;
-  if (last !== undefined && host.clock.uptime() < last.at + last.pauseSeconds) return last.reasons;
+  if (last !== undefined && host.clock.uptime() < last.at + doubled(last.failures, 60, 3_000))
+    return last.reasons;
   const [manager, units] = [managerOf(host), host.hasSystemd ? await listUnits(host) : undefined];
   const transaction = new PackageTransaction(scene, manager, observed);
   const { changes, errors } = await followOriginals(scene, () => transaction.run(groups));
@@ -191,7 +193,7 @@ async function change(
       : {
           wishes,
           reasons,
-          pauseSeconds: Math.min(2 * (last?.pauseSeconds ?? 30), 3_000),
+          failures: (last?.failures ?? 0) + 1,
           at: host.clock.uptime(),
         };
   return reasons;
