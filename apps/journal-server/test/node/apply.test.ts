@@ -150,7 +150,7 @@ it('the end of a declaration keeps a manual version, but none of a secret', asyn
 it('a template that can no longer be rendered keeps its last output', async () => {
   await set('files', '/etc/pact/variables/rack', '--content', 'r1');
   await set('files', '/etc/rack', '--content', '{{variables.rack}}', '--template');
-  await applies();
+  expect(await applies()).toContain('applied: variables rack\n');
   await unset('files', '/etc/pact/variables/rack');
   expect((await image.run('apply')).output).toContain('differs: files /etc/rack (left out');
   expect(image.read('/etc/rack')).toBe('r1');
