@@ -3,7 +3,7 @@
  * work, so the work for one node follows its own keys and its templates.
  */
 import { HOSTNAME_PATH } from '@pact-journal/boot-files';
-import { fileSpecOf } from '@pact-journal/boot-files/internal/translation';
+import { fileSpecOf, unitOf } from '@pact-journal/boot-files/internal/translation';
 import { DELTA_KINDS, formatScope } from '@pact-journal/journal-state';
 import { VARIABLES_FOLDER, type MomentLayer, type Steps } from '@pact-journal/journal-state/internal/config';
 import type { ComputeNodeId, DeltaKind, GroupScope, NamedKey, Scope } from '@pact-journal/journal-state';
@@ -36,6 +36,8 @@ interface NodeClass {
   /** True if all of the nodes give other values to their templates. */
   readonly hasNewInputs: boolean;
   readonly findings: readonly KeyDifference[];
+  /** The changed files, by the units that they name. A node's own state of a unit decides if it restarts. */
+  readonly byUnit: ReadonlyMap<string, readonly NamedKey[]>;
   /** By the keys among `keys` that own values of the nodes affect. */
   readonly cohorts: Map<string, Cohort>;
 }
@@ -82,6 +84,12 @@ function addAll(keys: Keys, more: readonly NamedKey[]): void {
 const isTemplate = (places: Places, { kind, key }: NamedKey): boolean =>
   kind === 'files' &&
   places.some(({ config }) => fileSpecOf(config.item(kind, key) ?? { value: null }).template === true);
+
+const unitsOf = (places: Places, { kind, key }: NamedKey): readonly string[] =>
+  (kind === 'files' ? places : []).flatMap(({ config }) => {
+    const { reload = [], restart = [] } = fileSpecOf(config.item(kind, key) ?? { value: null });
+    return [...reload, ...restart].map(unitOf);
+  });
 
 const dependsOnName = (places: Places, named: NamedKey): boolean =>
   named.key === HOSTNAME_PATH || isTemplate(places, named);
@@ -207,6 +215,7 @@ export class SideComparison {
           own,
           withRelated(named).filter((each) => shared.keys.has(nameOf(each))),
         );
+      if (named.kind === 'services') addAll(own, shared.byUnit.get(unitOf(named.key)) ?? []);
       if (hasNewInputs ? isTemplate(places, named) : this.#followsOthers(places, named)) addAll(own, [named]);
     }
     let cohort: Cohort | undefined;
@@ -267,14 +276,17 @@ export class SideComparison {
         }
       }
     const findings: KeyDifference[] = [];
+    const byUnit = new Map<string, NamedKey[]>();
     for (const key of keys.values()) {
       if (dependsOnName(places, key)) addAll(personal, [key]);
       const found = personal.has(nameOf(key)) ? undefined : yield* compareKey(this.#files, places, key);
       if (found !== undefined) findings.push(found);
+      for (const unit of found === undefined ? [] : unitsOf(places, key))
+        if (byUnit.get(unit)?.push(key) === undefined) byUnit.set(unit, [key]);
       yield;
     }
     const hasNewInputs = isRearranged || [...keys.values()].some(isTemplateInput);
-    return { keys, personal, templates, hasNewInputs, findings, cohorts: new Map<string, Cohort>() };
+    return { keys, personal, templates, hasNewInputs, findings, byUnit, cohorts: new Map<string, Cohort>() };
   }
 
   /** Returns true for a template whose output can change with another node. */

@@ -140,3 +140,23 @@ test('the entries of a rollout show its change on their nodes', () => {
   expect(listed.map(({ sequence }) => sequence)).toEqual([id, end - 1, end]);
   expect(JSON.stringify(listed.map((entry) => entryIn(entry, scope)))).not.toMatch(/"n2"/u);
 });
+
+test.each([
+  ['/etc/udev/rules.d/90-ib.rules', ['udev']],
+  ['/etc/tmpfiles.d/scratch.conf', ['tmpfiles.d']],
+  ['/etc/modules-load.d/ib.conf', []],
+])('the plan for %s warns only of what it has', (path, warnings) => {
+  const site = siteOf(2);
+  const { notes = [] } = site.proposed(aCommit(vcluster('a'), { files: { [path]: site.store('a\n') } }));
+  expect(notes.flatMap(({ text }) => text.match(/udev|tmpfiles\.d/gu) ?? [])).toEqual(warnings);
+});
+
+test.each(['slurmctld', 'slurmctld.service'])('a plan restarts %s only where it is not disabled', (unit) => {
+  const site = siteOf(3);
+  site.append(aCommit(vcluster('a'), { services: { [unit]: 'disabled' } }));
+  site.append(aCommit({ Node: 'n2' }, { services: { [unit]: 'enabled' } }));
+  site.append(aCommit({ Node: 'n3' }, { services: { [unit]: 'masked' } }));
+  expect(site.proposed(file(site.store('a\n'), { restart: ['slurmctld.service'] })).actions).toMatchObject([
+    { action: 'restart', name: 'slurmctld.service', nodes: 'n2' },
+  ]);
+});
