@@ -22,3 +22,16 @@ test.each([
   await waitForNodes(context, journal, [{ sequence: 1 }], { wait: true }).catch(() => undefined);
   expect(lines[0]).toBe(result);
 });
+
+test.each([
+  [{ wait: true }, 'applied on 0 of 1'],
+  [{ waitTimeout: 600 }, 'applied on 1 of 1'],
+])('%j for a node that has been off for long, and then returns', async (flags, result) => {
+  const states = [{ progress: NOT_CONNECTED, isOff: true }, { progress: APPLIED }];
+  const progress = (): unknown => [{ ...states.shift(), nodeIds: ['n1'] }];
+  const lines: string[] = [];
+  const context = { globals: {}, out: { line: (line: string) => lines.push(line) } } as unknown as CliContext;
+  const journal = { changes: { progress } } as unknown as JournalClient;
+  await waitForNodes(context, journal, [{ sequence: 1 }], flags).catch(() => undefined);
+  expect(lines[0]).toBe(result);
+});

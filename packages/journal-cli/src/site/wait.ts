@@ -100,12 +100,14 @@ async function settled(
   let bar: ProgressBar | undefined;
   try {
     for (let pauseMs = 100; ; pauseMs = Math.min(1.5 * pauseMs, PAUSE_MS_MAX)) {
-      const progress = progressIn(await journal.changes.progress(sequences));
+      const groups = await journal.changes.progress(sequences);
+      const progress = progressIn(groups);
       const { applied, total, isApplying, others } = progress;
       const [text, nowMs] = [JSON.stringify([...others]), performance.now()];
       if (text !== last.text) last = { text, sinceMs: nowMs };
+      const awaited = timeoutS === undefined ? groups.filter(({ isOff }) => isOff !== true) : groups;
       // A node tries a failed item again, so somebody who has passed a timeout can wait for that.
-      const isFinal = [...others.keys()]
+      const isFinal = [...progressIn(awaited).others.keys()]
         .map(reasonIn)
         .every((reason) => FINAL.includes(reason.code) || (timeoutS === undefined && isFailure(reason)));
       const absent = others.get(NOT_CONNECTED) ?? [];

@@ -27,6 +27,7 @@ interface Contact {
 }
 
 export class Contacts {
+  readonly startedMs = performance.now();
   readonly #journal: () => JournalState;
   readonly #waits: Pick<ChangeWaits, 'follower'>;
   readonly #byName = new Map<string, Contact>();

@@ -42,6 +42,8 @@ interface AwaitedEntries {
 }
 
 const ASK_TIMEOUT_MS = 2_000;
+/** A node is off if all members have run for this long without a contact. */
+const OFF_AFTER_MS = 120_000;
 const SEQUENCES_MAX = 10_000;
 const NOT_CONNECTED: Progress = {
   progress: NodeProgress.NOT_CONNECTED,
@@ -82,13 +84,21 @@ export async function progressOf(
   }
   for (const nodeId of contacts.subscribers()) found.set(nodeId, NEEDS_REBOOT);
 
+  const uptimeMs = Math.round(performance.now() - contacts.startedMs);
   if (!onlyThisMember) {
+    const answers = await askOthers(context, sequences);
     const reached = reachedNodes(context.journal(), sequences);
-    for (const { nodeIds, ...progress } of await askOthers(context, sequences))
+    for (const { nodeIds, ...progress } of answers.flatMap((answer) => answer?.groups ?? []))
       for (const nodeId of nodeIds) if (isNewer(progress, found.get(nodeId))) found.set(nodeId, progress);
     for (const [nodeId, { throughTemplate }] of found)
       if (!reached.has(nodeId) && !throughTemplate) found.delete(nodeId);
-    for (const nodeId of reached) if (!found.has(nodeId)) found.set(nodeId, NOT_CONNECTED);
+    const absent = [...reached].filter((nodeId) => !found.has(nodeId));
+    const knowsWhoIsOff = [{ uptimeMs }, ...answers].every((each) => (each?.uptimeMs ?? 0) > OFF_AFTER_MS);
+    const facts = knowsWhoIsOff && absent.length > 0 ? await fleet.byName() : undefined;
+    for (const nodeId of absent) {
+      const isOff = facts !== undefined && (facts.get(nodeId)?.contact?.agoMs ?? Infinity) > OFF_AFTER_MS;
+      found.set(nodeId, { ...NOT_CONNECTED, ...(isOff && { isOff }) });
+    }
     for (const [nodeId, { contact }] of unreported ? await fleet.byName() : []) {
       const own = found.get(nodeId);
       if (own?.entryCount === 0 && contact?.lastPoll === undefined && lesserClient(contact) !== undefined)
@@ -102,12 +112,12 @@ export async function progressOf(
   for (const [Node, whole] of found) {
     if (isReadable?.({ scope: { Node } }) === false) continue;
     const each = { ...whole, problem: filter(Node, whole.problem) };
-    const key = [each.progress, each.entryCount, each.throughTemplate, each.problem].join();
+    const key = [each.progress, each.entryCount, each.throughTemplate, each.isOff, each.problem].join();
     const group = groups.get(key) ?? { ...each, nodeIds: [] };
     groups.set(key, group);
     group.nodeIds.push(Node);
   }
-  return { groups: [...groups.values()] };
+  return { groups: [...groups.values()], uptimeMs };
 }
 
 const withProblem = (own: Progress, problem: string | undefined): Progress =>
@@ -189,7 +199,7 @@ function isNewer(one: Progress, other: Progress | undefined): boolean {
 async function askOthers(
   { facts, leaderClient }: ServerMember,
   sequences: number[],
-): Promise<readonly journal.NodesInProgress[]> {
+): Promise<readonly (journal.GetProgressResponse | undefined)[]> {
   const { members, nodeId } = facts();
   const request = { sequences, onlyThisMember: true };
   const answers = members
@@ -199,7 +209,7 @@ async function askOthers(
         .ask(member, journal.NodeServiceDefinition.getProgress, request, ASK_TIMEOUT_MS)
         .catch(() => undefined),
     );
-  return (await Promise.all(answers)).flatMap((answer) => answer?.groups ?? []);
+  return Promise.all(answers);
 }
 
 /** Returns the nodes in the scopes of the entries, or all nodes for no entries. Decommissioned nodes do not count. */

@@ -310,6 +310,8 @@ export interface GetProgressRequest {
 export interface GetProgressResponse {
   /** Each node is in one group. */
   groups: NodesInProgress[];
+  /** How long the member has been recording the contacts of nodes. */
+  uptimeMs?: number | undefined;
 }
 
 /** Nodes that are equally far. */
@@ -324,6 +326,8 @@ export interface NodesInProgress {
   nodeIds: string[];
   /** The change has affected the output of one of their templates, or can still do so. */
   throughTemplate: boolean;
+  /** No member has heard from them for minutes, so they are not just moving to another member. */
+  isOff?: boolean | undefined;
 }
 
 function createBaseUpdateNodeStateRequest(): UpdateNodeStateRequest {
@@ -2094,13 +2098,16 @@ export const GetProgressRequest: MessageFns<GetProgressRequest> = {
 };
 
 function createBaseGetProgressResponse(): GetProgressResponse {
-  return { groups: [] };
+  return { groups: [], uptimeMs: undefined };
 }
 
 export const GetProgressResponse: MessageFns<GetProgressResponse> = {
   encode(message: GetProgressResponse, writer: BinaryWriter = new BinaryWriter()): BinaryWriter {
     for (const v of message.groups ?? []) {
       NodesInProgress.encode(v!, writer.uint32(10).fork()).join();
+    }
+    if (message.uptimeMs !== undefined) {
+      writeUint64(writer.uint32(16), message.uptimeMs);
     }
     return writer;
   },
@@ -2126,6 +2133,14 @@ export const GetProgressResponse: MessageFns<GetProgressResponse> = {
             message.groups.push(NodesInProgress.decode(reader, reader.uint32()));
             continue;
           }
+          case 2: {
+            if (tag !== 16) {
+              break;
+            }
+
+            message.uptimeMs = readUint64(reader);
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2144,12 +2159,13 @@ export const GetProgressResponse: MessageFns<GetProgressResponse> = {
   fromPartial(object: DeepPartial<GetProgressResponse>): GetProgressResponse {
     const message = createBaseGetProgressResponse();
     message.groups = object.groups?.map((e) => NodesInProgress.fromPartial(e)) || [];
+    message.uptimeMs = object.uptimeMs ?? undefined;
     return message;
   },
 };
 
 function createBaseNodesInProgress(): NodesInProgress {
-  return { progress: 0, problem: "", entryCount: 0, nodeIds: [], throughTemplate: false };
+  return { progress: 0, problem: "", entryCount: 0, nodeIds: [], throughTemplate: false, isOff: undefined };
 }
 
 export const NodesInProgress: MessageFns<NodesInProgress> = {
@@ -2168,6 +2184,9 @@ export const NodesInProgress: MessageFns<NodesInProgress> = {
     }
     if (message.throughTemplate !== false) {
       writer.uint32(40).bool(message.throughTemplate);
+    }
+    if (message.isOff !== undefined) {
+      writer.uint32(48).bool(message.isOff);
     }
     return writer;
   },
@@ -2225,6 +2244,14 @@ export const NodesInProgress: MessageFns<NodesInProgress> = {
             message.throughTemplate = reader.bool();
             continue;
           }
+          case 6: {
+            if (tag !== 48) {
+              break;
+            }
+
+            message.isOff = reader.bool();
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -2247,6 +2274,7 @@ export const NodesInProgress: MessageFns<NodesInProgress> = {
     message.entryCount = object.entryCount ?? 0;
     message.nodeIds = object.nodeIds?.map((e) => e) || [];
     message.throughTemplate = object.throughTemplate ?? false;
+    message.isOff = object.isOff ?? undefined;
     return message;
   },
 };
