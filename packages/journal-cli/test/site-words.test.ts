@@ -197,6 +197,28 @@ test('the history of a node has its manual changes', async () => {
   expect(await done('history kernel vm.zone_reclaim_mode --node cpu003')).not.toContain('DriftDetected');
 });
 
+test('a report names its keys, and invents no value', async () => {
+  const client = new JournalClient({ endpoints: journal.endpoints });
+  onTestFinished(() => client.close());
+  const { sequence } = await client.append({
+    ...aCommit(
+      { Node: 'cpu003' },
+      { files: { '/etc/pact/users/hpcuser': { action: 'Modify', value: null } } },
+    ),
+    entry_type: 'DriftDetected',
+  });
+  expect(await done(`show ${String(sequence)}`)).toMatch(
+    /\n\nusers hpcuser differs from its declaration\n$/u,
+  );
+});
+
+test('a short text is not found in a hash', async () => {
+  const sequence = String(await committed('set files /etc/hashed --content plain --global'));
+  const hash = (await done('get files /etc/hashed --global')).trim();
+  expect(await done(`log --from ${sequence} --grep ${hash.slice(7, 11)}`)).toBe('');
+  expect(await done(`log --from ${sequence} --grep ${hash.slice(7, 19)}`)).toContain(`${sequence} `);
+});
+
 test('edit shows one kind, as a site declares it', async () => {
   const editor = file('editor', `#!/bin/sh\ncp "$1" ${folder}/seen\nsed -i s/example/other/ "$1"\n`);
   chmodSync(editor, 0o755);

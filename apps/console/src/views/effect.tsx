@@ -33,23 +33,11 @@ export function EntryEffect({ entry }: { readonly entry: ConfigEntry }): JSX.Ele
   return hasEffect(entry) ? <Described entry={entry} /> : <Stored entry={entry} />;
 }
 
-function Stored({
-  entry: { entry_type: type, state_delta: delta },
-}: {
-  readonly entry: ConfigEntry;
-}): JSX.Element | false {
-  if (delta === null) return false;
-  const items = itemsOfDelta(delta);
-  // The report of a node has only keys.
-  const isReport =
-    type === 'DriftDetected' && items.every(({ value, previous }) => (value ?? previous) === null);
-  const lines = isReport
-    ? items.map(
-        (item) =>
-          ({ style: 'changed', depth: 0, text: `${itemName(item)} differs from its declaration` }) as const,
-      )
-    : itemsWords(items);
-  return <Sections sections={[{ lines }]} />;
+function Stored({ entry }: { readonly entry: ConfigEntry }): JSX.Element | false {
+  if (entry.state_delta === null) return false;
+  return (
+    <Sections sections={[{ lines: reportWords(entry) ?? itemsWords(itemsOfDelta(entry.state_delta)) }]} />
+  );
 }
 
 function Described({ entry }: { readonly entry: ConfigEntry }): JSX.Element {

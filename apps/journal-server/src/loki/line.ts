@@ -1,6 +1,7 @@
 /** Converts a journal entry for Loki. Every member creates the same labels, time and line. */
 import { isNodeList, timestampToMs } from '@pact-journal/journal-state';
-import { recordTypeOf } from '@pact-journal/journal-state/internal/history';
+import { inSiteWords, itemName } from '@pact-journal/journal-state/internal/effect';
+import { activityOf, recordTypeOf } from '@pact-journal/journal-state/internal/history';
 import type { LokiRecord } from './source.ts';
 
 /** The labels of a stream. They do not contain the compute node, because that would create too many streams. */
@@ -36,6 +37,7 @@ export interface LokiEntry {
 
 /** The number of nodes in a truncated line. */
 const TRUNCATED_NODES = 20;
+const SUMMARY_KEYS_MAX = 20;
 
 export interface LineOptions {
   /** Returns the readable name of an author, or else the principal. */
@@ -64,11 +66,27 @@ export function timeOf(entry: LokiRecord, lastNs: bigint): bigint {
   return own > lastNs ? own : lastNs + 1n;
 }
 
+/** Names the variables and accounts that a record has as files. Returns undefined if it has none. */
+function summaryOf(record: LokiRecord): string | undefined {
+  if ('detail' in record) {
+    const words =
+      activityOf(record) === 'drift' || activityOf(record) === 'repair'
+        ? inSiteWords(record.detail)
+        : record.detail;
+    return words === record.detail ? undefined : words;
+  }
+  const names = (record.change?.values ?? [record])
+    .flatMap(({ state_delta }) => state_delta?.files ?? [])
+    .map(({ key }) => itemName({ kind: 'files', key }))
+    .filter((name) => !name.startsWith('files '));
+  return [...new Set(names)].slice(0, SUMMARY_KEYS_MAX).join(', ') || undefined;
+}
+
 /** Returns the entry as JSON. If that is too long, returns only its identifying fields. */
 export function lineOf(entry: LokiRecord, { clusterId, lineSizeBytesMax, nameOf }: LineOptions): string {
   const name = nameOf?.(entry.author.principal);
   const author_name = name === entry.author.principal ? undefined : name;
-  const whole = JSON.stringify({ cluster_id: clusterId, author_name, ...entry });
+  const whole = JSON.stringify({ cluster_id: clusterId, author_name, summary: summaryOf(entry), ...entry });
   if (Buffer.byteLength(whole) <= lineSizeBytesMax) return whole;
   const head = { cluster_id: clusterId, truncated: true, whole_size_bytes: Buffer.byteLength(whole) };
   if ('detail' in entry) return JSON.stringify({ ...head, author_name, ...entry, detail: undefined });

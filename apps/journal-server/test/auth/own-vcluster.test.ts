@@ -157,3 +157,46 @@ it('a compute node that the journal does not know is NOT_FOUND for everyone, and
   expect(await codeOf('pact-ops-ml', 'x1')).toBe(status.PERMISSION_DENIED);
   client.close();
 });
+
+it('the contents of another virtual cluster and secrets are in no text and no search', async () => {
+  for (const line of [
+    'set variables former zebra-1 --vcluster hpc',
+    'set files /etc/former --content zebra-2 --vcluster hpc',
+    'node assign came hpc --create',
+    'set variables former own --node came',
+    'set files /etc/former --content own --node came',
+    'node assign came ml',
+    'set variables token zebra-3 --secret --vcluster ml',
+    'set variables token zebra-4 --secret --vcluster ml',
+    'set files /etc/token --content {{variables.token}} --template --secret --vcluster ml',
+    'set variables former zebra-5 --node x1',
+    'set variables former shared --node came,x1',
+  ])
+    expect((await people.as('admin', ...line.split(' '))).code, line).toBe(0);
+  expect(await people.done('admin', 'log', '--patch', '--grep', 'zebra')).toContain('zebra-2');
+  for (const line of [
+    'log --patch',
+    'log --patch --node came --inherited',
+    'history variables former',
+    'history variables former --node came',
+    'history variables former --node came --own',
+    'history files /etc/former',
+    'history files /etc/former --node came',
+    'history files /etc/former --node came --own',
+    'history variables token --node came',
+    'blame came',
+    'export',
+    'export --node came --effective',
+    'timeline came',
+    'get variables token --node came',
+    'unset variables token --vcluster ml --markdown',
+  ]) {
+    const { stdout, stderr } = await people.as('vera', ...line.split(' '));
+    expect(stdout + stderr, line).not.toContain('zebra');
+  }
+  for (const scope of ['', ' --node came', ' --node came --inherited', ' --vcluster ml --inherited']) {
+    const { code, stdout } = await people.as('vera', ...`log --grep zebra${scope}`.split(' '));
+    expect({ code, stdout }, scope).toEqual({ code: 0, stdout: '' });
+  }
+  expect(await people.done('vera', 'log', '--grep', 'shared', '--node', 'came')).toContain('Commit');
+}, 60_000);

@@ -72,5 +72,5 @@ export async function similar(
   } catch {
     // The caller reports its own error. Some users cannot list names.
   }
-  return nearest === '' ? '' : `: did you mean ${nearest}?`;
+  return nearest === '' || nearest === name ? '' : `: did you mean ${nearest}?`;
 }

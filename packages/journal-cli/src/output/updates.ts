@@ -1,6 +1,7 @@
 /** Prints live updates, as compute nodes receive them. */
 import type { JournalClient, WatchedChange, WatchOptions, WatchTarget } from '@pact-journal/journal-client';
 import { nodesIn } from '@pact-journal/journal-state';
+import { inSiteWords } from '@pact-journal/journal-state/internal/effect';
 import type { CliContext } from '../context.ts';
 import { formatTime } from './render.ts';
 import { shorten } from './tables.ts';
@@ -32,7 +33,7 @@ function print(context: CliContext, { sequence, timestamp, entry, policy, blackl
   if (context.globals.json) return context.out.json({ sequence, timestamp, kind, change });
   const { colors } = context.out;
   const columns = [colors.yellow(String(sequence).padStart(6)), formatTime(timestamp), kind.padEnd(16)];
-  const message = entry?.message === undefined ? '' : `: ${entry.message}`;
+  const message = entry?.message === undefined ? '' : `: ${inSiteWords(entry.message)}`;
   const summary = entry
     ? `${entry.entry_type} by ${context.out.names.of(entry.author.principal)}${message}`
     : JSON.stringify(change);

@@ -215,6 +215,15 @@ export function messageOf(entry: ConfigEntry, { mark = String }: Wording = {}): 
 export const hasEffect = ({ entry_type: type }: ConfigEntry): boolean =>
   changesConfiguration(type) || type === 'PendingApproval' || type === 'PolicyUpdate';
 
+/** Returns a line per key of a node's report. Returns undefined for other entries, and for a report with values. */
+export function reportWords({ entry_type, state_delta }: ConfigEntry): readonly EffectLine[] | undefined {
+  const items =
+    entry_type === 'DriftDetected' && state_delta !== null ? itemsOfDelta(state_delta) : undefined;
+  return items?.every(({ value, previous }) => (value ?? previous) === null) === true
+    ? items.map((item) => line(`${itemName(item)} differs from its declaration`, 'changed'))
+    : undefined;
+}
+
 const planWords = ({
   healthy_seconds,
   reboot,
@@ -243,7 +252,9 @@ export function entryWords(entry: ConfigEntry, wording?: Wording): string {
   const decided =
     decision && `request ${String(decision.pending)} ${decisionWords(decision, false, wording)}`;
   const request = proposal && `requests ${rollout === undefined ? proposal.entry_type : 'a rollout'}`;
-  const message = messageOf(entry, wording);
+  const whole = messageOf(entry, wording);
+  // Only `secret erase` needs the hash of a failed node's output.
+  const message = rollout === undefined ? whole : whole.replaceAll(/ ?\(output: sha256:[^\s;]*/gu, '');
   const start = rollout?.step === 'start' && proposal === undefined && `starts ${rolloutName(sequence)}`;
   const end = rollout?.step === 'complete' && `completes ${rolloutName(rollout.id)}`;
   return [start, end, decided ?? request, message].filter(Boolean).join(': ');

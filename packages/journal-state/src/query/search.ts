@@ -154,6 +154,10 @@ function hasKind({ change, state_delta }: ConfigEntry, kinds: readonly SiteKind[
   return deltas.some((delta) => kinds.some((kind) => has(delta, kind)));
 }
 
+/** A short text such as `ada` or `2001` is in many hashes by chance. */
+const HASH = /^sha256:[0-9a-f]{64}$/u;
+const HASH_PART_LENGTH_MIN = 8;
+
 /** Returns true if the message, a key or a stored value of an entry has the text, in upper or lower case. */
 export const mentions = (entry: ConfigEntry, text: string | undefined): boolean =>
   hasText(textsOf(entry), text);
@@ -182,7 +186,12 @@ function* textsOf({
 function hasText(texts: Iterable<string | null | undefined>, wanted: string | undefined): boolean {
   if (wanted === undefined) return true;
   const lower = wanted.toLowerCase();
-  for (const text of texts) if (text?.toLowerCase().includes(lower) === true) return true;
+  for (const text of texts)
+    if (
+      text?.toLowerCase().includes(lower) === true &&
+      (lower.length >= HASH_PART_LENGTH_MIN || !HASH.test(text))
+    )
+      return true;
   return false;
 }
 

@@ -166,15 +166,16 @@ function rowOfRun(run: Run): TimelineRow {
 function rowOfEntry(entry: ConfigEntry, wording: Wording, wanted: ReadonlySet<string>): TimelineRow {
   const { author, change, scope, sequence } = entry;
   const nodes = among(wanted, nodesIn(scope));
+  const [words, keys] = [entryWords(entry, wording), entry.assignment ? '' : entryKeys(entry)];
+  // Without a message of its author, a rollout has its keys as the message.
+  const isRepeated = entry.rollout !== undefined && words.endsWith(keys);
   return {
     time: entry.timestamp,
     type: entry.entry_type,
     where: change ? formatChange(change) : nodes.length === 0 ? formatScope(scope) : foldNames(nodes),
     author: author.principal,
     reported: author.reported_by !== undefined,
-    text:
-      [entryWords(entry, wording), entry.assignment ? '' : entryKeys(entry)].filter(Boolean).join(': ') ||
-      (entry.policy_ref ?? ''),
+    text: [words, isRepeated ? '' : keys].filter(Boolean).join(': ') || (entry.policy_ref ?? ''),
     result: '',
     sequence,
   };

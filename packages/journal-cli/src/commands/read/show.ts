@@ -2,11 +2,11 @@
 import { Argument, type Command } from 'commander';
 import type { EntrySeq } from '@pact-journal/journal-state';
 import { partsOf } from '@pact-journal/journal-state/internal/commands';
-import { hasEffect } from '@pact-journal/journal-state/internal/effect';
+import { hasEffect, reportWords } from '@pact-journal/journal-state/internal/effect';
 import type { CliContext } from '../../context.ts';
 import { withJournal } from '../../connection/journal.ts';
 import { parseSequence } from '../../options.ts';
-import { effectOf, printEffect, SHORT, WHOLE } from '../../output/effect.ts';
+import { effectOf, printEffect, printLines, SHORT, WHOLE } from '../../output/effect.ts';
 import { printPlan } from '../../output/plan.ts';
 import { changeOf, printDelta, printEntry, printOwnValues } from '../../output/render.ts';
 
@@ -37,6 +37,8 @@ export function register(program: Command, context: CliContext): void {
         if (effect !== undefined || delta !== null || entry.change !== undefined) out.line('');
         if (effect !== undefined && !(await printEffect(out, effect, wording)))
           out.line('no effect on the configuration');
+        const report = reportWords(entry);
+        if (report !== undefined) return printLines(out, report);
         // The caller can read the entry itself, even without any of its nodes.
         if (effect === undefined || (effect.restricted === true && effect.parts.length === 0)) {
           if (delta !== null) await printDelta(out, delta, maxItems);
