@@ -64,7 +64,7 @@ it('exports a site that changes nothing, and prunes an account', async () => {
       await pact(`apply -f - --plan --format ${format}`, [], await pact(`export --format ${format}`)),
     ).toContain('nothing to change');
   await pact('apply -f - --format toml --prune', [], SITE.replace(/^users.*/mu, ''));
-  expect(await refusal('get users alice --node e1')).toContain('has no files /etc/pact/users/alice');
+  expect(await refusal('get users alice --node e1')).toContain('has no users alice');
 });
 
 it('set changes only the named fields of an account, also of an inherited one', async () => {
