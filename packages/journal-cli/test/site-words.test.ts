@@ -115,7 +115,7 @@ test('no reading command shows the storage, after a change of each kind', async 
   expect(await done('get files /etc/pact/variables/domain --node cpu001')).toMatch(/^sha256:\w{64}\n$/u);
 }, 120_000);
 
-test('a user has fields, and one command says who gave anybody sudo', async () => {
+test('a user has fields, and one command says who gave a user sudo', async () => {
   await done('set users oncall --uid 2005 --groups ops --global');
   const sequence = await committed('set users oncall --groups ops,sudo --global --author bob');
   await done('set users oncall --groups ops,sudo,adm --global');

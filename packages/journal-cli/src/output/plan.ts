@@ -28,7 +28,7 @@ const NODES_WIDTH = 60;
 /** Of nodes that differ only in their values, this many are shown. */
 const ALIKE_SHOWN = 20;
 
-/** The command adds a few lines of its own. */
+/** The command adds a few more lines. */
 const SCREEN_LINES = 20;
 
 export interface ScopeDelta {

@@ -78,7 +78,7 @@ export function describeValue(
   return [content + mode, ...details.filter((detail) => detail !== undefined)].join(' ');
 }
 
-/** Returns the hashes of the contents that the words for these items need: those of variables and accounts. */
+/** Returns the hashes of the variables and accounts among the items. Their words need the contents. */
 export const wantedContents = (items: readonly StoredItem[]): readonly string[] => [
   ...new Set(
     items.flatMap((item) =>

@@ -2,13 +2,13 @@
 import { VARIABLES_FOLDER } from '../config/template.ts';
 import { DELTA_KINDS, type DeltaKind } from '../types.ts';
 
-export const STORED_AS_FILES = {
+const STORED_AS_FILES = {
   variables: VARIABLES_FOLDER,
   users: '/etc/pact/users/',
   unix_groups: '/etc/pact/groups/',
 } as const;
 
-type FileTable = keyof typeof STORED_AS_FILES;
+type FileTable = 'variables' | 'users' | 'unix_groups';
 export type SiteKind = DeltaKind | FileTable;
 
 const FILE_TABLES = Object.keys(STORED_AS_FILES) as readonly FileTable[];
