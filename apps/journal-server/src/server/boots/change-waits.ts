@@ -32,6 +32,8 @@ export interface Follower {
   readonly rendered: number | undefined;
   /** Its header `pact-rollout`. */
   readonly check?: string;
+  /** When its last request began, as a time of performance.now. */
+  readonly askedMs: number;
 }
 
 /** The last contact of a node with this member. */
@@ -51,7 +53,6 @@ interface Waiting extends Follower {
   readonly stamp: string;
   readonly check: string;
   readonly boot: string;
-  readonly askedMs: number;
   /** The last contact after the request. */
   seenMs: number;
   current: number;
@@ -172,9 +173,10 @@ export class ChangeWaits {
   follower(nodeId: string): Follower | undefined {
     const waiting = this.#nodes.get(nodeId);
     if (waiting === undefined || waiting.connectedUntilMs < performance.now()) return undefined;
-    const { applied, booted, check, compared, current, level, problems, rendered } = waiting;
+    const { applied, askedMs, booted, check, compared, current, level, problems, rendered } = waiting;
     return {
       applied,
+      askedMs,
       check,
       booted,
       level,

@@ -108,6 +108,7 @@ export class Contacts {
       nodeId,
       agoMs: isConnected ? 0 : Math.min(Math.max(1, Math.round(nowMs - heardMs)), NEVER_MS),
       bootAgoMs: bootMs && Math.round(nowMs - bootMs),
+      pollAgoMs: follower && Math.round(nowMs - follower.askedMs),
       bootRefusal,
       hasLeft: isLasting && !isConnected && nowMs - heardMs > RETURN_MS,
       follows: follower !== undefined,

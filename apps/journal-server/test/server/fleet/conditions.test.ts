@@ -66,7 +66,13 @@ it.each([
 
 it('a node that dies while it applies a change has left', () => {
   vi.useFakeTimers({ toFake: ['performance'] });
-  let follower: Follower | undefined = { applied: 0, current: 0, problems: [], rendered: undefined };
+  let follower: Follower | undefined = {
+    askedMs: 0,
+    applied: 0,
+    current: 0,
+    problems: [],
+    rendered: undefined,
+  };
   const state = { entryCount: 2, nodeState: (id: string) => (id === 'n1' ? 'Committed' : undefined) };
   const contacts = new Contacts(() => state as JournalState, { follower: () => follower });
   contacts.polled('n1');

@@ -1,5 +1,7 @@
 import { expect, onTestFinished, test, vi } from 'vitest';
 import { Fleet, type FleetOptions } from '../../../src/server/fleet/fleet.ts';
+import { journal } from '@pact-journal/journal-proto';
+import { newerContact } from '../../../src/server/fleet/condition.ts';
 
 test('the facts of the nodes are collected again when the reboots of an undo end', async () => {
   vi.useFakeTimers({ toFake: ['setTimeout'] });
@@ -18,4 +20,17 @@ test('the facts of the nodes are collected again when the reboots of an undo end
   rollouts.returning = [];
   await fleet.all();
   expect(list).toHaveBeenCalledTimes(2);
+});
+
+test('of two members that a node seems to follow, the one with the later poll describes it', () => {
+  const contact = { nodeId: 'n1', agoMs: 0, follows: true };
+  const beforeReboot = journal.NodeContact.create({
+    ...contact,
+    entryCount: 9,
+    pollAgoMs: 12_000,
+    problems: ['network eth0: needs reboot'],
+  });
+  const afterReboot = journal.NodeContact.create({ ...contact, entryCount: 8, pollAgoMs: 300 });
+  expect(newerContact(beforeReboot, afterReboot).problems).toEqual([]);
+  expect(newerContact(afterReboot, beforeReboot).problems).toEqual([]);
 });

@@ -154,7 +154,11 @@ export interface NodeContact {
     | number
     | undefined;
   /** The gRPC status code with which that boot was refused. */
-  bootRefusal?: number | undefined;
+  bootRefusal?:
+    | number
+    | undefined;
+  /** While it follows: the time since its last long poll has begun. Members up to 0.13.0 do not send it. */
+  pollAgoMs?: number | undefined;
 }
 
 /** What `pact-node` has sent with a long poll. */
@@ -1020,6 +1024,7 @@ function createBaseNodeContact(): NodeContact {
     lastPoll: undefined,
     bootAgoMs: undefined,
     bootRefusal: undefined,
+    pollAgoMs: undefined,
   };
 }
 
@@ -1060,6 +1065,9 @@ export const NodeContact: MessageFns<NodeContact> = {
     }
     if (message.bootRefusal !== undefined) {
       writer.uint32(96).uint32(message.bootRefusal);
+    }
+    if (message.pollAgoMs !== undefined) {
+      writeUint64(writer.uint32(104), message.pollAgoMs);
     }
     return writer;
   },
@@ -1173,6 +1181,14 @@ export const NodeContact: MessageFns<NodeContact> = {
             message.bootRefusal = reader.uint32();
             continue;
           }
+          case 13: {
+            if (tag !== 104) {
+              break;
+            }
+
+            message.pollAgoMs = readUint64(reader);
+            continue;
+          }
         }
         if ((tag & 7) === 4 || tag === 0) {
           break;
@@ -1204,6 +1220,7 @@ export const NodeContact: MessageFns<NodeContact> = {
       : undefined;
     message.bootAgoMs = object.bootAgoMs ?? undefined;
     message.bootRefusal = object.bootRefusal ?? undefined;
+    message.pollAgoMs = object.pollAgoMs ?? undefined;
     return message;
   },
 };
