@@ -8,6 +8,7 @@ export type Need =
   | 'check'
   | 'edit'
   | 'group'
+  | 'home'
   | 'load'
   | 'mount'
   | 'tmpfiles'
@@ -17,6 +18,8 @@ export type Need =
   | 'reboot'
   | 'run'
   | 'user';
+
+const HOME_FIELD = /^[+-].*"(?:absent|home)"/u;
 
 /** Options that are flags of mount(2). The Rust agent gives them to the file system, which refuses the mount. */
 const MOUNT_FLAG =
@@ -36,7 +39,9 @@ export function needsOf(item: ItemEffect): readonly Need[] {
   const lasting = (['tmpfiles', 'udev'] as const).filter((name) => LOADED_PATHS[name].test(item.key));
   if (Object.values(LOADED_PATHS).some((pattern) => pattern.test(item.key)))
     return ['load', ...lasting, ...fields];
-  return account === undefined ? fields : [account.type, ...fields];
+  if (account === undefined) return fields;
+  const concernsHome = item.action !== 'Modify' || (item.diff?.some((line) => HOME_FIELD.test(line)) ?? true);
+  return [account.type, ...(account.type === 'user' && concernsHome ? ['home' as const] : []), ...fields];
 }
 
 export const isOlderNode = ({ level = 0 }: Pick<journal.NodePoll, 'level'>): boolean =>

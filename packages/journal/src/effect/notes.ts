@@ -23,7 +23,7 @@ const LASTING: Readonly<Partial<Record<Need, string>>> = {
   udev: 'an undo cannot take back what a udev rule has set',
   package:
     'an undo cannot take back what package scripts have done, or install a version that has left the repository',
-  user: 'a home directory stays after an undo, and after its user is removed. An account that a node had before needs `absent` to go',
+  home: 'a home directory stays after an undo, and after its user is removed. An account that a node had before needs `absent` to go',
 };
 
 const CANNOT: Readonly<Partial<Record<Need, string>>> = {

@@ -160,3 +160,13 @@ test.each(['slurmctld', 'slurmctld.service'])('a plan restarts %s only where it 
     { action: 'restart', name: 'slurmctld.service', nodes: 'n2' },
   ]);
 });
+
+test('a plan warns of a home directory only if that can stay behind', () => {
+  const site = siteOf(1);
+  const user = (json: string): ReturnType<typeof aCommit> =>
+    aCommit(vcluster('a'), { files: { '/etc/pact/users/ada': site.store(`${json}\n`) } });
+  const warns = (json: string): boolean => textOf(site.proposed(user(json))).includes('a home directory');
+  expect(warns('{"uid":2001}')).toBe(true);
+  site.append(user('{"uid":2001}'));
+  expect(['{"uid":2001,"shell":"/bin/sh"}', '{"absent":true}'].map(warns)).toEqual([false, true]);
+});
