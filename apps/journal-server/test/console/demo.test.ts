@@ -130,9 +130,16 @@ it('shows values and events in plain words, and keeps secrets', async () => {
     .click();
   await page.getByText('The content is secret.').waitFor();
   await pact('set', 'files', '/etc/note', '--content', '<b>one</b>\ntwo\u202E', '--group', 'gpu');
-  await pact('set', 'variables', 'owner', '<i>Site</i> team', '--global');
-  await pact('set', 'variables', 'token', 'hunter2', '--secret', '--global');
-  await pact('set', 'users', 'hpcuser', '--shell', '/bin/zsh', '--global', '-m', 'another shell');
+  for (const variable of [
+    ['owner', '<i>Site</i> team'],
+    ['token', 'hunter2', '--secret'],
+  ]) {
+    // The templates of a protected virtual cluster can show variables.
+    const [id = ''] =
+      /(?<=approve )\d+/u.exec(await pact('set', 'variables', ...variable, '--group', 'gpu')) ?? [];
+    await pact('policy', 'approve', id, '--author', 'second');
+  }
+  await pact('set', 'users', 'hpcuser', '--shell', '/bin/zsh', '--group', 'gpu', '-m', 'another shell');
   await visit('config?node=gpu002');
   for (const name of [
     'variables owner <i>Site</i> team',
@@ -144,6 +151,7 @@ it('shows values and events in plain words, and keeps secrets', async () => {
     /sha256|hunter2|\/etc\/pact\/(?:users|groups|variables)/u,
   );
   await visit('log');
+  await page.getByRole('heading', { name: 'Log' }).waitFor();
   await page.getByText('another shell').click();
   await page.getByText('~ hpcuser shell: (none) -> /bin/zsh').waitFor();
   await visit('config?node=gpu002');
