@@ -15,7 +15,7 @@ import { ApiError, pathWith, useApi } from '../api.ts';
 import { useNames } from '../names.tsx';
 import { Loaded } from '../parts.tsx';
 import { wordingOf } from './values.tsx';
-import { itemName } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
+import { reportWords } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
 
 export { formatChange } from '../../../../packages/journal-state/src/parse/change-parts.ts';
 export {
