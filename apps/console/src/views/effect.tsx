@@ -8,6 +8,7 @@ import {
   hasEffect,
   itemsOfDelta,
   itemsWords,
+  reportWords,
   type EffectSection,
 } from '../../../../packages/journal-state/src/effect/words.ts';
 import type { ConfigEntry, EffectAnswer } from '../answers.ts';
@@ -15,7 +16,6 @@ import { ApiError, pathWith, useApi } from '../api.ts';
 import { useNames } from '../names.tsx';
 import { Loaded } from '../parts.tsx';
 import { wordingOf } from './values.tsx';
-import { reportWords } from '../../../../packages/journal-state/src/effect/site-kinds.ts';
 
 export { formatChange } from '../../../../packages/journal-state/src/parse/change-parts.ts';
 export {
