@@ -122,6 +122,14 @@ export const WAYS_BACK: Checks = {
       await unset(cluster, 'cpu002', second);
       await assertFiles('upper lower');
     }
+    await admin.run(commit('cpu002', { ...file, ...mount }, '--wait'));
+    for (const values of [mount, file]) await unset(cluster, 'cpu002', values);
+    await assertOn(
+      cluster,
+      ['cpu002'],
+      'cat /etc/pact/state/manual/*-unmounted /lower/f | xargs',
+      'upper lower',
+    );
   },
 
   async 'undo: a unit that an administrator has stopped fails no rollout, and stays off'(cluster) {

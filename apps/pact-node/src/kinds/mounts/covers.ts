@@ -1,7 +1,12 @@
 /** A new mount can cover a path that is already applied. The path then exists twice, and each has its own record and original. */
+import { mkdirSync, renameSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { isPath, MOUNT, withHead, type BundleItem } from '@pact-journal/boot-files/internal/protocol';
 import type { Bundle } from '../../bundle/bundle.ts';
+import { say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
+import { copyPath } from '../../state/records.ts';
+import { statOf } from '../../system/files.ts';
 import { unmountedPoints } from './mount-table.ts';
 
 const UPPER = '-upper';
@@ -36,4 +41,20 @@ export function withUpperPaths(scene: Scene): Bundle {
     return mounts.has(coveredBy) ? withHead(item, { id: item.id + UPPER }) : [];
   });
   return { ...bundle, items };
+}
+
+/**
+ * Call this when a mount has gone. A path that is still declared now leads to the file system below, so it needs that original.
+ * The former one has no place to return to, and is kept like a manual version.
+ */
+export function forgetOriginalsBelow({ host, state }: Scene, point: string): void {
+  for (const [id, { coveredBy, isEnded, subjects }] of state.records)
+    for (const subject of coveredBy === undefined && isEnded !== true ? subjects : []) {
+      if (!subject.startsWith(`${point}/`) || !state.originals.delete(subject)) continue;
+      const [copy, kept] = [copyPath(host, subject), `${host.state}/manual/${id}-unmounted`];
+      if (statOf(copy) === undefined) continue;
+      mkdirSync(dirname(kept), { recursive: true });
+      renameSync(copy, kept);
+      say(`${subject} has replaced a file of the former mount ${point}: that file is now ${kept}`);
+    }
 }

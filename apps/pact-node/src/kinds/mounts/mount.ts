@@ -24,7 +24,7 @@ import {
   type Sight,
 } from '../kind.ts';
 import { folderAt, removeEmptyFolders } from '../paths/places.ts';
-import { withUpperPaths } from './covers.ts';
+import { forgetOriginalsBelow, withUpperPaths } from './covers.ts';
 import { fstabPoints, mountAt, mountTable, resolved, type Mounted } from './mount-table.ts';
 import { missingOptions, optionsBack } from './options.ts';
 
@@ -265,7 +265,11 @@ export const mountKind: ItemKind<DeclaredMount, MountFacts, MountOriginal, ItemO
   accept: ({ item, scene }) => scene.inEffect.add(item),
   async restore(sight, [original = { wasMounted: true }]) {
     if (sight.scene.host.hasSystemd && !(await end(sight, original))) throw new NotApplied(NEEDS_REBOOT);
-    sight.scene.inEffect.delete(sight.item);
+    const { declared, item, scene } = sight;
+    const hasGone =
+      scene.host.hasSystemd && !original.wasMounted && declared.unit?.endsWith('mount') === true;
+    if (hasGone && !lookAgain(sight).isUp) forgetOriginalsBelow(scene, declared.where);
+    scene.inEffect.delete(item);
   },
   restoreJobs: ({ declared: { unit } }) => (unit?.endsWith('.mount') === true ? [`unmount/${unit}`] : []),
 };
