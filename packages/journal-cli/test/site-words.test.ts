@@ -128,6 +128,7 @@ test('a user has fields, and one command says who gave a user sudo', async () =>
       'u',
     ),
   );
+  expect(await done('log --grep groups=sudo')).toMatch(new RegExp(`^ +${String(sequence)} .*\n$`, 'u'));
   expect(failureLine(await run('get users oncal --global'))).toBe(
     'global has no users oncal: did you mean oncall?',
   );
@@ -182,6 +183,15 @@ test('no answer and no search has a secret', async () => {
   }
   expect(await done('blame cpu001')).toContain('variables token = (secret)\n');
   expect(await done('log --grep hunter')).toBe('');
+  await done(
+    'commit --node cpu005 -f',
+    file('remove.toml', 'remove.variables = ["domain"]\nremove.users = ["munge"]\n'),
+    '--force',
+  );
+  const exported = await done('export');
+  expect(exported).not.toMatch(/\/etc\/pact\/(?:users|groups|variables)/u);
+  expect(await done('apply --plan --force', file('exported.toml', exported))).toBe('nothing to change\n');
+  await done('unset variables domain --node cpu005');
 });
 
 test('the history of a node has its manual changes', async () => {

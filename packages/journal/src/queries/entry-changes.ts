@@ -13,6 +13,7 @@ import {
 import { partsOf } from '@pact-journal/journal-state/internal/commands';
 import type { Steps } from '@pact-journal/journal-state/internal/config';
 import { LRUCache } from 'lru-cache';
+import { siteKey } from '@pact-journal/journal-state/internal/effect';
 
 type PartScope = Scope | GroupScope;
 
@@ -30,7 +31,7 @@ export interface EntryCounts {
 }
 
 const CHUNK_BYTES = 256 * 1024;
-const KNOWN_CONTENTS_MAX = 10_000;
+const KNOWN_CONTENTS_MAX = 100_000;
 
 /** The first node of a list stands for the others. `expands`: the nodes of a change can have their own values. */
 function* changesIn(
@@ -73,12 +74,24 @@ export function* countChanges(state: JournalState, entry: ConfigEntry): Steps<En
   return counts;
 }
 
+/** Returns a line such as `groups=sudo` for each value of an account. */
+function fieldLines(json: Buffer): Buffer {
+  try {
+    const fields = Object.entries(JSON.parse(json.toString()) as object);
+    return Buffer.from(
+      fields.flatMap(([name, value]) => [value].flat().map((each) => `${name}=${String(each)}\n`)).join(''),
+    );
+  } catch {
+    return json;
+  }
+}
+
 /** Finds the entries that add, remove or change a line with a text. It never reads a secret content. */
 export class LineSearch {
   readonly #state: JournalState;
   readonly #text: string;
   /** A digest of the matching lines, by the hash of the content. It is empty without such lines. */
-  readonly #known = new LRUCache<string, string>({ max: KNOWN_CONTENTS_MAX });
+  readonly #known = new LRUCache<string, string>({ maxSize: KNOWN_CONTENTS_MAX, sizeCalculation: () => 1 });
 
   constructor(state: JournalState, text: string) {
     this.#state = state;
@@ -92,33 +105,38 @@ export class LineSearch {
       // An item that only changes attributes keeps its content.
       if (item.action === 'Modify' && item.value === null) continue;
       const old = readsBefore(scope) ? (item.previous ?? before?.value ?? null) : null;
-      if (old !== item.value && (yield* this.#linesOf(old)) !== (yield* this.#linesOf(item.value)))
+      const isAccount = ['users', 'unix_groups'].includes(siteKey({ kind: 'files', key: item.key }).kind);
+      if (
+        old !== item.value &&
+        (yield* this.#linesOf(old, isAccount)) !== (yield* this.#linesOf(item.value, isAccount))
+      )
         return true;
     }
     return false;
   }
 
-  *#linesOf(name: string | null): Steps<string> {
+  *#linesOf(name: string | null, isAccount: boolean): Steps<string> {
     if (name === null || this.#state.contentAccess(name) !== 'public') return '';
-    let digest = this.#known.get(name);
+    const id = isAccount ? `account ${name}` : name;
+    let digest = this.#known.get(id);
     if (digest !== undefined) return digest;
     digest = '';
     const { buffer, byteOffset, byteLength } = this.#state.fileContent(name) ?? new Uint8Array();
-    const content = Buffer.from(buffer, byteOffset, byteLength);
+    const stored = Buffer.from(buffer, byteOffset, byteLength);
+    const content = isAccount && stored.length <= CHUNK_BYTES ? fieldLines(stored) : stored;
     for (let start = 0, end; start < content.length; start = end) {
       end = content.indexOf('\n', start + CHUNK_BYTES) + 1 || content.length;
       const chunk = content.toString('utf8', start, end).toLowerCase();
       const lines = chunk.includes(this.#text)
         ? chunk.split('\n').filter((each) => each.includes(this.#text))
         : [];
-      // In the JSON of an account, a value gains a comma when another one follows it.
       for (const each of lines) {
-        digest = hash('sha256', digest + each.replace(/",$/u, '"'), 'base64');
+        digest = hash('sha256', digest + each, 'base64');
         yield;
       }
       yield;
     }
-    this.#known.set(name, digest);
+    this.#known.set(id, digest);
     return digest;
   }
 }

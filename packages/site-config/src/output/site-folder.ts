@@ -6,12 +6,13 @@ import { VARIABLES_FOLDER } from '@pact-journal/journal-state/internal/config';
 import { signOfSecret } from '@pact-journal/host-capture/internal/secrets';
 import { accountIn } from '../input/accounts.ts';
 import { documentOf } from '../input/configuration.ts';
-import { isTable, type Table } from '../input/fields/values.ts';
+import { isList, isTable, type Table } from '../input/fields/values.ts';
 import { dataIn } from '../input/variables.ts';
 import type { KnownContent } from '../plan/draft.ts';
 import { writtenInterface } from '../plan/interfaces.ts';
 import { deltaFrom } from '../plan/plan-site.ts';
 import { byScope, type PartScope, type Present } from '../plan/present.ts';
+import { siteKey } from '@pact-journal/journal-state/internal/effect';
 
 export interface SiteExport {
   readonly document: Table;
@@ -24,6 +25,8 @@ interface ExportOptions {
   readonly policies?: ReadonlyMap<string, Table>;
   /** There is no folder, so only variables and accounts lose their hashes. */
   readonly isOneFile?: boolean;
+  /** Variables and accounts stay in the table of the files. */
+  readonly keepsPaths?: boolean;
 }
 
 /** Returns the document of one scope, with its plain variables and accounts in their own tables. */
@@ -34,7 +37,7 @@ export const withSiteTables = (document: Table, contents: ReadonlyMap<string, Kn
 export function exportSite(
   { assignments, declarations, groups }: Present,
   contents: ReadonlyMap<string, KnownContent>,
-  { policies = new Map<string, Table>(), isOneFile = false }: ExportOptions = {},
+  { policies = new Map<string, Table>(), isOneFile = false, keepsPaths = false }: ExportOptions = {},
 ): SiteExport {
   const secrets = declarations.filter(
     ({ kind, item }) => kind === 'files' && contents.get(item.value ?? '')?.secret === true,
@@ -53,10 +56,8 @@ export function exportSite(
   const alike = new Map<string, ComputeNodeId[]>();
   let global: Table = {};
   for (const { scope, declared } of byScope(declarations).values()) {
-    const table = sources.replaceIn(
-      documentOf(written(scope, deltaFrom(declared.values()))),
-      isOneFile ? undefined : folderOf(scope),
-    );
+    const stored = documentOf(written(scope, deltaFrom(declared.values())));
+    const table = keepsPaths ? stored : sources.replaceIn(stored, isOneFile ? undefined : folderOf(scope));
     if (scope === 'Global') global = table;
     else if ('VCluster' in scope)
       tables.vclusters.set(scope.VCluster, { ...tables.vclusters.get(scope.VCluster), ...table });
@@ -111,6 +112,16 @@ function variableIn(content: Uint8Array, { syntax, ...others }: Table): unknown 
   return syntax === 'json' ? dataIn(text) : /^([^\p{Cc}]*)\n$/u.exec(text)?.[1];
 }
 
+function removedByTable({ files, ...others }: Table): Table {
+  const tables = new Map<string, string[]>();
+  for (const path of isList(files) ? files.map(String) : []) {
+    const { kind, key } = siteKey({ kind: 'files', key: path });
+    const [table, name] = /^[a-z_][\w-]{0,31}$/u.test(key) ? [kind, key] : ['files', path];
+    tables.set(table, pushed(tables.get(table), name));
+  }
+  return { ...others, ...Object.fromEntries(tables) };
+}
+
 class Sources {
   readonly files = new Map<string, { readonly content: Uint8Array; readonly secret: boolean }>();
   readonly #contents: ReadonlyMap<string, KnownContent>;
@@ -142,13 +153,18 @@ class Sources {
           ? variableIn(content, fields)
           : undefined;
       const account = isDoubted || Object.keys(fields).length > 0 ? undefined : accountIn(path, content);
-      if (content === undefined) files.set(path, file);
+      // A variable can have the fields of a file.
+      const keep = (value: unknown): unknown =>
+        /^[\w-]+$/u.test(name) && typeof hash === 'string'
+          ? variables.set(name, isTable(value) ? value : { hash })
+          : files.set(path, value);
+      if (content === undefined) keep(file);
       else if (account?.isExact === true)
         Object.assign((accounts[account.table] ??= {}), { [account.name]: account.fields });
       else if (variable !== undefined) variables.set(name, variable);
-      else if (folder === undefined) files.set(path, file);
+      else if (folder === undefined) keep(file);
       else
-        files.set(path, {
+        keep({
           source: this.#store(String(hash), `/files/${folder}${path}`, { content, secret }),
           ...fields,
           ...(fields['template'] === true && syntaxOf(content) !== undefined
@@ -161,6 +177,7 @@ class Sources {
       ...(variables.size === 0 ? {} : { variables: Object.fromEntries(variables) }),
       ...accounts,
       ...others,
+      ...(isTable(others['remove']) && { remove: removedByTable(others['remove']) }),
       ...(files.size === 0 ? {} : { files: Object.fromEntries(files) }),
     };
   }

@@ -135,6 +135,7 @@ async function exportAll(
       exportSite({ declarations, groups: withValues, assignments: new Map() }, contents, {
         policies,
         isOneFile: true,
+        keepsPaths: format === 'json',
       }).document,
       format,
     ),
