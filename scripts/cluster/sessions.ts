@@ -59,9 +59,13 @@ export const SESSIONS: Checks = {
       /alice \(by node\) +uptime +\(exit 0\)\n.* bob .* logged in as root from /u,
       /DriftDetected .* files \S+90-hpc.conf .*open sessions: bob \(ssh from [\d.]+\)$/mu,
       /bob .* logged out/u,
-      /DriftDetected .* reported by the node: files \S+90-hpc.conf/u,
     );
     assert.doesNotMatch(text, /typed/u);
+    await admin.run(
+      `until pact-journal log --type DriftDetected --json | grep -q 90-hpc.conf; do sleep 1; done`,
+    );
+    const history = await admin.run(`pact-journal history files ${LIMITS} --node ${NODE}`);
+    assert.equal(history.match(/DriftDetected/gu)?.length, 1, history);
     await admin.run('pact-journal policy set compute --set enforcement_mode=enforce');
     await awaitTimeline(cluster, /AutoConverge .* repaired files \S+90-hpc.conf/u);
     await admin.run('pact-journal policy set compute --set enforcement_mode=observe');
