@@ -25,13 +25,25 @@ interface BinaryReader {
 /** Returns the names that `pattern` finds in the declarations. */
 const namesIn = (text, pattern) => new Set(Array.from(text.matchAll(pattern), ([, name]) => name));
 
+/** Like `namesIn`, with the names that the text imports from the files that several entry points share. */
+function visibleIn(text, pattern) {
+  const imports = text.matchAll(/^import (\{.*\}) from '\.\/(.*)\.(c?)js';$/gm);
+  const imported = [...imports].flatMap(([, list, file, c]) => {
+    const declared = namesIn(readFileSync(join('dist', `${file}.d.${c}ts`), 'utf8'), pattern);
+    return [...namesIn(list, /([\w$]+)(?:,| \})/g)].filter((name) => declared.has(name));
+  });
+  return new Set([...namesIn(text, pattern), ...imported]);
+}
+
 function finished(text) {
-  const types = namesIn(text, /^(?:interface|type|declare class) ([\w$]+)/gm);
-  const values = namesIn(text, /^declare (?:const|class|function) ([\w$]+)/gm);
+  const types = visibleIn(text, /^(?:interface|type|declare class) ([\w$]+)/gm);
+  const values = visibleIn(text, /^declare (?:const|class|function) ([\w$]+)/gm);
   return text
     .replace(/\b(Uint8Array|Buffer)<ArrayBuffer(?:Like)?>/g, '$1')
     .replace(/^declare const (\w+_([\w$]+)): typeof \2;$/gm, (line, alias, name) =>
-      types.has(name) && !types.has(alias) ? `${line}\ntype ${alias} = ${name};` : line,
+      types.has(name) && !types.has(alias)
+        ? `${values.has(name) ? `${line}\n` : ''}type ${alias} = ${name};`
+        : line,
     )
     .replace(/^type (\w+_([\w$]+)) = \2;$/gm, (line, alias, name) =>
       values.has(name) && !values.has(alias) ? `declare const ${alias}: typeof ${name};\n${line}` : line,
