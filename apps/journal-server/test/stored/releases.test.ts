@@ -123,7 +123,8 @@ describe.each(readdirSync(RELEASES))('what %s has stored', (release) => {
     ['files', '/etc/motd', `sha256:${'1'.repeat(64)}`, /motd/u],
   ])('can be changed and removed under the usual spelling: %s %s', async (kind, key, value, pattern) => {
     await done(`set ${kind} ${key} ${value} --vcluster ml`);
-    expect(await booted(pattern)).toEqual([expect.stringContaining(value.slice(0, 16))]);
+    expect(await booted(pattern)).toEqual([expect.stringContaining(kind === 'files' ? key : value)]);
+    expect(await done(`get ${kind} ${key} --vcluster ml --json`)).toContain(value);
     await done(`unset ${kind} ${key} --vcluster ml`);
     expect(await booted(pattern)).toEqual([]);
     await done('rollback --to 1 --vcluster ml');
