@@ -31,7 +31,7 @@ export class ContentCache {
         this.add([found]);
     } catch (error) {
       // Some roles can read entries but no contents, and old servers cannot send them.
-      if (!isRecord(error) || error['code'] !== 'refused') throw error;
+      if (!isRecord(error) || !['refused', 'unsupported'].includes(String(error['code']))) throw error;
     }
     return new Map(
       hashes.flatMap((hash) => [this.#known.get(hash) ?? []].flat().map((known) => [hash, known])),

@@ -12,7 +12,7 @@ import {
 import type { Command } from 'commander';
 import type { CliContext } from '../../context.ts';
 import { untilInterrupted } from '../../interruption.ts';
-import type { JournalClient } from '@pact-journal/journal-client';
+import { isJournalClientError, type JournalClient } from '@pact-journal/journal-client';
 import { withJournal } from '../../connection/journal.ts';
 import { addScopeOptions, parseSequence, scopeOf, type ScopeFlags } from '../../options.ts';
 import { parseChoice, parseCount, parseKinds, parseSince } from '../../input/parse.ts';
@@ -134,7 +134,7 @@ async function print(
   return last;
 }
 
-/** Servers of all versions can list entries without further conditions. */
+/** An old server has no search, and some callers can only list entries. */
 async function* entriesOf(
   journal: JournalClient,
   filter: EntrySearch,
@@ -144,7 +144,9 @@ async function* entriesOf(
   try {
     if (isSearch || withCounts) return yield* journal.search.entries(filter, withCounts || undefined);
   } catch (error) {
-    if (isSearch || !(error instanceof Error) || !isUnimplemented(error)) throw error;
+    const isRefused =
+      isJournalClientError(error, 'refused') || (error instanceof Error && isUnimplemented(error));
+    if (isSearch || !isRefused) throw error;
   }
   yield* journal.entries(filter);
 }
