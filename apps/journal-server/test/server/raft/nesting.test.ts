@@ -97,7 +97,7 @@ test('a journal with a deeper variable plans, boots, restarts, is backed up and 
   await succeeds('export', join(scratch, 'old'));
   expect(readFileSync(join(scratch, 'old/files/vclusters/cpu/etc/pact/variables/old'), 'utf8')).toBe(deep);
   expect((await runHere(['check', join(scratch, 'old')])).stderr).toMatch(
-    /variables\/old: the JSON has more than 256/u,
+    /variables old: the JSON has more than 256/u,
   );
   await succeeds('unset', 'files', '/etc/size', '/etc/pact/variables/old', '--vcluster', 'cpu');
 }, 120_000);
