@@ -19,6 +19,8 @@ export default defineConfig({
   treeshake: true,
   onSuccess: async () => {
     await copyFile('../console/dist/console.html', 'dist/console.html');
-    await cp('../pact-node/dist', 'dist/pact-node', { recursive: true });
+    // Bytecode fits only the Node that has compiled it, and npm brings no Node.
+    const filter = (path: string): boolean => !/\/(?:start\.cjs|pact-node\.bytecode)$/u.test(path);
+    await cp('../pact-node/dist', 'dist/pact-node', { recursive: true, filter });
   },
 });
