@@ -1,5 +1,15 @@
 import type { Options } from 'tsup';
 
+/** Declarations and sources have the same comments. The line breaks stay, so the source maps stay right. */
+const WITHOUT_COMMENTS: NonNullable<Options['plugins']>[number] = {
+  name: 'without-comments',
+  renderChunk: (code) => ({
+    code: code.replaceAll(/^ *\/\*\*(?:(?!\*\/)[^])*\*\/$/gmu, (comment) =>
+      comment.replaceAll(/[^\n]/gu, ''),
+    ),
+  }),
+};
+
 /** What every published package builds: ESM and CJS with declarations, dependencies left external. */
 export function libraryOptions(entry: Record<string, string>): Options {
   return {
@@ -11,6 +21,7 @@ export function libraryOptions(entry: Record<string, string>): Options {
     clean: true,
     splitting: true,
     treeshake: true,
+    plugins: [WITHOUT_COMMENTS],
     esbuildOptions: (options) => {
       // The source maps refer to the sources, which are in the package too.
       options.sourcesContent = false;
