@@ -109,8 +109,11 @@ export function newerContact(
   if (other === undefined) return one;
   if (one.agoMs === other.agoMs && one.follows !== other.follows) return one.follows ? one : other;
   // After a quick reboot, the former member still counts the node as connected.
-  const lead = (other.pollAgoMs ?? NaN) - (one.pollAgoMs ?? NaN) || other.agoMs - one.agoMs;
-  const isNewer = lead === 0 ? (one.entryCount ?? 0) > (other.entryCount ?? 0) : lead > 0;
+  const [oneMs, otherMs] =
+    one.pollAgoMs === undefined || other.pollAgoMs === undefined
+      ? [one.agoMs, other.agoMs]
+      : [one.pollAgoMs, other.pollAgoMs];
+  const isNewer = oneMs === otherMs ? (one.entryCount ?? 0) > (other.entryCount ?? 0) : oneMs < otherMs;
   const [newer, older] = isNewer ? [one, other] : [other, one];
   // An agent can boot from one member and subscribe at another.
   const hasLaterBoot = !newer.follows && (older.entryCount ?? 0) > (newer.entryCount ?? 0);
