@@ -1,6 +1,6 @@
 /** Prints the history of one key: each change with its former value or its diff, and the manual changes on a node. */
 import { lineDiff } from '@pact-journal/boot-files/internal/diff';
-import type { JournalClient } from '@pact-journal/journal-client';
+import { isJournalClientError, type JournalClient } from '@pact-journal/journal-client';
 import {
   emptyDelta,
   formatScope,
@@ -18,6 +18,7 @@ import {
   type TimelineRow,
   type ValueInEffect,
 } from '@pact-journal/journal-state/internal/history';
+import { isUnimplemented } from '../connection/endpoint-errors.ts';
 import { all } from '../site/present.ts';
 import { printLines, wordingFor } from './effect.ts';
 import type { Output } from './output.ts';
@@ -32,6 +33,12 @@ interface FollowedKey extends NamedKey {
 type KeyEntry = ConfigEntry & { readonly in_effect?: ValueInEffect | null };
 
 const NOTHING = new Uint8Array();
+
+/** Some roles cannot read this, and an old server cannot answer. Any other error would leave a gap in the history. */
+function noneIfRefused(error: unknown): readonly never[] {
+  if (isJournalClientError(error, 'refused') || (error instanceof Error && isUnimplemented(error))) return [];
+  throw error;
+}
 
 /** Returns false if there was nothing to print. */
 export async function printHistory(
@@ -87,7 +94,7 @@ async function withPrevious(
   if (item.action === 'Unset' || scope === undefined) return item;
   const [found] = await all(
     journal.search.values({ kind, key, scope, to_sequence: entry.sequence, limit: 1 }),
-  ).catch(() => []);
+  ).catch(noneIfRefused);
   const [effect] = found?.sequence === entry.sequence ? (found.state_delta?.[kind] ?? []) : [];
   return effect?.value === item.value ? effect : item;
 }
@@ -117,8 +124,8 @@ async function manualChanges(
   if (scope === undefined || scope === 'Global' || !('Node' in scope)) return [];
   const name = `${kind} ${key}`;
   const [reports, records] = await Promise.all([
-    all(journal.entries({ scope, entry_types: ['DriftDetected'] })).catch(() => []),
-    all(journal.search.operations({ scopes: [scope], text: name })).catch(() => []),
+    all(journal.entries({ scope, entry_types: ['DriftDetected'] })).catch(noneIfRefused),
+    all(journal.search.operations({ scopes: [scope], text: name })).catch(noneIfRefused),
   ]);
   const itemsIn = (report: ConfigEntry | undefined): readonly DeltaItem[] =>
     report?.state_delta?.[kind].filter((item) => item.key === key) ?? [];
