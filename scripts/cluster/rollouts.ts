@@ -96,6 +96,9 @@ export const ROLLOUTS: Checks = {
     await admin.on('ctl1', `${DEAF}; ${ALL_HOOKS}`);
     await admin.on('cpu002', `systemctl stop slurmd; ${DEAF}; cd /etc/pact/hooks; $PWD/idle && $PWD/health`);
     await admin.on('cpu002', '/etc/pact/hooks/idle');
+    // The controller can notice the missing slurmd at any time.
+    await admin.on('ctl1', 'scontrol update NodeName=cpu002 State=NoResp');
+    await admin.on('cpu002', '/etc/pact/hooks/health && /etc/pact/hooks/idle');
     const withoutResume = 'mount --bind /dev/null /etc/pact/hooks/resume && /etc/pact/hooks/health';
     await assert.rejects(
       admin.on('cpu002', `unshare --mount sh -c '${withoutResume}'`),

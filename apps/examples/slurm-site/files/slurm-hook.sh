@@ -70,7 +70,11 @@ idle() {
   while steps=$(pgrep -f '^slurmstepd: \[[0-9]' || [ $? = 1 ]) || exit; [ -n "$steps" ]; do sleep 2; done
 
   set -- controller users once:submit
-  for node in $nodes; do set -- "$@" "node=$node" "once:switch=$node" "once:task=$node"; done
+  for node in $nodes; do
+    if is_drained_for_rollout "$node"; then set -- "$@" drained; fi
+    # The controller notices a dead slurmd only later.
+    if runs_slurmd; then set -- "$@" "node=$node" "once:switch=$node" "once:task=$node"; fi
+  done
   if runs_slurmd; then set -- "$@" slurmd; fi
   for each; do
     if (check "$each") >/dev/null 2>&1; then echo "$each"; fi
@@ -84,10 +88,10 @@ health() {
     # A node that cannot ask the controller could never resume.
     nodes=$(own_nodes) || echo controller >"$CHECKS"
     for node in $nodes; do
-      if is_drained_for_rollout "$node"; then printf 'controller\nnode=%s\n' "$node"; fi
+      if is_drained_for_rollout "$node"; then printf 'drained\ncontroller\nnode=%s\n' "$node"; fi
     done >>"$CHECKS"
   fi
-  if grep -q ^node= "$CHECKS" && [ ! -x /etc/pact/hooks/resume ]; then fail 'without the hook resume, this node would stay drained'; fi
+  if grep -qx drained "$CHECKS" && [ ! -x /etc/pact/hooks/resume ]; then fail 'without the hook resume, this node would stay drained'; fi
   # Daemons that have just restarted need a moment.
   deadline=$(($(date +%s) + PATIENCE_SECONDS))
   while read -r each; do
