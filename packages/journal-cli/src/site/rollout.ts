@@ -122,9 +122,11 @@ export async function warnAboutSubscribers(
     const [status] = await journal.changes.rollouts.list({ sequence }).catch(() => []);
     if (status === undefined) return;
     if (status.state === 'undone' && status.wave === 0) out.warn(rolloutHeadline(status));
+    // The leader has not looked at the nodes yet, or its first step is not committed.
     if (
-      status.ended_by === undefined &&
-      status.nodes.every(({ output }) => reasonIn(output).code === 'subscriber')
+      status.state === 'running' &&
+      status.reason === '' &&
+      (status.wave === 0 || status.nodes.length === 0)
     )
       continue;
     if (status.without_signs !== undefined) out.warn(withoutSigns(status.without_signs));
