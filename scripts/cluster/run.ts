@@ -62,7 +62,7 @@ for (const [title, check] of CHECKS) {
     await check(cluster);
   } catch (error) {
     await printLogs(directory);
-    console.log(`FAIL  ${title}\n${error instanceof Error ? error.message : String(error)}`);
+    console.log(`FAIL  ${title}: ${error instanceof Error ? error.message : String(error)}`);
     break;
   }
   console.log(`ok    ${title} (${((performance.now() - started) / 1000).toFixed(1)} s)`);

@@ -61,8 +61,8 @@ export const SESSIONS: Checks = {
       /bob .* logged out/u,
     );
     assert.doesNotMatch(text, /typed/u);
-    await admin.run(
-      `until pact-journal log --type DriftDetected --json | grep -q 90-hpc.conf; do sleep 1; done`,
+    await eventually(async () =>
+      assert.match(await admin.run('pact-journal log --type DriftDetected --json'), /90-hpc\.conf/u),
     );
     const history = await admin.run(`pact-journal history files ${LIMITS} --node ${NODE}`);
     assert.equal(history.match(/DriftDetected/gu)?.length, 1, history);
