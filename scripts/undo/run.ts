@@ -67,8 +67,7 @@ async function work(member: Member, node: TestNode): Promise<void> {
       if (result === 'named' || sinceBoot.length === CHANGES_PER_BOOT_MAX) first = undefined;
     } catch (error) {
       results.push('failed');
-      const reason = error instanceof Error ? error.message : String(error);
-      console.log(`FAIL  ${title}\n${reason}\n${await evidence(trial, startedMs, sinceBoot)}\n`);
+      printFailure(title, error, [await evidence(trial, startedMs, sinceBoot)]);
       first = undefined;
     }
     trial.close();
@@ -92,9 +91,7 @@ async function shareFolder(room: SharedRoom): Promise<void> {
         ...room.log,
       ];
       for (const node of room.nodes) lines.push(`--- log of ${node.name}`, await logOf(node, startedMs));
-      console.log(
-        `FAIL  ${title}\n${error instanceof Error ? error.message : String(error)}\n${lines.join('\n')}\n`,
-      );
+      printFailure(title, error, lines);
     }
   }
 }
@@ -113,10 +110,15 @@ async function upgrade(): Promise<void> {
     } catch (error) {
       results.push('failed');
       const replay = `--- replay: npm run test:undo -- --seed ${options.seed} --upgrade --release ${options.release} --only ${number}`;
-      const lines = [String(error), replay, ...trial.log, await logOf(trial.node, startedMs)];
-      console.log(`FAIL  ${title}\n${lines.join('\n')}\n`);
+      printFailure(title, error, [replay, ...trial.log, await logOf(trial.node, startedMs)]);
     }
   }
+}
+
+/** A summary can keep only the first line, so it has the start of the reason. */
+function printFailure(title: string, error: unknown, details: readonly string[]): void {
+  const reason = error instanceof Error ? error.message : String(error);
+  console.log([`FAIL  ${title}: ${reason.replace(/:\n +/u, ': ')}`, ...details, ''].join('\n'));
 }
 
 function logOf(node: TestNode, startedMs: number): Promise<string> {
