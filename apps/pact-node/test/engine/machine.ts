@@ -137,6 +137,13 @@ export class Machine {
     return [...['records', 'originals', 'jobs', 'folders'].flatMap((name) => stored[name]), ...copies];
   }
 
+  /** Makes a folder a mount of a file server, and gives each node its own state. */
+  share(folder: string, nodes: readonly string[]): void {
+    this.write('/proc/self/mountinfo', `2 1 0:2 / ${this.#root}${folder} rw - nfs server:/ rw\n`);
+    for (const node of nodes)
+      for (const own of ['/etc/pact/state', '/run/pact-node']) fs.mkdirSync(`${this.#root}${own}/${node}`);
+  }
+
   write(path: string, text: string): void {
     fs.writeFileSync(this.#root + path, text);
   }

@@ -233,6 +233,6 @@ export const editKind: ItemKind<DeclaredEdit, EditFacts, Attributes | null, Item
       if (isRead && base === '' && edits[0]?.isNew === true) rmSync(scene.host.root + path);
       else await write(sight, base, formerFields<Attributes>(scene, item));
     }
-    rmSync(storeOf(sight), { force: true });
+    for (const ending of ['.new', '']) rmSync(storeOf(sight) + ending, { force: true });
   },
 };

@@ -156,10 +156,8 @@ export async function moveToStore(stored: StoredPath, record: ItemRecord): Promi
     removeIfEmpty(purged);
     rmSync(editsPath(own.host, item), { force: true });
   }
-  await withStoreLock(own.host, store, own.bundle.header.node, { isNeeded: () => true, work }).catch(
-    (error: unknown) => {
-      // A node that can only read there has changed nothing.
-      if (!isReadOnly(error)) throw error;
-    },
-  );
+  await withStoreLock(own, store, { isNeeded: () => true, work }).catch((error: unknown) => {
+    // A node that can only read there has changed nothing.
+    if (!isReadOnly(error)) throw error;
+  });
 }

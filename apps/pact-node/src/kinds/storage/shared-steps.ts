@@ -93,7 +93,7 @@ export async function putStored(path: StoredPath): Promise<void> {
   const { kind, store } = path;
   const { node } = path.scene.bundle.header;
   let isKept = false;
-  await withStoreLock(path.scene.host, store, node, {
+  await withStoreLock(path.scene, store, {
     async isNeeded() {
       const { declared, observed } = await lookAgain(path, false);
       return differenceOf(kind.fields, declared, observed) !== undefined;
@@ -140,7 +140,7 @@ export async function restoreStored(path: StoredPath): Promise<void> {
   const { kind, store, scene } = path;
   const [item, { node }] = [withoutCover(path.item), scene.bundle.header];
   if (await leavesToOthers(scene, store, item, FIRST_HOLDERS)) return;
-  await withStoreLock(scene.host, store, node, {
+  await withStoreLock(scene, store, {
     isNeeded() {
       const { records } = recordsIn(scene.host, store);
       // A killed run can have left a store without records.

@@ -4,12 +4,13 @@
  */
 import { randomUUID } from 'node:crypto';
 import { mkdirSync, renameSync, rmSync, utimesSync, writeFileSync } from 'node:fs';
-import { digestOf } from '@pact-journal/boot-files/internal/protocol';
+import { digestOf, parseItem } from '@pact-journal/boot-files/internal/protocol';
 import { ifReadable, listFolder, readText } from '@pact-journal/host-capture/internal/readers';
 import { doubled } from '@pact-journal/utilities/internal/timing';
+import type { Scene } from '../../scene.ts';
 import { statOf } from '../../system/files.ts';
-import type { Host } from '../../system/host.ts';
-import { removeIfEmpty } from '../paths/places.ts';
+import { removeIfEmpty, removeTemporary } from '../paths/places.ts';
+import { recordsIn } from './store.ts';
 
 const SIGN_SECONDS = 2;
 /** A holder that has shown no sign for this long has lost its power. */
@@ -28,7 +29,7 @@ const codeOf = (error: unknown): string => String((error as NodeJS.ErrnoExceptio
 
 export const isReadOnly = (error: unknown): boolean => codeOf(error) === 'EROFS';
 
-/** Returns false if another node has the lock, or has just removed the store. */
+/** Returns false if another node has the lock, or has just removed the store or this request. */
 function take(store: string, node: string, token: string): boolean {
   const own = `${store}/lock-${digestOf(node)}`;
   if (statOf(store)?.isDirectory() === false) throw new Error(`${store} is not a directory`);
@@ -39,7 +40,7 @@ function take(store: string, node: string, token: string): boolean {
     mkdirSync(own);
     const [folder, made] = [statOf(store), statOf(own)];
     // The server can map root to another user.
-    if (folder !== undefined && folder.uid !== made?.uid) throw new Error(`${store} belongs to another user`);
+    if (folder && made && folder.uid !== made.uid) throw new Error(`${store} belongs to another user`);
     writeFileSync(`${own}/${token}`, node);
     renameSync(own, `${store}/lock`);
     return true;
@@ -50,13 +51,21 @@ function take(store: string, node: string, token: string): boolean {
   }
 }
 
+/** The holder may never return for the file that it was writing. */
+function breakLock(scene: Scene, store: string, file: string): void {
+  const bundle = { ...scene.bundle, header: { ...scene.bundle.header, node: readText(file) ?? '' } };
+  for (const { line } of recordsIn(scene.host, store).records.values())
+    ifReadable(() => removeTemporary({ ...scene, bundle }, parseItem(line).key));
+  rmSync(file, { force: true });
+}
+
 /** Creates the store if it is missing, and removes it afterward if it is empty. */
 export async function withStoreLock(
-  { clock }: Host,
+  scene: Scene,
   store: string,
-  node: string,
   { isNeeded, work }: LockedWork,
 ): Promise<void> {
+  const [{ clock }, { node }] = [scene.host, scene.bundle.header];
   const [lock, token, began] = [`${store}/lock`, `${digestOf(node)}.${randomUUID()}`, clock.uptime()];
   let seen = { sign: '', since: began };
   for (let attempt = 1; ; attempt += 1) {
@@ -68,7 +77,7 @@ export async function withStoreLock(
     const [holder = token] = listFolder(lock);
     const sign = `${holder} ${String(statOf(`${lock}/${holder}`)?.mtimeMs)}`;
     if (sign !== seen.sign) seen = { sign, since: clock.uptime() };
-    if (clock.uptime() - seen.since > SILENT_SECONDS) rmSync(`${lock}/${holder}`, { force: true });
+    if (clock.uptime() - seen.since > SILENT_SECONDS) breakLock(scene, store, `${lock}/${holder}`);
     else if (clock.uptime() - began > PATIENCE_SECONDS)
       throw new Error(`${readText(`${lock}/${holder}`) ?? 'another node'} holds ${lock}`);
     await clock.sleep(doubled(attempt, 0.01, PAUSE_SECONDS_MAX) * (0.5 + Math.random()));

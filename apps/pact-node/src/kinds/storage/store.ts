@@ -106,4 +106,10 @@ export function tidy(scene: Scene): void {
   for (const id of listFolder(at('holders')))
     if (!state.records.has(id)) rmSync(at(`holders/${id}`), { recursive: true, force: true });
   for (const name of ['holders', 'originals', 'edits', 'purged']) removeIfEmpty(at(name));
+  if (records.length > 0) return;
+  // A node that was killed while it asked for the lock may never ask again. A live one retries.
+  for (const request of listFolder(host.state).filter((name) => name.startsWith('lock-'))) {
+    for (const token of listFolder(at(request))) rmSync(at(`${request}/${token}`), { force: true });
+    removeIfEmpty(at(request));
+  }
 }
