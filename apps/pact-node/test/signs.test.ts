@@ -187,13 +187,14 @@ test('the copy of a PAM stack keeps its mistakes, and runs no module with effect
   write(root, {
     ...(Object.fromEntries(modules) as Record<string, string>),
     '/etc/pam.d/su': 'auth required pam_unix.so\n',
+    '/etc/pam.d/other': '@include cmmon\nauth required pam_faillock.so\n',
     '/etc/pam.d/sshd':
       '@include common\n@include comon\nsession optional pam_exec.so quiet log=/x /bin/notify seteuid\nsession required /nfs/pam_own.so a\n',
     '/etc/pam.d/common':
       'auth [success=1 default=ignore] pam_unix.so\naccount required pam_unix.so\n-account required pam_faillock.so\naccount required pam_acess.so\n',
   });
   expect(Object.fromEntries(copyOfStack(root, 'sshd'))).toEqual({
-    other: '',
+    other: '@include cmmon\nauth required pam_permit.so\n',
     sshd: '@include common\n@include comon\nsession optional pam_exec.so quiet /usr/bin/test -x /bin/notify\nsession required pam_exec.so quiet /usr/bin/test -e /nfs/pam_own.so\n',
     common:
       'auth [success=1 default=ignore] pam_permit.so\naccount required pam_unix.so\n-account required pam_permit.so\naccount required pam_acess.so\n',

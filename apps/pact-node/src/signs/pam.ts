@@ -41,7 +41,8 @@ export function copyOfStack(root: string, service: string): ReadonlyMap<string, 
     STACK_FOLDERS.map((folder) => readLocal(look, `${root}${folder}/${name}`)).find(
       (text) => text !== undefined,
     );
-  const files = new Map([[service, stackOf(service) ?? stackOf('other') ?? '']]);
+  // The library reads `other` for every service.
+  const files = new Map([service, 'other'].map((name) => [name, stackOf(name) ?? '']));
   for (const [name, text] of files) {
     for (const [, included = ''] of text.matchAll(INCLUSION)) {
       if (included.includes('/')) throw new CannotProbe(`the PAM stack includes ${included}`);
@@ -57,8 +58,7 @@ export function copyOfStack(root: string, service: string): ReadonlyMap<string, 
       ),
     );
   }
-  // The library complains if this file is missing.
-  return new Map([['other', ''], ...files]);
+  return files;
 }
 
 /** Returns the plain words for a message of the library about a module that it cannot load. */
