@@ -41,6 +41,7 @@ const methods = withLimits(journal.JournalQueryServiceDefinition, {
   searchOperations: { size: 'largest', hasManyItems: true },
 });
 const ITEMS_PER_MESSAGE = 256;
+const SILENCE_MS_MAX = 2_000;
 
 type Searches = 'searchEntries' | 'searchOperations' | 'getValueHistory' | 'listVirtualClusters';
 
@@ -87,7 +88,7 @@ export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeo
           yield toJson({ ...step, ...(counts && { counts }), ...(isFolded && { scope }) });
         }
       }
-      return map(pages(encoded(), ITEMS_PER_MESSAGE), (entries) => ({ entries }));
+      return map(pages(encoded(), ITEMS_PER_MESSAGE, SILENCE_MS_MAX), (entries) => ({ entries }));
     }),
     searchOperations: rpc.stream(methods.searchOperations, (request, caller) => {
       const { nodeIds, operationId, operationTypes, scope, ...given } = request;
@@ -108,7 +109,7 @@ export function searchMethods(context: JournalMember): Pick<ServiceMethods<typeo
         index?.operations(search),
       );
       const operations = map(withPauses(found), operationToWire);
-      return withArchiveNotice(state(), search, pages(operations, ITEMS_PER_MESSAGE));
+      return withArchiveNotice(state(), search, pages(operations, ITEMS_PER_MESSAGE, SILENCE_MS_MAX));
     }),
     getValueHistory: rpc.stream(methods.getValueHistory, (request, caller) => {
       const search = {

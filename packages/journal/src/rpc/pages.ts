@@ -18,31 +18,31 @@ const PAGE_SIZE_BYTES_MAX = 1024 * 1024;
 /** Maximum size of the tag and the length of a field, or of a number. */
 const FIELD_SIZE_BYTES_MAX = 11;
 
-/** Splits messages into pages with at most `itemsMax` items and {@link PAGE_SIZE_BYTES_MAX}, lazily. */
+/**
+ * Splits messages into pages with at most `itemsMax` items and {@link PAGE_SIZE_BYTES_MAX}, lazily. After `silenceMsMax` without
+ * a page, the next pause sends what there is, even nothing. A client gives up if the first message is late.
+ */
 export function* pages<Item extends object>(
   items: Iterable<Item | Pause>,
   itemsMax: number,
+  silenceMsMax = Infinity,
 ): Generator<Item[] | Pause> {
   let page: Item[] = [];
-  let bytes = 0;
+  let [bytes, sentMs] = [0, performance.now()];
   const slicer = new TimeSlicer(TURN_MS);
   for (const item of items) {
-    if (item === PAUSE) {
-      yield PAUSE;
-      slicer.restart();
-      continue;
-    }
-    const size = wireSizeBytesMax(item);
-    const isFull = page.length >= itemsMax || bytes + size > PAGE_SIZE_BYTES_MAX;
-    if (page.length > 0 && isFull) {
+    const size = item === PAUSE ? 0 : wireSizeBytesMax(item);
+    const isFull = page.length > 0 && (page.length >= itemsMax || bytes + size > PAGE_SIZE_BYTES_MAX);
+    if (item === PAUSE ? performance.now() - sentMs >= silenceMsMax : isFull) {
       yield page;
-      page = [];
-      bytes = 0;
+      [page, bytes, sentMs] = [[], 0, performance.now()];
       slicer.restart();
-    } else if (slicer.isUsedUp) {
+    }
+    if (item === PAUSE || slicer.isUsedUp) {
       yield PAUSE;
       slicer.restart();
     }
+    if (item === PAUSE) continue;
     page.push(item);
     bytes += size;
   }

@@ -326,7 +326,7 @@ export class RpcHost {
     };
   }
 
-  /** Returns all messages of a call that does not come from the client port. It has the same checks. */
+  /** Returns all messages of a call that does not come from the client port. It has the same checks, and ends if the caller leaves. */
   async list<Request, Response>(
     method: MethodDefinition<Request, Response>,
     request: Request,
@@ -335,16 +335,18 @@ export class RpcHost {
     const open = this.#streams.get(method.path);
     if (open === undefined) throw new Error(`assertion failed: ${method.path} has several messages`);
     const messages: Response[] = [];
-    await open(Buffer.from(method.requestSerialize(request)), call, {
+    const response = {
       closed: false,
-      write: (frame) => {
+      write: (frame: Parameters<Messages['write']>[0]) => {
         const [message = Buffer.alloc(0)] = frame;
         messages.push(method.responseDeserialize(Buffer.from(message.subarray(FRAME_PREFIX_BYTES))));
         return true;
       },
       drained: () => Promise.resolve(),
       end: () => undefined,
-    });
+    };
+    call.onCancel(() => (response.closed = true));
+    await open(Buffer.from(method.requestSerialize(request)), call, response);
     return messages;
   }
 

@@ -32,3 +32,11 @@ test('a page has a maximum number of items', () => {
   const items = Array.from({ length: 5 }, (_, sequence) => ({ sequence }));
   expect(pagesOf(items, 2).map(({ length }) => length)).toEqual([2, 2, 1]);
 });
+
+test('a long search sends what it has found so far, even nothing', () => {
+  const found = [PAUSE, { sequence: 1 }, PAUSE, { sequence: 2 }] as const;
+  const sent = (silenceMsMax?: number) =>
+    [...pages(found, 256, silenceMsMax)].filter((page) => page !== PAUSE);
+  expect(sent(0)).toEqual([[], [found[1]], [found[3]]]);
+  expect(sent()).toEqual([[found[1], found[3]]]);
+});
