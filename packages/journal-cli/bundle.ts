@@ -25,6 +25,15 @@ const lazyBuiltins: Plugin = {
   },
 };
 
+/** The index of grpc-js reads these modules only in getters, and no command of the bundle starts a server. */
+const withoutGrpcServer: Plugin = {
+  name: 'without-grpc-server',
+  setup: (bundler) =>
+    bundler.onLoad({ filter: /grpc-js\/build\/src\/server(?:-credentials|-interceptors)?\.js$/ }, () => ({
+      contents: 'module.exports = {};',
+    })),
+};
+
 /** Writes `quick.cjs` and the licenses of the packages in it to `folder`. Returns the paths of its modules. */
 export async function buildBundle(folder: string, packageFolder = '.'): Promise<readonly string[]> {
   const { metafile } = await build({
@@ -47,6 +56,7 @@ export async function buildBundle(folder: string, packageFolder = '.'): Promise<
     metafile: true,
     plugins: [
       lazyBuiltins,
+      withoutGrpcServer,
       {
         name: 'only-quick-commands',
         setup: (bundler) =>
