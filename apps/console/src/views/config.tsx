@@ -50,6 +50,7 @@ function ScopePage({ parameters }: { readonly parameters: URLSearchParams }): JS
     pathWith('/api/config', { ...scope, search, first, as_of: asOf, special: isSpecial ? 1 : undefined }),
     asOf === undefined ? EVERY_MS : undefined,
   );
+  const pageAt = (at: number): string => linkTo('config', { ...scope, search, keys, as_of: asOf, first: at });
   return (
     <>
       <h1>
@@ -134,24 +135,8 @@ function ScopePage({ parameters }: { readonly parameters: URLSearchParams }): JS
                 {counted(total, 'keys')}
                 {isSpecial && ' from the node or its groups, or with a TTL'}
               </span>
-              {first > 0 && (
-                <a
-                  href={linkTo('config', {
-                    ...scope,
-                    search,
-                    keys,
-                    as_of: asOf,
-                    first: Math.max(0, first - PAGE),
-                  })}
-                >
-                  Back
-                </a>
-              )}
-              {first + items.length < total && (
-                <a href={linkTo('config', { ...scope, search, keys, as_of: asOf, first: first + PAGE })}>
-                  Next
-                </a>
-              )}
+              {first > 0 && <a href={pageAt(Math.max(0, first - PAGE))}>Back</a>}
+              {first + items.length < total && <a href={pageAt(first + PAGE)}>Next</a>}
             </nav>
           </>
         )}

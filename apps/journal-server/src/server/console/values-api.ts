@@ -1,5 +1,7 @@
 /** The contents of files, and the values of groups. */
 import { isUtf8 } from 'node:buffer';
+import { status } from '@grpc/grpc-js';
+import { statusOf } from '@pact-journal/journal/internal/member';
 import { fromJson, journal } from '@pact-journal/journal-proto';
 import type { Declaration, NamedKey } from '@pact-journal/journal-state';
 import type { ContentAnswer, GroupAnswer, WithContents } from './answers.ts';
@@ -8,7 +10,8 @@ import { itemName, wantedContents, type StoredItem } from '@pact-journal/journal
 
 const SHOWN_BYTES_MAX = 64 * 1024;
 const SHOWN_KEYS_MAX = 200;
-const CONTENTS_MAX = 1_000;
+/** The limit of one call. */
+const CONTENTS_MAX = 500;
 
 export async function groupAnswer(calls: ServiceCalls, parameters: URLSearchParams): Promise<GroupAnswer> {
   const [name, search] = [parameters.get('name'), (parameters.get('search') ?? '').toLowerCase()];
@@ -39,10 +42,13 @@ export async function contentsOf(
     .filter((hash) => /^sha256:[0-9a-f]{64}$/u.test(hash))
     .slice(0, CONTENTS_MAX);
   const request = { hashes, withPublic: true, withSecrets: false };
-  const found =
-    hashes.length === 0
-      ? []
-      : await calls.list(journal.FileServiceDefinition.getContents, request).catch(() => []);
+  if (hashes.length === 0) return {};
+  const found = await calls
+    .list(journal.FileServiceDefinition.getContents, request)
+    .catch((error: unknown) => {
+      if (statusOf(error)?.code === status.PERMISSION_DENIED) return [];
+      throw error;
+    });
   return Object.fromEntries(
     found.flatMap(({ hash, content }): (readonly [string, string | null])[] => {
       if (content === undefined) return [[hash, null]];
