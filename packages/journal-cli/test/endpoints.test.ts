@@ -48,7 +48,10 @@ test('a gRPC server with other services is reported, with the unknown call', asy
   for (const args of COMMANDS) {
     const result = await runHere([...args, '--endpoint', endpoint], { stdin: '{"kernel":[]}' });
     expect(failureLine(result)).toMatch(
-      new RegExp(`${endpoint} responds, but is not a journal server .*/pact\\..*use the gRPC port`, 'u'),
+      new RegExp(
+        `${endpoint} does not implement the method /pact\\..*the library.* no journal: .*use the gRPC port`,
+        'u',
+      ),
     );
     expect(result).toMatchObject({ code: 4, stdout: '' });
   }

@@ -165,6 +165,13 @@ test('every command counts a change in the same way', async () => {
   }
 });
 
+test('promote counts a value that overrides a global one as changed', async () => {
+  await done('set kernel vm.promoted 1 --global');
+  await done('set kernel vm.promoted 2 --node cpu007');
+  expect(await done('promote cpu007 --plan')).toMatch(/^would commit to vcluster \S+: ~1$/mu);
+  expect(await done('promote cpu007 --commit')).toMatch(/^committed \d+ to vcluster \S+: ~1\n.*: -1\n$/u);
+});
+
 test('no answer and no search has a secret', async () => {
   await done('set variables token hunter2 --secret --global');
   const sequence = await committed('set variables token hunter3 --secret --global');
@@ -205,6 +212,19 @@ test('the history of a node has its manual changes', async () => {
     /\+ vm.swappiness = 1\n.*DriftDetected .*kernel vm.swappiness/u,
   );
   expect(await done('history kernel vm.zone_reclaim_mode --node cpu003')).not.toContain('DriftDetected');
+});
+
+test('the history has a lasting manual change once, and again when it returns', async () => {
+  const client = new JournalClient({ endpoints: journal.endpoints });
+  onTestFinished(() => client.close());
+  const [a, other, b] = [{ 'vm.a': '1' }, { 'vm.a': '2' }, { 'vm.b': '1' }];
+  const sequences: number[] = [];
+  for (const kernel of [a, { ...a, ...b }, { ...other, ...b }, b, a, a]) {
+    const report = { ...aCommit({ Node: 'cpu006' }, { kernel }), entry_type: 'DriftDetected' } as const;
+    sequences.push((await client.append(report)).sequence);
+  }
+  const shown = (await done('history kernel vm.a --node cpu006')).matchAll(/\(entry (\d+)\)/gu);
+  expect(Array.from(shown, ([, entry]) => sequences.indexOf(Number(entry)))).toEqual([0, 2, 4, 5]);
 });
 
 test('a report names its keys, and invents no value', async () => {
@@ -303,6 +323,22 @@ role_bindings = [{ role = "support", principals = ["ann"], allowed_actions = ["r
       role_bindings: [{ role: 'support' }],
     });
     expect(failureLine(await run('apply', lab('policy.manage_package = true')))).toContain('manage_package');
+  });
+
+  test('is printed as the site declares it', async () => {
+    const { stdout } = await run(
+      'apply --plan',
+      file(
+        'new.toml',
+        '[vclusters.new.policy]\nrecord_sessions = true\nmanage_packages = true\nignored_signs = ["sudo"]\nrequired_rollout = "1"\n',
+      ),
+    );
+    expect(/^policy of new: (.*)$/mu.exec(stdout)?.[1]?.split(', ').sort()).toEqual([
+      'ignored_signs: [] -> ["sudo"]',
+      'manage_packages: false -> true',
+      'record_sessions: false -> true',
+      'required_rollout: "" -> "1"',
+    ]);
   });
 
   test('starts its rules after the values of the same site, and then needs their approvals', async () => {

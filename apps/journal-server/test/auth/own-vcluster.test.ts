@@ -200,3 +200,22 @@ it('the contents of another virtual cluster and secrets are in no text and no se
   }
   expect(await people.done('vera', 'log', '--grep', 'shared', '--node', 'came')).toContain('Commit');
 }, 60_000);
+
+it('a viewer gets every plan without new contents, because only an author learns if a content becomes secret', async () => {
+  const plan = (line: string) => [...line.split(' '), '--vcluster', 'ml', '--markdown'];
+  expect(await people.done('vera', ...plan('set kernel vm.planned 1'))).toContain('+ vm.planned = 1');
+  for (const line of ['set variables token zebra-6', 'set files /etc/token --content zebra-6']) {
+    expect(await people.refused('vera', ...plan(line))).toMatch(/is not allowed to/u);
+    expect(await people.done('olga', ...plan(line))).not.toContain('zebra');
+  }
+});
+
+it('the console has the values of more variables than one call can read', async () => {
+  const file = join(await mkdtemp(join(tmpdir(), 'variables-')), 'site.toml');
+  const lines = Array.from({ length: 501 }, (_, at) => `v${String(at)} = "text ${String(at)}"\n`);
+  await writeFile(file, `[vclusters.ml.variables]\n${lines.join('')}`);
+  const [, sequence = ''] = /^committed (\d+)/mu.exec(await people.done('olga', 'apply', file)) ?? [];
+  const authorization = `Bearer ${await cluster.provider.token({ pact_role: 'pact-viewer-ml' })}`;
+  const url = `http://${cluster.only.metrics}/api/effect?sequence=${sequence}`;
+  expect(await (await fetch(url, { headers: { authorization } })).text()).toContain('text 0');
+}, 60_000);

@@ -20,9 +20,8 @@ export function endpointError(error: unknown, endpoints: readonly string[]): Cli
   const where = endpoints.join(', ');
   if (isUnimplemented(error)) {
     if (error.message.includes('the versions differ:')) return undefined;
-    const method = /\/[\w.]+\/\w+/u.exec(error.message)?.[0];
-    const known = method === undefined ? 'unknown method' : `unknown method ${method}`;
-    const text = `${where} responds, but is not a journal server (${known}), or the versions differ: upgrade the server, or ${PORT_HINT}`;
+    const method = /\/[\w.]+\/\w+/u.exec(error.message)?.[0] ?? 'of this command';
+    const text = `${where} does not implement the method ${method}. Either it is a journal of the library, which lacks this feature, or the versions differ, or it is no journal: run this version of "pact-journal serve" there, or ${PORT_HINT}`;
     return new CliError('refused', text, { cause: error });
   }
   const untrusted = tlsProblem(error.message);
@@ -55,10 +54,19 @@ const TLS_PROBLEMS: readonly (readonly [RegExp, string])[] = [
   [/alert protocol version|unsupported protocol/iu, 'the server does not support TLS 1.3'],
 ];
 
-export function isUnimplemented(error: Error): boolean {
+export function isUnimplemented(error: unknown): boolean {
+  if (!(error instanceof Error)) return false;
   if ('grpcCode' in error && error.grpcCode === GRPC_UNIMPLEMENTED) return true;
   return 'code' in error && error.code === 'unsupported' && error.message.includes('does not implement');
 }
+
+/** Returns a handler of errors that gives the fallback if the server lacks the call. */
+export const ifUnimplemented =
+  <Fallback>(fallback: Fallback) =>
+  (error: unknown): Fallback => {
+    if (isUnimplemented(error)) return fallback;
+    throw error;
+  };
 
 /** Improves the message of the client, which lists each endpoint and its error. */
 function clientError(error: Error): CliError | undefined {

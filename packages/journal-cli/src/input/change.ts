@@ -1,12 +1,12 @@
 /** Commits a delta to one scope or to several nodes with one entry, or previews it. */
 import {
-  DELTA_KINDS,
   TTL_SECONDS_MAX,
   TTL_SECONDS_MIN,
   type EntrySeq,
   type StateDelta,
 } from '@pact-journal/journal-state';
 import { filePlanOf } from '@pact-journal/journal-state/internal/commands';
+import { mapKinds } from '@pact-journal/journal-state/internal/config';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { Option, type Command } from 'commander';
 import { checkWellFormed, NewFiles, type SecretFlags } from '@pact-journal/site-config/internal/files';
@@ -15,7 +15,7 @@ import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { withJournal } from '../connection/journal.ts';
 import { addNodesOptions, authorOf, parseSequence, requireScope, type NodesFlags } from '../options.ts';
-import { countDelta, formatCounts, type DeltaCounts } from '../output/render.ts';
+import { countDelta, formatCounts } from '../output/render.ts';
 import { checkUnset } from './declared.ts';
 import { checkedEntry } from './new-entry.ts';
 import { addCreateOption, checkNewNames, type CreateFlags } from './new-names.ts';
@@ -122,7 +122,7 @@ export async function commitChange(
         contents,
         options,
         describe: async ({ first, sequences, scopes }) =>
-          `committed ${sequences} to ${scopes}: ${formatCounts((await countsOf(journal, first)) ?? countDelta(delta)) || 'no changes'}`,
+          `committed ${sequences} to ${scopes}: ${await countsOf(journal, first, delta)}`,
       }),
       ...(plan !== undefined &&
         isPlain &&
@@ -137,21 +137,22 @@ export async function commitChange(
 }
 
 /** Only the journal knows which items were new. The change is committed already, so this never fails. */
-async function countsOf(journal: JournalClient, sequence: EntrySeq): Promise<DeltaCounts | undefined> {
+export async function countsOf(
+  journal: JournalClient,
+  sequence: EntrySeq,
+  delta: StateDelta,
+): Promise<string> {
   const found = journal.search.entries({ from_sequence: sequence, to_sequence: sequence }, true);
   const first = await found.next().catch(() => undefined);
   await found.return();
-  return first?.value?.counts;
+  return formatCounts(first?.value?.counts ?? countDelta(delta)) || 'no changes';
 }
 
 /** The journal compares `previous` with the value in effect. Without it, the change overwrites any value. */
-function withoutPrevious(delta: StateDelta): StateDelta {
-  const kinds = DELTA_KINDS.map((kind) => [
-    kind,
+const withoutPrevious = (delta: StateDelta): StateDelta =>
+  mapKinds((kind) =>
     delta[kind].map(({ previous_spec: _dropped, ...item }) => ({ ...item, previous: null })),
-  ]);
-  return Object.fromEntries(kinds) as StateDelta;
-}
+  );
 
 function parseTtl(text: string): number {
   const seconds = parseDuration('--ttl')(text);

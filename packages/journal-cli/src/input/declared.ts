@@ -12,6 +12,7 @@ import {
   type Scope,
   type StateDelta,
 } from '@pact-journal/journal-state';
+import { mapKinds } from '@pact-journal/journal-state/internal/config';
 import type { JournalClient } from '@pact-journal/journal-client';
 import { isUnimplemented } from '../connection/endpoint-errors.ts';
 import { CliError } from '../errors.ts';
@@ -21,9 +22,7 @@ import { similar } from './suggestions.ts';
 
 export type Items = Record<DeltaKind, DeltaItem[]>;
 
-export const noItems = (): Items => ({
-  ...{ mounts: [], files: [], network: [], services: [], kernel: [], packages: [], gpu: [] },
-});
+const noItems = (): Items => mapKinds(() => []);
 
 /** Returns the configuration of a scope, including what it gets from wider scopes. */
 export async function effectiveItems(journal: JournalClient, scope: Scope): Promise<StateDelta> {
@@ -64,10 +63,7 @@ export async function declaredKeys(
   journal: JournalClient,
   scope: EntryScope,
 ): Promise<Readonly<Record<DeltaKind, ReadonlySet<string>>>> {
-  const keys: Record<DeltaKind, Set<string>> = {
-    ...{ mounts: new Set(), files: new Set(), network: new Set(), services: new Set() },
-    ...{ kernel: new Set(), packages: new Set(), gpu: new Set() },
-  };
+  const keys = mapKinds(() => new Set<string>());
   for await (const { kind, item } of declarationsIn(journal, scope)) keys[kind].add(item.key);
   return keys;
 }
@@ -80,7 +76,7 @@ export async function keptKeys(journal: JournalClient, scope: EntryScope): Promi
       if (kept === true) keys.add(`${kind} ${item.key}`);
   } catch (error) {
     // A server of the first release lists no declarations, and its rollbacks keep no values in this way.
-    if (!(error instanceof Error) || !isUnimplemented(error)) throw error;
+    if (!isUnimplemented(error)) throw error;
   }
   return [...keys];
 }

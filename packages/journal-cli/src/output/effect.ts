@@ -10,16 +10,16 @@ import {
 } from '@pact-journal/journal-state/internal/effect';
 import type { MissingFile } from '@pact-journal/site-config/internal/files';
 import { markSpaces, visibleText } from '@pact-journal/site-config/internal/text';
-import { isUnimplemented } from '../connection/endpoint-errors.ts';
 import type { CliContext } from '../context.ts';
+import { isRecord } from '../errors.ts';
 import type { Output } from './output.ts';
 
 export type DescribedChange = Omit<Parameters<JournalClient['changes']['effect']>[0], 'contents'>;
 
 /** The contents in one request. The server names the files whose content is missing. */
 const SENT_BYTES_MAX = 8 * 1024 * 1024;
-/** PERMISSION_DENIED and RESOURCE_EXHAUSTED: some people can commit what they cannot read, and a plan can exceed a request. */
-const NOT_DESCRIBED: readonly unknown[] = [7, 8];
+/** PERMISSION_DENIED, RESOURCE_EXHAUSTED and UNIMPLEMENTED: some people can commit what they cannot read, and a plan can exceed a request. */
+const NOT_DESCRIBED: readonly unknown[] = [7, 8, 12];
 
 export const WHOLE: Wording = { mark: markSpaces };
 export const SHORT: Wording = { ...WHOLE, limits: { items: 20, lines: 100, hint: '--full' } };
@@ -40,9 +40,7 @@ export async function effectOf(
   try {
     return await journal.changes.effect({ ...subject, contents });
   } catch (error) {
-    if (!(error instanceof Error)) throw error;
-    if (isUnimplemented(error) || ('grpcCode' in error && NOT_DESCRIBED.includes(error.grpcCode)))
-      return undefined;
+    if (isRecord(error) && NOT_DESCRIBED.includes(error['grpcCode'])) return undefined;
     throw error;
   }
 }

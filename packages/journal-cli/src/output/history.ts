@@ -1,4 +1,5 @@
 /** Prints the history of one key: each change with its former value or its diff, and the manual changes on a node. */
+import { isDeepStrictEqual } from 'node:util';
 import { lineDiff } from '@pact-journal/boot-files/internal/diff';
 import { isJournalClientError, type JournalClient } from '@pact-journal/journal-client';
 import {
@@ -18,7 +19,6 @@ import {
   type TimelineRow,
   type ValueInEffect,
 } from '@pact-journal/journal-state/internal/history';
-import { isUnimplemented } from '../connection/endpoint-errors.ts';
 import { all } from '../site/present.ts';
 import { printLines, wordingFor } from './effect.ts';
 import type { Output } from './output.ts';
@@ -36,7 +36,7 @@ const NOTHING = new Uint8Array();
 
 /** Some roles cannot read this, and an old server cannot answer. Any other error would leave a gap in the history. */
 function noneIfRefused(error: unknown): readonly never[] {
-  if (isJournalClientError(error, 'refused') || (error instanceof Error && isUnimplemented(error))) return [];
+  if (isJournalClientError(error, 'refused')) return [];
   throw error;
 }
 
@@ -129,11 +129,13 @@ async function manualChanges(
   ]);
   const itemsIn = (report: ConfigEntry | undefined): readonly DeltaItem[] =>
     report?.state_delta?.[kind].filter((item) => item.key === key) ?? [];
-  const ofKey = reports.flatMap((report) =>
-    itemsIn(report).length === 0
-      ? []
-      : { ...report, state_delta: { ...emptyDelta(), [kind]: itemsIn(report) } },
-  );
+  // A report repeats the differences that last. A node sends the very same report again only if it had none in between.
+  const isRepeated = (report: ConfigEntry, former: ConfigEntry | undefined): boolean =>
+    isDeepStrictEqual(itemsIn(report), itemsIn(former)) &&
+    !isDeepStrictEqual(report.state_delta, former?.state_delta);
+  const ofKey = reports
+    .filter((report, at) => itemsIn(report).length > 0 && !isRepeated(report, reports[at - 1]))
+    .map((report) => ({ ...report, state_delta: { ...emptyDelta(), [kind]: itemsIn(report) } }));
   const own = records.filter((record) =>
     activityOf(record) === 'drift'
       ? record.detail.startsWith(`${name} (`)

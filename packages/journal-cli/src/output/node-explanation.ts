@@ -2,7 +2,7 @@
 import type { JournalClient } from '@pact-journal/journal-client';
 import type { journal as wire } from '@pact-journal/journal-proto';
 import type { CliContext } from '../context.ts';
-import { isUnimplemented } from '../connection/endpoint-errors.ts';
+import { ifUnimplemented } from '../connection/endpoint-errors.ts';
 import type { Output } from './output.ts';
 import { formatTime } from './render.ts';
 import { formatSpan, printTable } from './tables.ts';
@@ -12,10 +12,7 @@ type Explanation = wire.ExplainNodeResponse;
 
 /** Returns undefined if the server is older. */
 export const explain = (journal: JournalClient, node: string): Promise<Explanation | undefined> =>
-  journal.fleet.explain(node).catch((error: unknown) => {
-    if (error instanceof Error && isUnimplemented(error)) return undefined;
-    throw error;
-  });
+  journal.fleet.explain(node).catch(ifUnimplemented(undefined));
 
 /** Returns the fields that `--json` adds to a node. It has no times that change with each call. */
 export function explanationJson({ condition, reason, groups, emergencies, keys }: Explanation): object {

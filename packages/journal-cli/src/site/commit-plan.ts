@@ -31,6 +31,8 @@ export interface CommitReason {
 export interface Step {
   /** The scopes that it changes. */
   readonly where: string;
+  /** Follows the sequence, if `to` and `where` could read as a range. */
+  readonly target?: string;
   /** Returns why the journal would refuse it, and whether it needs a second person. */
   readonly preview: () => Promise<{ readonly refusal: string; readonly wantsApproval: boolean }>;
   readonly commit: () => Promise<AssignReceipt & Pick<WaitedEntry, 'rollout'>>;
@@ -71,6 +73,7 @@ export function changeStep(
 ): Step {
   return {
     where: formatChange(change),
+    target: formatChange(change, true),
     preview: () => journal.changes.preview(change, author),
     commit: () => journal.changes.commit(change, author, options),
   };
@@ -168,16 +171,14 @@ export async function commitSteps(
   const receipts: WaitedEntry[] = [];
   if (steps.length > 1)
     out.note(`this change needs ${counted(steps.length, 'entries')}, which take effect one after the other`);
-  for (const { commit, where } of steps) {
+  for (const { commit, where, target = `to ${where}` } of steps) {
     const receipt = await commit();
     receipts.push(receipt);
     if (globals.json && (printsReceipts || receipt.rollout !== undefined)) out.json(receipt);
     else if (receipt.rollout !== undefined) out.line(`started ${receipt.rollout} for ${where}`);
     else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
     else if (!globals.json)
-      out.line(
-        `committed${receipt.sequence === undefined ? '' : ` ${String(receipt.sequence)}`} ${/^\d+ scopes$/u.test(where) ? `(${where})` : `to ${where}`}`,
-      );
+      out.line(`committed${receipt.sequence === undefined ? '' : ` ${String(receipt.sequence)}`} ${target}`);
   }
   return receipts;
 }

@@ -12,7 +12,7 @@ import {
   type Rehearsal,
 } from '@pact-journal/site-config/internal/plan';
 import { markSpaces } from '@pact-journal/site-config/internal/text';
-import { isUnimplemented } from '../connection/endpoint-errors.ts';
+import { ifUnimplemented } from '../connection/endpoint-errors.ts';
 import type { CliContext } from '../context.ts';
 import { CliError } from '../errors.ts';
 import { counted, formatCount, shorten } from '../output/tables.ts';
@@ -35,10 +35,7 @@ export async function rehearseOn(
   plan: Plan,
   files?: NewFiles,
 ): Promise<Rehearsal> {
-  const contents = await readContents(journal, present, plan, files).catch((error: unknown) => {
-    if (error instanceof Error && isUnimplemented(error)) return undefined;
-    throw error;
-  });
+  const contents = await readContents(journal, present, plan, files).catch(ifUnimplemented(undefined));
   const rehearsal = await located(rehearse(present, plan, contents ?? new Map()), files);
   return contents === undefined
     ? { ...rehearsal, omissions: rehearsal.omissions.filter(({ kind }) => kind !== 'files') }

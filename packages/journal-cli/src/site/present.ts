@@ -11,7 +11,7 @@ import {
   type Plan,
   type Present,
 } from '@pact-journal/site-config/internal/plan';
-import { isUnimplemented } from '../connection/endpoint-errors.ts';
+import { ifUnimplemented } from '../connection/endpoint-errors.ts';
 import { isNotFound, knownNodes, QUESTIONS_MAX } from '../input/known-nodes.ts';
 
 export async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
@@ -22,10 +22,7 @@ export async function all<Item>(items: AsyncIterable<Item>): Promise<Item[]> {
 
 /** An older server has no items of this kind. */
 export const ifImplemented = <Item>(items: AsyncIterable<Item>): Promise<Item[]> =>
-  all(items).catch((error: unknown) => {
-    if (error instanceof Error && isUnimplemented(error)) return [];
-    throw error;
-  });
+  all(items).catch(ifUnimplemented([]));
 
 /** Returns the feature level of the cluster. Servers that report none have at most level 3. */
 export async function levelOf(journal: JournalClient): Promise<number> {

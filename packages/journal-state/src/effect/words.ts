@@ -98,8 +98,20 @@ export function policyChanges(from: VClusterPolicy, to: VClusterPolicy): readonl
 const policyValue = (value: unknown): string =>
   JSON.stringify(value, ['role', 'principals', 'allowed_actions']);
 
-export const policyWords = ({ field, from, to }: PolicyChange): string =>
-  `${field}: ${policyValue(from)} -> ${policyValue(to)}`;
+/** A policy lacks these fields while they are off. */
+const WHEN_OFF: Readonly<Record<string, unknown>> = {
+  ignored_signs: [],
+  manage_packages: false,
+  record_sessions: false,
+};
+
+export function policyWords({ field, from, to }: PolicyChange): string {
+  const declared = (value: unknown): string =>
+    policyValue(
+      field === 'record_sessions' && String(value) === 'root' ? true : (value ?? WHEN_OFF[field] ?? ''),
+    );
+  return `${field}: ${declared(from)} -> ${declared(to)}`;
+}
 
 function moveWords({ nodes, from, to, removed }: MoveEffect): string {
   if (removed === true) return `remove ${nodes}${from === null ? '' : ` from ${from}`}`;

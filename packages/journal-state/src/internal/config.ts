@@ -5,5 +5,6 @@ export type { ConfigVersion } from '../effect/version.ts';
 export type { MomentLayer } from '../moment/layer.ts';
 export type { LayeredConfig } from '../moment/layered-config.ts';
 export type { Moment, Proposed } from '../moment/moment.ts';
+export { mapKinds } from '../parse/delta.ts';
 export { INHERIT, inherits, isAttributes, mergeAttributes } from '../parse/interface.ts';
 export { toEnd, type Steps } from '../steps.ts';

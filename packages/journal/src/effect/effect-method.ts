@@ -3,15 +3,9 @@ import { status } from '@grpc/grpc-js';
 import { changeIn, restoringTargets } from '@pact-journal/journal-auth/internal/roles';
 import type { Caller } from '@pact-journal/journal-auth/internal/access';
 import { fromJson, journal, scopeFromWire, toJson } from '@pact-journal/journal-proto';
-import { DELTA_KINDS, isNodeList, parsePolicy, scopeOfNodes } from '@pact-journal/journal-state';
-import type { Proposed, Steps } from '@pact-journal/journal-state/internal/config';
-import type {
-  EntryScope,
-  EntrySeq,
-  JournalState,
-  NewConfigEntry,
-  StateDelta,
-} from '@pact-journal/journal-state';
+import { isNodeList, parsePolicy, scopeOfNodes } from '@pact-journal/journal-state';
+import { mapKinds, type Proposed, type Steps } from '@pact-journal/journal-state/internal/config';
+import type { EntryScope, EntrySeq, JournalState, NewConfigEntry } from '@pact-journal/journal-state';
 import type { Effect } from '@pact-journal/journal-state/internal/effect';
 import { nativeSha256 } from '@pact-journal/journal-state/node';
 import { RpcError } from '@pact-journal/rpc-server';
@@ -134,11 +128,10 @@ function* proposedIn(
 function asComplete(entry: NewConfigEntry): NewConfigEntry {
   const { state_delta: delta } = entry;
   if (delta === null) return entry;
-  const kinds = DELTA_KINDS.map((kind) => [
-    kind,
-    delta[kind].map((item) => (item.action === 'Modify' ? { ...item, action: 'Add' } : item)),
-  ]);
-  return { ...entry, state_delta: Object.fromEntries(kinds) as StateDelta };
+  const state_delta = mapKinds((kind) =>
+    delta[kind].map((item) => (item.action === 'Modify' ? { ...item, action: 'Add' as const } : item)),
+  );
+  return { ...entry, state_delta };
 }
 
 function contentOf({ hash, content, secret }: journal.ProposedContent): readonly [string, ContentToStore] {

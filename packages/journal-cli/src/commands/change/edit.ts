@@ -5,13 +5,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import {
   canonicalKey,
-  DELTA_KINDS,
   deltaSize,
   formatScope,
   type DeltaItem,
   type StateDelta,
 } from '@pact-journal/journal-state';
-import { isAttributes } from '@pact-journal/journal-state/internal/config';
+import { isAttributes, mapKinds } from '@pact-journal/journal-state/internal/config';
 import type { Command } from 'commander';
 import { sameItem, readDelta, NewFiles, writeDocument } from '@pact-journal/site-config/internal/files';
 import { withJournal } from '../../connection/journal.ts';
@@ -58,16 +57,15 @@ export function register(program: Command, context: CliContext): void {
 
 /** The edited file is read with the usual spelling of each key. Another one would count as a change. */
 function usuallySpelled(stored: StateDelta, only: SiteKind | undefined): StateDelta {
-  const kinds = DELTA_KINDS.map((kind) => {
+  return mapKinds((kind) => {
     const items = new Map<string, DeltaItem>();
     for (const item of stored[kind]) {
       const key = canonicalKey(kind, item.key);
       if (only !== undefined && siteKey({ kind, key }).kind !== only) continue;
       if (key === item.key || !items.has(key)) items.set(key, { ...item, key });
     }
-    return [kind, [...items.values()]];
+    return [...items.values()];
   });
-  return Object.fromEntries(kinds) as StateDelta;
 }
 
 function runEditor(file: string): void {
@@ -100,20 +98,16 @@ function attributesOf(value: string): ReadonlyMap<string, string> {
 
 /** Returns the items that lead from one configuration to the other, with the previous values. */
 function difference(before: StateDelta, after: StateDelta): StateDelta {
-  const kinds = DELTA_KINDS.map((kind) => {
+  return mapKinds((kind) => {
     const old: Values = new Map(before[kind].map((item) => [item.key, item]));
     const wanted: Values = new Map(after[kind].map((item) => [item.key, item]));
     const changed = after[kind].filter((item) => !sameItem(item, old.get(item.key)));
     const removed = before[kind].filter(({ key }) => !wanted.has(key));
     return [
-      kind,
-      [
-        ...changed
-          .map((item) => ({ ...item, previous: old.get(item.key)?.value ?? null }))
-          .flatMap((item) => (kind === 'network' ? changedAttributes(item) : [item])),
-        ...removed.map(({ key, value }) => ({ action: 'Remove', key, previous: value, value: null })),
-      ],
+      ...changed
+        .map((item) => ({ ...item, previous: old.get(item.key)?.value ?? null }))
+        .flatMap((item) => (kind === 'network' ? changedAttributes(item) : [item])),
+      ...removed.map(({ key, value }) => ({ action: 'Remove', key, previous: value, value: null }) as const),
     ];
   });
-  return Object.fromEntries(kinds) as StateDelta;
 }

@@ -23,6 +23,7 @@ import {
 import { withJournal } from '../../connection/journal.ts';
 import type { CliContext } from '../../context.ts';
 import { CliError } from '../../errors.ts';
+import { countsOf } from '../../input/change.ts';
 import { declaredItems } from '../../input/declared.ts';
 import { commitEntry } from '../../input/new-entry.ts';
 import { effectOf } from '../../output/effect.ts';
@@ -121,7 +122,7 @@ async function promote(
   };
   await carryOut(context, journal, flags, {
     plan: async () => {
-      const { wants_approval } = await checkedPreview(journal, entry, { rollout: reason.rollout });
+      const preview = await checkedPreview(journal, entry, { rollout: reason.rollout });
       const effect = await (lost.length > 0
         ? effectOfPlan(journal, await whole(), [], flags)
         : effectOf(journal, { entries: [entry], reboot: flags.reboot }));
@@ -130,9 +131,9 @@ async function promote(
         json: () => context.out.json({ dry_run: true, vcluster_id: vcluster, delta, conflicts, effect }),
         declared: () => printDelta(context.out, delta),
         notes: [
-          `would commit to vcluster ${vcluster}: ${formatCounts(countDelta(delta))}`,
+          `would commit to vcluster ${vcluster}: ${formatCounts(countDelta(preview.delta)) || 'no changes'}`,
           ...conflicts.map(describeConflict),
-          ...(wants_approval ? [NEEDS_APPROVAL] : []),
+          ...(preview.wants_approval ? [NEEDS_APPROVAL] : []),
         ],
       });
     },
@@ -169,10 +170,12 @@ type Entry = ReturnType<typeof commitEntry>;
 async function commit(context: CliContext, journal: JournalClient, entry: Entry): Promise<EntryReceipt> {
   const receipt = await journal.append(entry);
   const { globals, out } = context;
-  const change = formatCounts(countDelta(entry.state_delta ?? emptyDelta()));
   if (globals.json) out.json({ scope: entry.scope, ...receipt });
   else if (receipt.pending_approval === true) printPending(context, String(receipt.sequence));
-  else out.line(`committed ${String(receipt.sequence)} to ${describeScope(entry.scope)}: ${change}`);
+  else
+    out.line(
+      `committed ${String(receipt.sequence)} to ${describeScope(entry.scope)}: ${await countsOf(journal, receipt.sequence, entry.state_delta ?? emptyDelta())}`,
+    );
   return receipt;
 }
 

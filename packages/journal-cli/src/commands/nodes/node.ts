@@ -1,14 +1,13 @@
 /** `pact-journal node`: shows and changes compute nodes. */
 import {
   CONFIG_STATES,
-  DELTA_KINDS,
   nodesIn,
   scopeOfNodes,
   type ConfigState,
   type NewConfigEntry,
   type NodeSummary,
-  type StateDelta,
 } from '@pact-journal/journal-state';
+import { mapKinds } from '@pact-journal/journal-state/internal/config';
 import { Argument, Option, type Command } from 'commander';
 import { oneHost } from '@pact-journal/site-config/internal/host-list';
 import type { CliContext } from '../../context.ts';
@@ -197,11 +196,9 @@ async function resetEntry(
   const scope = await scopeOfNames(context, journal, names);
   await requireNodes(journal, nodesIn(scope));
   const keys = await declaredKeys(journal, scope);
-  const kinds = DELTA_KINDS.map((kind) => [
-    kind,
-    Array.from(keys[kind], (key) => ({ action: 'Unset', key, previous: null, value: null })),
-  ]);
-  const delta = Object.fromEntries(kinds) as StateDelta;
+  const delta = mapKinds((kind) =>
+    Array.from(keys[kind], (key) => ({ action: 'Unset', key, previous: null, value: null }) as const),
+  );
   return commitEntry({ scope, delta, author: authorOf(flags), message: flags.message });
 }
 

@@ -40,7 +40,7 @@ export function register(program: Command, context: CliContext): void {
   const command = program
     .command('export')
     .description(
-      'Print what a scope declares, for "commit -f". Without a scope, print what all scopes declare, for "apply -f". ' +
+      'Print what a scope declares, for "commit -f". Without a scope, print what all scopes declare, for "apply -f". A file has only its hash there. ' +
         'With a folder, write the whole site there: also the nodes of virtual clusters and groups, and the contents of files.',
     )
     .argument('[folder]', 'a new or empty folder')

@@ -56,7 +56,7 @@ async function* changesOf(
     if (scope !== undefined && (scope === 'Global' ? !context.globals.json : flags.own !== true))
       return yield* journal.search.values({ kind, key, scope, limit });
   } catch (error) {
-    if (!(error instanceof Error) || !isUnimplemented(error)) throw error;
+    if (!isUnimplemented(error)) throw error;
     if (scope !== 'Global')
       context.out.note('inherited changes are missing, because the server is older than this command');
   }

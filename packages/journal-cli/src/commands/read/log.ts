@@ -27,7 +27,6 @@ import {
   type Effect,
   type SiteKind,
 } from '@pact-journal/journal-state/internal/effect';
-import { isUnimplemented } from '../../connection/endpoint-errors.ts';
 import { effectOf, itemsOfEffect, printEffect, WHOLE, wordingFor } from '../../output/effect.ts';
 
 interface LogFlags extends ScopeFlags {
@@ -144,9 +143,7 @@ async function* entriesOf(
   try {
     if (isSearch || withCounts) return yield* journal.search.entries(filter, withCounts || undefined);
   } catch (error) {
-    const isRefused =
-      isJournalClientError(error, 'refused') || (error instanceof Error && isUnimplemented(error));
-    if (isSearch || !isRefused) throw error;
+    if (isSearch || !isJournalClientError(error, 'refused')) throw error;
   }
   yield* journal.entries(filter);
 }
