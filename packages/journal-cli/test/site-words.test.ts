@@ -167,9 +167,10 @@ test('every command counts a change in the same way', async () => {
 
 test('promote counts a value that overrides a global one as changed', async () => {
   await done('set kernel vm.promoted 1 --global');
-  await done('set kernel vm.promoted 2 --node cpu007');
-  expect(await done('promote cpu007 --plan')).toMatch(/^would commit to vcluster \S+: ~1$/mu);
-  expect(await done('promote cpu007 --commit')).toMatch(/^committed \d+ to vcluster \S+: ~1\n.*: -1\n$/u);
+  await done('node assign p1 promoted --create');
+  await done('set kernel vm.promoted 2 --node p1');
+  expect(await done('promote p1 --plan')).toMatch(/^would commit to vcluster \S+: ~1$/mu);
+  expect(await done('promote p1 --commit')).toMatch(/^committed \d+ to vcluster \S+: ~1\n.*: -1\n$/u);
 });
 
 test('no answer and no search has a secret', async () => {

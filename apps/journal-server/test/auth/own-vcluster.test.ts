@@ -206,7 +206,9 @@ it('a viewer gets every plan without new contents, because only an author learns
   expect(await people.done('vera', ...plan('set kernel vm.planned 1'))).toContain('+ vm.planned = 1');
   for (const line of ['set variables token zebra-6', 'set files /etc/token --content zebra-6']) {
     expect(await people.refused('vera', ...plan(line))).toMatch(/is not allowed to/u);
-    expect(await people.done('olga', ...plan(line))).not.toContain('zebra');
+    const { stdout } = await people.as('olga', ...plan(line));
+    expect(stdout).toContain('secret, so the content is not shown');
+    expect(stdout).not.toContain('zebra');
   }
 });
 
