@@ -142,6 +142,8 @@ test('a variable has its value, and a file its diff', async () => {
     expect(await done(line)).toContain('[31m<b>');
     expect(await done(line)).not.toContain('\u001B');
   }
+  await done('set variables ntp {{node.name}} --template --global');
+  expect(await done('blame --global --kind variables')).toContain('ntp = {{node.name}} (template)\n');
   await done('unset variables ntp --global');
   expect((await run('get variables ntp --global')).code).toBe(4);
   await done('set files /etc/lines --global --content', 'one\ntwo');

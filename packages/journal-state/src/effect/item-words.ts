@@ -135,12 +135,16 @@ export function valueWords(item: StoredItem, wording: Wording = {}, lengthMax = 
         .join(' '),
       lengthMax,
     );
-  const content = isFileTable(table) ? plainContent(item, wording) : undefined;
+  const { template, ...others } = { template: false, ...spec };
+  const content = isFileTable(table) ? plainContent({ ...item, spec: others }, wording) : undefined;
   if (content === null) return '(secret)';
   if (table !== 'variables' || content === undefined)
     return describeValue(kind, kind === 'files' ? value && FILE : value, spec, lengthMax);
   const text = content.replace(/\n$/u, '');
-  return cut(/^$|^\s|\s$|\n/u.test(text) ? JSON.stringify(text) : text, lengthMax);
+  return (
+    cut(/^$|^\s|\s$|\n/u.test(text) ? JSON.stringify(text) : text, lengthMax) +
+    (template ? ' (template)' : '')
+  );
 }
 
 /** Returns the name and the value of an item without its kind, such as `owner = Site team` or `oncall uid=2001`. */
