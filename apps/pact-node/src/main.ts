@@ -43,6 +43,8 @@ async function flushAndExit(status: number): Promise<void> {
 }
 
 process.umask(0o077);
+// The launcher sets it for this process, and not for hooks and commands.
+delete process.env['MALLOC_MMAP_THRESHOLD_'];
 if ((process.env['PATH'] ?? '') === '') process.env['PATH'] = DEFAULT_PATH;
 // A reader that has ended, such as `head`, must not interrupt a change.
 for (const stream of STREAMS) stream.on('error', () => undefined);

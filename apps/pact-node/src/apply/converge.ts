@@ -262,7 +262,7 @@ class Run {
     let hasChanged = false;
     for (const { item, difference } of this.#findingsOf(this.#scene.bundle.items)) {
       const record = records.get(item.id);
-      if (record?.progress !== 'done') continue;
+      if (record?.progress !== 'done' || (difference ?? record.harmedBy) === undefined) continue;
       const cause = this.#changes.has(item.id)
         ? record.origin
         : this.#wereRight.has(item.id)

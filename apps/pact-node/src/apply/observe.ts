@@ -27,14 +27,11 @@ export async function observe(scene: Scene, items: readonly BundleItem[]): Promi
   };
   for (const [kind, ofKind] of groupedBy(items, kindOf)) {
     try {
-      const all = ofKind
-        .map((item) => kind.format.read(item) ?? item)
-        .map((item) => ({ item, declared: kind.declare(item, scene) }));
-      const read = await kind.observer(
-        scene,
-        all.map(({ declared }) => declared),
-      );
-      for (const { item, declared } of all) {
+      const decoded = ofKind.map((item) => kind.format.read(item) ?? item);
+      const all = decoded.map((item) => kind.declare(item, scene));
+      const read = await kind.observer(scene, all);
+      decoded.forEach((item, at) => {
+        const declared = all[at] as object;
         try {
           const sight = { item, declared, observed: read(declared, item), scene };
           const isComparable = kind.isComparable?.(scene, item) ?? true;
@@ -46,7 +43,7 @@ export async function observe(scene: Scene, items: readonly BundleItem[]): Promi
         } catch (error) {
           fail(item, error);
         }
-      }
+      });
     } catch (error) {
       for (const item of ofKind) fail(item, error);
     }

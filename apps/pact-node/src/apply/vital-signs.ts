@@ -24,6 +24,7 @@ export async function beforeSteps(
   findings: readonly ItemFinding[],
   undoneRollout: number | undefined,
 ): Promise<void> {
+  if (scene.isRescue || !hasSigns(scene.host)) return;
   const { sequence } = scene.bundle.header;
   const fresh = steps.filter(
     ({ action, finding, jobs, inverse: { record } }) =>
@@ -39,7 +40,7 @@ export async function beforeSteps(
     ...fresh.map(({ finding }) => finding.item),
     ...retried.flatMap(({ itemId }) => scene.bundle.items.filter(({ id }) => id === itemId)),
   ];
-  if (items.length === 0 || scene.isRescue || !hasSigns(scene.host)) return;
+  if (items.length === 0) return;
   const origins = [...fresh.map(({ inverse }) => inverse.record), ...retried].map(({ origin }) => origin);
   const undone = origins.flatMap(({ undoes }) => undoes ?? []);
   const changing = new Set(items.map(({ id }) => id));

@@ -37,7 +37,7 @@ const readEnvelope = (bytes: Buffer): Envelope => envelopeOf(unpackGzip(bytes));
 
 /** A result in one chunk is not copied. Unused pages cost no memory, but V8 collects garbage for them. */
 export const unpackGzip = (bytes: Buffer): Unpacked =>
-  unpack(gunzipSync(bytes, { chunkSize: Math.min(1_024 + 32 * bytes.length, 32 * 1024 ** 2) }));
+  unpack(gunzipSync(bytes, { chunkSize: Math.min(1_024 + 16 * bytes.length, 32 * 1024 ** 2) }));
 
 export function unpack(tar: Buffer): Unpacked {
   const [files, parts] = [new Map<string, Buffer>(), new Map<string, Buffer>()];

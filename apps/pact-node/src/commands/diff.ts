@@ -90,8 +90,8 @@ export async function commandDiff(invocation: Invocation): Promise<number> {
   const differences = choose(outcome.differences, bundle, paths);
   if (differences.length === 0) return 0;
   print(differenceLines(differences).join('\n'));
-  const names = new Set(differences.map(({ name }) => name));
-  for (const item of FILE.all(bundle.items))
-    if (names.has(`files ${item.path}`)) await printChangedLines(host, item, bundle);
+  const differing = new Set(differences.map(({ name }) => keyIn(name, 'files')));
+  for (const item of FILE.all(bundle.items.filter(({ key }) => differing.has(key))))
+    await printChangedLines(host, item, bundle);
   return 1;
 }

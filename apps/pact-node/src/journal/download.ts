@@ -97,10 +97,8 @@ function complete(answer: Buffer | undefined, envelope: Envelope, parts: Parts):
   const added = [...parts].flatMap(([name, part]) =>
     answer !== undefined && envelope.parts.has(name) ? [] : tarEntry(`parts/${name}`, part),
   );
-  const bytes =
-    added.length === 0
-      ? body
-      : Buffer.concat([gzipSync(Buffer.concat(added), { level: 1, chunkSize: 1024 ** 2 }), body]);
+  const packed = added.filter(({ length }) => length > 0).map((each) => gzipSync(each, { level: 1 }));
+  const bytes = Buffer.concat([...packed, body]);
   return { bytes, bundle: openEnvelope({ ...envelope, parts }) };
 }
 

@@ -76,16 +76,13 @@ export function itemFormat<const Type extends string, Fields extends object>(
 ): ItemFormat<Readonly<Fields>, Type> {
   type Item = BundleItem & Fields;
   const names = Object.keys(codecs) as (keyof Fields)[];
-  const known = new WeakMap<BundleItem, Item>();
   function decode(item: BundleItem): Item {
     const texts = item.line.split(SEPARATOR);
     const decoded = Object.assign({}, item) as Fields;
     names.forEach((name, at) => (decoded[name] = codecs[name].decode(texts[HEAD_LENGTH + at])));
-    known.set(item, decoded as Item);
     return decoded as Item;
   }
-  const read = (item: BundleItem): Item | undefined =>
-    item.type === type ? (known.get(item) ?? decode(item)) : undefined;
+  const read = (item: BundleItem): Item | undefined => (item.type === type ? decode(item) : undefined);
   const lineOf = (head: ItemHead, fields: Fields): string =>
     lineFrom(
       head,
@@ -96,7 +93,7 @@ export function itemFormat<const Type extends string, Fields extends object>(
     type,
     read,
     lineOf,
-    all: (items) => items.filter((item) => item.type === type).map((item) => known.get(item) ?? decode(item)),
+    all: (items) => items.filter((item) => item.type === type).map(decode),
     make: (head, fields) => decode(parseItem(lineOf(head, fields))),
     changed(item, fields) {
       const texts = fieldTexts(item);

@@ -89,8 +89,9 @@ export const fileKind: ItemKind<
     const observe = await pathObserver(scene, all);
     const own = written(scene.state);
     return (file, item) => {
-      const ours = own.get(item.line);
-      const [{ path, content }, { stat, ids, isMislabeled }] = [file, observe(file)];
+      const { path, content } = file;
+      const { stat, ids, isMislabeled } = observe(file);
+      const ours = own.size === 0 ? undefined : own.get(item.line);
       const isEqual =
         stat?.isFile() === true &&
         stat.size === content?.length &&

@@ -24,14 +24,14 @@ export const NOT_MOUNTED: Reason = { code: 'awaitsMount' };
 
 const chunk = Buffer.allocUnsafeSlow(65_536);
 
-/** Calls `take` for each piece of a file until it returns false. Returns undefined if the file cannot be read. */
-function readPieces(file: string, take: (piece: Buffer) => boolean): true | undefined {
+/** Reads each piece of a file into `chunk`, until `take` returns false. Returns undefined if the file cannot be read. */
+function readPieces(file: string, take: (length: number) => boolean): true | undefined {
   return ifReadable(() => {
     const descriptor = openSync(file, constants.O_RDONLY | constants.O_NOFOLLOW | constants.O_NONBLOCK);
     try {
       for (;;) {
         const length = readSync(descriptor, chunk, 0, chunk.length, null);
-        if (length === 0 || !take(chunk.subarray(0, length))) return true;
+        if (length === 0 || !take(length)) return true;
       }
     } finally {
       closeSync(descriptor);
@@ -44,8 +44,9 @@ export function hasContent(file: string, content: Buffer): boolean {
   let equal = 0;
   readPieces(
     file,
-    (piece) =>
-      piece.equals(content.subarray(equal, equal + piece.length)) && (equal += piece.length) < content.length,
+    (length) =>
+      chunk.compare(content, equal, Math.min(equal + length, content.length), 0, length) === 0 &&
+      (equal += length) < content.length,
   );
   return equal === content.length;
 }
@@ -54,7 +55,7 @@ export function hasContent(file: string, content: Buffer): boolean {
 export function fingerprintOf(file: string): string | undefined {
   if (statOf(file)?.isFile() !== true) return targetOf(file);
   const sum = createHash('sha256');
-  return readPieces(file, (piece) => sum.update(piece) === sum) && sum.digest('hex');
+  return readPieces(file, (length) => sum.update(chunk.subarray(0, length)) === sum) && sum.digest('hex');
 }
 
 interface Folder {
