@@ -52,7 +52,13 @@ export function writeDurably(path: string, content: string | Uint8Array): void {
 export function makeOpenFolder(path: string): void {
   if (existsSync(path)) return;
   makeOpenFolder(dirname(path));
-  mkdirSync(path, { recursive: true });
+  // After a kill right here, the next run takes the folder as it is. chmod remains for a default ACL.
+  const umask = process.umask(0o022);
+  try {
+    mkdirSync(path, { recursive: true });
+  } finally {
+    process.umask(umask);
+  }
   chmodSync(path, (statSync(path).mode & 0o2000) | 0o755);
 }
 
