@@ -4,11 +4,20 @@ import type { BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { describe, expect, test } from 'vitest';
 import type { Bundle } from '../src/bundle/bundle.ts';
 import { avoids } from '../src/signs/access-files.ts';
+import { isAboutAccess } from '../src/signs/administrators.ts';
 import { checkSigns } from '../src/signs/after.ts';
 import { recordSigns, type ChangeAhead } from '../src/signs/before.ts';
-import { addressesIn } from '../src/signs/logins.ts';
+import { addressesIn, endsShells } from '../src/signs/logins.ts';
 import { copyOfStack } from '../src/signs/pam.ts';
-import { INTENDED, lost, NO_ANSWER, STARTING, type Loss, type SignTable } from '../src/signs/sign.ts';
+import {
+  INTENDED,
+  lost,
+  NO_ANSWER,
+  STARTING,
+  type Loss,
+  type SignReading,
+  type SignTable,
+} from '../src/signs/sign.ts';
 import { hasTraceOf, keysIn } from '../src/signs/ssh-keys.ts';
 import { hostAt, type Host } from '../src/system/host.ts';
 import { folderWith } from './scratch.ts';
@@ -199,6 +208,26 @@ test('the copy of a PAM stack keeps its mistakes, and runs no module with effect
     common:
       'auth [success=1 default=ignore] pam_permit.so\naccount required pam_unix.so\n-account required pam_permit.so\naccount required pam_acess.so\n',
   });
+});
+
+test('a PAM stack that includes a missing path is probed, and one that includes a foreign file is not', () => {
+  const root = folderWith({});
+  const sshd = '@include /etc/pamd/common\naccount include comm/on\n';
+  write(root, { '/etc/pam.d/sshd': sshd });
+  expect(Object.fromEntries(copyOfStack(root, 'sshd'))).toEqual({ sshd, other: '' });
+  write(root, { '/etc/pamd/common': 'auth required pam_faillock.so\n' });
+  expect(() => copyOfStack(root, 'sshd')).toThrow('includes /etc/pamd/common');
+});
+
+test('a forced command ends shells if it is sftp or does not exist', () => {
+  const commands = ['internal-sftp -R', '/bin/hs -l', '/bin/sh -l', '/bin/sh;', 'wrapper', 'none', ''];
+  expect(commands.filter((command) => endsShells({}, command))).toEqual(['internal-sftp -R', '/bin/hs -l']);
+});
+
+test('the startup files of each shell and the options of sshd are about access', () => {
+  const paths = ['zsh/zshenv', 'zprofile', 'csh.login', 'fish/config.fish', 'default/ssh', 'motd'];
+  const changeOf = (path: string) => ({ changed: new Set([`file /etc/${path}`]) }) as unknown as SignReading;
+  expect(paths.filter((path) => !isAboutAccess(changeOf(path)))).toEqual(['motd']);
 });
 
 test('a path that leads to a file server is recognized, also through links', () => {

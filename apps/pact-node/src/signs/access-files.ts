@@ -1,4 +1,5 @@
 /** Reads the files that decide about logins, sudo and lookups. A file server can hang, so this process never follows a path to one. */
+import { existsSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { listFolder, readText, unescapeOctal } from '@pact-journal/host-capture/internal/readers';
 import { cached } from '../scene.ts';
@@ -45,6 +46,9 @@ export function avoids(points: readonly string[], path: string): boolean {
 const remotePoints = cached((_: object) => mountPoints('other'));
 
 const isLocal = (look: object, path: string): boolean => avoids(remotePoints(look), path);
+
+/** Returns false for a path on a file server. */
+export const isMissing = (look: object, path: string): boolean => isLocal(look, path) && !existsSync(path);
 
 export const readLocal = (look: object, path: string): string | undefined =>
   isLocal(look, path) ? readText(path) : undefined;

@@ -91,7 +91,7 @@ export const isAboutAccess = ({ changed }: SignReading): boolean =>
   [...changed].some(
     (each) =>
       !/^(?:unit |sysctl |cmdline |(?:file|link|edit|absent) \/etc\/)/u.test(each) ||
-      /keys|shells|bashrc|environment/u.test(each) ||
+      /keys|shells|bashrc|environment|[scz]sh|fish|zprofile|zlogin/u.test(each) ||
       ACCESS_PATHS.some((path) => each.includes(` ${path}`)),
   );
 

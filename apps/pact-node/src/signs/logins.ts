@@ -8,8 +8,8 @@ import { hasSshd, settingOf, settingsFor, type SshdSettings } from '../kinds/acc
 import { cached } from '../scene.ts';
 import { messageOf } from '../messages.ts';
 import { statOf } from '../system/files.ts';
-import { accessStamp, readLocal } from './access-files.ts';
-import { administrators, isAboutAccess, isRedeclared, isRemoved } from './administrators.ts';
+import { accessStamp, isMissing, readLocal } from './access-files.ts';
+import { administrators, isAboutAccess, isRedeclared, isRemoved, namedInSudoers } from './administrators.ts';
 import { answersFor, INTENDED, lost, type Loss, type SignReading, type Sign } from './sign.ts';
 import { hasTraceOf, keyFilesOf, keysIn, readKeyFiles } from './ssh-keys.ts';
 import { offersKeyExchange, tryLogin } from './ssh-probe.ts';
@@ -89,6 +89,19 @@ async function isForced({ host }: SignReading, ofRoot: SshdSettings, user: strin
   return !['', 'none'].includes(settingOf(settings, 'forcecommand'));
 }
 
+/** A forced command can start a shell, unless it is sftp or does not exist. */
+export function endsShells(look: object, command: string): boolean {
+  const [program = ''] = command.split(' ');
+  return program === 'internal-sftp' || (/^\/[\w./-]+$/u.test(program) && isMissing(look, program));
+}
+
+async function lossIfForced(reading: SignReading, user: string, { client }: Login): Promise<Loss> {
+  const command = settingOf(await settingsFor(reading.host, user, { addr: client }), 'forcecommand');
+  const needsShell =
+    user === 'root' || (namedInSudoers(reading).includes(user) && !isRedeclared(reading, user));
+  return needsShell && endsShells(reading, command) ? lost(`sshd forces the command ${command}`) : INTENDED;
+}
+
 /** A declaration can lock an account, give it a shell that refuses logins, or end its keys. */
 function isClosed(reading: SignReading, user: string): boolean {
   const { host, changed } = reading;
@@ -138,7 +151,7 @@ export const loginSign: Sign<Login> = {
     if (typeof settings === 'string') return new Map();
     const users = ['root', ...others];
     const affected = affectedUsers(reading, [...clients.keys()]).filter((user) => !users.includes(user));
-    return answersFor([...users, ...affected.slice(0, OTHER_USERS_MAX)], async (user) => {
+    const loginOf = async (user: string): Promise<Login | undefined> => {
       const keyFiles = keyFilesOf(reading, settings, user);
       const keys = keysIn(await readKeyFiles(reading, user, keyFiles)).slice(0, KEYS_MAX);
       // Without a key or a recent login, nothing shows that the user has a way in.
@@ -149,13 +162,18 @@ export const loginSign: Sign<Login> = {
       const { loss, acceptedKeys, programs } = await tryLogin(reading, settings, { user, client, keys });
       const works = loss === undefined && (acceptedKeys.length > 0 || clients.has(user));
       return works ? { client, isGuessed: known === undefined, keyFiles, acceptedKeys, programs } : undefined;
-    });
+    };
+    const logins = await answersFor([...users, ...affected.slice(0, OTHER_USERS_MAX)], loginOf);
+    // If root cannot log in, an administrator stands for all.
+    return logins.size > 0 || isAboutAccess(reading)
+      ? logins
+      : answersFor(await administrators(reading), loginOf);
   },
   async check(reading, user, before) {
     if (isClosed(reading, user)) return INTENDED;
     const settings = await askSshd(reading);
     if (typeof settings === 'string') return lost(settings);
-    if (await isForced(reading, settings, user)) return INTENDED;
+    if (await isForced(reading, settings, user)) return lossIfForced(reading, user, before);
     const text = await readKeyFiles(reading, user, [
       ...new Set([...keyFilesOf(reading, settings, user), ...before.keyFiles]),
     ]);

@@ -1,7 +1,7 @@
 /** Copies the PAM stack of a service for a probe. The real library reads the copy, so each mistake in the stack has its real effect. */
 import { existsSync } from 'node:fs';
 import { basename, dirname, resolve } from 'node:path';
-import { readLocal } from './access-files.ts';
+import { isMissing, readLocal } from './access-files.ts';
 import { CannotProbe } from './sign.ts';
 
 /** These modules only decide. Others can count failures, create homes, adopt processes or record a session. */
@@ -45,8 +45,12 @@ export function copyOfStack(root: string, service: string): ReadonlyMap<string, 
   const files = new Map([service, 'other'].map((name) => [name, stackOf(name) ?? '']));
   for (const [name, text] of files) {
     for (const [, included = ''] of text.matchAll(INCLUSION)) {
-      if (included.includes('/')) throw new CannotProbe(`the PAM stack includes ${included}`);
-      const stack = files.has(included) ? undefined : stackOf(included);
+      if (
+        included.includes('/') &&
+        !STACK_FOLDERS.every((at) => isMissing(look, root + resolve(at, included)))
+      )
+        throw new CannotProbe(`the PAM stack includes ${included}`);
+      const stack = files.has(included) || included.includes('/') ? undefined : stackOf(included);
       if (stack !== undefined) files.set(included, stack);
     }
     files.set(
