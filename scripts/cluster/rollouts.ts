@@ -95,8 +95,10 @@ export const ROLLOUTS: Checks = {
     const { admin } = cluster;
     await admin.on('ctl1', `${DEAF}; ${ALL_HOOKS}`);
     await admin.on('cpu002', `systemctl stop slurmd; ${DEAF}; cd /etc/pact/hooks; $PWD/idle && $PWD/health`);
+    await admin.on('cpu002', ALL_HOOKS);
+    await assertOn(cluster, ['ctl1'], 'sinfo -h -o %E', 'none');
     await admin.on('cpu002', '/etc/pact/hooks/idle');
-    // The controller can notice the missing slurmd at any time.
+    // The controller can notice the missing slurmd at any time. A second drain cannot know who has stopped it.
     await admin.on('ctl1', 'scontrol update NodeName=cpu002 State=NoResp');
     await admin.on('cpu002', '/etc/pact/hooks/health && /etc/pact/hooks/idle');
     const withoutResume = 'mount --bind /dev/null /etc/pact/hooks/resume && /etc/pact/hooks/health';

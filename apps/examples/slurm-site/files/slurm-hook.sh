@@ -56,11 +56,14 @@ check() {
 
 idle() {
   nodes=
+  set -- controller users once:submit
   # Without slurmd, no job can arrive. So a rollout can repair such a node even if Slurm does not answer.
   if is_compute_node; then nodes=$(own_nodes) || ! runs_slurmd || exit; fi
   for node in $nodes; do
     # A node that is drained or down already keeps its reason.
-    node_matches "$node" ' State=[^ ]*(DRAIN|DOWN)' || scontrol update NodeName="$node" State=DRAIN Reason=pact-rollout
+    if node_matches "$node" ' State=[^ ]*(DRAIN|DOWN)'; then continue; fi
+    scontrol update NodeName="$node" State=DRAIN Reason=pact-rollout
+    runs_slurmd || set -- "$@" was-dead
   done
   # Jobs can take days, so an outage of the controller only prolongs the wait.
   for node in $nodes; do
@@ -69,7 +72,6 @@ idle() {
   # A job can outlive its slurmd.
   while steps=$(pgrep -f '^slurmstepd: \[[0-9]' || [ $? = 1 ]) || exit; [ -n "$steps" ]; do sleep 2; done
 
-  set -- controller users once:submit
   for node in $nodes; do
     if is_drained_for_rollout "$node"; then set -- "$@" drained; fi
     # The controller notices a dead slurmd only later.
@@ -105,12 +107,13 @@ health() {
 
 resume() {
   # A later wave can reboot the controller, which must not fail this node.
-  : >"$CHECKS"
+  was_dead=$(grep -sx was-dead "$CHECKS") || :
+  printf %s "$was_dead" >"$CHECKS"
   is_compute_node || exit 0
   nodes=$(own_nodes)
   for node in $nodes; do
     is_drained_for_rollout "$node" || continue
-    runs_slurmd || fail "$node stays drained until slurmd runs"
+    runs_slurmd || [ -n "$was_dead" ] || fail "$node stays drained until slurmd runs"
     scontrol update NodeName="$node" State=RESUME
   done
 }
