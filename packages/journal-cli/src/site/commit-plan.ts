@@ -6,7 +6,7 @@ import {
   type Identity,
   type NewConfigEntry,
 } from '@pact-journal/journal-state';
-import { formatChange, partsOf } from '@pact-journal/journal-state/internal/commands';
+import { changeWords, formatChange, partsOf } from '@pact-journal/journal-state/internal/commands';
 import { rolloutName, type RolloutPlan } from '@pact-journal/journal-state/internal/rollouts';
 import type { AssignReceipt, JournalClient } from '@pact-journal/journal-client';
 import { changesOf, type Plan } from '@pact-journal/site-config/internal/plan';
@@ -71,9 +71,10 @@ export function changeStep(
   change: Change,
   { author, ...options }: CommitReason,
 ): Step {
+  const { text, isCount } = changeWords(change);
   return {
-    where: formatChange(change),
-    target: formatChange(change, true),
+    where: text,
+    ...(isCount && { target: `(${text})` }),
     preview: () => journal.changes.preview(change, author),
     commit: () => journal.changes.commit(change, author, options),
   };

@@ -77,8 +77,15 @@ export function entryIn(entry: ConfigEntry, scope: Scope): ConfigEntry {
     : { ...rest, scope, state_delta: deltaIn(change, scope) ?? null };
 }
 
-/** Returns the scopes of a change as text: `group gpu`, or `4 scopes`. After a number: `to group gpu`, or `(4 scopes)`. */
-export function formatChange({ groups, moves, values }: Change, isAfterNumber = false): string {
+/** Returns the scopes of a change as text: `group gpu`, or `4 scopes`. */
+export function formatChange(change: Change): string {
+  return changeWords(change).text;
+}
+
+export function changeWords({ groups, moves, values }: Change): {
+  readonly text: string;
+  readonly isCount: boolean;
+} {
   const scopes = [
     ...values.map(({ scope }) => scope),
     ...groups.map(({ name }) => ({ Group: name })),
@@ -87,9 +94,8 @@ export function formatChange({ groups, moves, values }: Change, isAfterNumber = 
   const nodes = scopes.flatMap(nodesIn);
   const others = new Set(scopes.filter((scope) => nodesIn(scope).length === 0).map(formatScope));
   const [only = '', ...more] = [...others, ...(nodes.length === 0 ? [] : [formatScope(scopeOfNodes(nodes))])];
-  if (more.length === 0 && only.length <= NAME_LENGTH_MAX) return isAfterNumber ? `to ${only}` : only;
-  const count = `${String(others.size + new Set(nodes).size)} scopes`;
-  return isAfterNumber ? `(${count})` : count;
+  const isCount = more.length > 0 || only.length > NAME_LENGTH_MAX;
+  return { isCount, text: isCount ? `${String(others.size + new Set(nodes).size)} scopes` : only };
 }
 
 const NAME_LENGTH_MAX = 40;
