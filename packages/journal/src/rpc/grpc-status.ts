@@ -67,6 +67,8 @@ const overlayStatus: Readonly<Record<OverlayErrorCode, status>> = {
 /** Returns the status of an expected error, or undefined for a bug of this program. */
 export function statusOf(error: unknown): CallStatus | undefined {
   if (isRpcError(error)) return error;
+  if (error instanceof Error && error.name === 'AbortError')
+    return failed(status.UNAVAILABLE, { message: 'the call was cancelled, or this member stops: try again' });
   if (isWireError(error)) return failed(status.INVALID_ARGUMENT, error);
   if (error instanceof firstRelease.VersionsDifferError) return failed(status.FAILED_PRECONDITION, error);
   if (isOverlayError(error)) return failed(overlayStatus[error.code], error);
