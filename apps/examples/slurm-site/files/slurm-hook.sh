@@ -5,6 +5,7 @@ set -e
 [ "${0%/*}" = /etc/pact/hooks ] || exit 0
 
 # The checks that have succeeded before the change, one per line. Only these can fail it.
+# Two lines only note a fact: "drained" for this rollout, and slurmd "was-dead" before that.
 CHECKS=/run/pact-slurm-checks
 PATIENCE_SECONDS=20
 
