@@ -11,7 +11,7 @@ import {
 } from '@pact-journal/journal-proto';
 import { firstRelease } from '@pact-journal/journal-proto/internal/formats';
 import type { BlamedItem, NodeDetail } from '@pact-journal/journal-proto';
-import { entrySeq, parseNewEntry } from '@pact-journal/journal-state';
+import { canonicalJson, entrySeq, parseNewEntry } from '@pact-journal/journal-state';
 import type {
   AdminOperation,
   NewValues,
@@ -194,7 +194,7 @@ export class JournalClient extends PolicyCalls {
       const article = /^[AEIOU]/u.test(parsed.entry_type) ? 'an' : 'a';
       doing = `appending ${article} ${parsed.entry_type} entry`;
       const $case = options.replace === true ? 'replacement' : 'entry';
-      const command = { $case, value: toJson(parsed) } as const;
+      const command = { $case, value: canonicalJson(parsed) } as const;
       const receipt = await this.#appender.append(doing, command, options);
       const { sequence, index, term, pendingApproval } = receipt;
       this.#calls.position.saw({ index });

@@ -12,7 +12,7 @@ import { errorOf } from '../failures.ts';
 import type { AttemptFailure } from '../failures.ts';
 import type { ResolvedClientOptions, WriteOptions } from '../options.ts';
 import { encodeItem } from './pending.ts';
-import type { PendingAppend, Receipt } from './pending.ts';
+import type { AppendCommand, PendingAppend, Receipt } from './pending.ts';
 import { AppendSession, MAX_ITEMS_PER_MESSAGE, MESSAGE_BYTES } from './session.ts';
 import type { SessionHost } from './session.ts';
 
@@ -66,11 +66,7 @@ export class Appender implements SessionHost {
   }
 
   /** Resolves when the command is durable and applied. */
-  append(
-    doing: string,
-    command: NonNullable<journal.AppendItem['command']>,
-    options: WriteOptions,
-  ): Promise<Receipt> {
+  append(doing: string, command: AppendCommand, options: WriteOptions): Promise<Receipt> {
     const correlationId = this.#nextId;
     this.#nextId += 1;
     const requestId =

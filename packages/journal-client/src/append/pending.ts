@@ -27,27 +27,44 @@ export interface PendingAppend {
   lastFailure: AttemptFailure | undefined;
 }
 
-export function encodeItem(
-  correlationId: number,
-  requestId: string,
-  command: journal.AppendItem['command'],
-): Uint8Array {
-  return journal.AppendItem.encode({ correlationId, requestId, command }).finish();
+/** An entry as JSON, or a record for the audit log. */
+export type AppendCommand =
+  | { readonly $case: 'entry' | 'replacement'; readonly value: string }
+  | Extract<journal.AppendItem['command'], { $case: 'operation' }>;
+
+/** The number and the wire type of each field. */
+const TAGS = { items: 0x0a, correlationId: 0x08, requestId: 0x12, entry: 0x1a, replacement: 0x2a };
+/** The size of a tag and the longest possible number. */
+const HEAD_BYTES_MAX = 9;
+
+/** Writes a tag and a number, which can be the length of what follows. Returns the offset after them. */
+function writeHead(buffer: Buffer, offset: number, tag: number, number: number): number {
+  let [at, rest] = [offset, number];
+  buffer[at++] = tag;
+  for (; rest > 0x7f; rest = Math.floor(rest / 0x80)) buffer[at++] = (rest % 0x80) | 0x80;
+  buffer[at++] = rest;
+  return at;
 }
 
-const ITEMS_TAG = (1 << 3) | 2;
-/** The size of the tag and the longest possible length. */
-const ITEM_OVERHEAD_BYTES = 6;
+/** The generated encoder allocates several buffers outside the heap, which doubles the cost of an entry. */
+export function encodeItem(correlationId: number, requestId: string, command: AppendCommand): Uint8Array {
+  if (command.$case === 'operation')
+    return journal.AppendItem.encode({ correlationId, requestId, command }).finish();
+  const [idBytes, jsonBytes] = [Buffer.byteLength(requestId), Buffer.byteLength(command.value)];
+  const buffer = Buffer.allocUnsafe(3 * HEAD_BYTES_MAX + idBytes + jsonBytes);
+  let at = writeHead(buffer, 0, TAGS.correlationId, correlationId);
+  at = writeHead(buffer, at, TAGS.requestId, idBytes);
+  at += buffer.write(requestId, at);
+  at = writeHead(buffer, at, TAGS[command.$case], jsonBytes);
+  return buffer.subarray(0, at + buffer.write(command.value, at));
+}
 
 /** Encodes an AppendStreamRequest from encoded items. */
 export function encodeRequest(items: readonly Uint8Array[]): Buffer {
-  const buffer = Buffer.allocUnsafe(items.reduce((sum, item) => sum + item.length + ITEM_OVERHEAD_BYTES, 0));
+  const buffer = Buffer.allocUnsafe(items.reduce((sum, item) => sum + item.length + HEAD_BYTES_MAX, 0));
   let at = 0;
   for (const item of items) {
-    buffer[at++] = ITEMS_TAG;
-    let length = item.length;
-    for (; length > 0x7f; length >>>= 7) buffer[at++] = (length & 0x7f) | 0x80;
-    buffer[at++] = length;
+    at = writeHead(buffer, at, TAGS.items, item.length);
     buffer.set(item, at);
     at += item.length;
   }
