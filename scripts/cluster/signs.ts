@@ -56,6 +56,44 @@ export const SIGNS: Checks = {
     assert.equal(await cluster.admin.run(`ssh ada@${NODE} sudo id -un`), 'root');
   },
 
+  async 'signs: limits of the unit of sshd, and keys from a command, count too'(cluster) {
+    const { admin } = cluster;
+    await addAdministrator(cluster);
+    const limited = (setting: string): object => ({
+      '/etc/systemd/system/ssh.service.d/limit.conf': { content: `[Service]\n${setting}\n`, restart: 'ssh' },
+    });
+    await assertUndone(
+      cluster,
+      { files: limited('NoNewPrivileges=yes') },
+      /ada could use sudo .*no new privileges/u,
+    );
+    await assertUndone(
+      cluster,
+      { files: limited('InaccessiblePaths=/etc/ssh/pact-keys') },
+      /ada could log in/u,
+    );
+    const path = '/etc/ssh/sshd_config.d/60-command.conf';
+    const asking = (program: string): object => ({
+      [path]: {
+        content: `AuthorizedKeysCommand ${program} /etc/ssh/%u.pub\nAuthorizedKeysCommandUser nobody\n`,
+        reload: 'ssh',
+      },
+    });
+    const key = { '/etc/ssh/bea.pub': { content: `${await admin.run('cat .ssh/id_ed25519.pub')}\n` } };
+    const rule = { '/etc/sudoers.d/bea': { content: 'bea ALL=(ALL) NOPASSWD: ALL\n', mode: '0440' } };
+    const files = {
+      ...asking('/usr/bin/cat'),
+      ...key,
+      ...rule,
+      ...limited('PrivateTmp=yes'),
+    };
+    await admin.run(roll({ users: { bea: { uid: 2078 } }, files }));
+    await assertUndone(cluster, { files: asking('/usr/bin/cta') }, /bea could log in .*cta/u);
+    assert.equal(await admin.run(`ssh bea@${NODE} sudo id -un`), 'root');
+    await admin.run(`pact-journal unset users bea --node ${NODE} --wait`);
+    await admin.run(`pact-journal unset files ${Object.keys(files).join(' ')} --node ${NODE} --wait`);
+  },
+
   async 'signs: a loss after a commit shows until it is accepted, and a probe leaves no trace'(cluster) {
     const { admin } = cluster;
     await addAdministrator(cluster);
@@ -77,6 +115,26 @@ export const SIGNS: Checks = {
     const withdrawn = await admin.run(`pact-journal unset users ada --node ${NODE} --wait`);
     assert.match(withdrawn, /applied on 1 of 1/u);
     await admin.run(`pact-journal unset files /etc/nologin /etc/sudoers.d/ada --node ${NODE} --wait`);
+  },
+
+  async 'signs: the failure of a unit that only a timer wants fails no rollout'(cluster) {
+    const { admin } = cluster;
+    const units = {
+      'tick.timer': '[Timer]\nOnActiveSec=0\nAccuracySec=1ms\n[Install]\nWantedBy=timers.target\n',
+      'tick.service': '[Unit]\nWants=work.service\n[Service]\nExecStart=true\n',
+      'work.service': '[Service]\nExecStart=sh -c "until [ -e /etc/end ]; do sleep 0.2; done; exit 1"\n',
+    };
+    const files = Object.fromEntries(
+      Object.entries(units).map(([name, content]) => [`/etc/systemd/system/${name}`, { content }]),
+    );
+    await admin.run(commit(NODE, { files, services: { 'tick.timer': 'enabled' } }, '--wait'));
+    await eventually(() => assertOn(cluster, [NODE], 'systemctl is-active work', 'active'));
+    await admin.run(roll({ files: { '/etc/end': { content: '' } } }));
+    await assertOn(cluster, [NODE], 'systemctl is-failed work', 'failed');
+    await admin.run(`pact-journal unset services tick.timer --node ${NODE} --wait`);
+    await admin.run(
+      `pact-journal unset files /etc/end ${Object.keys(files).join(' ')} --node ${NODE} --wait`,
+    );
   },
 
   async 'signs: a unit starts as soon as its condition holds'(cluster) {

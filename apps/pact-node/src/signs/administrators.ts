@@ -3,7 +3,7 @@ import { rowsOf } from '../kinds/accounts/database.ts';
 import { cached } from '../scene.ts';
 import { ACCESS_PATHS, readLocal, withItsFiles } from './access-files.ts';
 import { missingModuleIn } from './pam.ts';
-import { runInRoom } from './room.ts';
+import { limitsOfSessions, runInRoom } from './room.ts';
 import { answersFor, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from './sign.ts';
 
 /** Probes cost CPU time, so one administrator stands for all, unless the change is about access. */
@@ -48,9 +48,9 @@ export interface SudoResult {
 
 /** A user without rights must not run sudo, because that is an incident. With -k, sudo does not remember the authentication. */
 const ATTEMPT = `cd / && sudo -n -l -U "$name" true && echo pact-allowed &&
-setpriv --reuid="$uid" --regid="$gid" --init-groups sudo -k "$prompt" true </dev/null`;
+setpriv --reuid="$uid" --regid="$gid" --init-groups $limit sudo -k "$prompt" true </dev/null`;
 /** A rule can require a terminal, so the second attempt has one. */
-const SCRIPT = `export name="$1" uid="$2" gid="$3" prompt="$4" SHELL=/bin/sh
+const SCRIPT = `export name="$1" uid="$2" gid="$3" prompt="$4" limit="$5" SHELL=/bin/sh
 setpriv --bounding-set=-audit_write sh attempt 2>errors && exit
 command -v script >/dev/null || { cat errors; exit 1; }
 [ ! -e /run/utmp ] || mount -n --bind /dev/null /run/utmp || exit
@@ -60,7 +60,13 @@ async function runSudo(reading: SignReading, user: string): Promise<SudoResult> 
   const { host } = reading;
   const [, , uid = '', gid = ''] = rowsOf(host, 'passwd').get(user) ?? [];
   const hasPassword = /^[^!*]/u.test(rowsOf(host, 'shadow').get(user)?.[1] ?? '');
-  const args = [user, uid, gid, hasPassword ? '-S' : '-n'];
+  const args = [
+    user,
+    uid,
+    gid,
+    hasPassword ? '-S' : '-n',
+    limitsOfSessions().gainsNoRights ? '--no-new-privs' : '',
+  ];
   const { status, stdout, output, log } = await runInRoom(reading, {
     service: 'sudo',
     script: SCRIPT,

@@ -11,7 +11,7 @@ import { statOf } from '../system/files.ts';
 import { accessStamp, isMissing, readLocal } from './access-files.ts';
 import { administrators, isAboutAccess, isRedeclared, isRemoved, namedInSudoers } from './administrators.ts';
 import { answersFor, INTENDED, lost, type Loss, type SignReading, type Sign } from './sign.ts';
-import { hasTraceOf, keyFilesOf, keysIn, readKeyFiles } from './ssh-keys.ts';
+import { hasTraceOf, keyFilesOf, keysIn, readKeyFiles, runKeyCommand } from './ssh-keys.ts';
 import { offersKeyExchange, tryLogin } from './ssh-probe.ts';
 
 interface Login {
@@ -116,6 +116,16 @@ function isClosed(reading: SignReading, user: string): boolean {
   );
 }
 
+const readKeys = async (
+  reading: SignReading,
+  settings: SshdSettings,
+  user: string,
+  files: readonly string[],
+): Promise<string> =>
+  (await Promise.all([readKeyFiles(reading, user, files), runKeyCommand(reading, settings, user)])).join(
+    '\n',
+  );
+
 /** `text`: the files with the keys of the user. */
 async function compare(
   reading: SignReading,
@@ -153,7 +163,7 @@ export const loginSign: Sign<Login> = {
     const affected = affectedUsers(reading, [...clients.keys()]).filter((user) => !users.includes(user));
     const loginOf = async (user: string): Promise<Login | undefined> => {
       const keyFiles = keyFilesOf(reading, settings, user);
-      const keys = keysIn(await readKeyFiles(reading, user, keyFiles)).slice(0, KEYS_MAX);
+      const keys = keysIn(await readKeys(reading, settings, user, keyFiles)).slice(0, KEYS_MAX);
       // Without a key or a recent login, nothing shows that the user has a way in.
       if ((keys.length === 0 && !clients.has(user)) || (await isForced(reading, settings, user)))
         return undefined;
@@ -174,7 +184,7 @@ export const loginSign: Sign<Login> = {
     const settings = await askSshd(reading);
     if (typeof settings === 'string') return lost(settings);
     if (await isForced(reading, settings, user)) return lossIfForced(reading, user, before);
-    const text = await readKeyFiles(reading, user, [
+    const text = await readKeys(reading, settings, user, [
       ...new Set([...keyFilesOf(reading, settings, user), ...before.keyFiles]),
     ]);
     const loss = await compare(reading, settings, user, before, text);

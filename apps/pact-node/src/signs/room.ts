@@ -1,8 +1,9 @@
 /**
- * Runs a probe in its own namespaces. It sees the real files, but its logs and temporary files are private, and all its processes end with it.
+ * Runs a probe in its own namespaces. It sees the files as sshd does, but its logs and temporary files are private, and all its processes end with it.
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
+import { targetOf } from '../system/files.ts';
 import { copyOfStack } from './pam.ts';
 import { CannotProbe, lastLineOf, TIMED_OUT, type SignReading } from './sign.ts';
 
@@ -28,7 +29,7 @@ export interface ProbeResult {
 
 const PRIVATE_FOLDERS = '/run/systemd/journal /var/log /var/spool /tmp /run/sudo /var/lib/sudo';
 
-const ENTER = `cd "$1" && net=$2 && shift 2 && exec 9</proc/self/ns/net unshare --mount --propagation slave $net --pid --fork --kill-child --mount-proc sh room "$@"`;
+const ENTER = `cd "$1" && net=$2 && view=$3 && shift 3 && exec 9</proc/self/ns/net $view unshare --mount --propagation slave $net --pid --fork --kill-child --mount-proc sh room "$@"`;
 const ENTERED = 'pact-entered';
 const PRELUDE = `for path in ${PRIVATE_FOLDERS}; do
 [ $path = /tmp ] && mode=1777 || mode=755
@@ -36,13 +37,30 @@ const PRELUDE = `for path in ${PRIVATE_FOLDERS}; do
 done >>fstab
 [ ! -e /etc/ssh/sshrc ] || echo '/dev/null /etc/ssh/sshrc none bind' >>fstab
 mount -n -a -T fstab && echo ${ENTERED} || exit\nexport SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_LEVEL=info\n`;
-/** systemd-socket-activate prints a line when it listens. */
+/** sshd also logs while it has the rights of a user. */
+const LOG = '/run/systemd/journal/dev-log';
+const LOGGED = 'pact-logged';
+/** systemd-socket-activate prints a line when it listens. The room ends when a last message has reached the log. */
 const withLog = (script: string): string =>
-  `{ systemd-socket-activate --datagram -l /run/systemd/journal/dev-log sh -c 'exec cat <&3 >log' 2>&1 & } | {
-read -r _ || exit
-${script}
-exit
+  `{ systemd-socket-activate --datagram -l ${LOG} sh -c 'exec cat <&3 >log' 2>&1 & } | {
+read -r _ && chmod 666 ${LOG} || exit
+(${script})
+status=$?
+! logger -d -u ${LOG} -t probe ${LOGGED} 2>/dev/null || until grep -qs ${LOGGED} log; do sleep 0.02; done
+exit $status
 }`;
+
+/** The unit of sshd can hide files from all sessions, and forbid them to gain rights. Its process shows both. */
+export function limitsOfSessions(): { readonly view: string; readonly gainsNoRights: boolean } {
+  const sshd = `/proc/${String(Number(readText('/run/sshd.pid')))}`;
+  const status = readText(`${sshd}/status`) ?? '';
+  if (!status.startsWith('Name:\tsshd\n')) return { view: '', gainsNoRights: false };
+  const hasOwnView = targetOf(`${sshd}/ns/mnt`) !== targetOf('/proc/self/ns/mnt');
+  return {
+    view: hasOwnView ? `nsenter --mount=${sshd}/ns/mnt --wd=.` : '',
+    gainsNoRights: /^NoNewPrivs:\s*1/mu.test(status),
+  };
+}
 
 /** Throws CannotProbe if the node cannot build the room. The scripts drop audit_write, so no audit record shows them. */
 export async function runInRoom(
@@ -67,7 +85,7 @@ export async function runInRoom(
       writeFileSync(`${folder}/pam/${name}`, text);
     const result = await host.programs.run(
       'sh',
-      ['-c', ENTER, 'sh', folder, probe.hasOwnNetwork ? '--net' : '', ...probe.args],
+      ['-c', ENTER, 'sh', folder, probe.hasOwnNetwork ? '--net' : '', limitsOfSessions().view, ...probe.args],
       { timeoutMs },
     );
     if (result.status !== TIMED_OUT && !result.stdout.includes(ENTERED))
@@ -75,7 +93,10 @@ export async function runInRoom(
     const log = (readText(`${folder}/log`) ?? '').split(
       /<\d+>\w{3} [ \d]\d [\d:]{8} +[\w-]+(?:\[\d+\])?: +/u,
     );
-    return { ...result, log: log.map((line) => line.trim()).filter((line) => line !== '') };
+    return {
+      ...result,
+      log: log.map((line) => line.trim()).filter((line) => line !== '' && line !== LOGGED),
+    };
   } finally {
     rmSync(folder, { recursive: true, force: true });
   }

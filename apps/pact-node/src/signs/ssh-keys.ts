@@ -5,13 +5,35 @@ import type { SignReading } from './sign.ts';
 
 const KEY = /(?:^|\s)((?:ssh|ecdsa|sk)-[\w@.-]+)[ \t]+(AAAA[\w+/]+=*)/gmu;
 
-export function keyFilesOf({ host }: SignReading, settings: SshdSettings, user: string): readonly string[] {
+function wordsFor({ host }: SignReading, user: string, setting: string): readonly string[] {
   const [, , uid = '', , , home = ''] = rowsOf(host, 'passwd').get(user) ?? [];
   const tokens: Readonly<Record<string, string>> = { '%%': '%', '%h': home, '%u': user, '%U': uid };
-  return settingOf(settings, 'authorizedkeysfile')
-    .split(' ')
-    .map((path) => path.replaceAll(/%./gu, (token) => tokens[token] ?? token))
-    .map((path) => (path.startsWith('/') ? path : `${home}/${path}`));
+  return setting.split(' ').map((word) => word.replaceAll(/%./gu, (token) => tokens[token] ?? token));
+}
+
+export const keyFilesOf = (reading: SignReading, settings: SshdSettings, user: string): readonly string[] =>
+  wordsFor(reading, user, settingOf(settings, 'authorizedkeysfile')).flatMap((path) =>
+    path.startsWith('/') ? path : `${wordsFor(reading, user, '%h').join('')}/${path}`,
+  );
+
+export const hasKeyCommand = (settings: SshdSettings): boolean =>
+  settingOf(settings, 'authorizedkeyscommand').startsWith('/');
+
+/** Returns what the `AuthorizedKeysCommand` prints. It only supplies keys to offer, and sshd decides about them. */
+export async function runKeyCommand(
+  reading: SignReading,
+  settings: SshdSettings,
+  user: string,
+): Promise<string> {
+  const command = settingOf(settings, 'authorizedkeyscommand');
+  // Such a command needs the key of the client, or has words that only sshd can split.
+  if (!hasKeyCommand(settings) || /%[^%huU]|["'\\]/u.test(command)) return '';
+  const words = wordsFor(reading, user, command.includes(' ') ? command : `${command} %u`);
+  const runner = wordsFor(reading, user, settingOf(settings, 'authorizedkeyscommanduser')).join(' ');
+  const [, , uid, gid = ''] = rowsOf(reading.host, 'passwd').get(runner) ?? [];
+  if (uid === undefined) return '';
+  const args = [`--reuid=${uid}`, `--regid=${gid}`, '--init-groups', '--', ...words];
+  return (await reading.host.programs.run('setpriv', args, { timeoutMs: reading.timeoutMs })).stdout;
 }
 
 /** Returns the lines that are no comments. A home can hang, so another process reads them, with the rights of the user. */

@@ -4,6 +4,7 @@ import { commandOfSshd, settingOf, type SshdSettings } from '../kinds/accounts/s
 import { mountPoints } from './access-files.ts';
 import { missingModuleIn } from './pam.ts';
 import { runInRoom } from './room.ts';
+import { hasKeyCommand } from './ssh-keys.ts';
 import { lastLineOf, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from './sign.ts';
 
 export interface LoginAttempt {
@@ -29,13 +30,14 @@ const SHELL_PROBE = (kind: string): string =>
 
 /** With no_new_privs, the processes of the user cannot gain rights through the copy of the PAM stack. */
 const SCRIPT = [
-  'user=$1 client=$2 port=$3 type=$4 kex=$5 signs=$6 offers=$7; shift 7',
+  'user=$1 client=$2 port=$3 type=$4 kex=$5 signs=$6 offers=$7 enters=$8; shift 8',
   'printf \'link set lo up\\naddress replace %s dev lo\\n\' "$client" | ip -force -batch -',
   "ssh-keygen -q -t \"$type\" -N '' -C '' -f key && read -r key <key.pub || exit",
+  '[ -z "$enters" ] || set -- "$@" -o AuthorizedKeysCommandUser=root -o "AuthorizedKeysCommand=/bin/echo $key"',
   // The startup files in /etc run, and must not write to the disks.
   'while read -r point; do mount -n -c -o remount,bind,ro none "$point"; done <disks 2>/dev/null',
   '{ systemd-socket-activate --accept --inetd -l "$port" nsenter --net=/proc/1/fd/9 \\',
-  'setpriv --no-new-privs --bounding-set=-audit_write "$@" -o "AuthorizedKeysCommand=/bin/echo $key" 2>&1 & } | {',
+  'setpriv --no-new-privs --bounding-set=-audit_write "$@" 2>&1 & } | {',
   'read -r _ || exit',
   'read -r command <command',
   'ssh -v -T -F /dev/null -o BatchMode=yes -o IdentitiesOnly=yes -o IdentityAgent=none -o StrictHostKeyChecking=no \\',
@@ -46,7 +48,7 @@ const SCRIPT = [
 ].join('\n');
 
 /** The startup files of the user do not run. A refused public key must not end the connection. */
-const OVERRIDES = ['AuthorizedKeysCommandUser=root', 'SetEnv=HOME=/tmp', 'PermitUserRC=no', 'LogLevel=INFO'];
+const OVERRIDES = ['SetEnv=HOME=/tmp', 'PermitUserRC=no', 'LogLevel=INFO'];
 const ROUTINE =
   /^(?:Accepted |Postponed |Connection |Disconnect|Received disconnect|PAM adding faulty|pam_env|pam_limits.*Could not set|pam_unix\(\w+:session)/u;
 const CLIENT_NOISE =
@@ -61,10 +63,28 @@ const cheapFirst = (methods: string): string =>
     .toSorted((a, b) => rankOf(a) - rankOf(b))
     .join();
 
+/** The key of the probe takes the place of an `AuthorizedKeysCommand`, so a second connection asks about the keys of that. */
 export async function tryLogin(
   reading: SignReading,
   settings: SshdSettings,
+  attempt: LoginAttempt,
+): Promise<LoginResult> {
+  const login = await connectInRoom(reading, settings, attempt, true);
+  if (
+    login.loss !== undefined ||
+    !hasKeyCommand(settings) ||
+    login.acceptedKeys.length === attempt.keys.length
+  )
+    return login;
+  const { loss, acceptedKeys, complaint } = await connectInRoom(reading, settings, attempt, false);
+  return loss === NO_ANSWER ? { ...login, loss } : { ...login, acceptedKeys, complaint };
+}
+
+async function connectInRoom(
+  reading: SignReading,
+  settings: SshdSettings,
   { user, client, keys }: LoginAttempt,
+  enters: boolean,
 ): Promise<LoginResult> {
   const algorithms =
     settingOf(settings, 'pubkeyacceptedalgorithms') + settingOf(settings, 'pubkeyacceptedkeytypes');
@@ -90,6 +110,7 @@ export async function tryLogin(
       cheapFirst(settingOf(settings, 'kexalgorithms')),
       cheapFirst(settingOf(settings, 'hostkeyalgorithms')),
       keys.map((_, at) => `-i ${String(at)}.pub`).join(' '),
+      enters ? 'yes' : '',
       ...commandOfSshd(reading.host),
       '-i',
       ...[...OVERRIDES, `MaxAuthTries=${String(tries)}`].flatMap((option) => ['-o', option]),

@@ -8,6 +8,7 @@ import {
   hasEverStarted,
   hasFailed,
   hasQuit,
+  isOfTimer,
   isRunning,
   isSkipped,
   isStarting,
@@ -60,6 +61,7 @@ async function lossOf(reading: SignReading, unit: UnitFacts): Promise<Loss | und
     return INTENDED;
   if (LoadState === 'bad-setting' || LoadState === 'error') return lost('systemd cannot load its unit file');
   if (isRunning(unit)) return undefined;
+  if (await isOfTimer(reading.host, Id)) return INTENDED;
   if (hasFailed(unit)) return lost((await lastMessageOf(reading, Id)) || 'it has failed');
   if (isStarting(unit) || unit.ActiveState === 'deactivating') return STARTING;
   // A unit that only prepares something, as after an update, need not run again.

@@ -11,6 +11,7 @@ import {
   hasFailed,
   hasJob,
   hasQuit,
+  isOfTimer,
   isRunning,
   isStarting,
   isStopped,
@@ -159,9 +160,13 @@ export async function prepareUnits(
     (unit) => !isOwnUnit(unit),
   );
   // A change can break a unit that it does not name.
-  const broken = failed.filter(
-    (unit) => (memory.lastRan.get(unit) ?? -Infinity) >= (origin.undoes ?? Infinity),
-  );
+  const broken: string[] = [];
+  for (const unit of failed)
+    if (
+      (memory.lastRan.get(unit) ?? -Infinity) >= (origin.undoes ?? Infinity) &&
+      !(await isOfTimer(host, unit))
+    )
+      broken.push(unit);
   const targets = new Map([
     ...[...leaving, ...broken].map((unit) => [unit, origin] as const),
     ...jobs.map((job) => [job.target, job.origin] as const),

@@ -116,6 +116,19 @@ export function reachedFrom(
   return [...reached];
 }
 
+/** Returns true if only timers and paths start the service, also by way of other services. */
+export async function isOfTimer(host: Host, name: string): Promise<boolean> {
+  const startersOf = (unit: UnitFacts): readonly string[] =>
+    unit.Id.endsWith('.service') ? unitsIn(unit, STARTERS) : [];
+  const lookup = await showUnits(host, [name], startersOf);
+  const origins = reachedFrom(name, lookup, startersOf).filter(
+    (each) => startersOf(lookup(each)).length === 0,
+  );
+  return (
+    !origins.includes(name) && origins.length > 0 && origins.every((each) => /\.(?:timer|path)$/u.test(each))
+  );
+}
+
 export async function listUnits(
   host: Host,
 ): Promise<Readonly<Record<'running' | 'withProcess' | 'failed' | 'unloadable', readonly string[]>>> {
