@@ -8,6 +8,8 @@ set -e
 # Two lines only note a fact: "drained" for this rollout, and slurmd "was-dead" before that.
 CHECKS=/run/pact-slurm-checks
 PATIENCE_SECONDS=20
+# A directory server can hang. What takes longer than this before a change counts as broken.
+LOOKUP_SECONDS=10
 
 fail() { echo "$*" >&2 && exit 1; }
 runs_slurmd() { pgrep -x slurmd >/dev/null; }
@@ -25,14 +27,14 @@ own_nodes() {
   known=$(scontrol --all --oneliner show nodes) || fail "cannot ask Slurm for its nodes: $known"
   host=$(uname -n)
   found=$(pgrep -ax slurmd | sed -n 's/.* -[A-Za-z]*N *\([^ ]*\).*/\1/p')
-  for name in "${host%%.*}" "$host" $(getent hosts "$host") localhost; do
+  for name in "${host%%.*}" "$host" $(timeout $LOOKUP_SECONDS getent hosts "$host") localhost; do
     [ -n "$found" ] || found=$(echo "$known" | grep -F " NodeHostName=$name " | sed 's/^NodeName=\([^ ]*\).*/\1/')
   done
   if [ -z "$found" ] && runs_slurmd; then fail "slurmd runs, but Slurm has no node for $host"; fi
   echo "$found"
 }
 
-as_user() { setpriv --reuid=65534 --regid=65534 --clear-groups "$@"; }
+as_user() { timeout $LOOKUP_SECONDS setpriv --reuid=65534 --regid=65534 --clear-groups "$@"; }
 has_setting() { scontrol show config | grep -qE "^$1 += $2"; }
 
 # A change that disables slurmd needs no slurmd afterward.
@@ -95,6 +97,7 @@ health() {
     done >>"$CHECKS"
   fi
   if grep -qx drained "$CHECKS" && [ ! -x /etc/pact/hooks/resume ]; then fail 'without the hook resume, this node would stay drained'; fi
+  LOOKUP_SECONDS=$PATIENCE_SECONDS
   # Daemons that have just restarted need a moment.
   deadline=$(($(date +%s) + PATIENCE_SECONDS))
   while read -r each; do
