@@ -122,6 +122,10 @@ it('says in the plan which nodes have no declared way to drain', async () => {
   expect(await pact('set kernel vm.k 1 --vcluster p --rollout 1 --plan')).not.toContain('drain');
   const declare = 'set files /etc/pact/hooks/idle --content : --mode 0755 --node p3';
   expect(await pact(`${declare} --rollout 1 --reboot --plan`)).not.toContain('no way to drain');
+  for (const mode of ['--mode 0644', ''])
+    expect(
+      await pact(`${declare.replace('--mode 0755', mode)} --rollout 1 --reboot --plan`.replace('  ', ' ')),
+    ).toContain('no way to drain: /etc/pact/hooks/idle needs a mode');
 });
 
 it('names the nodes that cannot reboot', async () => {

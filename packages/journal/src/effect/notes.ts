@@ -44,9 +44,13 @@ function managesPackages({ version }: Side, id: ComputeNodeId): boolean {
   return vcluster !== undefined && version.policy(vcluster).manage_packages === true;
 }
 
-function declaresIdleHook({ version }: Side, Node: ComputeNodeId): boolean {
+function whyNoDrain({ version }: Side, Node: ComputeNodeId): string | undefined {
   const item = version.config({ Node }).item('files', IDLE_HOOK);
-  return item !== undefined && fileSpecOf(item).type !== 'absent';
+  const spec = item && fileSpecOf(item);
+  if (spec === undefined || spec.type === 'absent' || spec.type === 'directory') return CANNOT_DRAIN;
+  // A link and an edit keep the mode of another file.
+  const mode = spec.mode ?? (spec.type === 'link' || spec.edit !== undefined ? 0o755 : 0o644);
+  return (mode & 0o111) === 0 ? `no way to drain: ${IDLE_HOOK} needs a mode such as 0755` : undefined;
 }
 
 /** Returns one note per text, with the nodes for which `textOf` returns it. */
@@ -82,7 +86,7 @@ export function* notesOf(
       need === 'reboot' ? 'each node drains and reboots, and once more after an undo' : undefined,
     )),
     ...(yield* notesBy('reboot', findings.needs, (need, id) =>
-      need === 'reboot' && !declaresIdleHook(after, id) ? CANNOT_DRAIN : undefined,
+      need === 'reboot' ? whyNoDrain(after, id) : undefined,
     )),
     ...(yield* newlyManaged(findings, before, after, rearranged)),
     ...(yield* notesBy('policy', findings.needs, (need, id) =>
