@@ -12,14 +12,19 @@ const page = new URL('../../../../docs/operations/balancers.md', import.meta.url
 
 test('many clients share HAProxy, which follows the members and serves reads without a majority', async (context) => {
   needs(context, 'haproxy');
-  const flags = { 'max-connections-per-address': '8', 'connection-rate-per-address': '1' };
+  const manual = await readFile(page, 'utf8');
+  const flags = {
+    'max-connections-per-address': '8',
+    'connection-rate-per-address': '1',
+    'ready-timeout': /^ready_timeout = "(.*)"/mu.exec(manual)?.[1] ?? '',
+  };
   const cluster = await SecuredCluster.start({
     nodes: 3,
     flags: { ...flags, gateway: ['127.0.0.1'] as never },
   });
   onTestFinished(() => cluster.stop());
   const address = `127.0.0.1:${String(await freePorts(1))}`;
-  const example = /```haproxy\n(.*?)```/su.exec(await readFile(page, 'utf8'))?.[1] ?? '';
+  const example = /```haproxy\n(.*?)```/su.exec(manual)?.[1] ?? '';
   const configuration = example
     .replace('10.0.0.9:9443', address)
     .replaceAll(/10\.0\.0\.(\d):9443 check port 9091/gu, (_, id: string) => {
