@@ -64,7 +64,7 @@ export const SIGNS: Checks = {
     });
     await assertUndone(
       cluster,
-      { files: limited('NoNewPrivileges=yes') },
+      { files: limited('ProtectSystem=strict\nNoNewPrivileges=yes') },
       /ada could use sudo .*no new privileges/u,
     );
     await assertUndone(
@@ -72,10 +72,20 @@ export const SIGNS: Checks = {
       { files: limited('InaccessiblePaths=/etc/ssh/pact-keys') },
       /ada could log in/u,
     );
+    await assertUndone(
+      cluster,
+      { files: limited('NoExecPaths=/\nExecPaths=/usr/sbin/sshd /usr/lib /usr/lib64') },
+      /lets no shell run/u,
+    );
+    await assertUndone(
+      cluster,
+      { files: limited('CapabilityBoundingSet=~CAP_CHOWN') },
+      /ada could log in .*chown/u,
+    );
     const path = '/etc/ssh/sshd_config.d/60-command.conf';
     const asking = (program: string): object => ({
       [path]: {
-        content: `AuthorizedKeysCommand ${program} /etc/ssh/%u.pub\nAuthorizedKeysCommandUser nobody\n`,
+        content: `Match User ada,bea\nAuthorizedKeysCommand ${program} /etc/ssh/%u.pub\nAuthorizedKeysCommandUser nobody\n`,
         reload: 'ssh',
       },
     });
@@ -85,7 +95,7 @@ export const SIGNS: Checks = {
       ...asking('/usr/bin/cat'),
       ...key,
       ...rule,
-      ...limited('PrivateTmp=yes'),
+      ...limited('PrivateTmp=yes\nCapabilityBoundingSet=~CAP_SYS_BOOT'),
     };
     await admin.run(roll({ users: { bea: { uid: 2078 } }, files }));
     await assertUndone(cluster, { files: asking('/usr/bin/cta') }, /bea could log in .*cta/u);
@@ -120,7 +130,9 @@ export const SIGNS: Checks = {
   async 'signs: the failure of a unit that only a timer wants fails no rollout'(cluster) {
     const { admin } = cluster;
     const units = {
-      'tick.timer': '[Timer]\nOnActiveSec=0\nAccuracySec=1ms\n[Install]\nWantedBy=timers.target\n',
+      'tick.timer':
+        '[Timer]\nUnit=tick.target\nOnActiveSec=0\nAccuracySec=1ms\n[Install]\nWantedBy=timers.target\n',
+      'tick.target': '[Unit]\nWants=tick.service\n',
       'tick.service': '[Unit]\nWants=work.service\n[Service]\nExecStart=true\n',
       'work.service': '[Service]\nExecStart=sh -c "until [ -e /etc/end ]; do sleep 0.2; done; exit 1"\n',
     };

@@ -3,7 +3,8 @@ import { rowsOf } from '../kinds/accounts/database.ts';
 import { cached } from '../scene.ts';
 import { ACCESS_PATHS, readLocal, withItsFiles } from './access-files.ts';
 import { missingModuleIn } from './pam.ts';
-import { limitsOfSessions, runInRoom } from './room.ts';
+import { runInRoom } from './room.ts';
+import { limitsOfSessions } from './session-limits.ts';
 import { answersFor, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from './sign.ts';
 
 /** Probes cost CPU time, so one administrator stands for all, unless the change is about access. */
@@ -53,20 +54,15 @@ setpriv --reuid="$uid" --regid="$gid" --init-groups $limit sudo -k "$prompt" tru
 const SCRIPT = `export name="$1" uid="$2" gid="$3" prompt="$4" limit="$5" SHELL=/bin/sh
 setpriv --bounding-set=-audit_write sh attempt 2>errors && exit
 command -v script >/dev/null || { cat errors; exit 1; }
-[ ! -e /run/utmp ] || mount -n --bind /dev/null /run/utmp || exit
 setpriv --bounding-set=-audit_write script -qec 'sh attempt' /dev/null </dev/null`;
 
 async function runSudo(reading: SignReading, user: string): Promise<SudoResult> {
   const { host } = reading;
   const [, , uid = '', gid = ''] = rowsOf(host, 'passwd').get(user) ?? [];
   const hasPassword = /^[^!*]/u.test(rowsOf(host, 'shadow').get(user)?.[1] ?? '');
-  const args = [
-    user,
-    uid,
-    gid,
-    hasPassword ? '-S' : '-n',
-    limitsOfSessions().gainsNoRights ? '--no-new-privs' : '',
-  ];
+  const { gainsNoRights, dropped } = await limitsOfSessions(reading);
+  const limit = `--bounding-set=-audit_write${dropped}${gainsNoRights ? ' --no-new-privs' : ''}`;
+  const args = [user, uid, gid, hasPassword ? '-S' : '-n', limit];
   const { status, stdout, output, log } = await runInRoom(reading, {
     service: 'sudo',
     script: SCRIPT,

@@ -83,11 +83,15 @@ export const addressesIn = (text: string): readonly string[] =>
     .map((address) => address.replace(/\.0$/u, '.1'))
     .filter((address) => isIP(address) !== 0 && !/^(?:0|127|255)\./u.test(address));
 
+const settingsOf = async (
+  { host }: SignReading,
+  ofRoot: SshdSettings,
+  user: string,
+): Promise<SshdSettings> => (user === 'root' ? ofRoot : settingsFor(host, user));
+
 /** A probe must not run the command that sshd forces on a user. */
-async function isForced({ host }: SignReading, ofRoot: SshdSettings, user: string): Promise<boolean> {
-  const settings = user === 'root' ? ofRoot : await settingsFor(host, user);
-  return !['', 'none'].includes(settingOf(settings, 'forcecommand'));
-}
+const isForced = (settings: SshdSettings): boolean =>
+  !['', 'none'].includes(settingOf(settings, 'forcecommand'));
 
 /** A forced command can start a shell, unless it is sftp or does not exist. */
 export function endsShells(look: object, command: string): boolean {
@@ -153,20 +157,20 @@ export const loginSign: Sign<Login> = {
   words: (user) => [`${user} could log in`, 'cannot'],
   async record(reading) {
     if (!hasSshd(reading.host)) return new Map();
-    const [settings, clients, others] = await Promise.all([
+    const [ofRoot, clients, others] = await Promise.all([
       askSshd(reading),
       recentClients(reading),
       isAboutAccess(reading) ? administrators(reading) : [],
     ]);
-    if (typeof settings === 'string') return new Map();
+    if (typeof ofRoot === 'string') return new Map();
     const users = ['root', ...others];
     const affected = affectedUsers(reading, [...clients.keys()]).filter((user) => !users.includes(user));
     const loginOf = async (user: string): Promise<Login | undefined> => {
+      const settings = await settingsOf(reading, ofRoot, user);
       const keyFiles = keyFilesOf(reading, settings, user);
       const keys = keysIn(await readKeys(reading, settings, user, keyFiles)).slice(0, KEYS_MAX);
       // Without a key or a recent login, nothing shows that the user has a way in.
-      if ((keys.length === 0 && !clients.has(user)) || (await isForced(reading, settings, user)))
-        return undefined;
+      if ((keys.length === 0 && !clients.has(user)) || isForced(settings)) return undefined;
       const known = clients.get(user) ?? clients.get('root');
       const client = known ?? ownAddress();
       const { loss, acceptedKeys, programs } = await tryLogin(reading, settings, { user, client, keys });
@@ -181,9 +185,10 @@ export const loginSign: Sign<Login> = {
   },
   async check(reading, user, before) {
     if (isClosed(reading, user)) return INTENDED;
-    const settings = await askSshd(reading);
-    if (typeof settings === 'string') return lost(settings);
-    if (await isForced(reading, settings, user)) return lossIfForced(reading, user, before);
+    const ofRoot = await askSshd(reading);
+    if (typeof ofRoot === 'string') return lost(ofRoot);
+    const settings = await settingsOf(reading, ofRoot, user);
+    if (isForced(settings)) return lossIfForced(reading, user, before);
     const text = await readKeys(reading, settings, user, [
       ...new Set([...keyFilesOf(reading, settings, user), ...before.keyFiles]),
     ]);

@@ -3,8 +3,8 @@
  */
 import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { readText } from '@pact-journal/host-capture/internal/readers';
-import { targetOf } from '../system/files.ts';
 import { copyOfStack } from './pam.ts';
+import { limitsOfSessions } from './session-limits.ts';
 import { CannotProbe, lastLineOf, TIMED_OUT, type SignReading } from './sign.ts';
 
 export interface RoomProbe {
@@ -36,6 +36,7 @@ const PRELUDE = `for path in ${PRIVATE_FOLDERS}; do
 [ ! -d $path ] || echo "probe $path tmpfs mode=$mode"
 done >>fstab
 [ ! -e /etc/ssh/sshrc ] || echo '/dev/null /etc/ssh/sshrc none bind' >>fstab
+[ ! -e /run/utmp ] || echo '/dev/null /run/utmp none bind' >>fstab
 mount -n -a -T fstab && echo ${ENTERED} || exit\nexport SYSTEMD_LOG_TARGET=console SYSTEMD_LOG_LEVEL=info\n`;
 /** sshd also logs while it has the rights of a user. */
 const LOG = '/run/systemd/journal/dev-log';
@@ -50,22 +51,26 @@ status=$?
 exit $status
 }`;
 
-/** The unit of sshd can hide files from all sessions, and forbid them to gain rights. Its process shows both. */
-export function limitsOfSessions(): { readonly view: string; readonly gainsNoRights: boolean } {
-  const sshd = `/proc/${String(Number(readText('/run/sshd.pid')))}`;
-  const status = readText(`${sshd}/status`) ?? '';
-  if (!status.startsWith('Name:\tsshd\n')) return { view: '', gainsNoRights: false };
-  const hasOwnView = targetOf(`${sshd}/ns/mnt`) !== targetOf('/proc/self/ns/mnt');
-  return {
-    view: hasOwnView ? `nsenter --mount=${sshd}/ns/mnt --wd=.` : '',
-    gainsNoRights: /^NoNewPrivs:\s*1/mu.test(status),
-  };
+/** Throws CannotProbe if the node cannot build the room. The scripts drop audit_write, so no audit record shows them. */
+export async function runInRoom(reading: SignReading, probe: RoomProbe): Promise<ProbeResult> {
+  const { view } = await limitsOfSessions(reading);
+  const [nsenter, ...options] = view;
+  return runWithView(reading, probe, view).catch(async (error: unknown) => {
+    if (nsenter === undefined || !(error instanceof CannotProbe)) throw error;
+    // The mounts of sshd can lack what only a room needs, or what each session needs.
+    const shell = await reading.host.programs.run(nsenter, [...options, 'sh', '-c', 'env true'], {
+      timeoutMs: reading.timeoutMs,
+    });
+    return shell.status === 0
+      ? runWithView(reading, probe, [])
+      : { ...shell, log: ['the unit of sshd lets no shell run'] };
+  });
 }
 
-/** Throws CannotProbe if the node cannot build the room. The scripts drop audit_write, so no audit record shows them. */
-export async function runInRoom(
+async function runWithView(
   { host, timeoutMs, explains }: SignReading,
   probe: RoomProbe,
+  view: readonly string[],
 ): Promise<ProbeResult> {
   const missing = [...probe.programs, 'setpriv', 'systemd-socket-activate'].find(
     (name) => !host.programs.has(name),
@@ -85,7 +90,7 @@ export async function runInRoom(
       writeFileSync(`${folder}/pam/${name}`, text);
     const result = await host.programs.run(
       'sh',
-      ['-c', ENTER, 'sh', folder, probe.hasOwnNetwork ? '--net' : '', limitsOfSessions().view, ...probe.args],
+      ['-c', ENTER, 'sh', folder, probe.hasOwnNetwork ? '--net' : '', view.join(' '), ...probe.args],
       { timeoutMs },
     );
     if (result.status !== TIMED_OUT && !result.stdout.includes(ENTERED))

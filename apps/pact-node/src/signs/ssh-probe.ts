@@ -4,6 +4,7 @@ import { commandOfSshd, settingOf, type SshdSettings } from '../kinds/accounts/s
 import { mountPoints } from './access-files.ts';
 import { missingModuleIn } from './pam.ts';
 import { runInRoom } from './room.ts';
+import { limitsOfSessions } from './session-limits.ts';
 import { hasKeyCommand } from './ssh-keys.ts';
 import { lastLineOf, lost, NO_ANSWER, TIMED_OUT, type Loss, type SignReading } from './sign.ts';
 
@@ -30,17 +31,21 @@ const SHELL_PROBE = (kind: string): string =>
 
 /** With no_new_privs, the processes of the user cannot gain rights through the copy of the PAM stack. */
 const SCRIPT = [
-  'user=$1 client=$2 port=$3 type=$4 kex=$5 signs=$6 offers=$7 enters=$8; shift 8',
+  'user=$1 client=$2 port=$3 type=$4 kex=$5 signs=$6 offers=$7 way=$8 dropped=$9; shift 9',
   'printf \'link set lo up\\naddress replace %s dev lo\\n\' "$client" | ip -force -batch -',
   "ssh-keygen -q -t \"$type\" -N '' -C '' -f key && read -r key <key.pub || exit",
-  '[ -z "$enters" ] || set -- "$@" -o AuthorizedKeysCommandUser=root -o "AuthorizedKeysCommand=/bin/echo $key"',
+  // A Match block can keep the command of the site in effect. The key then gets in with a certificate.
+  'case $way in *certificate) ssh-keygen -q -s key -I probe -n "$user" key.pub && cp key.pub /tmp/ca.pub || exit',
+  'set -- "$@" -o TrustedUserCAKeys=/tmp/ca.pub -o AuthorizedPrincipalsFile=none;; esac',
+  'case $way in terminal*) tty=-tt;; *) tty=-T;; esac',
+  '[ "$way" = keys ] || set -- "$@" -o AuthorizedKeysCommandUser=root -o "AuthorizedKeysCommand=/bin/echo $key"',
   // The startup files in /etc run, and must not write to the disks.
   'while read -r point; do mount -n -c -o remount,bind,ro none "$point"; done <disks 2>/dev/null',
   '{ systemd-socket-activate --accept --inetd -l "$port" nsenter --net=/proc/1/fd/9 \\',
-  'setpriv --no-new-privs --bounding-set=-audit_write "$@" 2>&1 & } | {',
+  'setpriv --no-new-privs --bounding-set=-audit_write$dropped "$@" 2>&1 & } | {',
   'read -r _ || exit',
   'read -r command <command',
-  'ssh -v -T -F /dev/null -o BatchMode=yes -o IdentitiesOnly=yes -o IdentityAgent=none -o StrictHostKeyChecking=no \\',
+  'ssh -v $tty -F /dev/null -o BatchMode=yes -o IdentitiesOnly=yes -o IdentityAgent=none -o StrictHostKeyChecking=no \\',
   '-o UserKnownHostsFile=/dev/null -o GlobalKnownHostsFile=/dev/null -o PreferredAuthentications=publickey \\',
   '-o "KexAlgorithms=$kex" -o "HostKeyAlgorithms=$signs" $offers -i key -p "$port" -l "$user" "$client" "$command" <input 2>&1',
   'exit',
@@ -63,20 +68,23 @@ const cheapFirst = (methods: string): string =>
     .toSorted((a, b) => rankOf(a) - rankOf(b))
     .join();
 
-/** The key of the probe takes the place of an `AuthorizedKeysCommand`, so a second connection asks about the keys of that. */
+/**
+ * `settings` are those of the user. The key of the probe takes the place of an `AuthorizedKeysCommand`, so another connection asks
+ * about the keys of that. An sshd without some capabilities can fail only with a terminal, which takes one more.
+ */
 export async function tryLogin(
   reading: SignReading,
   settings: SshdSettings,
   attempt: LoginAttempt,
 ): Promise<LoginResult> {
-  const login = await connectInRoom(reading, settings, attempt, true);
-  if (
-    login.loss !== undefined ||
-    !hasKeyCommand(settings) ||
-    login.acceptedKeys.length === attempt.keys.length
-  )
-    return login;
-  const { loss, acceptedKeys, complaint } = await connectInRoom(reading, settings, attempt, false);
+  const login = await connectInRoom(reading, settings, attempt, 'shell');
+  if (login.loss !== undefined) return login;
+  if ((await limitsOfSessions(reading)).dropped !== '' && settingOf(settings, 'permittty') === 'yes') {
+    const { loss } = await connectInRoom(reading, settings, { ...attempt, keys: [] }, 'terminal');
+    if (loss !== undefined) return { ...login, loss };
+  }
+  if (!hasKeyCommand(settings) || login.acceptedKeys.length === attempt.keys.length) return login;
+  const { loss, acceptedKeys, complaint } = await connectInRoom(reading, settings, attempt, 'keys');
   return loss === NO_ANSWER ? { ...login, loss } : { ...login, acceptedKeys, complaint };
 }
 
@@ -84,11 +92,11 @@ async function connectInRoom(
   reading: SignReading,
   settings: SshdSettings,
   { user, client, keys }: LoginAttempt,
-  enters: boolean,
+  way: 'keys' | 'shell' | 'terminal',
 ): Promise<LoginResult> {
   const algorithms =
     settingOf(settings, 'pubkeyacceptedalgorithms') + settingOf(settings, 'pubkeyacceptedkeytypes');
-  const tries = settingOf(settings, 'maxauthtries') === '0' ? 0 : keys.length + 2;
+  const tries = settingOf(settings, 'maxauthtries') === '0' ? 0 : keys.length + 3;
   const { status, stdout, output, log } = await runInRoom(reading, {
     service: settingOf(settings, 'pamservicename') || 'sshd',
     script: SCRIPT,
@@ -96,9 +104,12 @@ async function connectInRoom(
     programs: ['ssh', 'ssh-keygen', 'ip', 'nsenter'],
     files: {
       ...Object.fromEntries(keys.map((key, at) => [`${String(at)}.pub`, `${key}\n`])),
-      command: `${SHELL_PROBE('a command')}; exec "$SHELL" -l\n`,
+      command:
+        way === 'terminal'
+          ? 'echo; echo pact-ran with a terminal\n'
+          : `${SHELL_PROBE('a command')}; exec "$SHELL" -l\n`,
       disks: `${mountPoints('disk').join('\n')}\n`,
-      input: `${SHELL_PROBE('a login shell')}\n`,
+      input: way === 'terminal' ? '' : `${SHELL_PROBE('a login shell')}\n`,
     },
     args: [
       ...[
@@ -110,7 +121,8 @@ async function connectInRoom(
       cheapFirst(settingOf(settings, 'kexalgorithms')),
       cheapFirst(settingOf(settings, 'hostkeyalgorithms')),
       keys.map((_, at) => `-i ${String(at)}.pub`).join(' '),
-      enters ? 'yes' : '',
+      way !== 'keys' && hasKeyCommand(settings) ? `${way}+certificate` : way,
+      (await limitsOfSessions(reading)).dropped,
       ...commandOfSshd(reading.host),
       '-i',
       ...[...OVERRIDES, `MaxAuthTries=${String(tries)}`].flatMap((option) => ['-o', option]),
@@ -118,7 +130,9 @@ async function connectInRoom(
   });
   const complaint = missingModuleIn(log) ?? log.find((line) => !ROUTINE.test(line));
   const printed = lastLineOf((stdout || output).replaceAll(CLIENT_NOISE, ''));
-  const hasRun = stdout.includes('pact-ran a command') && stdout.includes('pact-ran a login shell');
+  const hasRun = (way === 'terminal' ? ['with a terminal'] : ['a command', 'a login shell']).every((kind) =>
+    stdout.includes(`\npact-ran ${kind}`),
+  );
   const failure = status === TIMED_OUT ? NO_ANSWER : lost(complaint ?? (printed || 'the shell ends at once'));
   return {
     loss: hasRun ? undefined : failure,

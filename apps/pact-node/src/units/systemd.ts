@@ -116,10 +116,12 @@ export function reachedFrom(
   return [...reached];
 }
 
-/** Returns true if only timers and paths start the service, also by way of other services. */
+/** Returns true if only timers and paths start the service, also by way of other units. */
 export async function isOfTimer(host: Host, name: string): Promise<boolean> {
   const startersOf = (unit: UnitFacts): readonly string[] =>
-    unit.Id.endsWith('.service') ? unitsIn(unit, STARTERS) : [];
+    /\.(?:timer|path|socket)$|^(?:multi-user|graphical)\.target$/u.test(unit.Id)
+      ? []
+      : unitsIn(unit, STARTERS);
   const lookup = await showUnits(host, [name], startersOf);
   const origins = reachedFrom(name, lookup, startersOf).filter(
     (each) => startersOf(lookup(each)).length === 0,

@@ -1,0 +1,34 @@
+/** The unit of sshd can hide files from all sessions, and take rights from them. Its process shows both, and the probes inherit them. */
+import { readText } from '@pact-journal/host-capture/internal/readers';
+import { cached } from '../scene.ts';
+import { targetOf } from '../system/files.ts';
+import { showUnits } from '../units/systemd.ts';
+import type { SignReading } from './sign.ts';
+
+export interface SessionLimits {
+  /** The command that enters the mounts of sshd. It is empty if they are ours. */
+  readonly view: readonly string[];
+  readonly gainsNoRights: boolean;
+  /** Continues a list of capabilities for setpriv, as in `,-cap_0,-cap_1`. */
+  readonly dropped: string;
+}
+
+const UNITS = ['ssh.service', 'sshd.service'];
+const CAPABILITIES = Array.from({ length: 64 }, (_, bit) => BigInt(bit));
+
+const statusOf = (pid: string): string => readText(`/proc/${pid}/status`) ?? '';
+const boundsIn = (status: string): bigint => BigInt(`0x${/^CapBnd:\s*(\w+)/mu.exec(status)?.[1] ?? '0'}`);
+
+export const limitsOfSessions = cached(async ({ host }: SignReading): Promise<SessionLimits> => {
+  const pid =
+    UNITS.map(await showUnits(host, UNITS)).find(({ MainPID }) => Number(MainPID) > 0)?.MainPID ?? '0';
+  const [status, mounts] = [statusOf(pid), `/proc/${pid}/ns/mnt`];
+  if (status === '') return { view: [], gainsNoRights: false, dropped: '' };
+  const lacking = boundsIn(statusOf('self')) & ~boundsIn(status);
+  return {
+    view:
+      targetOf(mounts) === targetOf('/proc/self/ns/mnt') ? [] : ['nsenter', `--mount=${mounts}`, '--wd=.'],
+    gainsNoRights: /^NoNewPrivs:\s*1/mu.test(status),
+    dropped: CAPABILITIES.flatMap((bit) => ((lacking >> bit) & 1n ? `,-cap_${String(bit)}` : [])).join(''),
+  };
+});
