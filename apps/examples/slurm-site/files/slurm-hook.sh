@@ -27,14 +27,14 @@ own_nodes() {
   known=$(scontrol --all --oneliner show nodes) || fail "cannot ask Slurm for its nodes: $known"
   host=$(uname -n)
   found=$(pgrep -ax slurmd | sed -n 's/.* -[A-Za-z]*N *\([^ ]*\).*/\1/p')
-  for name in "${host%%.*}" "$host" $(timeout $LOOKUP_SECONDS getent hosts "$host") localhost; do
+  for name in "${host%%.*}" "$host" $(timeout -s KILL $LOOKUP_SECONDS getent hosts "$host") localhost; do
     [ -n "$found" ] || found=$(echo "$known" | grep -F " NodeHostName=$name " | sed 's/^NodeName=\([^ ]*\).*/\1/')
   done
   if [ -z "$found" ] && runs_slurmd; then fail "slurmd runs, but Slurm has no node for $host"; fi
   echo "$found"
 }
 
-as_user() { timeout $LOOKUP_SECONDS setpriv --reuid=65534 --regid=65534 --clear-groups "$@"; }
+as_user() { timeout -s KILL $LOOKUP_SECONDS setpriv --reuid=65534 --regid=65534 --clear-groups "$@"; }
 has_setting() { scontrol show config | grep -qE "^$1 += $2"; }
 
 # A change that disables slurmd needs no slurmd afterward.
@@ -53,7 +53,7 @@ check() {
       scontrol show topology "${1#*=}" 2>&1 | grep -q Nodes= || fail "no switch has ${1#*=}" ;;
     # A drained node runs only a task without an allocation. That would run a prolog, but no epilog.
     once:task=*) ! is_compute_node || has_setting 'Prolog(\[0\])?' / ||
-      answer=$(timeout 10 srun --chdir=/ --no-allocate --nodelist="${1#*=}" true 2>&1) || fail "${1#*=} cannot start a task: $answer" ;;
+      answer=$(timeout -s KILL $LOOKUP_SECONDS srun --chdir=/ --no-allocate --nodelist="${1#*=}" true 2>&1) || fail "${1#*=} cannot start a task: $answer" ;;
   esac </dev/null
 }
 
