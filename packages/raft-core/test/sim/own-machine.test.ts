@@ -1,5 +1,6 @@
 import { stat } from 'node:fs/promises';
 import { expect, it } from 'vitest';
+import type { Entry, SnapshotContent, SnapshotSection } from '../../src/index.ts';
 import { simulateStateMachine, testStateMachine } from '../../src/testing/index.ts';
 import { command, onDisk, Tickets } from './machines.ts';
 
@@ -69,4 +70,82 @@ it('opens one snapshot of a machine at a time, like a node', async () => {
   await expect(simulateStateMachine({ create: () => new OneReader('oldData'), command })).rejects.toThrow(
     'has another state',
   );
+});
+
+type Sections = Parameters<Tickets['restore']>[0];
+
+/** Keeps a record per command. */
+class List {
+  items: Uint8Array[] = [];
+  rule = (text: string, _version?: number): string => text;
+  keep = (record: Uint8Array): Uint8Array => Uint8Array.from(record);
+  section = (items: Uint8Array[]): SnapshotSection => ({
+    key: `list/${items.length}`,
+    sealed: true,
+    records: () => items,
+  });
+
+  apply(entries: readonly Entry[], version?: number): number[] {
+    return entries.map(({ data }) =>
+      this.items.push(Buffer.from(this.rule(String(Buffer.from(data)), version))),
+    );
+  }
+
+  snapshot(): SnapshotContent {
+    return { sections: [this.section([...this.items])], release: () => undefined };
+  }
+
+  async restore(sections: Sections): Promise<void> {
+    this.items = [];
+    for await (const { records } of sections)
+      for await (const record of records) this.items.push(this.keep(record));
+  }
+}
+
+const listWith = (fields: Partial<List> & { machineVersion?: number }) => () =>
+  Object.assign(new List(), fields);
+const onlyWith = (wrong: number) => (text: string, version?: number) => {
+  if (version === wrong) throw new Error('an old rule');
+  return text;
+};
+
+it.each([
+  ['version 0', { machineVersion: 1, rule: onlyWith(0) }, /\(entry \d+, version 0\): an old rule/],
+  ['a version in between', { machineVersion: 3, rule: onlyWith(2) }, /version 2\): an old rule/],
+  ['the newest version', { machineVersion: 20_260_101, rule: onlyWith(20_260_101) }, /an old rule/],
+  [
+    'a kept record',
+    { keep: (record: Uint8Array) => record },
+    /restored from the snapshot.* has another state/,
+  ],
+  ['the time zone', { rule: () => String(new Date(1e12).getHours()) }, /has another state/],
+  ['the environment', { rule: () => process.env.REGION ?? 'none' }, /has another state/],
+  ['the process', { rule: () => String(process.pid) }, /has another state/],
+  [
+    'a wrong seal',
+    { section: (items: Uint8Array[]) => ({ key: 'list', sealed: true, records: () => items }) },
+    /"list" of member \d.* is sealed, but has changed/,
+  ],
+  [
+    'records that can be read once',
+    { section: (items: Uint8Array[]) => ({ key: 'list', sealed: false, records: () => items.splice(0) }) },
+    /at the second call of records/,
+  ],
+])('finds a machine that fails by %s', async (_, fields, expected) => {
+  await expect(simulateStateMachine({ create: listWith(fields), command })).rejects.toThrow(expected);
+});
+
+it('passes a machine that keeps its old rules, and restores the surroundings', async () => {
+  const surroundings = () => [
+    process.pid,
+    process.env.PATH,
+    process.env.TZ,
+    new Date(1e12).getHours(),
+    performance.now.name,
+  ];
+  const [real, versions] = [surroundings(), new Set()];
+  const rule = (text: string, version?: number) => `${text} ${versions.add(version).has(version)} ${version}`;
+  await simulateStateMachine({ create: listWith({ machineVersion: 2, rule }), command, seeds: 2 });
+  expect([...versions]).toEqual([0, 1, 2]);
+  expect(surroundings()).toEqual(real);
 });

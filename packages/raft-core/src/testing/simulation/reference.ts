@@ -10,11 +10,17 @@ interface Step {
   readonly index: number;
   /** For example `after command "a 1" (entry 3)`. */
   readonly when: string;
+  /** The version of the group. */
+  readonly version: number | undefined;
   readonly result: string;
   readonly state: readonly string[];
 }
 
 const SHOWN_CHARACTERS = 200;
+/** The version rises within this many commands. */
+const RISE_COMMANDS_MAX = 60;
+/** A larger version is probably a date, and the numbers below it were never used. */
+const COUNTED_VERSION_MAX = 100;
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Applies each command once to a machine without faults, and throws if a member differs from it. */
@@ -28,7 +34,9 @@ export class Reference<Machine extends StateMachine<unknown>> {
     this.#machine = machine;
     this.#invariants = invariants;
     this.#seed = seed;
-    this.#steps = [{ index: 0, when: 'before the first command', result: '', state: stateOf(machine) }];
+    this.#steps = [
+      { index: 0, when: 'before the first command', version: 0, result: '', state: stateOf(machine) },
+    ];
   }
 
   get commands(): number {
@@ -45,7 +53,17 @@ export class Reference<Machine extends StateMachine<unknown>> {
     for (const entry of entries) if (entry.index > this.at(Infinity).index) this.#extend(entry);
     const last = this.at(entries.at(-1)?.index ?? 0);
     const name = entries.length > 1 ? `${who}, in a batch of ${entries.length},` : who;
-    const results = explained(`${name} failed ${last.when}`, () => this.#results(machine, id, entries));
+    const versions = entries.map(({ index }) => this.at(index).version);
+    const results = explained(`${name} failed ${last.when}`, () =>
+      [...new Set(versions)].flatMap((version) =>
+        this.#results(
+          machine,
+          id,
+          entries.filter((_, at) => versions[at] === version),
+          version,
+        ),
+      ),
+    );
     for (const [at, { index }] of entries.entries()) {
       const { when, result } = this.at(index);
       ensureSame(results.slice(at, at + 1), [result], `${name} returns another result ${when}`);
@@ -63,16 +81,33 @@ export class Reference<Machine extends StateMachine<unknown>> {
 
   #extend(entry: Entry): void {
     const { index, data } = entry;
-    const when = `after command ${JSON.stringify(textOf(data).slice(0, SHOWN_CHARACTERS))} (entry ${index})`;
-    const [result = ''] = explained(`apply failed ${when}`, () => this.#results(this.#machine, 0, [entry]));
-    this.#steps.push({ index, when, result, state: stateOf(this.#machine) });
+    const version = this.#nextVersion();
+    const place = `entry ${index}${version === this.#machine.machineVersion ? '' : `, version ${version}`}`;
+    const when = `after command ${JSON.stringify(textOf(data).slice(0, SHOWN_CHARACTERS))} (${place})`;
+    const [result = ''] = explained(`apply failed ${when}`, () =>
+      this.#results(this.#machine, 0, [entry], version),
+    );
+    this.#steps.push({ index, when, version, result, state: stateOf(this.#machine) });
     this.#checkInvariants(this.#machine, when);
   }
 
-  #results(machine: Machine, id: number, entries: readonly Entry[]): readonly string[] {
+  /** A group begins with version 0. */
+  #nextVersion(): number | undefined {
+    const newest = this.#machine.machineVersion;
+    if (newest === undefined) return undefined;
+    const share = Math.min(1, this.commands / (10 + (this.#seed % RISE_COMMANDS_MAX)));
+    return newest > COUNTED_VERSION_MAX ? newest * Math.floor(share) : Math.floor(newest * share);
+  }
+
+  #results(
+    machine: Machine,
+    id: number,
+    entries: readonly Entry[],
+    version: number | undefined,
+  ): readonly string[] {
     const seed = mixSeeds(this.#seed, id, entries[0]?.index ?? 0);
     const copies = entries.map((entry) => ({ ...entry, data: entry.data.slice() }));
-    const results = withSurroundings(seed, () => machine.apply(copies, machine.machineVersion));
+    const results = withSurroundings(seed, () => machine.apply(copies, version));
     if (!Array.isArray(results) || results.length !== entries.length)
       throw new Error('apply must return an array with one result per entry, and must not be async');
     return results.map((result) => JSON.stringify(result, toJson) ?? 'undefined');
@@ -90,7 +125,7 @@ export class Reference<Machine extends StateMachine<unknown>> {
 }
 
 /** Returns a line per record. */
-export function linesOf({ sections }: SnapshotContent): readonly string[] {
+export function linesOf({ sections }: Pick<SnapshotContent, 'sections'>): readonly string[] {
   return sections.flatMap((each) => Array.from(each.records(), (record) => `${each.key}: ${textOf(record)}`));
 }
 

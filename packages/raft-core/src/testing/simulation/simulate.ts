@@ -9,7 +9,8 @@ import type { SimulationOptions } from './options.ts';
  * the state of each member with a reference: a machine that applies each command once, and never restarts. Rejects with
  * the seed and the first command after which they differ. Resolves with how often each event happened.
  *
- * During `apply`, `Date`, `performance.now` and `Math.random` differ between members, and depend only on the seed.
+ * During `apply`, the clocks, `Math.random`, the time zone, `process.env` and `process.pid` differ between members, and depend
+ * only on the seed. The version begins at 0, and rises to the `machineVersion`.
  */
 export async function simulateStateMachine<Machine extends StateMachine<unknown>>(
   options: SimulationOptions<Machine>,

@@ -1,5 +1,5 @@
 import type { Entry } from '../../core/types.ts';
-import type { SnapshotContent, StateMachine } from '../../runtime/interfaces.ts';
+import type { SnapshotContent, SnapshotSection, StateMachine } from '../../runtime/interfaces.ts';
 import { readIndexOnDisk } from '../../runtime/storage/resume.ts';
 import { ensureSame, linesOf } from './reference.ts';
 import type { Reference } from './reference.ts';
@@ -18,6 +18,8 @@ export class WatchedMachine<Machine extends StateMachine<unknown>> implements St
   readonly #machine: Machine;
   readonly #watch: Watch<Machine>;
   #who: string;
+  /** The lines of each sealed section, by its key. */
+  readonly #sealed = new Map<string, readonly string[]>();
   #saving: { readonly content: SnapshotContent; readonly lines: readonly string[] } | undefined;
 
   constructor(machine: Machine, watch: Watch<Machine>) {
@@ -50,9 +52,24 @@ export class WatchedMachine<Machine extends StateMachine<unknown>> implements St
 
   snapshot(): SnapshotContent {
     const content = this.#machine.snapshot();
+    const lines = content.sections.flatMap((section) => this.#checked(section));
     if (this.#watch.batchSize === 1) return copyOf(content);
-    this.#saving = { content, lines: linesOf(content) };
+    this.#saving = { content, lines };
     return { sections: content.sections, release: () => this.#release() };
+  }
+
+  #checked(section: SnapshotSection): readonly string[] {
+    const read = (): readonly string[] => linesOf({ sections: [section] });
+    const [lines, name] = [read(), `the section ${JSON.stringify(section.key)} of ${this.#who}`];
+    ensureSame(read(), lines, `${name} has other records at the second call of records()`);
+    if (!section.sealed) return lines;
+    ensureSame(
+      lines,
+      this.#sealed.get(section.key) ?? lines,
+      `${name} is sealed, but has changed since an earlier snapshot`,
+    );
+    this.#sealed.set(section.key, lines);
+    return lines;
   }
 
   restore(...[sections, snapshot]: Parameters<StateMachine<unknown>['restore']>): Promise<void> {
@@ -61,7 +78,8 @@ export class WatchedMachine<Machine extends StateMachine<unknown>> implements St
     return new Promise((resolve) => {
       betweenSteps(async () => {
         if (this.isClosed) return;
-        await this.#machine.restore(sections, snapshot);
+        this.#sealed.clear();
+        await this.#machine.restore(withReusedMemory(sections), snapshot);
         if (index > 1) this.#who = `member ${id} (restored from the snapshot at entry ${index})`;
         reference.check(this.#machine, this.#who, index);
         resolve();
@@ -79,6 +97,22 @@ export class WatchedMachine<Machine extends StateMachine<unknown>> implements St
   #release(): void {
     this.#saving?.content.release();
     this.#saving = undefined;
+  }
+}
+
+type Sections = Parameters<StateMachine<unknown>['restore']>[0];
+
+/** A record is valid only until the next one is read. Afterward, it has this text. */
+const OVERWRITTEN = new TextEncoder().encode('(restore must copy a record to keep it)');
+
+async function* withReusedMemory(sections: Sections): Sections {
+  for await (const { key, records } of sections) yield { key, records: overwritten(records) };
+}
+
+async function* overwritten(records: AsyncIterable<Uint8Array>): AsyncIterable<Uint8Array> {
+  for await (const record of records) {
+    yield record;
+    record.fill('?'.charCodeAt(0)).set(OVERWRITTEN.subarray(0, record.length));
   }
 }
 
