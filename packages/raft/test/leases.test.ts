@@ -137,3 +137,14 @@ it('without a majority, every call ends with its signal and says why it waited',
   );
   await expect.poll(() => group.warnings.at(-1)).toMatch(/there is no leader.*tried member 1 at 127/);
 });
+
+it('warns of work that requests its own lock, and lets it queue a request', async () => {
+  const warnings = () => group.warnings.filter((text) => text.includes('has requested it again'));
+  const { next } = await shared.lock('own').run(async () => {
+    const queued = { next: shared.lock('own').run(() => 'done') };
+    await shared.lock('other').run(() => expect.poll(warnings).toHaveLength(1));
+    return queued;
+  });
+  expect(await next).toBe('done');
+  expect(warnings()).toEqual([expect.stringContaining('"own"')]);
+});

@@ -46,6 +46,11 @@ export class LeaseContext<Held extends Lease> {
     );
   }
 
+  /** Returns the leases whose work has not ended, and has started the calling code. */
+  running(): readonly Held[] {
+    return this.#works().flatMap(({ phase, lease }) => (phase === 'running' ? lease : []));
+  }
+
   /** A program that checks a lease relies on it. So its changes need the lease until its next `await`. */
   noteCheck(lease: Held): void {
     if (this.#checked.size === 0) queueMicrotask(() => this.#checked.clear());

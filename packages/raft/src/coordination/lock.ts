@@ -3,10 +3,12 @@ import { checkWait, onAbort, TIMEOUT_MS, WAIT_OPTIONS, watchWait } from '../call
 import type { WaitingOptions } from '../calls/waiting.ts';
 import { refuse } from '../checks.ts';
 import type { Group } from './group.ts';
-import { HeldLock, withdraw } from './held-lock.ts';
+import { HeldLock, leaseContext, withdraw } from './held-lock.ts';
 import { describeLock } from './leases.ts';
 import type { Leases } from './leases.ts';
 import type { SessionKeeper } from './session-keeper.ts';
+
+const SELF_WAIT_WARNING_MS = 1_000;
 
 /** A lock that one process at a time can hold. Requests get it in their order. */
 export class Lock {
@@ -34,11 +36,30 @@ export class Lock {
   async acquire(options: WaitingOptions = {}): Promise<HeldLock> {
     checkWait('acquire', options, WAIT_OPTIONS);
     return await this.#call(options, async ({ signal }) => {
-      for (;;) {
-        const held = await this.#take(signal, true);
-        if (held !== undefined) return held;
+      const cancel = this.#warnOfOwnWork();
+      try {
+        for (;;) {
+          const held = await this.#take(signal, true);
+          if (held !== undefined) return held;
+        }
+      } finally {
+        cancel?.();
       }
     });
+  }
+
+  /** The work can also queue a request without awaiting it, so this is no error. */
+  #warnOfOwnWork(): (() => void) | undefined {
+    const own = leaseContext.running().find((held) => held.isOf(this.group, this.name));
+    return (
+      own &&
+      this.group.clock.setTimer(SELF_WAIT_WARNING_MS, () => {
+        if (own.isValid)
+          this.group.warn(
+            `the work that holds ${describeLock(this.name)} has requested it again: if it awaits that request, it never ends`,
+          );
+      })
+    );
   }
 
   /** Returns the lock if it is free, else undefined. Without a majority, it warns and returns undefined after 30 seconds. */
