@@ -85,7 +85,7 @@ export const SIGNS: Checks = {
     const path = '/etc/ssh/sshd_config.d/60-command.conf';
     const asking = (program: string): object => ({
       [path]: {
-        content: `Match User ada,bea\nAuthorizedKeysCommand ${program} /etc/ssh/%u.pub\nAuthorizedKeysCommandUser nobody\n`,
+        content: `Match User ada,bea\nAuthorizedKeysCommand ${program} /etc/ssh/%u.pub\nAuthorizedKeysCommandUser daemon\n`,
         reload: 'ssh',
       },
     });
