@@ -19,6 +19,7 @@ import {
   type SignTable,
 } from '../src/signs/sign.ts';
 import { hasTraceOf, keysIn } from '../src/signs/ssh-keys.ts';
+import { sudoSign } from '../src/signs/sudo.ts';
 import { hostAt, type Host } from '../src/system/host.ts';
 import { folderWith } from './scratch.ts';
 
@@ -268,4 +269,18 @@ test('a key with any changed letter leaves a trace, and another key does not', (
   expect(
     hasTraceOf('ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIKC1aaLn8BuzMwGVNPFOEgwbSZOlyYrGSJKDTb4XLbKL', key),
   ).toBe(false);
+});
+
+test('a change can remove the only administrator, but not all of several', async () => {
+  const host = hostAt(folderWith({}));
+  const reading = {
+    host,
+    changed: new Set(['user ada', 'user bob']),
+    timeoutMs: 1_000,
+  } as unknown as SignReading;
+  const withoutSudo = { ...reading, host: { ...host, programs: { ...host.programs, has: () => false } } };
+  expect(await sudoSign.check(withoutSudo, 'ada', true, ['root', 'ada'])).toBe(INTENDED);
+  expect(await sudoSign.check(withoutSudo, 'ada', true, ['root', 'ada', 'bob'])).toEqual(
+    lost('the change leaves none of the administrators'),
+  );
 });

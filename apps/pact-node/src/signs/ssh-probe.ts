@@ -69,7 +69,7 @@ const cheapFirst = (methods: string): string =>
     .join();
 
 /**
- * `settings` are those of the user. The key of the probe takes the place of an `AuthorizedKeysCommand`, so another connection asks
+ * `settings` apply to this user. The key of the probe takes the place of an `AuthorizedKeysCommand`, so another connection asks
  * about the keys of that. An sshd without some capabilities can fail only with a terminal, which takes one more.
  */
 export async function tryLogin(
