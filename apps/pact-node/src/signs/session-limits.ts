@@ -2,6 +2,7 @@
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import { cached } from '../scene.ts';
 import { targetOf } from '../system/files.ts';
+import type { Host } from '../system/host.ts';
 import { showUnits } from '../units/systemd.ts';
 import type { SignReading } from './sign.ts';
 
@@ -19,9 +20,15 @@ const CAPABILITIES = Array.from({ length: 64 }, (_, bit) => BigInt(bit));
 const statusOf = (pid: string): string => readText(`/proc/${pid}/status`) ?? '';
 const boundsIn = (status: string): bigint => BigInt(`0x${/^CapBnd:\s*(\w+)/mu.exec(status)?.[1] ?? '0'}`);
 
+/** The file costs less than a question to systemd, but a unit can keep sshd from writing it. */
+async function pidOfSshd(host: Host): Promise<string> {
+  const written = String(Number(readText('/run/sshd.pid')));
+  if (statusOf(written).startsWith('Name:\tsshd\n')) return written;
+  return UNITS.map(await showUnits(host, UNITS)).find(({ MainPID }) => Number(MainPID) > 0)?.MainPID ?? '0';
+}
+
 export const limitsOfSessions = cached(async ({ host }: SignReading): Promise<SessionLimits> => {
-  const pid =
-    UNITS.map(await showUnits(host, UNITS)).find(({ MainPID }) => Number(MainPID) > 0)?.MainPID ?? '0';
+  const pid = await pidOfSshd(host);
   const [status, mounts] = [statusOf(pid), `/proc/${pid}/ns/mnt`];
   if (status === '') return { view: [], gainsNoRights: false, dropped: '' };
   const lacking = boundsIn(statusOf('self')) & ~boundsIn(status);
