@@ -119,7 +119,7 @@ it.each([
     /restored from the snapshot.* has another state/,
   ],
   ['the time zone', { rule: () => String(new Date(1e12).getHours()) }, /has another state/],
-  ['the environment', { rule: () => process.env.REGION ?? 'none' }, /has another state/],
+  ['the environment', { rule: () => process.env['REGION'] ?? 'none' }, /has another state/],
   ['the process', { rule: () => String(process.pid) }, /has another state/],
   [
     'a wrong seal',
@@ -138,8 +138,8 @@ it.each([
 it('passes a machine that keeps its old rules, and restores the surroundings', async () => {
   const surroundings = () => [
     process.pid,
-    process.env.PATH,
-    process.env.TZ,
+    process.env['PATH'],
+    process.env['TZ'],
     new Date(1e12).getHours(),
     performance.now.name,
   ];
