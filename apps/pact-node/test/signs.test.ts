@@ -1,4 +1,4 @@
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { chmodSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import type { BundleHeader } from '@pact-journal/boot-files/internal/protocol';
 import { describe, expect, test } from 'vitest';
@@ -18,7 +18,7 @@ import {
   type SignReading,
   type SignTable,
 } from '../src/signs/sign.ts';
-import { hasTraceOf, keysIn } from '../src/signs/ssh-keys.ts';
+import { hasTraceOf, isOnlyRoots, keysIn } from '../src/signs/ssh-keys.ts';
 import { sudoSign } from '../src/signs/sudo.ts';
 import { hostAt, type Host } from '../src/system/host.ts';
 import { folderWith } from './scratch.ts';
@@ -283,4 +283,11 @@ test('a change can remove the only administrator, but not all of several', async
   expect(await sudoSign.check(withoutSudo, 'ada', true, ['root', 'ada', 'bob'])).toEqual(
     lost('the change leaves none of the administrators'),
   );
+});
+
+test('a probe runs no command for keys that a user could replace', () => {
+  const folder = folderWith({});
+  write(folder, { '/keys': '' }, 0o755);
+  chmodSync(folder, 0o777);
+  expect([`${folder}/keys`, `${folder}/missing`].map(isOnlyRoots)).toEqual([false, false]);
 });

@@ -1,6 +1,9 @@
 /** Reads the public keys of a user, and tells a key that a change withdraws from one that it damages. */
+import { realpathSync, statSync } from 'node:fs';
+import { dirname } from 'node:path';
 import { rowsOf } from '../kinds/accounts/database.ts';
 import { settingOf, type SshdSettings } from '../kinds/accounts/sshd.ts';
+import { avoids, mountPoints } from './access-files.ts';
 import type { SignReading } from './sign.ts';
 
 const KEY = /(?:^|\s)((?:ssh|ecdsa|sk)-[\w@.-]+)[ \t]+(AAAA[\w+/]+=*)/gmu;
@@ -19,6 +22,20 @@ export const keyFilesOf = (reading: SignReading, settings: SshdSettings, user: s
 export const hasKeyCommand = (settings: SshdSettings): boolean =>
   settingOf(settings, 'authorizedkeyscommand').startsWith('/');
 
+/** sshd refuses a command that a user could replace, and so must a probe. One on a file server could hang. */
+export function isOnlyRoots(program: string): boolean {
+  if (!avoids(mountPoints('other'), program)) return false;
+  try {
+    for (let path = realpathSync(program); ; path = dirname(path)) {
+      const { uid, mode } = statSync(path);
+      if (uid !== 0 || (mode & 0o022) !== 0) return false;
+      if (path === '/') return true;
+    }
+  } catch {
+    return false;
+  }
+}
+
 /** Returns what the `AuthorizedKeysCommand` prints. It only supplies keys to offer, and sshd decides about them. */
 export async function runKeyCommand(
   reading: SignReading,
@@ -31,7 +48,7 @@ export async function runKeyCommand(
   const words = wordsFor(reading, user, command.includes(' ') ? command : `${command} %u`);
   const runner = wordsFor(reading, user, settingOf(settings, 'authorizedkeyscommanduser')).join(' ');
   const [, , uid, gid = ''] = rowsOf(reading.host, 'passwd').get(runner) ?? [];
-  if (uid === undefined) return '';
+  if (uid === undefined || !isOnlyRoots(words[0] ?? '')) return '';
   const args = [`--reuid=${uid}`, `--regid=${gid}`, '--init-groups', '--', ...words];
   return (await reading.host.programs.run('setpriv', args, { timeoutMs: reading.timeoutMs })).stdout;
 }
