@@ -78,11 +78,6 @@ export class HeldLock {
     await waitFor(this.#released, options, why);
   }
 
-  /** @internal */
-  isOf(group: Group, name: string): boolean {
-    return this.#group === group && this.request.lock === name;
-  }
-
   /** Makes a stop wait until the returned function is called. @internal */
   beginWork(): () => void {
     return this.#session.leases.begin(describeLock(this.request.lock));

@@ -50,7 +50,12 @@ export class Lock {
 
   /** The work can also queue a request without awaiting it, so this is no error. */
   #warnOfOwnWork(): (() => void) | undefined {
-    const own = leaseContext.running().find((held) => held.isOf(this.group, this.name));
+    const own = leaseContext
+      .running()
+      .find(
+        ({ request, token }) =>
+          request.lock === this.name && this.group.state.locks.tokenOf(request) === token,
+      );
     return (
       own &&
       this.group.clock.setTimer(SELF_WAIT_WARNING_MS, () => {
