@@ -7,6 +7,7 @@ import { inNewCgroup } from './cgroups.ts';
 import type { Machine } from './machine.ts';
 import { BRIDGE, ip } from './network.ts';
 import { isRunning, PATIENCE_MS, startLogged } from './processes.ts';
+import { RELEASE } from './systems.ts';
 
 const OPTIONS = [
   ...['--quiet', '--register=no', '--keep-unit', '--settings=no', '--console=read-only'],
@@ -16,7 +17,12 @@ const OPTIONS = [
   ...['--capability=CAP_NET_ADMIN', '--drop-capability=CAP_SYS_TIME'],
 ];
 /** Only the sysctls of the container's own network are writable. */
-const ENVIRONMENT = { ...process.env, SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'network' };
+const ENVIRONMENT = {
+  ...process.env,
+  SYSTEMD_NSPAWN_API_VFS_WRITABLE: 'network',
+  // Since version 258, systemd refuses to boot with the first version of cgroups.
+  ...(RELEASE === 'sid' && { SYSTEMD_NSPAWN_UNIFIED_HIERARCHY: '1' }),
+};
 /** With --keep-unit, systemd-nspawn leaves the reboot of a container to its caller. */
 const REBOOT_STATUS = 133;
 

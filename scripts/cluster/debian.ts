@@ -12,9 +12,6 @@ export const CACHE = join(
   'cluster',
 );
 
-export const SMALL_DEBIAN =
-  'mmdebstrap --variant=apt --include=systemd-sysv,dbus,curl,openssl,iproute2,procps,nftables bookworm image';
-
 /** Installs the packages that this machine lacks. */
 export function installPackages(packages: readonly string[]): void {
   if (capture('apt-get', ['--version']).code !== 0)

@@ -11,7 +11,7 @@ export interface TestPackage {
   readonly needs?: string;
   /** The name of a package that must go when this one comes. */
   readonly displaces?: string;
-  /** Each package also has `/opt/NAME` with its version. Files in `/DEBIAN` are its scripts. */
+  /** Each package also has `/opt/NAME` with its version. Files in `/DEBIAN` are its scripts. With `postinst`, an RPM fails to install. */
   readonly files?: Readonly<Record<string, string>>;
 }
 
@@ -51,15 +51,17 @@ export function buildAptRepository(folder: string, packages: readonly TestPackag
 export function buildDnfRepository(folder: string, packages: readonly TestPackage[]): void {
   const [tree, spec] = [join(folder, 'tree'), join(folder, 'package.spec')];
   for (const each of packages) {
-    const [version = '', release = ''] = each.version.split('-');
-    const paths = writeTree(tree, each).map((path) =>
+    const [version = '', release = '1'] = each.version.split('-');
+    const { '/DEBIAN/postinst': script, ...files } = each.files ?? {};
+    const scriptlet = script === undefined ? '' : `%pre -p <lua>\nerror("for tests")\n`;
+    const paths = writeTree(tree, { ...each, files }).map((path) =>
       path.startsWith('/etc/') ? `%config(noreplace) ${path}` : path,
     );
     const requires = each.needs === undefined ? '' : `Requires: ${each.needs}\n`;
     const obsoletes = each.displaces === undefined ? '' : `Obsoletes: ${each.displaces}\n`;
     writeFileSync(
       spec,
-      `Name: ${each.name}\nVersion: ${version}\nRelease: ${release}\nBuildArch: noarch\nSummary: for tests\nLicense: none\n${requires}${obsoletes}%description\n%files\n${paths.join('\n')}\n`,
+      `Name: ${each.name}\nVersion: ${version}\nRelease: ${release}\nBuildArch: noarch\nSummary: for tests\nLicense: none\n${requires}${obsoletes}%description\n${scriptlet}%files\n${paths.join('\n')}\n`,
     );
     execFileSync(
       'rpmbuild',

@@ -1,8 +1,8 @@
 /** The image of the nodes: Debian, pact-node, and the files and services that the changes work on. */
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { cachedImage, SMALL_DEBIAN } from '../cluster/debian.ts';
-import { buildAptRepository } from '../lib/test-packages.ts';
+import { debianWith, MANAGER, RELEASE, RPM_SETTINGS } from '../cluster/systems.ts';
+import { buildAptRepository, buildDnfRepository } from '../lib/test-packages.ts';
 import { command } from '../lib/workspace.mjs';
 import { PACKAGES } from './system-topics.ts';
 
@@ -89,8 +89,19 @@ const FILES = {
   '/mnt/covered/file': 'image\n',
 };
 
+/** Turns Debian into a system with rpm and one of its managers. */
+const WITH_RPM = `: >/var/lib/dpkg/status
+    rm /usr/bin/${MANAGER === 'dnf' ? 'zypper' : 'dnf'}
+    mkdir -p /etc/rpm /etc/dnf/vars /etc/yum.repos.d /etc/zypp/repos.d
+    echo '${RPM_SETTINGS}' >/etc/rpm/macros; echo 9 >/etc/dnf/vars/releasever
+    printf '[main]\\nenabled=0\\n' >/etc/dnf/plugins/local.conf
+    printf '[site]\\nname=site\\nbaseurl=file:///repository\\ngpgcheck=0\\n' | tee /etc/zypp/repos.d/site.repo >/etc/yum.repos.d/site.repo
+    rpm --install /repository/RPMS/noarch/*stock-1-*`;
+/** The other releases have one root for all tests. */
+const OTHER_DAEMONS = String.raw`find /etc/systemd/system -type l -regex '.*/[^/]*\(ssh\|sss\|slapd\|[fF]irewall\|dnf\)[^/]*' -delete`;
+
 export function buildImage(image: string, deb: string): void {
-  command('cp', ['-a', cachedImage(SMALL_DEBIAN), image]);
+  command('cp', ['-a', debianWith(), image]);
   copyFileSync(deb, join(image, 'tmp/pact-node.deb'));
   command('chroot', [image, 'dpkg', '--force-unsafe-io', '--install', '/tmp/pact-node.deb']);
   const write = (path: string, text: string): void => {
@@ -103,7 +114,7 @@ export function buildImage(image: string, deb: string): void {
   // Without an ID, systemd would enable all units at the first boot.
   write('/etc/machine-id', `${'1'.repeat(32)}\n`);
   for (const folder of ['srv/empty', 'mnt/empty', 'mnt/busy']) mkdirSync(join(image, folder));
-  buildAptRepository(join(image, 'repository'), PACKAGES);
+  (MANAGER === 'apt' ? buildAptRepository : buildDnfRepository)(join(image, 'repository'), PACKAGES);
   symlinkSync('target', join(image, 'srv/link'));
   symlinkSync('nowhere', join(image, 'srv/dangling'));
   command('chroot', [
@@ -111,7 +122,8 @@ export function buildImage(image: string, deb: string): void {
     'sh',
     '-ec',
     `chown 1:4 /srv/private /srv/folder; chmod 2750 /srv/private /srv/folder
-    dpkg --install /repository/*stock_1.deb
+    ${MANAGER === 'apt' ? 'dpkg --install /repository/*stock_1.deb' : WITH_RPM}
+    ${RELEASE === 'bookworm' ? '' : OTHER_DAEMONS}
     rm -rf /etc/resolv.conf /etc/systemd/system/timers.target.wants
     # Most of the processor time goes into daemon-reload, which is quicker with fewer units.
     cd /usr/lib/systemd; rm -rf system-generators system/multi-user.target.wants system/getty.target.wants

@@ -6,6 +6,7 @@ import { promisify } from 'node:util';
 import { Container } from '../cluster/container.ts';
 import { ip, PREFIX_LENGTH } from '../cluster/network.ts';
 import { eventually, PATIENCE_MS } from '../cluster/processes.ts';
+import { HAS_SELINUX, PRETEND_SELINUX } from '../cluster/systems.ts';
 
 const CONFIRM_SECONDS = 3;
 const ENVIRONMENT = { PATH: '/usr/sbin:/usr/bin:/sbin:/bin' };
@@ -39,6 +40,7 @@ export class TestNode {
         ) ?? assert.fail(readFileSync(this.#container.consoleLog, 'utf8')),
     );
     await this.run('systemctl start multi-user.target');
+    if (HAS_SELINUX) await this.run(PRETEND_SELINUX);
   }
 
   powerOff(): Promise<void> {

@@ -1,4 +1,5 @@
 /** Records the state of a node with the system's own tools. */
+import { MANAGER } from '../cluster/systems.ts';
 import type { TestNode } from './node.ts';
 
 /** Facts by name, such as `file /etc/motd` or `unit cron.service`. */
@@ -18,7 +19,9 @@ const SOURCES: Readonly<Record<string, readonly [string, RegExp]>> = {
   group: ['getent group', /^(?<name>.*?):x:(?<value>.*)$/gmu],
   shadow: ['cut -d: -f1,2,8 /etc/shadow', /^(?<name>.*?):(?<value>.*)$/gmu],
   package: [
-    "dpkg-query --show --showformat '${Package} ${db:Status-Status} ${Version}\\n'",
+    MANAGER === 'apt'
+      ? "dpkg-query --show --showformat '${Package} ${db:Status-Status} ${Version}\\n'"
+      : "rpm --query --all --queryformat '%{NAME} installed %{VERSION}\\n'",
     /^(?<name>\S+) (?<value>.*)$/gmu,
   ],
   unit: [

@@ -1,11 +1,11 @@
 import { execFileSync } from 'node:child_process';
-import { cachedImage, SMALL_DEBIAN } from '../../../../scripts/cluster/debian.ts';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { debianWith, RPM_SETTINGS } from '../../../../scripts/cluster/systems.ts';
 import type { Image } from '../node/image.ts';
 
-/** Returns the folder of a Debian. `PACT_TEST_DEBIAN` names one of another release. */
-export const debianWith = (...packages: readonly string[]): string =>
-  process.env['PACT_TEST_DEBIAN'] ??
-  cachedImage(SMALL_DEBIAN.replace('--include=', `--include=${[...packages, ''].join()}`));
+export { debianWith };
 
 const small = debianWith();
 
@@ -23,3 +23,21 @@ export function installDebian({ root }: Image, debian = small): void {
 
 export const inside = ({ root }: Image, script: string): string =>
   execFileSync('chroot', [root, 'sh', '-c', `(${script}) 2>&1 || :`], { encoding: 'utf8' }).trim();
+
+/** Puts these programs of a Debian first in the PATH, until the result is called. They see the temporary files of this machine. */
+export function borrowPrograms(debian: string, ...programs: readonly string[]): () => void {
+  const [folder, path = ''] = [mkdtempSync(join(tmpdir(), 'pact-programs-')), process.env['PATH']];
+  const script = `#!/bin/sh -e
+    [ -n "$IS_APART" ] || IS_APART=1 exec unshare --mount "$0" "$@"
+    cd '${debian}'
+    for each in run root tmp var/log; do mount -t tmpfs tmpfs $each; done
+    for each in /dev /proc '${tmpdir()}'; do mkdir -p ".$each"; mount --rbind "$each" ".$each"; done
+    echo '${RPM_SETTINGS}' >root/.rpmmacros
+    HOME=/root PATH=/usr/sbin:/usr/bin exec chroot . "\${0##*/}" "$@"`;
+  for (const program of programs) writeFileSync(join(folder, program), script, { mode: 0o755 });
+  process.env['PATH'] = `${folder}:${path}`;
+  return () => {
+    process.env['PATH'] = path;
+    rmSync(folder, { recursive: true });
+  };
+}

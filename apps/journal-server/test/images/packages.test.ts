@@ -4,9 +4,10 @@ import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
+import { RELEASE } from '../../../../scripts/cluster/systems.ts';
 import { buildAptRepository, buildDnfRepository } from '../../../../scripts/lib/test-packages.ts';
 import { declaring } from '../node/declaring.ts';
-import { inside, installDebian } from './debian.ts';
+import { borrowPrograms, debianWith, inside, installDebian } from './debian.ts';
 
 const { applies, attempt, commit, ends, image, name, pact } = declaring();
 const PACKAGES = [
@@ -33,7 +34,7 @@ const installed = () =>
     .join(', ');
 const manage = () => pact('policy', 'set', name(), '--set', 'manage_packages=true');
 
-describe.each(['apt', 'dnf'])('%s', { timeout: 240_000 }, (manager) => {
+describe.each(RELEASE === 'bullseye' ? ['apt'] : ['apt', 'dnf'])('%s', { timeout: 240_000 }, (manager) => {
   const repository = mkdtempSync(join(tmpdir(), 'pact-packages-'));
   const byHand = (words: string) =>
     manager === 'apt'
@@ -50,6 +51,7 @@ describe.each(['apt', 'dnf'])('%s', { timeout: 240_000 }, (manager) => {
         );
 
   beforeAll(() => (manager === 'apt' ? buildAptRepository : buildDnfRepository)(repository, PACKAGES));
+  if (manager === 'dnf' && RELEASE === 'sid') beforeAll(() => borrowPrograms(debianWith(), 'dnf', 'rpm'));
   afterAll(() => rmSync(repository, { recursive: true }));
   beforeEach(() => {
     if (manager === 'apt') {

@@ -1,0 +1,58 @@
+/** `npm run test:linux`: runs the tests of a compute node on other systems. The last line is `N passed, N failed`. */
+import { parseArgs } from 'node:util';
+import { PRETEND_SELINUX } from '../cluster/systems.ts';
+import { fail, pinnedNode, run, scriptArgs, workspaceEnv } from '../lib/workspace.mjs';
+
+const IMAGES = ['accounts', 'packages', 'keys'];
+/** The parts that run on each system. All but `undo` begin the names of test files. */
+const SYSTEMS: Readonly<Record<string, readonly string[]>> = {
+  bullseye: [...IMAGES, 'undo'],
+  bookworm: [...IMAGES, 'undo'],
+  'bookworm+selinux': [...IMAGES, 'undo'],
+  sid: [...IMAGES, 'firewall', 'undo'],
+  'sid+dnf': ['undo'],
+};
+const PARTS = [...new Set(Object.values(SYSTEMS).flat())];
+const USAGE = `usage: npm run test:linux -- [SYSTEM]... [--only PART,PART]
+  systems: ${Object.keys(SYSTEMS).join(', ')}
+  parts:   ${PARTS.join(', ')}`;
+
+function readOptions(): { readonly systems: readonly string[]; readonly only: readonly string[] } {
+  try {
+    const options = { only: { type: 'string' } } as const;
+    const { values, positionals } = parseArgs({ args: scriptArgs(), options, allowPositionals: true });
+    const only = values.only?.split(',') ?? PARTS;
+    const unknown =
+      positionals.find((each) => !Object.hasOwn(SYSTEMS, each)) ?? only.find((each) => !PARTS.includes(each));
+    if (unknown !== undefined) throw new Error(`unknown name "${unknown}"`);
+    return { systems: positionals.length > 0 ? positionals : Object.keys(SYSTEMS), only };
+  } catch (error) {
+    return fail(`${error instanceof Error ? error.message : String(error)}\n${USAGE}`, 2);
+  }
+}
+
+function runPart(system: string, part: string): Promise<number> {
+  const options = { env: workspaceEnv({ PACT_TEST_SYSTEM: system }) };
+  if (part === 'undo') {
+    // With another manager, only the packages differ.
+    const topics = /dnf|zypper/u.test(system) ? ['--topics=packages,accounts,commands'] : [];
+    return run(pinnedNode(), ['scripts/test.mjs', 'undo', '--changes=16', '--nodes=4', ...topics], options);
+  }
+  const test = [pinnedNode(), 'scripts/test.mjs', 'images', `--under=test/images/${part}`];
+  const setup = system.endsWith('+selinux') ? PRETEND_SELINUX : ':';
+  return run('unshare', ['--mount', 'sh', '-ec', `${setup}; exec "$@"`, 'sh', ...test], options);
+}
+
+const { systems, only } = readOptions();
+if (process.getuid?.() !== 0)
+  fail('this test changes images and starts containers, so it needs root: run it with sudo');
+const results: string[] = [];
+for (const system of systems)
+  for (const part of SYSTEMS[system]?.filter((each) => only.includes(each)) ?? []) {
+    console.log(`--- ${system}: ${part}`);
+    results.push(`${(await runPart(system, part)) === 0 ? 'ok  ' : 'FAIL'}  ${system}: ${part}`);
+  }
+if (results.length === 0) fail(`these systems have none of these parts\n${USAGE}`, 2);
+const failed = results.filter((line) => line.startsWith('FAIL')).length;
+console.log([...results, `${results.length - failed} passed, ${failed} failed`].join('\n'));
+process.exitCode = failed === 0 ? 0 : 1;
