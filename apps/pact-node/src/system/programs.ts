@@ -57,21 +57,22 @@ export function endPrograms(): void {
 const hasProgram = (name: string): boolean =>
   (process.env['PATH'] ?? '').split(':').some((folder) => existsSync(`${folder}/${name}`));
 
-/** Keeps the exit status of the program. */
-const THROUGH_PIPE =
-  'output=$(exec "$@"); status=$?; [ -z "$output" ] || printf "%s\\n" "$output"; exit $status';
-
 /** Node reads output from sockets. SELinux confines some programs, and lets them write only to pipes. */
+const needsPipe = (program: string, isForSystem: boolean): boolean =>
+  (isForSystem || /^(?:ip|ip6?tables.*|modprobe|nft|rpm)$/u.test(program)) &&
+  existsSync('/sys/fs/selinux/enforce');
+
+/** A daemon can keep the pipe open, so the exit status follows the output, between two copies of `mark`. */
 function commandLineOf(
   program: string,
   args: readonly string[],
   isForSystem: boolean,
+  mark: string | undefined,
 ): readonly [string, readonly string[]] {
-  const needsPipe =
-    (isForSystem || /^(?:ip|ip6?tables.*|modprobe|nft|rpm)$/u.test(program)) &&
-    existsSync('/sys/fs/selinux/enforce');
-  const script = `umask 022; cd /; ${needsPipe ? THROUGH_PIPE.replace('"$@"', isForSystem ? '$& 2>&1' : '$&') : 'exec "$@"'}`;
-  return needsPipe || isForSystem ? ['sh', ['-c', script, 'sh', program, ...args]] : [program, args];
+  const piped = (end: string): string =>
+    `{ (exec "$@"${isForSystem ? ' 2>&1' : ''}); printf ${end}%d${end} $?; } | cat`;
+  const script = `umask 022; cd /; ${mark === undefined ? 'exec "$@"' : piped(mark)}`;
+  return mark !== undefined || isForSystem ? ['sh', ['-c', script, 'sh', program, ...args]] : [program, args];
 }
 
 function runProgram(
@@ -88,7 +89,8 @@ function runProgram(
   }: ProgramOptions = {},
 ): Promise<ProgramResult> {
   return new Promise<ProgramResult>((resolve) => {
-    const child = spawn(...commandLineOf(program, args, isForSystem), {
+    const mark = needsPipe(program, isForSystem) ? `end${Math.random().toString(36).slice(2)}_` : undefined;
+    const child = spawn(...commandLineOf(program, args, isForSystem, mark), {
       detached: true,
       stdio: [
         input === undefined ? 'ignore' : 'pipe',
@@ -101,14 +103,15 @@ function runProgram(
     child.stdin?.on('error', () => undefined).end(input);
     const { pid } = child;
     const timers: NodeJS.Timeout[] = [];
-    let [stdout, output, isEnded] = ['', '', false];
+    let [stdout, output, recent, isEnded] = ['', '', '', false];
+    let marked: number | undefined;
     const finish = (status: number): void => {
       for (const timer of timers) clearTimeout(timer);
       signal?.removeEventListener('abort', end);
       if (groups.delete(pid ?? 0) && isEnded) signalGroup(pid, 'SIGKILL');
       child.unref();
       for (const stream of [child.stdout, child.stderr]) (stream as { unref?: () => void } | null)?.unref?.();
-      resolve({ status: isEnded ? 124 : status, stdout, output });
+      resolve({ status: isEnded ? 124 : (marked ?? status), stdout, output });
     };
     const end = (): void => {
       isEnded = true;
@@ -122,7 +125,14 @@ function runProgram(
     child.stderr?.setEncoding('utf8').on('data', note);
     child.stdout?.setEncoding('utf8').on('data', (text: string) => {
       if (!onlyTail) stdout += text;
+      const [whole, status] =
+        (mark === undefined ? null : new RegExp(`${mark}(\\d+)${mark}`, 'u').exec(recent + text)) ?? [];
+      recent = (recent + text).slice(-100);
       note(text);
+      if (whole === undefined) return;
+      [stdout, output] = [stdout.replace(whole, ''), output.replace(whole, '')];
+      // The other stream can have its last words ready.
+      setImmediate(finish, (marked = Number(status)));
     });
     child.on('error', ({ code }: NodeJS.ErrnoException) => {
       note(`cannot run ${program}: ${String(code)}`);
