@@ -42,14 +42,16 @@ const installing = (packages: readonly string[], setup = ':'): string => `mount 
     apt-get install -qq --no-install-recommends -o DPkg::Options::=--force-unsafe-io ${packages.join(' ')} >/dev/null
     apt-get clean; rm -f /var/lib/apt/lists/*_* /usr/sbin/policy-rc.d; ${setup}'`;
 
+function baseOfRelease(): string {
+  if (RELEASE === 'bookworm') return cachedImage(`mmdebstrap --variant=apt --include=${BASE} bookworm image`);
+  const other = OTHER_RELEASES[RELEASE] ?? fail(`unknown system "${RELEASE}": use bullseye, bookworm or sid`);
+  return cachedImage(`debootstrap --variant=minbase ${RELEASE} image >/dev/null${RELEASE === 'sid' ? OLD_LISTS : ''}
+  ${installing([...BASE.split(','), ...other.packages], other.setup)}`);
+}
+
 /** Returns the folder of a small Debian of the selected release, with at least these packages. Do not change it. */
 export function debianWith(...packages: readonly string[]): string {
-  if (RELEASE === 'bookworm')
-    return cachedImage(`mmdebstrap --variant=apt --include=${[...packages, BASE].join()} bookworm image`);
-  const other = OTHER_RELEASES[RELEASE] ?? fail(`unknown system "${RELEASE}": use bullseye, bookworm or sid`);
-  const root =
-    cachedImage(`debootstrap --variant=minbase ${RELEASE} image >/dev/null${RELEASE === 'sid' ? OLD_LISTS : ''}
-  ${installing([...BASE.split(','), ...other.packages], other.setup)}`);
-  const missing = packages.filter((each) => !other.packages.includes(each));
-  return missing.length === 0 ? root : cachedImage(`cp -a ${root} image; ${installing(missing)}`);
+  const base = baseOfRelease();
+  const missing = packages.filter((each) => OTHER_RELEASES[RELEASE]?.packages.includes(each) !== true);
+  return missing.length === 0 ? base : cachedImage(`cp -a ${base} image; ${installing(missing)}`);
 }
