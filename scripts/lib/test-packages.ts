@@ -11,6 +11,10 @@ export interface TestPackage {
   readonly needs?: string;
   /** The name of a package that must go when this one comes. */
   readonly displaces?: string;
+  /** More lines for the head of an RPM. */
+  readonly tags?: string;
+  /** Of an RPM. */
+  readonly architecture?: string;
   /** Each package also has `/opt/NAME` with its version. Files in `/DEBIAN` are its scripts. With `postinst`, an RPM fails to install. */
   readonly files?: Readonly<Record<string, string>>;
 }
@@ -61,11 +65,22 @@ export function buildDnfRepository(folder: string, packages: readonly TestPackag
     const obsoletes = each.displaces === undefined ? '' : `Obsoletes: ${each.displaces}\n`;
     writeFileSync(
       spec,
-      `Name: ${each.name}\nVersion: ${version}\nRelease: ${release}\nBuildArch: noarch\nSummary: for tests\nLicense: none\n${requires}${obsoletes}%description\n${scriptlet}%files\n${paths.join('\n')}\n`,
+      `Name: ${each.name}\nVersion: ${version}\nRelease: ${release}\n${each.tags ?? ''}\nSummary: for tests\nLicense: none\n${requires}${obsoletes}%description\n${scriptlet}%files\n${paths.join('\n')}\n`,
     );
     execFileSync(
       'rpmbuild',
-      ['-bb', '--buildroot', tree, '--define', `_topdir ${folder}`, '--dbpath', join(folder, 'db'), spec],
+      [
+        '-bb',
+        '--target',
+        each.architecture ?? 'noarch',
+        '--buildroot',
+        tree,
+        '--define',
+        `_topdir ${folder}`,
+        '--dbpath',
+        join(folder, 'db'),
+        spec,
+      ],
       { stdio: 'pipe' },
     );
   }

@@ -11,6 +11,7 @@ const SYSTEMS: Readonly<Record<string, readonly string[]>> = {
   'bookworm+selinux': [...IMAGES, 'undo'],
   sid: [...IMAGES, 'firewall', 'undo'],
   'sid+dnf': ['undo'],
+  'sid+zypper': ['undo'],
 };
 const PARTS = [...new Set(Object.values(SYSTEMS).flat())];
 const USAGE = `usage: npm run test:linux -- [SYSTEM]... [--only PART,PART]

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { changesOfApt, changesOfDnf } from '../src/kinds/packages/plans.ts';
+import { changesOfApt, changesOfDnf, changesOfZypper } from '../src/kinds/packages/plans.ts';
 
 const SUMMARY = '0 upgraded, 1 newly installed, 1 to remove and 0 not upgraded.\n';
 const INSTALL = 'Inst rival (1-1 localhost [all])\nConf rival (1-1 localhost [all])\n';
@@ -27,4 +27,13 @@ it.each([
   ['fewer removals than its summary', '---> Package a.noarch 1-1 will be erased\nRemove  2 Packages\n'],
 ])('a plan of dnf with %s is refused', (_, output) => {
   expect(() => changesOfDnf(output)).toThrow('cannot understand the plan of dnf');
+});
+
+it('a plan of zypper with an unknown or a missing step is refused', () => {
+  const plan = (count: number, action: string) =>
+    `<install-summary download-size="0" packages-to-change="${String(count)}">
+    <${action}><solvable type="package" name="sudo" edition="1-1" arch="x86_64"/></${action}></install-summary>`;
+  expect(Object.fromEntries(changesOfZypper(plan(1, 'to-remove')))).toEqual({ 'sudo.x86_64': '-' });
+  for (const xml of [plan(1, 'to-purge'), plan(2, 'to-remove'), '<stream/>'])
+    expect(() => changesOfZypper(xml)).toThrow('cannot understand the plan of zypper');
 });

@@ -1,15 +1,13 @@
-/** Packages with the real apt, and with the real dnf. */
-import { execFileSync } from 'node:child_process';
-import { cpSync, existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { afterAll, beforeAll, beforeEach, describe, expect, it, onTestFinished } from 'vitest';
-import { RELEASE } from '../../../../scripts/cluster/systems.ts';
-import { buildAptRepository, buildDnfRepository } from '../../../../scripts/lib/test-packages.ts';
+/** Packages with the real apt, dnf and zypper. */
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, readdirSync, rmSync } from 'node:fs';
+import { beforeEach, describe, expect, it, onTestFinished } from 'vitest';
 import { declaring } from '../node/declaring.ts';
-import { borrowPrograms, debianWith, inside, installDebian } from './debian.ts';
+import { inside, installDebian } from './debian.ts';
+import { itOutsideCi, MANAGERS, managing } from './managers.ts';
 
-const { applies, attempt, commit, ends, image, name, pact } = declaring();
+const { applies, attempt, commit, ends, image, name, pact } = declaring(42);
 const PACKAGES = [
   ...['1-1', '2-1'].flatMap((version) => [
     { name: 'libtool9', version },
@@ -28,51 +26,31 @@ const PACKAGES = [
   { name: 'rival', version: '2-1' },
   ...['1-1', '2-1', '3-1'].map((version) => ({ name: 'kernel', version, files: { '/opt/kernel': '' } })),
 ];
+const TWO_ARCHITECTURES = ['x86_64', 'i686'].map((architecture) => ({
+  name: 'libx',
+  version: '1-1.el9',
+  architecture,
+  files: { [`/srv/${architecture}`]: architecture },
+}));
 const installed = () =>
   (existsSync(image().at('/opt')) ? readdirSync(image().at('/opt')) : [])
     .map((each) => `${each} ${String(image().read(`/opt/${each}`))}`)
     .join(', ');
 const manage = () => pact('policy', 'set', name(), '--set', 'manage_packages=true');
 
-describe.each(RELEASE === 'bullseye' ? ['apt'] : ['apt', 'dnf'])('%s', { timeout: 240_000 }, (manager) => {
-  const repository = mkdtempSync(join(tmpdir(), 'pact-packages-'));
-  const byHand = (words: string) =>
-    manager === 'apt'
-      ? inside(image(), `apt-get update; apt-get --yes ${words}`)
-      : execFileSync(
-          'dnf',
-          [
-            `--installroot=${image().root}`,
-            `--setopt=pluginconfpath=${image().at('/etc/dnf/plugins')}`,
-            '--assumeyes',
-            ...words.replaceAll('=', '-').split(' '),
-          ],
-          { encoding: 'utf8', stdio: 'pipe' },
-        );
-
-  beforeAll(() => (manager === 'apt' ? buildAptRepository : buildDnfRepository)(repository, PACKAGES));
-  if (manager === 'dnf' && RELEASE === 'sid') beforeAll(() => borrowPrograms(debianWith(), 'dnf', 'rpm'));
-  afterAll(() => rmSync(repository, { recursive: true }));
+describe.each(MANAGERS)('%s', { timeout: 240_000 }, (manager) => {
+  const { offer, byHand } = managing(manager, image, [
+    ...PACKAGES,
+    ...(manager === 'dnf' ? TWO_ARCHITECTURES : []),
+  ]);
+  const itMostly = manager === 'zypper' ? itOutsideCi : it;
   beforeEach(() => {
-    if (manager === 'apt') {
-      installDebian(image());
-      cpSync(repository, image().at('/repository'), { recursive: true });
-      image().put('/etc/apt/sources.list', 'deb [trusted=yes] file:/repository ./\n');
-    } else {
-      image().put(
-        '/etc/yum.repos.d/site.repo',
-        `[site]\nname=site\nbaseurl=file://${repository}\ngpgcheck=0\n`,
-      );
-      image().put(
-        '/etc/dnf/plugins/versionlock.conf',
-        `[main]\nenabled=1\nlocklist=${image().at('/etc/dnf/plugins/versionlock.list')}\n`,
-      );
-      image().put('/etc/dnf/plugins/versionlock.list', '');
-    }
+    if (manager === 'apt') installDebian(image());
+    offer();
     byHand('install spare=1-1');
   });
 
-  it('only compares by default, and earlier packages fail no other commit', async () => {
+  itMostly('only compares by default, and earlier packages fail no other commit', async () => {
     await commit({ packages: { tool: '1-1', spare: '2-1' } });
     image().watch();
     const set = (...args: string[]) =>
@@ -99,8 +77,8 @@ describe.each(RELEASE === 'bullseye' ? ['apt'] : ['apt', 'dnf'])('%s', { timeout
       files: { '/etc/tool.conf': { content: 'declared' } },
     });
     if (manager === 'apt') expect(inside(image(), 'grep -c ^Start-Date /var/log/apt/history.log')).toBe('2');
-    else expect(byHand('history list').match(/^ +\d+ \|/gmu)).toHaveLength(2);
-    byHand(manager === 'apt' ? 'upgrade' : 'upgrade --nobest');
+    if (manager === 'dnf') expect(byHand('history list').match(/^ +\d+ \|/gmu)).toHaveLength(2);
+    byHand({ apt: 'upgrade', dnf: 'upgrade --nobest' }[manager] ?? 'update');
     expect(installed()).toBe('libtool9 1-1, tool 1-1');
     await pact('unset', 'files', '/etc/tool.conf', '--vcluster', name());
     await applies({ packages: { plugin: '*' } });
@@ -116,7 +94,7 @@ describe.each(RELEASE === 'bullseye' ? ['apt'] : ['apt', 'dnf'])('%s', { timeout
     expect([installed(), image().read('/etc/tool.conf')]).toEqual(['spare 1-1', undefined]);
   });
 
-  it('returns to the former version if any version is declared again', async () => {
+  itMostly('returns to the former version if any version is declared again', async () => {
     await manage();
     await applies({ packages: { spare: '*' } });
     for (const [change, result] of [
@@ -130,65 +108,75 @@ describe.each(RELEASE === 'bullseye' ? ['apt'] : ['apt', 'dnf'])('%s', { timeout
     }
   });
 
-  it('keeps what a declared package needs, and gives an earlier file the original of its package', async () => {
-    await manage();
-    const undo = await applies({
-      packages: { libtool9: '*' },
-      files: { '/etc/tool.conf': { content: 'x' }, '/opt/tool': { content: 'x' } },
-    });
-    await applies({ packages: { tool: '*' } });
-    await pact('unset', 'packages', 'libtool9', '--vcluster', name());
-    await pact('unset', 'files', '/etc/tool.conf', '/opt/tool', '--vcluster', name());
-    await ends('apply', 0);
-    expect([installed(), image().read('/etc/tool.conf')]).toEqual([
-      'libtool9 2-1, spare 1-1, tool 2-1',
-      'of the package',
-    ]);
-    image().put('/etc/tool.conf', 'manual');
-    await undo();
-    expect([installed(), image().read('/etc/tool.conf') ?? image().read('/etc/tool.conf.rpmsave')]).toEqual([
-      'spare 1-1',
-      'manual',
-    ]);
-  });
+  itMostly(
+    'keeps what a declared package needs, and gives an earlier file the original of its package',
+    async () => {
+      await manage();
+      const undo = await applies({
+        packages: { libtool9: '*' },
+        files: { '/etc/tool.conf': { content: 'x' }, '/opt/tool': { content: 'x' } },
+      });
+      await applies({ packages: { tool: '*' } });
+      await pact('unset', 'packages', 'libtool9', '--vcluster', name());
+      await pact('unset', 'files', '/etc/tool.conf', '/opt/tool', '--vcluster', name());
+      await ends('apply', 0);
+      expect([installed(), image().read('/etc/tool.conf')]).toEqual([
+        'libtool9 2-1, spare 1-1, tool 2-1',
+        'of the package',
+      ]);
+      image().put('/etc/tool.conf', 'manual');
+      await undo();
+      expect([installed(), image().read('/etc/tool.conf') ?? image().read('/etc/tool.conf.rpmsave')]).toEqual(
+        ['spare 1-1', 'manual'],
+      );
+    },
+  );
 
-  it('refuses a wave if a repository lacks a version that it replaces, unless that is accepted', async () => {
-    byHand('install tool=1-1 libtool9=1-1');
-    const pruned = mkdtempSync(join(tmpdir(), 'pact-packages-'));
-    onTestFinished(() => rmSync(pruned, { recursive: true }));
-    const kept = PACKAGES.filter(
-      (each) => /tool|spare/u.test(each.name) && `${each.name} ${each.version}` !== 'libtool9 1-1',
-    );
-    (manager === 'apt' ? buildAptRepository : buildDnfRepository)(pruned, kept);
-    if (manager === 'apt') cpSync(pruned, image().at('/repository'), { recursive: true });
-    else
-      image().put('/etc/yum.repos.d/site.repo', `[site]\nname=site\nbaseurl=file://${pruned}\ngpgcheck=0\n`);
-    await manage();
-    image().watch();
-    await pact('set', 'files', '/etc/a', '--content=x', '--vcluster', name(), '--wait', '--wait-timeout=1m');
-    const roll = async (...args: string[]): Promise<string> =>
-      (
-        await attempt(
-          'set',
-          'packages',
-          ...args,
-          '--vcluster',
-          name(),
-          '--rollout=1',
-          '--healthy-for=1s',
-          '--wait',
-        )
-      ).stdout;
-    expect(await roll('tool', '2-1')).toMatch(
-      /undone on 1 of 1[^]*packages libtool9: failed: no repository has the installed version.*: 1-1\. Add it, or pass --accept-loss package:libtool9/u,
-    );
-    expect(installed()).toBe('libtool9 1-1, spare 1-1, tool 1-1');
-    expect(await roll('spare', '2-1')).toContain('complete');
-    expect(await roll('tool', '2-1', '--accept-loss=package:libtool9')).toContain('complete');
-    expect(installed()).toBe('libtool9 2-1, spare 2-1, tool 2-1');
-  });
+  itMostly(
+    'refuses a wave if a repository lacks a version that it replaces, unless that is accepted',
+    async () => {
+      byHand('install tool=1-1 libtool9=1-1');
+      offer(
+        PACKAGES.filter(
+          (each) => /tool|spare/u.test(each.name) && `${each.name} ${each.version}` !== 'libtool9 1-1',
+        ),
+      );
+      await manage();
+      image().watch();
+      await pact(
+        'set',
+        'files',
+        '/etc/a',
+        '--content=x',
+        '--vcluster',
+        name(),
+        '--wait',
+        '--wait-timeout=1m',
+      );
+      const roll = async (...args: string[]): Promise<string> =>
+        (
+          await attempt(
+            'set',
+            'packages',
+            ...args,
+            '--vcluster',
+            name(),
+            '--rollout=1',
+            '--healthy-for=1s',
+            '--wait',
+          )
+        ).stdout;
+      expect(await roll('tool', '2-1')).toMatch(
+        /undone on 1 of 1[^]*packages libtool9: failed: no repository has the installed version.*: 1-1\. Add it, or pass --accept-loss package:libtool9/u,
+      );
+      expect(installed()).toBe('libtool9 1-1, spare 1-1, tool 1-1');
+      expect(await roll('spare', '2-1')).toContain('complete');
+      expect(await roll('tool', '2-1', '--accept-loss=package:libtool9')).toContain('complete');
+      expect(installed()).toBe('libtool9 2-1, spare 2-1, tool 2-1');
+    },
+  );
 
-  it('installs the older dependencies that a package needs', async () => {
+  itMostly('installs the older dependencies that a package needs', async () => {
     await manage();
     const undo = await applies({ packages: { suite: '*' } });
     expect(installed()).toBe('libtool9 1-1, spare 1-1, suite 1-1, tool 1-1');
@@ -201,7 +189,8 @@ describe.each(RELEASE === 'bullseye' ? ['apt'] : ['apt', 'dnf'])('%s', { timeout
     if (manager === 'apt') {
       inside(image(), 'apt-mark auto plugin libtool9');
       image().put('/etc/apt/apt.conf.d/site', 'APT::Get { Purge true; AutomaticRemove true; }; quiet 2;\n');
-    } else image().put('/etc/dnf/dnf.conf', '[main]\nclean_requirements_on_remove=1\ncolor=always\n');
+    } else if (manager === 'dnf')
+      image().put('/etc/dnf/dnf.conf', '[main]\nclean_requirements_on_remove=1\ncolor=always\n');
     await manage();
     const undo = await commit({ packages: { rival: '1-1' } });
     expect((await image().run('apply', [], { LANGUAGE: 'de' })).output).toContain(
@@ -211,6 +200,82 @@ describe.each(RELEASE === 'bullseye' ? ['apt'] : ['apt', 'dnf'])('%s', { timeout
     await applies({ remove: { packages: ['plugin'] } });
     expect(installed()).toBe('libtool9 2-1, rival 2-1, spare 1-1, victim 1-1');
   });
+
+  it('waits while another program has a lock', async () => {
+    const hold = async (path: string) => {
+      const script =
+        'import fcntl, sys; file = open(sys.argv[1], "w"); fcntl.lockf(file, fcntl.LOCK_EX); print(flush=True); input()';
+      const holder = spawn('python3', ['-c', script, image().at(path)]);
+      onTestFinished(() => void holder.kill());
+      await once(holder.stdout, 'data');
+      return async (log: string) => {
+        await expect
+          .poll(() => image().read(log), { timeout: 120_000 })
+          .toContain(path.replace(/.*\/(?=\.)/u, ''));
+        holder.kill();
+      };
+    };
+    const logging = '#!/bin/bash\n/usr/bin/apt-get "$@" 2>&1 | tee -a /apt.log; exit $PIPESTATUS';
+    if (manager === 'apt') image().put('/usr/local/bin/apt-get', logging, 0o755);
+    const database =
+      manager === 'apt' ? '' : execFileSync('rpm', ['--eval', '%_dbpath'], { encoding: 'utf8' }).trim();
+    const locks =
+      manager === 'apt'
+        ? ['/var/lib/apt/lists/lock', '/var/cache/apt/archives/lock']
+        : [`${database}/.rpm.lock`];
+    const releases = await Promise.all(locks.map(hold));
+    await manage();
+    await Promise.all([
+      applies({ packages: { spare: '2-1' } }),
+      ...releases.map((release) => release(manager === 'apt' ? '/apt.log' : '/run/pact-node/packages.log')),
+    ]);
+    expect(installed()).toBe('spare 2-1');
+  });
+
+  if (manager !== 'zypper')
+    it('keeps a dependency from autoremove while it is declared', async () => {
+      byHand('install plugin');
+      await manage();
+      const undo = await applies({ packages: { libtool9: '*' } });
+      byHand(manager === 'apt' ? 'remove plugin' : 'remove --noautoremove plugin');
+      byHand('autoremove');
+      expect(installed()).toBe('libtool9 2-1, spare 1-1');
+      await undo();
+      byHand('autoremove');
+      expect(installed()).toBe('spare 1-1');
+    });
+
+  if (manager === 'dnf' && process.arch === 'x64')
+    it('takes a name for the native architecture, and names the versions that exist', async () => {
+      const architectures = () => ['x86_64', 'i686'].flatMap((each) => image().read(`/srv/${each}`) ?? []);
+      await manage();
+      await commit({ packages: { libx: '1-1' } });
+      expect(await ends('apply', 1)).toContain('The repositories have 1-1.el9');
+      await applies({ packages: { libx: '1-1.el9' } });
+      expect(architectures()).toEqual(['x86_64']);
+      await pact('unset', 'packages', 'libx', '--vcluster', name());
+      await ends('apply', 0);
+      byHand('install libx.i686');
+      const undo = await applies({ packages: { libx: '*' } });
+      expect(architectures()).toEqual(['x86_64', 'i686']);
+      await undo();
+      expect(architectures()).toEqual(['i686']);
+      byHand('install libx.x86_64');
+      const undoRemoval = await applies({ remove: { packages: ['libx'] } });
+      expect(architectures()).toEqual([]);
+      await undoRemoval();
+      expect(architectures()).toEqual(['x86_64', 'i686']);
+    });
+
+  if (manager === 'apt')
+    it('names a failed refresh as the cause', async () => {
+      rmSync(image().at('/repository/Packages'));
+      await manage();
+      await commit({ packages: { spare: '4-1' } });
+      expect(await ends('apply', 1)).toMatch(
+        /packages spare \(failed: .*refresh of the repositories has failed: .*repository/u,
+      );
+    });
 
   if (manager === 'dnf')
     it('keeps the oldest kernel at the limit of the image', async () => {
@@ -257,7 +322,7 @@ describe.each(RELEASE === 'bullseye' ? ['apt'] : ['apt', 'dnf'])('%s', { timeout
       expect(installed()).toBe('libtool9 2-1, plugin 1-1, spare 1-1');
     });
 
-  it('refuses a removal that takes others with it, and a commit with an unknown package', async () => {
+  itMostly('refuses a removal that takes others with it, and a commit with an unknown package', async () => {
     byHand('install plugin');
     await manage();
     await commit({ remove: { packages: ['libtool9'] } });

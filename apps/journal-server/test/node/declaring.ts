@@ -4,8 +4,8 @@ import { runHere } from '../cli/run-cli.ts';
 import { SecuredCluster } from '../support/secured-cluster.ts';
 import { admin, Image } from './image.ts';
 
-export function declaring() {
-  const unused = Array.from({ length: 30 }, (_, at) => `n${String(at)}`);
+export function declaring(tests = 30) {
+  const unused = Array.from({ length: tests }, (_, at) => `n${String(at)}`);
   let [cluster, name, image] = [] as unknown as [SecuredCluster, string, Image];
   const pact = (...args: string[]) => admin(cluster, ...args);
   const ends = async (command: string, code: number) => {

@@ -8,6 +8,7 @@ import { commandLineKind, hostnameKind } from './kernel.ts';
 import { STAGES, type ItemKind } from './kind.ts';
 import { mountKind } from './mounts/mount.ts';
 import { interfaceKind } from './network/interface.ts';
+import { kernelKind } from './packages/kernels.ts';
 import { packageKind } from './packages/package.ts';
 import { directoryKind } from './paths/directory.ts';
 import { editKind } from './paths/edit.ts';
@@ -40,6 +41,7 @@ const KINDS = [
   mountKind,
   moduleKind,
   memberKind,
+  kernelKind,
   packageKind,
   userKind,
   groupKind,

@@ -2,11 +2,13 @@
 import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import { listFolder } from '@pact-journal/host-capture/internal/readers';
 import { derivedFile } from '../../bundle/derived.ts';
-import { say } from '../../messages.ts';
 import type { Host } from '../../system/host.ts';
-import { failureOf, mustRun, type ProgramResult } from '../../system/programs.ts';
+import { mustRun, type ProgramResult } from '../../system/programs.ts';
 import {
+  askManager,
+  inside,
   isVersion,
+  LOCK_SECONDS,
   runToTheEnd,
   withoutArchitecture,
   type InstalledPackage,
@@ -22,7 +24,7 @@ const OPTIONS = [
   'APT::Get::Purge=false',
   'APT::Output-Version=0',
   'quiet=1',
-  'DPkg::Lock::Timeout=300',
+  `DPkg::Lock::Timeout=${String(LOCK_SECONDS)}`,
   'DPkg::Options::=--force-confold',
   'DPkg::Use-Pty=false',
   // One connection at a time.
@@ -35,10 +37,8 @@ const NATIVE =
     ['ppc64', 'ppc64el'],
   ]).get(process.arch) ?? process.arch;
 
-const inside = ({ root }: Host, command: readonly string[]): readonly string[] =>
-  root === '' ? command : ['chroot', root, ...command];
 const ask = (host: Host, command: readonly string[]): Promise<ProgramResult> =>
-  host.programs.run('env', inside(host, command), { timeoutMs: 300_000, isForSystem: true });
+  askManager(host, inside(host, command));
 const errorsIn = (output: string): string =>
   output.match(/^(?:E: .*|dpkg: error.*\n?.*| .*(?:Depends|Conflicts|Breaks): .*)/gmu)?.join(' ') ??
   output.slice(-300);
@@ -125,11 +125,16 @@ export const apt: PackageManager = {
     ),
   ],
 
-  async refresh(host) {
-    // The other repositories can still have the packages.
-    const result = await ask(host, ['apt-get', ...OPTIONS, 'update', '-o', 'Acquire::Languages=none']);
-    if (result.status !== 0) say(`apt-get update has failed: ${failureOf(result)}`);
-  },
+  refresh: (host) =>
+    ask(host, [
+      'apt-get',
+      ...OPTIONS,
+      'update',
+      '-o',
+      'Acquire::Languages=none',
+      '-o',
+      'APT::Update::Error-Mode=any',
+    ]),
 
   async plan(host, wishes, installed) {
     // apt refuses to work after a power cut during a transaction.
@@ -172,6 +177,25 @@ export const apt: PackageManager = {
     const rows = stdout.matchAll(/^ *([^\s:]+)\S* \| +(?:0:)?(\S+) \| .* Packages$/gmu);
     return new Set(Array.from(rows, ([, name, version]) => [name, version].join(' ')));
   },
+
+  async kernels(host, packages) {
+    const format = '--showformat=${Package} ${Version} ${Package}, ${Depends}\\n';
+    const { stdout } = await ask(host, [
+      'dpkg-query',
+      '--show',
+      format,
+      '--',
+      ...packages.map(({ name }) => name),
+    ]);
+    const rows = stdout.matchAll(
+      /^(\S+) (\S+) .*?linux-image-(?:unsigned-)?(\d[^\s,]*?)(?:-unsigned)?(?![^\s,])/gmu,
+    );
+    return Array.from(rows, ([, name = '', version = '', release = '']) => ({ name, version, release }));
+  },
+
+  automatic: async (host) => (await ask(host, ['apt-mark', 'showauto'])).stdout.split('\n'),
+  mark: (host, names, isAutomatic) =>
+    ask(host, ['apt-mark', isAutomatic ? 'auto' : 'manual', '--', ...names]),
 
   /** The script of a package can delete its data in a purge, and a changed configuration file is data too. */
   async tidy(scene, names) {

@@ -1,16 +1,24 @@
 /** Packages with rpm and dnf 4. */
-import { existsSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import { derivedFile } from '../../bundle/derived.ts';
-import { say } from '../../messages.ts';
 import type { Host } from '../../system/host.ts';
-import { failureOf, mustRun, type ProgramResult } from '../../system/programs.ts';
-import { runToTheEnd, withoutArchitecture, type InstalledPackage, type PackageManager } from './manager.ts';
+import type { ProgramResult } from '../../system/programs.ts';
+import {
+  askManager,
+  isKernel,
+  runToTheEnd,
+  withoutArchitecture,
+  type PackageManager,
+  type PackageWishes,
+} from './manager.ts';
 import { changesOfDnf } from './plans.ts';
+import { rpm } from './rpm.ts';
 
 const OPTIONS = [
   'clean_requirements_on_remove=False',
   'color=never',
+  'exit_on_lock=False',
   'install_weak_deps=False',
   // A new kernel would displace the oldest one.
   'installonly_limit=0',
@@ -22,68 +30,67 @@ const optionsOf = ({ root }: Host): readonly string[] =>
     ? OPTIONS
     : [...OPTIONS, `--installroot=${root}`, `--setopt=pluginconfpath=${root}/etc/dnf/plugins`];
 const ask = (host: Host, args: readonly string[]): Promise<ProgramResult> =>
-  host.programs.run('dnf', [...optionsOf(host), ...args], { timeoutMs: 300_000, isForSystem: true });
+  askManager(host, ['dnf', ...optionsOf(host), ...args]);
 const errorsIn = (output: string): string | undefined =>
   output.match(/^(?:[Ee]rror(?!: Operation aborted)| ?Problem| {2}- |No match).*/gmu)?.join(' ');
 
-function specsOf(name: string, versions: string): readonly string[] {
-  if (versions === ANY_VERSION || versions === NOT_INSTALLED) return [name];
+/** The only architecture that has a foreign one. */
+const NATIVE = '.x86_64';
+
+/** With `.*` as the architecture, dnf installs the foreign ones too. */
+function specsOf(name: string, versions: string, architecture = '.*'): readonly string[] {
+  if (versions === ANY_VERSION) return [architecture === NATIVE ? name + NATIVE : name];
   const plain = withoutArchitecture(name);
   return versions
     .split(',')
     .map(
       (version) =>
-        `${plain}-${version}${version.includes('-') ? '' : '-*'}${name.slice(plain.length) || '.*'}`,
+        `${plain}-${version}${version.includes('-') ? '' : '-*'}${name.slice(plain.length) || architecture}`,
     );
 }
 
+/** The parts of a kernel are upgraded without the package that needs them. */
+const withKernelParts = (versions: PackageWishes): PackageWishes =>
+  new Map([
+    ...[...versions].flatMap(([name, version]) =>
+      (isKernel(name) ? ['', '-core', '-modules', '-modules-core', '-modules-extra'] : []).map(
+        (part) => [withoutArchitecture(name).replace(/(?:-core)?$/u, part), version] as const,
+      ),
+    ),
+    ...versions,
+  ]);
+
 export const dnf: PackageManager = {
-  async installed(host) {
-    const { root } = host;
-    const found = new Map<string, InstalledPackage>();
-    // rpm would create a database in an empty folder.
-    if (
-      !host.programs.has('rpm') ||
-      !['/var/lib/rpm', '/usr/lib/sysimage/rpm', '/var/lib/dnf'].some((path) => existsSync(root + path))
-    )
-      return found;
-    const format = '%{NAME} %{ARCH} %|EPOCH?{%{EPOCH}:}|%{VERSION}-%{RELEASE}\\n';
-    for (const line of (
-      await mustRun(host, 'rpm', [`--root=${root}/`, '--query', '--all', '--queryformat', format])
-    ).split('\n')) {
-      const [plain = '', architecture = '', version] = line.split(' ');
-      if (version === undefined) continue;
-      const name = `${plain}.${architecture}`;
-      for (const key of [name, plain])
-        found.set(key, {
-          name,
-          versions: [...new Set([...(found.get(key)?.versions ?? []), version])],
-          isWhole: true,
-        });
-    }
-    return found;
-  },
+  ...rpm,
 
   pins: (_, versions) => [
     derivedFile(
       '',
       '/etc/dnf/plugins/versionlock.list',
-      [...versions].flatMap((wish) => specsOf(...wish)),
+      [...withKernelParts(versions)].flatMap((wish) => specsOf(...wish)),
       true,
     ),
   ],
 
-  async refresh(host) {
-    const result = await ask(host, ['--assumeyes', '--refresh', 'makecache']);
-    if (result.status !== 0) say(`dnf makecache has failed: ${failureOf(result)}`);
-  },
+  refresh: (host) => ask(host, ['--assumeyes', '--refresh', 'makecache']),
 
   /** Only `dnf shell` installs and removes in one transaction. Its exit status says nothing about the result. */
-  async plan(host, wishes) {
+  async plan(host, wishes, installed) {
+    if (!host.programs.has('dnf')) throw new Error('this system has none of apt, dnf and zypper');
     const file = `${host.run}/packages.dnf`;
-    const lines = [...wishes].map(
-      ([name, version]) =>
-        `${version === NOT_INSTALLED ? 'remove' : 'install'} ${specsOf(name, version).join(' ')}\n`,
+    const architectureOf = (name: string): string => {
+      const all = installed.get(`${name}.*`);
+      return all === undefined ? '' : all.versions.length > 0 && !installed.has(name) ? NATIVE : '.*';
+    };
+    // dnf would remove the foreign package with the native one.
+    const removalOf = (name: string): string => {
+      const foreign = name.replace(NATIVE, '.i686');
+      return `${foreign !== name && installed.has(foreign) && !wishes.has(foreign) ? `install ${foreign}\n` : ''}remove ${name}\n`;
+    };
+    const lines = [...wishes].map(([name, version]) =>
+      version === NOT_INSTALLED
+        ? removalOf(installed.get(name)?.name ?? name)
+        : `install ${specsOf(name, version, architectureOf(name)).join(' ')}\n`,
     );
     const script = (): string => {
       writeFileSync(file, `${lines.toSorted().join('')}run\n`);
@@ -113,6 +120,17 @@ export const dnf: PackageManager = {
     );
   },
 
-  files: async (host, names) =>
-    (await host.programs.run('rpm', ['--query', '--list', '--', ...names])).stdout,
+  async automatic(host) {
+    const query = [
+      '--quiet',
+      '--disablerepo=*',
+      'repoquery',
+      '--installed',
+      '--queryformat',
+      '%{name}.%{arch} %{reason}',
+    ];
+    return (await ask(host, query)).stdout.match(/^\S+(?= (?:weak-)?dependency$)/gmu) ?? [];
+  },
+  mark: (host, names, isAutomatic) =>
+    ask(host, ['--disablerepo=*', 'mark', isAutomatic ? 'remove' : 'install', ...names]),
 };

@@ -2,7 +2,7 @@
 import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import { isVersion, type InstalledPackages, type PackageWishes } from './manager.ts';
 
-type VersionChange = readonly [name: string, from: string, to: string];
+export type VersionChange = readonly [name: string, from: string, to: string];
 
 export interface PastTransaction {
   /** Empty once they have all gone back. */

@@ -1,10 +1,11 @@
-/** What apt and dnf have in common. */
+/** What apt, dnf and zypper have in common. */
 import { existsSync } from 'node:fs';
 import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import { readText } from '@pact-journal/host-capture/internal/readers';
 import type { DerivedItem } from '../../bundle/derived.ts';
 import type { Scene } from '../../scene.ts';
 import type { Host } from '../../system/host.ts';
+import type { ProgramResult } from '../../system/programs.ts';
 import { unless } from '../kind.ts';
 
 export interface InstalledPackage {
@@ -14,9 +15,19 @@ export interface InstalledPackage {
   readonly versions: readonly string[];
   /** False if its installation has not finished. */
   readonly isWhole: boolean;
+  /** The manager removes it when nothing needs it. This is only read for a new declaration. */
+  readonly isAutomatic?: boolean;
 }
 
-/** By the names with and without the architecture. */
+export interface InstalledKernel {
+  /** Without the architecture. */
+  readonly name: string;
+  readonly version: string;
+  /** As in `uname -r`. */
+  readonly release: string;
+}
+
+/** By the names with and without the architecture. `NAME.*` stands for all of them, if rpm has a foreign one. */
 export type InstalledPackages = ReadonlyMap<string, InstalledPackage>;
 
 /** For each name a version, `*` for any, or `-` for none. */
@@ -27,7 +38,7 @@ export interface PackageManager {
   /** Returns the files that keep these versions in a manual upgrade. */
   pins(host: Host, versions: PackageWishes): readonly DerivedItem[];
   /** Downloads the lists of the repositories if they have changed. */
-  refresh(host: Host): Promise<void>;
+  refresh(host: Host): Promise<ProgramResult>;
   /** Returns all that a transaction would change, and a function that runs it and returns its errors. Throws if it is impossible. */
   plan(
     host: Host,
@@ -36,6 +47,11 @@ export interface PackageManager {
   ): Promise<{ readonly changes: PackageWishes; run(): Promise<string> }>;
   /** Returns the versions that the node can return to, as `NAME VERSION` without an architecture or the epoch 0. */
   offered(host: Host, names: readonly string[]): Promise<ReadonlySet<string>>;
+  /** Returns the kernels that these packages contain, or depend on. */
+  kernels(host: Host, packages: readonly InstalledPackage[]): Promise<readonly InstalledKernel[]>;
+  /** Returns the names of the packages that are only installed as dependencies. */
+  automatic?(host: Host): Promise<readonly string[]>;
+  mark?(host: Host, names: readonly string[], isAutomatic: boolean): Promise<ProgramResult>;
   /** Deletes what removed packages have left, unless that could delete data. */
   tidy?(scene: Scene, names: readonly string[]): Promise<void>;
   /** Returns the paths in these packages, one per line. */
@@ -43,6 +59,10 @@ export interface PackageManager {
 }
 
 const TRANSACTION_SECONDS = 3_600;
+export const LOCK_SECONDS = 300;
+/** The locks for which apt, dpkg and rpm cannot wait. Their exit status is the same for all errors. */
+const IS_LOCKED =
+  /^E: Could not get lock |^dpkg: error: .*lock.* another process|\.rpm\.lock \(Resource temp/mu;
 
 /** A version can leave out the epoch and the release, and can end with `*`. */
 export const isVersion = (wanted: string, version: string): boolean =>
@@ -51,6 +71,28 @@ export const isVersion = (wanted: string, version: string): boolean =>
       ? each.startsWith(wanted.slice(0, -1))
       : [each, each.replace(/-[^-]*$/u, '')].includes(wanted.replace(/^0:/u, '')),
   );
+
+export const isAmong = (wanted: string, version: string): boolean =>
+  wanted.split(',').some((each) => isVersion(each, version));
+
+export const byVersion = (a: string, b: string): number => a.localeCompare(b, 'en', { numeric: true });
+
+export const isKernel = (name: string): boolean =>
+  /^(?:kernel(?:-(?:default|azure|debug|rt|64kb?|uek|ml|lt))?(?:-core)?|linux-image-(?!.*-dbg).+)$/u.test(
+    withoutArchitecture(name),
+  );
+
+/** The newest comes first. */
+export async function kernelsOn(
+  host: Host,
+  manager: PackageManager,
+  installed: InstalledPackages,
+): Promise<readonly InstalledKernel[]> {
+  const packages = [...installed].flatMap(([key, each]) => (key === each.name && isKernel(key) ? each : []));
+  return (packages.length === 0 ? [] : await manager.kernels(host, packages)).toSorted((a, b) =>
+    byVersion(b.release, a.release),
+  );
+}
 
 export function differenceFrom(version: string, found: InstalledPackage | undefined): string | undefined {
   if (version === NOT_INSTALLED) return unless(found === undefined, 'is installed');
@@ -66,6 +108,23 @@ export function differenceFrom(version: string, found: InstalledPackage | undefi
 
 export const withoutArchitecture = (name: string): string =>
   name.replace(/:.*|\.(?:noarch|x86_64|i686|aarch64|ppc64le|s390x|riscv64)$/u, '');
+
+export const inside = ({ root }: Host, command: readonly string[]): readonly string[] =>
+  root === '' ? command : ['chroot', root, ...command];
+
+/** Repeats the attempt while another program has a lock. */
+async function untilUnlocked({ clock }: Host, attempt: () => Promise<ProgramResult>): Promise<ProgramResult> {
+  for (const end = clock.uptime() + LOCK_SECONDS; ; await clock.sleep(2)) {
+    const result = await attempt();
+    if (!IS_LOCKED.test(result.output) || clock.uptime() > end) return result;
+  }
+}
+
+/** Runs a command that can be interrupted. */
+export const askManager = (host: Host, command: readonly string[]): Promise<ProgramResult> =>
+  untilUnlocked(host, () =>
+    host.programs.run('env', command, { timeoutMs: 2 * LOCK_SECONDS * 1000, isForSystem: true }),
+  );
 
 /**
  * Returns the output. The command outlives this process and its unit, because half of a transaction can break the system,
@@ -95,12 +154,19 @@ export async function runToTheEnd(host: Host, command: readonly string[]): Promi
     log,
     ...scope,
   ];
-  await host.programs.run(
-    'env',
-    [...environment, ...detached, 'timeout', '--kill-after=60', String(TRANSACTION_SECONDS), ...command],
-    { timeoutMs: Infinity, isForSystem: true },
-  );
-  return readText(log) ?? '';
+  const args = [
+    ...environment,
+    ...detached,
+    'timeout',
+    '--kill-after=60',
+    String(TRANSACTION_SECONDS),
+    ...command,
+  ];
+  const { output } = await untilUnlocked(host, async () => ({
+    ...(await host.programs.run('env', args, { timeoutMs: Infinity, isForSystem: true })),
+    output: readText(log) ?? '',
+  }));
+  return output;
 }
 
 /** Waits for the transaction of a killed run. */

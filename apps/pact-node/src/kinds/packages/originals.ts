@@ -29,9 +29,14 @@ export async function followOriginals<Result>(scene: Scene, work: () => Promise<
     const offered = ['.dpkg-dist', '.rpmnew']
       .map((suffix) => host.root + path + suffix)
       .find((file) => statOf(file));
-    const md5 = offered && undeclaredMd5(scene, path);
+    // Only dpkg knows if the file was unchanged. FIPS mode, which is common with rpm, has no MD5.
+    const isOfPackage = (): boolean => {
+      if (status === '') return statOf(copyPath(host, path)) === undefined;
+      const md5 = undeclaredMd5(scene, path);
+      return md5 === undefined || status.includes(` ${path} ${md5}`);
+    };
     let original: PathOriginal = { isUnknown: false };
-    if (offered !== undefined && (md5 === undefined || status.includes(` ${path} ${md5}`))) {
+    if (offered !== undefined && isOfPackage()) {
       rmSync(copyPath(host, path), { force: true });
       await movePath(scene, offered, copyPath(host, path));
     } else if (now === undefined && old !== undefined) original = null;

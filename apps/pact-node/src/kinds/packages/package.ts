@@ -13,23 +13,21 @@ import { derivedItem, withDerived } from '../../bundle/derived.ts';
 import { failedWith, say } from '../../messages.ts';
 import { cached, groupedBy, type Scene } from '../../scene.ts';
 import { addJob } from '../../state/records.ts';
-import { statOf } from '../../system/files.ts';
-import type { Host } from '../../system/host.ts';
+import { failureOf } from '../../system/programs.ts';
 import { isDeclaredOff, isOwnUnit } from '../../units/memory.ts';
 import { isTask, listUnits, showUnits } from '../../units/systemd.ts';
-import { LATER, NotApplied, STAGES, type ItemKind, type Sight } from '../kind.ts';
+import { LATER, NotApplied, STAGES, unless, type ItemKind, type Sight } from '../kind.ts';
 import { leftOut, NOTE } from '../reports.ts';
-import { apt } from './apt.ts';
-import { dnf } from './dnf.ts';
 import { versionIn } from './history.ts';
+import { kernelItems } from './kernels.ts';
 import {
   awaitTransaction,
   differenceFrom,
   withoutArchitecture,
   type InstalledPackages,
-  type PackageManager,
   type PackageWishes,
 } from './manager.ts';
+import { installedOn, managerOf } from './managers.ts';
 import { followOriginals } from './originals.ts';
 import { historyOf, PackageTransaction } from './transaction.ts';
 import { findLostVersions } from './way-back.ts';
@@ -39,9 +37,6 @@ type PackageSight = Sight<
   InstalledPackages,
   ItemOf<typeof PACKAGE>
 >;
-
-const managerOf = ({ root }: Host): PackageManager =>
-  (statOf(`${root}/var/lib/dpkg/status`)?.size ?? 0) > 0 ? apt : dnf;
 
 /** A managed version is a second item, so that the former version returns when only the pin ends. */
 function withPackages({ host, bundle, state: { records } }: Scene): Bundle {
@@ -86,8 +81,14 @@ function withPackages({ host, bundle, state: { records } }: Scene): Bundle {
       derivedItem(PACKAGE, name, `${packageName} version`, { packageName, version, role: 'version' }),
     ];
   });
+  const pinned = packages.filter(({ packageName }) => pins.has(packageName));
   const rest = { ...bundle, items: bundle.items.filter(({ type }) => type !== PACKAGE.type) };
-  return withDerived(rest, [note, ...items, ...(pins.size === 0 ? [] : managerOf(host).pins(host, pins))]);
+  return withDerived(rest, [
+    note,
+    ...items,
+    ...kernelItems(pinned),
+    ...(pins.size === 0 ? [] : managerOf(host).pins(host, pins)),
+  ]);
 }
 
 /** Returns the version that a step needs, or undefined. If a package has several steps, the highest rank counts. */
@@ -173,10 +174,14 @@ async function change(
   const transaction = new PackageTransaction(scene, manager, observed);
   const { changes, errors } = await followOriginals(scene, () => transaction.run(groups));
   if (units !== undefined && changes.size > 0) await watchServices(newest, changes, units);
-  const installed = await manager.installed(host);
+  const installed = await installedOn(host, bundle, scene.state.originals);
   // dpkg also drops a package if several others replace its files together.
   for (const [key, { name }] of observed)
-    if (key === name && !changes.has(name) && !installed.has(withoutArchitecture(name)))
+    if (
+      key === name &&
+      !changes.has(name) &&
+      ![name, withoutArchitecture(name)].some((each) => installed.has(each))
+    )
       say(`the package ${name} is gone, although the plan did not remove it`);
   const reasons = new Map(
     all.flatMap(([name, version]) => {
@@ -212,6 +217,32 @@ const dependenciesOf = cached(
 );
 const isManaged = ({ bundle }: Scene): boolean => bundle.header.managesPackages;
 
+/** The question costs a run of the manager, so only a new declaration asks it. */
+async function withMarks(
+  { host, bundle, state }: Scene,
+  installed: InstalledPackages,
+): Promise<InstalledPackages> {
+  const fresh = PACKAGE.all(bundle.items).flatMap(({ id, packageName, role, version }) => {
+    const found = installed.get(packageName);
+    const isNew =
+      role === 'presence' && version === ANY_VERSION && state.records.get(id)?.progress !== 'done';
+    return isNew && found !== undefined ? [[packageName, { ...found, isAutomatic: true }] as const] : [];
+  });
+  if (fresh.length === 0 || host.isOffline) return installed;
+  const automatic = new Set(await managerOf(host).automatic?.(host));
+  return new Map([...installed, ...fresh.filter(([, { name }]) => automatic.has(name))]);
+}
+
+async function markAsManual(sights: readonly PackageSight[]): Promise<void> {
+  const names = sights.flatMap(({ item: { packageName }, observed }) =>
+    observed.get(packageName)?.isAutomatic === true ? packageName : [],
+  );
+  const host = sights[0]?.scene.host;
+  const result =
+    host === undefined || names.length === 0 ? undefined : await managerOf(host).mark?.(host, names, false);
+  if (result !== undefined && result.status !== 0) throw new Error(failureOf(result));
+}
+
 export const packageKind: ItemKind<
   PackageSight['declared'],
   InstalledPackages,
@@ -220,7 +251,7 @@ export const packageKind: ItemKind<
 > = {
   format: PACKAGE,
   stage: STAGES.packages,
-  findLosses: (host, stored, next) => findLostVersions(host, managerOf(host), stored, next),
+  findLosses: findLostVersions,
   // Packages come and go in one transaction.
   endsInStage: true,
   affectsAll: true,
@@ -229,21 +260,39 @@ export const packageKind: ItemKind<
     PACKAGE.read(item)?.version === NOT_INSTALLED ? undefined : compared,
   derive: withPackages,
   declare: ({ packageName, version }) => ({ wish: [packageName, version] }),
-  async observer({ host }) {
-    await awaitTransaction(host);
-    const installed = await managerOf(host).installed(host);
+  async observer(scene) {
+    await awaitTransaction(scene.host);
+    const installed = await withMarks(
+      scene,
+      await installedOn(scene.host, scene.bundle, scene.state.originals),
+    );
     return () => installed;
   },
-  fields: { wish: ([name, version], installed) => differenceFrom(version, installed.get(name)) },
+  fields: {
+    wish: ([name, version], installed) =>
+      differenceFrom(version, installed.get(name)) ??
+      unless(
+        version !== ANY_VERSION || installed.get(name)?.isAutomatic !== true,
+        'is installed only as a dependency',
+      ),
+  },
   circumstances({ item: { packageName: name, role }, observed, scene }) {
     if (role === undefined) return { isOnlyCompared: true };
     const isDependency = role === 'presence' && dependenciesOf(scene).has(observed.get(name)?.name ?? '');
     // The initramfs has neither the network nor the services that packages need.
-    return scene.host.isOffline
-      ? { obstacle: LATER }
-      : { present: [[`${role} of ${name}`, isDependency ? NOT_INSTALLED : versionIn(observed, name)]] };
+    if (scene.host.isOffline) return { obstacle: LATER };
+    const notes = { foreign: observed.has(`${name}.*`), mark: observed.get(name)?.isAutomatic };
+    return {
+      present: [
+        [`${role} of ${name}`, isDependency ? NOT_INSTALLED : versionIn(observed, name)],
+        ...Object.entries(notes).flatMap(([note, isTrue]) =>
+          isTrue === true && role === 'presence' ? [[`${note} of ${name}`, ''] as const] : [],
+        ),
+      ],
+    };
   },
   async changeTogether(sights) {
+    await markAsManual(sights);
     const chosen = new Map<string, readonly [PackageSight, string]>();
     const ranked = sights.flatMap((sight) =>
       [wishOf(sight) ?? []].flat().map((wish) => ({ ...wish, sight })),
@@ -282,7 +331,10 @@ export const packageKind: ItemKind<
       throw new NotApplied({ code: 'unmanaged', detail: differenceFrom(version, observed.get(name)) ?? '' });
   },
   async restore({ item: { packageName: name, version, role }, scene }, [original]) {
-    if (isManaged(scene) && role === 'presence' && version === ANY_VERSION && original === NOT_INSTALLED)
-      await followOriginals(scene, async () => managerOf(scene.host).tidy?.(scene, [name]));
+    if (!isManaged(scene) || role !== 'presence') return;
+    const manager = managerOf(scene.host);
+    if (scene.state.originals.has(`mark of ${name}`)) await manager.mark?.(scene.host, [name], true);
+    if (version === ANY_VERSION && original === NOT_INSTALLED)
+      await followOriginals(scene, async () => manager.tidy?.(scene, [name]));
   },
 };

@@ -1,4 +1,4 @@
-/** Reads the plans that apt and dnf print. A step that is not understood throws, because it could remove a package. Pure. */
+/** Reads the plans that apt, dnf and zypper print. A step that is not understood throws, because it could remove a package. Pure. */
 import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
 import { withoutArchitecture, type PackageWishes } from './manager.ts';
 
@@ -43,4 +43,36 @@ export function changesOfDnf(output: string): PackageWishes {
   for (const name of [...erased, ...replaced.filter((each) => !arriving.has(withoutArchitecture(each)))])
     if (!changes.has(name)) changes.set(name, NOT_INSTALLED);
   return changes;
+}
+
+/** Returns the attributes of each package in the XML of zypper. */
+export const solvablesIn = (xml: string): readonly Readonly<Record<string, string | undefined>>[] =>
+  (xml.match(/<solvable [^>]*/gu) ?? []).map((tag) =>
+    Object.fromEntries(
+      Array.from(tag.matchAll(/([\w-]+)="([^"]*)"/gu), ([, name = '', value]) => [name, value]),
+    ),
+  );
+
+export function changesOfZypper(xml: string): PackageWishes {
+  const [, count, summary] =
+    /<install-summary [^>]*packages-to-change="(\d+)"[^>]*>([^]*)<\/install-summary>/u.exec(xml) ?? [];
+  if (summary === undefined) throw unknown('zypper', 'it has no summary');
+  const [arriving, leaving] = [new Map<string, string>(), [] as string[]];
+  let steps = 0;
+  for (const [, action = '', list = ''] of summary.matchAll(/<(to-[\w-]+)>([^]*?)<\/\1>/gu)) {
+    if (
+      !/^to-(?:remove|(?:re)?install|(?:up|down)grade(?:-change-arch)?|change-(?:arch|vendor))$/u.test(action)
+    )
+      throw unknown('zypper', action);
+    for (const { type, name, arch, edition = '' } of solvablesIn(list)) {
+      // A product or a pattern follows its package.
+      if (type !== 'package') continue;
+      steps += 1;
+      if (action === 'to-remove') leaving.push([name, arch].join('.'));
+      else arriving.set([name, arch].join('.'), edition);
+    }
+  }
+  if (steps < Number(count))
+    throw unknown('zypper', `it lists ${String(steps)} of its ${String(count)} steps`);
+  return new Map([...leaving.map((name) => [name, NOT_INSTALLED] as const), ...arriving]);
 }

@@ -4,9 +4,11 @@ import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/tr
 import { messageOf, say } from '../../messages.ts';
 import type { Scene } from '../../scene.ts';
 import { readJson, writeDurably } from '../../system/files.ts';
+import { failureOf } from '../../system/programs.ts';
 import { goBack, versionIn, type PastTransaction } from './history.ts';
 import {
-  isVersion,
+  byVersion,
+  isAmong,
   withoutArchitecture,
   type InstalledPackages,
   type PackageManager,
@@ -23,16 +25,23 @@ const HISTORY_MAX = 200;
 const historyPath = ({ state }: Scene['host']): string => `${state}/packages.json`;
 export const historyOf = (host: Scene['host']): readonly PastTransaction[] =>
   (readJson(historyPath(host)) ?? []) as PastTransaction[];
+export const saveHistory = (host: Scene['host'], history: readonly PastTransaction[]): void =>
+  writeDurably(historyPath(host), JSON.stringify(history.slice(-HISTORY_MAX)));
 
+/** Returns a sentence to append to a failure, or an empty text. The other repositories can still have the packages. */
 export async function refreshInTurn(
   host: Scene['host'],
   manager: PackageManager,
   { peers = 0 }: BundleHeader,
-): Promise<void> {
+): Promise<string> {
   const seconds = Math.random() * Math.min(peers / NODES_PER_SECOND, SPREAD_SECONDS_MAX);
   if (seconds > 5) say(`packages wait ${seconds.toFixed(0)} s, to spread the load on the mirror`);
   await host.clock.sleep(seconds);
-  await manager.refresh(host);
+  const result = await manager.refresh(host);
+  if (result.status === 0) return '';
+  const failure = `the refresh of the repositories has failed: ${failureOf(result).slice(-300)}`;
+  say(failure);
+  return `. Before that, ${failure}`;
 }
 
 export class PackageTransaction {
@@ -83,8 +92,8 @@ export class PackageTransaction {
     for (const name of plain(wishes).keys())
       if (!planned.has(name)) throw new Error(`no repository has a package with the name ${name}`);
     for (const [name, version] of planned)
-      if (!(this.#declared.get(name) ?? ANY_VERSION).split(',').some((each) => isVersion(each, version)))
-        throw new Error(`that would change the declared package ${name}`);
+      if (!isAmong(this.#declared.get(name) ?? ANY_VERSION, version))
+        throw new Error(`that would change the declared package ${name} to the version ${version}`);
   }
 
   /** Adds the groups that are possible. The wishes of one group stand or fall together. */
@@ -108,14 +117,31 @@ export class PackageTransaction {
     }
   }
 
+  /** Adds the versions that the repositories have to the refusal of another one. */
+  async #explain(wishes: PackageWishes, refresh: string): Promise<void> {
+    const refused = [...wishes].filter(
+      ([name, version]) => version !== NOT_INSTALLED && this.refusals.has(name),
+    );
+    const pinned = refused.flatMap(([name, version]) => (version === ANY_VERSION ? [] : name));
+    const offered = pinned.length === 0 ? [] : [...(await this.#manager.offered(this.#scene.host, pinned))];
+    for (const [name, version] of refused) {
+      const start = `${withoutArchitecture(name)} `;
+      const versions = offered.flatMap((each) => (each.startsWith(start) ? each.slice(start.length) : []));
+      const isMissing = versions.length > 0 && !versions.some((each) => isAmong(version, each));
+      const newest = versions.toSorted(byVersion).slice(-5).join(', ');
+      const refusal = (this.refusals.get(name) ?? '').replace(/[.\s]+$/u, '');
+      this.refusals.set(name, `${refusal}${isMissing ? `. The repositories have ${newest}` : ''}${refresh}`);
+    }
+  }
+
   /** Returns what it has tried to change, and the errors of the manager. */
   async run(
     groups: readonly PackageWishes[],
   ): Promise<{ readonly changes: PackageWishes; readonly errors: string }> {
     const [{ host, bundle }, installed] = [this.#scene, this.#installed];
     const all = new Map(groups.flatMap((group) => [...group]));
-    if ([...all.values()].some((version) => version !== NOT_INSTALLED))
-      await refreshInTurn(host, this.#manager, bundle.header);
+    const needsLists = [...all.values()].some((version) => version !== NOT_INSTALLED);
+    const refresh = needsLists ? await refreshInTurn(host, this.#manager, bundle.header) : '';
     const past = historyOf(host);
     const isFree = (name: string, version: string): boolean =>
       !all.has(withoutArchitecture(name)) &&
@@ -140,6 +166,7 @@ export class PackageTransaction {
       );
     }
 
+    await this.#explain(all, refresh);
     const wishes = new Map([...all].filter(([name]) => this.#wishes.has(name)));
     const changeOf = ([name, to]: readonly [string, string]): PastTransaction['causes'][number] => [
       name,
@@ -159,7 +186,7 @@ export class PackageTransaction {
       { causes: [...wishes].map(changeOf), others: others.map(changeOf) },
       { causes: [], others: left },
     ];
-    writeDurably(historyPath(host), JSON.stringify(history.slice(-HISTORY_MAX)));
+    saveHistory(host, history);
     return { changes, errors: (await this.#plan?.run()) ?? '' };
   }
 }

@@ -4,7 +4,8 @@ import { ANY_VERSION, NOT_INSTALLED, problemOfPackage } from '@pact-journal/boot
 import type { Bundle } from '../../bundle/bundle.ts';
 import { loadRecords } from '../../state/records.ts';
 import type { Host } from '../../system/host.ts';
-import { differenceFrom, withoutArchitecture, type PackageManager, type PackageWishes } from './manager.ts';
+import { differenceFrom, withoutArchitecture, type PackageWishes } from './manager.ts';
+import { installedOn, managerOf } from './managers.ts';
 import { refreshInTurn } from './transaction.ts';
 
 const declaredIn = ({ items }: Bundle): PackageWishes =>
@@ -32,18 +33,16 @@ function wishesBetween(host: Host, stored: Bundle, next: Bundle): PackageWishes 
 }
 
 /** Returns a text for each package that an undo could not restore, unless the change accepts that. It only downloads the lists. */
-export async function findLostVersions(
-  host: Host,
-  manager: PackageManager,
-  stored: Bundle,
-  next: Bundle,
-): Promise<readonly string[]> {
+export async function findLostVersions(host: Host, stored: Bundle, next: Bundle): Promise<readonly string[]> {
   const wishes = next.header.managesPackages ? [...wishesBetween(host, stored, next)] : [];
   if (wishes.length === 0) return [];
-  const installed = await manager.installed(host);
+  const [manager, installed] = [
+    managerOf(host),
+    await installedOn(host, next, loadRecords(host, false).originals),
+  ];
   const due = new Map(wishes.filter(([name, version]) => differenceFrom(version, installed.get(name))));
   if (due.size === 0) return [];
-  await refreshInTurn(host, manager, next.header);
+  const refresh = await refreshInTurn(host, manager, next.header);
   // The new versions can be in a repository that comes with the change.
   const { changes } = await manager.plan(host, due, installed).catch(() => ({ changes: due }));
   const replaced = [...changes.keys()].flatMap((name) =>
@@ -66,6 +65,6 @@ export async function findLostVersions(
     const remedy = `Add it, or pass --accept-loss package:${name}`;
     return lost.length === 0
       ? []
-      : `packages ${name}: failed: no repository has the installed version, so an undo could not restore it: ${lost.join()}. ${remedy}`;
+      : `packages ${name}: failed: no repository has the installed version, so an undo could not restore it: ${lost.join()}. ${remedy}${refresh}`;
   });
 }

@@ -11,7 +11,7 @@ import { STAGES } from '../kind.ts';
 
 /** Repositories, their keys, and what it takes to reach them. */
 const PACKAGE_SOURCES =
-  /^\/(?:etc\/(?:apt|dnf|yum\.repos\.d|pki\/(?:rpm-gpg|ca-trust)|hosts|resolv\.conf)|usr\/share\/keyrings|usr\/local\/share\/ca-certificates)(?:\/|$)/u;
+  /^\/(?:etc\/(?:apt|dnf|zypp|yum\.repos\.d|pki\/(?:rpm-gpg|ca-trust)|hosts|resolv\.conf)|usr\/share\/keyrings|usr\/local\/share\/ca-certificates)(?:\/|$)/u;
 
 export const PATH_RULES = {
   stage: STAGES.paths,

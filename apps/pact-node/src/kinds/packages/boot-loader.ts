@@ -1,0 +1,76 @@
+/** Selects the kernel of the next boot, with grubby or in the environment of GRUB. A kernel is named by its `uname -r`. */
+import { existsSync } from 'node:fs';
+import { readText } from '@pact-journal/host-capture/internal/readers';
+import type { Host } from '../../system/host.ts';
+import { mustRun } from '../../system/programs.ts';
+import { inside } from './manager.ts';
+
+export interface BootLoader {
+  /** Undefined if its choice is unknown. */
+  readonly next: string | undefined;
+  /** GRUB's own name for its choice, if it reads that from its environment. */
+  readonly saved?: string | undefined;
+  /** Why `select` would throw. */
+  readonly obstacle?: string | undefined;
+  select(release: string): Promise<unknown>;
+  save?(saved: string): Promise<unknown>;
+}
+
+const GRUBBY = '/usr/sbin/grubby';
+const IMAGE = /\/(?:vmlinu[xz]|Image)-(\S+)/u;
+
+const run = (host: Host, ...command: readonly string[]): Promise<string> =>
+  mustRun(host, 'env', inside(host, command), { isForSystem: true });
+
+function readGrub(host: Host, grub: string, menu: string): BootLoader {
+  const entries = menu.split(/^(?=\s*menuentry )/mu).flatMap((text) => {
+    const [, indent, title, id = ''] =
+      /^\n*([ \t]*)menuentry ['"](.*?)['"] (?:.*_id_option '([^']*)')?/u.exec(text) ?? [];
+    const release = IMAGE.exec(/^\s*linux.*/mu.exec(text)?.[0] ?? '')?.[1];
+    return title === undefined ? [] : { title, id, release, isNested: indent !== '' };
+  });
+  const setting = [...menu.matchAll(/^\s*set default="?([^"\n]*)/gmu)].at(-1)?.[1] ?? '0';
+  const file = `/boot/${grub}/grubenv`;
+  const saved =
+    setting === '${saved_entry}'
+      ? (/^saved_entry=(.*)/mu.exec(readText(host.root + file) ?? '')?.[1] ?? '')
+      : undefined;
+  const choice = saved ?? setting;
+  const last = choice.split('>').at(-1) ?? '';
+  // GRUB takes the first entry if it does not find a name.
+  const entry = entries.find(({ title, id }) => last !== '' && (id === last || title === last));
+  const obstacle =
+    saved === undefined
+      ? `set GRUB_DEFAULT=saved in /etc/default/grub, and run ${grub}-mkconfig -o /boot/${grub}/grub.cfg`
+      : undefined;
+  const save = (name: string): Promise<string> =>
+    run(host, `${grub}-editenv`, file, 'set', `saved_entry=${name}`);
+  return {
+    next: choice !== '0' && /^\d+$/u.test(last) ? undefined : (entry ?? entries[0])?.release,
+    saved,
+    obstacle,
+    save,
+    select(release) {
+      if (obstacle !== undefined) throw new Error(`cannot select the kernel ${release}: ${obstacle}`);
+      const own = entries.find(
+        (each) => each.release === release && each.id.startsWith(`gnulinux-${release}-advanced-`),
+      );
+      if (own === undefined) throw new Error(`/boot/${grub}/grub.cfg has no entry for the kernel ${release}`);
+      return save(own.isNested ? `${own.id.replace(`-${release}`, '')}>${own.id}` : own.id);
+    },
+  };
+}
+
+/** Returns undefined for any other boot loader, as on a node that boots from the network. */
+export async function readBootLoader(host: Host): Promise<BootLoader | undefined> {
+  if (existsSync(host.root + GRUBBY)) {
+    const next = IMAGE.exec(await run(host, GRUBBY, '--default-kernel').catch(() => ''))?.[1];
+    if (next !== undefined)
+      return { next, select: (release) => run(host, GRUBBY, `--set-default=/boot/vmlinuz-${release}`) };
+  }
+  for (const grub of ['grub2', 'grub']) {
+    const menu = readText(`${host.root}/boot/${grub}/grub.cfg`);
+    if (menu !== undefined) return readGrub(host, grub, menu);
+  }
+  return undefined;
+}

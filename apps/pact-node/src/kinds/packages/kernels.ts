@@ -1,0 +1,197 @@
+/** A declared kernel must boot and run. Its package is not enough, because several kernels are installed side by side. */
+import {
+  field,
+  itemFormat,
+  PACKAGE,
+  type BundleItem,
+  type ItemOf,
+} from '@pact-journal/boot-files/internal/protocol';
+import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
+import { readText } from '@pact-journal/host-capture/internal/readers';
+import { derivedItem } from '../../bundle/derived.ts';
+import type { Scene } from '../../scene.ts';
+import type { Host } from '../../system/host.ts';
+import { LATER, NEEDS_REBOOT, NotApplied, STAGES, unless, type ItemKind } from '../kind.ts';
+import { readBootLoader, type BootLoader } from './boot-loader.ts';
+import type { PastTransaction, VersionChange } from './history.ts';
+import {
+  isAmong,
+  isKernel,
+  kernelsOn,
+  runToTheEnd,
+  withoutArchitecture,
+  type InstalledKernel,
+  type InstalledPackages,
+  type PackageWishes,
+} from './manager.ts';
+import { managerOf } from './managers.ts';
+import { historyOf, saveHistory } from './transaction.ts';
+
+/** `wishes`: `NAME=VERSION` for each declared kernel. Any of them may boot. */
+const KERNEL = itemFormat('kernel', { wishes: field.words });
+
+interface Kernels {
+  /** Releases, as in `uname -r`. The newest comes first. */
+  readonly all: readonly string[];
+  readonly wanted: readonly string[];
+  /** The releases that this program has installed. */
+  readonly own: readonly string[];
+  readonly running: string | undefined;
+  readonly loader: BootLoader | undefined;
+  /** The packages of the kernels that this program has installed for a declaration that is undone. */
+  readonly surplus: readonly { readonly change: string; readonly label: string; readonly release: string }[];
+}
+
+type FormerKernel = Readonly<Partial<Record<'boots' | 'runs' | 'saved', string | undefined>>>;
+
+/** `pinned`: the packages with a declared version. */
+export function kernelItems(pinned: readonly ItemOf<typeof PACKAGE>[]): readonly BundleItem[] {
+  const kernels = pinned.filter(({ packageName }) => isKernel(packageName));
+  const wishes = kernels.map(({ packageName, version }) => `${withoutArchitecture(packageName)}=${version}`);
+  return kernels.slice(-1).map(({ name }) => derivedItem(KERNEL, name, 'kernel', { wishes }));
+}
+
+const hasBrought = ([name, from, to]: VersionChange, other: string, version: string): boolean =>
+  withoutArchitecture(name) === other && isAmong(to, version) && !from.split(',').includes(version);
+const changesIn = ({ causes, others }: PastTransaction): readonly VersionChange[] => [...causes, ...others];
+
+/** A transaction is undone if the node returns to a kernel that it had before. `wishes` is undefined after their end. */
+function surplusOf(
+  { host, bundle }: Scene,
+  wishes: PackageWishes | undefined,
+  kernels: readonly InstalledKernel[],
+  installed: InstalledPackages,
+): Kernels['surplus'] {
+  const declared = new Map(
+    PACKAGE.all(bundle.items).map((each) => [withoutArchitecture(each.packageName), each.version]),
+  );
+  const isUndone = (cause: VersionChange, { name, version }: InstalledKernel): boolean =>
+    hasBrought(cause, name, version) &&
+    (installed.get(name)?.versions.length ?? 0) > 1 &&
+    (wishes === undefined ||
+      cause[1].split(',').some((each) => isAmong(wishes.get(name) ?? NOT_INSTALLED, each)));
+  return historyOf(host).flatMap((past) => {
+    const kernel = kernels.find((each) => past.causes.some((cause) => isUndone(cause, each)));
+    if (kernel === undefined || isAmong(wishes?.get(kernel.name) ?? NOT_INSTALLED, kernel.version)) return [];
+    const { version, release } = kernel;
+    return changesIn(past).flatMap((change) => {
+      const plain = withoutArchitecture(change[0]);
+      const { name = '', versions = [] } = installed.get(change[0]) ?? {};
+      const wish = declared.get(plain) ?? NOT_INSTALLED;
+      const canGo =
+        versions.length > 1
+          ? wish === ANY_VERSION || !isAmong(wish, version)
+          : change[1] === NOT_INSTALLED && wish === NOT_INSTALLED;
+      const label = `${plain}-${version.replace(/^\d+:/u, '')}${name.slice(plain.length)}`;
+      return canGo && versions.includes(version) && hasBrought(change, plain, version)
+        ? { change: change.join(), label, release }
+        : [];
+    });
+  });
+}
+
+/** The running kernel keeps its modules until the reboot. rpm refuses if another package needs one of these. */
+async function removeSurplus(host: Host, { surplus, running }: Kernels): Promise<void> {
+  const gone = surplus.filter(({ release }) => release !== running);
+  if (gone.length === 0) return;
+  const labels = [...new Set(gone.map(({ label }) => label))];
+  const rpm = (action: string): readonly string[] => [`--root=${host.root}/`, action, '--', ...labels];
+  const output = await runToTheEnd(host, ['rpm', ...rpm('--erase')]);
+  // The status is the number of missing packages.
+  if ((await host.programs.run('rpm', rpm('--query'))).status !== labels.length)
+    throw new Error(
+      `cannot remove the kernel of the undone change: ${output.replaceAll(/\s+/gu, ' ').slice(-300)}`,
+    );
+  const stays = (change: VersionChange): boolean => !gone.some((each) => each.change === change.join());
+  saveHistory(
+    host,
+    historyOf(host).map(({ causes, others }) => ({
+      causes: causes.filter(stays),
+      others: others.filter(stays),
+    })),
+  );
+}
+
+const isOther = (releases: readonly (string | undefined)[], release: string | undefined): boolean =>
+  release !== undefined && !releases.includes(release);
+
+/** Selects the first of the releases, unless the boot loader starts one of them. */
+async function select(host: Host, releases: readonly string[]): Promise<void> {
+  const loader = await readBootLoader(host);
+  if (releases[0] === undefined || !isOther(releases, loader?.next)) return;
+  await loader?.select(releases[0]);
+  if (isOther(releases, (await readBootLoader(host))?.next))
+    throw new Error(`the boot loader does not start the kernel ${releases[0]}`);
+}
+
+export const kernelKind: ItemKind<
+  { readonly wishes: PackageWishes },
+  Kernels,
+  FormerKernel,
+  ItemOf<typeof KERNEL>
+> = {
+  format: KERNEL,
+  stage: STAGES.modules,
+  endsInStage: true,
+  declare: ({ wishes }) => ({ wishes: new Map(wishes.map((wish) => wish.split('=') as [string, string])) }),
+  async observer(scene) {
+    const { host, bundle } = scene;
+    const installed = await managerOf(host).installed(host);
+    const [kernels, loader] = [await kernelsOn(host, managerOf(host), installed), await readBootLoader(host)];
+    const changes = historyOf(host).flatMap(changesIn);
+    const releases = (isWanted: (kernel: InstalledKernel) => boolean): readonly string[] =>
+      kernels.filter(isWanted).map(({ release }) => release);
+    return ({ wishes }, { id }) => ({
+      all: releases(() => true),
+      wanted: releases(({ name, version }) => isAmong(wishes.get(name) ?? NOT_INSTALLED, version)),
+      own: releases(({ name, version }) => changes.some((change) => hasBrought(change, name, version))),
+      running: readText(`${host.root}/proc/sys/kernel/osrelease`)?.trim(),
+      loader,
+      surplus: surplusOf(
+        scene,
+        bundle.items.some((each) => each.id === id) ? wishes : undefined,
+        kernels,
+        installed,
+      ),
+    });
+  },
+  fields: {
+    // The item of a missing package reports that.
+    wishes: (_, { wanted, running, loader, surplus }) =>
+      wanted.length === 0
+        ? undefined
+        : (unless(
+            !isOther(wanted, loader?.next),
+            `the boot loader starts the kernel ${loader?.next ?? ''}`,
+          ) ??
+          unless(!isOther(wanted, running), NEEDS_REBOOT) ??
+          unless(surplus.length === 0, 'the kernel of an undone change is installed')),
+  },
+  circumstances({ observed: { all, wanted, own, running, loader }, scene }) {
+    if (scene.host.isOffline) return { obstacle: LATER };
+    // The new package is installed by now, and can have made itself the default.
+    const isNew = (release: string | undefined): boolean =>
+      wanted.includes(release ?? '') && own.includes(release ?? '');
+    const boots = [loader?.next, running, ...all].find((each) => all.includes(each ?? '') && !isNew(each));
+    return { present: [['kernel', { boots, runs: isNew(running) ? boots : running, saved: loader?.saved }]] };
+  },
+  async put({ observed, scene: { host } }) {
+    await select(host, observed.wanted);
+    await removeSurplus(host, observed);
+    if (isOther(observed.wanted, observed.running)) throw new NotApplied(NEEDS_REBOOT);
+  },
+  async restore({ observed, scene: { host, bundle } }, [{ boots = '', runs, saved } = {}]) {
+    const { all, wanted, running = '', loader, surplus } = observed;
+    if (!bundle.header.managesPackages || !all.includes(boots)) return;
+    await removeSurplus(host, { ...observed, surplus: surplus.filter(({ release }) => release !== boots) });
+    if (saved !== undefined && loader?.saved !== undefined && saved !== loader.saved)
+      await loader.save?.(saved);
+    await select(host, [boots]);
+    // apt has removed the new kernel already.
+    const isNew =
+      wanted.includes(running) ||
+      !all.includes(running) ||
+      surplus.some(({ release }) => release === running);
+    if (isNew && isOther([boots, runs], observed.running)) throw new NotApplied(NEEDS_REBOOT);
+  },
+};

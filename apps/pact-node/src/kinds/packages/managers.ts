@@ -1,0 +1,45 @@
+/** Selects the package manager of a system. */
+import { existsSync } from 'node:fs';
+import { PACKAGE } from '@pact-journal/boot-files/internal/protocol';
+import { NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
+import type { Bundle } from '../../bundle/bundle.ts';
+import { statOf } from '../../system/files.ts';
+import type { Host } from '../../system/host.ts';
+import { apt } from './apt.ts';
+import { dnf } from './dnf.ts';
+import type { InstalledPackages, PackageManager } from './manager.ts';
+import { zypper } from './zypper.ts';
+
+export function managerOf({ root }: Host): PackageManager {
+  if ((statOf(`${root}/var/lib/dpkg/status`)?.size ?? 0) > 0) return apt;
+  return existsSync(`${root}/etc/zypp`) && !existsSync(`${root}/usr/bin/dnf`) ? zypper : dnf;
+}
+
+/**
+ * A name without an architecture stands for all of them. But if a foreign package was there before the declaration, the name needs
+ * the native one, and its end removes only that.
+ */
+export async function installedOn(
+  host: Host,
+  { items }: Bundle,
+  originals: ReadonlyMap<string, unknown>,
+): Promise<InstalledPackages> {
+  const manager = managerOf(host);
+  const installed = new Map(await manager.installed(host));
+  const absent = new Set(
+    PACKAGE.all(items).flatMap(({ packageName, version }) => (version === NOT_INSTALLED ? packageName : [])),
+  );
+  for (const [key, all] of installed) {
+    const { name } = all;
+    const hadNone = originals.has(`presence of ${name}`) && !originals.has(`foreign of ${name}`);
+    // zypper installs only one architecture of a name.
+    if (key.endsWith('.*') && (absent.has(name) || hadNone || manager === zypper)) installed.set(name, all);
+  }
+  // The undo of a removal brings the foreign package back.
+  for (const subject of originals.keys()) {
+    const name = /^foreign of (.*)/u.exec(subject)?.[1];
+    if (name !== undefined && !installed.has(`${name}.*`))
+      installed.set(`${name}.*`, { name, versions: [], isWhole: true });
+  }
+  return installed;
+}

@@ -1,0 +1,113 @@
+/** Packages with rpm and zypper. */
+import { ANY_VERSION, NOT_INSTALLED } from '@pact-journal/boot-files/internal/translation';
+import { derivedFile } from '../../bundle/derived.ts';
+import type { Host } from '../../system/host.ts';
+import {
+  askManager,
+  byVersion,
+  isVersion,
+  kernelsOn,
+  LOCK_SECONDS,
+  runToTheEnd,
+  withoutArchitecture,
+  type PackageManager,
+} from './manager.ts';
+import { changesOfZypper, solvablesIn } from './plans.ts';
+import { rpm } from './rpm.ts';
+
+const INSTALL = ['--no-refresh', 'install', '--name', '--oldpackage', '--no-recommends'];
+/** A plan shows what a change would remove. The transaction removes nothing else, also if another zypper has run since. */
+const [PLAN, RUN] = [
+  ['--dry-run', '--force-resolution'],
+  ['--no-force-resolution', '--allow-downgrade', '--allow-arch-change', '--allow-vendor-change'],
+] as const;
+
+const commandOf = ({ root }: Host, ...args: readonly string[]): readonly string[] => [
+  ...['env', `ZYPP_LOCK_TIMEOUT=${String(LOCK_SECONDS)}`, 'zypper', '--non-interactive'],
+  ...(root === '' ? [] : ['--root', root]),
+  ...args,
+];
+const errorsIn = (xml: string): string =>
+  Array.from(
+    xml.matchAll(/<message type="error">([^<]*)|<description>(Problem:[^<]*)/gu),
+    ([, error, problem]) => error ?? problem,
+  )
+    .join(' ')
+    .replaceAll(/&(\w+);/gu, (_, name: string) => ({ lt: '<', gt: '>', amp: '&' })[name] ?? '"')
+    .slice(0, 600);
+
+/** The newest version comes first. */
+async function search(host: Host, names: readonly string[]): Promise<ReturnType<typeof solvablesIn>> {
+  const args = [
+    '--xmlout',
+    '--no-refresh',
+    'search',
+    '--details',
+    '--match-exact',
+    '--type',
+    'package',
+    '--',
+  ];
+  const { stdout } = await askManager(host, commandOf(host, ...args, ...names.map(withoutArchitecture)));
+  return solvablesIn(stdout).filter(({ repository = '(' }) => !repository.startsWith('('));
+}
+
+async function argumentsFor(host: Host, name: string, versions: string): Promise<readonly string[]> {
+  if (versions === ANY_VERSION) return [name];
+  const offered = versions.endsWith('*')
+    ? (await search(host, [name])).map(({ edition = '' }) => edition)
+    : [];
+  return versions
+    .split(',')
+    .map((version) => `${name}=${offered.find((each) => isVersion(version, each)) ?? version}`);
+}
+
+/** A lock can only compare versions, so a pattern or a list excludes the later ones. */
+function otherThan(versions: string): string {
+  const last = versions.split(',').toSorted(byVersion).at(-1) ?? '';
+  return `${/[,*]/u.test(versions) ? '>' : '!='} ${last.replace(/[.-]?\*$/u, '.999999999')}`;
+}
+
+export const zypper: PackageManager = {
+  ...rpm,
+
+  pins: (_, versions) => [
+    derivedFile(
+      '',
+      '/etc/zypp/locks',
+      [...versions].map(
+        ([name, version]) =>
+          `\ntype: package\nmatch_type: exact\ncase_sensitive: on\ninstall_status: not-installed\nsolvable_name: ${withoutArchitecture(name)}\nversion: ${otherThan(version)}\n`,
+      ),
+      true,
+    ),
+  ],
+
+  refresh: (host) => askManager(host, commandOf(host, '--quiet', 'refresh')),
+
+  async plan(host, wishes, installed) {
+    const args: string[] = [];
+    for (const [name, version] of wishes)
+      if (version !== NOT_INSTALLED) args.push(...(await argumentsFor(host, name, version)));
+      else args.push(`-${installed.get(name)?.name ?? name}`);
+    const install = (...rest: readonly string[]): readonly string[] =>
+      commandOf(host, '--xmlout', ...INSTALL, ...rest);
+    const { stdout, output } = await askManager(host, install(...PLAN, '--', ...args));
+    // The status also reports a repository that zypper has skipped.
+    if (!stdout.includes('<install-summary')) throw new Error(errorsIn(stdout) || output.slice(-300));
+    const changes = changesOfZypper(stdout);
+    const removals = [...changes].flatMap(([name, version]) => (version === NOT_INSTALLED ? `-${name}` : []));
+    const exact = [...args.filter((each) => !each.startsWith('-')), ...removals];
+    return { changes, run: async () => errorsIn(await runToTheEnd(host, install(...RUN, '--', ...exact))) };
+  },
+
+  /** A kernel stays installed next to its successor. */
+  async offered(host, names) {
+    const kernels = await kernelsOn(host, zypper, await rpm.installed(host));
+    const stays = new Set(kernels.map(({ name, version }) => `${name} ${version}`));
+    return new Set([
+      ...stays,
+      ...(await search(host, names)).map(({ name, edition }) => [name, edition].join(' ')),
+    ]);
+  },
+};
