@@ -5,12 +5,14 @@
  * `--libraries` writes only the latter. `--tree DIR` only writes the server's files, for a container image. `--prepare` writes
  * them to dist/, which is what npm installs from a git URL.
  *
+ * `--node FILE` packs that Node instead of the pinned one. With `--node system`, the packages run /usr/bin/node.
+ *
  * `--publish` publishes the npm packages instead. `--dry-run` publishes them to a registry on this machine and tests them.
  */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
-import { writeTree } from './lib/release-tree.mjs';
+import { packagedNode, writeTree } from './lib/release-tree.mjs';
 import {
   command,
   ensureBuilt,
@@ -27,14 +29,25 @@ import {
 process.umask(0o022);
 const output = join(root, 'release');
 const libraries = join(output, 'libraries');
-const [option, directory] = scriptArgs();
+const args = scriptArgs();
+if (args.includes('--node')) {
+  const [, node = ''] = args.splice(args.indexOf('--node'), 2);
+  process.env.PACT_PACKAGED_NODE =
+    node === 'system' || node === '' ? node : resolve(process.env.INIT_CWD ?? '', node);
+  packagedNode();
+}
+const [option, directory] = args;
 
 if (option === undefined) await buildRelease();
 else if (option === '--libraries') await buildLibraries();
 else if (option === '--tree' && directory) await buildTree(resolve(directory));
 else if (option === '--prepare') await prepare();
 else if (option === '--dry-run' || option === '--publish') await publish();
-else fail('usage: npm run release [-- --libraries | --tree DIR | --dry-run | --publish]', 2);
+else
+  fail(
+    'usage: npm run release -- [--node FILE|system] [--libraries | --tree DIR | --dry-run | --publish]',
+    2,
+  );
 
 /** Publishes the npm packages, or only tries it. */
 async function publish() {

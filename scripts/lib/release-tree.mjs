@@ -1,7 +1,9 @@
-/** The files of a release: the server, its dependencies and the pinned Node. */
+/** The files of a release: the server, its dependencies and its Node. */
+import { spawnSync } from 'node:child_process';
 import {
   chmodSync,
   cpSync,
+  existsSync,
   mkdirSync,
   readFileSync,
   readdirSync,
@@ -12,7 +14,7 @@ import {
   writeFileSync,
 } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { command, pinnedNode, root } from './workspace.mjs';
+import { capture, command, fail, pinnedNode, root } from './workspace.mjs';
 
 const APP = join(root, 'apps', 'journal-server');
 
@@ -23,6 +25,40 @@ home=\${program%/bin/pact-journal}
 exec "$home/runtime/node" --max-semi-space-size=16 --v8-pool-size=1 "$home/dist/cli.js" "$@"
 `;
 
+const SYSTEM_NODE = `#!/bin/sh
+exec /usr/bin/node "$@"
+`;
+
+/** Returns the path of the Node for the packages, or `system`. Ends the process if the packager's Node cannot run them. */
+export function packagedNode() {
+  const given = process.env.PACT_PACKAGED_NODE;
+  if (given === undefined) return realpathSync(pinnedNode());
+  if (given === 'system') return given;
+  const printed = existsSync(given)
+    ? (spawnSync(given, ['--version'], { encoding: 'utf8' }).stdout ?? '')
+    : '';
+  const [version, major, minor] = /^v(\d+)\.(\d+)\S*/.exec(printed) ?? [];
+  if (version === undefined)
+    fail(`"${given}" is no Node that runs on this machine: pass the path of the program, or system`, 2);
+  if (Number(major) * 1000 + Number(minor) < 22_015)
+    fail(`${given} is Node ${version}, and the packages need 22.15 or newer`, 2);
+  return realpathSync(given);
+}
+
+/** Writes that Node to `target`, and the libraries that it finds in `../lib` next to it. */
+export function writeNode(target, license) {
+  const node = packagedNode();
+  mkdirSync(dirname(target), { recursive: true });
+  if (node === 'system') return writeFileSync(target, SYSTEM_NODE, { mode: 0o755 });
+  cpSync(node, target);
+  for (const [, name, path] of capture('ldd', [node]).stdout.matchAll(/^\s*(\S+) => (.*) \(0x/gm))
+    if (path.startsWith(`${dirname(node)}/../lib/`))
+      cpSync(realpathSync(path), join(target, '../../lib', name));
+  const text = join(node, '../../LICENSE');
+  if (existsSync(text)) cpSync(text, license);
+  else console.error(`warning: the package lacks the license of Node, because ${text} is missing`);
+}
+
 /** Writes everything that a server needs into the new folder `tree`. The workspace must be built. */
 export function writeTree(tree) {
   writeServer(tree);
@@ -31,10 +67,7 @@ export function writeTree(tree) {
   writeFileSync(join(tree, 'package.json'), `${JSON.stringify({ name, version, license, type }, null, 2)}\n`);
   cpSync(join(root, 'LICENSE'), join(tree, 'LICENSE'));
 
-  const node = realpathSync(pinnedNode());
-  mkdirSync(join(tree, 'runtime'));
-  cpSync(node, join(tree, 'runtime', 'node'));
-  cpSync(join(dirname(dirname(node)), 'LICENSE'), join(tree, 'runtime', 'LICENSE'));
+  writeNode(join(tree, 'runtime', 'node'), join(tree, 'runtime', 'LICENSE'));
   rmSync(join(tree, 'bin', 'pact-journal.js'));
   writeFileSync(join(tree, 'bin', 'pact-journal'), LAUNCHER);
   chmodSync(join(tree, 'bin', 'pact-journal'), 0o755);

@@ -1,6 +1,7 @@
 /** The package `pact-node`, for the compute nodes. */
-import { cpSync, mkdirSync, realpathSync, symlinkSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { writeNode } from '../lib/release-tree.mjs';
 import { command, pinnedNode, root } from '../lib/workspace.mjs';
 import { ARCHITECTURE, NODE_LIBRARIES, type SystemPackage } from './system-package.ts';
 
@@ -27,10 +28,10 @@ const GUARD_WANTS = 'usr/lib/systemd/system/sysinit.target.wants';
 export function stageNode(files: string, version: string): SystemPackage {
   for (const [source, target] of Object.entries(LAYOUT))
     cpSync(join(root, source), join(files, target), { recursive: true });
-  const node = realpathSync(pinnedNode());
-  command(node, [join(root, 'apps/pact-node/bundle.ts'), join(files, HOME)]);
-  cpSync(node, join(files, HOME, 'bin/node'));
-  cpSync(join(node, '../../LICENSE'), join(files, HOME, 'LICENSE-node'));
+  command(pinnedNode(), [join(root, 'apps/pact-node/bundle.ts'), join(files, HOME)]);
+  // The bytecode only fits the build of Node that has compiled it.
+  if (process.env['PACT_PACKAGED_NODE'] !== undefined) rmSync(join(files, HOME, 'pact-node.bytecode'));
+  writeNode(join(files, HOME, 'bin/node'), join(files, HOME, 'LICENSE-node'));
   symlinkSync('bin/pact-node', join(files, HOME, 'pact-node'));
   for (const folder of ['usr/sbin', 'usr/lib/systemd/system-preset'])
     mkdirSync(join(files, folder), { recursive: true });

@@ -5,11 +5,14 @@ export type PackageFormat = 'deb' | 'rpm';
 /** A package contains the Node of the machine that builds it. */
 export const ARCHITECTURE = process.arch === 'arm64' ? 'arm64' : 'x64';
 
-/** The libraries that this Node needs. */
-export const NODE_LIBRARIES = {
-  deb: ['libc6 (>= 2.28)', 'libstdc++6 (>= 6)', 'libgcc-s1 | libgcc1'],
-  rpm: ['glibc >= 2.28', 'libstdc++.so.6()(64bit)', 'libgcc_s.so.1()(64bit)'],
-};
+/** What this Node needs. The RPMs of Node have different names and epochs. */
+export const NODE_LIBRARIES =
+  process.env['PACT_PACKAGED_NODE'] === 'system'
+    ? { deb: ['nodejs (>= 22.15)'], rpm: ['/usr/bin/node'] }
+    : {
+        deb: ['libc6 (>= 2.28)', 'libstdc++6 (>= 6)', 'libgcc-s1 | libgcc1'],
+        rpm: ['glibc >= 2.28', 'libstdc++.so.6()(64bit)', 'libgcc_s.so.1()(64bit)'],
+      };
 
 /** Shell commands that the package manager runs. */
 export interface PackageHooks {
