@@ -10,6 +10,7 @@ const COMMANDS: Record<Subcommand, () => Promise<(invocation: Invocation) => Pro
   commit: async () => (await import('./commands/commit.ts')).commandCommit,
   diff: async () => (await import('./commands/diff.ts')).commandDiff,
   signs: async () => (await import('./commands/signs.ts')).commandSigns,
+  check: async () => (await import('./commands/check.ts')).commandCheck,
   guard: async () => (await import('./commands/guard.ts')).commandGuard,
   watch: async () => (await import('./commands/watch.ts')).commandWatch,
 };
