@@ -4,14 +4,20 @@ import { PRETEND_SELINUX } from '../cluster/systems.ts';
 import { fail, pinnedNode, run, scriptArgs, workspaceEnv } from '../lib/workspace.mjs';
 
 const IMAGES = ['accounts', 'packages', 'keys'];
-/** The parts that run on each system. All but `undo` begin the names of test files. */
+const UNDO: Readonly<Record<string, readonly string[]>> = {
+  undo: [`--only=${Array.from({ length: 16 }, (_, at) => at + 1).join()}`],
+  'undo-packages': ['--changes=8', '--topics=packages,accounts,commands'],
+  upgrade: ['--changes=1', '--upgrade'],
+};
+const ALL = [...IMAGES, ...Object.keys(UNDO)];
+/** The parts that run on each system. Those that are not in `UNDO` begin the names of test files. */
 const SYSTEMS: Readonly<Record<string, readonly string[]>> = {
-  bullseye: [...IMAGES, 'undo'],
-  bookworm: [...IMAGES, 'undo'],
-  'bookworm+selinux': [...IMAGES, 'undo'],
-  sid: [...IMAGES, 'firewall', 'undo'],
-  'sid+dnf': ['undo'],
-  'sid+zypper': ['undo'],
+  bullseye: ALL,
+  bookworm: ALL,
+  'bookworm+selinux': ALL,
+  sid: [...ALL, 'firewall'],
+  'sid+dnf': ['undo-packages', 'upgrade'],
+  'sid+zypper': ['undo-packages'],
 };
 const PARTS = [...new Set(Object.values(SYSTEMS).flat())];
 const USAGE = `usage: npm run test:linux -- [SYSTEM]... [--only PART,PART]
@@ -34,11 +40,9 @@ function readOptions(): { readonly systems: readonly string[]; readonly only: re
 
 function runPart(system: string, part: string): Promise<number> {
   const options = { env: workspaceEnv({ PACT_TEST_SYSTEM: system }) };
-  if (part === 'undo') {
-    // With another manager, only the packages differ.
-    const topics = /dnf|zypper/u.test(system) ? ['--topics=packages,accounts,commands'] : [];
-    return run(pinnedNode(), ['scripts/test.mjs', 'undo', '--changes=16', '--nodes=4', ...topics], options);
-  }
+  const undo = UNDO[part];
+  if (undo !== undefined)
+    return run(pinnedNode(), ['scripts/test.mjs', 'undo', '--nodes=4', ...undo], options);
   const test = [pinnedNode(), 'scripts/test.mjs', 'images', `--under=test/images/${part}`];
   const setup = system.endsWith('+selinux') ? PRETEND_SELINUX : ':';
   return run('unshare', ['--mount', 'sh', '-ec', `${setup}; exec "$@"`, 'sh', ...test], options);
